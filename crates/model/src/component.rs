@@ -18,7 +18,7 @@ pub struct Component {
     /// `namespace/name` where `spec.kubeConfig` names one.
     pub cluster: EcoString,
     /// Components that apply its Flux object, by index in
-    /// [`crate::World::components`], ascending, itself left out. Empty for a
+    /// [`crate::RenderedEntrypoint::components`], ascending, itself left out. Empty for a
     /// root: the bootstrap applied it, whoever applies it again later.
     pub parents: Vec<usize>,
     /// Its Flux object, the first of them where several components apply one;

@@ -1,25 +1,32 @@
 //! The rendered world, whoever filled it: components, their objects, and what
 //! was found out about them while rendering.
 
+mod behaviour;
+mod compat;
 mod component;
 mod duration;
 mod durations;
+mod entrypoint;
 mod key;
+mod kind;
 mod object;
 mod problem;
 mod spec;
-mod world;
 
+pub use behaviour::Retry;
+pub use compat::*;
 pub use component::{Component, Rendered, State};
 pub use duration::duration;
 pub use durations::{Durations, Measured};
-pub use key::{ComponentKey, ComponentKind};
+pub use entrypoint::{
+    Artifact, Assumption, HelmfileRelease, RenderedEntrypoint, Repository, SourceKey, Unreached,
+    UnreachedFile,
+};
+pub use key::{ComponentId, ComponentKey, ObjectId};
+pub use kind::ComponentKind;
 pub use object::{Identity, Object, Template};
 pub use problem::{Fault, Problem};
 pub use spec::{
     Dependency, Duration, HealthExpression, HelmReleaseSpec, KustomizationSpec, Reference, Spec,
     SubstituteSource,
-};
-pub use world::{
-    Artifact, Assumption, HelmfileRelease, Repository, SourceKey, Unreached, UnreachedFile, World,
 };

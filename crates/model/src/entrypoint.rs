@@ -5,7 +5,7 @@ use std::sync::Arc;
 use ecow::EcoString;
 use yaml::{Sources, Span};
 
-use crate::{Component, Identity, Reference};
+use crate::{Component, ComponentId, Identity, Object, ObjectId, Reference};
 
 /// A source object's key: kind, namespace, name.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
@@ -62,7 +62,7 @@ pub struct Assumption {
 
 /// One entrypoint, rendered.
 #[derive(Clone, Debug, Default)]
-pub struct World {
+pub struct RenderedEntrypoint {
     /// The entrypoint's directory; empty for the repository's root.
     pub entrypoint: EcoString,
     /// All components, roots first, in a stable order.
@@ -127,5 +127,23 @@ pub struct Repository {
     /// The texts that spans point into.
     pub texts: Arc<Sources>,
     /// One world an entrypoint.
-    pub worlds: Vec<World>,
+    pub worlds: Vec<RenderedEntrypoint>,
+}
+
+impl RenderedEntrypoint {
+    /// Iterates over the components with their IDs.
+    pub fn iter(&self) -> impl Iterator<Item = (ComponentId, &Component)> {
+        (0..).map(ComponentId::new).zip(&self.components)
+    }
+
+    /// Looks up a component.
+    pub fn component(&self, id: ComponentId) -> Option<&Component> {
+        self.components.get(id.index())
+    }
+
+    /// Looks up a rendered object.
+    pub fn object(&self, id: ObjectId) -> Option<&Object> {
+        let objects = self.component(id.component())?.objects();
+        objects.get(id.index()).map(AsRef::as_ref)
+    }
 }
