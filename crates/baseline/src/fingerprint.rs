@@ -34,12 +34,7 @@ pub fn fingerprint(finding: &Finding, texts: &Sources) -> String {
     add(&object.unwrap_or_default());
     match subject(finding, texts) {
         Some(subject) => add(&subject),
-        None => finding
-            .message
-            .split('`')
-            .skip(1)
-            .step_by(2)
-            .for_each(&mut add),
+        None => finding.key_names().into_iter().for_each(&mut add),
     }
     let mut text = String::with_capacity(2 * BYTES);
     for byte in digest.finalize().iter().take(BYTES) {

@@ -4,6 +4,8 @@ use ecow::EcoString;
 use model::{ComponentKey, Identity};
 use yaml::Span;
 
+use crate::FindingKey;
+
 /// How bad a finding is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub enum Severity {
@@ -118,4 +120,14 @@ pub struct Finding {
     pub fix: Vec<Fix>,
     /// The entry of `externals` that would answer it, if one may.
     pub external: Option<External>,
+    /// The names that identify the finding in fingerprints.
+    pub key: FindingKey,
+}
+
+impl Finding {
+    /// Whether this is timing advice: a finding of any `FL-T` rule except FL-T100, which enforces
+    /// a budget that the user configured.
+    pub fn is_advisory(&self) -> bool {
+        self.rule.starts_with("FL-T") && self.rule != "FL-T100"
+    }
 }

@@ -6,7 +6,7 @@ use ecow::EcoString;
 
 use crate::graph::retry_budget;
 use crate::timing::{implicit_ordering, retry_cliff, timeout_inversion};
-use crate::{Detail, Finding};
+use crate::{Detail, Finding, FindingKey};
 
 /// How the findings of a rule become fewer.
 pub(crate) struct Habit {
@@ -17,6 +17,8 @@ pub(crate) struct Habit {
     pub alike: fn(&Finding) -> Option<EcoString>,
     /// What is said of so many, one of which is given.
     pub message: fn(usize, &Finding) -> EcoString,
+    /// Builds the key of a group from its first member.
+    pub key: fn(&Finding) -> FindingKey,
     /// What to do about them, where that of the first does not say it for all.
     pub help: Option<&'static str>,
     /// What to do about each is told as well.
@@ -70,6 +72,7 @@ fn one_for_all(mut all: Vec<Finding>, habit: &Habit) -> Option<Finding> {
     let mut all = all.into_iter();
     let mut story = all.next()?;
     if number > 1 {
+        story.key = (habit.key)(&story);
         let message = (habit.message)(number, &story);
         let told = std::mem::replace(&mut story.message, message);
         story.details.insert(0, detail(told, &story));

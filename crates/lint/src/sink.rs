@@ -8,7 +8,7 @@ use yaml::Span;
 
 use crate::graph::bootstrap_deadlock;
 use crate::observed::Observed;
-use crate::{Detail, Evidence, External, Finding, Fix, Rule, Severity, words};
+use crate::{Detail, Evidence, External, Finding, FindingKey, Fix, Rule, Severity, words};
 
 /// Takes findings and gives them what all findings of a rule share.
 pub struct Sink<'a> {
@@ -84,6 +84,7 @@ impl<'a> Sink<'a> {
             help: None,
             fix: Vec::new(),
             external: None,
+            key: FindingKey::default(),
         };
         Report {
             sink: self,
@@ -116,6 +117,15 @@ pub struct Report<'s, 'a> {
 }
 
 impl Report<'_, '_> {
+    /// Appends a name or an object to the finding's [`FindingKey`].
+    ///
+    /// Add what distinguishes the finding from others of the rule, such as a component or a field
+    /// path. Leave out counts, durations and prose.
+    pub fn key(mut self, part: impl Into<FindingKey>) -> Self {
+        self.finding.key.append(part.into());
+        self
+    }
+
     /// Another severity than the rule's.
     pub fn severity(mut self, severity: Severity) -> Self {
         self.finding.severity = severity;

@@ -41,19 +41,26 @@ pub(crate) fn components(linked: &Linked<'_>, list: &[usize]) -> EcoString {
         let names: Vec<EcoString> = list.iter().map(|at| linked.name(*at)).collect();
         return self::list(&names);
     }
+    let kinds = count_by_kind(linked, list);
+    let parts: Vec<EcoString> = kinds.map(|(number, kind)| count(number, kind)).collect();
+    join(&parts)
+}
+
+/// Counts the components of each kind that occurs in `list`.
+pub(crate) fn count_by_kind(
+    linked: &Linked<'_>,
+    list: &[usize],
+) -> impl Iterator<Item = (usize, &'static str)> {
     let of = |kind| {
         let found = list.iter().filter_map(|at| linked.component(*at));
         found.filter(|component| component.key.kind == kind).count()
     };
-    let parts: Vec<EcoString> = [
+    [
         (of(ComponentKind::Kustomization), "Kustomization"),
         (of(ComponentKind::HelmRelease), "HelmRelease"),
     ]
-    .iter()
+    .into_iter()
     .filter(|(number, _)| *number > 0)
-    .map(|(number, noun)| count(*number, noun))
-    .collect();
-    join(&parts)
 }
 
 /// An object in a sentence: ``Kind `namespace/name` ``.

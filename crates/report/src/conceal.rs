@@ -60,6 +60,7 @@ fn hide(finding: &mut Finding, secret: &str) {
         }
     };
     hide(&mut finding.message);
+    finding.key.redact(secret, STARS);
     finding.help.iter_mut().for_each(hide);
     for detail in &mut finding.details {
         hide(&mut detail.message);

@@ -95,6 +95,7 @@ fn finding(placed: &Placed<'_>, texts: &Sources) -> FindingResult {
         help,
         fix,
         external: _,
+        key: _,
     } = placed.finding;
     let components: Vec<String> = components.iter().map(ToString::to_string).collect();
     let location = placed.location.as_ref();

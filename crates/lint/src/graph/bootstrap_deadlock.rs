@@ -6,7 +6,7 @@ use link::{Break, Cause, Deadlock, How, Linked, Supply, Why};
 use model::{ComponentKind, HelmfileRelease};
 
 use super::crd_in_same_apply;
-use crate::{Evidence, Question, Rule, Severity, Sink, words};
+use crate::{Evidence, Question, Rule, Severity, Sink, legacy, words};
 
 pub(crate) const RULE: Rule = Rule {
     id: "FL-G002",
@@ -52,7 +52,9 @@ fn is_possible_only(linked: &Linked<'_>, deadlock: &Deadlock) -> bool {
 
 fn report(linked: &Linked<'_>, deadlock: &Deadlock, sink: &mut Sink<'_>) {
     let members = deadlock.on_circle.iter().chain(&deadlock.others).copied();
-    let mut report = sink.report(members, message(linked, deadlock));
+    let mut report = sink
+        .report(members, message(linked, deadlock))
+        .key(legacy::g002(linked, &deadlock.on_circle));
     if let Some(span) = deadlock.circle.iter().find_map(|wait| wait.span) {
         report = report.at(span);
     }

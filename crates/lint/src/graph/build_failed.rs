@@ -8,7 +8,7 @@ use model::{Fault, Identity, Problem};
 use yaml::Span;
 
 use crate::sink::Report;
-use crate::{Evidence, Question, Rule, Severity, Sink, words};
+use crate::{Evidence, Question, Rule, Severity, Sink, legacy, words};
 
 pub(crate) const RULE: Rule = Rule {
     id: "FL-G008",
@@ -80,7 +80,10 @@ fn look(linked: &Linked<'_>, at: usize, first: &Problem, build: &Build<'_>, sink
             ignored,
             span,
         } => {
-            let report = sink.report([at], eco_format!("path `{path}` of {}", missing(name)));
+            let report = sink
+                .report([at], eco_format!("path `{path}` of {}", missing(name)))
+                .key(path)
+                .key(name);
             missing_path(report.at(*span), at, path, candidates, *ignored)
         }
         Problem::Build {
@@ -91,7 +94,10 @@ fn look(linked: &Linked<'_>, at: usize, first: &Problem, build: &Build<'_>, sink
         } => {
             let object = linked.component(at).and_then(|c| c.object.as_ref());
             let place = span.or(object.map(|object| object.node.span));
-            let report = sink.report([at], eco_format!("`{name}` cannot be built: {message}"));
+            let report = sink
+                .report([at], eco_format!("`{name}` cannot be built: {message}"))
+                .key(name)
+                .key(legacy::quoted_in(message));
             let report = report.at(place.unwrap_or(Span::NONE));
             match *fault == Fault::Undecoded {
                 true => report.help(
@@ -107,6 +113,9 @@ fn look(linked: &Linked<'_>, at: usize, first: &Problem, build: &Build<'_>, sink
             span,
         } => sink
             .report([at], invalid_text(object, name, message))
+            .key(object)
+            .key(name)
+            .key(legacy::quoted_in(message))
             .object(object)
             .at(span.unwrap_or(Span::NONE))
             .detail(

@@ -4,7 +4,7 @@ use ecow::{EcoString, eco_format};
 use link::{Cause, Export, Import, Linked, is_early, is_hook};
 use model::Spec;
 
-use crate::{Evidence, Question, Rule, Severity, Sink, words};
+use crate::{Evidence, Question, Rule, Severity, Sink, legacy, words};
 
 pub(crate) const RULE: Rule = Rule {
     id: "FL-G007",
@@ -50,6 +50,8 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
                     words::list(&kinds)
                 ),
             )
+            .key(linked.name(at))
+            .key(legacy::names(&kinds))
             .at(first.span)
             .detail_of("the CRD", crd.span, at);
         if let Some(object) = linked.objects(first).next() {
@@ -91,7 +93,7 @@ fn look_at_release(linked: &Linked<'_>, at: usize, sink: &mut Sink<'_>) {
                  of it",
                 words::list(&kinds)
             ),
-        )
+        ).key(&name).key(legacy::names(&kinds))
         .severity(Severity::Error)
         .at(first.span);
     for (what, object) in [

@@ -4,7 +4,7 @@ use ecow::eco_format;
 use link::{Cause, Import, Linked, Supply};
 
 use super::dangling;
-use crate::{Evidence, Question, Rule, Severity, Sink, words};
+use crate::{Evidence, Question, Rule, Severity, Sink, legacy, words};
 
 pub(crate) const RULE: Rule = Rule {
     id: "FL-G001",
@@ -41,6 +41,9 @@ fn look(linked: &Linked<'_>, at: usize, import: &Import, sink: &mut Sink<'_>) {
         );
         return sink
             .report([import.component], message)
+            .key(linked.name(import.component))
+            .key(legacy::quoted_in(&import.place.item))
+            .key(found.written)
             .at(import.span)
             .detail(found.why)
             .help(found.help)
@@ -66,6 +69,8 @@ fn look(linked: &Linked<'_>, at: usize, import: &Import, sink: &mut Sink<'_>) {
             [import.component],
             eco_format!("{}, which nothing defines", linked.demand(import)),
         )
+        .key(&name)
+        .key(legacy::quoted_in(&import.place.item))
         .at(import.span)
         .detail(effect);
     for (reason, span) in hint.reasons {

@@ -9,7 +9,7 @@ use model::{Component, Object, Spec};
 use rustc_hash::FxHashMap;
 use yaml::{Node, Span, Value};
 
-use crate::{Evidence, Question, Rule, Severity, Sink, words};
+use crate::{Evidence, Question, Rule, Severity, Sink, legacy, words};
 
 pub(crate) const RULE: Rule = Rule {
     id: "FL-G003",
@@ -87,7 +87,7 @@ fn renamed_into_given(linked: &Linked<'_>, at: usize, component: &Component, sin
             "`{}` applies Namespace `{target}`, which exists without it",
             linked.name(at)
         ),
-    )
+    ).key(linked.name(at)).key(target)
     .at(link::field_span(component, &["spec", "targetNamespace"]))
     .object(&object.identity)
     .detail_at(
@@ -303,6 +303,8 @@ fn report(
     );
     let mut report = sink
         .report(components.iter().copied(), message)
+        .key(legacy::names(&names))
+        .key(identity)
         .severity(severity)
         .object(identity);
     for (at, owner) in first.owners.iter().enumerate() {

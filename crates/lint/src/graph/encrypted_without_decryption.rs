@@ -64,6 +64,10 @@ fn report(
                 if rest.is_empty() { "is" } else { "are" },
             ),
         )
+        .key(identity)
+        .key(&name)
+        .key(&name)
+        .key("spec.decryption")
         .object(identity)
         .at(span)
         .detail(effect);

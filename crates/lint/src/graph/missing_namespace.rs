@@ -7,7 +7,7 @@ use link::{Cause, Import, Item, Linked, Place, Supply};
 use model::{Component, Spec};
 
 use crate::suggest::nearest;
-use crate::{Evidence, External, Question, Rule, Severity, Sink, words};
+use crate::{Evidence, External, Question, Rule, Severity, Sink, legacy, words};
 
 pub(crate) const RULE: Rule = Rule {
     id: "FL-G004",
@@ -61,6 +61,8 @@ fn report(
     );
     let mut report = sink
         .report(imports.iter().map(|import| import.component), message)
+        .key(name)
+        .key(legacy::names(&users))
         .at(first.span);
     if let Some(object) = linked.objects(first).next() {
         report = report.object(&object.identity);

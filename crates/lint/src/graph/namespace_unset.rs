@@ -66,6 +66,8 @@ fn report(linked: &Linked<'_>, at: usize, first: &Object, rest: &[&Object], sink
                 if rest.is_empty() { "has" } else { "have" },
             ),
         )
+        .key(&first.identity)
+        .key(&name)
         .object(&first.identity)
         .at(first.node.span)
         .detail(

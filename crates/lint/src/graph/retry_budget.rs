@@ -5,7 +5,7 @@ use link::{Linked, Overrun};
 use model::Component;
 
 use crate::gather::Habit;
-use crate::{Evidence, Question, Rule, Severity, Sink, words};
+use crate::{Evidence, Question, Rule, Severity, Sink, legacy, words};
 
 pub(crate) const RULE: Rule = Rule {
     id: "FL-G011",
@@ -22,6 +22,7 @@ pub(crate) const RULE: Rule = Rule {
 pub(crate) const HABIT: Habit = Habit {
     rule: RULE.id,
     alike: |finding| (finding.severity < Severity::Error).then(EcoString::new),
+    key: |_| legacy::g011_group(),
     message: |number, _| {
         eco_format!(
             "{number} times a release may give up for good before something is there that its pods \
@@ -40,6 +41,8 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
         let certain = overrun.best.is_some_and(|best| best > overrun.patience);
         let mut report = sink
             .report([overrun.release], message(linked, &overrun, certain))
+            .key(linked.name(overrun.release))
+            .key(legacy::quoted_in(&overrun.item))
             .at(overrun.span)
             .detail(arrival(linked, &overrun));
         for maker in &overrun.makers {

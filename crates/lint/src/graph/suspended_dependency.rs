@@ -3,7 +3,7 @@
 use ecow::{EcoString, eco_format};
 use link::{Held, HeldBy, Linked};
 
-use crate::{Evidence, Question, Rule, Severity, Sink, words};
+use crate::{Evidence, FindingKey, Question, Rule, Severity, Sink, legacy, words};
 
 pub(crate) const RULE: Rule = Rule {
     id: "FL-G010",
@@ -22,6 +22,8 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
         let blocked = linked.blocked_by(held.component);
         let mut report = sink
             .report([held.component], message)
+            .key(linked.name(held.component))
+            .key(suspended_key(linked, &held))
             .at(held.span)
             .detail_at("suspended here", held.suspended);
         if !blocked.is_empty() {
@@ -79,5 +81,27 @@ fn clauses(linked: &Linked<'_>, held: &Held) -> (EcoString, EcoString, EcoString
                 eco_format!("resume {item}"),
             )
         }
+    }
+}
+
+/// Returns the part of the key that identifies the suspended object.
+fn suspended_key(linked: &Linked<'_>, held: &Held) -> FindingKey {
+    match held.by {
+        HeldBy::Waits(at) if !linked.name(held.component).starts_with("HelmRelease/") => {
+            FindingKey::new(["wait: true", linked.name(at).as_str()])
+        }
+        HeldBy::DependsOn(at) | HeldBy::HealthCheck(at) | HeldBy::Waits(at) => {
+            linked.name(at).into()
+        }
+        HeldBy::WaitsSource(position) => linked
+            .component(held.component)
+            .and_then(|component| component.objects().get(position))
+            .map(|object| FindingKey::from(&object.identity))
+            .unwrap_or_default(),
+        HeldBy::Source(import) => linked
+            .imports
+            .get(import)
+            .map(|import| legacy::quoted_in(&import.place.item))
+            .unwrap_or_default(),
     }
 }

@@ -7,7 +7,7 @@ use link::{Cause, Import, Item, Linked, Supply};
 
 use super::bootstrap_deadlock::is_told_elsewhere;
 use crate::suggest::nearest;
-use crate::{Evidence, External, Question, Rule, Severity, Sink, words};
+use crate::{Evidence, External, Question, Rule, Severity, Sink, legacy, words};
 
 pub(crate) const RULE: Rule = Rule {
     id: "FL-G005",
@@ -91,6 +91,9 @@ fn report(
     };
     let mut report = sink
         .report(imports.iter().map(|import| import.component), message)
+        .key(legacy::names(&kinds))
+        .key(group)
+        .key(legacy::names(&users))
         .severity(severity)
         .at(first.span);
     if let Some(object) = linked.objects(first).next() {

@@ -6,7 +6,7 @@ use ecow::{EcoString, eco_format};
 use link::Linked;
 use model::{Unreached, UnreachedFile};
 
-use crate::{Evidence, Question, Rule, Severity, Sink, words};
+use crate::{Evidence, FindingKey, Question, Rule, Severity, Sink, legacy, words};
 
 pub(crate) const RULE: Rule = Rule {
     id: "FL-G009",
@@ -53,8 +53,13 @@ fn look(unreached: &Unreached, sink: &mut Sink<'_>) {
             "name the files in the directory's kustomization.yaml, or remove them",
         ),
     };
+    let key = match (whole, files.as_slice()) {
+        (false, [one]) => FindingKey::from(&one.path),
+        (false, _) if directory.is_empty() => legacy::g009_root(&kind_counts(files)),
+        _ => directory.into(),
+    };
     let message = eco_format!("no entrypoint leads to {place}{}", contents(files));
-    let mut report = sink.report([ROOT], message).at(first.span);
+    let mut report = sink.report([ROOT], message).key(key).at(first.span);
     if files.len() > 1 {
         for file in files.iter().take(LISTED) {
             report = report.detail_at(eco_format!("`{}`{}", file.path, kinds(file)), file.span);
@@ -75,14 +80,18 @@ fn shown(directory: &str) -> EcoString {
 }
 
 /// What the files hold, counted by kind, the most frequent first.
-fn contents(files: &[UnreachedFile]) -> EcoString {
+fn kind_counts(files: &[UnreachedFile]) -> Vec<(&str, usize)> {
     let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
     for kind in files.iter().flat_map(|file| &file.kinds) {
         *counts.entry(kind).or_default() += 1;
     }
     let mut counts: Vec<(&str, usize)> = counts.into_iter().collect();
     counts.sort_by_key(|(kind, count)| (std::cmp::Reverse(*count), *kind));
-    let parts: Vec<EcoString> = counts
+    counts
+}
+
+fn contents(files: &[UnreachedFile]) -> EcoString {
+    let parts: Vec<EcoString> = kind_counts(files)
         .iter()
         .map(|(kind, count)| eco_format!("{count} {kind}"))
         .collect();

@@ -71,6 +71,9 @@ fn report(
         .map_or(first.node.span, |node: &Node| node.span);
     let mut report = sink
         .report([component], message)
+        .key(&first.identity)
+        .key(linked.name(component))
+        .key(words::api_version(group, version))
         .object(&first.identity)
         .at(written);
     let served: Vec<&EcoString> = crd.crd.served().collect();

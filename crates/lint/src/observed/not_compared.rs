@@ -5,7 +5,7 @@ use link::Linked;
 use observed::State;
 
 use super::Observed;
-use crate::{Evidence, Question, Rule, Severity, Sink, words};
+use crate::{Evidence, FindingKey, Question, Rule, Severity, Sink, words};
 
 pub(crate) const RULE: Rule = Rule {
     id: "FL-O003",
@@ -39,6 +39,7 @@ fn only_here(linked: &Linked<'_>, observed: &Observed<'_>, at: usize, sink: &mut
     let name = linked.name(at);
     let mut report = sink
         .report([at], eco_format!("the cluster has no `{name}`"))
+        .key(&name)
         .at(component.span());
     for parent in &component.parents {
         let is = match observed.of(linked, *parent).map(|state| &state.state) {
@@ -68,6 +69,7 @@ fn only_there(linked: &Linked<'_>, observed: &Observed<'_>, sink: &mut Sink<'_>)
         }
         let mut report = sink
             .report_key(key, eco_format!("only the cluster has `{key}`"))
+            .key(FindingKey::new([key]))
             .detail_at("the cluster has it", state.span);
         if !opaque.is_empty() {
             let names = words::components(linked, &opaque);

@@ -5,7 +5,7 @@ use link::Linked;
 use observed::State;
 
 use super::Observed;
-use crate::{Evidence, Finding, Question, Rule, Severity, Sink, words};
+use crate::{Evidence, Finding, Question, Rule, Severity, Sink, legacy, words};
 
 pub(crate) const RULE: Rule = Rule {
     id: "FL-O002",
@@ -46,14 +46,16 @@ fn report(linked: &Linked<'_>, observed: &Observed<'_>, finding: &Finding, sink:
     }
     let names = words::components(linked, &ready);
     let is = if ready.len() == 1 { "is" } else { "are" };
-    let mut report = sink.report(
-        ready.iter().copied(),
-        eco_format!(
-            "{names} {is} ready in the cluster, but {} ({}) says otherwise",
-            finding.rule,
-            finding.name
-        ),
-    );
+    let mut report = sink
+        .report(
+            ready.iter().copied(),
+            eco_format!(
+                "{names} {is} ready in the cluster, but {} ({}) says otherwise",
+                finding.rule,
+                finding.name
+            ),
+        )
+        .key(legacy::o002(linked, &ready, finding.rule, finding.name));
     if let Some(object) = &finding.object {
         report = report.object(object);
     }

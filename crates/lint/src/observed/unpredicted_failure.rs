@@ -8,7 +8,7 @@ use model::SourceKey;
 
 use super::Observed;
 use super::echo::Echoes;
-use crate::{Evidence, Question, Rule, Severity, Sink, words};
+use crate::{Evidence, Question, Rule, Severity, Sink, legacy, words};
 
 pub(crate) const RULE: Rule = Rule {
     id: "FL-O001",
@@ -73,6 +73,7 @@ fn report(
                 "{names} {is} not ready in the cluster ({reason}), and nothing here names a cause"
             ),
         )
+        .key(legacy::o001(linked, components, reason))
         .at(component.span());
     let mut said: Option<EcoString> = None;
     for at in components {

@@ -4,7 +4,8 @@ use ecow::{EcoString, eco_format};
 use link::Linked;
 use model::{Identity, Problem};
 
-use crate::{Evidence, Question, Rule, Severity, Sink, words};
+use crate::key::object_name;
+use crate::{Evidence, Question, Rule, Severity, Sink, legacy, words};
 
 pub(crate) const RULE: Rule = Rule {
     id: "FL-R010",
@@ -41,6 +42,8 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
                         words::join(&names)
                     ),
                 )
+                .key(linked.name(at))
+                .key(legacy::names(objects.iter().map(object_name)))
                 .severity(severity)
                 .at(*span);
             if let Some(object) = objects.iter().find(|o| is_worse(o)).or(objects.first()) {

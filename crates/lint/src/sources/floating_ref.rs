@@ -5,7 +5,7 @@ use link::Linked;
 use model::{Artifact, Component, Object, Spec};
 use yaml::{Node, Span};
 
-use crate::{Evidence, Question, Rule, Severity, Sink};
+use crate::{Evidence, FindingKey, Question, Rule, Severity, Sink};
 
 pub(crate) const RULE: Rule = Rule {
     id: "FL-X002",
@@ -20,6 +20,7 @@ pub(crate) const RULE: Rule = Rule {
 /// What floats, and how to pin it.
 struct Floating {
     what: EcoString,
+    key: FindingKey,
     span: Span,
     pin: &'static str,
 }
@@ -35,7 +36,7 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
                 report(at, Some(object), &floating, sink);
             }
         }
-        if let Some(floating) = chart(linked, component)
+        if let Some(floating) = chart(component)
             && !seen.contains(&floating.span)
         {
             seen.push(floating.span);
@@ -45,7 +46,10 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
 }
 
 fn report(at: usize, object: Option<&Object>, floating: &Floating, sink: &mut Sink<'_>) {
-    let mut report = sink.report([at], floating.what.clone()).at(floating.span);
+    let mut report = sink
+        .report([at], floating.what.clone())
+        .key(floating.key.clone())
+        .at(floating.span);
     if let Some(object) = object {
         report = report.object(&object.identity);
     }
@@ -88,6 +92,14 @@ fn name(object: &Object) -> EcoString {
     )
 }
 
+fn source_key(object: &Object, reference: Option<&EcoString>, default: &str) -> FindingKey {
+    let source = eco_format!("{}/{}", object.identity.namespace, object.identity.name);
+    FindingKey::new([
+        source.as_str(),
+        reference.map_or(default, EcoString::as_str),
+    ])
+}
+
 fn git(object: &Object) -> Option<Floating> {
     let spec = object.node.get("spec")?;
     let reference = spec.get("ref");
@@ -104,6 +116,7 @@ fn git(object: &Object) -> Option<Floating> {
     };
     Some(Floating {
         what,
+        key: source_key(object, field("semver").or(field("branch")), "master"),
         span: reference.unwrap_or(spec).span,
         pin: "pin it with `ref.tag` or `ref.commit`",
     })
@@ -129,13 +142,14 @@ fn oci(object: &Object) -> Option<Floating> {
     };
     Some(Floating {
         what,
+        key: source_key(object, field("semver").or(field("tag")), "latest"),
         span: reference.unwrap_or(spec).span,
         pin: "pin it with `ref.digest`, or with the tag of one version",
     })
 }
 
 /// The chart version of a release that names its chart itself.
-fn chart(linked: &Linked<'_>, component: &Component) -> Option<Floating> {
+fn chart(component: &Component) -> Option<Floating> {
     let Spec::HelmRelease(spec) = &component.spec else {
         return None;
     };
@@ -150,7 +164,7 @@ fn chart(linked: &Linked<'_>, component: &Component) -> Option<Floating> {
         return None;
     }
     let key = &component.key;
-    let _ = linked;
+    let release = eco_format!("{}/{}", key.namespace, key.name);
     let what = match spec.version {
         Some(_) => eco_format!(
             "HelmRelease `{}/{}` takes any version `{version}` of chart `{chart}`",
@@ -165,6 +179,7 @@ fn chart(linked: &Linked<'_>, component: &Component) -> Option<Floating> {
     };
     Some(Floating {
         what,
+        key: FindingKey::new([&release].into_iter().chain(&spec.version).chain([chart])),
         span: spec.version_span,
         pin: "write one version",
     })

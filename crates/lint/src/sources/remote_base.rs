@@ -7,7 +7,7 @@ use link::Linked;
 use model::Problem;
 use yaml::Span;
 
-use crate::{Evidence, Question, Rule, Severity, Sink, words};
+use crate::{Evidence, Question, Rule, Severity, Sink, legacy, words};
 
 pub(crate) const RULE: Rule = Rule {
     id: "FL-X005",
@@ -45,6 +45,8 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
                 users,
                 eco_format!("{} fetches `{url}` at every reconcile", words::list(&names)),
             )
+            .key(legacy::names(&names))
+            .key(url)
             .at(span);
         if !pinned {
             report = report.severity(Severity::Warning).detail(

@@ -5,7 +5,7 @@ use link::Linked;
 use model::{Component, Problem};
 use yaml::{Node, Span, Value};
 
-use crate::{Evidence, Question, Rule, Severity, Sink, words};
+use crate::{Evidence, Question, Rule, Severity, Sink, legacy, words};
 
 pub(crate) const RULE: Rule = Rule {
     id: "FL-X003",
@@ -44,7 +44,9 @@ fn gap(linked: &Linked<'_>, what: &str, places: &[(usize, Span)], sink: &mut Sin
     components.dedup();
     let names = words::components(linked, &components);
     let message = eco_format!("not modelled in {names}: {what}");
-    let mut report = sink.report(components, message);
+    let mut report = sink
+        .report(components.iter().copied(), message)
+        .key(legacy::x003_gap(linked, &components, what));
     if let Some((_, span)) = places.first() {
         report = report.at(*span);
     }
@@ -73,7 +75,9 @@ fn unknown_values(linked: &Linked<'_>, sink: &mut Sink<'_>) {
         words::count(found.len(), "component"),
         if total == 1 { "is" } else { "are" }
     );
-    let mut report = sink.report(found.iter().map(|(at, ..)| *at), message);
+    let mut report = sink
+        .report(found.iter().map(|(at, ..)| *at), message)
+        .key(legacy::x003_values(total, found.len()));
     for (at, number, span) in found.iter().take(LISTED) {
         let clause: EcoString = eco_format!(
             "{} of `{}`",

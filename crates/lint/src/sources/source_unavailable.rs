@@ -7,7 +7,7 @@ use link::Linked;
 use model::{Artifact, Component, ComponentKind, Fault, Problem, SourceKey};
 use yaml::Span;
 
-use crate::{Evidence, Question, Rule, Severity, Sink, words};
+use crate::{Evidence, Question, Rule, Severity, Sink, legacy, words};
 
 pub(crate) const RULE: Rule = Rule {
     id: "FL-X001",
@@ -98,11 +98,16 @@ fn remote_bases(linked: &Linked<'_>, sink: &mut Sink<'_>) {
     }
     for ((span, reason), users) in absent {
         let names = names(linked, &users);
-        sink.report(users, eco_format!("{names} cannot be built: {reason}"))
-            .severity(Severity::Error)
-            .at(span)
-            .help(WRITE_ANOTHER)
-            .done();
+        sink.report(
+            users.iter().copied(),
+            eco_format!("{names} cannot be built: {reason}"),
+        )
+        .key(legacy::components(linked, &users))
+        .key(legacy::quoted_in(reason))
+        .severity(Severity::Error)
+        .at(span)
+        .help(WRITE_ANOTHER)
+        .done();
     }
 }
 
@@ -156,7 +161,9 @@ fn no_files(linked: &Linked<'_>, sink: &mut Sink<'_>, source: Source<'_>, reason
         shown(source.key),
         names(linked, &users)
     );
-    sink.report(users, message)
+    sink.report(users.iter().copied(), message)
+        .key(source.key)
+        .key(legacy::components(linked, &users))
         .severity(Severity::Error)
         .at(source.span)
         .detail(reason.clone())
@@ -219,7 +226,9 @@ fn no_chart(
     let mut places = places.iter();
     let first = places.next().map_or(Span::NONE, |(_, span)| *span);
     let mut report = sink
-        .report(users, message)
+        .report(users.iter().copied(), message)
+        .key(source.key)
+        .key(legacy::x001_chart(linked, &users, reason))
         .severity(Severity::Error)
         .at(first);
     for (at, span) in places {
@@ -249,7 +258,11 @@ fn not_given(linked: &Linked<'_>, sink: &mut Sink<'_>, gaps: &[Gap<'_>]) {
             "{source_name} did not give what it is asked for, so {names} could not be rendered"
         ),
     };
-    let mut report = sink.report(users, message).at(source.span);
+    let mut report = sink
+        .report(users.iter().copied(), message)
+        .key(source.key)
+        .key(legacy::components(linked, &users))
+        .at(source.span);
     for gap in gaps {
         if gap.of_files {
             report = report.detail(gap.reason.clone());
@@ -273,7 +286,10 @@ fn nobody_gave(linked: &Linked<'_>, sink: &mut Sink<'_>, reason: &EcoString, gap
         names(linked, &users)
     );
     let first = sources.first().map_or(Span::NONE, |source| source.span);
-    let mut report = sink.report(users, message).at(first);
+    let mut report = sink
+        .report(users.iter().copied(), message)
+        .key(legacy::x001_shared(linked, &users, reason, sources.len()))
+        .at(first);
     for source in sources {
         let text = eco_format!("{} is asked for it", shown(source.key));
         report = report.detail_at(text, source.span);

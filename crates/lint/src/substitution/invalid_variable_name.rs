@@ -4,7 +4,7 @@ use ecow::eco_format;
 use link::Linked;
 use model::Problem;
 
-use crate::{Evidence, Question, Rule, Severity, Sink};
+use crate::{Evidence, Question, Rule, Severity, Sink, legacy};
 
 pub(crate) const RULE: Rule = Rule {
     id: "FL-S006",
@@ -33,7 +33,7 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
                 eco_format!(
                     "`{name}` in `{provider}` is no variable name: `{component}` cannot be built"
                 ),
-            )
+            ).key(legacy::s006(name, provider, &component))
             .at(*span)
             .detail(
                 "every key counts, used or not: letters, digits and `_`, not beginning with a digit",

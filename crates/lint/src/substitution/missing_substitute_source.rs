@@ -7,7 +7,7 @@ use link::{Cause, Import, Item, Linked, Place, Supply};
 use yaml::Span;
 
 use crate::suggest::nearest;
-use crate::{Evidence, External, Question, Rule, Severity, Sink, words};
+use crate::{Evidence, External, Question, Rule, Severity, Sink, legacy, words};
 
 pub(crate) const RULE: Rule = Rule {
     id: "FL-S002",
@@ -66,6 +66,8 @@ fn report(linked: &Linked<'_>, at: &[usize], imports: &[&Import], sink: &mut Sin
                 if users.len() == 1 { "reads" } else { "read" }
             ),
         )
+        .key(legacy::quoted_in(&import.place.item))
+        .key(legacy::names(&users))
         .at(import.span)
         .detail(match users.len() {
             1 => "without it the Kustomization is not built, and nothing of it is applied",

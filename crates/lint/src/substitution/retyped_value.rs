@@ -9,7 +9,7 @@ use model::{Component, Identity, Problem};
 use yaml::{Node, Span, Tag};
 
 use super::position::{Needs, needs};
-use crate::{Evidence, Question, Rule, Severity, Sink, words};
+use crate::{Evidence, Question, Rule, Severity, Sink, legacy, words};
 
 pub(crate) const RULE: Rule = Rule {
     id: "FL-S003",
@@ -180,7 +180,7 @@ fn report(
             shown(retyped),
             first_line(retyped.written),
         ),
-    )
+    ).key(&retyped.field).key(retyped.object).key(linked.name(at)).key(legacy::names(retyped.text.filter(|text| !text.is_empty()))).key(legacy::names([first_line(retyped.written)]))
     .severity(severity)
     .object(retyped.object)
     .at(retyped.span)
@@ -241,7 +241,7 @@ fn substitute_values(
                     words::object(&object.identity),
                     linked.name(at)
                 ),
-            )
+            ).key(eco_format!("spec.postBuild.substitute.{name}")).key(&object.identity).key(linked.name(at))
             .severity(Severity::Error)
             .object(&object.identity)
             .at(value.span)

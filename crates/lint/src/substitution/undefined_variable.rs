@@ -8,7 +8,7 @@ use model::{Component, Identity, Problem, Spec};
 use yaml::{Node, Span};
 
 use crate::suggest::nearest;
-use crate::{Evidence, External, Question, Rule, Severity, Sink, words};
+use crate::{Evidence, External, Question, Rule, Severity, Sink, legacy, words};
 
 pub(crate) const RULE: Rule = Rule {
     id: "FL-S001",
@@ -88,6 +88,9 @@ fn report(
     };
     let mut report = sink
         .report([at], message)
+        .key(eco_format!("${{{variable}}}"))
+        .key(first.object)
+        .key(&name)
         .severity(severity)
         .object(first.object)
         .at(first.span)
@@ -168,7 +171,7 @@ fn default_in_definition(linked: &Linked<'_>, at: usize, problem: &Problem, sink
         words::object(object),
         linked.name(at)
     );
-    sink.report([at], message)
+    sink.report([at], message).key(legacy::s001_default(expression, object, text, &linked.name(at)))
         .severity(Severity::Warning)
         .object(object)
         .at(*span)

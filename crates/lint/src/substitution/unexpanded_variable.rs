@@ -7,7 +7,7 @@ use link::Linked;
 use model::{Component, Identity, Object, Problem, Spec};
 use yaml::{Node, Span, Value};
 
-use crate::{Evidence, Question, Rule, Severity, Sink, words};
+use crate::{Evidence, Question, Rule, Severity, Sink, legacy, words};
 
 pub(crate) const RULE: Rule = Rule {
     id: "FL-S004",
@@ -167,6 +167,9 @@ fn report(
                 words::object(first.object),
             ),
         )
+        .key(legacy::names(&shown))
+        .key(first.object)
+        .key(&component)
         .object(first.object)
         .at(first.span);
     report = match no_variables {

@@ -4,7 +4,7 @@ use ecow::eco_format;
 use link::Linked;
 use model::Problem;
 
-use crate::{Evidence, Question, Rule, Severity, Sink, words};
+use crate::{Evidence, Question, Rule, Severity, Sink, legacy, words};
 
 pub(crate) const RULE: Rule = Rule {
     id: "FL-S005",
@@ -37,6 +37,7 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
                         linked.name(at)
                     ),
                 )
+                .key(legacy::s005(expression, object, &linked.name(at)))
                 .object(object)
                 .at(*span)
                 .detail(eco_format!(

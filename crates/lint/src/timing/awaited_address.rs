@@ -53,7 +53,7 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
                 words::object(&service.identity),
                 words::duration(spec.effective_timeout())
             );
-            sink.report([at], message)
+            sink.report([at], message).key(linked.name(at)).key(&service.identity)
                 .object(&service.identity)
                 .at(field_span(component, &["spec", "chart", "spec", "chart"]))
                 .help(

@@ -3,7 +3,7 @@
 use ecow::eco_format;
 use link::Linked;
 
-use crate::{Evidence, Question, Rule, Severity, Sink, words};
+use crate::{Evidence, Question, Rule, Severity, Sink, legacy, words};
 
 pub(crate) const RULE: Rule = Rule {
     id: "FL-T100",
@@ -36,7 +36,10 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
         None => eco_format!("nothing limits how long a bootstrap can take; {limit} are allowed"),
     };
     let last = timing.chain.last().and_then(|step| step.component);
-    let mut report = sink.report(last, message).at(budget.span);
+    let mut report = sink
+        .report(last, message)
+        .key(legacy::t100(timing, allowed))
+        .at(budget.span);
     let mut steps: Vec<_> = timing.chain.iter().filter(|step| step.added > 0).collect();
     steps.sort_by_key(|step| std::cmp::Reverse(step.added));
     for step in steps.into_iter().take(3) {

@@ -22,7 +22,9 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
     let steps: Vec<&Contribution> = timing.chain.iter().filter(|step| step.added > 0).collect();
     let components = steps.iter().filter_map(|step| step.component);
     let last = timing.chain.last().and_then(|step| step.component);
-    let mut report = sink.report(last.into_iter().chain(components), message(linked, timing));
+    let mut report = sink
+        .report(last.into_iter().chain(components), message(linked, timing))
+        .key(last.map(|at| linked.name(at)).unwrap_or_default());
     let place = steps
         .iter()
         .max_by_key(|step| step.added)

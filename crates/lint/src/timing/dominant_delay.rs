@@ -54,7 +54,9 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
             words::duration(timing.critical)
         );
         let longest = of(component).max_by_key(|step| step.added);
-        let mut report = sink.report([component], message);
+        let mut report = sink
+            .report([component], message)
+            .key(linked.name(component));
         if let Some(span) = longest.and_then(|step| step.span) {
             report = report.at(span);
         }

@@ -8,7 +8,7 @@ use model::{ComponentKind, Spec};
 
 use super::dependency::{self, Edge};
 use crate::gather::Habit;
-use crate::{Evidence, Question, Rule, Severity, Sink, words};
+use crate::{Evidence, FindingKey, Question, Rule, Severity, Sink, words};
 
 pub(crate) const RULE: Rule = Rule {
     id: "FL-T006",
@@ -27,6 +27,7 @@ pub(crate) const HABIT: Habit = Habit {
         let maker = finding.components.get(1)?;
         Some(eco_format!("{maker} {:?}", finding.severity))
     },
+    key: |finding| FindingKey::new(finding.components.get(1)),
     message: |number, finding| {
         let maker = finding.components.get(1).map(ToString::to_string);
         eco_format!(
@@ -82,7 +83,11 @@ fn report(
         "nothing makes `{name}` wait for `{other}`, which makes what it needs: it works by failing and retrying"
     );
     let worst = found.iter().filter_map(|found| found.penalty.worst).max();
-    let mut report = sink.report([needy, maker], message).at(first.span);
+    let mut report = sink
+        .report([needy, maker], message)
+        .key(&name)
+        .key(&other)
+        .at(first.span);
     // A dependency, once ready, is noticed no sooner.
     if worst.is_some_and(|worst| worst <= linked.controllers.requeue) {
         report = report.severity(Severity::Info);

@@ -5,7 +5,7 @@ use link::{Cause, Import, Linked, Target};
 use rustc_hash::FxHashSet;
 use yaml::Span;
 
-use crate::{Evidence, Question, Rule, Severity, Sink, words};
+use crate::{Evidence, FindingKey, Question, Rule, Severity, Sink, words};
 
 pub(crate) const RULE: Rule = Rule {
     id: "FL-T005",
@@ -59,6 +59,9 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
         };
         let report = sink
             .report([import.component, *on], message)
+            .key(&name)
+            .key(&other)
+            .key(FindingKey::new((path.len() == 2).then_some("dependsOn")))
             .at(import.span);
         let between: Vec<_> = path.iter().map(|at| linked.name(*at)).collect();
         let report = match between.get(1..between.len().saturating_sub(1)) {

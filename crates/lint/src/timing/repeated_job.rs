@@ -44,7 +44,11 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
                 linked.name(at),
                 words::duration(interval)
             );
-            let report = sink.report([at], message).object(&object.identity);
+            let report = sink
+                .report([at], message)
+                .key(&object.identity)
+                .key(linked.name(at))
+                .object(&object.identity);
             let report = match stays <= MISSED && is_waited_for(spec, object) {
                 true => report.detail(
                     "it is waited for, and may be gone before it is seen to be complete: the wait then fails",

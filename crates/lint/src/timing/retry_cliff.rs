@@ -38,7 +38,11 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
             words::duration(interval)
         );
         let span = field_span(component, &["spec", "interval"]);
-        let report = sink.report([at], message).at(span);
+        let report = sink
+            .report([at], message)
+            .key(linked.name(at))
+            .key("retryInterval")
+            .at(span);
         let report = match dependency::insert_before(component, "interval", "retryInterval: 1m") {
             Some((span, text)) => report.fix(span, text),
             None => report,
@@ -53,6 +57,7 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
 pub(crate) const HABIT: Habit = Habit {
     rule: RULE.id,
     alike: |_| Some(EcoString::new()),
+    key: |_| "retryInterval".into(),
     message: |number, _| {
         eco_format!(
             "{number} Kustomizations have no `retryInterval` and an interval of {} or more: after a \

@@ -8,7 +8,7 @@ use model::{ComponentKind, Object};
 use yaml::Span;
 
 use super::dependency;
-use crate::{Evidence, Question, Rule, Severity, Sink, words};
+use crate::{Evidence, FindingKey, Question, Rule, Severity, Sink, words};
 
 pub(crate) const RULE: Rule = Rule {
     id: "FL-T010",
@@ -122,8 +122,16 @@ fn report(linked: &Linked<'_>, maker: usize, object: &Object, reads: &[Read], si
          may be used until the next interval",
         linked.name(maker)
     );
+    let only_reader = (reads.len() == 1).then(|| linked.name(first.reader));
+    let source = match places.len() {
+        0 | 1 => FindingKey::from(&object.identity),
+        _ => FindingKey::from(&object.identity.name),
+    };
     let mut report = sink
         .report(readers.iter().copied().chain([maker]), message)
+        .key(FindingKey::new(only_reader))
+        .key(source)
+        .key(linked.name(maker))
         .object(&object.identity)
         .at(first.span);
     for read in reads.iter().skip(1) {

@@ -8,7 +8,7 @@ use model::{Component, Spec};
 use yaml::Span;
 
 use crate::gather::Habit;
-use crate::{Evidence, Question, Rule, Severity, Sink, words};
+use crate::{Evidence, Question, Rule, Severity, Sink, legacy, words};
 
 pub(crate) const RULE: Rule = Rule {
     id: "FL-T008",
@@ -29,6 +29,7 @@ const TOLERANCE: u64 = 120_000_000_000;
 pub(crate) const HABIT: Habit = Habit {
     rule: RULE.id,
     alike: |finding| finding.help.is_some().then(EcoString::new),
+    key: |_| legacy::t008_group(),
     message: |number, _| {
         eco_format!(
             "{number} timeouts are shorter than what their Kustomizations wait for can take"
@@ -96,7 +97,7 @@ fn too_short(linked: &Linked<'_>, span: Span, alike: &[Inversion], sink: &mut Si
         eco_format!("`{name}` stops waiting after {timeout}, while {on} can take {takes}");
     let parents = alike.iter().map(|one| one.parent);
     let mut report = sink
-        .report(parents.chain(inversion.component), message)
+        .report(parents.chain(inversion.component), message).key(&name).key(legacy::quoted_in(&on))
         .at(span)
         .detail(eco_format!(
             "`{name}` then is not ready although nothing is wrong, and starts again at its retry interval"
@@ -139,6 +140,7 @@ fn report_long(
     components: &[usize],
     sink: &mut Sink<'_>,
 ) {
+    let key = legacy::t008_long(linked, components, timeout, interval);
     let (timeout, interval) = (words::duration(timeout), words::duration(interval));
     let message = match components {
         [one] => eco_format!(
@@ -153,6 +155,7 @@ fn report_long(
         ),
     };
     sink.report(components.iter().copied(), message)
+        .key(key)
         .severity(Severity::Info)
         .at(span)
         .done();

@@ -220,6 +220,8 @@ fn report(linked: &Linked<'_>, one: &Unjustified<'_>, sink: &mut Sink<'_>) {
         eco_format!("`{name}` depends on `{other}`, but nothing it applies needs anything of it");
     let mut report = sink
         .report([one.import.component, one.on], message)
+        .key(&name)
+        .key(&other)
         .at(one.import.span);
     report = report.detail(match one.saving {
         0 => "a bootstrap would be no shorter without it".into(),

@@ -37,6 +37,8 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
         );
         let mut report = sink
             .report([import.component, on], message)
+            .key(&name)
+            .key(&other)
             .at(import.span)
             .detail_at(linked.demand(first), first.span);
         for maker in distinct(needs.iter().map(|(_, how)| how.clone()))

@@ -4,7 +4,7 @@ use ecow::{EcoString, eco_format};
 use link::{Linked, Workers};
 use model::ComponentKind;
 
-use crate::{Evidence, Question, Rule, Severity, Sink, words};
+use crate::{Evidence, Question, Rule, Severity, Sink, legacy, words};
 
 pub(crate) const RULE: Rule = Rule {
     id: "FL-T003",
@@ -29,7 +29,7 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
             .filter(|(_, component)| component.key.kind == pool.kind)
             .map(|(at, _)| at)
             .next();
-        let mut report = sink.report(first, message(pool));
+        let mut report = sink.report(first, message(pool)).key(legacy::t003(pool));
         if pool.held > 0 {
             report = report.detail(eco_format!(
                 "at once, {} can keep a worker and wait for others that need one",

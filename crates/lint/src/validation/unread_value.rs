@@ -6,7 +6,7 @@ use model::Problem;
 use yaml::Span;
 
 use crate::suggest::nearest;
-use crate::{Evidence, Question, Rule, Severity, Sink, words};
+use crate::{Evidence, Question, Rule, Severity, Sink, legacy, words};
 
 pub(crate) const RULE: Rule = Rule {
     id: "FL-V011",
@@ -48,6 +48,8 @@ fn look(
                 words::list(&names)
             ),
         )
+        .key(linked.name(at))
+        .key(legacy::names(&names))
         .at(*span);
     for (key, span) in keys.iter().skip(1) {
         report = report.detail_at(eco_format!("`{key}`"), *span);

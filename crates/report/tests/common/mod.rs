@@ -102,6 +102,7 @@ pub fn finding(entrypoint: &str, severity: Severity, span: Span) -> Finding {
         help: Some("write `name: infrastructure`".into()),
         fix: vec![],
         external: None,
+        key: lint::FindingKey::default(),
     }
 }
 
