@@ -1,6 +1,7 @@
-//! Walks every entrypoint of every repository of a corpus and prints what was
-//! found: `cargo run --release -p fluxlint-flux --example walk -- SHARED [NAME]`,
-//! where `SHARED/corpus/repos.yaml` names archives and entrypoints.
+//! Renders every repository of a corpus and prints a summary.
+//!
+//! Run `cargo run --release -p fluxlint-flux --example walk -- SHARED [NAME]`, where
+//! `SHARED/corpus/repos.yaml` lists archives and entrypoints.
 
 use std::collections::BTreeMap;
 use std::path::Path;

@@ -1,4 +1,4 @@
-//! Which APIs the clusters of a world serve, as charts may ask.
+//! The APIs that each cluster serves, for Helm's `.Capabilities`.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -11,11 +11,11 @@ use rustc_hash::FxHashMap;
 
 use crate::Settings;
 
-/// The release of Helm that helm-controller has in it.
+/// The Helm version embedded in helm-controller.
 const HELM: &str = "v4.2.1";
 
-/// What the cluster of a name serves: Kubernetes' own APIs, and those of all
-/// definitions that anything in it brings, whatever the order.
+/// The APIs of each cluster: the built-in ones and those that any component registers,
+/// regardless of apply order.
 pub(crate) struct Apis {
     kubernetes: EcoString,
     own: Vec<String>,
@@ -23,7 +23,7 @@ pub(crate) struct Apis {
 }
 
 impl Apis {
-    /// Those of Kubernetes, at the release that an entrypoint's cluster has.
+    /// Starts with the built-in APIs of the entrypoint's Kubernetes version.
     pub fn new(settings: &Settings, entrypoint: &str) -> Self {
         let told = |path: &str| {
             let mut versions = settings.kube_versions.iter();
@@ -50,7 +50,7 @@ impl Apis {
         }
     }
 
-    /// Adds what definitions bring to a cluster.
+    /// Registers additional APIs in a cluster.
     pub fn add(&mut self, cluster: &EcoString, brought: &[String]) {
         if brought.is_empty() {
             return;
@@ -61,7 +61,7 @@ impl Apis {
             .extend(brought.iter().cloned());
     }
 
-    /// What a chart sees of a cluster; the same again when nothing changed.
+    /// Returns the cluster's capabilities, reusing `before` if they are unchanged.
     pub fn capabilities(
         &self,
         cluster: &EcoString,
@@ -83,21 +83,21 @@ impl Apis {
     }
 }
 
-/// What a release asked its cluster for.
+/// A chart's queries to `.Capabilities.APIVersions` during a render.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) enum Asked {
-    /// For nothing.
+    /// No queries.
     #[default]
     Nothing,
-    /// Whether it serves these.
+    /// The chart tested for these APIs.
     Single(BTreeSet<String>),
-    /// For all that it serves.
+    /// The chart may have read the whole list.
     All,
 }
 
 impl Asked {
-    /// Those of what a chart asked for that are of these groups: which versions and
-    /// kinds there are of them nobody declares.
+    /// Returns the queried APIs that belong to `groups`. The configuration declares only
+    /// groups, so any version and kind in them is assumed to exist.
     pub fn declared(&self, groups: &[Pattern]) -> Vec<String> {
         let Asked::Single(apis) = self else {
             return Vec::new();
@@ -109,7 +109,7 @@ impl Asked {
         apis.iter().filter(is_of).cloned().collect()
     }
 
-    /// Whether a cluster gives the same answers as another.
+    /// Whether the queries have the same results in `a` and `b`.
     pub fn is_answered_alike(&self, a: &helm::Capabilities, b: &helm::Capabilities) -> bool {
         let has =
             |of: &helm::Capabilities, api: &String| of.api_versions.binary_search(api).is_ok();
@@ -122,7 +122,7 @@ impl Asked {
     }
 }
 
-/// What an object makes a cluster serve.
+/// Returns the APIs that a CRD or APIService registers.
 pub(crate) fn brought(object: &Object) -> Vec<String> {
     let identity = &object.identity;
     match (identity.group.as_str(), identity.kind.as_str()) {
@@ -146,7 +146,7 @@ pub(crate) fn brought(object: &Object) -> Vec<String> {
     }
 }
 
-/// `group/version`, and `group/version/Kind`.
+/// Returns `group/version` and, if there is a kind, `group/version/Kind`.
 fn entries(group: &str, version: &str, kind: Option<&str>) -> impl Iterator<Item = String> {
     let version = match group {
         "" => version.to_owned(),

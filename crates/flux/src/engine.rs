@@ -1,4 +1,4 @@
-//! What may stand beside the native renderers.
+//! A hook to compare or replace the native renderers.
 
 use std::sync::Arc;
 
@@ -7,76 +7,77 @@ use kustomize::{Documents, Error, Options, Output};
 use model::{ComponentKey, Object};
 use yaml::Node;
 
-/// Sees what the native renderers are given and what they make of it, and says
-/// what counts. Called from many threads, for a component as often as it is
-/// built.
+/// A render hook. It receives the input and output of a native renderer and returns the output
+/// to use.
+///
+/// Called from multiple threads, each time a component is built.
 pub trait Engine: Send + Sync {
-    /// A build by kustomize.
+    /// Called after a kustomize build.
     fn kustomize(
         &self,
         build: &KustomizeBuild<'_>,
         native: Result<Output, Error>,
     ) -> Result<Output, Error>;
 
-    /// A chart rendered for a release. Errors are Helm's words.
+    /// Called after a chart is rendered. Errors are Helm's messages.
     fn helm(
         &self,
         render: &ChartRender<'_>,
         native: Result<helm::Output, EcoString>,
     ) -> Result<helm::Output, EcoString>;
 
-    /// A HelmRelease, composed.
+    /// Called with the final result of a HelmRelease.
     fn release(&self, _release: &ComposedRelease<'_>) {}
 }
 
-/// What Helm is given.
+/// The inputs of a chart render.
 #[derive(Clone, Copy)]
 pub struct ChartRender<'a> {
-    /// Whose release it is.
+    /// The HelmRelease being rendered.
     pub component: &'a ComponentKey,
-    /// The chart as its source delivers it.
+    /// The chart as served by its source.
     pub chart: &'a helm::Chart,
     /// The release's values, merged.
     pub values: &'a helm::Data,
     /// The release.
     pub release: &'a helm::Release,
-    /// What the cluster can do.
+    /// The cluster's Kubernetes version and APIs.
     pub capabilities: &'a helm::Capabilities,
-    /// Values need not meet the chart's schema.
+    /// Whether schema validation of the values is skipped.
     pub skip_schema: bool,
 }
 
-/// What a HelmRelease is composed of, and what comes out.
+/// The inputs and result of a HelmRelease.
 #[derive(Clone, Copy)]
 pub struct ComposedRelease<'a> {
-    /// Which it is.
+    /// The key of the HelmRelease.
     pub component: &'a ComponentKey,
     /// The HelmRelease.
     pub object: &'a Node,
-    /// Its chart, with the default values and the version that it has there.
+    /// The chart, with `valuesFiles` and build metadata applied.
     pub chart: &'a helm::Chart,
-    /// For each entry of `valuesFrom` the rendered object it names; `None` where
-    /// there is none, though something else may stand for it.
+    /// The rendered object for each entry of `valuesFrom`. `None` if it is missing, external or
+    /// created at run time.
     pub values: &'a [Option<Arc<Object>>],
-    /// What the cluster can do.
+    /// The cluster's Kubernetes version and APIs.
     pub capabilities: &'a helm::Capabilities,
-    /// The controller has Helm 3's defaults.
+    /// Whether the controller uses Helm 3 defaults.
     pub helm3: bool,
-    /// What it applies, or why Flux refuses it, or why that is not known.
+    /// The objects to apply, or the reason why the release fails or cannot be rendered.
     pub objects: Result<&'a [Arc<Object>], &'a str>,
 }
 
-/// What kustomize is given.
+/// The inputs of a kustomize build.
 #[derive(Clone, Copy)]
 pub struct KustomizeBuild<'a> {
-    /// Whose build it is.
+    /// The Kustomization being built.
     pub component: &'a ComponentKey,
-    /// The artifact, its encrypted files as the controller's key makes them.
+    /// The artifact, with markers in place of encrypted inputs.
     pub documents: &'a Documents,
     /// The directory to build.
     pub dir: &'a str,
-    /// What stands in place of the directory's kustomization file.
+    /// The kustomization that replaces the directory's own file.
     pub kustomization: &'a Node,
-    /// How it is built.
+    /// The build options.
     pub options: &'a Options,
 }

@@ -1,18 +1,18 @@
-//! Helmfiles: what many a bootstrap installs before it starts Flux.
+//! Reads helmfiles, which many bootstraps use to install releases before Flux.
 
 use kustomize::Documents;
 use model::HelmfileRelease;
 use vfs::Kind;
 use yaml::{Limits, Node};
 
-/// Directories of helmfiles that are run one after the other.
+/// The name of a directory of helmfiles that run in sequence.
 const DIRECTORY: &str = "helmfile.d";
 
-/// The releases that all helmfiles of the repository list. Files that only their own
-/// program can read, for they are templates of more than texts, list none.
+/// Returns the releases of all helmfiles. Files that are not valid YAML before templating are
+/// skipped.
 pub(crate) fn releases(documents: &Documents) -> Vec<HelmfileRelease> {
     let mut files = Vec::new();
-    // What cannot be listed holds nothing to tell of.
+    // An unreadable directory is treated as empty.
     let _ = documents.tree().walk("", &mut |path, kind| {
         let name = path.rsplit('/').next().unwrap_or(path);
         match kind {
@@ -52,7 +52,6 @@ fn read(documents: &Documents, path: &str) -> Vec<HelmfileRelease> {
 
 fn release(node: &Node) -> Option<HelmfileRelease> {
     let text = |key: &str| node.str_at(&[key]);
-    // What is switched off is no promise.
     if node.get("installed").and_then(Node::as_bool) == Some(false) {
         return None;
     }

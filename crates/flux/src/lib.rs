@@ -1,4 +1,11 @@
-//! Flux's own objects: build one Kustomization, substitute, walk from the entrypoints.
+//! Renders a repository the way the Flux controllers do.
+//!
+//! Start at [`render`]. It discovers the entrypoints and walks each one, building every
+//! *component* (a Kustomization or HelmRelease) until nothing changes. External sources are
+//! resolved through [`Mirror`].
+//!
+//! A value that cannot be read from the repository, such as a SOPS-encrypted one, is
+//! represented by a *marker* string (see [`yaml::unknown`]).
 
 mod apis;
 mod artifact_generator;

@@ -1,25 +1,24 @@
-//! Which Flux release a world is judged by, and what depends on it.
+//! The Flux version of an entrypoint, and the behaviour that depends on it.
 
 use ecow::{EcoString, eco_format};
 
-/// The newest Flux release known here; kustomize-controller 1.9.
+/// The newest supported Flux version, which has kustomize-controller 1.9.
 pub(crate) const NEWEST: &str = "2.9";
 
-/// The first release whose controllers fail on undefined variables unless told
-/// otherwise.
+/// The first version that fails on undefined variables by default.
 const STRICT_SINCE: (u32, u32) = (2, 9);
 
-/// What a repository's own objects say about its Flux.
+/// The configured or detected Flux version and feature gates.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct FluxHints {
-    /// The release, possibly a range.
+    /// The version, possibly a range.
     pub version: Option<EcoString>,
     /// The feature gate `StrictPostBuildSubstitutions`.
     pub strict: Option<bool>,
 }
 
 impl FluxHints {
-    /// Takes over what is not known yet.
+    /// Fills unset fields from `other`.
     pub fn or(&mut self, other: &FluxHints) {
         self.version = self.version.take().or_else(|| other.version.clone());
         self.strict = self.strict.or(other.strict);
@@ -33,16 +32,16 @@ pub(crate) fn is_strict(hints: &FluxHints) -> bool {
         .unwrap_or_else(|| major_minor(hints.version.as_deref()) >= STRICT_SINCE)
 }
 
-/// The first release whose helm-controller has Helm 4 in it.
+/// The first version whose helm-controller uses Helm 4.
 const HELM4_SINCE: (u32, u32) = (2, 8);
 
-/// Whether helm-controller does by default what Helm 3 does.
+/// Whether helm-controller uses Helm 3 defaults.
 pub(crate) fn has_helm3(hints: &FluxHints) -> bool {
     major_minor(hints.version.as_deref()) < HELM4_SINCE
 }
 
-/// The release in the form findings show: as the repository says it, the newest
-/// one where it says nothing exact.
+/// Returns the version to report: the specified one, or [`NEWEST`] if no minor version is
+/// specified.
 pub(crate) fn shown(hints: &FluxHints) -> EcoString {
     match hints.version.as_deref() {
         Some(version) if parse(version).is_some() => version.trim_start_matches('v').into(),
@@ -50,7 +49,7 @@ pub(crate) fn shown(hints: &FluxHints) -> EcoString {
     }
 }
 
-/// Why that release, in a sentence.
+/// Explains the choice of version.
 pub(crate) fn reason(hints: &FluxHints) -> EcoString {
     match hints.version.as_deref() {
         Some(version) if parse(version).is_some() => {
@@ -66,7 +65,7 @@ pub(crate) fn reason(hints: &FluxHints) -> EcoString {
     }
 }
 
-/// Whether a version names one minor release.
+/// Whether `version` identifies a single minor version.
 pub(crate) fn is_exact(version: &str) -> bool {
     parse(version).is_some()
 }
@@ -78,8 +77,8 @@ fn major_minor(version: Option<&str>) -> (u32, u32) {
         .unwrap_or(STRICT_SINCE)
 }
 
-/// The first two numbers of `2.6`, `v2.6.1` or `2.6.x`. `None` for a range over
-/// minor releases.
+/// Parses the major and minor version of `2.6`, `v2.6.1` or `2.6.x`. Returns `None` for a range
+/// of minor versions.
 fn parse(version: &str) -> Option<(u32, u32)> {
     let mut parts = version.trim_start_matches('v').split('.');
     let major = parts.next()?.parse().ok()?;

@@ -1,4 +1,4 @@
-//! What the walk is told from outside the repository.
+//! Settings for rendering a repository.
 
 use std::sync::Arc;
 
@@ -11,49 +11,42 @@ use yaml::Span;
 use crate::engine::Engine;
 use crate::mirror::Mirror;
 
-/// What the walk is told: by `.fluxlint.yaml`, by flags, by the place the
-/// repository was read from.
+/// Render settings, from `.fluxlint.yaml`, command-line flags and the repository's origin.
 #[derive(Clone, Default)]
 pub struct Settings {
-    /// Directories to start from; none means: find them.
+    /// The entrypoint directories. If empty, they are discovered.
     pub entrypoints: Vec<EcoString>,
-    /// The named entrypoints are only some of the repository's: what none of
-    /// them reaches, another may.
+    /// Whether `entrypoints` is only a subset. Disables the search for unreached manifests.
     pub partial: bool,
-    /// Sources that deliver this repository, besides the bootstrap's own.
+    /// Sources that point to this repository, in addition to the bootstrap source.
     pub repo_source: Vec<RepoSource>,
-    /// Addresses of this repository: a source with one of them is this
-    /// repository.
+    /// URLs of this repository. Sources with one of them resolve to the local tree.
     pub repo_urls: Vec<EcoString>,
     /// `externals.substitutions`.
     pub substitutions: Vec<ExternalSubstitution>,
     /// `externals.secrets`.
     pub secrets: Vec<ExternalSecret>,
-    /// `externals.crdGroups`: groups whose APIs the cluster has, in whatever
-    /// version.
+    /// `externals.crdGroups`: API groups that the cluster is assumed to serve, in any version.
     pub crd_groups: Vec<Pattern>,
-    /// The Kubernetes release of each entrypoint, when told; an empty path
-    /// stands for all others.
+    /// The configured Kubernetes version by entrypoint. An empty path sets the default.
     pub kube_versions: Vec<(EcoString, EcoString)>,
-    /// Whether undefined variables fail a component; decided by the Flux
-    /// release when not told.
+    /// Whether undefined variables fail a component. The default depends on the Flux version.
     pub strict_substitution: Option<bool>,
-    /// Whether the controllers refuse remote bases.
+    /// Whether kustomize-controller runs with `--no-remote-bases`.
     pub no_remote_bases: bool,
-    /// Trees that stand for a source's content.
+    /// Local replacements for the content of sources.
     pub overrides: Vec<SourceOverride>,
-    /// Where the content of other sources and remote bases is looked up, in
-    /// order.
+    /// Providers of external sources and remote bases, in lookup order.
     pub mirrors: Vec<Arc<dyn Mirror>>,
-    /// The Flux release, when told.
+    /// The configured Flux version.
     pub flux_version: Option<EcoString>,
-    /// What stands beside the native renderers, if anything.
+    /// A hook that can inspect or replace the output of the native renderers.
     pub engine: Option<Arc<dyn Engine>>,
 }
 
 impl Settings {
-    /// What the configuration says. Trees are left to who can open them:
-    /// [`Settings::overrides`] and [`Settings::mirrors`] stay empty.
+    /// Creates settings from the configuration. The caller must fill in [`Settings::overrides`]
+    /// and [`Settings::mirrors`], which need file system access.
     pub fn from_config(config: &Config) -> Self {
         let substitutions = config.externals.substitutions.iter().map(|entry| {
             let variables = entry.variables.0.iter().map(|(name, value)| {
@@ -125,11 +118,11 @@ pub struct ExternalSubstitution {
     pub kind: EcoString,
     /// Name.
     pub name: EcoString,
-    /// Namespace; empty stands for any.
+    /// Namespace; empty matches any.
     pub namespace: EcoString,
-    /// Its variables; without a value the variable is *Unknown*.
+    /// The variables. `None` is an unknown value.
     pub variables: Vec<(EcoString, Option<EcoString>)>,
-    /// Where the entry is written.
+    /// The location of the entry in the configuration.
     pub span: Span,
 }
 
@@ -140,21 +133,20 @@ pub struct ExternalSecret {
     pub namespace: EcoString,
     /// Its name.
     pub name: EcoString,
-    /// The keys it is known to hold; `None` stands for any.
+    /// Its keys, or `None` if it may have any.
     pub keys: Option<Vec<EcoString>>,
 }
 
-/// A tree that stands for the content of a source.
+/// A tree that replaces the content of a source.
 #[derive(Clone)]
 pub struct SourceOverride {
-    /// The source; an empty namespace stands for any.
+    /// The source. An empty namespace matches any.
     pub source: SourceKey,
-    /// What it holds.
+    /// The replacement content.
     pub tree: Tree,
 }
 
-/// Something that happened during the walk, for a progress display. Called from
-/// many threads.
+/// A progress event. Events are emitted from multiple threads.
 #[derive(Clone, Copy, Debug)]
 pub enum Progress<'a> {
     /// The walk of an entrypoint begins.

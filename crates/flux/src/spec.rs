@@ -1,4 +1,4 @@
-//! Flux objects read into [`model::Spec`], every API version.
+//! Parses Flux objects of any API version into [`model::Spec`].
 
 use std::sync::Arc;
 
@@ -16,7 +16,7 @@ pub(crate) const HELM_GROUP: &str = "helm.toolkit.fluxcd.io";
 /// The API group of sources.
 pub(crate) const SOURCE_GROUP: &str = "source.toolkit.fluxcd.io";
 
-/// The key of the component an object defines, if it defines one.
+/// Returns the component key of a Kustomization or HelmRelease.
 pub(crate) fn component_key(object: &Object) -> Option<ComponentKey> {
     let identity = &object.identity;
     let kind = match (identity.group.as_str(), identity.kind.as_str()) {
@@ -31,7 +31,7 @@ pub(crate) fn component_key(object: &Object) -> Option<ComponentKey> {
     })
 }
 
-/// What the Flux object of a component asks for.
+/// Parses the spec of a component.
 pub(crate) fn read(key: &ComponentKey, object: &Node) -> Spec {
     let spec = Reader {
         spec: object.get("spec").unwrap_or(object),
@@ -48,7 +48,7 @@ pub(crate) fn is_suspended(object: &Node) -> bool {
     flag(object.path(&["spec", "suspend"]))
 }
 
-/// The text of a scalar that is not null and not empty.
+/// Returns the text of a scalar, unless it is null or empty.
 pub(crate) fn text(node: Option<&Node>) -> Option<EcoString> {
     let node = node.filter(|node| !node.is_null())?;
     node.text().filter(|text| !text.is_empty()).cloned()
@@ -58,12 +58,12 @@ fn flag(node: Option<&Node>) -> bool {
     node.and_then(Node::as_bool).unwrap_or(false)
 }
 
-/// The items of a list field; nothing for an absent one.
+/// Iterates over an optional list field.
 pub(crate) fn items(node: Option<&Node>) -> impl Iterator<Item = &Node> {
     node.map(Node::items).unwrap_or_default().iter()
 }
 
-/// Reads the spec of a Flux object of a namespace.
+/// A parser for a spec, with the default namespace for its references.
 struct Reader<'a> {
     spec: &'a Node,
     namespace: &'a EcoString,
@@ -153,7 +153,7 @@ impl Reader<'_> {
             .collect()
     }
 
-    /// A reference whose namespace is the object's own by default.
+    /// Parses a reference whose namespace defaults to the object's.
     fn reference(&self, node: &Node, default_kind: &str) -> Reference {
         Reference {
             api_version: text(node.get("apiVersion")),
@@ -164,7 +164,7 @@ impl Reader<'_> {
         }
     }
 
-    /// A reference that has no namespace field: always the object's own.
+    /// Parses a reference that is always in the object's namespace.
     fn local(&self, node: &Node, kind: &str) -> Reference {
         Reference {
             api_version: None,
@@ -175,7 +175,7 @@ impl Reader<'_> {
         }
     }
 
-    /// An entry of `substituteFrom` or `valuesFrom`.
+    /// Parses an entry of `substituteFrom` or `valuesFrom`.
     fn optional_reference(&self, node: &Node) -> SubstituteSource {
         let kind = text(node.get("kind")).unwrap_or_default();
         SubstituteSource {
@@ -206,8 +206,8 @@ impl Reader<'_> {
     }
 }
 
-/// A target of `healthChecks`. The controller looks it up as written: without
-/// a namespace it is a cluster-scoped object.
+/// Parses an entry of `healthChecks`. The controller does not default its namespace, so an
+/// entry without one is cluster-scoped.
 fn health_check(node: &Node) -> Reference {
     Reference {
         api_version: text(node.get("apiVersion")),
@@ -226,7 +226,7 @@ fn health_expression(node: &Node) -> HealthExpression {
     }
 }
 
-/// Where a reference says its name, or where it stands.
+/// Returns the span of a reference's name, or else of the whole reference.
 fn name_span(node: &Node) -> Span {
     match node.get("name") {
         Some(name) if !name.span.is_none() => name.span,
@@ -238,7 +238,7 @@ fn duration_of(node: Option<&Node>) -> Option<Duration> {
     duration(&text(node)?)
 }
 
-/// An object that no file holds.
+/// Constructs a Flux object that has no manifest in the repository.
 pub(crate) fn flux_object(identity: model::Identity, spec: Node) -> Object {
     let span = spec.span;
     let metadata = Node::map([

@@ -1,5 +1,5 @@
-//! Which files builds take in, read off kustomization files: also those of
-//! builds that fail half-way.
+//! Determines the input files of builds from their kustomization files, so that failed builds
+//! are covered too.
 
 use std::sync::Arc;
 
@@ -14,10 +14,10 @@ use yaml::Node;
 use crate::generate::FILE_NAMES;
 use crate::spec::{KUSTOMIZE_GROUP, text};
 
-/// Directories one artifact may be made to name; more is a trick.
+/// Maximum number of directories visited per artifact.
 const MAX_DIRECTORIES: usize = 100_000;
 
-/// The files of one artifact that builds take in.
+/// The files of one artifact that builds read.
 pub(crate) struct Taken {
     documents: Arc<Documents>,
     directories: FxHashSet<EcoString>,
@@ -25,7 +25,7 @@ pub(crate) struct Taken {
 }
 
 impl Taken {
-    /// None yet.
+    /// Creates an empty set.
     pub fn new(documents: Arc<Documents>) -> Self {
         Taken {
             documents,
@@ -34,7 +34,7 @@ impl Taken {
         }
     }
 
-    /// Whether these are the files of an artifact.
+    /// Whether this set belongs to the artifact `documents`.
     pub fn is_of(&self, documents: &Arc<Documents>) -> bool {
         Arc::ptr_eq(&self.documents, documents)
     }
@@ -44,14 +44,14 @@ impl Taken {
         self.documents.probe(path) == Some(Kind::File)
     }
 
-    /// The files, by the paths people know them by.
+    /// Returns the original paths of the files, as shown to users.
     pub fn origins(&self) -> impl Iterator<Item = EcoString> {
         let tree = self.documents.tree();
         self.files.iter().map(|path| tree.origin(path))
     }
 
-    /// Adds what the build of a Flux Kustomization takes in. Where its path
-    /// holds a variable, all that the path may mean counts.
+    /// Adds the inputs of a Flux Kustomization. If its path contains a variable, adds all files
+    /// under the literal prefix.
     pub fn kustomization(&mut self, object: &Node) {
         let path = text(object.path(&["spec", "path"])).unwrap_or_default();
         if let Some((known, _)) = path.split_once("${") {
@@ -70,8 +70,8 @@ impl Taken {
         }
     }
 
-    /// Adds what the Flux Kustomizations take in that lie in files already
-    /// taken in: they would be applied if the build above them did not fail.
+    /// Adds the inputs of Flux Kustomizations defined in the collected files. They would be
+    /// applied if their parent's build succeeded.
     pub fn nested(&mut self) {
         let mut seen = FxHashSet::default();
         loop {
@@ -88,7 +88,7 @@ impl Taken {
         }
     }
 
-    /// Adds what the build of a directory takes in.
+    /// Adds the inputs of a directory's build.
     pub fn directory(&mut self, dir: &str) {
         let mut open = vec![EcoString::from(dir)];
         while let Some(dir) = open.pop() {
@@ -124,7 +124,7 @@ impl Taken {
         })
     }
 
-    /// What a kustomization file names.
+    /// Adds the paths that a kustomization file references.
     fn listed(&mut self, dir: &str, file: &Kustomization, open: &mut Vec<EcoString>) {
         let patches = file.patches.iter().chain(&file.patches_json6902);
         let replacements = file.replacements.iter().filter_map(|source| match source {
@@ -158,10 +158,10 @@ impl Taken {
         }
     }
 
-    /// What Flux lists where there is no kustomization file.
+    /// Adds the paths that Flux includes for a directory without a kustomization file.
     fn generated(&mut self, dir: &str, open: &mut Vec<EcoString>) {
         let tree = self.documents.tree().clone();
-        // What cannot be listed has no files.
+        // An unreadable directory is treated as empty.
         let _ = tree.walk(dir, &mut |path, kind| match kind {
             Kind::File => {
                 if is_yaml(path) {
@@ -180,7 +180,7 @@ impl Taken {
     }
 }
 
-/// The files that a ConfigMap or Secret is made of.
+/// Returns the input files of a ConfigMap or Secret generator.
 fn generated_from(generator: &Generator) -> impl Iterator<Item = &str> {
     let files = generator.files.iter().map(|item| {
         let text = item.text.as_str();
@@ -189,12 +189,12 @@ fn generated_from(generator: &Generator) -> impl Iterator<Item = &str> {
     files.chain(generator.envs.iter().map(|item| item.text.as_str()))
 }
 
-/// Whether a file's name says YAML.
+/// Whether a path has a YAML extension.
 pub(crate) fn is_yaml(path: &str) -> bool {
     path.ends_with(".yaml") || path.ends_with(".yml")
 }
 
-/// The Flux Kustomizations written in a file.
+/// Returns the Flux Kustomizations in a file.
 fn flux_kustomizations(documents: &Documents, file: &str) -> Vec<Node> {
     if !is_yaml(file) {
         return Vec::new();

@@ -1,4 +1,4 @@
-//! Manifests that no entrypoint leads to.
+//! Finds manifests that are not reachable from any entrypoint.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -15,12 +15,10 @@ use yaml::{Node, Span};
 use crate::generate::FILE_NAMES;
 use crate::taken::{Taken, is_yaml};
 
-/// Larger files are no manifests that somebody forgot.
+/// Size in bytes above which a file is not scanned for manifests.
 const MAX_FILE: usize = 1 << 20;
 
-/// Names of directories whose manifests are not meant to be applied from where
-/// they stand: shown, tested, filled in first, applied before Flux is there, or
-/// set aside.
+/// Names of directories whose manifests are not meant to be applied by Flux.
 const APART: [&str; 16] = [
     "archive",
     "archived",
@@ -40,7 +38,7 @@ const APART: [&str; 16] = [
     "tests",
 ];
 
-/// Groups of files that tools other than the API server read.
+/// API groups of configuration files that are not applied to a cluster.
 const TOOLS: [&str; 24] = [
     "apiserver.config.k8s.io",
     "apiserver.k8s.io",
@@ -68,8 +66,7 @@ const TOOLS: [&str; 24] = [
     "viaduct.ai",
 ];
 
-/// Gives each world the manifests of the repository that no world's builds take
-/// in, where its entrypoint is the nearest.
+/// Finds the manifests that no build reads and records them in the nearest entrypoint.
 pub(crate) fn tell(documents: &Arc<Documents>, taken: &[Taken], worlds: &mut [World]) {
     let reached: FxHashSet<EcoString> = taken.iter().flat_map(Taken::origins).collect();
     let visible = |path: &EcoString| taken.iter().any(|taken| taken.holds(path));
@@ -105,11 +102,11 @@ pub(crate) fn tell(documents: &Arc<Documents>, taken: &[Taken], worlds: &mut [Wo
     }
 }
 
-/// YAML files in directories whose manifests are meant to be applied.
+/// Returns the YAML files outside hidden, excluded and chart directories.
 fn candidates(documents: &Documents) -> Vec<EcoString> {
     let tree = documents.tree();
     let mut files = Vec::new();
-    // What cannot be listed holds nothing to tell of.
+    // An unreadable directory is treated as empty.
     let _ = tree.walk("", &mut |path, kind| {
         let name = path.rsplit('/').next().unwrap_or(path);
         match kind {
@@ -127,7 +124,7 @@ fn candidates(documents: &Documents) -> Vec<EcoString> {
     files
 }
 
-/// A file that holds something to apply.
+/// Describes a file, if it contains or lists resources to apply.
 fn look(documents: &Documents, path: &EcoString) -> Option<UnreachedFile> {
     let name = path.rsplit('/').next().unwrap_or(path);
     if FILE_NAMES.contains(&name) {
@@ -157,37 +154,36 @@ fn look(documents: &Documents, path: &EcoString) -> Option<UnreachedFile> {
     })
 }
 
-/// The kind of an object that the API server knows.
+/// Returns an object's kind, unless the object is configuration for another tool.
 fn applied_kind(node: &Node) -> Option<EcoString> {
     let kind = node.str_at(&["kind"])?;
     let group = match node.str_at(&["apiVersion"])?.rsplit_once('/') {
         Some((group, _)) => group,
-        // The core group has one version, and no kubeconfig.
+        // The core group only has `v1`, and `Config` is a kubeconfig.
         None if node.str_at(&["apiVersion"]) == Some("v1") && kind != "Config" => "",
         None => return None,
     };
     (!TOOLS.contains(&group)).then(|| kind.into())
 }
 
-/// The directory of a path; nothing for one in the root.
+/// Returns the parent directory, or `None` at the top level.
 fn parent(path: &str) -> Option<&str> {
     path.rsplit_once('/').map(|(dir, _)| dir)
 }
 
-/// The directories above a path, the nearest first, the root left out.
+/// Returns the ancestors of a path, nearest first and excluding the root.
 fn directories(path: &str) -> impl Iterator<Item = &str> {
     std::iter::successors(parent(path), |dir| parent(dir))
 }
 
-/// The outermost directory of a file below which nothing is reached; the file's
-/// own directory where something is.
+/// Returns a file's outermost ancestor without reached files, or else its parent.
 fn topmost(path: &str, above: &FxHashSet<&str>) -> EcoString {
     let own = parent(path).unwrap_or_default();
     let apart = directories(path).take_while(|dir| !above.contains(dir));
     apart.last().unwrap_or(own).into()
 }
 
-/// The innermost directory that holds all of these files.
+/// Returns the deepest common ancestor of the files.
 fn shared(files: &[UnreachedFile]) -> EcoString {
     let mut paths = files.iter().map(|file| file.path.as_str());
     let mut shared = paths.next().and_then(parent).unwrap_or_default();
@@ -204,7 +200,7 @@ fn is_below(path: &str, dir: &str) -> bool {
         .is_some_and(|rest| rest.starts_with('/'))
 }
 
-/// How many names two paths have in common at their beginning.
+/// Counts the leading segments that two paths share.
 fn common(a: &str, b: &str) -> usize {
     let pairs = a.split('/').zip(b.split('/'));
     pairs.take_while(|(a, b)| a == b).count()

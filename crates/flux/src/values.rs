@@ -1,5 +1,5 @@
-//! ConfigMaps and Secrets that substitution reads: rendered ones, ones that
-//! another object makes at run time, and ones that exist outside the repository.
+//! ConfigMaps and Secrets for `substituteFrom` and `valuesFrom`. They are rendered, created at
+//! run time by a controller, or declared external.
 
 use std::sync::Arc;
 
@@ -12,16 +12,16 @@ use crate::Settings;
 use crate::placed::Placed;
 use crate::spec::text;
 
-/// A ConfigMap or Secret, or what makes one.
+/// A ConfigMap or Secret, or an object from which a controller creates one.
 #[derive(Clone, Debug)]
 pub(crate) struct Provider {
-    /// What it is or makes.
+    /// The resulting ConfigMap or Secret.
     pub target: Target,
-    /// What is known of its content.
+    /// Its content, as far as it is known.
     pub content: Provided,
 }
 
-/// A ConfigMap or Secret by name.
+/// The identity of a ConfigMap or Secret.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct Target {
     /// `ConfigMap` or `Secret`.
@@ -32,26 +32,24 @@ pub(crate) struct Target {
     pub name: EcoString,
 }
 
-/// What is known of the content of a ConfigMap or Secret.
+/// The result of looking up a ConfigMap or Secret.
 #[derive(Clone, Debug)]
 pub(crate) enum Provided {
-    /// The object itself.
+    /// A rendered object.
     Object(Arc<Object>),
-    /// Made at run time by this object, with these keys; `None` when it may have
-    /// any.
+    /// Created at run time from this object, with these keys (`None` if unknown).
     Made(Arc<Object>, Option<Vec<EcoString>>),
     /// The entry of [`Settings::substitutions`] at this index.
     External(usize),
-    /// A Secret that exists outside the repository, with these keys; `None` when
-    /// it may have any.
+    /// A Secret that is declared external, with these keys (`None` if unknown).
     Declared(Option<Vec<EcoString>>),
-    /// Its name is not known, so neither is what provides it.
+    /// The reference contains an unknown value and cannot be resolved.
     Undecided,
     /// Nothing provides it.
     Missing,
 }
 
-/// The same content, as far as substitution sees it.
+/// Compares only the content that affects substitution.
 impl PartialEq for Provided {
     fn eq(&self, other: &Self) -> bool {
         match (self, other) {
@@ -72,7 +70,7 @@ impl PartialEq for Provided {
 }
 
 impl Provider {
-    /// What an object provides, if anything.
+    /// Returns the ConfigMap or Secret that `object` provides, if any.
     pub fn of(object: &Arc<Object>) -> Option<Provider> {
         let identity = &object.identity;
         match (identity.group.as_str(), identity.kind.as_str()) {
@@ -155,7 +153,7 @@ fn sealed_secret(object: &Arc<Object>) -> Provider {
     }
 }
 
-/// Everything a world provides, by cluster and name.
+/// All ConfigMaps and Secrets of an entrypoint, by cluster and name.
 pub(crate) struct Values<'a> {
     settings: &'a Settings,
     known: FxHashMap<Placed<Target>, Provided>,
@@ -169,8 +167,8 @@ impl<'a> Values<'a> {
         }
     }
 
-    /// Adds a provider. Of several, an object wins over what makes one, and else
-    /// the first.
+    /// Adds a provider. A rendered object takes precedence over one created at run time.
+    /// Otherwise the first provider wins.
     pub fn add(&mut self, cluster: &EcoString, provider: &Provider) {
         let at = (cluster.clone(), provider.target.clone());
         let old = self.known.get(&at);
@@ -183,7 +181,7 @@ impl<'a> Values<'a> {
         }
     }
 
-    /// What provides a ConfigMap or Secret to the Flux of a cluster.
+    /// Resolves a `substituteFrom` entry in `cluster`.
     pub fn look_up(&self, cluster: &EcoString, reference: &Reference) -> Provided {
         let target = Target {
             kind: reference.kind.clone(),
@@ -208,7 +206,7 @@ impl<'a> Values<'a> {
         }
     }
 
-    /// What provides a ConfigMap or Secret to the releases of a cluster.
+    /// Resolves a `valuesFrom` entry in `cluster`, falling back to `externals.secrets`.
     pub fn look_up_values(&self, cluster: &EcoString, reference: &Reference) -> Provided {
         let found = self.look_up(cluster, reference);
         if found != Provided::Missing || reference.kind != "Secret" {

@@ -1,32 +1,30 @@
-//! Which of a chart's versions a release gets.
+//! Selects a chart version or OCI tag for a version constraint.
 
 use ecow::EcoString;
 use helm::semver::{Constraint, Version};
 
-/// The version of a chart in an HTTP repository that a text asks for: the one
-/// written so, else the highest that satisfies it as a range. Nothing asks for
-/// the highest that is no prerelease.
+/// Selects a chart version in an HTTP repository: an exact match, or else the highest in the
+/// range. An empty constraint selects the highest stable version.
 pub fn of_repository(versions: &[EcoString], asked: &str) -> Option<EcoString> {
     best(versions, asked, |version| {
         is_strict(version.trim_start_matches('v'))
     })
 }
 
-/// The version of a chart in a Helm repository of type `oci` that a range asks
-/// for, which sees only tags that are versions without a `v`. A
-/// [full](is_full) version is taken for a tag without a look at what tags there
-/// are.
+/// Selects a chart version in a HelmRepository of type `oci`, where ranges only match tags
+/// without a `v` prefix. Callers use an [exact](is_exact) version as the tag without listing
+/// tags.
 pub(crate) fn of_registry(tags: &[EcoString], asked: &str) -> Option<EcoString> {
     let tags: Vec<EcoString> = tags.iter().map(|tag| tag.replace("_", "+")).collect();
     best(&tags, asked, is_strict)
 }
 
-/// Whether a text is one version and no range.
+/// Whether a constraint is a single version rather than a range.
 pub(crate) fn is_full(asked: &str) -> bool {
     is_strict(asked.strip_prefix('v').unwrap_or(asked))
 }
 
-/// The tag of an OCI artifact that satisfies a range.
+/// Selects the highest OCI tag in a range.
 pub fn of_artifact(tags: &[EcoString], range: &str) -> Option<EcoString> {
     highest(tags, range, |tag| is_strict(tag.trim_start_matches('v')))
 }
@@ -57,7 +55,7 @@ fn highest(versions: &[EcoString], range: &str, fits: impl Fn(&str) -> bool) -> 
     best.map(|(_, text)| text.clone())
 }
 
-/// Three numbers, and what may follow them.
+/// Whether `text` is a strict semantic version, with all three numbers.
 pub(crate) fn is_strict(text: &str) -> bool {
     let end = text.find(['-', '+']).unwrap_or(text.len());
     let core = text.get(..end).unwrap_or_default();

@@ -1,4 +1,4 @@
-//! The trees a run reads, each opened once and shared by all entrypoints.
+//! Caches of artifacts and charts, shared by all entrypoints.
 
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock};
 
@@ -15,7 +15,7 @@ use crate::mirror::{Asked, BucketAddress, Checkout, Mirror, absence};
 use crate::source::definition::{Rules, Selection};
 use crate::{Settings, SourceOverride, ignore};
 
-/// Where a source's files come from.
+/// The origin of a source's files.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) enum Origin {
     /// The repository itself.
@@ -30,21 +30,21 @@ pub(crate) enum Origin {
     Oci(EcoString, EcoString),
     /// A Git repository with its submodules, at a reference.
     Submodules(EcoString, EcoString),
-    /// The layer of a media type of an OCI artifact at a tag.
+    /// An OCI layer, by URL, tag and media type.
     Layer(EcoString, EcoString, EcoString),
     /// A bucket.
     Bucket(BucketAddress),
-    /// An address that no mirror can hold.
+    /// A URL that mirrors do not support.
     Nowhere(EcoString),
 }
 
 type Opened = Result<Arc<Documents>, Unopened>;
 
-/// Why there are no files.
+/// An error opening an artifact.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Unopened {
     pub reason: EcoString,
-    /// Nobody gets them there: the place was reached and has no such thing.
+    /// Whether the server confirmed that the artifact does not exist.
     pub certain: bool,
 }
 
@@ -55,16 +55,16 @@ impl From<EcoString> for Unopened {
     }
 }
 
-/// Artifacts by what they are made of; each is opened outside of the lock.
+/// Artifacts by origin and file filter. Each is opened outside the map's lock.
 type Artifacts = FxHashMap<(Origin, Selection), Arc<OnceLock<Opened>>>;
 
-/// A chart, or why there is none.
+/// The result of loading a chart.
 pub(crate) type Chart = Result<Arc<Loaded>, NotLoaded>;
 
-/// Charts by what releases ask for; each is loaded outside of the lock.
+/// Charts by request. Each is loaded outside the map's lock.
 type Charts = FxHashMap<Wanted, Arc<OnceLock<Chart>>>;
 
-/// What all worlds of a run share.
+/// State shared by all entrypoints of a run.
 pub(crate) struct Workspace<'a> {
     pub settings: &'a Settings,
     pub texts: Arc<Sources>,
@@ -86,8 +86,7 @@ impl<'a> Workspace<'a> {
         }
     }
 
-    /// Gives back what the walks have read while others go on with what they
-    /// found: it is much.
+    /// Frees the caches on a background thread, because they are large.
     pub fn give_back(self) {
         let Workspace {
             opened,
@@ -98,7 +97,7 @@ impl<'a> Workspace<'a> {
         rayon::spawn(move || drop((opened, charts, stand_ins)));
     }
 
-    /// The repository as an artifact without `spec.ignore`.
+    /// Returns the repository as an artifact without `spec.ignore`.
     pub fn repository(&self) -> Opened {
         self.documents(Origin::Repository, &Selection::default())
     }
@@ -108,12 +107,12 @@ impl<'a> Workspace<'a> {
         self.repository.probe(path) == Some(Kind::Directory)
     }
 
-    /// A file of the repository itself, ignored or not.
+    /// Reads a file of the repository, ignored or not.
     pub fn repository_file(&self, path: &str) -> Option<Arc<[u8]>> {
         self.repository.read(path).ok()
     }
 
-    /// The artifact that a selection leaves of a source's files, opened once.
+    /// Opens and caches the artifact for an origin and file filter.
     pub fn documents(&self, origin: Origin, selection: &Selection) -> Opened {
         let slot = {
             lock(&self.opened)
@@ -128,7 +127,7 @@ impl<'a> Workspace<'a> {
         .clone()
     }
 
-    /// Documents of a tree.
+    /// Wraps a tree in a document cache.
     pub fn open(&self, tree: Tree) -> Arc<Documents> {
         Arc::new(Documents::new(tree, self.texts.clone()))
     }
@@ -172,7 +171,7 @@ impl<'a> Workspace<'a> {
         }
     }
 
-    /// What the first mirror holds of something at an address and reference.
+    /// Returns the tree from the first mirror that has it, labelled with its URL and reference.
     fn held(
         &self,
         (url, reference): (&str, &str),
@@ -186,7 +185,7 @@ impl<'a> Workspace<'a> {
             .ok_or_else(|| self.absent(asked, url, reference))
     }
 
-    /// Why no mirror has the content of a source.
+    /// Returns the error for content that no mirror has.
     fn absent(&self, asked: &Asked<'_>, url: &str, reference: &str) -> Unopened {
         match absence(&self.settings.mirrors, asked) {
             Some(absence) => Unopened {
@@ -197,7 +196,7 @@ impl<'a> Workspace<'a> {
         }
     }
 
-    /// A chart, loaded once.
+    /// Loads and caches a chart.
     pub fn chart(&self, wanted: &Wanted) -> Chart {
         let slot = lock(&self.charts)
             .entry(wanted.clone())
@@ -207,7 +206,7 @@ impl<'a> Workspace<'a> {
             .clone()
     }
 
-    /// The files that stand for a source, all of them.
+    /// Returns the unfiltered files of a source override.
     pub fn stand_in(&self, index: usize, held: &SourceOverride) -> Arc<Documents> {
         let mut known = lock(&self.stand_ins);
         known
@@ -216,7 +215,7 @@ impl<'a> Workspace<'a> {
             .clone()
     }
 
-    /// The override that stands for a source.
+    /// Returns the index of a source's override.
     pub fn override_of(&self, key: &SourceKey) -> Option<usize> {
         self.settings.overrides.iter().position(|entry| {
             let source = &entry.source;
@@ -226,7 +225,7 @@ impl<'a> Workspace<'a> {
         })
     }
 
-    /// Whether a source was said to deliver this repository.
+    /// Whether a source is configured as pointing to this repository.
     pub fn is_repo_source(&self, key: &SourceKey, url: Option<&str>) -> bool {
         self.settings.repo_source.iter().any(|source| match source {
             config::RepoSource::Url(asked) => {
@@ -236,7 +235,7 @@ impl<'a> Workspace<'a> {
         })
     }
 
-    /// Whether an address is this repository's.
+    /// Whether a URL refers to this repository.
     pub fn is_repo_url(&self, url: &str) -> bool {
         let url = canonical_url(url);
         self.settings
@@ -246,7 +245,7 @@ impl<'a> Workspace<'a> {
     }
 }
 
-/// A panic elsewhere cannot leave a map half changed.
+/// Locks a mutex, ignoring poisoning: a panic cannot leave these maps inconsistent.
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     match mutex.lock() {
         Ok(guard) => guard,
@@ -261,14 +260,13 @@ fn unavailable(url: &str, reference: &str) -> EcoString {
     }
 }
 
-/// The artifact a source makes of a tree.
+/// Applies a source's sparse checkout and ignore rules.
 fn select(tree: &Tree, selection: &Selection) -> Result<Tree, EcoString> {
     let failed = |error: vfs::Error| eco_format!("{error}");
     let tree = match selection.sparse.as_slice() {
         [] => tree.clone(),
         dirs => {
-            // As the controller's Git library does it: a file stays when its
-            // directory's path begins with a listed text.
+            // Like the controller's Git library, match directories by string prefix.
             let keep = |path: &str, kind: Kind| {
                 let dir = path.rsplit_once('/').map_or("", |(dir, _)| dir);
                 kind == Kind::File && dirs.iter().any(|kept| dir.starts_with(kept.as_str()))
@@ -279,7 +277,7 @@ fn select(tree: &Tree, selection: &Selection) -> Result<Tree, EcoString> {
     ignored(&tree, selection)
 }
 
-/// What the ignore files of a tree and its source leave of it.
+/// Applies ignore files and `spec.ignore` to a tree.
 pub(crate) fn ignored(tree: &Tree, selection: &Selection) -> Result<Tree, EcoString> {
     let own = selection.ignore.as_deref();
     let left = match selection.rules {
@@ -290,7 +288,7 @@ pub(crate) fn ignored(tree: &Tree, selection: &Selection) -> Result<Tree, EcoStr
     left.map_err(|error| eco_format!("{error}"))
 }
 
-/// A tree whose files people know by the address they come from.
+/// A tree whose files are reported with their source's URL as a prefix.
 struct Labelled {
     tree: Tree,
     label: EcoString,

@@ -37,7 +37,7 @@ fn chart(name: &str, template: &str, values: &str) -> Vec<(String, String)> {
     ]
 }
 
-/// A chart whose template shows its values in a ConfigMap.
+/// A chart that renders template expressions into a ConfigMap.
 fn show(expressions: &[(&str, &str)], values: &str) -> Vec<(String, String)> {
     let mut template =
         "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: shown}\ndata:\n".to_owned();
@@ -176,7 +176,7 @@ fn values_are_laid_over_each_other_in_order() {
     assert_eq!(shown(&world, "big").as_deref(), Some("1e+06"));
 }
 
-/// That a value set at a path stays is due to maps that the controller shares.
+/// A `targetPath` value only survives the final merge through map aliasing in the controller.
 #[test]
 fn a_path_wins_over_own_values_only_where_maps_are_shared() {
     let chart = show(
@@ -212,7 +212,7 @@ fn a_path_wins_over_own_values_only_where_maps_are_shared() {
     assert_eq!(shown(&first, "top").as_deref(), Some("set"));
     let first = of(&[("k", "flat")]);
     assert_eq!(shown(&first, "flat").as_deref(), Some("own"));
-    // The second one finds maps of its own.
+    // By the second entry, the maps have been copied and are no longer shared.
     let both = of(&[("k", "m.x"), ("k", "n.x")]);
     assert_eq!(shown(&both, "deep").as_deref(), Some("set"));
     assert_eq!(shown(&both, "both").as_deref(), Some("own"));
@@ -304,7 +304,7 @@ fn values_that_nobody_can_read_stay_unknown() {
     let object = &component(&at_path, WEB).objects()[0];
     let unknown = |key: &str| object.node.path(&["data", key]).unwrap().unknown;
     assert!(unknown("a") && unknown("code") && !unknown("plain"));
-    // A schema that asks for a number says nothing of a value that nobody knows.
+    // An unknown value does not violate a schema that requires a number.
     let mut judged = chart.clone();
     let schema = r#"{"properties":{"a":{"type":"integer"}}}"#;
     judged.push((
@@ -327,7 +327,7 @@ fn values_that_nobody_can_read_stay_unknown() {
         reason,
         "values of Secret apps/outside are not readable here"
     );
-    // What fails only for the text that stands for a value does not fail.
+    // An error that depends on the marker is not reported as a failure.
     let undecided = of(
         "{kind: Secret, name: outside, valuesKey: k, targetPath: a}",
         &show(
@@ -383,7 +383,7 @@ fn definitions_come_before_the_rest_unless_skipped() {
     assert_eq!(of("install: {crds: Skip}"), ["Service/apps/a"]);
 }
 
-/// Whatever brings the definition, and whenever.
+/// The CRD may come from any component, in any order.
 #[test]
 fn charts_ask_for_apis_that_others_bring() {
     let asks = chart(
@@ -404,7 +404,7 @@ fn charts_ask_for_apis_that_others_bring() {
         &charts,
     );
     assert_eq!(objects(&both, WEB), ["Thing/apps/made"]);
-    // A group is declared without versions or kinds: it has what is asked for.
+    // A declared group matches any version and kind.
     let declared = Settings {
         crd_groups: vec!["example.*".parse().unwrap()],
         ..at("cluster")
@@ -423,8 +423,8 @@ fn charts_ask_for_apis_that_others_bring() {
     assert_eq!(objects(&old, WEB), ["Service/apps/old"]);
 }
 
-/// With Helm 3's ways hooks are sorted out first, and the documents of a file put
-/// together again in another order: what is no longer the last loses its end.
+/// Helm separates hooks and rejoins a file's documents in install order, trimming all but the
+/// last.
 #[test]
 fn documents_that_are_put_together_again_lose_their_end() {
     let template = "# Alone, this is a document without a kind, which comes last.\n---\n\
@@ -440,8 +440,8 @@ fn documents_that_are_put_together_again_lose_their_end() {
     assert_eq!(text("separate").as_deref(), Some("one\ntwo"));
 }
 
-/// Whoever publishes a chart has what it lists: that an archive at hand lacks it says
-/// nothing of the release.
+/// A published chart includes its dependencies, so an incomplete local copy does not show that
+/// the release fails.
 #[test]
 fn a_refusal_for_lack_of_a_dependency_is_no_fault() {
     let text = "---\napiVersion: source.toolkit.fluxcd.io/v1\nkind: HelmRepository\nmetadata: {name: shop, namespace: apps}\nspec: {url: 'https://charts.example.com/stable'}\n\
@@ -476,7 +476,6 @@ fn a_refusal_for_lack_of_a_dependency_is_no_fault() {
     assert!(matches!(of("false"), State::Failed(_)));
 }
 
-/// Components, sources and values out of charts are like any others.
 #[test]
 fn a_refusal_of_a_chart_that_looks_into_the_cluster_is_no_fault() {
     let refuses = r#"{{ fail "no controller here" }}"#;
@@ -490,7 +489,7 @@ fn a_refusal_of_a_chart_that_looks_into_the_cluster_is_no_fault() {
         .map(|(path, text)| (*path, text.as_str()))
         .collect();
     let mut charts = chart("looks", &format!("{looks}{refuses}{{{{ end }}}}"), "");
-    // What another template has looked up does not matter.
+    // A `lookup` in another template does not excuse the error.
     charts.extend(chart("before", refuses, ""));
     charts.push((
         "charts/before/templates/z.yaml".into(),
@@ -557,7 +556,7 @@ fn post_renderers_change_what_the_chart_gives() {
     );
 }
 
-/// Helm takes both; the post-renderer that is always there does not.
+/// Helm accepts both, but Flux's built-in post-renderer does not.
 #[test]
 fn what_the_post_renderer_refuses() {
     let of = |template: &str| {

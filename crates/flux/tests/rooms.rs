@@ -1,13 +1,12 @@
-//! The rooms of this crate and the arrows between them: each uses only what
-//! stands below it.
+//! Checks that each top-level module only depends on lower layers.
 
 use std::fs;
 use std::path::{Path, PathBuf};
 
-/// The rooms, from the one that uses all to those that use none.
+/// The top-level modules, from the highest layer to the lowest.
 const ROOMS: [&str; 30] = [
     "walk",
-    // Where the walk starts, what it gets from elsewhere, what it leaves out.
+    // Discovery and source resolution.
     "content",
     "entrypoint",
     "extract",
@@ -15,7 +14,7 @@ const ROOMS: [&str; 30] = [
     "unreached",
     "taken",
     "helmfile",
-    // From sources to objects.
+    // Rendering.
     "compose",
     "build",
     "chart",
@@ -29,7 +28,7 @@ const ROOMS: [&str; 30] = [
     "substitute",
     "envsubst",
     "ignore",
-    // What is asked and said.
+    // Settings, interfaces and basic types.
     "settings",
     "engine",
     "mirror",
@@ -55,8 +54,8 @@ fn rank(room: &str) -> Option<usize> {
     ROOMS.iter().position(|known| *known == room)
 }
 
-/// The names after each `crate::` of a text, those in braces one by one. Tests of
-/// a room may use what they like.
+/// Returns the first path segment after each `crate::`, expanding braces. Test modules are
+/// exempt.
 fn used(text: &str) -> Vec<&str> {
     let code = text.split("#[cfg(test)]").next().unwrap();
     let mut names = Vec::new();
@@ -93,7 +92,7 @@ fn arrows_point_down() {
             continue;
         }
         for name in used(&fs::read_to_string(file).unwrap()) {
-            // Types that the crate shows to others are of no room here.
+            // Re-exports at the crate root have no layer.
             if rank(name).is_some_and(|other| other < own) {
                 against.push(format!("{} uses {name}", below.display()));
             }

@@ -1,4 +1,4 @@
-//! Entrypoints, named and found.
+//! Configured and discovered entrypoints.
 
 mod support;
 
@@ -419,13 +419,13 @@ fn paths_of_other_repositories_are_no_entrypoints() {
         found_with("https://git.example.com/operator"),
         ["kubernetes/flux"]
     );
-    // What is pushed to a registry may lie in any Git repository.
+    // An OCI artifact may have been pushed from any Git repository.
     let pushed = INSTANCE.replace("clusters/prod", "kubernetes/flux");
     assert_eq!(
         found_beside(&pushed, "https://git.example.com/operator"),
         ["kubernetes", "kubernetes/flux"]
     );
-    // The same repository in other words.
+    // Another URL for the same repository.
     assert_eq!(
         found_with("ssh://git@git.example.com/fleet"),
         ["kubernetes", "kubernetes/flux"]
@@ -446,7 +446,7 @@ fn an_artifact_may_hold_a_directory_of_the_repository() {
         (instance, INSTANCE),
         ("deploy/clusters/prod/apps.yaml", apps.as_str()),
         ("deploy/apps/a.yaml", own.as_str()),
-        // Not of the artifact.
+        // Outside the artifact.
         ("apps/b.yaml", other.as_str()),
     ];
     let repository = render_all(&files, &Settings::default());
@@ -485,6 +485,6 @@ fn an_artifact_whose_root_is_applied_starts_at_a_kustomization_file() {
         ("docs/compose.yaml", "services: {}\n"),
     ];
     assert_eq!(found(&files), ["deploy/local"]);
-    // Without one, it is the repository.
+    // Without a kustomization file, the artifact is the whole repository.
     assert_eq!(found(&[("deploy/instance.yaml", instance.as_str())]), [""]);
 }

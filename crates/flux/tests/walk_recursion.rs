@@ -1,4 +1,4 @@
-//! From the root to every component below it.
+//! Recursive discovery of components.
 
 mod support;
 
@@ -157,7 +157,7 @@ fn one_component_a_key_with_all_its_parents() {
         parents(&world, "flux-system/shared"),
         ["flux-system/a", "flux-system/b"]
     );
-    // The first definition counts; the other is there to be compared.
+    // The first definition is built. The other remains among its parent's objects.
     assert_eq!(
         objects(&world, "flux-system/shared"),
         ["ConfigMap/flux-system/s"]
@@ -208,8 +208,8 @@ fn kube_config_leads_into_another_cluster() {
                 "postBuild:\n  substituteFrom:\n  - {kind: ConfigMap, name: vars}",
             ),
         ),
-        // Applied to the other cluster: the Flux there has no such source, and
-        // its ConfigMap is of no use here.
+        // Applied to the remote cluster, which lacks the source. The ConfigMap is not visible
+        // in the local cluster.
         ("edge/ks.yaml", &kustomization("here", "./here", "")),
         ("edge/cm.yaml", &config_map("vars", &[("A", "b")])),
         ("here/cm.yaml", &config_map("x", &[])),

@@ -1,4 +1,4 @@
-//! What a source's content is here.
+//! Resolution of sources to files.
 
 mod support;
 
@@ -248,8 +248,7 @@ fn ignore_files_count_too() {
 
 #[test]
 fn a_root_whose_source_leaves_out_its_own_folder() {
-    // What the bootstrap applied stays in the cluster; the next artifact does
-    // not hold the root's path any more.
+    // The bootstrap objects remain in the cluster, but the next artifact lacks the root's path.
     let ignoring = gotk().replace(
         "ref: {branch: main}",
         "ref: {branch: main}, ignore: \"/*\\n!/app\"",

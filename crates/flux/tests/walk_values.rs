@@ -1,4 +1,4 @@
-//! What substitution reads, wherever it is rendered.
+//! Resolution of `substituteFrom` across components.
 
 mod support;
 
@@ -180,7 +180,7 @@ fn declared_outside_the_repository() {
     let world = render_with(&files, &settings("vars", &[("V", None)]));
     assert!(yaml::unknown::contains(&v(&world).unwrap()));
     assert!(problems(&world, "flux-system/app").is_empty());
-    // An entry that lists nothing may bring anything.
+    // A declaration without variables may define any variable.
     let world = render_with(&files, &settings("vars", &[]));
     assert!(yaml::unknown::contains(&v(&world).unwrap()));
     let world = render_with(&files, &settings("vars", &[("W", None)]));
@@ -271,7 +271,7 @@ fn the_tag_of_a_source_of_flux_itself_tells_the_release() {
     assert!(!world.strict_substitution);
 }
 
-/// One place in a file stands for a text in each cluster.
+/// The same source span has different substituted text in each cluster.
 #[test]
 fn patches_of_several_clusters_are_told_apart() {
     let root = |cluster: &str| {

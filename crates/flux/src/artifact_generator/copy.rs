@@ -1,7 +1,8 @@
-//! One copy operation of an ArtifactGenerator. What the controller does decides,
-//! also where its documentation says otherwise: a path with wildcards keeps its
-//! directories, unless it ends in `/**`; wildcards reach one level, and a
-//! directory that matches comes with all it holds.
+//! Copy operations of an ArtifactGenerator.
+//!
+//! This follows the controller where it differs from its documentation. A path with wildcards
+//! keeps its directories unless it ends in `/**`. Wildcards match one level, and a matching
+//! directory is copied recursively.
 
 use ecow::{EcoString, eco_format};
 use vfs::{Kind, Mapped, Tree};
@@ -17,15 +18,14 @@ pub(crate) struct Copy {
     pub from: EcoString,
     /// Path in the artifact; a directory when it ends with `/`.
     pub to: EcoString,
-    /// Patterns of paths to leave out.
+    /// Patterns of paths to exclude.
     pub exclude: Vec<EcoString>,
-    /// Nothing to copy is no failure.
+    /// Whether the copy succeeds if nothing matches.
     pub optional: bool,
 }
 
 impl Copy {
-    /// Copies from a source's tree. Fails with the reason the controller would
-    /// give.
+    /// Copies from a source's tree. Errors use the controller's messages.
     pub fn apply(&self, tree: &Tree, made: &mut Mapped) -> Result<(), EcoString> {
         if is_pattern(&self.from) {
             return self.apply_pattern(tree, made);
@@ -43,7 +43,7 @@ impl Copy {
                 };
                 put(made, tree, &from, &to)
             }
-            // A directory arrives under its own name; the root has none.
+            // A directory is copied under its own name, which is empty for the root.
             Some(Kind::Directory) => {
                 let to = join(&self.to, last_part(&from));
                 self.copy_directory(tree, made, &from, &from, &to)
@@ -109,8 +109,8 @@ impl Copy {
         Ok(())
     }
 
-    /// Patterns meet the path from the source's root and from the copy's base;
-    /// one without a slash also meets the file name.
+    /// Whether `path` is excluded. Patterns match relative to the source root or to `base`. A
+    /// pattern without a slash also matches the file name.
     fn excludes(&self, base: &str, path: &str) -> bool {
         let rest = match base {
             "" => None,
@@ -133,8 +133,7 @@ fn put(made: &mut Mapped, tree: &Tree, from: &str, to: &str) -> Result<(), EcoSt
         .map_err(|error| eco_format!("{error}"))
 }
 
-/// What stands at the paths a pattern matches, level by level. `None` for a
-/// pattern that is none.
+/// Expands a pattern one path segment at a time. Returns `None` if it is malformed.
 fn expand(tree: &Tree, pattern: &str) -> Option<Vec<(EcoString, Kind)>> {
     let parts: Vec<&str> = pattern
         .split('/')
@@ -142,7 +141,7 @@ fn expand(tree: &Tree, pattern: &str) -> Option<Vec<(EcoString, Kind)>> {
         .collect();
     let mut found = vec![(EcoString::new(), Kind::Directory)];
     for part in parts {
-        // Also tells whether it is a pattern at all.
+        // Validate the pattern even if there is nothing to match.
         part_matches(part, "")?;
         let mut next = Vec::new();
         for (dir, kind) in found {
@@ -171,7 +170,7 @@ fn expand(tree: &Tree, pattern: &str) -> Option<Vec<(EcoString, Kind)>> {
     Some(found)
 }
 
-/// The directories before the first part with a wildcard.
+/// Returns the directories before the first segment with a wildcard.
 fn literal_base(pattern: &str) -> &str {
     let mut end = 0;
     for part in pattern.split('/') {
@@ -200,7 +199,7 @@ mod tests {
     use super::*;
     use vfs::Memory;
 
-    /// The paths of the artifact that one copy makes.
+    /// Returns the files in the artifact after one copy.
     fn copied(from: &str, to: &str, exclude: &[&str]) -> Result<Vec<EcoString>, EcoString> {
         let files = [
             "config.yaml",

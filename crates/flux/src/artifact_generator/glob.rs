@@ -1,22 +1,21 @@
-//! Glob patterns of copy operations: one part of a path, and whole paths with
-//! `**` and `{a,b}`.
+//! Glob patterns of copy operations, for single path segments and for whole paths with `**` and
+//! `{a,b}`.
 
-/// Alternatives one pattern may expand to; more than that is no pattern people
-/// write.
+/// Maximum number of alternatives that a pattern expands to.
 const MAX_ALTERNATIVES: usize = 256;
 
-/// Whether a path part has wildcards.
+/// Whether a path segment contains wildcards.
 pub(crate) fn is_pattern(part: &str) -> bool {
     part.contains(['*', '?', '[', ']'])
 }
 
-/// Whether one part of a path matches a pattern of `*`, `?`, `[a-z]` and
-/// `\x`. `None` for a pattern that is no pattern.
+/// Matches a path segment against a pattern with `*`, `?`, `[a-z]` and `\x`. Returns `None` if
+/// the pattern is malformed.
 pub(crate) fn part_matches(pattern: &str, part: &str) -> Option<bool> {
     let pattern = tokens(pattern)?;
     let text: Vec<char> = part.chars().collect();
     let (mut p, mut t) = (0, 0);
-    // Where to go on when the last star takes one character more.
+    // The backtracking position of the last star.
     let mut star: Option<(usize, usize)> = None;
     while t < text.len() {
         match pattern.get(p) {
@@ -45,8 +44,8 @@ pub(crate) fn part_matches(pattern: &str, part: &str) -> Option<bool> {
     )
 }
 
-/// Whether a whole path matches a pattern in which `**` stands for any number of
-/// directories and `{a,b}` for either. A pattern that is none matches nothing.
+/// Whether a whole path matches. `**` matches any number of directories and `{a,b}` either
+/// alternative. A malformed pattern matches nothing.
 pub(crate) fn path_matches(pattern: &str, path: &str) -> bool {
     let parts: Vec<&str> = path.split('/').collect();
     alternatives(pattern).iter().any(|pattern| {
@@ -55,8 +54,8 @@ pub(crate) fn path_matches(pattern: &str, path: &str) -> bool {
     })
 }
 
-/// Parts against parts, by the reachable positions behind each pattern part:
-/// linear in both, whatever the pattern.
+/// Matches segments by tracking the reachable positions after each pattern segment, which
+/// avoids exponential backtracking.
 fn parts_match(pattern: &[&str], parts: &[&str]) -> bool {
     let mut reached = vec![false; parts.len() + 1];
     reached[0] = true;
@@ -75,7 +74,7 @@ fn parts_match(pattern: &[&str], parts: &[&str]) -> bool {
     reached.last() == Some(&true)
 }
 
-/// The patterns that `{a,b}` groups stand for.
+/// Expands `{a,b}` groups.
 fn alternatives(pattern: &str) -> Vec<String> {
     let mut done = Vec::new();
     let mut open = vec![pattern.to_owned()];
@@ -95,8 +94,7 @@ fn alternatives(pattern: &str) -> Vec<String> {
     done
 }
 
-/// The first `{…}` of a pattern: what stands before it, its choices, and what
-/// follows.
+/// Splits a pattern at its first `{…}` into prefix, alternatives and suffix.
 fn group(pattern: &str) -> Option<(&str, Vec<&str>, &str)> {
     let start = pattern.find('{')?;
     let inner = pattern.get(start + 1..)?;

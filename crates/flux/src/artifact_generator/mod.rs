@@ -1,5 +1,5 @@
-//! ArtifactGenerator: ExternalArtifacts made by copying paths of other sources.
-//! Facts from Flux's documentation of v1beta1 and the controller.
+//! ArtifactGenerators, which assemble ExternalArtifacts from paths of other sources. Follows
+//! the v1beta1 documentation and the controller.
 
 pub(crate) mod copy;
 pub(crate) mod glob;
@@ -15,22 +15,22 @@ use crate::spec::{items, text};
 /// The API group of ArtifactGenerators.
 const GROUP: &str = "source.extensions.fluxcd.io";
 
-/// One ExternalArtifact that a generator makes.
+/// An ExternalArtifact that a generator creates.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Output {
-    /// Its key.
+    /// The key of the ExternalArtifact.
     pub key: SourceKey,
     /// Sources by alias.
     pub sources: Vec<(EcoString, SourceKey)>,
-    /// Its copies in order.
+    /// The copy operations, in order.
     pub copies: Vec<Copy>,
-    /// A part that is not modelled: the content is unknown.
+    /// An unsupported feature that leaves the content unknown.
     pub gap: Option<(EcoString, Span)>,
-    /// Where it is written.
+    /// The location of its entry in the generator.
     pub span: Span,
 }
 
-/// The artifacts of an ArtifactGenerator object; `None` for anything else.
+/// Returns the artifacts of an ArtifactGenerator, or `None` for any other kind.
 pub(crate) fn outputs(object: &Object) -> Option<Vec<Output>> {
     let identity = &object.identity;
     if identity.group != GROUP || identity.kind != "ArtifactGenerator" {
@@ -105,8 +105,7 @@ fn read_copy(node: &Node) -> Result<Copy, EcoString> {
 }
 
 impl Output {
-    /// The artifact's tree, from the trees of its sources. Fails with the
-    /// reason the controller would give.
+    /// Assembles the artifact from its sources. Errors use the controller's messages.
     pub fn assemble(
         &self,
         mut content: impl FnMut(&SourceKey) -> Result<Tree, EcoString>,

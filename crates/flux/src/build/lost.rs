@@ -1,5 +1,5 @@
-//! What a fault of a build keeps from Flux: the Flux objects below the entry of a
-//! kustomization that could not be taken in. Others may name them.
+//! Finds the Flux objects that are missing because a kustomization entry failed to load. Other
+//! components may still refer to them.
 
 use ecow::EcoString;
 use kustomize::Documents;
@@ -7,11 +7,10 @@ use model::{Identity, Object};
 use vfs::Kind;
 use yaml::Span;
 
-/// Files that are looked through for one fault.
+/// Maximum number of files scanned per build error.
 const MOST_FILES: usize = 500;
 
-/// The Flux objects in the files below the entry that is written at a place. Files
-/// that cannot be read hold none.
+/// Returns the Flux objects under the kustomization entry at `span`, skipping unreadable files.
 pub(super) fn below(documents: &Documents, span: Span) -> Vec<Identity> {
     let Some(entry) = entry(documents, span) else {
         return Vec::new();
@@ -21,7 +20,7 @@ pub(super) fn below(documents: &Documents, span: Span) -> Vec<Identity> {
     match tree.probe(&entry) {
         Some(Kind::File) => files.push(entry),
         Some(Kind::Directory) => {
-            // What cannot be listed holds nothing.
+            // An unreadable directory is treated as empty.
             let _ = tree.walk(&entry, &mut |path, kind| {
                 let yaml = path.ends_with(".yaml") || path.ends_with(".yml");
                 if kind == Kind::File && yaml && files.len() < MOST_FILES {
@@ -45,7 +44,7 @@ pub(super) fn below(documents: &Documents, span: Span) -> Vec<Identity> {
     lost
 }
 
-/// The path that the text at a place names, from the file that holds it.
+/// Resolves the path at `span` relative to the file that contains it.
 fn entry(documents: &Documents, span: Span) -> Option<EcoString> {
     let span = documents.sources().resolve(span)?;
     let source = documents.sources().get(span.file)?;

@@ -1,12 +1,12 @@
-//! One Flux Kustomization, built as kustomize-controller 1.9 builds it: from an
-//! artifact to the objects it would apply.
+//! Builds a Flux Kustomization like kustomize-controller 1.9, from an artifact to the objects
+//! to apply.
 //!
-//! The steps, in the controller's order: the path is joined below the artifact;
-//! a kustomization file is found, or made, and the spec merged into it; inputs
-//! of secret generators are decrypted; kustomize builds; every object is
-//! decrypted, then substituted; the result is read back. Owner labels, the
-//! normalisation through typed schemas and everything of server-side apply are
-//! not part of it; `commonMetadata` is.
+//! The steps follow the controller: resolve the path in the artifact, find or generate a
+//! kustomization file, merge the spec into it, decrypt the inputs of Secret generators, run
+//! kustomize, decrypt and substitute each object, and decode the result.
+//!
+//! `commonMetadata` is applied. Owner labels, normalisation through typed schemas and
+//! server-side apply are out of scope.
 
 mod lost;
 mod path;
@@ -26,60 +26,60 @@ use crate::engine::Engine;
 use crate::mirror::Absence;
 use crate::substitute::Provided;
 
-/// What a build asks of the rest of the cluster.
+/// The cluster state that a build reads.
 pub trait Env {
-    /// What the ConfigMap or Secret of a `substituteFrom` entry brings; `None`
-    /// when there is none. Asked at most once for each entry, in order.
+    /// Returns the variables of a `substituteFrom` entry, or `None` if the ConfigMap or Secret
+    /// does not exist. Called at most once per entry, in order.
     fn variables(&self, reference: &Reference) -> Option<Provided>;
-    /// Why a remote base or file, by its address as written, could not be had;
-    /// `None` when nobody knows.
+    /// Returns the reason why a remote base or file is unavailable, if known. The URL is passed
+    /// as written in the kustomization file.
     fn absence(&self, _address: &str) -> Option<Absence> {
         None
     }
 }
 
-/// What is to be built.
+/// The inputs of a build.
 pub struct Request<'a> {
     /// The artifact.
     pub documents: &'a Documents,
-    /// Which component it is.
+    /// The component being built.
     pub key: &'a ComponentKey,
-    /// Its Flux object.
+    /// The Flux Kustomization.
     pub object: &'a Node,
-    /// The same, typed.
+    /// The parsed spec of `object`.
     pub spec: &'a KustomizationSpec,
-    /// An undefined variable without a default fails the build.
+    /// Whether an undefined variable without a default fails the build.
     pub strict: bool,
-    /// The controllers refuse remote bases.
+    /// Whether the controller runs with `--no-remote-bases`.
     pub no_remote_bases: bool,
-    /// Serves remote bases.
+    /// The resolver for remote bases.
     pub remote: Option<Arc<dyn Remote>>,
-    /// What stands beside kustomize, if anything.
+    /// A hook that can inspect or replace the kustomize output.
     pub engine: Option<&'a dyn Engine>,
 }
 
-/// What a build gives.
+/// The result of a build.
 #[derive(Clone, Debug)]
 pub struct Built {
-    /// Whether the objects are what Flux would apply.
+    /// Whether the build succeeded and `objects` is complete.
     pub outcome: Outcome,
-    /// The objects, in the order kustomize gives. Of a failed build those that
-    /// would be there without the failure, as far as they are known.
+    /// The objects, in kustomize's order. After a failure, the known objects that would exist
+    /// without it.
     pub objects: Vec<Arc<Object>>,
-    /// What was found out on the way.
+    /// Problems found during the build.
     pub problems: Vec<Problem>,
 }
 
-/// How a build ended.
+/// The status of a build.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Outcome {
-    /// The objects are known.
+    /// All objects are known.
     Rendered,
-    /// Some are known; others cannot be known here, for this reason.
+    /// Only some objects are known, for this reason.
     Partial(EcoString),
-    /// They cannot be known here, for this reason.
+    /// The objects cannot be determined, for this reason.
     Opaque(EcoString),
-    /// Flux fails as well; the problems say why.
+    /// The build also fails in Flux. The cause is reported as a problem.
     Failed,
 }
 

@@ -1,13 +1,13 @@
-//! `spec.path`.
+//! Resolution of `spec.path`.
 
 use ecow::EcoString;
 use kustomize::Documents;
 use vfs::Kind;
 
-/// Directories that are offered instead of a missing one.
+/// Maximum number of suggestions for a missing directory.
 const MAX_CANDIDATES: usize = 5;
 
-/// A path below the root of the artifact; what leads out of it is cut off.
+/// Normalises a path, dropping any `..` that would leave the artifact.
 pub(super) fn join(path: &str) -> EcoString {
     let mut parts: Vec<&str> = Vec::new();
     for part in path.split('/') {
@@ -22,8 +22,8 @@ pub(super) fn join(path: &str) -> EcoString {
     parts.join("/").into()
 }
 
-/// Directories with the same last name; of these, those that have the most names
-/// at the end in common.
+/// Suggests the directories that share the most trailing segments with `missing`, and at least
+/// its last one.
 pub(super) fn candidates(documents: &Documents, missing: &str) -> Vec<EcoString> {
     let Some(name) = missing.rsplit('/').next().filter(|name| !name.is_empty()) else {
         return Vec::new();

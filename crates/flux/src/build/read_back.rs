@@ -1,4 +1,4 @@
-//! From what was built to what is applied.
+//! Converts kustomize's output into the objects to apply.
 
 use std::sync::Arc;
 
@@ -6,7 +6,7 @@ use ecow::{EcoString, eco_format};
 use model::{Identity, Object};
 use yaml::{Entry, Node, Span};
 
-/// The identity of an object; what it lacks is empty.
+/// Returns an object's identity. Missing fields are empty.
 pub(super) fn identity(node: &Node) -> Identity {
     let text = |path: &[&str]| EcoString::from(node.str_at(path).unwrap_or_default());
     let api_version = text(&["apiVersion"]);
@@ -20,7 +20,7 @@ pub(super) fn identity(node: &Node) -> Identity {
     }
 }
 
-/// Whether an object has a name, a kind and an API version, of whatever type.
+/// Whether an object has a non-empty name, kind and API version, of any scalar type.
 pub(super) fn says_what_it_is(node: &Node) -> bool {
     let paths: [&[&str]; 3] = [&["metadata", "name"], &["kind"], &["apiVersion"]];
     paths.into_iter().all(|path| {
@@ -30,10 +30,10 @@ pub(super) fn says_what_it_is(node: &Node) -> bool {
     })
 }
 
-/// Reads one built object as the controller reads the text of all: what is a
-/// list becomes what it holds, kustomize's own objects are dropped, and so is
-/// what lacks a name or an API version. Fails without a kind; one of an API version
-/// that is none counts as such.
+/// Decodes a built object like the controller. Lists are flattened. Kustomization files and
+/// objects without a name or API version are dropped.
+///
+/// Fails if the kind is missing. A malformed API version causes the same error.
 pub(super) fn read(node: Node, into: &mut Vec<Node>) -> Result<(), (EcoString, Span)> {
     let version = node.str_at(&["apiVersion"]).unwrap_or_default();
     let is_none = version.matches('/').count() > 1;
@@ -64,8 +64,8 @@ fn is_kustomize(node: &Node) -> bool {
         && text("apiVersion").starts_with("kustomize.config.k8s.io/")
 }
 
-/// Sets `spec.commonMetadata` on an object. Where the field stands, even empty, the
-/// object's own labels and annotations go through a map of texts.
+/// Applies `spec.commonMetadata`. If that field is present, even empty, the controller converts
+/// the object's labels and annotations to `map[string]string`.
 pub(super) fn add_common_metadata(object: &mut Node, spec: &Node) {
     let Some(common) = spec.get("commonMetadata").filter(|common| common.is_map()) else {
         return;
@@ -93,8 +93,8 @@ pub(super) fn add_common_metadata(object: &mut Node, spec: &Node) {
     }
 }
 
-/// A mapping as the controller's map of texts: null is the empty one, and with
-/// anything else in it that is no text the whole mapping is lost.
+/// Converts a mapping to `map[string]string` like the controller. Null becomes the empty
+/// string, and any other non-string value discards the whole mapping.
 fn texts(node: &Node) -> Vec<Entry> {
     let text = |entry: &Entry| {
         let mut entry = entry.clone();
@@ -107,7 +107,7 @@ fn texts(node: &Node) -> Vec<Entry> {
     texts.unwrap_or_default()
 }
 
-/// The objects with what identifies them.
+/// Pairs each node with its identity.
 pub(super) fn objects(nodes: Vec<Node>) -> Vec<Arc<Object>> {
     nodes
         .into_iter()

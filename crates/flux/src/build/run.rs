@@ -15,7 +15,7 @@ use crate::generate;
 use crate::sops::{self, Encrypted};
 use crate::substitute::{Provider, Substitution, Variables};
 
-/// Builds one Kustomization. Never fails without a problem that says why.
+/// Builds one Kustomization. A failed build always reports at least one problem.
 pub fn build(request: &Request<'_>, env: &dyn Env) -> Built {
     let mut run = Run {
         request,
@@ -38,10 +38,10 @@ pub fn build(request: &Request<'_>, env: &dyn Env) -> Built {
     }
 }
 
-/// Why a remote base or file is not there.
+/// A remote base or file that could not be loaded.
 struct NotHere {
     reason: EcoString,
-    /// It does not exist: Flux fails as well.
+    /// Whether it is known not to exist, so that Flux also fails.
     certain: bool,
 }
 
@@ -49,9 +49,9 @@ struct Run<'a> {
     request: &'a Request<'a>,
     env: &'a dyn Env,
     problems: Vec<Problem>,
-    /// Flux fails, but what would be there is still of interest.
+    /// Whether Flux fails. The build continues in order to collect the remaining objects.
     failed: bool,
-    /// Why some objects are not known.
+    /// The reason why some objects are unknown.
     left_out: Option<EcoString>,
 }
 
@@ -104,12 +104,12 @@ impl Run<'_> {
         Outcome::Failed
     }
 
-    /// What Flux misses by a fault at a place.
+    /// Returns the Flux objects that are missing because of the error at `span`.
     fn lost(&self, span: Option<Span>) -> Vec<Identity> {
         span.map_or_else(Vec::new, |span| lost::below(self.request.documents, span))
     }
 
-    /// The directory of the artifact that is built.
+    /// Resolves the directory to build.
     fn directory(&mut self) -> Result<EcoString, Outcome> {
         let Request {
             documents, spec, ..
@@ -151,7 +151,7 @@ impl Run<'_> {
         let built = self.built(documents, dir, &kustomization, &options);
         let output = match built {
             Ok(output) => output,
-            // What the rest of the build makes tells more than nothing at all.
+            // Retry leniently, so that the remaining objects can still be checked.
             Err(error) => {
                 options.leave_out_unavailable = !self.request.no_remote_bases;
                 options.keep_going = true;
@@ -192,7 +192,7 @@ impl Run<'_> {
         engine.kustomize(&build, native)
     }
 
-    /// Why a remote base or file is not there.
+    /// Describes an unavailable remote base or file.
     fn not_here(&self, url: &str) -> NotHere {
         match self.env.absence(url) {
             Some(absence) => NotHere {
@@ -206,9 +206,10 @@ impl Run<'_> {
         }
     }
 
-    /// What there would be besides the fault that a build ends with. Where that is a
-    /// remote base that is not here, what is not here may be what else it lacks,
-    /// but a file that is not there is none the less missing.
+    /// Reports the first error of a build and returns the output of the lenient retry.
+    ///
+    /// An unavailable remote base may cause further errors, so in that case only errors in
+    /// local files are reported.
     fn besides(&mut self, first: &Error, part: Option<Output>) -> Result<Output, Outcome> {
         if first.cause == Cause::Unmodelled {
             self.problems.push(Problem::RenderGap {
@@ -245,7 +246,7 @@ impl Run<'_> {
         Ok(part)
     }
 
-    /// A remote base that does not exist.
+    /// Reports a remote base that does not exist.
     fn absent(&mut self, reason: EcoString, span: Option<Span>) {
         self.problems.push(Problem::Build {
             message: reason,
@@ -255,7 +256,7 @@ impl Run<'_> {
         });
     }
 
-    /// The artifact with the inputs of generators as a key makes them.
+    /// Returns the artifact with markers in place of encrypted build inputs, if there are any.
     fn decrypted_inputs(&self, dir: &str, kustomization: &Node) -> Option<Documents> {
         if !self.decrypts() {
             return None;
@@ -307,12 +308,12 @@ impl Run<'_> {
         self.fail(message, span)
     }
 
-    /// Names an object within the run, for the markers of its values.
+    /// Returns a name that is unique in the run, to derive the object's markers from.
     fn name_of(&self, node: &Node) -> String {
         format!("{}#{}", self.request.key, read_back::identity(node))
     }
 
-    /// An object with its encrypted parts as a key makes them.
+    /// Simulates decryption of an object, or reports that it would remain encrypted.
     fn decrypted(&mut self, mut node: Node) -> Result<Node, Outcome> {
         let identity = read_back::identity(&node);
         if !read_back::says_what_it_is(&node) {
@@ -328,8 +329,8 @@ impl Run<'_> {
         } else if let Some(encrypted) = sops::encrypted(&node)
             && !sops::is_disabled(&node)
         {
-            // The controller refuses Secrets that are encrypted as a whole;
-            // what else is encrypted is applied as it is.
+            // The controller rejects a Secret that is a SOPS document. It applies any other
+            // encrypted content unchanged.
             let whole = matches!(encrypted, Encrypted::Object(_));
             self.failed |= whole && identity.kind == "Secret" && identity.group.is_empty();
             let (Encrypted::Object(span) | Encrypted::Value(span) | Encrypted::Text(span)) =
@@ -379,7 +380,7 @@ impl Run<'_> {
         })
     }
 
-    /// The variables of `substituteFrom`.
+    /// Collects the variables of `substituteFrom`.
     fn sources(&mut self, env: &dyn Env) -> Variables {
         let mut variables = Variables::default();
         for SubstituteSource {
@@ -387,7 +388,7 @@ impl Run<'_> {
             optional,
         } in &self.request.spec.substitute_from
         {
-            // The controller knows two kinds and passes over others.
+            // The controller ignores other kinds.
             if !matches!(reference.kind.as_str(), "ConfigMap" | "Secret") {
                 continue;
             }
@@ -412,8 +413,8 @@ impl Run<'_> {
         variables
     }
 
-    /// Changes one object after the other. The controller looks each up again
-    /// afterwards by its identity and fails when two have the same by then.
+    /// Applies `change` to each object in turn. The controller then looks the object up by ID,
+    /// and fails if the ID is ambiguous at that point.
     fn check_ids(
         &mut self,
         nodes: &mut [Node],
@@ -445,7 +446,7 @@ impl Run<'_> {
     }
 }
 
-/// An identity in the form in which equal ones are the same.
+/// Normalises an ID for comparison.
 fn effective(id: &ResId) -> ResId {
     let mut id = id.clone();
     id.namespace = id.effective_namespace().into();

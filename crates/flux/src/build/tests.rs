@@ -177,7 +177,7 @@ fn common_metadata_makes_a_map_of_texts_of_what_was_there() {
     assert_eq!(labels("{lost: 1, tier: x}", common), r#"{"team":"x"}"#);
     assert_eq!(labels("{a: null}", common), r#"{"a":"","team":"x"}"#);
     assert_eq!(labels("{a: null}", "{}"), r#"{"a":""}"#);
-    // Nothing is written where nothing is left.
+    // An empty result is not written back.
     assert_eq!(labels("{lost: 1}", "{}"), r#"{"lost":1}"#);
 }
 
@@ -208,7 +208,7 @@ fn an_empty_directory_gives_nothing() {
 
 #[test]
 fn a_missing_path_offers_others() {
-    // D35: a Kustomization's own variables are not filled into its own path.
+    // A Kustomization's variables are not substituted in its own path.
     let a = config_map("a", "{}");
     let files = [
         ("x/prod/apps/a.yaml", a.as_str()),
@@ -254,7 +254,6 @@ fn helm_charts_are_refused() {
 
 #[test]
 fn own_components_take_part_before_own_patches() {
-    // D85
     let cluster = "apiVersion: example.org/v1\nkind: Cluster\nmetadata:\n  name: ${APP}-postgres\n";
     let files = [
         (
@@ -292,7 +291,6 @@ fn an_inline_patch_loses_its_last_line_break() {
 
 #[test]
 fn what_lies_outside_is_no_base_and_what_is_remote_is_unknown() {
-    // D93
     let a = config_map("a", "{}");
     let files = [
         (
@@ -350,7 +348,7 @@ fn what_stands_beside_a_remote_base_is_known() {
     let name = generated.node.path(&["metadata", "name"]);
     assert!(name.is_some_and(|name| name.unknown), "{built:?}");
     assert_eq!(known.problems(&built).len(), 3);
-    // A file that does not parse fails the build whatever else is there.
+    // An unparsable file fails the build even if a remote file is unavailable.
     let broken = [
         (
             "x/kustomization.yaml",
@@ -360,14 +358,13 @@ fn what_stands_beside_a_remote_base_is_known() {
     ];
     let built = case(&broken, "  path: x\n").build();
     assert_eq!(built.outcome, Outcome::Failed, "{built:?}");
-    // What a patch changes may be what is not here.
+    // The patch target may be in the unavailable file.
     let patched = case(&files, "  path: patched\n").build();
     assert!(matches!(patched.outcome, Outcome::Opaque(_)), "{patched:?}");
 }
 
 #[test]
 fn a_flux_kustomization_is_no_kustomization_file() {
-    // D41
     let file = "apiVersion: kustomize.toolkit.fluxcd.io/v1\nkind: Kustomization\nmetadata: {name: x}\nspec: {path: y}\n";
     let case = case(&[("kustomization.yaml", file)], "  path: ./\n");
     let built = case.build();
@@ -381,7 +378,6 @@ fn a_flux_kustomization_is_no_kustomization_file() {
 
 #[test]
 fn no_post_build_no_substitution() {
-    // D34
     let text = config_map("a", "{k: \"${X:=d} $$ ${a.b}\"}");
     let files = [("a.yaml", text.as_str())];
     for spec in [
@@ -407,7 +403,6 @@ fn no_post_build_no_substitution() {
 
 #[test]
 fn sources_are_looked_up_in_the_own_namespace() {
-    // D36, D37
     let text = config_map("a", "{k: \"${X}\"}");
     let files = [("a.yaml", text.as_str())];
     let spec = "  path: ./\n  targetNamespace: network\n  postBuild:\n    substituteFrom:\n    - {kind: Secret, name: s}\n";
@@ -422,7 +417,7 @@ fn sources_are_looked_up_in_the_own_namespace() {
 
     let optional = case(&files, &spec.replace("name: s", "name: s, optional: true"));
     let built = optional.build();
-    // No variable at all: nothing is replaced.
+    // Without any variables, substitution is skipped.
     assert_eq!(built.outcome, Outcome::Rendered);
     assert_eq!(built.objects[0].node.str_at(&["data", "k"]), Some("${X}"));
     let inline = spec.replace("name: s", "name: s, optional: true") + "    substitute: {Y: z}\n";
@@ -437,7 +432,6 @@ fn sources_are_looked_up_in_the_own_namespace() {
 
 #[test]
 fn one_bad_key_fails_all() {
-    // D27
     let text = config_map("a", "{k: plain}");
     let vars = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: v, namespace: flux-system}\ndata: {cluster.name: x, REGION: y}\n";
     let case = case(
@@ -454,7 +448,6 @@ fn one_bad_key_fails_all() {
 
 #[test]
 fn disabled_objects_stay_as_they_are() {
-    // D20
     let crd = |annotations: &str| {
         format!(
             "apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: a\n  annotations: {annotations}\ndata:\n  description: use ${{name}}\n"
@@ -471,19 +464,18 @@ fn disabled_objects_stay_as_they_are() {
         on.problems(&on.build()),
         ["undefined name ConfigMap/a a.yaml:7"]
     );
-    // D23, D24: blanked in older releases.
+    // Older Flux versions substitute the empty string.
     let on = case(&[("a.yaml", &text)], spec).lax();
     let built = on.build();
     assert_eq!(built.outcome, Outcome::Rendered);
     let value = built.objects[0].node.str_at(&["data", "description"]);
-    // What is left of a plain scalar loses its blanks.
+    // A plain scalar loses its trailing whitespace.
     assert_eq!(value, Some("use"));
     assert_eq!(built.problems.len(), 1);
 }
 
 #[test]
 fn generated_dashboards_are_found_in_their_file() {
-    // D23
     let files = [
         (
             "kustomization.yaml",
@@ -520,7 +512,7 @@ fn what_has_no_name_after_substitution_is_dropped() {
     let text = format!("{}---\n{}", config_map("${X}", "{}"), config_map("b", "{}"));
     let spec = "  path: ./\n  postBuild: {substitute: {X: '004'}}\n";
     let built = case(&[("a.yaml", &text)], spec).build();
-    // A number is no name.
+    // The name becomes a number, which is treated as missing.
     assert_eq!(names(&built), ["ConfigMap/b"]);
 }
 
@@ -548,7 +540,6 @@ fn an_api_version_that_is_none_is_no_kind() {
 
 #[test]
 fn encrypted_objects_need_decryption() {
-    // D43
     let secret = "apiVersion: v1\nkind: Secret\nmetadata:\n  name: s\nstringData:\n  a: ENC[AES256_GCM,data:x,type:str]\nsops:\n  mac: ENC[AES256_GCM,data:x,type:str]\n";
     let other = secret.replace("Secret", "ConfigMap");
     let files = [("s.yaml", secret)];
@@ -571,7 +562,6 @@ fn encrypted_objects_need_decryption() {
 
 #[test]
 fn generated_secrets_have_unknown_values_and_a_stable_name() {
-    // D96
     let files = [
         (
             "kustomization.yaml",
@@ -613,7 +603,7 @@ fn generated_secrets_have_unknown_values_and_a_stable_name() {
     assert!(reference.contains(&format!("\"name\":\"{name}\"")));
     let again = build();
     assert!(again.objects.iter().any(|o| o.identity.name == *name));
-    // Files of config maps are not decrypted.
+    // Inputs of ConfigMap generators are not decrypted.
     let map = built
         .objects
         .iter()

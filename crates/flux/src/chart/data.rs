@@ -1,4 +1,4 @@
-//! Values as Helm holds them, read from nodes and texts.
+//! Conversion of YAML to Helm values.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -7,10 +7,10 @@ use ecow::{EcoString, eco_format};
 use helm::Data;
 use yaml::{FileId, Node, Tag, Value};
 
-/// Values nest no deeper.
+/// Maximum nesting depth of values.
 const DEEPEST: usize = 500;
 
-/// What a node is as values: every number a float, as Go's JSON makes of it.
+/// Converts a node to values. All numbers become floats, as in Go's `encoding/json`.
 pub(crate) fn of_node(node: &Node) -> Data {
     at(node, 0)
 }
@@ -42,8 +42,8 @@ fn at(node: &Node, depth: usize) -> Data {
     }
 }
 
-/// The values in a YAML text. What is no map is refused with the words of Go's
-/// JSON; an empty text is an empty map.
+/// Parses a values file. An empty file is an empty map. Any other non-map fails with the
+/// `encoding/json` error.
 pub(crate) fn of_text(text: &str) -> Result<Data, EcoString> {
     let node = yaml::sigs_to_json(text, FileId::NONE, false)
         .map_err(|error| eco_format!("error converting YAML to JSON: {error}"))?;
@@ -69,7 +69,7 @@ fn kind(data: &Data) -> &'static str {
     }
 }
 
-/// Lays values over others: maps merge, everything else replaces.
+/// Merges `overlay` into `base`. Maps merge recursively and other values are replaced.
 pub(crate) fn lay_over(below: &mut Data, above: &Data) {
     match (below, above) {
         (Data::Map(below), Data::Map(above)) => merge(below, above),

@@ -1,5 +1,5 @@
-//! Charts that a chart of a directory needs and does not carry, found as
-//! source-controller does before it packages the chart.
+//! Resolves the missing dependencies of a chart directory, as source-controller does before
+//! packaging it.
 
 use ecow::{EcoString, eco_format};
 use helm::semver::{Constraint, Version};
@@ -9,7 +9,7 @@ use vfs::Tree;
 use super::load::{NotLoaded, held, read_content};
 use crate::Settings;
 
-/// A dependency as the lock file, or else the chart, lists it.
+/// A dependency from the lock file or, without one, from the chart metadata.
 struct Dependency {
     name: EcoString,
     version: EcoString,
@@ -26,7 +26,7 @@ impl Dependency {
     }
 }
 
-/// Adds what the chart in a directory lacks.
+/// Adds the dependencies that are not vendored in the chart at `path`.
 pub(super) fn complete(
     chart: &mut Chart,
     tree: &Tree,
@@ -75,7 +75,7 @@ fn listed(owner: &Data) -> Vec<Dependency> {
     listed.map(read).collect()
 }
 
-/// Without an address, or with one of a file, it lies beside the chart.
+/// Whether `repository` is a local path: it has no scheme, or `file://`.
 fn is_local(repository: &str) -> bool {
     match repository.split_once("://") {
         Some((scheme, _)) => scheme == "file",

@@ -1,5 +1,4 @@
-//! A chart as a source delivers it: found, read, with other default values
-//! and another version where the release asks for that.
+//! Loads a chart from its source, then applies `valuesFiles` and the version's build metadata.
 
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock};
 
@@ -18,32 +17,30 @@ use crate::chart::reads::Reads;
 use crate::mirror::{Asked, ChartContent, ChartDirectory, Grounds, absence};
 use crate::version::{is_full, of_artifact, of_registry, of_repository};
 
-/// A chart that releases share.
+/// A loaded chart, shared between releases.
 pub(crate) struct Loaded {
     pub package: Package,
-    /// Its name.
+    /// The chart name.
     pub name: EcoString,
-    /// Its version, as releases see it.
+    /// The chart version, including build metadata added by Flux.
     pub version: EcoString,
-    /// Its templates look at the cluster's APIs otherwise than by asking for
-    /// single ones.
+    /// Whether the templates use `.Capabilities.APIVersions` other than through `Has`.
     pub lists_apis: bool,
-    /// Definitions read from files in `crds/`, by their names.
+    /// The parsed files of `crds/`, by file name.
     definitions: Mutex<FxHashMap<String, Definitions>>,
-    /// What it reads of its values, found out once.
+    /// The values that the chart uses, computed on demand.
     reads: OnceLock<Reads>,
 }
 
 type Definitions = Result<Arc<[Node]>, EcoString>;
 
 impl Loaded {
-    /// What the chart reads of its values.
+    /// Returns the values that the chart uses.
     pub fn reads(&self) -> &Reads {
         self.reads.get_or_init(|| Reads::of(self.package.chart()))
     }
 
-    /// The definitions in a file of `crds/`, read once. Other objects there are
-    /// passed over.
+    /// Parses and caches the CRDs in a file of `crds/`. Other kinds are ignored.
     pub fn definitions(&self, file: &helm::chart::File) -> Definitions {
         let known =
             |map: MutexGuard<'_, FxHashMap<String, Definitions>>| map.get(&file.name).cloned();
@@ -54,7 +51,7 @@ impl Loaded {
         if let Some(read) = known(lock()) {
             return read;
         }
-        // Not under the lock: they are long, and twice is no harm.
+        // Parse outside the lock: CRDs are large, and duplicate work is harmless.
         let read = definitions(&file.data).map_err(|error| {
             eco_format!(
                 "failed to parse CustomResourceDefinitions from {}: {error}",
@@ -77,16 +74,16 @@ fn definitions(text: &[u8]) -> Definitions {
     definitions.collect()
 }
 
-/// Why there is no chart.
+/// An error loading a chart.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum NotLoaded {
-    /// It is not here.
+    /// The chart is not available locally and was not requested from its source.
     Unavailable(EcoString),
-    /// It is not here: its source was asked and did not give it.
+    /// The request to its source failed.
     Failed(EcoString),
-    /// Its source was asked and has no such thing, for this reason.
+    /// The source confirmed that the chart does not exist.
     Absent(EcoString),
-    /// Flux refuses it as well, with these words.
+    /// Flux also rejects the chart, with this message.
     Refused(EcoString),
 }
 
@@ -122,12 +119,12 @@ pub(crate) fn load(settings: &Settings, wanted: &Wanted) -> Result<Loaded, NotLo
     })
 }
 
-/// A chart and where it was found.
+/// A chart and its origin.
 struct Found {
     chart: Chart,
-    /// The source's files, if it is a directory of them.
+    /// The source's files, if the chart is at a path in them.
     files: Option<Tree>,
-    /// The tag of an artifact.
+    /// The tag, if the chart is an OCI artifact.
     tag: Option<EcoString>,
 }
 
@@ -170,8 +167,8 @@ fn find(settings: &Settings, from: &From) -> Result<Found, NotLoaded> {
     }
 }
 
-/// The chart of a Helm repository, and its version or tag. The first mirror
-/// that has a version to the taste counts.
+/// Returns a Helm repository's chart and its version, from the first mirror with a matching
+/// version.
 pub(super) fn held(
     settings: &Settings,
     url: &str,
@@ -186,7 +183,7 @@ pub(super) fn held(
                 true => version.into(),
                 false => mirror.choose_tag(&url, &|tags| of_registry(tags, version))?,
             };
-            // A tag has no `+`.
+            // OCI tags cannot contain `+`.
             let tag = version.replace("+", "_");
             Some((mirror.oci_chart(&url, &tag)?, version))
         });
@@ -201,8 +198,7 @@ pub(super) fn held(
     found.ok_or_else(|| not_here(settings, &Asked::Chart(url, chart, version)))
 }
 
-/// That no mirror has a chart: Flux will not have it either when its place says
-/// so.
+/// Returns the error for a chart that no mirror has.
 fn not_here(settings: &Settings, asked: &Asked<'_>) -> NotLoaded {
     if let Some(absence) = absence(&settings.mirrors, asked) {
         let reason = absence.reason;
@@ -257,7 +253,7 @@ fn artifact(settings: &Settings, url: &str, revision: &Revision) -> Result<Found
             .find_map(|mirror| mirror.choose_tag(url, &|tags| of_artifact(tags, range))),
         None => Some(revision.tag.clone().unwrap_or_else(|| "latest".into())),
     };
-    // What a tag beside a digest names is meant to be the same.
+    // If both a digest and a tag are set, assume that they refer to the same artifact.
     let references = [revision.digest.as_ref(), tag.as_ref()];
     let chart = references
         .into_iter()
@@ -274,7 +270,7 @@ fn artifact(settings: &Settings, url: &str, revision: &Revision) -> Result<Found
     })
 }
 
-/// The chart in the layer that a source takes, if a mirror has it.
+/// Loads the chart from the selected layer, if a mirror has it.
 fn in_layer(
     settings: &Settings,
     url: &str,
@@ -292,8 +288,8 @@ fn in_layer(
     }
 }
 
-/// The digits that helm-controller adds to the version of a chart from an OCI
-/// artifact. A tag that is a version must be the chart's.
+/// Returns the digest prefix that helm-controller appends to the version of an OCI chart. Fails
+/// if the tag is a version that differs from the chart's.
 fn digest_digits(settings: &Settings, found: &Found, from: &From) -> Result<EcoString, NotLoaded> {
     let From::Artifact { url, revision } = from else {
         return Ok(UNKNOWN_DIGITS.into());
@@ -322,7 +318,7 @@ fn digest_digits(settings: &Settings, found: &Found, from: &From) -> Result<EcoS
         .unwrap_or_else(|| UNKNOWN_DIGITS.into()))
 }
 
-/// A chart at a path of a source's files.
+/// Loads the chart directory or archive at `path`.
 fn of_files(settings: &Settings, tree: &Tree, path: &str) -> Result<Found, NotLoaded> {
     let refused = |error: EcoString| NotLoaded::Refused(error);
     let path = vfs::normalize(path.trim_start_matches('/'))
@@ -352,7 +348,7 @@ fn of_files(settings: &Settings, tree: &Tree, path: &str) -> Result<Found, NotLo
     })
 }
 
-/// The chart of a tree that is a chart, or holds one in its only directory.
+/// Loads the chart at the root of `tree`, or else from its first chart directory or archive.
 fn only(tree: &Tree) -> Result<Chart, NotLoaded> {
     let listed = tree.list("").unwrap_or_default();
     let is_chart = |path: &str| {
@@ -378,8 +374,8 @@ fn only(tree: &Tree) -> Result<Chart, NotLoaded> {
     loaded.map_err(|error| NotLoaded::Refused(eco_format!("Could not load chart: {error}")))
 }
 
-/// What `valuesFiles` make of the default values. Paths are those of the
-/// source's files, or of the chart where it comes from a repository.
+/// Merges `valuesFiles` into new default values. Paths are relative to the source, or to the
+/// chart if it comes from a Helm repository.
 fn default_values(found: &Found, wanted: &Wanted) -> Result<Option<Data>, NotLoaded> {
     if wanted.values_files.is_empty() {
         return Ok(None);
@@ -420,7 +416,7 @@ fn file(found: &Found, path: &str) -> Option<Arc<[u8]>> {
     Some(file.data.as_slice().into())
 }
 
-/// Whether templates speak of the cluster's APIs without asking for one.
+/// Whether any template uses `APIVersions` other than through `Has`.
 fn lists_apis(chart: &Chart) -> bool {
     const LIST: &str = "APIVersions";
     let finder = memmem::Finder::new(LIST);

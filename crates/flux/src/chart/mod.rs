@@ -1,5 +1,5 @@
-//! Charts of releases: which one a HelmRelease asks for, and that chart as
-//! source-controller 1.9 hands it to helm-controller.
+//! Identifies the chart of a HelmRelease and loads it as source-controller 1.9 serves it to
+//! helm-controller.
 
 pub(crate) mod data;
 mod dependencies;
@@ -18,26 +18,25 @@ pub(crate) use load::{Loaded, NotLoaded, load};
 use crate::mirror::{Asked, Mirror, expect};
 use crate::version;
 
-/// Stands for twelve digits that only a cluster knows: of an artifact's digest
-/// or a commit, where they become part of a chart's version. It is as long as
-/// they are, and allowed wherever they are.
+/// Placeholder for an unknown digest or commit prefix in a chart version. It has the same
+/// length (12) and is valid in the same contexts.
 pub(crate) const UNKNOWN_DIGITS: &str = "unknown-hash";
 
-/// A chart as it is asked for. Equal ones are loaded once.
+/// A request for a chart. Equal requests share one loaded chart.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct Wanted {
-    /// Where it comes from.
+    /// The location of the chart.
     pub from: From,
-    /// Files that replace the default values, laid over each other.
+    /// Files that are merged in order and replace the default values.
     pub values_files: Vec<EcoString>,
-    /// Those that are not there are passed over.
+    /// Whether missing values files are skipped.
     pub ignore_missing: bool,
-    /// What becomes the build metadata of its version.
+    /// The build metadata to set in the chart version.
     pub metadata: Metadata,
 }
 
 impl Wanted {
-    /// Tells mirrors that it will be asked for.
+    /// Lets the mirrors start fetching the chart.
     pub fn expect(&self, mirrors: &[Arc<dyn Mirror>]) {
         match &self.from {
             From::Repository {
@@ -60,27 +59,27 @@ impl Wanted {
     }
 }
 
-/// How a version or range is asked for in a registry of charts.
+/// Converts a chart version or range to an OCI reference.
 fn registry_reference(version: &str) -> EcoString {
     match version::is_full(version) {
-        // A tag has no `+`.
+        // OCI tags cannot contain `+`.
         true => version.replace('+', "_").into(),
         false if version.is_empty() => "semver:*".into(),
         false => eco_format!("semver:{version}"),
     }
 }
 
-/// Where a chart comes from.
+/// The location of a chart.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) enum From {
-    /// A chart of a Helm repository, `http` or `oci`, that satisfies a version
-    /// or range; empty for the newest.
+    /// A chart in an HTTP or OCI Helm repository. `version` may be a range, or empty for the
+    /// latest.
     Repository {
         url: EcoString,
         chart: EcoString,
         version: EcoString,
     },
-    /// A tree that stands for a Helm repository.
+    /// A local directory that overrides a Helm repository.
     Stand {
         tree: SameTree,
         chart: EcoString,
@@ -88,25 +87,25 @@ pub(crate) enum From {
     },
     /// An OCI artifact that is a chart.
     Artifact { url: EcoString, revision: Revision },
-    /// A directory or an archive of a source's files.
+    /// A chart directory or archive in a source's artifact.
     Files { files: SameTree, path: EcoString },
-    /// The only chart of a source's files.
+    /// A source whose artifact contains a single chart.
     Only(SameTree),
 }
 
-/// The revision of an OCI artifact: of several fields the first that is set
-/// counts.
+/// The revision of an OCI artifact. `digest` takes precedence over `range`, and `range` over
+/// `tag`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(crate) struct Revision {
     pub digest: Option<EcoString>,
     pub range: Option<EcoString>,
     pub tag: Option<EcoString>,
-    /// The media type of the layer that is taken, if the source says one.
+    /// The media type from `spec.layerSelector`, if set.
     pub layer: Option<EcoString>,
 }
 
 impl Revision {
-    /// The layer, where it is another than that of a chart.
+    /// Returns the selected media type, unless it is that of a Helm chart.
     fn other_layer(&self) -> Option<&EcoString> {
         const CHART: &str = "application/vnd.cncf.helm.chart.content.v1.tar+gzip";
         self.layer.as_ref().filter(|layer| *layer != CHART)
@@ -119,7 +118,7 @@ impl Revision {
         }
     }
 
-    /// How it is asked for: a digest, a range (`semver:…`) or a tag.
+    /// Returns the reference to request: a digest, a range (`semver:…`) or a tag.
     fn reference(&self) -> EcoString {
         match (&self.digest, &self.range, &self.tag) {
             (Some(digest), ..) => digest.clone(),
@@ -133,17 +132,17 @@ impl Revision {
 /// Build metadata of a chart's version.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(crate) enum Metadata {
-    /// Left as the chart says.
+    /// Unchanged.
     #[default]
     None,
     /// Set when the chart is packaged.
     Packaged(EcoString),
-    /// Digits of the revision's digest, which helm-controller sets: the version
-    /// that a tag names must then be the chart's.
+    /// The digest prefix, set by helm-controller. A tag that is a version must then match the
+    /// chart version.
     Digest,
 }
 
-/// Files that are the same when it is the same tree.
+/// A tree that is compared and hashed by pointer identity.
 #[derive(Clone)]
 pub(crate) struct SameTree(pub Arc<Documents>);
 

@@ -1,6 +1,7 @@
-//! Which of its values a chart reads, taken from its texts: every `.Values.key` of
-//! its templates, its files, the charts it depends on and texts among the values. A
-//! chart that hands all its values on is taken to read everything.
+//! Finds the top-level values that a chart uses.
+//!
+//! Scans templates, files, dependencies and string values for `.Values.key`. A chart that
+//! passes `.Values` on as a whole is assumed to use every key.
 
 use std::collections::BTreeSet;
 
@@ -10,31 +11,31 @@ use helm::chart::Chart;
 use memchr::memmem;
 use yaml::{Node, Value};
 
-/// Values nest no deeper.
+/// Maximum nesting depth of values.
 const DEEPEST: usize = 100;
 
-/// What a chart reads of its values.
+/// The top-level keys of `.Values` that a chart uses.
 #[derive(Default)]
 pub(crate) struct Reads {
     keys: BTreeSet<EcoString>,
-    /// All, or nobody can tell.
+    /// Whether any key may be used.
     all: bool,
 }
 
 impl Reads {
-    /// What values read of others: texts that a chart puts through its templates.
+    /// Scans string values, which a chart may evaluate with `tpl`.
     pub(crate) fn of_values(values: &Node) -> Self {
         let mut reads = Reads::default();
         reads.node(values, 0);
         reads
     }
 
-    /// Their keys; `None` when it is all of them, or nobody can tell.
+    /// Returns the used keys, or `None` if any key may be used.
     pub(crate) fn keys(&self) -> Option<&BTreeSet<EcoString>> {
         (!self.all).then_some(&self.keys)
     }
 
-    /// What a chart reads whatever values it is given.
+    /// Scans a chart and its default values.
     pub(crate) fn of(chart: &Chart) -> Self {
         let mut reads = Reads::default();
         reads.keys.extend(["global", "tags"].map(EcoString::from));
@@ -52,7 +53,7 @@ impl Reads {
             self.text(&file.data);
         }
         for file in chart.files.iter() {
-            // Prose speaks of values without reading them.
+            // Documentation mentions values without using them.
             if !file.name.ends_with(".md") {
                 self.text(&file.data);
             }
@@ -62,7 +63,7 @@ impl Reads {
         }
     }
 
-    /// Names and conditions of the charts it depends on.
+    /// Adds the names, aliases and conditions of dependencies.
     fn dependencies(&mut self, chart: &Chart) {
         for dependency in chart.metadata.items_at("Dependencies") {
             for field in ["Name", "Alias"] {
@@ -83,8 +84,7 @@ impl Reads {
         }
     }
 
-    /// What a schema describes. One that leaves the rest to other schemas may
-    /// describe more.
+    /// Adds the properties of a schema. A schema with subschemas may cover any key.
     fn schema(&mut self, schema: Option<&[u8]>) {
         let Some(text) = schema.and_then(|schema| std::str::from_utf8(schema).ok()) else {
             return;
@@ -130,7 +130,7 @@ impl Reads {
             let (quoted, name) = match rest {
                 [b'.', name @ ..] => (false, name),
                 [byte, ..] if word(&byte) => continue,
-                // `index .Values "key"` and its kin.
+                // Calls such as `index .Values "key"`.
                 _ => match rest.trim_ascii_start() {
                     [b'"', name @ ..] => (true, name),
                     _ => {

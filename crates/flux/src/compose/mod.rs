@@ -1,11 +1,9 @@
-//! One HelmRelease, composed as helm-controller 1.6 composes it: from a chart
-//! and values to the objects it would apply.
+//! Renders a HelmRelease like helm-controller 1.6, from a chart and values to the objects to
+//! apply.
 //!
-//! The steps, in the controller's order: values are gathered and laid over each
-//! other; definitions of the chart's `crds/` are taken; the chart is rendered
-//! for its first installation; what comes out goes through the post-renderers,
-//! of which there is always one. What Helm adds when it applies an object (its
-//! own label and annotations) is not part of it.
+//! The steps follow the controller: merge the values, collect the CRDs in `crds/`, render the
+//! chart for a first install, and run the post-renderers (there is always at least one). The
+//! label and annotations that Helm adds at apply time are out of scope.
 
 mod objects;
 mod post_render;
@@ -30,49 +28,48 @@ use crate::engine::ChartRender;
 use crate::values::Provided;
 use values::Composed;
 
-/// How the chart renderer speaks of functions that it does not have.
+/// Identifies the chart renderer's errors for unsupported functions.
 const NOT_MODELLED: &str = "is not modelled";
 
-/// What is to be composed.
+/// The inputs for rendering a release.
 pub(crate) struct Request<'a> {
     pub key: &'a ComponentKey,
     /// The HelmRelease.
     pub object: &'a Node,
-    /// The same, typed.
+    /// The parsed spec of `object`.
     pub spec: &'a HelmReleaseSpec,
     pub loaded: &'a Loaded,
-    /// What provides each entry of `valuesFrom`.
+    /// The lookup result for each entry of `valuesFrom`.
     pub provided: &'a [Provided],
     pub capabilities: &'a Capabilities,
-    /// The controller treats hooks as with Helm 3: they pass the
-    /// post-renderers by.
+    /// Whether the controller uses Helm 3 defaults, where hooks bypass the post-renderers.
     pub helm3: bool,
     pub settings: &'a Settings,
     pub texts: &'a Arc<Sources>,
 }
 
-/// What a release gives.
+/// The result of rendering a release.
 pub(crate) struct Release {
     pub outcome: Outcome,
     pub objects: Vec<Arc<Object>>,
     pub problems: Vec<Problem>,
-    /// What the chart asked the cluster for.
+    /// The chart's API queries.
     pub asked: Asked,
 }
 
-/// Why there are no objects.
+/// An error that prevents a release from rendering.
 pub(crate) enum Stop {
-    /// Flux fails as well: its words, and the place to look at.
+    /// Flux also fails, with this message.
     Refused(EcoString, Span),
-    /// There is no such chart, and the place that asks for it.
+    /// The chart referenced at the span does not exist.
     Absent(EcoString, Span),
-    /// The chart's place was asked in vain, and the place that asks for it.
+    /// The chart referenced at the span could not be fetched.
     Failed(EcoString, Span),
-    /// It depends on what no file tells.
+    /// The result cannot be determined from the repository.
     Unknown(EcoString),
 }
 
-/// Composes a release. Never fails without a problem that says why.
+/// Renders a release. A failed release always reports at least one problem.
 pub(crate) fn compose(request: &Request<'_>) -> Release {
     let mut composed = match values::compose(request) {
         Ok(composed) => composed,
@@ -83,7 +80,7 @@ pub(crate) fn compose(request: &Request<'_>) -> Release {
     let (result, asked) = run(request, &composed, &mut problems);
     let (outcome, objects) = match result {
         Ok(objects) if missing => (Outcome::Failed, objects),
-        // What is missing may be what it fails for.
+        // The missing values may be the cause of the error.
         Err(_) if missing => (Outcome::Failed, Vec::new()),
         Ok(objects) => match composed.open {
             Some(reason) => (Outcome::Partial(reason), objects),
@@ -104,7 +101,7 @@ pub(crate) fn compose(request: &Request<'_>) -> Release {
     }
 }
 
-/// A release without objects.
+/// Converts an error to a release without objects.
 pub(crate) fn stopped(stop: Stop) -> Release {
     let failed = |message, span: Span, fault| {
         let problem = Problem::Build {
@@ -137,8 +134,8 @@ pub(crate) fn stopped(stop: Stop) -> Release {
 
 type Objects = Result<Vec<Arc<Object>>, Stop>;
 
-/// The objects, and what the chart asked the cluster for. A chart that is
-/// refused may have asked for anything.
+/// Returns the objects and the chart's API queries. A chart that fails to render is assumed to
+/// have queried all APIs.
 fn run(
     request: &Request<'_>,
     composed: &Composed,
@@ -155,7 +152,7 @@ fn run(
     let mut asked = Asked::All;
     let skip_schema = install(request, "disableSchemaValidation");
     let mut first = render(request, &release, values, skip_schema);
-    // A schema may ask for another type than the text that stands for a value.
+    // Markers are strings, but the schema may require another type.
     if markers
         && first
             .as_ref()
@@ -169,7 +166,7 @@ fn run(
     if let Ok(output) = &first {
         asked = Asked::Single(output.apis.clone());
         problems.extend(unjudged(request, output));
-        // What stands beside gives its own random text.
+        // A render hook produces its own random values, so renders are not comparable.
         if request.settings.engine.is_none() {
             calls = unstable::calls(output);
         }
@@ -194,10 +191,10 @@ fn run(
     (result, asked)
 }
 
-/// What Helm says first where a schema refuses values.
+/// The prefix of Helm's schema validation error.
 const SCHEMA: &str = "values don't meet the specifications of the schema";
 
-/// Schemas that were not judged: the release may be refused for its values.
+/// Reports schemas that were not validated and could therefore still reject the values.
 fn unjudged(request: &Request<'_>, output: &Output) -> impl Iterator<Item = Problem> {
     let span = chart_span(request.object);
     output.unjudged.iter().map(move |what| Problem::RenderGap {
@@ -206,8 +203,8 @@ fn unjudged(request: &Request<'_>, output: &Output) -> impl Iterator<Item = Prob
     })
 }
 
-/// What a refusal means: it may be due to a value that stands for one that no
-/// file tells.
+/// Decides whether a render error also occurs in Flux, or may be caused by unknown values or an
+/// incomplete chart.
 fn refusal(
     request: &Request<'_>,
     release: &helm::Release,
@@ -221,8 +218,8 @@ fn refusal(
     if let Some(reason) = &composed.open {
         return Stop::Unknown(eco_format!("{reason}; without them: {message}"));
     }
-    // A chart is only packaged with all that it lists: what is at hand is not what
-    // its publisher has.
+    // Helm only packages a chart with all its dependencies, so an incomplete copy differs from
+    // the published chart.
     let lacking = helm::dependencies::lacking(request.loaded.package.chart(), &composed.values);
     if !lacking.is_empty() {
         return Stop::Unknown(eco_format!(
@@ -261,14 +258,14 @@ fn render(
     skip_schema: bool,
 ) -> Result<Output, helm::Error> {
     let options = Options {
-        // What stands beside cannot know the places of calls.
+        // A render hook cannot reproduce results that depend on the call site.
         uniform: request.settings.engine.is_some(),
         ..Options::default()
     };
     render_with(request, release, values, &options, skip_schema)
 }
 
-/// What another run would give.
+/// Renders again with different results for non-deterministic functions.
 fn render_again(
     request: &Request<'_>,
     release: &helm::Release,
@@ -278,7 +275,7 @@ fn render_again(
         again: true,
         ..Options::default()
     };
-    // The schema was asked the first time.
+    // The first render has already validated the schema.
     let output = render_with(request, release, values, &options, true)?;
     Ok(without_hooks(request, output))
 }
@@ -300,7 +297,7 @@ fn render_with(
     request.loaded.package.render(&asked)
 }
 
-/// What counts, where something stands beside the renderer.
+/// Passes the native result through the render hook, if there is one.
 fn with_engine(
     request: &Request<'_>,
     release: &helm::Release,
@@ -328,13 +325,13 @@ fn without_hooks(request: &Request<'_>, mut output: Output) -> Output {
     output
 }
 
-/// Whether a switch in `spec.install` is on.
+/// Whether a flag in `spec.install` is set.
 fn install(request: &Request<'_>, field: &str) -> bool {
     let node = request.object.path(&["spec", "install", field]);
     node.and_then(Node::as_bool) == Some(true)
 }
 
-/// Where the release says its chart.
+/// Returns the span of the chart reference.
 pub(crate) fn chart_span(object: &Node) -> Span {
     const PLACES: [&[&str]; 4] = [
         &["spec", "chart", "spec", "chart"],
@@ -349,7 +346,7 @@ pub(crate) fn chart_span(object: &Node) -> Span {
         .unwrap_or(object.span)
 }
 
-/// Where the release says its chart's version, else its chart.
+/// Returns the span of the chart version, or else of the chart reference.
 pub(crate) fn version_span(object: &Node) -> Span {
     let version = object.path(&["spec", "chart", "spec", "version"]);
     let span = version.map(|node| node.span);
@@ -357,7 +354,7 @@ pub(crate) fn version_span(object: &Node) -> Span {
         .unwrap_or_else(|| chart_span(object))
 }
 
-/// `releaseName`, or the target namespace and the name.
+/// Returns `spec.releaseName`, which defaults to `[<targetNamespace>-]<name>`.
 fn release_name(key: &ComponentKey, spec: &HelmReleaseSpec) -> EcoString {
     match (&spec.release_name, &spec.target_namespace) {
         (Some(name), _) => name.clone(),
@@ -372,13 +369,11 @@ fn namespace(key: &ComponentKey, spec: &HelmReleaseSpec) -> EcoString {
         .unwrap_or_else(|| key.namespace.clone())
 }
 
-/// Bytes of a release's name, and of the digits behind what is left of a longer
-/// one.
+/// Maximum length of a Helm release name, in bytes.
 const LONGEST_NAME: usize = 53;
 const NAME_DIGITS: usize = 12;
 
-/// A name that Helm takes: of a longer one the beginning, and digits of its
-/// digest.
+/// Truncates a name that is too long for Helm and appends a prefix of its SHA-256 digest.
 fn shortened(name: &EcoString) -> EcoString {
     if name.len() <= LONGEST_NAME {
         return name.clone();

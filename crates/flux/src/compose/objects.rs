@@ -1,4 +1,4 @@
-//! From the documents of a rendered chart to objects.
+//! Converts the documents of a rendered chart to objects.
 
 use std::sync::Arc;
 
@@ -14,14 +14,14 @@ use super::post_render::{Document, PostRender, Strategy};
 use super::{Request, chart_span};
 use crate::chart::Loaded;
 
-/// The labels that name the release an object comes from.
+/// The labels that identify an object's HelmRelease.
 const ORIGIN: [&str; 2] = [
     "helm.toolkit.fluxcd.io/name",
     "helm.toolkit.fluxcd.io/namespace",
 ];
 
-/// The objects that a release applies: definitions first, then what it
-/// installs, then its hooks of installation and upgrade.
+/// Returns the objects that a release applies: CRDs, then manifests, then install and upgrade
+/// hooks.
 pub(super) fn objects(
     request: &Request<'_>,
     release: &helm::Release,
@@ -77,14 +77,15 @@ pub(super) fn objects(
     Ok(made.collect())
 }
 
-/// Where hooks do not pass the post-renderers with the rest, Helm puts the documents
-/// of each file together again, in the order of installation, and parts them once
-/// more. White space at the end of all but the last goes, and with it the end of a
-/// block of text that stands there.
+/// The documents that lose their trailing whitespace.
+///
+/// Unless hooks are post-rendered with the manifests, Helm rejoins each file's documents in
+/// install order and splits them again. That trims all but the last document, which changes a
+/// trailing block scalar.
 struct Joined {
-    /// Which manifests lose their end.
+    /// Whether each manifest is trimmed.
     manifests: Vec<bool>,
-    /// Which hooks do.
+    /// Whether each hook is trimmed.
     hooks: Vec<bool>,
 }
 
@@ -98,7 +99,7 @@ impl Joined {
         }
         let manifests: Vec<&str> = output.manifests.iter().map(|m| m.path.as_str()).collect();
         let hooks: Vec<&str> = output.hooks.iter().map(|hook| hook.path.as_str()).collect();
-        // Manifests come behind the hooks of their file where both stay as they are.
+        // With `nohooks`, a file's manifests follow its hooks.
         let behind: FxHashSet<&str> = match strategy {
             Strategy::NoHooks => manifests.iter().copied().collect(),
             _ => FxHashSet::default(),
@@ -114,7 +115,7 @@ impl Joined {
     }
 }
 
-/// Which paths come again.
+/// Returns, for each path, whether it occurs again later.
 fn not_last(paths: &[&str]) -> Vec<bool> {
     let last: FxHashMap<&str, usize> = paths
         .iter()
@@ -127,7 +128,7 @@ fn not_last(paths: &[&str]) -> Vec<bool> {
         .collect()
 }
 
-/// A document's text, and what was read of it while it still is that text.
+/// Trims a document if `cut` is set. The parsed tree is dropped if the text changes.
 fn ended(text: &str, tree: Option<Vec<Node>>, cut: bool) -> (&str, Option<Vec<Node>>) {
     if !cut {
         return (text, tree);
@@ -136,7 +137,7 @@ fn ended(text: &str, tree: Option<Vec<Node>>, cut: bool) -> (&str, Option<Vec<No
     (left, tree.filter(|_| left.len() == text.len()))
 }
 
-/// Whether a hook runs when a release comes or is changed.
+/// Whether a hook runs on install or upgrade.
 fn runs_here(event: &helm::HookEvent) -> bool {
     use helm::HookEvent::{PostInstall, PostUpgrade, PreInstall, PreUpgrade};
     matches!(event, PreInstall | PostInstall | PreUpgrade | PostUpgrade)
@@ -150,8 +151,8 @@ fn template(loaded: &Loaded, path: &str, definitions: bool) -> Arc<Template> {
     })
 }
 
-/// What the chart's `crds/` hold, if the policy is not to skip it. Other
-/// objects there are passed over.
+/// Returns the CRDs in the chart's `crds/`, unless the policy is `Skip`. Other kinds are
+/// ignored.
 fn definitions(request: &Request<'_>, output: &Output) -> Result<Vec<Document>, EcoString> {
     let policy = request.object.str_at(&["spec", "install", "crds"]);
     match policy.unwrap_or_default() {
@@ -180,7 +181,7 @@ fn definitions(request: &Request<'_>, output: &Output) -> Result<Vec<Document>, 
     Ok(documents)
 }
 
-/// The labels of [`ORIGIN`].
+/// Returns the [`ORIGIN`] labels of a release.
 pub(super) fn origin(namespace: &EcoString, name: &EcoString) -> Vec<(EcoString, Node)> {
     let [name_label, namespace_label] = ORIGIN;
     vec![
@@ -214,9 +215,9 @@ pub(super) fn set(node: &mut Node, field: &str, entries: &[(EcoString, Node)]) {
     }
 }
 
-/// Gives an object of a namespaced kind the release's namespace when it has
-/// none. Of a kind that only a definition tells about, most are: what is known
-/// by then is corrected at the end of the walk.
+/// Defaults the namespace of a namespaced object to the release namespace. The scope of a
+/// custom kind is inferred from its name. The namespace is removed at the end of the walk if a
+/// CRD shows the kind to be cluster-scoped.
 fn settle(node: &mut Node, namespace: &str) {
     let Some(identity) = Identity::of(node) else {
         return;
@@ -233,13 +234,12 @@ fn settle(node: &mut Node, namespace: &str) {
     }
 }
 
-/// Whether the name of a custom kind says that it belongs to the cluster.
+/// Whether the name of a custom kind suggests that it is cluster-scoped.
 fn is_of_cluster(kind: &str) -> bool {
     kind.starts_with("Cluster") || kind.ends_with("Class")
 }
 
-/// Fails where two objects have one identity, as kustomize does when it takes
-/// them in.
+/// Fails on duplicate resource IDs, as kustomize does when loading objects.
 pub(super) fn check_identities(documents: Vec<Document>) -> Result<Vec<Document>, EcoString> {
     let mut map = ResMap::new();
     let (nodes, templates): (Vec<Node>, Vec<Arc<Template>>) = documents

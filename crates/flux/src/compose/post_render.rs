@@ -1,5 +1,5 @@
-//! The post-renderers of a release: the user's, in order, then common
-//! metadata, then labels that name the release.
+//! The post-renderers of a release: `spec.postRenderers` in order, then `spec.commonMetadata`,
+//! then the origin labels.
 
 use std::sync::Arc;
 
@@ -14,31 +14,31 @@ use super::Request;
 use super::objects::{check_identities, origin, set};
 use crate::spec::items;
 
-/// The file that kustomize is given.
+/// The name of kustomize's input file.
 const INPUT: &str = "helm-output.yaml";
 
-/// An object and the chart's file that made it.
+/// An object and the chart template that produced it.
 #[derive(Clone)]
 pub(super) struct Document {
     pub node: Node,
     pub template: Arc<Template>,
 }
 
-/// Which documents pass the post-renderers together.
+/// The value of `spec.postRenderStrategy`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Strategy {
-    /// All.
+    /// Hooks and manifests are post-rendered together.
     Combined,
-    /// Hooks apart from the rest.
+    /// Hooks and manifests are post-rendered separately.
     Separate,
-    /// Hooks do not.
+    /// Hooks are not post-rendered.
     NoHooks,
 }
 
 /// The post-renderers of one release.
 pub(super) struct PostRender<'a> {
     request: &'a Request<'a>,
-    /// Where kustomize read what the chart rendered.
+    /// The in-memory files that pass the chart's output to kustomize.
     rendered: std::cell::RefCell<Vec<FileId>>,
 }
 
@@ -50,12 +50,12 @@ impl<'a> PostRender<'a> {
         }
     }
 
-    /// Whether a place is one in the chart's output.
+    /// Whether `span` points into the chart's output.
     pub fn is_rendered(&self, span: Span) -> bool {
         self.rendered.borrow().contains(&span.file)
     }
 
-    /// Renders manifests and hooks.
+    /// Post-renders manifests and hooks.
     pub fn run(
         &self,
         mut manifests: Vec<Document>,
@@ -83,7 +83,7 @@ impl<'a> PostRender<'a> {
         })
     }
 
-    /// How the release, or else the controller, will have it.
+    /// Returns the release's strategy, or else the controller's default.
     pub fn strategy(&self) -> Result<Strategy, EcoString> {
         let path = ["spec", "postRenderStrategy"];
         match self.request.object.str_at(&path).unwrap_or_default() {
@@ -136,8 +136,7 @@ impl<'a> PostRender<'a> {
         Ok(documents)
     }
 
-    /// One of the user's, as a kustomization with the chart's output for its
-    /// only resource.
+    /// Runs a `kustomize` post-renderer with the chart's output as its only resource.
     fn kustomize(&self, documents: Vec<Document>, spec: &Node) -> Result<Vec<Document>, EcoString> {
         let mut text = String::new();
         let mut templates: FxHashMap<kustomize::ResId, Arc<Template>> = FxHashMap::default();
@@ -174,7 +173,7 @@ impl<'a> PostRender<'a> {
     }
 }
 
-/// What the controller takes of a `kustomize` post-renderer.
+/// Builds a kustomization from the post-renderer fields that the controller supports.
 fn kustomization(spec: &Node) -> Node {
     let picked = |node: &Node, fields: &[&'static str]| {
         let entry = |field: &&'static str| Some((*field, node.get(field)?.clone()));
@@ -198,8 +197,8 @@ fn kustomization(spec: &Node) -> Node {
     ])
 }
 
-/// Helm notes the file of each document in an annotation and takes it away
-/// again; annotations that are empty then go with it.
+/// Removes empty `annotations`. Helm does so when it removes the temporary annotation that
+/// records each document's file.
 fn drop_empty_annotations(node: &mut Node) {
     let Some(metadata) = node.get_mut("metadata") else {
         return;

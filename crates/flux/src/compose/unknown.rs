@@ -1,4 +1,4 @@
-//! Values that no file tells, on their way through a chart.
+//! Tracks unknown values through a chart.
 
 use std::sync::Arc;
 
@@ -8,9 +8,8 @@ use helm::Data;
 use model::{Identity, Object};
 use yaml::{Node, Value};
 
-/// What may stand in for a value, to see whether a chart is refused whatever
-/// the value is: a word, a number, a boolean, base64, an address, a version,
-/// nothing.
+/// Substitutes for an unknown value, used to test whether a chart fails regardless of it: a
+/// word, a number, a boolean, base64, a URL, a version and the empty string.
 pub(super) const STAND_INS: [&str; 7] = [
     "x",
     "1",
@@ -21,10 +20,10 @@ pub(super) const STAND_INS: [&str; 7] = [
     "",
 ];
 
-/// The least bytes a marker has in base64.
+/// Minimum length of a base64-encoded marker.
 const ENCODED: usize = 32;
 
-/// Whether a marker stands anywhere in values.
+/// Whether any key or value contains a marker.
 pub(super) fn in_data(data: &Data) -> bool {
     match data {
         Data::String(text) => std::str::from_utf8(text).is_ok_and(yaml::unknown::contains),
@@ -36,7 +35,7 @@ pub(super) fn in_data(data: &Data) -> bool {
     }
 }
 
-/// The values with another text in place of each marker.
+/// Returns a copy of the values with each marker replaced.
 pub(super) fn replaced(data: &Data, stand_in: &str) -> Data {
     match data {
         Data::String(text) => match std::str::from_utf8(text) {
@@ -58,9 +57,9 @@ pub(super) fn replaced(data: &Data, stand_in: &str) -> Data {
     }
 }
 
-/// Marks what holds a marker in an object, as it is or in base64.
+/// Flags the scalars that contain a plain or base64-encoded marker as unknown.
 pub(super) fn mark(object: &mut Arc<Object>) {
-    // Most objects hold none and stay as they are, without a copy.
+    // Most objects have no markers and need not be cloned.
     if !holds(&object.node) {
         return;
     }

@@ -1,11 +1,11 @@
-//! Values that a release sets and its chart reads nowhere.
+//! Detects values that a release sets but its chart does not use.
 
 use model::Problem;
 
 use super::Request;
 use crate::chart::reads::Reads;
 
-/// The top-level values of a release that nothing reads.
+/// Reports the unused top-level keys of `spec.values`.
 pub(super) fn unread(request: &Request<'_>) -> Option<Problem> {
     let values = request.object.path(&["spec", "values"])?;
     let own = request.loaded.reads().keys()?;

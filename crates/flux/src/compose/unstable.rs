@@ -1,4 +1,4 @@
-//! Objects that a chart makes differently each time.
+//! Detects objects that a chart renders non-deterministically.
 
 use std::sync::Arc;
 
@@ -8,12 +8,10 @@ use model::{Identity, Object, Problem};
 
 use super::{Request, chart_span, objects, render_again};
 
-/// What Helm answers by looking into the cluster: what a chart found there it
-/// keeps.
+/// The function with which charts reuse values that already exist in the cluster.
 const LOOKUP: &str = "lookup";
 
-/// The calls of a render that are not the same in each, unless the chart looks up
-/// what is there.
+/// Returns the non-deterministic calls of a render, or none if the chart calls `lookup`.
 pub(super) fn calls(output: &Output) -> Vec<(EcoString, EcoString)> {
     if output.unstable.iter().any(|(name, _)| *name == LOOKUP) {
         return Vec::new();
@@ -27,7 +25,7 @@ pub(super) fn calls(output: &Output) -> Vec<(EcoString, EcoString)> {
     calls
 }
 
-/// Which objects another run makes otherwise.
+/// Renders a second time and reports the objects that differ.
 pub(super) fn unstable(
     request: &Request<'_>,
     release: &helm::Release,

@@ -1,4 +1,4 @@
-//! The values of a release: those of its references, in order, and its own.
+//! Merges the values of a release: `valuesFrom` in order, then inline `values`.
 
 use std::sync::Arc;
 
@@ -13,16 +13,16 @@ use crate::chart::data;
 use crate::spec::{items, text};
 use crate::values::Provided;
 
-/// Values of a release.
+/// The merged values of a release.
 pub(super) struct Composed {
     pub values: Data,
-    /// Why there may be more of them, or others.
+    /// The reason why the values may be incomplete.
     pub open: Option<EcoString>,
-    /// References that are not optional and name nothing.
+    /// Required references whose object does not exist.
     pub missing: Vec<Problem>,
 }
 
-/// Why the controller composes no values.
+/// An error that the controller reports when resolving values.
 pub(super) struct Fault {
     pub message: EcoString,
     pub span: Span,
@@ -39,24 +39,22 @@ struct Entry<'a> {
     optional: bool,
 }
 
-/// What an entry brings.
+/// The value that an entry resolves to.
 enum Brought {
     Text(EcoString),
-    /// It is there, and nobody here can read it. What stands for it, if something
-    /// does already.
+    /// The value exists but is unknown. Contains its marker, if it already has one.
     Unreadable(Option<Text>),
-    /// An optional one that is not there.
+    /// An optional object or key is missing.
     Nothing,
-    /// One that should be there.
+    /// A required object is missing.
     Missing,
 }
 
-/// Gathers the values of a release.
+/// Merges the values of a release.
 ///
-/// The controller lays its own values over the others before it sets anything
-/// at a path, and again at the end. That a value set at a path stays all the
-/// same is due to maps that both then share; where they share none, the
-/// release's own value wins. See [`Layers`].
+/// The controller merges the inline values before setting each `targetPath`, and again at the
+/// end. A `targetPath` therefore overrides an inline value only if the two share a Go map. See
+/// [`Layers`].
 pub(super) fn compose(request: &Request<'_>) -> Result<Composed, Fault> {
     let object = request.object;
     let own = object.path(&["spec", "values"]).map(data::of_node);
@@ -136,7 +134,7 @@ impl<'a> Entry<'a> {
         }
     }
 
-    /// The controller's words for an entry it cannot use.
+    /// Formats the controller's error for an unresolvable entry.
     fn unresolved(&self, reason: &str) -> EcoString {
         let optional = if self.optional { " optional" } else { "" };
         eco_format!(
@@ -178,7 +176,7 @@ impl<'a> Entry<'a> {
                 match variables.iter().find(|(name, _)| *name == self.key) {
                     Some((_, Some(value))) => Brought::Text(value.clone()),
                     Some((_, None)) => Brought::Unreadable(None),
-                    // An entry that lists nothing leaves its content open.
+                    // A declaration without variables may have any key.
                     None if variables.is_empty() => Brought::Unreadable(None),
                     None => {
                         let names: Vec<_> =
@@ -190,7 +188,7 @@ impl<'a> Entry<'a> {
         })
     }
 
-    /// What the key of a rendered ConfigMap or Secret holds.
+    /// Reads the entry's key from a rendered ConfigMap or Secret.
     fn of_object(&self, object: &Node) -> Option<Brought> {
         let secret = self.kind == "Secret";
         let plain = object.path(&["stringData", &self.key]);
@@ -218,8 +216,7 @@ fn keys(object: &Node) -> Vec<EcoString> {
         .collect()
 }
 
-/// Whether nothing of a value is known. Of a text that holds a marker among
-/// other things the rest is.
+/// Whether a value is entirely unknown. Text around an embedded marker is still known.
 fn is_unknown(value: &Node) -> bool {
     value.text().is_none_or(|text| {
         yaml::unknown::is_marker(text) || (value.unknown && !yaml::unknown::contains(text))
@@ -233,7 +230,7 @@ fn readable(value: &Node) -> Brought {
     }
 }
 
-/// The marker that a text is already.
+/// Returns the marker if `text` consists of exactly one.
 fn own_marker(text: &str) -> Option<Text> {
     let text = text.trim();
     yaml::unknown::is_marker(text).then(|| text.into())
@@ -256,17 +253,17 @@ fn decoded(value: &Node) -> Brought {
     }
 }
 
-/// A step from a map to what it holds.
+/// A map key.
 type Key = Arc<[u8]>;
 
-/// Values being laid over each other as the controller does it: by maps that
-/// are copied where both layers have one, and else shared. What is set inside of
-/// something shared changes the release's own values, too, and so survives when
-/// they are laid over everything at the end.
+/// Emulates map aliasing in the controller's merge.
+///
+/// A map is copied if both sides have one, and shared otherwise. Setting a value in a shared
+/// map also changes the inline values, so it survives the final merge.
 struct Layers {
     result: Data,
     own: Option<Data>,
-    /// Ways to what the result shares with the release's own values.
+    /// Paths of the collections that `result` shares with the inline values.
     shared: Vec<Vec<Key>>,
 }
 
@@ -299,7 +296,7 @@ impl Layers {
             let kept = self.own.as_mut().and_then(|own| at_mut(own, way));
             if let (Some(changed), Some(kept)) = (changed, kept) {
                 match (&*kept, changed) {
-                    // A longer list is another list.
+                    // Growing a Go slice breaks the aliasing.
                     (Data::List(old), Data::List(new)) if old.len() != new.len() => {}
                     (Data::List(_), Data::List(_)) | (Data::Map(_), Data::Map(_)) => {
                         *kept = changed.clone();
@@ -319,7 +316,7 @@ impl Layers {
     }
 }
 
-/// Finds what a result comes to share with values that are laid over it.
+/// Collects the paths that become shared when the inline values are merged into `result`.
 fn share(result: &Data, own: &Data, way: &mut Vec<Key>, shared: &mut Vec<Vec<Key>>) {
     let Data::Map(entries) = own else {
         return;

@@ -1,4 +1,4 @@
-//! From a HelmRelease to the chart it asks for.
+//! Resolves the chart reference of a HelmRelease.
 
 use ecow::{EcoString, eco_format};
 use model::{Reference, SourceKey};
@@ -11,27 +11,27 @@ use crate::source::definition::Details;
 use crate::source::unsettled;
 use crate::spec::{items, text};
 
-/// What a release asks for, or why that is not known.
+/// The result of resolving a chart reference.
 pub(crate) enum Resolved {
-    /// This chart.
+    /// The chart to load.
     Chart(Box<Wanted>),
-    /// It cannot be had here, for this reason.
+    /// The chart is unavailable, for this reason.
     Unavailable(EcoString),
-    /// Nothing defines the source, which is this one.
+    /// The source is not defined.
     Missing(EcoString),
-    /// Flux refuses the release, with these words.
+    /// Flux rejects the release with this message.
     Refused(EcoString),
 }
 
-/// A HelmChart's spec, or what a release has for a template of one.
+/// The spec of a HelmChart, or `spec.chart.spec` of a HelmRelease.
 struct Template<'a> {
     spec: &'a Node,
     namespace: EcoString,
 }
 
 impl SourceTable<'_> {
-    /// The chart that a release of a cluster asks for. `object` is the
-    /// HelmRelease, `source` what its spec names for a source.
+    /// Resolves the chart of the HelmRelease `object` in `cluster`. `source` is its `sourceRef`
+    /// or `chartRef`.
     pub fn chart(
         &mut self,
         cluster: &EcoString,
@@ -57,7 +57,7 @@ impl SourceTable<'_> {
         }
     }
 
-    /// What a `chartRef` names.
+    /// Resolves a `chartRef`.
     fn referenced(&mut self, cluster: &EcoString, key: &SourceKey) -> Resolved {
         if let Some(index) = self.workspace.override_of(key) {
             let held = self.workspace.settings.overrides.get(index);
@@ -137,7 +137,7 @@ impl SourceTable<'_> {
         let values_files: Vec<EcoString> = items(spec.get("valuesFiles"))
             .filter_map(|file| text(Some(file)))
             .collect();
-        // The file that is the default anyway changes nothing.
+        // Listing only the default values file has no effect.
         let values_files = match values_files.as_slice() {
             [one] if vfs::normalize(one).is_ok_and(|one| one == "values.yaml") => Vec::new(),
             _ => values_files,
@@ -153,7 +153,7 @@ impl SourceTable<'_> {
             metadata.push(UNKNOWN_DIGITS);
         }
         if !values_files.is_empty() {
-            // The generation of the HelmChart: of a new one it is the first.
+            // The HelmChart's generation, which is 1 in a new cluster.
             metadata.push("1");
         }
         Resolved::Chart(Box::new(Wanted {

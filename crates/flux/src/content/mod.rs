@@ -1,5 +1,4 @@
-//! What a source object's content is here: this repository, paths of it, a
-//! mirrored tree, or nothing.
+//! Resolves source objects to files: this repository, parts of it, or a tree from a mirror.
 
 mod chart;
 mod parts;
@@ -27,23 +26,23 @@ use crate::source::unsettled;
 use crate::values::Values;
 use crate::workspace::{Origin, Workspace};
 
-/// Sources that are made of sources that are made of sources ….
+/// Maximum nesting depth of included and generated sources.
 const MAX_DEPTH: usize = 64;
 
 /// The content of a source.
 #[derive(Clone)]
 pub(crate) enum Content {
-    /// These files.
+    /// The files of the artifact.
     Tree(Arc<Documents>, Artifact),
-    /// Not available here, for this reason.
+    /// The content is unavailable, for this reason.
     Unavailable(EcoString),
-    /// It does not exist where the source says it is.
+    /// The content is known not to exist at the source's URL.
     Absent(EcoString),
-    /// Nothing defines the source.
+    /// The source is not defined.
     Missing,
 }
 
-/// Same files, or the same reason for none.
+/// Compares trees by identity and failures by reason.
 impl PartialEq for Content {
     fn eq(&self, other: &Self) -> bool {
         match (self, other) {
@@ -57,7 +56,7 @@ impl PartialEq for Content {
 }
 
 impl Content {
-    /// How the model names it.
+    /// Converts to the model's representation.
     pub fn artifact(&self) -> Artifact {
         match self {
             Content::Tree(_, artifact) => artifact.clone(),
@@ -68,16 +67,16 @@ impl Content {
     }
 }
 
-/// All sources of a world.
+/// All sources of an entrypoint.
 pub(crate) struct SourceTable<'a> {
     pub workspace: &'a Workspace<'a>,
     pub root: &'a RootSource,
     /// Source objects by cluster and key.
     pub definitions: FxHashMap<Placed<SourceKey>, Definition>,
-    /// Artifacts that generators make, by cluster and key.
+    /// The outputs of ArtifactGenerators, by cluster and key.
     pub outputs: FxHashMap<Placed<SourceKey>, Output>,
-    /// Trees made of other trees in earlier rounds: the same parts give the same
-    /// tree again.
+    /// Composite artifacts from earlier rounds, cached so that equal inputs yield the same
+    /// tree.
     pub composed: &'a mut Vec<Composed>,
     known: FxHashMap<Placed<SourceKey>, Content>,
 }
@@ -98,8 +97,8 @@ impl<'a> SourceTable<'a> {
         }
     }
 
-    /// Adds the sources that a component applies to a cluster. Of several of one
-    /// key the first counts.
+    /// Adds the sources that a component applies to a cluster. The first definition of a key
+    /// wins.
     pub fn add(&mut self, cluster: &EcoString, extract: &Extract) {
         for definition in &extract.sources {
             let at = (cluster.clone(), definition.key.clone());
@@ -113,8 +112,7 @@ impl<'a> SourceTable<'a> {
         }
     }
 
-    /// Tells those who may be asked for the content of sources how they are
-    /// asked.
+    /// Registers the credentials and connection settings of all sources with the mirrors.
     pub fn introduce(&self, values: &Values<'_>) {
         let mirrors = &self.workspace.settings.mirrors;
         if mirrors.is_empty() {
@@ -127,8 +125,7 @@ impl<'a> SourceTable<'a> {
         }
     }
 
-    /// Tells those who may have to fetch it that a source's content will be
-    /// asked for.
+    /// Lets the mirrors start fetching a source's content.
     pub fn expect(&self, cluster: &EcoString, key: &SourceKey) {
         let definition = self.definition(&(cluster.clone(), key.clone()));
         if self.is_repository(cluster, key, definition.as_ref())
@@ -156,12 +153,12 @@ impl<'a> SourceTable<'a> {
         }
     }
 
-    /// The content of a source as the Flux of a cluster sees it.
+    /// Resolves the content of a source in `cluster`.
     pub fn content(&mut self, cluster: &EcoString, key: &SourceKey) -> Content {
         self.content_at(cluster, key, 0)
     }
 
-    /// Whether anything says what a source is.
+    /// Whether a source is defined, generated, overridden or created by the bootstrap.
     pub fn is_known(&self, cluster: &EcoString, key: &SourceKey) -> bool {
         let placed = (cluster.clone(), key.clone());
         self.definitions.contains_key(&placed)
@@ -170,8 +167,7 @@ impl<'a> SourceTable<'a> {
             || self.workspace.override_of(key).is_some()
     }
 
-    /// What a source is, without opening it when nothing asked for its content
-    /// so far.
+    /// Classifies a source's artifact without loading it.
     pub fn artifact(&self, cluster: &EcoString, key: &SourceKey) -> Artifact {
         let placed = (cluster.clone(), key.clone());
         if let Some(content) = self.known.get(&placed) {
@@ -187,8 +183,8 @@ impl<'a> SourceTable<'a> {
         }
     }
 
-    /// Where a source's ignore rules are written, when they leave out a directory
-    /// that this repository has; [`Span::NONE`] for rules of ignore files.
+    /// Returns the span of `spec.ignore` if `path`, which is missing from the artifact, exists
+    /// in this repository. Returns [`Span::NONE`] if only ignore files exclude it.
     pub fn ignores(&mut self, cluster: &EcoString, key: &SourceKey, path: &str) -> Option<Span> {
         let content = self.content(cluster, key);
         let definition = self.definition(&(cluster.clone(), key.clone()))?;
@@ -209,7 +205,7 @@ impl<'a> SourceTable<'a> {
         if depth > MAX_DEPTH {
             return Content::Unavailable("too many sources are made of one another".into());
         }
-        // What asks for it again on the way is part of a loop.
+        // A recursive lookup finds this entry, which breaks the cycle.
         let looped = Content::Unavailable("it is made of itself".into());
         self.known.insert(placed.clone(), looped);
         let content = self.resolve(&placed, depth);
@@ -247,8 +243,8 @@ impl<'a> SourceTable<'a> {
         }
     }
 
-    /// Sources that deliver this repository with its submodules: a checkout of it
-    /// holds none of their files.
+    /// Reports sources of this repository that set `recurseSubmodules`, because the checkout
+    /// does not include submodule files.
     pub fn submodules_left_out(&self) -> Vec<Problem> {
         if self.workspace.repository_file(".gitmodules").is_none() {
             return Vec::new();
@@ -282,8 +278,8 @@ impl<'a> SourceTable<'a> {
         self.definitions.get(placed).cloned().or_else(of_root)
     }
 
-    /// Whether a source delivers this repository: by being the bootstrap's, by
-    /// being said to, or by having the address and revision of one that does.
+    /// Whether a source points to this repository: it is the bootstrap source, is configured as
+    /// such, or has a matching URL and revision.
     fn is_repository(
         &self,
         cluster: &str,
@@ -306,8 +302,8 @@ impl<'a> SourceTable<'a> {
         self.workspace.is_repo_url(url) || self.same_as_root(definition, url)
     }
 
-    /// The directory of this repository that a source which delivers it holds: the
-    /// root's, where it is the same artifact; else all.
+    /// Returns the repository directory at the root of a source's artifact. It is empty unless
+    /// the source has the same artifact as the root source.
     fn held_directory(
         &self,
         cluster: &str,
@@ -326,8 +322,7 @@ impl<'a> SourceTable<'a> {
         }
     }
 
-    /// Whether a source has the root source's address and, where both say one,
-    /// its revision.
+    /// Whether a source has the root source's URL and, if both specify one, its revision.
     fn same_as_root(&self, definition: &Definition, url: &str) -> bool {
         let root = (EcoString::new(), self.root.key.clone());
         let Some(root) = self.definition(&root) else {
@@ -356,7 +351,7 @@ impl<'a> SourceTable<'a> {
         }
     }
 
-    /// A source of something else than this repository.
+    /// Resolves a source that does not point to this repository.
     fn elsewhere(&self, definition: &Definition) -> Content {
         let kind = definition.key.kind.as_str();
         let Some(url) = &definition.url else {
@@ -398,7 +393,7 @@ impl<'a> SourceTable<'a> {
     }
 }
 
-/// The repository, or a directory of it.
+/// Returns the origin for a directory of this repository.
 fn repository_at(directory: &str) -> Origin {
     match directory {
         "" => Origin::Repository,
@@ -406,7 +401,7 @@ fn repository_at(directory: &str) -> Origin {
     }
 }
 
-/// Where a source's files come from, when its content is elsewhere.
+/// Returns the origin of an external source.
 fn origin(definition: &Definition, url: &EcoString, reference: &EcoString) -> Origin {
     let (url, reference) = (url.clone(), reference.clone());
     match (definition.key.kind.as_str(), &definition.details) {
@@ -419,8 +414,7 @@ fn origin(definition: &Definition, url: &EcoString, reference: &EcoString) -> Or
     }
 }
 
-/// The revision a source asks for; a GitRepository that says none follows
-/// `master`.
+/// Returns the revision of a source. A GitRepository defaults to `master`.
 fn reference(definition: &Definition) -> EcoString {
     let default = match definition.key.kind.as_str() {
         "GitRepository" => "refs/heads/master",

@@ -1,5 +1,5 @@
-//! Sources that are made of other sources: by generators, and by what a
-//! GitRepository includes.
+//! Artifacts assembled from other sources, by an ArtifactGenerator or a GitRepository's
+//! `spec.include`.
 
 use std::sync::Arc;
 
@@ -13,7 +13,7 @@ use crate::content::{Content, SourceTable};
 use crate::source::definition::{Definition, Include};
 use crate::workspace::ignored;
 
-/// A tree made of other trees.
+/// A cached artifact and the inputs it was assembled from.
 pub(crate) struct Composed {
     what: Recipe,
     parts: Vec<Arc<Documents>>,
@@ -108,7 +108,7 @@ impl SourceTable<'_> {
             for (part, (from, to)) in parts.iter().zip(std::iter::once(own).chain(places)) {
                 copy_all(part.tree(), from, to, &mut made)?;
             }
-            // The source's own rules hold for what it includes, too.
+            // The source's ignore rules also apply to included files.
             ignored(&made.into_tree(), &definition.selection)
         });
         match made {
@@ -117,7 +117,7 @@ impl SourceTable<'_> {
         }
     }
 
-    /// The tree a recipe makes of its parts, made once.
+    /// Assembles an artifact, or returns it from the cache.
     fn compose(
         &mut self,
         what: Recipe,

@@ -1,5 +1,5 @@
-//! Where this repository lives, and which Kustomizations take their files from
-//! elsewhere: their paths mean nothing here.
+//! Infers which sources point to this repository, so that paths in other sources are not
+//! mistaken for local ones.
 
 use std::collections::BTreeMap;
 
@@ -14,17 +14,18 @@ use crate::mirror::url::canonical_url;
 use crate::source::definition::Definition;
 use crate::spec::text;
 
-/// Where this repository lives, as far as its files tell.
+/// The identity of this repository, inferred from its manifests.
 #[derive(Default)]
 pub(crate) struct Home {
-    /// The source that most take its directories from.
+    /// The source that most Kustomizations with a local path use.
     usual: Option<SourceKey>,
-    /// Its addresses, in the form that is compared.
+    /// The repository's canonical URLs.
     addresses: FxHashSet<EcoString>,
 }
 
 impl Home {
-    /// The sources that bootstraps make, and the usual one of some Kustomizations.
+    /// Infers the identity from the bootstrap sources and the most common source of
+    /// `kustomizations`.
     pub fn of(documents: &Documents, survey: &Survey, kustomizations: &[Held]) -> Home {
         let sources = survey.syncs.iter().flat_map(|sync| sync.sources());
         let definitions = sources.filter_map(Definition::read);
@@ -42,9 +43,9 @@ impl Home {
         home
     }
 
-    /// Whether a Kustomization takes its files from elsewhere: its source lies beside
-    /// it and has another address, or, where `path` is the root of the source, it is
-    /// not known to be this repository.
+    /// Whether a Kustomization reads another repository. That is assumed if its source is not
+    /// the most common one, and either `path` is the source root or the same file defines the
+    /// source with another URL.
     pub fn is_elsewhere(&self, held: &Held, path: &str) -> bool {
         let key = source_of(&held.object);
         self.usual.as_ref() != Some(&key) && (path.is_empty() || self.has_other_address(held, &key))
@@ -57,8 +58,8 @@ impl Home {
         addresses.any(|address| self.is_other(&address))
     }
 
-    /// Whether an address is none of this repository's. What is pushed to a registry
-    /// lives in a Git repository as well: only addresses of one kind are compared.
+    /// Whether a URL belongs to another repository. Git and OCI URLs are compared separately,
+    /// because a Git repository may also be pushed to a registry.
     fn is_other(&self, address: &EcoString) -> bool {
         let is_artifact = |address: &EcoString| address.starts_with("oci://");
         let mut known = self.addresses.iter();
@@ -66,8 +67,8 @@ impl Home {
             && !self.addresses.contains(address)
     }
 
-    /// The source that most Kustomizations take directories of this repository
-    /// from; of equals the first by key.
+    /// Returns the source that most Kustomizations with a local path use. Ties go to the lowest
+    /// key.
     fn usual_source(&self, documents: &Documents, kustomizations: &[Held]) -> Option<SourceKey> {
         let mut votes: BTreeMap<SourceKey, usize> = BTreeMap::new();
         for held in kustomizations {
@@ -84,7 +85,7 @@ impl Home {
     }
 }
 
-/// The directory a Kustomization applies, when that can be read off it.
+/// Returns a Kustomization's normalised `spec.path`, unless it contains a variable.
 pub(crate) fn path_of(held: &Held) -> Option<EcoString> {
     let path = text(held.object.node.path(&["spec", "path"]))?;
     if path.contains("${") {
@@ -93,7 +94,7 @@ pub(crate) fn path_of(held: &Held) -> Option<EcoString> {
     vfs::normalize(&path).ok()
 }
 
-/// An address that is written out.
+/// Returns a source's canonical URL, unless it contains a variable.
 fn address(definition: &Definition) -> Option<EcoString> {
     let url = definition.url.as_ref().filter(|url| !url.contains("${"))?;
     Some(canonical_url(url))

@@ -1,5 +1,5 @@
-//! Where the walk starts: directories that a cluster's root Kustomization
-//! points at, named or found.
+//! Entrypoints: the directories that root Kustomizations apply. They are configured or
+//! discovered.
 
 mod home;
 mod namespace;
@@ -21,17 +21,17 @@ use crate::entrypoint::survey::{Survey, Sync};
 use crate::source::definition::Definition;
 use crate::spec::{KUSTOMIZE_GROUP, flux_object, text};
 
-/// A directory to start from with what applies it.
+/// The root directory of a cluster, with its bootstrap.
 #[derive(Clone, Debug)]
 pub(crate) struct Entrypoint {
     /// The directory; empty for the repository's root.
     pub path: EcoString,
-    /// What applies it.
+    /// The objects that apply the directory.
     pub bootstrap: Bootstrap,
 }
 
 impl Entrypoint {
-    /// The directory as the root's source delivers it.
+    /// Returns the path relative to the root source's artifact.
     pub fn path_in_source(&self) -> &str {
         let directory = self.bootstrap.source.directory.as_str();
         let rest = self.path.strip_prefix(directory);
@@ -42,44 +42,43 @@ impl Entrypoint {
 /// The root Kustomization and its source.
 #[derive(Clone, Debug)]
 pub(crate) struct Bootstrap {
-    /// How it is known.
+    /// The origin of this information.
     pub how: How,
     /// The root Kustomization.
     pub kustomization: Arc<Object>,
     /// Its source.
     pub source: RootSource,
-    /// The Flux release it installs, where it says one.
+    /// The installed Flux version, if specified.
     pub version: Option<EcoString>,
-    /// Patches that may change the root's objects and could not be applied.
+    /// The location of unapplied patches that may change the bootstrap objects.
     pub unpatched: Option<yaml::Span>,
 }
 
-/// The source that delivers this repository, as the bootstrap made it.
+/// The source that the bootstrap creates for this repository.
 #[derive(Clone, Debug)]
 pub(crate) struct RootSource {
     /// Its key.
     pub key: SourceKey,
     /// Its definition, when it is known.
     pub definition: Option<Definition>,
-    /// The directory of this repository whose files it delivers; empty for all.
+    /// The repository directory at the root of its artifact; empty for the whole repository.
     pub directory: EcoString,
 }
 
-/// How a bootstrap is known.
+/// The kind of manifest that defines a bootstrap.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum How {
-    /// `gotk-sync.yaml` holds it.
+    /// A `gotk-sync.yaml`.
     GotkSync,
-    /// A FluxInstance, or values of its chart, make it.
+    /// A FluxInstance, or values for the flux-instance chart.
     Instance,
-    /// A Kustomization of the repository applies the directory it lies in.
+    /// A Kustomization that applies its own directory.
     SelfApplied,
-    /// Nothing says it: `flux bootstrap` would make it so.
+    /// No manifest. The defaults of `flux bootstrap` are assumed.
     Implied,
 }
 
-/// The entrypoints of a repository: the named ones, or the ones it tells of
-/// itself.
+/// Returns the configured entrypoints, or discovers them if there are none.
 pub(crate) fn entrypoints(documents: &Documents, named: &[EcoString]) -> Vec<Entrypoint> {
     let survey = Survey::of(documents);
     let roots = || roots::find(documents, &survey);
@@ -88,7 +87,7 @@ pub(crate) fn entrypoints(documents: &Documents, named: &[EcoString]) -> Vec<Ent
         let paths = named.iter().map(|path| canonical(path));
         let mut named: Vec<_> = paths.map(|path| at(&survey, path)).collect();
         let implied = |entrypoint: &Entrypoint| entrypoint.bootstrap.how == How::Implied;
-        // A directory means the same whether it is named or found.
+        // A configured directory gets the same bootstrap as if it had been discovered.
         if named.iter().any(implied) {
             let mut roots = roots();
             roots.retain(told);
@@ -121,14 +120,14 @@ pub(crate) fn entrypoints(documents: &Documents, named: &[EcoString]) -> Vec<Ent
     found
 }
 
-/// The form paths are compared in; a path that leads outside stays as it is and
-/// will not be found.
+/// Normalises a path. A path outside the repository is left unchanged and later reported as
+/// missing.
 fn canonical(path: &str) -> EcoString {
     vfs::normalize(path).unwrap_or_else(|_| path.into())
 }
 
 fn at(survey: &Survey, path: EcoString) -> Entrypoint {
-    // A file below the directory itself knows better than one elsewhere.
+    // Prefer a bootstrap that is defined inside the directory.
     let below = |sync: &&Sync| {
         path.is_empty()
             || sync
@@ -147,7 +146,7 @@ fn at(survey: &Survey, path: EcoString) -> Entrypoint {
     Entrypoint { path, bootstrap }
 }
 
-/// What `flux bootstrap --path` makes.
+/// Returns the bootstrap that `flux bootstrap --path` creates.
 pub(crate) fn implied(path: &EcoString) -> Bootstrap {
     let usual = SourceKey {
         kind: "GitRepository".into(),
@@ -157,7 +156,7 @@ pub(crate) fn implied(path: &EcoString) -> Bootstrap {
     implied_from(path, usual)
 }
 
-/// The same with another source.
+/// Like [`implied`], but with a different source.
 pub(crate) fn implied_from(path: &EcoString, source: SourceKey) -> Bootstrap {
     let reference = Node::map([
         ("kind", Node::string(source.kind.clone())),
@@ -190,13 +189,13 @@ pub(crate) fn implied_from(path: &EcoString, source: SourceKey) -> Bootstrap {
     }
 }
 
-/// The bootstrap that a Kustomization is which applies the directory it lies in;
-/// `sources` may hold its source.
+/// Returns the bootstrap for a Kustomization that applies its own directory. Its source is
+/// looked up in `sources`.
 pub(crate) fn self_applied(kustomization: &Arc<Object>, sources: &[Arc<Object>]) -> Bootstrap {
     pair(How::SelfApplied, kustomization, sources)
 }
 
-/// The source a Kustomization names.
+/// Returns the key of a Kustomization's `sourceRef`.
 pub(crate) fn source_of(kustomization: &Object) -> SourceKey {
     let reference = kustomization.node.path(&["spec", "sourceRef"]);
     let get = |field: &str| text(reference?.get(field));
@@ -208,7 +207,7 @@ pub(crate) fn source_of(kustomization: &Object) -> SourceKey {
     }
 }
 
-/// The bootstrap of a source and Kustomization that lie side by side.
+/// Pairs a root Kustomization with the definition of its source in `sources`.
 pub(crate) fn pair(how: How, kustomization: &Arc<Object>, sources: &[Arc<Object>]) -> Bootstrap {
     let key = source_of(kustomization);
     let definition = sources

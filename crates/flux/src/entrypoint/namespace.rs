@@ -1,5 +1,4 @@
-//! The namespace that the objects of a file get when they name none, read off
-//! without building anything.
+//! Infers the default namespace of a file's objects without building.
 
 use ecow::EcoString;
 use kustomize::Documents;
@@ -9,8 +8,8 @@ use crate::entrypoint::overlays;
 use crate::entrypoint::survey::Held;
 use crate::spec::text;
 
-/// The target namespace of the Kustomization that applies the file, else what the
-/// kustomizations on the way from there to the file give, the outermost first.
+/// Returns the `targetNamespace` of the Kustomization that applies `file`, or else the
+/// outermost `namespace` in the kustomization files between the two.
 pub(crate) fn of_file(
     documents: &Documents,
     file: &str,
@@ -19,7 +18,7 @@ pub(crate) fn of_file(
     let (dir, _) = file.rsplit_once('/').unwrap_or(("", file));
     let appliers = kustomizations.iter().filter_map(|held| {
         let path = path_of(held)?;
-        // The root of some source says nothing about this file.
+        // An empty path may be the root of any source.
         (!path.is_empty() && is_within(dir, &path)).then_some((path, held))
     });
     let Some((path, applier)) = appliers.max_by_key(|(path, _)| path.len()) else {
@@ -40,13 +39,13 @@ pub(crate) fn of_file(
     })
 }
 
-/// Whether a directory is another one, or lies in it.
+/// Whether `dir` is `ancestor` or inside it.
 pub(super) fn is_within(dir: &str, of: &str) -> bool {
     let rest = dir.strip_prefix(of);
     rest.is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
 }
 
-/// What a directory's kustomization file gives.
+/// Returns the `namespace` of a directory's kustomization file.
 fn given(documents: &Documents, dir: &str) -> Option<EcoString> {
     let file = overlays::kustomization(documents, dir)?;
     let namespace = file.namespace.as_ref()?.text.clone();

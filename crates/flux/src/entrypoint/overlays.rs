@@ -1,5 +1,5 @@
-//! Bootstraps that a `gotk-sync.yaml` without a path is only the base of: each
-//! cluster's own kustomization patches the path in.
+//! Bootstraps that share a `gotk-sync.yaml` without a path. Each cluster's overlay patches in
+//! the path.
 
 use std::sync::Arc;
 
@@ -11,8 +11,7 @@ use vfs::Kind;
 
 use crate::entrypoint::survey::{Sync, gotk_sync};
 
-/// The bootstraps that directories make of a base by listing it and patching its
-/// Kustomization's path.
+/// Returns a bootstrap for each overlay that includes `base` and sets its path.
 pub(crate) fn find(documents: &Documents, base: &Sync) -> Vec<Sync> {
     directories(documents)
         .iter()
@@ -21,10 +20,10 @@ pub(crate) fn find(documents: &Documents, base: &Sync) -> Vec<Sync> {
         .collect()
 }
 
-/// Directories with a kustomization file, in order.
+/// Returns all directories with a kustomization file, sorted.
 pub(super) fn directories(documents: &Documents) -> Vec<EcoString> {
     let mut found = Vec::new();
-    // What cannot be listed holds no overlay.
+    // An unreadable directory is treated as empty.
     let _ = documents.tree().walk("", &mut |path, kind| {
         let (dir, name) = path.rsplit_once('/').unwrap_or(("", path));
         if kind == Kind::File && crate::generate::FILE_NAMES.contains(&name) {
@@ -36,7 +35,7 @@ pub(super) fn directories(documents: &Documents) -> Vec<EcoString> {
     found
 }
 
-/// A directory's kustomization file, if it can be read.
+/// Loads a directory's kustomization file.
 pub(super) fn kustomization(documents: &Documents, dir: &str) -> Option<Arc<Kustomization>> {
     let mut files = crate::generate::FILE_NAMES.iter().filter_map(|name| {
         let path = vfs::join(dir, name).ok()?;
@@ -45,8 +44,7 @@ pub(super) fn kustomization(documents: &Documents, dir: &str) -> Option<Arc<Kust
     files.next()
 }
 
-/// Whether a directory's kustomization file names the base's file, or the
-/// directory it lies in.
+/// Whether a directory's `resources` include the file `base` or its directory.
 fn lists(documents: &Documents, dir: &str, base: &str) -> bool {
     let (home, _) = base.rsplit_once('/').unwrap_or(("", base));
     if dir == home {
@@ -61,7 +59,7 @@ fn lists(documents: &Documents, dir: &str, base: &str) -> bool {
     })
 }
 
-/// What a directory makes of the base; nothing when it gives no path.
+/// Builds an overlay and returns its bootstrap, if it sets a path.
 fn overlay(documents: &Documents, dir: &EcoString, base: &Sync) -> Option<Sync> {
     let built = kustomize::build(documents, dir, &kustomize::Options::default()).ok()?;
     let objects: Vec<Arc<Object>> = built

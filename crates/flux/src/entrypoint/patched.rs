@@ -1,5 +1,5 @@
-//! Roots whose path is patched in: a base holds the root Kustomization once, and
-//! each cluster's own kustomization names, in a patch, the directory it lies in.
+//! Root Kustomizations defined in a shared base, where each cluster sets its own directory as
+//! the path in a patch file.
 
 use std::sync::Arc;
 
@@ -15,9 +15,8 @@ use crate::entrypoint::overlays;
 use crate::entrypoint::survey::{Held, is_kustomization, sources_among};
 use crate::entrypoint::{Entrypoint, self_applied};
 
-/// The Kustomizations among some that are none themselves, but patches that a
-/// kustomization file names, are taken out. Returns the others, and the roots that
-/// the patches make.
+/// Removes the manifests that are only kustomize patches. Returns the remaining Kustomizations
+/// and the entrypoints that the patches define.
 pub(crate) fn split(documents: &Documents, held: &[Held]) -> (Vec<Held>, Vec<Entrypoint>) {
     let incomplete = |held: &Held| held.object.node.path(&["spec", "sourceRef"]).is_none();
     if !held.iter().any(incomplete) {
@@ -41,7 +40,7 @@ pub(crate) fn split(documents: &Documents, held: &[Held]) -> (Vec<Held>, Vec<Ent
     (kept.into_iter().cloned().collect(), roots)
 }
 
-/// Which directories' kustomization files name a file as a patch.
+/// Maps each patch file to the directories that use it.
 fn users(documents: &Documents) -> FxHashMap<EcoString, Vec<EcoString>> {
     let mut users: FxHashMap<EcoString, Vec<EcoString>> = FxHashMap::default();
     for dir in overlays::directories(documents) {
@@ -60,7 +59,7 @@ fn users(documents: &Documents) -> FxHashMap<EcoString, Vec<EcoString>> {
     users
 }
 
-/// The Kustomization that the directory of a patch makes, when it applies that very
+/// Builds `path` and returns it as an entrypoint if the patched Kustomization applies that same
 /// directory.
 fn root(documents: &Documents, patch: &Held, path: EcoString) -> Option<Entrypoint> {
     let built = kustomize::build(documents, &path, &kustomize::Options::default()).ok()?;

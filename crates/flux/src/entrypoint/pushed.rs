@@ -1,8 +1,7 @@
-//! Which directory of this repository an artifact holds that was pushed from it.
+//! Infers the repository directory from which an OCI artifact or bucket was pushed.
 //!
-//! What a registry or a bucket delivers was pushed there by `flux push artifact
-//! --path DIR` or its like: paths in it start at that directory, which no manifest
-//! names.
+//! After `flux push artifact --path DIR`, paths in the artifact are relative to `DIR`, which no
+//! manifest records.
 
 use ecow::EcoString;
 use kustomize::Documents;
@@ -10,11 +9,11 @@ use vfs::Kind;
 
 use crate::generate::FILE_NAMES;
 
-/// The directory that the artifact of a bootstrap holds; empty for the whole
-/// repository. `file` holds the bootstrap, `path` is its root's path in the
-/// artifact. It is the topmost directory above the file from which the path leads
-/// to a directory; where the path is the artifact's root, the topmost one with a
-/// kustomization file.
+/// Returns the root directory of a bootstrap's artifact; empty for the whole repository.
+///
+/// `file` defines the bootstrap and `path` is its `spec.path`. The result is the outermost
+/// ancestor of `file` in which `path` is a directory. If `path` is the artifact root, it is the
+/// outermost ancestor with a kustomization file.
 pub(crate) fn directory(documents: &Documents, file: &str, path: &str) -> EcoString {
     let Ok(path) = vfs::normalize(path) else {
         return EcoString::new();
@@ -32,7 +31,7 @@ pub(crate) fn directory(documents: &Documents, file: &str, path: &str) -> EcoStr
     above(file).find(leads).unwrap_or_default().into()
 }
 
-/// The directories that a file lies in, the topmost first.
+/// Returns the ancestors of a file, outermost first.
 fn above(file: &str) -> impl Iterator<Item = &str> {
     let ends = file.match_indices('/').map(|(at, _)| at);
     std::iter::once("").chain(ends.filter_map(|end| file.get(..end)))

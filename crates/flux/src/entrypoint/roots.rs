@@ -1,5 +1,5 @@
-//! Entrypoints of a repository that says nothing about its bootstrap: folders
-//! whose Flux Kustomization nothing else applies.
+//! Discovers entrypoints without bootstrap manifests, from the Flux Kustomizations that no
+//! other one applies.
 
 use std::sync::Arc;
 
@@ -13,10 +13,10 @@ use crate::entrypoint::survey::{Held, Survey};
 use crate::entrypoint::{Entrypoint, How, implied, patched, self_applied};
 use crate::generate::FILE_NAMES;
 
-/// Kustomizations that name one another deeper than this are a loop.
+/// Maximum nesting depth of kustomization files.
 const MAX_DEPTH: usize = 64;
 
-/// The entrypoints that the Flux Kustomizations of a survey tell of.
+/// Infers entrypoints from the scanned Flux Kustomizations.
 pub(crate) fn find(documents: &Documents, survey: &Survey) -> Vec<Entrypoint> {
     let mut reach = Reach {
         documents,
@@ -65,9 +65,8 @@ pub(crate) fn find(documents: &Documents, survey: &Survey) -> Vec<Entrypoint> {
     found
 }
 
-/// Leaves out copies of a Kustomization that applies the directory it lies in: a
-/// template of it, or what the bootstrap applies by hand. It is the same object in
-/// the cluster.
+/// Removes copies of a self-applying Kustomization, such as a template or a manifest for manual
+/// bootstrapping. They are the same object in the cluster.
 fn without_copies(kustomizations: &[Held], reach: &mut Reach<'_>) -> Vec<Held> {
     let mut own: Vec<(&Held, EcoString, Arc<Files>)> = Vec::new();
     for held in kustomizations {
@@ -90,8 +89,8 @@ fn without_copies(kustomizations: &[Held], reach: &mut Reach<'_>) -> Vec<Held> {
     kept.cloned().collect()
 }
 
-/// Leaves out folders below a directory that a Kustomization elsewhere applies:
-/// they only are not listed there. One folder stays in any case.
+/// Removes implied entrypoints inside a directory that is applied from outside, since they are
+/// merely not listed there. Does nothing if no entrypoint would remain.
 fn drop_unlisted(found: &mut Vec<Entrypoint>, kustomizations: &[Held]) {
     let applied: Vec<(EcoString, &EcoString)> = kustomizations
         .iter()
@@ -113,8 +112,8 @@ fn is_below(path: &str, directory: &str) -> bool {
         .is_some_and(|rest| rest.starts_with('/'))
 }
 
-/// One member of each group of Kustomizations that nothing outside the group
-/// applies: the member that applies itself, else the first.
+/// Returns one member of each strongly connected component that has no incoming edge: the
+/// Kustomization that applies itself, or else the first.
 fn roots(count: usize, applies: impl Fn(usize, usize) -> bool) -> Vec<usize> {
     let next: Vec<Vec<usize>> = (0..count)
         .map(|from| (0..count).filter(|to| applies(from, *to)).collect())
@@ -154,7 +153,7 @@ fn roots(count: usize, applies: impl Fn(usize, usize) -> bool) -> Vec<usize> {
     found
 }
 
-/// Drops folders that lie within what another folder's build takes in.
+/// Removes entrypoints whose files are all included by another entrypoint.
 fn outermost(mut found: Vec<Entrypoint>, reach: &mut Reach<'_>) -> Vec<Entrypoint> {
     found.sort_by(|a, b| a.path.cmp(&b.path));
     found.dedup_by(|a, b| a.path == b.path);
@@ -178,8 +177,7 @@ fn outermost(mut found: Vec<Entrypoint>, reach: &mut Reach<'_>) -> Vec<Entrypoin
 
 type Files = FxHashSet<EcoString>;
 
-/// Which files the build of a directory takes in, read off the kustomization
-/// files alone.
+/// The files that each directory's build includes, determined without building.
 struct Reach<'a> {
     documents: &'a Documents,
     known: FxHashMap<EcoString, Arc<Files>>,
@@ -190,7 +188,7 @@ impl Reach<'_> {
         if let Some(known) = self.known.get(dir) {
             return known.clone();
         }
-        // Stands in while the directory is looked through, so that a loop ends.
+        // A placeholder that terminates cycles.
         self.known.insert(dir.clone(), Arc::default());
         let files = Arc::new(match self.kustomization(dir) {
             _ if depth > MAX_DEPTH => Files::default(),
@@ -211,7 +209,7 @@ impl Reach<'_> {
             .find(|path| tree.probe(path) == Some(Kind::File))
     }
 
-    /// What a kustomization file lists.
+    /// Returns the files that a kustomization file includes, recursively.
     fn listed(&mut self, dir: &str, file: EcoString, depth: usize) -> Files {
         let mut files = Files::default();
         if let Ok(kustomization) = self.documents.kustomization(&file) {
@@ -237,7 +235,7 @@ impl Reach<'_> {
         files
     }
 
-    /// What Flux lists where there is no kustomization file.
+    /// Returns the files that Flux includes for a directory without a kustomization file.
     fn generated(&mut self, dir: &str, depth: usize) -> Files {
         let mut files = Files::default();
         let mut inner = Vec::new();
@@ -265,8 +263,8 @@ impl Reach<'_> {
         files
     }
 
-    /// The outermost folder whose build takes a file in, by kustomization files;
-    /// its own folder when none does.
+    /// Returns the outermost ancestor whose kustomization includes `file`, or else the file's
+    /// directory.
     fn folder(&mut self, file: &EcoString) -> EcoString {
         let own = file.rsplit_once('/').map_or("", |(dir, _)| dir);
         let mut best = EcoString::from(own);

@@ -1,5 +1,4 @@
-//! What the repository's files say about how Flux is bootstrapped, looked up
-//! without rendering.
+//! Scans the repository for bootstrap manifests before rendering.
 
 use std::sync::Arc;
 
@@ -16,35 +15,34 @@ use crate::instance::Instance;
 use crate::source::definition::Definition;
 use crate::spec::{KUSTOMIZE_GROUP, text};
 
-/// What was found, in the order of file names.
+/// The scan results, ordered by file name.
 #[derive(Default)]
 pub(crate) struct Survey {
-    /// Bootstraps that files hold.
+    /// Bootstraps defined in the repository.
     pub syncs: Vec<Sync>,
-    /// Directories in which a `gotk-sync.yaml` keeps the place of one that
-    /// `flux bootstrap` will write.
+    /// Directories with a placeholder `gotk-sync.yaml` that `flux bootstrap` will overwrite.
     pub placeholders: Vec<EcoString>,
     /// Flux Kustomizations.
     pub kustomizations: Vec<Held>,
-    /// What may hold a FluxInstance, and the file it is in.
+    /// Possible FluxInstances, with their files.
     instances: Vec<(EcoString, Made)>,
 }
 
-/// What makes a bootstrap with the Flux Operator.
+/// A document that may configure a Flux Operator bootstrap.
 enum Made {
-    /// A FluxInstance, or a release of its chart with values written in it.
+    /// A FluxInstance, or a HelmRelease of its chart with inline values.
     Object(Arc<Object>),
     /// A values file of the chart.
     Values(Node),
 }
 
-/// A bootstrap and where it is held.
+/// A bootstrap and the file that defines it.
 pub(crate) struct Sync {
     /// The file.
     pub file: EcoString,
     /// The root's path as written.
     pub path: EcoString,
-    /// The directory of this repository that its source delivers; empty for all.
+    /// The repository directory at the root of its artifact; empty for the whole repository.
     pub directory: EcoString,
     how: How,
     kustomization: Arc<Object>,
@@ -53,29 +51,28 @@ pub(crate) struct Sync {
     unpatched: Option<yaml::Span>,
 }
 
-/// A Flux Kustomization and the file that holds it.
+/// A Flux Kustomization and the file that defines it.
 #[derive(Clone)]
 pub(crate) struct Held {
     /// The file.
     pub file: EcoString,
     /// The object.
     pub object: Arc<Object>,
-    /// The sources beside it in the file.
+    /// The sources defined in the same file.
     pub sources: Vec<Arc<Object>>,
 }
 
-/// The namespace of Flux where nothing tells another.
+/// The default namespace of Flux.
 const DEFAULT_NAMESPACE: &str = "flux-system";
 
-/// Files that a thread looks through at a time.
+/// Maximum number of files per parallel task.
 const FEW: usize = 16;
 
-/// Larger files hold no bootstrap.
+/// Size in bytes above which a file is not scanned.
 const MAX_FILE: usize = 1 << 20;
 
 impl Survey {
-    /// Looks through the YAML files of a tree. Files that do not parse are
-    /// passed over: whoever builds them reports that.
+    /// Scans all YAML files. Unparsable files are skipped, since the build reports them.
     pub fn of(documents: &Documents) -> Survey {
         let found: Vec<Survey> = yaml_files(documents)
             .par_iter()
@@ -116,8 +113,7 @@ impl Survey {
         self.syncs.sort_by(|a, b| a.file.cmp(&b.file));
     }
 
-    /// Puts what the overlays of a bootstrap without a path make in its place,
-    /// if there are any.
+    /// Replaces each bootstrap without a path by its overlays, if it has any.
     fn add_overlays(&mut self, documents: &Documents) {
         let syncs = std::mem::take(&mut self.syncs);
         for sync in syncs {
@@ -133,7 +129,7 @@ impl Survey {
         }
     }
 
-    /// The directories the bootstraps point at, each once, in order.
+    /// Returns the bootstrapped directories, sorted and deduplicated.
     pub fn paths(&self) -> Vec<EcoString> {
         let told = self.syncs.iter().filter_map(Sync::place);
         let mut paths: Vec<_> = told.chain(self.placeholders.iter().cloned()).collect();
@@ -143,10 +139,10 @@ impl Survey {
     }
 }
 
-/// All YAML files, sorted.
+/// Returns all YAML files, sorted.
 fn yaml_files(documents: &Documents) -> Vec<EcoString> {
     let mut files = Vec::new();
-    // What cannot be listed holds no entrypoint.
+    // An unreadable directory is treated as empty.
     let _ = documents.tree().walk("", &mut |path, kind| {
         if kind == Kind::File && (path.ends_with(".yaml") || path.ends_with(".yml")) {
             files.push(EcoString::from(path));
@@ -209,7 +205,7 @@ pub(super) fn is_kustomization(object: &Object) -> bool {
     object.identity.group == KUSTOMIZE_GROUP && object.identity.kind == "Kustomization"
 }
 
-/// The bootstrap that the objects of a `gotk-sync.yaml` are.
+/// Reads the bootstrap from the objects of a `gotk-sync.yaml`.
 pub(crate) fn gotk_sync(file: &EcoString, objects: &[Arc<Object>]) -> Option<Sync> {
     let kustomization = objects.iter().find(|object| is_kustomization(object))?;
     Some(Sync {
@@ -229,8 +225,7 @@ pub(super) fn sources_among(objects: &[Arc<Object>]) -> Vec<Arc<Object>> {
     sources.cloned().collect()
 }
 
-/// The directory that `flux bootstrap` writes its files below:
-/// `PATH/flux-system/gotk-sync.yaml`.
+/// Returns `PATH` for `PATH/flux-system/gotk-sync.yaml`.
 fn bootstrapped_by(file: &str) -> Option<EcoString> {
     let (dir, _) = file.rsplit_once('/')?;
     Some(dir.rsplit_once('/').map_or("", |(path, _)| path).into())
@@ -243,12 +238,12 @@ fn of_object(file: &EcoString, object: &Object, namespace: Option<EcoString>) ->
     }
     let values = object.node.path(&["spec", "values"])?;
     let spec = &object.node;
-    // A release may put its objects elsewhere.
+    // A HelmRelease may install into another namespace.
     let target = text(spec.path(&["spec", "targetNamespace"])).unwrap_or(namespace);
     of_instance(file, Instance::of_values(values, &target)?)
 }
 
-/// A values file of the chart.
+/// Parses a file as values for the flux-instance chart.
 fn values(documents: &Documents, file: &str) -> Option<Node> {
     let (id, text) = documents.text(file).ok()?;
     let values = yaml::sigs_to_json(&text, id, false).ok()?;
@@ -278,23 +273,23 @@ fn of_instance(file: &EcoString, instance: Instance) -> Option<Sync> {
 }
 
 impl Sync {
-    /// The root Kustomization's key.
+    /// Returns the root Kustomization's key.
     pub fn key(&self) -> Option<model::ComponentKey> {
         crate::spec::component_key(&self.kustomization)
     }
 
-    /// The directory of this repository that its root applies; `None` for a path
-    /// that leads outside.
+    /// Returns the repository directory that the root applies, or `None` if it is outside the
+    /// repository.
     pub fn place(&self) -> Option<EcoString> {
         vfs::join(&self.directory, &self.path).ok()
     }
 
-    /// The sources that lie beside it, or that it makes.
+    /// Returns the sources in the same file, or the one that a FluxInstance creates.
     pub fn sources(&self) -> &[Arc<Object>] {
         &self.source
     }
 
-    /// Whether its source delivers what somebody pushed there.
+    /// Whether the source is an OCIRepository or Bucket.
     fn is_pushed(&self) -> bool {
         let kind = self
             .kustomization
@@ -303,7 +298,7 @@ impl Sync {
         matches!(kind, Some("OCIRepository" | "Bucket"))
     }
 
-    /// The bootstrap it is.
+    /// Converts to a [`Bootstrap`].
     pub fn bootstrap(&self) -> Bootstrap {
         let bootstrap = pair(self.how, &self.kustomization, &self.source);
         Bootstrap {

@@ -1,13 +1,14 @@
-//! Directories of other clusters that were set up as copies of one that is known,
-//! and whose own root Kustomization still names the original.
+//! Detects cluster directories that were copied from another cluster and whose root
+//! Kustomization still points to the original.
 
 use crate::entrypoint::survey::Held;
 use crate::entrypoint::{Entrypoint, How};
 
-/// Keeps of some implied entrypoints those that are the twin of a known one: one
-/// name of the path differs, as in `kubernetes/main/flux` and
-/// `kubernetes/edge/flux`, and the same file in it holds a Kustomization of the same
-/// name as the known one's root.
+/// Retains the implied entrypoints that are siblings of a known one.
+///
+/// A sibling's path differs in one segment, as in `kubernetes/main/flux` and
+/// `kubernetes/edge/flux`. It also defines the same root Kustomization in the same relative
+/// file.
 pub(crate) fn keep(implied: &mut Vec<Entrypoint>, known: &[Entrypoint], all: &[Held]) {
     let roots: Vec<(&str, &Held, &str)> = known
         .iter()

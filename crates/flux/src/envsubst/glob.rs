@@ -1,18 +1,19 @@
 //! Patterns of `#`, `##`, `%` and `%%`.
 //!
-//! `*` is any text, slashes included, `?` one character, `[a-z]` and `[^a-z]`
-//! one of a class, `\` takes what follows literally. A fault in a pattern is
-//! noticed only when matching gets to it, which decides whether a value stays
-//! whole; so a pattern is not compiled but read while matching.
+//! `*` matches any string including slashes, `?` one character, and `[a-z]` and `[^a-z]` a
+//! character class. `\` escapes the next character.
+//!
+//! Upstream only detects a syntax error when matching reaches it, and then leaves the value
+//! unchanged. Patterns are therefore interpreted rather than compiled.
 
 use super::ops::{Failure, Work};
 
-/// A pattern that cannot be read.
+/// An error during matching.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Stop {
-    /// A fault in the pattern.
+    /// The pattern is malformed.
     BadPattern,
-    /// Too much work.
+    /// The step budget is exhausted.
     TooMuch,
 }
 
@@ -32,8 +33,7 @@ pub(super) fn matches(mut pattern: &[u8], name: &[u8], work: &mut Work) -> Resul
         if star && chunk.is_empty() {
             return Ok(true);
         }
-        // Without a star only the first place counts. The last chunk has to
-        // reach the end.
+        // Without a star, the chunk must match at offset 0. The last chunk must reach the end.
         let places = if star { name.len() } else { 0 };
         let mut found = None;
         for place in 0..=places {
@@ -54,7 +54,7 @@ pub(super) fn matches(mut pattern: &[u8], name: &[u8], work: &mut Work) -> Resul
     Ok(name.is_empty())
 }
 
-/// Splits off leading stars and what follows them up to the next star.
+/// Splits off leading stars and the chunk up to the next star.
 fn next_chunk(pattern: &[u8]) -> (bool, &[u8], &[u8]) {
     let stars = pattern.iter().take_while(|byte| **byte == b'*').count();
     let pattern = pattern.get(stars..).unwrap_or_default();
@@ -74,7 +74,7 @@ fn next_chunk(pattern: &[u8]) -> (bool, &[u8], &[u8]) {
     (stars > 0, chunk, rest)
 }
 
-/// What is left of `name` behind a chunk that stands at its start.
+/// Matches a chunk at the start of `name` and returns the remainder.
 fn match_chunk<'n>(mut chunk: &[u8], mut name: &'n [u8]) -> Result<Option<&'n [u8]>, Stop> {
     while let Some((first, rest)) = chunk.split_first() {
         let Some(have) = name.first() else {
@@ -111,7 +111,7 @@ fn match_chunk<'n>(mut chunk: &[u8], mut name: &'n [u8]) -> Result<Option<&'n [u
     Ok(Some(name))
 }
 
-/// Whether the class that starts here has `c`, and what follows the class.
+/// Returns whether the character class contains `c`, and the rest of the pattern.
 fn match_class(mut class: &[u8], c: u32) -> Result<(bool, &[u8]), Stop> {
     let negated = class.first() == Some(&b'^');
     if negated {
@@ -134,7 +134,7 @@ fn match_class(mut class: &[u8], c: u32) -> Result<(bool, &[u8]), Stop> {
     }
 }
 
-/// A character of a class. It cannot be the last of a pattern.
+/// Parses one character of a class. Fails if the pattern ends after it.
 fn class_char(class: &[u8]) -> Result<(u32, &[u8]), Stop> {
     let class = match class.split_first() {
         None | Some((b'-' | b']', _)) => return Err(Stop::BadPattern),
@@ -149,8 +149,7 @@ fn class_char(class: &[u8]) -> Result<(u32, &[u8]), Stop> {
     Ok((c, after))
 }
 
-/// The first character and its width; a byte that starts none counts as the
-/// replacement character.
+/// Decodes the first character and its width. An invalid byte decodes as U+FFFD.
 fn decode(bytes: &[u8]) -> (u32, usize) {
     let first = bytes
         .utf8_chunks()

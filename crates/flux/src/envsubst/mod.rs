@@ -1,9 +1,8 @@
 //! Variable expressions as Flux expands them in built objects.
 //!
-//! The language is a fixed part of the shell's: `${v}`, lengths, letter case,
-//! slices, prefix and suffix removal by pattern, replacement and defaults, which
-//! may nest. `$$` is a dollar sign, and a dollar sign before anything but a
-//! brace is text. The behaviour, errors included, is that of
+//! The syntax is a subset of shell parameter expansion: `${v}`, length, case conversion,
+//! substrings, prefix and suffix removal, replacement and defaults. Expressions may nest. `$$`
+//! is an escaped dollar sign, and `$` without a brace is literal. Behaviour and errors match
 //! `fluxcd/pkg/envsubst` 1.7.
 //!
 //! Expansion never stops at an undefined variable: all of them are reported,
@@ -23,14 +22,14 @@ pub use parse::{ParseError, Problem};
 /// The value of a variable.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Value<'a> {
-    /// Its text; for an unknown value the marker that stands for it.
+    /// The value, or its marker if it is unknown.
     pub text: Cow<'a, str>,
-    /// The value cannot be read here.
+    /// Whether the value is unknown.
     pub unknown: bool,
 }
 
 impl<'a> Value<'a> {
-    /// A value that is known.
+    /// Creates a known value.
     pub fn known(text: &'a str) -> Self {
         Value {
             text: Cow::Borrowed(text),
@@ -39,65 +38,64 @@ impl<'a> Value<'a> {
     }
 }
 
-/// Gives the value of a variable, or `None` for one that is not defined; told
-/// whether the expression has a default for that case.
+/// Returns the value of a variable, or `None` if it is undefined. The second argument is
+/// whether the expression has a default.
 pub type Lookup<'l, 'v> = dyn Fn(&str, bool) -> Option<Value<'v>> + 'l;
 
-/// A text with its expressions replaced.
+/// The result of expanding a string.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Expansion {
-    /// The result.
+    /// The expanded string.
     pub text: String,
-    /// Where each stretch of the result comes from, in order, without gaps.
+    /// The origin of each range of `text`, in order and without gaps.
     pub pieces: Vec<Piece>,
-    /// Variables without a value and without a default, in the order in which
-    /// they were asked for; the empty string went in. A strict expansion fails
-    /// with the first of them.
+    /// Undefined variables without a default, in evaluation order. They expand to the empty
+    /// string. Strict mode fails on the first one.
     pub undefined: Vec<Undefined>,
 }
 
-/// A stretch of an expanded text.
+/// A range of the output and the input that produced it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Piece {
-    /// Its bytes in the result.
+    /// The byte range in the output.
     pub output: Range<usize>,
-    /// The bytes it was made from: as many, where it was copied, or an
-    /// expression from `$` to `}`.
+    /// The byte range in the input: literal text of the same length, or an expression from `$`
+    /// to `}`.
     pub input: Range<usize>,
-    /// Whether an expression made it.
+    /// Whether the input is an expression.
     pub expanded: bool,
-    /// Whether an unknown value is in it.
+    /// Whether the output contains an unknown value.
     pub unknown: bool,
 }
 
-/// A use of a variable that has no value.
+/// A use of an undefined variable.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Undefined {
     /// The variable.
     pub name: String,
-    /// The expression that needs it, from `$` to `}`.
+    /// The expression that uses it, from `$` to `}`.
     pub input: Range<usize>,
 }
 
 impl Undefined {
-    /// What a strict expansion says.
+    /// Returns upstream's error message in strict mode.
     pub fn message(&self) -> String {
         format!("variable not set (strict mode): {:?}", self.name)
     }
 }
 
-/// Why a text could not be expanded, strict or not.
+/// An error that fails expansion, even outside strict mode.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Failure {
-    /// It does not parse.
+    /// A syntax error.
     Parse(ParseError),
-    /// The expander panics; the controller's reconciliation fails with this
-    /// message. The range is the expression.
+    /// Upstream panics on the expression in this range, and reconciliation fails with this
+    /// message.
     Panic(String, Range<usize>),
-    /// The result is no UTF-8: a slice cut a character in two. What YAML's reader
-    /// says to that, and the expression at fault.
+    /// A substring split a UTF-8 character. Contains the YAML parser's error and the range of
+    /// the expression.
     NotUtf8(&'static str, Range<usize>),
-    /// The result, or the work to get it, has no sensible size.
+    /// The output size or step limit was exceeded.
     TooLarge(Range<usize>),
 }
 
@@ -112,10 +110,10 @@ impl std::fmt::Display for Failure {
     }
 }
 
-/// Bytes a result may have.
+/// Maximum output size in bytes.
 const MAX_OUTPUT: usize = 64 << 20;
 
-/// Expands `text` with the values that `lookup` gives.
+/// Expands `text` with the variables from `lookup`.
 pub fn expand(text: &str, lookup: &Lookup<'_, '_>) -> Result<Expansion, Failure> {
     let parts = parse::parse(text).map_err(Failure::Parse)?;
     let mut run = Run {
@@ -157,7 +155,7 @@ pub fn expand(text: &str, lookup: &Lookup<'_, '_>) -> Result<Expansion, Failure>
         Err(error) => {
             let at = error.utf8_error().valid_up_to();
             let message = not_utf8(error.as_bytes().get(at..).unwrap_or_default());
-            // The first byte of a cut character is where the trouble begins.
+            // Report the piece that contains the first invalid byte.
             let piece = pieces.iter().find(|piece| piece.output.end > at);
             Err(Failure::NotUtf8(
                 message,
@@ -167,7 +165,7 @@ pub fn expand(text: &str, lookup: &Lookup<'_, '_>) -> Result<Expansion, Failure>
     }
 }
 
-/// What YAML's reader says to bytes that begin no character.
+/// Returns the YAML parser's error for an invalid UTF-8 sequence.
 fn not_utf8(bytes: &[u8]) -> &'static str {
     let width = match bytes.first() {
         Some(0xC0..=0xDF) => 2,
@@ -182,7 +180,7 @@ fn not_utf8(bytes: &[u8]) -> &'static str {
     }
 }
 
-/// Whether expanding would leave the text as it is, whatever the variables.
+/// Whether expansion leaves `text` unchanged for any variables.
 pub fn is_plain(text: &str) -> bool {
     let bytes = text.as_bytes();
     memchr::memchr_iter(b'$', bytes).all(|at| !matches!(bytes.get(at + 1), Some(b'$' | b'{')))
@@ -195,7 +193,7 @@ struct Run<'a, 'v> {
     work: ops::Work,
 }
 
-/// What an expression or an argument came to.
+/// The value of an expression or argument.
 struct Made {
     bytes: Vec<u8>,
     unknown: bool,
@@ -203,8 +201,8 @@ struct Made {
 
 impl Run<'_, '_> {
     fn expression(&mut self, expression: &Expression<'_>) -> Result<Made, Failure> {
-        // Arguments come first, needed or not: an undefined variable in a
-        // default counts even where the default is not used.
+        // Arguments are evaluated eagerly, so an undefined variable is reported even in an
+        // unused default.
         let mut arguments = Vec::with_capacity(expression.arguments.len());
         for argument in &expression.arguments {
             arguments.push(self.argument(argument)?);
@@ -218,8 +216,8 @@ impl Run<'_, '_> {
             });
         }
         let value = value.unwrap_or(Value::known(""));
-        // Nothing can be computed from a marker. It may stand for the empty
-        // string, but then so may the default be overridden: it stays.
+        // Operators cannot be applied to a marker. The real value may or may not be empty, so
+        // the result is unknown even with a default.
         if value.unknown {
             return Ok(Made {
                 bytes: value.text.as_bytes().to_vec(),
@@ -245,7 +243,7 @@ impl Run<'_, '_> {
             Ok(_) | Err(ops::Failure::TooMuch) => return Err(Failure::TooLarge(range())),
             Err(ops::Failure::Panic(message)) => return Err(Failure::Panic(message, range())),
         };
-        // Only a default that took the place of a value can be unknown here.
+        // At this point the result is only unknown if an unknown default was used.
         Ok(Made {
             bytes,
             unknown: value.is_empty() && arguments.iter().any(|made| made.unknown),

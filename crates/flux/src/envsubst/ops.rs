@@ -1,18 +1,18 @@
-//! What operators do to a value. Values are bytes: a slice may cut a character.
+//! The expansion operators. They work on bytes, because a substring may split a character.
 
 use super::glob;
 
-/// Why an operator gives nothing.
+/// An error applying an operator.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Failure {
-    /// Go's message.
+    /// Upstream panics with this message.
     Panic(String),
-    /// Too much work.
+    /// The step budget is exhausted.
     TooMuch,
 }
 
-/// How much a single expansion may still do. Patterns take time that grows
-/// with the square of a value, so somebody could make it take for ever.
+/// The remaining steps of one expansion. Pattern matching is quadratic in the length of the
+/// value, so untrusted input needs a limit.
 pub(super) struct Work(u64);
 
 impl Default for Work {
@@ -33,12 +33,12 @@ impl Work {
     }
 }
 
-/// Whether the operator gives a value to a variable that has none.
+/// Whether the operator supplies a default.
 pub(super) fn has_default(operator: &str) -> bool {
     matches!(operator, "=" | ":=" | ":-" | ":?" | ":+")
 }
 
-/// The value of an expression.
+/// Applies an operator to a value.
 pub(super) fn apply(
     operator: &str,
     value: &str,
@@ -59,8 +59,8 @@ pub(super) fn apply(
         "%" => trim_end(value, first, Pick::Shortest, work)?,
         "%%" => trim_end(value, first, Pick::Longest, work)?,
         "/" | "//" | "/#" | "/%" => replace(operator, bytes, arguments, work)?,
-        // The plain value, and whatever has a default: nothing is assigned,
-        // and `:+` and `:?` are no different.
+        // No operator, or a default. Upstream never assigns, and treats `:+` and `:?` like
+        // `:-`.
         _ if value.is_empty() => arguments.concat(),
         _ => bytes.to_vec(),
     })
@@ -74,13 +74,13 @@ fn first_char(value: &str, map: fn(char) -> char) -> Vec<u8> {
     result.into_bytes()
 }
 
-/// The one upper-case character of a character.
+/// Applies Unicode's simple (one-to-one) uppercase mapping.
 fn upper(c: char) -> char {
     let mut full = c.to_uppercase();
     match (full.next(), full.next()) {
         (Some(one), None) => one,
-        // Upper case takes more than one character, but the Greek letters with
-        // an iota below have a single form as well.
+        // The full mapping has several characters. Of those cases, only Greek letters with an
+        // iota subscript have a simple mapping.
         _ => match u32::from(c) {
             n @ (0x1F80..=0x1F87 | 0x1F90..=0x1F97 | 0x1FA0..=0x1FA7) => plus(n, 8, c),
             n @ (0x1FB3 | 0x1FC3 | 0x1FF3) => plus(n, 9, c),
@@ -93,10 +93,9 @@ fn plus(code: u32, distance: u32, otherwise: char) -> char {
     char::from_u32(code + distance).unwrap_or(otherwise)
 }
 
-/// The one lower-case character of a character.
+/// Applies Unicode's simple (one-to-one) lowercase mapping.
 fn lower(c: char) -> char {
-    // The only one whose lower case starts with a plain letter and goes on is
-    // the dotted capital I.
+    // Only `İ` maps to several characters, and the first is its simple mapping.
     c.to_lowercase().next().unwrap_or(c)
 }
 
@@ -104,7 +103,7 @@ fn slice(value: &str, arguments: &[&[u8]]) -> Result<Vec<u8>, Failure> {
     let bytes = value.as_bytes();
     let size = i64::try_from(bytes.len()).unwrap_or(i64::MAX);
     let mut numbers = arguments.iter().map(|text| integer(text));
-    // What is no number leaves the value whole.
+    // A non-numeric argument leaves the value unchanged.
     let Some(Some(position)) = numbers.next() else {
         return Ok(bytes.to_vec());
     };
@@ -139,7 +138,7 @@ fn out_of_range(bounds: &str) -> Failure {
     ))
 }
 
-/// A decimal integer with an optional sign.
+/// Parses a decimal integer with an optional sign.
 fn integer(text: &[u8]) -> Option<i64> {
     std::str::from_utf8(text).ok()?.parse().ok()
 }
@@ -153,7 +152,7 @@ fn replace(
     let old = arguments.first().copied().unwrap_or_default();
     let new = arguments.get(1).copied();
     Ok(match (operator, new) {
-        // An empty replacement is no argument, and these two want both.
+        // These operators require two arguments, and an empty replacement does not count.
         ("/#" | "/%", None) => value.to_vec(),
         ("/#", Some(new)) => match value.strip_prefix(old) {
             Some(rest) => [new, rest].concat(),
@@ -170,8 +169,8 @@ fn replace(
     })
 }
 
-/// Replaces up to `most` occurrences from the left. The empty text occurs
-/// before every character and at the end.
+/// Replaces up to `max` occurrences from the left. The empty string matches before every
+/// character and at the end.
 fn replace_up_to(
     value: &[u8],
     old: &[u8],
@@ -211,12 +210,11 @@ enum Pick {
     Longest,
 }
 
-/// Cuts off the shortest or longest prefix that matches, if it is not empty.
-/// A faulty pattern leaves the value whole.
+/// Removes the shortest or longest non-empty matching prefix. A malformed pattern leaves the
+/// value unchanged.
 fn trim(value: &[u8], pattern: &[u8], pick: Pick, work: &mut Work) -> Result<Vec<u8>, Failure> {
     let mut cut = 0;
-    // From the longest down, even for the shortest: a fault in the pattern may
-    // show on the way.
+    // Always start with the longest prefix, which may expose a syntax error in the pattern.
     for length in (1..=value.len()).rev() {
         let prefix = value.get(..length).unwrap_or_default();
         match glob::matches(pattern, prefix, work) {
@@ -237,7 +235,7 @@ fn trim(value: &[u8], pattern: &[u8], pick: Pick, work: &mut Work) -> Result<Vec
     Ok(value.get(cut..).unwrap_or_default().to_vec())
 }
 
-/// A suffix is a prefix read backwards, pattern included.
+/// Removes a suffix by reversing both the value and the pattern.
 fn trim_end(value: &str, pattern: &[u8], pick: Pick, work: &mut Work) -> Result<Vec<u8>, Failure> {
     let backwards = reversed(value);
     let pattern = reversed(&String::from_utf8_lossy(pattern));

@@ -1,4 +1,4 @@
-//! From text to expressions.
+//! The parser for variable expressions.
 
 use std::borrow::Cow;
 use std::ops::Range;
@@ -6,16 +6,16 @@ use std::sync::LazyLock;
 
 use regex::Regex;
 
-/// A stretch of text, or an expression.
+/// Literal text or an expression.
 #[derive(Debug, PartialEq, Eq)]
 pub enum Part<'a> {
-    /// Bytes that stay as they are. Of `$$` only the second is one.
+    /// Literal text. For `$$`, it includes only the second character.
     Text(Range<usize>),
     /// `${…}`.
     Expression(Expression<'a>),
 }
 
-/// `${…}`: a variable and what is done with its value.
+/// `${…}`: a variable with an optional operator.
 #[derive(Debug, PartialEq, Eq)]
 pub struct Expression<'a> {
     /// From `$` to `}`.
@@ -25,23 +25,23 @@ pub struct Expression<'a> {
     /// The operator as written, empty for the plain value; `#` without
     /// arguments is the length.
     pub operator: &'a str,
-    /// What the operator works with.
+    /// The operator's arguments.
     pub arguments: Vec<Argument<'a>>,
 }
 
-/// One argument of an operator, or for defaults one stretch of it.
+/// An operator argument. A default may consist of several.
 #[derive(Debug, PartialEq, Eq)]
 pub enum Argument<'a> {
-    /// Text, escapes undone.
+    /// Unescaped literal text.
     Text(Cow<'a, str>),
     /// A nested expression.
     Expression(Expression<'a>),
 }
 
-/// What is wrong with an expression, in upstream's words.
+/// The kind of a syntax error. Displays as upstream's message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Problem {
-    /// An operator without what it needs, or the wrong end.
+    /// An incomplete or wrongly terminated operator.
     BadSubstitution,
     /// A name that is followed by neither an operator nor a brace.
     MissingClosingBrace,
@@ -49,7 +49,7 @@ pub enum Problem {
     VariableName,
     /// An empty or unfinished argument.
     Argument,
-    /// Deeper nesting than is taken here.
+    /// The nesting limit was exceeded. Upstream has no such limit.
     TooDeep,
 }
 
@@ -65,20 +65,19 @@ impl std::fmt::Display for Problem {
     }
 }
 
-/// A text that does not parse.
+/// A syntax error.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ParseError {
-    /// What is wrong.
+    /// The kind of error.
     pub problem: Problem,
-    /// The outermost expression that holds it, up to where reading stopped.
+    /// The range from the start of the outermost expression to the error.
     pub range: Range<usize>,
 }
 
-/// Expressions within one another.
+/// Maximum nesting depth of expressions.
 const MAX_DEPTH: usize = 200;
 
-/// Splits a text into what stays and what is expanded. Like upstream, reading
-/// ends at a zero byte.
+/// Splits a string into literals and expressions. Like upstream, stops at a NUL byte.
 pub fn parse(text: &str) -> Result<Vec<Part<'_>>, ParseError> {
     let end = memchr::memchr(0, text.as_bytes()).unwrap_or(text.len());
     let text = text.get(..end).unwrap_or_default();
@@ -137,7 +136,7 @@ impl<'a> Reader<'a> {
         self.rest().chars().next()
     }
 
-    /// Takes characters while `accept` says so, at most `most` of them.
+    /// Consumes up to `max` characters that satisfy `accept`.
     fn take(&mut self, most: usize, accept: impl Fn(char) -> bool) -> &'a str {
         let rest = self.rest();
         let length = rest
@@ -160,7 +159,7 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// Reads on behind `${`, through the brace that closes it.
+    /// Parses an expression after `${`, including the closing brace.
     fn expression(&mut self, dollar: usize, depth: usize) -> Result<Expression<'a>, Problem> {
         if depth > MAX_DEPTH {
             return Err(Problem::TooDeep);
@@ -194,7 +193,7 @@ impl<'a> Reader<'a> {
             Some(':') => match self.rest().chars().nth(1) {
                 Some('=' | '-' | '?' | '+') => self.default(into, 2, depth),
                 Some(next) if next.is_ascii() => self.slice(into, depth),
-                // Upstream's look ahead goes back by the width of what it saw.
+                // Upstream's lookahead rewinds by the wrong width after a non-ASCII character.
                 _ => Err(Problem::BadSubstitution),
             },
             Some('=') => self.default(into, 1, depth),
@@ -209,7 +208,7 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// `${v=d}`, `${v:-d}` and their like.
+    /// Parses defaults such as `${v=d}` and `${v:-d}`.
     fn default(
         &mut self,
         into: &mut Expression<'a>,
@@ -224,7 +223,7 @@ impl<'a> Reader<'a> {
         self.close(Problem::BadSubstitution)
     }
 
-    /// `${v:position}` and `${v:position:length}`.
+    /// Parses `${v:position}` and `${v:position:length}`.
     fn slice(&mut self, into: &mut Expression<'a>, depth: usize) -> Result<(), Problem> {
         into.operator = self.take(1, |c| c == ':');
         let position = self.argument(|c| matches!(c, ':' | '}'), false, depth)?;
@@ -240,7 +239,7 @@ impl<'a> Reader<'a> {
         self.close(Problem::BadSubstitution)
     }
 
-    /// `${v#p}`, `${v##p}`, `${v%p}` and `${v%%p}`.
+    /// Parses `${v#p}`, `${v##p}`, `${v%p}` and `${v%%p}`.
     fn removal(
         &mut self,
         into: &mut Expression<'a>,
@@ -253,8 +252,8 @@ impl<'a> Reader<'a> {
         self.close(Problem::BadSubstitution)
     }
 
-    /// `${v/a/b}` and its like. What is looked for ends at a slash only, even
-    /// if that stands far behind the brace.
+    /// Parses `${v/a/b}` and its variants. Only a slash ends the search string, even after a
+    /// closing brace.
     fn replacement(&mut self, into: &mut Expression<'a>, depth: usize) -> Result<(), Problem> {
         let start = self.at;
         self.take(1, |c| c == '/');
@@ -272,9 +271,8 @@ impl<'a> Reader<'a> {
         self.close(Problem::BadSubstitution)
     }
 
-    /// A nested expression, or text up to one, up to the end, or up to a
-    /// character that ends it. Never empty. With `escapes`, `$$`, `\/` and `\\`
-    /// stand for their second character.
+    /// Parses a nested expression, or non-empty text up to the next expression or terminator.
+    /// With `escapes`, unescapes `$$`, `\/` and `\\`.
     fn argument(
         &mut self,
         ends: fn(char) -> bool,
@@ -317,7 +315,7 @@ impl<'a> Reader<'a> {
     }
 }
 
-/// Letters and digits as Go's unicode package has them, and the underscore.
+/// Whether `c` is an underscore, or a letter or digit according to Go's `unicode` package.
 fn is_name(c: char) -> bool {
     if c.is_ascii() {
         return c.is_ascii_alphanumeric() || c == '_';

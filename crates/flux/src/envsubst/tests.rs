@@ -278,7 +278,7 @@ fn errors_name_the_outermost_expression() {
     assert_eq!(error.range.start, 14);
 }
 
-/// Values are fuzzed with the characters that mean something.
+/// Expands random combinations of syntax tokens.
 #[test]
 fn no_input_panics() {
     let alphabet = [
@@ -308,7 +308,7 @@ fn no_input_panics() {
     }
 }
 
-/// The lines of a file of the shared corpus, or nothing when it is not here.
+/// Reads a JSON Lines file from the shared test data, if available.
 fn shared_lines(file: &str) -> Option<Vec<serde_json::Value>> {
     let shared = std::env::var_os("FLUXLINT_SHARED").map_or_else(
         || std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../shared"),
@@ -379,8 +379,8 @@ fn upstream_vectors() {
     }
 }
 
-/// Upstream's tree in a form that both sides can be brought to: a string for
-/// text, `[name, variable, arguments…]` for an expression, lists flat.
+/// Normalises upstream's syntax tree for comparison. Text becomes a string, an expression
+/// becomes `[name, variable, arguments…]`, and lists are flattened.
 fn simplified(node: &serde_json::Value) -> Vec<serde_json::Value> {
     let fields = &node["fields"];
     match node["$struct"].as_str().unwrap() {
@@ -407,7 +407,7 @@ fn tree(text: &str, parts: &[Part<'_>]) -> Vec<serde_json::Value> {
     let mut plain = false;
     for part in parts {
         match part {
-            // Upstream's text nodes reach over an escaped dollar sign.
+            // Upstream does not split text nodes at an escaped dollar sign.
             Part::Text(range) => match list.last_mut() {
                 Some(serde_json::Value::String(last)) if plain => {
                     last.push_str(&text[range.clone()]);

@@ -1,5 +1,5 @@
-//! Objects that make other objects in a way that is not modelled. What they make
-//! is unknown, and a run must say so.
+//! Reports unsupported features, mainly kinds whose controllers create objects that fluxlint
+//! cannot render.
 
 use ecow::{EcoString, eco_format};
 use model::{Object, Problem};
@@ -7,7 +7,7 @@ use yaml::Node;
 
 use crate::spec::SOURCE_GROUP;
 
-/// Group, kind and what it makes.
+/// The group and kind of each unsupported generator, and a description of its output.
 const MAKERS: [(&str, &str, &str); 16] = [
     (
         "fluxcd.controlplane.io",
@@ -70,7 +70,7 @@ const MAKERS: [(&str, &str, &str); 16] = [
 /// Groups of policies that may generate objects.
 const POLICIES: [&str; 2] = ["kyverno.io", "policies.kyverno.io"];
 
-/// The gap an object leaves, if it is one of those.
+/// Returns a problem if `object` is of an unsupported kind or uses an unsupported feature.
 pub(crate) fn gap(object: &Object) -> Option<Problem> {
     let identity = &object.identity;
     let maker = MAKERS
@@ -94,7 +94,7 @@ pub(crate) fn gap(object: &Object) -> Option<Problem> {
     None
 }
 
-/// Nothing is verified: whether Flux takes the content, no file tells.
+/// Reports `verify`. Signatures are not checked, so Flux might reject the artifact.
 fn verification(object: &Node, path: &[&str]) -> Option<Problem> {
     let field = object.path(path).filter(|field| !field.is_null())?;
     Some(Problem::RenderGap {

@@ -1,5 +1,4 @@
-//! What a repository's own objects say about its Flux: sources of its manifests,
-//! labels of its controllers, their flags.
+//! Detects the Flux version and feature gates from sources, labels and controller flags.
 
 use ecow::EcoString;
 use model::Object;
@@ -8,7 +7,7 @@ use yaml::Node;
 use crate::release::FluxHints;
 use crate::source::definition::Definition;
 
-/// The release that a source of Flux's own manifests is tagged with.
+/// Reads the version from the tag of a source of Flux's install manifests.
 pub(super) fn of_source(definition: &Definition) -> FluxHints {
     let url = definition.url.as_deref().unwrap_or_default();
     let url = url.trim_end_matches('/').trim_end_matches(".git");
@@ -26,7 +25,7 @@ pub(super) fn of_source(definition: &Definition) -> FluxHints {
     }
 }
 
-/// The labels and flags of Flux's own manifests.
+/// Reads the labels and flags in Flux's install manifests.
 pub(super) fn of_object(object: &Object) -> FluxHints {
     if object.label("app.kubernetes.io/part-of") != Some("flux") {
         return FluxHints::default();
@@ -42,8 +41,8 @@ pub(super) fn of_object(object: &Object) -> FluxHints {
     }
 }
 
-/// The value of the strictness gate in any text below a node: a controller's
-/// argument, or the text of a patch that adds it.
+/// Searches `node` for the strict substitution feature gate, in a controller argument or in a
+/// patch that adds one.
 pub(super) fn gate(node: &Node) -> Option<bool> {
     const GATE: &str = "StrictPostBuildSubstitutions=";
     if let Some(text) = node.text() {

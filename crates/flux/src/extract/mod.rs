@@ -1,5 +1,4 @@
-//! What the walk goes on with: everything in a component's objects that makes
-//! other components, sources or values.
+//! Extracts the components, sources, values and APIs that a component's objects define.
 
 mod gaps;
 mod hints;
@@ -16,7 +15,7 @@ use crate::source::definition::Definition;
 use crate::spec::component_key;
 use crate::values::Provider;
 
-/// What a component's objects make.
+/// The definitions in a component's objects that affect the rest of the walk.
 #[derive(Default)]
 pub(crate) struct Extract {
     /// Components, in the objects' order.
@@ -27,16 +26,15 @@ pub(crate) struct Extract {
     pub outputs: Vec<Output>,
     /// ConfigMaps and Secrets.
     pub values: Vec<Provider>,
-    /// What definitions make the cluster serve: `group/version` and
-    /// `group/version/Kind`.
+    /// Registered APIs, as `group/version` and `group/version/Kind`.
     pub apis: Vec<String>,
-    /// What is said about Flux itself.
+    /// The Flux version and feature gates.
     pub flux: FluxHints,
-    /// What is not modelled.
+    /// Unsupported features.
     pub gaps: Vec<Problem>,
 }
 
-/// Extracts from objects in order.
+/// Collects the definitions in `objects`, in order.
 pub(crate) fn extract(objects: &[Arc<Object>]) -> Extract {
     let mut extract = Extract::default();
     for object in objects {
@@ -74,7 +72,7 @@ impl Extract {
         self.gaps.extend(gaps::gap(object));
     }
 
-    /// A FluxInstance makes the bootstrap's source and Kustomization.
+    /// Adds the source and Kustomization that a FluxInstance creates.
     fn add_instance(&mut self, object: &Object, instance: Instance) {
         self.flux.or(&FluxHints {
             version: instance.version,

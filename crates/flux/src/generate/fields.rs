@@ -1,16 +1,16 @@
-//! Reading a kustomization file as Go fills its struct when told to be lenient,
-//! and writes it out again: unknown fields are lost, names match in any case,
-//! numbers and booleans become text where text is due, and what is empty is
-//! left out. A value of a wrong type is kept, for the build to refuse.
+//! Emulates the controller's lenient decoding and re-encoding of a kustomization file.
+//!
+//! Unknown and empty fields are dropped, names are case-insensitive, and numbers and booleans
+//! in string fields become strings. Other type errors are left for the build to reject.
 
 use yaml::{Node, Tag};
 
 use crate::number;
 
-/// What a field holds.
+/// The Go type of a field.
 enum Shape {
     Text,
-    /// A pointer to text: empty text counts.
+    /// `*string`, which preserves the empty string.
     OptionalText,
     Bool,
     Int,
@@ -241,7 +241,7 @@ const OLD_HELM_CHART: &[Field] = &[
     ("extraArgs", Texts),
 ];
 
-/// Takes what a kustomization may hold from `read` into `into`.
+/// Copies the known kustomization fields to `into`.
 pub(super) fn take(read: &Node, into: &mut Node) {
     take_fields(read, KUSTOMIZATION, into);
 }
@@ -258,7 +258,7 @@ fn take_fields(read: &Node, known: &[Field], into: &mut Node) {
         let Some((field, shape)) = field else {
             continue;
         };
-        // Null leaves a field as it was.
+        // Null leaves a field unchanged.
         if entry.value.is_null() {
             continue;
         }
@@ -272,7 +272,7 @@ fn take_fields(read: &Node, known: &[Field], into: &mut Node) {
 }
 
 impl Shape {
-    /// A value that is not null as it is written out; `None` when it is empty.
+    /// Returns the re-encoded form of a non-null value, or `None` if it is omitted as empty.
     fn read(&self, value: &Node) -> Option<Node> {
         match self {
             Text => Some(text(value)).filter(|text| text.as_str() != Some("")),
@@ -316,7 +316,7 @@ fn object(value: &Node, fields: &[Field]) -> Node {
     object
 }
 
-/// A scalar as text, where Go's reader would make text of it.
+/// Coerces a scalar to a string, as the Go decoder does.
 fn text(value: &Node) -> Node {
     let Some(written) = value.text() else {
         return value.clone();

@@ -1,4 +1,4 @@
-//! What the spec of a Flux Kustomization adds to the kustomization file.
+//! Merges the spec of a Flux Kustomization into the kustomization file.
 
 use ecow::{EcoString, eco_format};
 use kustomize::Documents;
@@ -61,7 +61,7 @@ fn append(kustomization: &mut Node, field: &str, value: Node) {
     }
 }
 
-/// An entry of one of the patch lists: the patch's text and its target.
+/// Builds a patch entry from the patch text and its target.
 fn entry(from: &Node, patch: Option<&Node>) -> Node {
     let mut entry = Node::map::<&str>([]).at(from.span);
     if let Some(patch) = patch.filter(|patch| is_filled(patch)) {
@@ -111,7 +111,7 @@ fn components(
     Ok(())
 }
 
-/// Whether a path is neither absolute nor an address.
+/// Whether a path is neither absolute nor a remote URL.
 pub(super) fn is_local_relative(path: &str) -> bool {
     const REMOTE: [&str; 8] = [
         "git::",
@@ -131,8 +131,8 @@ pub(super) fn is_local_relative(path: &str) -> bool {
     !remote && !path.starts_with('/') && !local.starts_with('/')
 }
 
-/// Whether the object is of an API version that still had its own fields for
-/// the two old kinds of patches; `v1` has dropped them.
+/// Whether the API version supports `patchesStrategicMerge` and `patchesJson6902`, which `v1`
+/// removed.
 fn is_beta(object: &Node) -> bool {
     object
         .str_at(&["apiVersion"])

@@ -1,5 +1,5 @@
-//! The kustomization that the controller builds: the file of a directory, or
-//! one made for it, with what the Flux Kustomization's own spec adds.
+//! Produces the kustomization that the controller builds: the directory's file or a generated
+//! one, merged with the Flux Kustomization's spec.
 
 mod fields;
 mod merge;
@@ -10,16 +10,16 @@ use kustomize::Documents;
 use vfs::Kind;
 use yaml::{Node, Span};
 
-/// Names of kustomization files, in the order in which they are looked for.
+/// Kustomization file names, in lookup order.
 pub(crate) const FILE_NAMES: [&str; 3] =
     ["kustomization.yaml", "kustomization.yml", "Kustomization"];
 
-/// Why there is no kustomization to build.
+/// An error producing the kustomization.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Error {
-    /// The cause, in the controller's words where it has some.
+    /// The message, matching the controller's where there is one.
     pub(crate) message: EcoString,
-    /// The place to blame.
+    /// The location of the error.
     pub(crate) span: Option<Span>,
 }
 
@@ -41,9 +41,11 @@ impl From<kustomize::Error> for Error {
     }
 }
 
-/// The kustomization to build for `dir`, a directory of the artifact.
-/// `object` is the Flux Kustomization. With it, the faults that keep the
-/// controller from making it: files that are left out here.
+/// Returns the kustomization for the artifact directory `dir` and the Flux Kustomization
+/// `object`.
+///
+/// Also returns errors for undecodable files. They are skipped here, but fail the controller's
+/// build.
 pub(crate) fn generate(
     documents: &Documents,
     dir: &str,
@@ -57,7 +59,7 @@ pub(crate) fn generate(
     Ok((kustomization, faults))
 }
 
-/// The path of the kustomization file in a directory. Fails on several.
+/// Finds the kustomization file in a directory. Fails if there are several.
 fn find(documents: &Documents, dir: &str) -> Result<Option<EcoString>, Error> {
     let mut found = FILE_NAMES.iter().filter_map(|name| {
         let path = vfs::join(dir, name).ok()?;
@@ -75,8 +77,8 @@ fn find(documents: &Documents, dir: &str) -> Result<Option<EcoString>, Error> {
     }
 }
 
-/// What a file says, unknown fields left out. Unlike in bases, these are lost
-/// without a word, and numbers may stand for text.
+/// Reads the root kustomization file. Unlike in bases, unknown fields are silently dropped and
+/// numbers are accepted as strings.
 fn from_file(documents: &Documents, path: &str) -> Result<Node, Error> {
     let (file, text) = documents.text(path)?;
     let read = yaml::sigs_to_json(&text, file, false).map_err(|error| {
@@ -85,8 +87,8 @@ fn from_file(documents: &Documents, path: &str) -> Result<Node, Error> {
     })?;
     let mut kustomization = base();
     fields::take(&read, &mut kustomization);
-    // Upstream's way to keep an "empty" file from failing; it also drops what
-    // the file itself asked for.
+    // Upstream sets this to prevent the "empty kustomization" error, overwriting the file's own
+    // `buildMetadata`.
     if kustomization.get("resources").is_none() {
         let origin = Node::string("originAnnotations").at(read.span);
         kustomization.insert("buildMetadata", Node::seq([origin]).at(read.span));
@@ -95,7 +97,7 @@ fn from_file(documents: &Documents, path: &str) -> Result<Node, Error> {
     Ok(kustomization)
 }
 
-/// A kustomization that says nothing.
+/// Returns an empty kustomization.
 fn base() -> Node {
     Node::map([
         (

@@ -1,4 +1,4 @@
-//! A kustomization for a directory that has none.
+//! Generates a kustomization for a directory that has none.
 
 use ecow::{EcoString, eco_format};
 use kustomize::Documents;
@@ -7,17 +7,16 @@ use yaml::{Node, Span};
 
 use super::{Error, FILE_NAMES, base};
 
-/// Faults that are kept; the controller ends at the first.
+/// Maximum number of errors reported. The controller stops at the first.
 const MOST_FAULTS: usize = 20;
 
-/// A kustomization that lists every YAML file below `dir` and every directory
-/// with a kustomization of its own. A YAML file that is no Kubernetes objects is
-/// a fault and left out.
+/// Generates a kustomization that lists the YAML files and kustomization directories under
+/// `dir`. Files that are not Kubernetes manifests are skipped and returned as errors.
 pub(super) fn kustomization(documents: &Documents, dir: &str) -> Result<(Node, Vec<Error>), Error> {
     let (resources, faults) = resources(documents, dir)?;
     let mut kustomization = base();
     if resources.is_empty() {
-        // Without any field the build would fail.
+        // kustomize rejects an empty kustomization.
         kustomization.insert("namespace", Node::string("_placeholder"));
     } else {
         kustomization.insert("resources", Node::seq(resources));

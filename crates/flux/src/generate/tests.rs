@@ -15,8 +15,7 @@ fn flux(spec: &str) -> Node {
     yaml::sigs_to_json(&text, FileId::NONE, false).unwrap()
 }
 
-/// The kustomization for directory `dir`, as YAML without its type, or the
-/// error.
+/// Returns the kustomization for `dir` as YAML without `apiVersion` and `kind`, or the error.
 fn made(files: &[(&str, &str)], dir: &str, spec: &str) -> String {
     match generate(&documents(files), dir, &flux(spec)) {
         Ok((_, faults)) if !faults.is_empty() => format!("error: {}", faults[0].message),

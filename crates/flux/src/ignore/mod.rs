@@ -1,5 +1,4 @@
-//! What a source's artifact holds: the files of a checkout that Flux's ignore
-//! rules leave.
+//! Applies Flux's ignore rules to a checkout to produce a source's artifact.
 
 mod glob;
 mod pattern;
@@ -8,13 +7,13 @@ use vfs::{Error, Filtered, Kind, Tree};
 
 use pattern::Pattern;
 
-/// The ignore file, in any folder; its rules hold below that folder.
+/// The name of an ignore file. Its rules apply to its directory, recursively.
 const IGNORE_FILE: &str = ".sourceignore";
 
-/// Never in an artifact unless a rule takes them back in.
+/// Always excluded, unless a rule re-includes them.
 const VERSION_CONTROL: &[&str] = &[".git/", ".gitignore", ".gitmodules", ".gitattributes"];
 
-/// Left out while neither an ignore file nor the source says anything.
+/// Excluded only if there are no user-defined rules.
 const DEFAULTS: &[&str] = &[
     "*.jpg",
     "*.jpeg",
@@ -38,14 +37,13 @@ const DEFAULTS: &[&str] = &[
     "**/.flux.yaml",
 ];
 
-/// The artifact of a checkout `tree`. `spec_ignore` is the source's
-/// `spec.ignore`. Fails when a folder or an ignore file cannot be read.
+/// Returns the artifact of the checkout `tree`. `spec_ignore` is the source's `spec.ignore`.
+/// Fails if a directory or ignore file cannot be read.
 ///
-/// As in source-controller 1.9: rules of version control come first, then every
-/// `.sourceignore`, then the source's own; the last rule that matches decides,
-/// for every file by itself, so a file can be taken back in below an ignored
-/// folder. A single rule of any of the latter two switches the other built-in
-/// exclusions off.
+/// As in source-controller 1.9, the version control rules come first, then every
+/// `.sourceignore`, then `spec.ignore`. The last matching rule wins for each file, so a file in
+/// an ignored directory can be re-included. Any user-defined rule disables the other default
+/// exclusions.
 pub fn artifact(tree: &Tree, spec_ignore: Option<&str>) -> Result<Tree, Error> {
     let rules = Rules::of(tree, spec_ignore)?;
     let filtered = Filtered::new(tree.clone(), |path, kind| {
@@ -54,9 +52,8 @@ pub fn artifact(tree: &Tree, spec_ignore: Option<&str>) -> Result<Tree, Error> {
     Ok(Tree::new(filtered))
 }
 
-/// The artifact of a bucket: only the ignore file at the top counts, and the
-/// source's own rules; neither is there anything built in. The ignore file is no
-/// part of it.
+/// Returns the artifact of a bucket. Only the root `.sourceignore` and `spec.ignore` apply,
+/// without default exclusions. That ignore file is itself excluded.
 pub fn bucket(tree: &Tree, spec_ignore: Option<&str>) -> Result<Tree, Error> {
     let mut patterns = match tree.probe(IGNORE_FILE) {
         Some(Kind::File) => read(&String::from_utf8_lossy(&tree.read(IGNORE_FILE)?), ""),
@@ -99,7 +96,7 @@ impl Rules {
     }
 }
 
-/// Adds the rules of a folder's ignore file and of those below, in that order.
+/// Adds the rules of a directory's ignore file, then those of its subdirectories.
 fn load(tree: &Tree, dir: &str, rules: &mut Vec<Pattern>) -> Result<(), Error> {
     let mut add = |dir: &str| {
         let file = vfs::join(dir, IGNORE_FILE)?;
@@ -121,10 +118,10 @@ fn load(tree: &Tree, dir: &str, rules: &mut Vec<Pattern>) -> Result<(), Error> {
     failed.map_or(Ok(()), Err)
 }
 
-/// Bytes at which upstream's line reader gives up.
+/// The line length in bytes at which upstream's scanner stops.
 const MAX_LINE: usize = 64 << 10;
 
-/// The rules of a text that hold below the folder `domain`.
+/// Parses ignore rules that apply under the directory `domain`.
 fn read(text: &str, domain: &str) -> Vec<Pattern> {
     text.lines()
         .take_while(|line| line.len() < MAX_LINE)

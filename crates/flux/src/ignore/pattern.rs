@@ -2,9 +2,8 @@
 
 use super::glob::Glob;
 
-/// A rule of an ignore file, with the folder it holds below. The semantics are
-/// go-git's, which are not quite git's: a rule also matches what lies below
-/// what it names, and a `**` inside a name matches nothing.
+/// An ignore rule and the directory it applies to. The semantics are go-git's, which differ
+/// from Git's: a rule also matches all descendants, and `**` within a segment matches nothing.
 #[derive(Clone, Debug)]
 pub(super) struct Pattern {
     domain: String,
@@ -17,23 +16,23 @@ pub(super) struct Pattern {
 enum Names {
     /// A name anywhere below the domain.
     Anywhere(Glob),
-    /// Names from the domain down.
+    /// A path relative to the domain.
     Path(Vec<Step>),
 }
 
 #[derive(Clone, Debug)]
 enum Step {
-    /// Nothing between two slashes.
+    /// An empty segment.
     Empty,
     /// `**`
     AnyFolders,
-    /// A name with `**` in it.
+    /// A segment that contains `**` and other characters.
     Never,
     Name(Glob),
 }
 
 impl Pattern {
-    /// The rule that a line says, holding below the folder `domain`.
+    /// Parses a rule that applies under the directory `domain`.
     pub(super) fn new(line: &str, domain: &str) -> Self {
         let (include, mut text) = match line.strip_prefix('!') {
             Some(rest) => (true, rest),
@@ -56,12 +55,12 @@ impl Pattern {
         }
     }
 
-    /// Whether a match takes a file in instead of out.
+    /// Whether the rule is negated and re-includes its matches.
     pub(super) fn includes(&self) -> bool {
         self.include
     }
 
-    /// Whether the rule says something about this path.
+    /// Whether the rule matches `path`.
     pub(super) fn matches(&self, path: &str, directory: bool) -> bool {
         let below = if self.domain.is_empty() {
             Some(path).filter(|path| !path.is_empty())

@@ -51,7 +51,7 @@ fn built_in_exclusions() {
 fn own_rules_replace_all_but_version_control() {
     let mut files = of(&[".gitignore", "x.zip", ".github/x.yaml", "docs/a.md"]);
     assert_eq!(kept(&files, Some("docs/")), [".github/x.yaml", "x.zip"]);
-    // No rule, no replacement.
+    // Comments alone do not disable the defaults.
     assert_eq!(kept(&files, Some("\n# nothing\n")), ["docs/a.md"]);
     files.push((".sourceignore", "docs/\n"));
     assert_eq!(
@@ -95,7 +95,7 @@ fn an_ignore_file_holds_below_its_folder() {
     assert_eq!(kept(&files, Some("!a/b/x.yaml")).len(), 5);
 }
 
-/// Line by line: pattern, path, whether it is a folder, whether it matches.
+/// Each row has a pattern, a path, whether it is a directory, and the expected result.
 #[test]
 fn patterns() {
     let table = [
@@ -142,7 +142,7 @@ fn patterns() {
     }
 }
 
-/// Upstream's own tables; rows that need Go values are not assertions.
+/// Runs upstream's test tables, except rows that need Go values.
 #[test]
 fn upstream_vectors() {
     let shared = std::env::var_os("FLUXLINT_SHARED").map_or_else(

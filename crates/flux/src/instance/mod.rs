@@ -1,5 +1,5 @@
-//! The Flux Operator's FluxInstance: it installs Flux and makes the bootstrap
-//! source and Kustomization. Facts from the operator's public documentation.
+//! The Flux Operator's FluxInstance, which installs Flux and creates the bootstrap source and
+//! Kustomization. Based on the operator's public documentation.
 
 pub(crate) mod patches;
 pub(crate) mod release;
@@ -11,17 +11,16 @@ use yaml::{Node, Span};
 use crate::spec::flux_object;
 use crate::spec::{KUSTOMIZE_GROUP, SOURCE_GROUP, text};
 
-/// What a FluxInstance says, from the object itself or from values of its
-/// chart.
+/// A FluxInstance, read from the object or from values for its chart.
 #[derive(Clone, Debug)]
 pub(crate) struct Instance {
-    /// The Flux release it installs, possibly a range.
+    /// The Flux version to install, possibly a range.
     pub version: Option<EcoString>,
-    /// The objects `sync` makes, when there is one.
+    /// The objects created for `spec.sync`, if it is set.
     pub sync: Option<Sync>,
 }
 
-/// What `spec.sync` makes.
+/// The objects that the operator creates for `spec.sync`.
 #[derive(Clone, Debug)]
 pub(crate) struct Sync {
     /// The source object.
@@ -30,13 +29,13 @@ pub(crate) struct Sync {
     pub kustomization: Object,
     /// Its path as written.
     pub path: EcoString,
-    /// Patches that may change the two and could not be applied.
+    /// The location of unapplied patches that may change these objects.
     pub unpatched: Option<Span>,
 }
 
 impl Instance {
-    /// A FluxInstance object that lies in a namespace: a file that is read alone
-    /// may get it from a kustomization.
+    /// Reads a FluxInstance. The namespace is passed separately because a kustomization may set
+    /// it.
     pub fn of_object(object: &Object, namespace: &EcoString) -> Option<Instance> {
         let identity = &object.identity;
         if identity.group != "fluxcd.controlplane.io" || identity.kind != "FluxInstance" {
@@ -46,7 +45,7 @@ impl Instance {
         Some(Instance::of_spec(spec, namespace))
     }
 
-    /// Values of the flux-instance chart, released into a namespace.
+    /// Reads values for the flux-instance chart, installed in `namespace`.
     pub fn of_values(values: &Node, namespace: &EcoString) -> Option<Instance> {
         let spec = values.get("instance")?;
         spec.get("sync").filter(|sync| sync.is_map())?;

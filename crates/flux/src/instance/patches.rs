@@ -1,5 +1,5 @@
-//! Patches of a FluxInstance, applied to what its `sync` makes. The operator
-//! applies them with kustomize to everything it installs.
+//! Applies a FluxInstance's patches to its sync objects. The operator applies them with
+//! kustomize to everything it installs.
 
 use std::sync::Arc;
 
@@ -8,11 +8,11 @@ use model::Object;
 use vfs::{Memory, Tree};
 use yaml::{Node, Sources, Span, Value};
 
-/// The file the objects are handed over in.
+/// The name of kustomize's input file.
 const FILE: &str = "sync.yaml";
 
-/// The objects as the patches in `spec.kustomize` leave them. Fails with the
-/// place of a patch that may change them and cannot be applied here.
+/// Applies `spec.kustomize.patches` to `objects`. Fails with the span of a patch that may
+/// affect them but cannot be applied.
 pub(crate) fn apply(spec: &Node, objects: &mut [&mut Object]) -> Result<(), Span> {
     let Some(list) = spec.path(&["kustomize", "patches"]) else {
         return Ok(());
@@ -21,8 +21,8 @@ pub(crate) fn apply(spec: &Node, objects: &mut [&mut Object]) -> Result<(), Span
         .items()
         .iter()
         .partition(|patch| patch.get("target").is_some_and(Node::is_map));
-    // Without a target it names its object itself, which must exist: only the
-    // controllers can be meant, unless one of these kinds is named.
+    // A patch without a target identifies an existing object in its body. Unless it mentions
+    // one of these kinds, it is for a controller.
     let named = |patch: &&&Node| {
         let text = patch.get("patch").and_then(Node::text);
         text.is_some_and(|text| {
@@ -46,7 +46,7 @@ pub(crate) fn apply(spec: &Node, objects: &mut [&mut Object]) -> Result<(), Span
         let found = patched.iter().find(same).ok_or(list.span)?;
         let span = object.node.span;
         let mut node = (*found.node).clone();
-        // What the build printed in between is no place to point at.
+        // Spans must not point into the temporary input file.
         place(&mut node, span);
         object.identity = found.identity.clone();
         object.node = Arc::new(node);
@@ -82,7 +82,7 @@ fn build(objects: &[&mut Object], patches: &[&Node]) -> Option<Vec<Object>> {
     nodes.map(Object::new).collect()
 }
 
-/// Says of a node and all below it that they stand at `span`.
+/// Sets the span of a node and all its descendants.
 fn place(node: &mut Node, span: Span) {
     node.span = span;
     match &mut node.value {

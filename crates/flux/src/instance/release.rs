@@ -1,4 +1,4 @@
-//! Which Flux release a FluxInstance installs.
+//! Determines the Flux version that a FluxInstance installs.
 
 use ecow::{EcoString, eco_format};
 use yaml::Node;
@@ -6,26 +6,24 @@ use yaml::Node;
 use crate::release;
 use crate::spec::text;
 
-/// The first minor release of the Flux Operator, `0.N`, whose manifests hold a
-/// minor release of Flux, `2.N`. From the directories of `config/data/flux` at
-/// the operator's tags.
+/// Pairs `(M, N)` where Flux Operator `0.M` is the first to ship Flux `2.N`. Derived from
+/// `config/data/flux` at the operator's tags.
 const SINCE: [(u32, u32); 7] = [(1, 3), (10, 4), (15, 5), (21, 6), (30, 7), (42, 8), (53, 9)];
 
-/// `distribution.version`; where that is a range over minor releases, the newest
-/// one of the manifests that `distribution.artifact` pins. Those of an operator
-/// newer than the table stay a range.
+/// Returns `distribution.version`. A range of minor versions is narrowed to the newest one in
+/// `distribution.artifact`, unless that is newer than [`SINCE`].
 pub(crate) fn version(spec: &Node) -> Option<EcoString> {
     let version = text(spec.path(&["distribution", "version"]));
     if version.as_deref().is_some_and(release::is_exact) {
         return version;
     }
-    // Without a version the chart of the object says `2.x`.
+    // The flux-instance chart defaults the version to `2.x`.
     let artifact = text(spec.path(&["distribution", "artifact"]));
     let minor = artifact.as_deref().and_then(manifests);
     minor.map(|minor| eco_format!("2.{minor}.x")).or(version)
 }
 
-/// The newest minor release of Flux in an artifact of manifests, by its tag.
+/// Returns the newest Flux minor version in a manifests artifact, based on its tag.
 fn manifests(artifact: &str) -> Option<u32> {
     let (name, tag) = artifact.rsplit_once(':')?;
     if !name.ends_with("/flux-operator-manifests") {
@@ -36,7 +34,7 @@ fn manifests(artifact: &str) -> Option<u32> {
     let (major, minor) = (parts.next()?, parts.next()?.parse::<u32>().ok()?);
     let (last, newest) = SINCE.last().copied()?;
     if major != "0" || minor >= last {
-        // The newest known, or one that came after this table.
+        // Versions after the last table entry may ship an unknown Flux version.
         return (major == "0" && minor == last).then_some(newest);
     }
     let fits = SINCE.iter().rev().find(|(since, _)| *since <= minor);

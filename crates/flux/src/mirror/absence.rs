@@ -1,4 +1,4 @@
-//! That something is not held, and how that is known.
+//! Failed lookups and their certainty.
 
 use ecow::EcoString;
 use rustc_hash::FxHashMap;
@@ -7,48 +7,46 @@ use serde_json::Value;
 use crate::mirror::url::{canonical_url, without_user};
 use crate::mirror::{Asked, IndexMirror};
 
-/// Why something is not held.
+/// A failed lookup in a mirror.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Absence {
     /// The reason, as a clause without a full stop.
     pub reason: EcoString,
-    /// How it is known.
+    /// The certainty that the content does not exist.
     pub grounds: Grounds,
 }
 
-/// How it is known that something is not there, from the least to the most.
+/// The certainty that content does not exist, in ascending order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Grounds {
-    /// Nobody was asked.
+    /// No request was sent.
     NotAsked,
-    /// It could not be had, though it may be there.
+    /// The request failed. The content may exist.
     Failed,
-    /// The place was reached and has nothing at the address for whoever asks.
-    /// It may be hidden.
+    /// The server responded that nothing is at the URL. The content may be private.
     Nothing,
-    /// The place was reached, has other things there, and no such thing: nobody
-    /// gets it there.
+    /// The server has other content at the URL, but not the requested item.
     Missing,
 }
 
 impl Absence {
-    /// Nobody gets it there.
+    /// Whether the content is known not to exist.
     pub fn is_certain(&self) -> bool {
         self.grounds == Grounds::Missing
     }
 
-    /// The place said so.
+    /// Whether the server responded that it does not have the content.
     pub fn is_answer(&self) -> bool {
         self.grounds >= Grounds::Nothing
     }
 }
 
-/// What names something that was asked for: its kind, address, name and
-/// reference, empty where it has none.
+/// The key of a request: kind, URL, chart name and reference. Parts that do not apply are
+/// empty.
 pub type Name = (&'static str, EcoString, EcoString, EcoString);
 
 impl Asked<'_> {
-    /// What names it in the index of a directory.
+    /// Returns the request's key in a mirror index.
     pub fn name(&self) -> Name {
         let none = EcoString::new;
         match *self {
@@ -69,25 +67,24 @@ impl Asked<'_> {
     }
 }
 
-/// What the places that a directory stands for were found not to have.
+/// The failed lookups recorded in a mirror index.
 #[derive(Default)]
 pub(crate) struct Absences(FxHashMap<Name, Absence>);
 
 impl Absences {
-    /// Reads the part `absent` of an index: a list of what [`Absences::entry`]
-    /// makes.
+    /// Parses an index's `absent` list, whose entries are written by [`absent_entry`].
     pub fn read(list: Option<&Value>) -> Self {
         let list = list.and_then(Value::as_array).into_iter().flatten();
         Absences(list.filter_map(read).collect())
     }
 
-    /// What the index says of something.
+    /// Returns the recorded failure for a request.
     pub fn of(&self, asked: &Asked<'_>) -> Option<&Absence> {
         self.0.get(&normal(asked.name()))
     }
 }
 
-/// An entry of the part `absent` of an index.
+/// Serialises an entry of an index's `absent` list.
 pub fn absent_entry(name: &Name, absence: &Absence) -> Value {
     let (kind, url, chart, reference) = name;
     let mut entry = serde_json::json!({
@@ -126,7 +123,7 @@ fn read(entry: &Value) -> Option<(Name, Absence)> {
     Some((normal(name), absence))
 }
 
-/// The name with its address in the form in which addresses are compared.
+/// Normalises the URL in a key for comparison.
 fn normal((kind, url, chart, reference): Name) -> Name {
     let url = match kind {
         "http" | "bucket" => without_user(&url),

@@ -1,4 +1,4 @@
-//! A directory that stands for everything below an address.
+//! A mirror that maps a URL prefix to a directory.
 
 use std::sync::Arc;
 
@@ -8,8 +8,8 @@ use vfs::{Subtree, Tree};
 use crate::mirror::url::canonical_url;
 use crate::mirror::{BucketAddress, ChartContent, ChartDirectory, Mirror};
 
-/// A directory that stands for an address: the content of every address below
-/// it lies below the directory, whatever its reference.
+/// A mirror that serves each URL under a prefix from the corresponding subdirectory, regardless
+/// of the reference.
 #[derive(Clone)]
 pub struct AddressMirror {
     address: EcoString,
@@ -17,16 +17,16 @@ pub struct AddressMirror {
 }
 
 impl AddressMirror {
-    /// `tree` stands for `address`.
+    /// Creates a mirror that serves `address` from `tree`.
     pub fn new(address: &str, tree: Tree) -> Self {
         AddressMirror {
-            // A host alone ends with the slash of its empty path.
+            // The canonical form of a bare host ends with a slash.
             address: canonical_url(address).trim_end_matches('/').into(),
             tree,
         }
     }
 
-    /// What lies below the mirrored address.
+    /// Returns the path of `url` relative to the mirrored prefix.
     fn below(&self, url: &str) -> Option<EcoString> {
         let url = canonical_url(url);
         let rest = url.strip_prefix(self.address.as_str())?;
@@ -93,7 +93,7 @@ impl Mirror for AddressMirror {
     }
 }
 
-/// The repository and the chart that an artifact's address names.
+/// Splits an OCI URL into repository and chart name.
 fn chart_of(url: &str) -> Option<(&str, &str)> {
     url.trim_end_matches('/').rsplit_once('/')
 }

@@ -1,4 +1,4 @@
-//! Charts in a directory that stands for a repository.
+//! Reads charts from a directory that mirrors a Helm repository.
 
 use std::sync::Arc;
 
@@ -6,7 +6,7 @@ use ecow::{EcoString, eco_format};
 use vfs::{Kind, Subtree, Tree};
 use yaml::{FileId, Node};
 
-/// A chart as a mirror holds it.
+/// A chart as stored in a mirror.
 #[derive(Clone)]
 pub enum ChartContent {
     /// A gzipped tar archive.
@@ -30,7 +30,7 @@ impl ChartDirectory<'_> {
         vfs::join(self.path, name).ok()
     }
 
-    /// The entries of the index for a chart: versions and where they are.
+    /// Returns the versions and URLs of a chart in `index.yaml`.
     fn index(&self, chart: &str) -> Option<Vec<(EcoString, Vec<EcoString>)>> {
         let bytes = self.tree.read(&self.join(INDEX)?).ok()?;
         let text = std::str::from_utf8(&bytes).ok()?;
@@ -44,7 +44,7 @@ impl ChartDirectory<'_> {
         Some(entries?.iter().filter_map(read).collect())
     }
 
-    /// The versions there are of a chart.
+    /// Returns the available versions of a chart.
     pub fn versions(&self, chart: &str) -> Vec<EcoString> {
         if let Some(index) = self.index(chart) {
             return index.into_iter().map(|(version, _)| version).collect();
@@ -63,7 +63,7 @@ impl ChartDirectory<'_> {
         versions
     }
 
-    /// One version of a chart.
+    /// Returns one version of a chart.
     pub fn chart(&self, chart: &str, version: &str) -> Option<ChartContent> {
         let indexed = self.index(chart).into_iter().flatten();
         let urls = indexed
@@ -103,8 +103,7 @@ impl ChartDirectory<'_> {
         metadata.get("version")?.text().cloned()
     }
 
-    /// The artifact at a tag: an archive named after it, or the directory
-    /// itself.
+    /// Returns the chart for a tag: `<tag>.tgz`, `<tag>/` or the directory itself.
     pub fn at_tag(&self, tag: &str) -> Option<ChartContent> {
         let archive = self.join(&eco_format!("{tag}.tgz"))?;
         if let Ok(bytes) = self.tree.read(&archive) {
@@ -123,7 +122,7 @@ impl ChartDirectory<'_> {
         Some(ChartContent::Directory(Tree::new(tree)))
     }
 
-    /// Tags of archives that stand in the directory.
+    /// Returns the tags for which the directory has an archive.
     pub fn tags(&self) -> Vec<EcoString> {
         let listed = self.tree.list(self.path).unwrap_or_default();
         let archives = listed

@@ -1,4 +1,4 @@
-//! A directory of archives with an index of what each holds.
+//! A mirror backed by an indexed directory of archives.
 
 use std::sync::{Arc, Mutex, MutexGuard};
 
@@ -9,8 +9,7 @@ use vfs::{ArchiveLimits, Tree, unpack_tar_gz};
 use crate::mirror::url::{canonical_url, without_user};
 use crate::mirror::{Absence, Absences, Asked, BucketAddress, ChartContent, Mirror};
 
-/// A directory with archives and an `index.json` that says which address and
-/// reference each holds:
+/// A directory of archives, with an `index.json` that maps URLs and references to them:
 ///
 /// ```json
 /// {"git":  {"<url>": {"<ref>": {"file": "<path>", "commit": "<commit>"}}},
@@ -22,12 +21,12 @@ use crate::mirror::{Absence, Absences, Asked, BucketAddress, ChartContent, Mirro
 ///              "missing": true, "reason": "<reason>"}]}
 /// ```
 ///
-/// Paths are relative to the directory, or to its parent when they start with
-/// the directory's own name. Archives of Git trees are gzipped tar files
-/// without a top folder; charts are as they are published. An artifact may have
-/// its `digest` beside its `file`, as a Git tree has its commit. `absent` is what
-/// the addresses were asked for and do not have; `missing` says that they have
-/// other things of the kind.
+/// Paths are relative to the directory, or to its parent if they start with the directory's
+/// name. Git trees are gzipped tar files without a top-level directory. Charts are stored as
+/// published. An OCI entry may be an object with `file` and `digest`.
+///
+/// `absent` lists requests for content that the server did not have. `missing` means that it
+/// had other content of that kind.
 pub struct IndexMirror {
     tree: Tree,
     git: FxHashMap<EcoString, Vec<Held>>,
@@ -40,23 +39,21 @@ pub struct IndexMirror {
     unpacked: Mutex<FxHashMap<EcoString, Option<Tree>>>,
 }
 
-/// One reference of an address.
+/// The index entry for one reference of a URL.
 struct Held {
     reference: EcoString,
-    /// Or the digest.
+    /// The commit or digest.
     commit: EcoString,
     file: EcoString,
 }
 
 impl IndexMirror {
-    /// The reference under which an index holds one layer of an artifact, when it
-    /// is not the one that counts without a choice.
+    /// Returns the index reference for a non-default layer of an artifact.
     pub fn layer(tag: &str, media_type: &str) -> EcoString {
         eco_format!("{tag} {media_type}")
     }
 
-    /// Reads the index of a mirror directory. Fails when there is none or it is
-    /// no JSON of the form above.
+    /// Opens a mirror directory. Fails if `index.json` is missing or is not valid JSON.
     pub fn open(tree: Tree) -> Result<Self, EcoString> {
         let bytes = tree
             .read("index.json")
@@ -115,12 +112,12 @@ impl IndexMirror {
         self.archive(&find(held, url, reference)?.file)
     }
 
-    /// The content of an archive, unpacked once.
+    /// Unpacks an archive and caches the result.
     fn archive(&self, file: &EcoString) -> Option<Tree> {
         if let Some(tree) = self.lock().get(file) {
             return tree.clone();
         }
-        // Not under the lock: unpacking takes a while, and twice is no harm.
+        // Unpack outside the lock: it is slow, and duplicate work is harmless.
         let tree = self
             .read(file)
             .and_then(|bytes| unpack_tar_gz(&bytes, ArchiveLimits::default()).ok())
@@ -147,8 +144,7 @@ impl IndexMirror {
     }
 }
 
-/// What an address holds at a reference: by its full name before others of its
-/// short name.
+/// Finds the entry for a reference, preferring its full name over its short name.
 fn find<'a>(
     held: &'a FxHashMap<EcoString, Vec<Held>>,
     url: &str,
@@ -172,10 +168,10 @@ impl Held {
         })
     }
 
-    /// Whether it is what a reference asks for. Nothing asks for a default
-    /// branch that the index does not name.
+    /// Whether `reference` matches by short name or commit. The default branch only matches if
+    /// the index lists it explicitly.
     fn is(&self, reference: &str) -> bool {
-        // A range that the index has resolved stands in it as written.
+        // A resolved range is indexed as written.
         let short = ["refs/heads/", "refs/tags/", "semver:"]
             .iter()
             .find_map(|prefix| reference.strip_prefix(prefix))
@@ -260,7 +256,7 @@ mod tests {
         let mirror = IndexMirror::open(Tree::new(Memory::new(files).unwrap())).unwrap();
         assert!(mirror.file("https://example.com/f.yaml").is_some());
         assert!(mirror.file("https://example.com/g.yaml").is_none());
-        // Held, and no archive.
+        // The entry exists, but its file is not an archive.
         assert!(mirror.git("https://git.example.com/a/b", "v1").is_none());
         let held = mirror.git.get("git.example.com/a/b").unwrap();
         assert!(

@@ -1,37 +1,36 @@
-//! What a mirror is told of a source: how its objects and the Secrets they name
-//! say that it is asked.
+//! Credentials and connection settings of a source, as passed to mirrors.
 
 use ecow::EcoString;
 
-/// A source object, as far as it says how it is asked.
+/// The credentials and connection settings of a source object.
 #[derive(Clone, Copy, Debug)]
 pub struct Introduction<'a> {
-    /// Its kind.
+    /// The kind of the source.
     pub kind: &'a str,
     /// `spec.url`.
     pub url: &'a str,
     /// `spec.insecure`: plain HTTP.
     pub insecure: bool,
-    /// `spec.passCredentials`: other hosts that an index names get them, too.
+    /// `spec.passCredentials`: also send credentials to other hosts listed in the index.
     pub pass_credentials: bool,
-    /// `spec.provider`: the cloud that logs in; empty or `generic` for none.
+    /// `spec.provider`: the cloud provider for authentication; empty or `generic` for none.
     pub provider: &'a str,
-    /// The Secrets it names, as far as the repository holds them readably.
+    /// The referenced Secrets that are readable in the repository.
     pub secrets: &'a [HeldSecret],
-    /// The Secret of its proxy, likewise.
+    /// The proxy Secret, if it is readable in the repository.
     pub proxy: Option<&'a HeldSecret>,
 }
 
-/// A Secret that the repository holds readably.
+/// The readable part of a Secret in the repository.
 #[derive(Clone)]
 pub struct HeldSecret {
     /// `namespace/name`.
     pub name: EcoString,
-    /// Its values by key; those that are encrypted are left out.
+    /// The unencrypted values, by key.
     pub data: Vec<(EcoString, Vec<u8>)>,
 }
 
-/// Without its values.
+/// Omits the values.
 impl std::fmt::Debug for HeldSecret {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         write!(f, "HeldSecret({})", self.name)
@@ -39,7 +38,7 @@ impl std::fmt::Debug for HeldSecret {
 }
 
 impl HeldSecret {
-    /// A value.
+    /// Returns the value of a key.
     pub fn get(&self, key: &str) -> Option<&[u8]> {
         let mut data = self.data.iter();
         let (_, value) = data.find(|(known, _)| known == key)?;

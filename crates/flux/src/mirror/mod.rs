@@ -1,4 +1,5 @@
-//! Content of other sources that lies in a directory.
+//! The [`Mirror`] trait for resolving external sources, and its directory-based
+//! implementations.
 
 mod absence;
 mod address;
@@ -22,108 +23,104 @@ pub use index::IndexMirror;
 use crate::mirror::introduction::Introduction;
 use crate::version;
 
-/// A bucket of a server that speaks S3, and what is asked of it.
+/// An S3-compatible bucket and key prefix.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct BucketAddress {
     /// Host and port of the server.
     pub endpoint: EcoString,
-    /// Its name.
+    /// The bucket name.
     pub name: EcoString,
-    /// What the keys that count begin with; empty for all.
+    /// The key prefix; empty for all objects.
     pub prefix: EcoString,
-    /// Where it lies; empty for the default.
+    /// The region; empty for the default.
     pub region: EcoString,
-    /// The server speaks plain HTTP.
+    /// Whether to use plain HTTP.
     pub insecure: bool,
 }
 
 impl BucketAddress {
-    /// The address that stands for it in mirrors and messages.
+    /// Returns `endpoint/name`, which identifies the bucket in mirrors and messages.
     pub fn address(&self) -> EcoString {
         eco_format!("{}/{}", self.endpoint, self.name)
     }
 }
 
-/// What belongs to the files of a Git repository besides those of its commit.
+/// Additional content to include in a Git checkout.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Checkout {
-    /// The files of its submodules, as `spec.recurseSubmodules` asks for.
+    /// Submodules, for `spec.recurseSubmodules`.
     Submodules,
-    /// Those, and what its symbolic links lead to: a clone, as kustomize makes
-    /// one of a remote base.
+    /// Submodules and symlink targets, as when kustomize clones a remote base.
     Clone,
 }
 
-/// Takes one of several versions or tags, if one is to its taste.
+/// Selects a version or tag from a list, if any matches.
 pub type Choose<'a> = &'a dyn Fn(&[EcoString]) -> Option<EcoString>;
 
-/// A place where the content of other repositories and artifacts is looked up.
+/// A provider of external source content, such as a local directory or the network.
+///
+/// Lookups return `None` if the content is unavailable. [`Mirror::absence`] then gives the
+/// reason.
 pub trait Mirror: Send + Sync {
-    /// The tree of a Git repository at a reference (a commit, tag, branch or
-    /// full reference name as written; empty for the default branch); `None`
-    /// when it is not held.
+    /// Returns a Git tree. `reference` is a commit, tag, branch or full ref name, or empty for
+    /// the default branch.
     fn git(&self, url: &str, reference: &str) -> Option<Tree>;
-    /// The same with more files. A place that holds one tree of it has them in
-    /// that.
+    /// Like [`Mirror::git`], with additional content. By default, the tree is assumed to
+    /// include it already.
     fn checkout(&self, url: &str, reference: &str, _checkout: Checkout) -> Option<Tree> {
         self.git(url, reference)
     }
-    /// The content of an OCI artifact (`oci://…`) at a tag; `None` when it is
-    /// not held.
+    /// Returns the content of an OCI artifact (`oci://…`) at a tag.
     fn oci(&self, url: &str, tag: &str) -> Option<Tree>;
-    /// The content of its first layer of a media type. A place that holds one
-    /// tree of it has that layer's.
+    /// Returns an artifact's first layer with a media type. Defaults to [`Mirror::oci`].
     fn oci_layer(&self, url: &str, tag: &str, _media_type: &str) -> Option<Tree> {
         self.oci(url, tag)
     }
-    /// The objects of a bucket; `None` when they are not held.
+    /// Returns the objects in a bucket.
     fn bucket(&self, _bucket: &BucketAddress) -> Option<Tree> {
         None
     }
-    /// The bytes of a file at an address; `None` when they are not held.
+    /// Returns the file at a URL.
     fn file(&self, url: &str) -> Option<Arc<[u8]>>;
-    /// The versions held of a chart of a Helm repository (`https://…`).
+    /// Returns the available versions of a chart in a Helm repository (`https://…`).
     fn chart_versions(&self, _url: &str, _chart: &str) -> Vec<EcoString> {
         Vec::new()
     }
-    /// The version that a choice takes of those. A place that keeps lists of them
-    /// asks anew before it has none.
+    /// Selects a chart version. A caching implementation should refresh its list before
+    /// returning `None`.
     fn choose_version(&self, url: &str, chart: &str, choose: Choose<'_>) -> Option<EcoString> {
         choose(&self.chart_versions(url, chart))
     }
-    /// A version of a chart of a Helm repository.
+    /// Returns a chart from a Helm repository.
     fn chart(&self, _url: &str, _chart: &str, _version: &str) -> Option<ChartContent> {
         None
     }
-    /// The tags held of an OCI artifact (`oci://…`).
+    /// Returns the available tags of an OCI artifact (`oci://…`).
     fn tags(&self, _url: &str) -> Vec<EcoString> {
         Vec::new()
     }
-    /// The tag that a choice takes of those. A place that keeps lists of them
-    /// asks anew before it has none.
+    /// Selects a tag. A caching implementation should refresh its list before returning `None`.
     fn choose_tag(&self, url: &str, choose: Choose<'_>) -> Option<EcoString> {
         choose(&self.tags(url))
     }
-    /// The chart that an OCI artifact is at a tag or digest.
+    /// Returns the chart in an OCI artifact at a tag or digest.
     fn oci_chart(&self, _url: &str, _reference: &str) -> Option<ChartContent> {
         None
     }
-    /// The commit that a reference of a Git repository stands for, when it is
-    /// known.
+    /// Resolves a Git reference to a commit, if known.
     fn commit(&self, _url: &str, _reference: &str) -> Option<EcoString> {
         None
     }
-    /// The digest of an OCI artifact at a tag, when it is known.
+    /// Resolves an OCI tag to a digest, if known.
     fn digest(&self, _url: &str, _tag: &str) -> Option<EcoString> {
         None
     }
-    /// Why it does not hold what it was asked for before; `None` when it has
-    /// nothing to say.
+    /// Returns the reason why an earlier lookup failed, if known.
     fn absence(&self, _asked: &Asked<'_>) -> Option<Absence> {
         None
     }
-    /// Told of what will be asked for soon, so that a place that has to fetch it
-    /// can begin. Says whether it has it or will try.
+    /// Announces a lookup so that the mirror can prefetch it. Returns whether the mirror has
+    /// the content or will try to fetch it.
     fn expect(&self, asked: &Asked<'_>) -> bool {
         match asked {
             Asked::Git(url, reference) => self.git(url, reference).is_some(),
@@ -141,32 +138,32 @@ pub trait Mirror: Send + Sync {
             }
         }
     }
-    /// Told of a source object before its content is asked for. Of several
-    /// objects with one address the first counts.
+    /// Registers a source's credentials before its content is requested. The first registration
+    /// of a URL wins.
     fn introduce(&self, _source: &Introduction<'_>) {}
 }
 
-/// What a mirror was asked for.
+/// A request for content from a mirror.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Asked<'a> {
     /// The tree of a Git repository at a reference.
     Git(&'a str, &'a str),
     /// An OCI artifact at a tag, digest or range (`semver:…`).
     Oci(&'a str, &'a str),
-    /// The same as `Git`, with more files.
+    /// Like `Git`, with additional content.
     Checkout(&'a str, &'a str, Checkout),
-    /// The layer of a media type of an OCI artifact at a tag, digest or range.
+    /// An OCI layer, by URL, reference (tag, digest or range) and media type.
     Layer(&'a str, &'a str, &'a str),
     /// A bucket.
     Bucket(&'a BucketAddress),
-    /// A file at an address.
+    /// A file at a URL.
     File(&'a str),
-    /// A chart of a Helm repository that satisfies a version or range.
+    /// A chart, by repository URL, name and version or range.
     Chart(&'a str, &'a str, &'a str),
 }
 
 impl Asked<'_> {
-    /// Its address.
+    /// Returns the URL or bucket address.
     pub fn address(&self) -> EcoString {
         match self {
             Asked::Git(url, _) | Asked::Checkout(url, ..) => (*url).into(),
@@ -177,14 +174,14 @@ impl Asked<'_> {
     }
 }
 
-/// Tells mirrors of what will be asked for soon, up to the first that has it.
+/// Announces a request to each mirror in order, until one accepts it.
 pub(crate) fn expect(mirrors: &[Arc<dyn Mirror>], asked: &Asked<'_>) {
     let mut mirrors = mirrors.iter();
     let _ = mirrors.any(|mirror| mirror.expect(asked));
 }
 
-/// Why no mirror holds something, as the one that knows best says; of several,
-/// the last, which is the network.
+/// Returns the most certain failure of any mirror. Ties go to the last mirror, which is the
+/// network.
 pub(crate) fn absence(mirrors: &[Arc<dyn Mirror>], asked: &Asked<'_>) -> Option<Absence> {
     let said = mirrors.iter().filter_map(|mirror| mirror.absence(asked));
     said.max_by_key(|absence| absence.grounds)

@@ -1,11 +1,11 @@
-//! Addresses of Git repositories and artifacts, compared.
+//! Normalisation of Git and OCI URLs.
 
 use ecow::{EcoString, eco_format};
 
-/// The form in which two spellings of one repository's address are equal:
-/// `host/path` with the host in lower case, without scheme, user, default port,
-/// `.git` and slashes at the end. `git@host:path` is understood. An `oci://`
-/// address keeps its scheme: a registry is no Git server.
+/// Normalises a repository URL to `host/path` for comparison.
+///
+/// Lowercases the host and removes the scheme, user, default port, `.git` and trailing slashes.
+/// Accepts `git@host:path`. `oci://` is preserved to distinguish registries from Git servers.
 pub(crate) fn canonical_url(url: &str) -> EcoString {
     let url = url.trim();
     if let Some(rest) = url.strip_prefix("oci://") {
@@ -23,7 +23,7 @@ pub(crate) fn canonical_url(url: &str) -> EcoString {
     }
 }
 
-/// An address without the user and the password in it.
+/// Removes the user name and password from a URL.
 pub(crate) fn without_user(url: &str) -> EcoString {
     let parts = url.split_once("://").and_then(|(scheme, rest)| {
         let authority = rest.split('/').next()?;

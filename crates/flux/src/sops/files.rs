@@ -9,13 +9,14 @@ use vfs::{Kind, Memory, Overlay, Tree};
 use super::format::Format;
 use crate::generate::FILE_NAMES;
 
-/// Directories that are looked into.
+/// Maximum number of directories searched.
 const MAX_DIRECTORIES: usize = 10_000;
 
-/// The artifact as the build sees it once the controller has decrypted what it
-/// decrypts beforehand: files of secret generators (not of config map
-/// generators) and files of `patches`, in the directory `dir` and in what it
-/// includes from the artifact. `None` when nothing is encrypted.
+/// Simulates the controller's decryption before a build and returns the resulting artifact, or
+/// `None` if nothing is encrypted.
+///
+/// This covers the files of `secretGenerator` and `patches`, but not `configMapGenerator`, in
+/// `dir` and its local bases and components.
 ///
 /// `root` is the kustomization of `dir`.
 pub(crate) fn decrypt_inputs(
@@ -56,7 +57,7 @@ impl Search<'_> {
             if self.seen.len() >= MAX_DIRECTORIES || !self.seen.insert(dir.clone()) {
                 continue;
             }
-            // What does not load fails the build, which says so.
+            // Load errors are reported by the build.
             if let Some(kustomization) = self.load(&dir) {
                 self.visit(&dir, &kustomization, &mut open);
             }
@@ -100,7 +101,7 @@ impl Search<'_> {
         open.extend(below.filter_map(|item| self.below(dir, item)));
     }
 
-    /// The directory that an entry names, if it is one.
+    /// Resolves a kustomization entry, if it is a directory.
     fn below(&self, dir: &str, item: &Item) -> Option<EcoString> {
         let path = vfs::join(dir, &item.text).ok()?;
         (self.documents.tree().probe(&path) == Some(Kind::Directory)).then_some(path)

@@ -12,11 +12,11 @@ pub(super) enum Format {
     Binary,
 }
 
-/// What every encrypted value begins with.
+/// The prefix of an encrypted value.
 const VALUE: &str = "ENC[";
 
 impl Format {
-    /// The format that a path, or the key a file is kept under, stands for.
+    /// Infers the format from the extension of a path or Secret key.
     pub(super) fn of_path(path: &str) -> Self {
         let ends = |suffix: &str| path.ends_with(suffix);
         if ends(".yaml") || ends(".yml") {
@@ -32,8 +32,7 @@ impl Format {
         }
     }
 
-    /// The format of bytes that are an encrypted file, by what such a file must
-    /// hold.
+    /// Detects the format of an encrypted file from its SOPS metadata.
     pub(super) fn detect(bytes: &[u8]) -> Option<Self> {
         [Format::Yaml, Format::Json, Format::Dotenv, Format::Ini]
             .into_iter()
@@ -51,9 +50,8 @@ impl Format {
         memchr::memmem::find(bytes, marker).is_some()
     }
 
-    /// What a key would make of an encrypted text, with markers for values.
-    /// Where the result would depend on more than the values, the marker stands
-    /// for all of it.
+    /// Simulates decryption by replacing encrypted values with markers. If the structure is
+    /// also unknown, one marker replaces the whole file.
     pub(super) fn decrypt(self, text: &str, name: &str) -> String {
         let whole = || yaml::unknown::marker(name).to_string();
         match self {
@@ -70,12 +68,12 @@ impl Format {
     }
 }
 
-/// Whether a text is an encrypted value.
+/// Whether a string is an encrypted value.
 pub(super) fn is_value(text: &str) -> bool {
     text.starts_with(VALUE) && text.ends_with(']')
 }
 
-/// The text with each `ENC[…]` replaced.
+/// Replaces each `ENC[…]` with a marker.
 fn with_markers(text: &str, name: &str) -> String {
     let mut result = String::with_capacity(text.len());
     let mut rest = text;
@@ -95,8 +93,7 @@ fn with_markers(text: &str, name: &str) -> String {
     result
 }
 
-/// The lines of a YAML text without a top-level key and what belongs to it.
-/// Line numbers before it stay what they were.
+/// Removes a top-level key and its value from YAML text, preserving the preceding line numbers.
 fn without_block(text: &str, key: &str) -> String {
     let mut skipping = false;
     let kept = text.split_inclusive('\n').filter(|line| {
@@ -107,7 +104,7 @@ fn without_block(text: &str, key: &str) -> String {
     kept.collect()
 }
 
-/// Environment lines: comments are encrypted as well and say nothing.
+/// Simulates decryption of a dotenv file, dropping encrypted comments.
 fn dotenv(text: &str, name: &str) -> String {
     let kept = text.split_inclusive('\n').filter(|line| {
         !line.starts_with("sops_") && !line.trim_start_matches('#').starts_with(VALUE)
@@ -132,7 +129,7 @@ fn json(text: &str, name: &str) -> Option<String> {
     Some(yaml::to_json(&node))
 }
 
-/// Puts a marker, named after its place, in place of every encrypted value.
+/// Replaces each encrypted value with a marker derived from its path.
 pub(super) fn mark_values(node: &mut Node, path: &str, depth: usize) {
     if depth > Limits::default().depth {
         return;

@@ -1,9 +1,8 @@
-//! SOPS documents: what can be read of them without a key.
+//! Simulates SOPS decryption without a key.
 //!
-//! The controller decrypts in two places: files of secret generators and patch
-//! files before the build, and objects, or values of Secrets that are encrypted
-//! files, after it. Here a marker takes the place of every encrypted value;
-//! names, keys and what is not encrypted stay readable.
+//! The controller decrypts Secret generator inputs and patch files before the build. Afterwards
+//! it decrypts objects and encrypted files in Secret values. This module replaces each
+//! encrypted value with a marker, and preserves names, keys and plaintext.
 
 mod files;
 mod format;

@@ -6,21 +6,21 @@ use yaml::{Node, Span};
 
 use super::format::{Format, mark_values};
 
-/// An annotation that keeps an object encrypted.
+/// The annotation that disables decryption of an object.
 const SWITCH: &str = "kustomize.toolkit.fluxcd.io/decrypt";
 
-/// What of an object is encrypted.
+/// The encrypted part of an object.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Encrypted {
-    /// The object itself: its metadata is at this place.
+    /// The whole object. The span points to its `sops` key.
     Object(Span),
     /// A value of a Secret is an encrypted file.
     Value(Span),
-    /// A value of a ConfigMap is an encrypted file, which nobody decrypts.
+    /// A value of a ConfigMap is an encrypted file, which the controller never decrypts.
     Text(Span),
 }
 
-/// What of an object is encrypted, if anything.
+/// Returns the encrypted part of an object, if any.
 pub(crate) fn encrypted(object: &Node) -> Option<Encrypted> {
     if let Some(entry) = object.entry("sops") {
         let mac = entry.value.get("mac");
@@ -45,15 +45,14 @@ fn is_encrypted_text(text: &str) -> bool {
     Format::detect(text.as_bytes()).is_some()
 }
 
-/// Whether the controller is told to leave an object as it is.
+/// Whether an annotation disables decryption of the object.
 pub(crate) fn is_disabled(object: &Node) -> bool {
     object
         .str_at(&["metadata", "annotations", SWITCH])
         .is_some_and(|value| value.eq_ignore_ascii_case("disabled"))
 }
 
-/// Does what a component with a key does, as far as that can be known. `name`
-/// identifies the object within the run.
+/// Simulates decryption of an object. `name` identifies it within the run.
 pub(crate) fn decrypt(object: &mut Node, name: &str) {
     if is_disabled(object) {
         return;
@@ -91,10 +90,11 @@ fn decoded(value: &Node) -> Option<Vec<u8>> {
     STANDARD.decode(joined).ok()
 }
 
-/// Finds the values that a build took from a decrypted input, and makes those
-/// that a generator encoded unknown again. Where the name ends with a hash
-/// (`hashed`) it was made over markers: it stays as it is, the same in every run
-/// and in whatever refers to it, but nobody may take it for the real one.
+/// Flags values from decrypted inputs as unknown, including those that a generator encoded in
+/// base64.
+///
+/// If `hashed`, the name's hash suffix was computed from markers. The name is stable and
+/// matches its references, but is flagged as unknown because it differs in the cluster.
 pub(crate) fn mark_generated(object: &mut Node, hashed: bool, name: &str) {
     let mut found = yaml::unknown::mark(object);
     let is_secret = object.str_at(&["kind"]) == Some("Secret");

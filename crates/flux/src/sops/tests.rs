@@ -58,7 +58,7 @@ fn values_of_secrets_may_be_encrypted_files() {
     decrypt(&mut object, "seed");
     assert!(object.path(&["data", "f"]).unwrap().unknown);
     assert!(!object.path(&["data", "g"]).unwrap().unknown);
-    // Nobody decrypts what a ConfigMap holds.
+    // Values of a ConfigMap are never decrypted.
     let map =
         format!("kind: ConfigMap\ndata:\n  f: |\n    a: {VALUE}\n    sops:\n      mac: {VALUE}\n");
     let mut map = node(&map);

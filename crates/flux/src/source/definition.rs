@@ -1,4 +1,4 @@
-//! What a source object asks for.
+//! Parsing of source objects.
 
 use std::sync::Arc;
 
@@ -9,7 +9,7 @@ use yaml::Node;
 use crate::mirror::BucketAddress;
 use crate::spec::{SOURCE_GROUP, items, text};
 
-/// A source object, read.
+/// A parsed source object.
 #[derive(Clone, Debug)]
 pub(crate) struct Definition {
     /// Its key.
@@ -18,69 +18,67 @@ pub(crate) struct Definition {
     pub object: Arc<Object>,
     /// `spec.url`, or the endpoint and name of a bucket.
     pub url: Option<EcoString>,
-    /// The revision it asks for, in the longest form: `refs/heads/main`,
-    /// `refs/tags/v1`, a commit, a digest, `semver:RANGE`. `None` when it
-    /// leaves that to a default.
+    /// The fully qualified revision, such as `refs/heads/main`, `refs/tags/v1`, a commit, a
+    /// digest or `semver:RANGE`. `None` for the default.
     pub reference: Option<EcoString>,
-    /// Which files get into the artifact.
+    /// The filter for the artifact's files.
     pub selection: Selection,
-    /// Other sources whose files are put into its own.
+    /// Other sources included in the artifact.
     pub includes: Vec<Include>,
-    /// What else says which content it has.
+    /// Kind-specific options.
     pub details: Details,
 }
 
-/// What of a source's content is asked for, by its kind.
+/// Kind-specific options that affect a source's content.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(crate) enum Details {
-    /// Nothing more than its address and revision say.
+    /// The URL and revision determine the content.
     #[default]
     None,
     /// `spec.recurseSubmodules` of a GitRepository.
     Submodules,
     /// `spec.layerSelector.mediaType` of an OCIRepository.
     Layer(EcoString),
-    /// A bucket of a server that speaks S3.
+    /// An S3-compatible bucket.
     Bucket(BucketAddress),
 }
 
-/// Which files of a tree get into an artifact, besides the defaults and the
-/// `.sourceignore` files.
+/// The settings that select which files are in an artifact.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(crate) struct Selection {
     /// `spec.ignore`.
     pub ignore: Option<EcoString>,
-    /// `spec.sparseCheckout`: the only directories that are there.
+    /// `spec.sparseCheckout`: the directories to check out.
     pub sparse: Vec<EcoString>,
-    /// Which rules besides `ignore` leave files out.
+    /// The ignore rules that apply to this kind of source.
     pub rules: Rules,
 }
 
-/// Which rules leave files out of an artifact.
+/// The ignore rules that apply to an artifact.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub(crate) enum Rules {
     /// The defaults and every `.sourceignore`.
     #[default]
     All,
-    /// The `.sourceignore` at the top: of buckets.
+    /// Only the root `.sourceignore`, for buckets.
     Top,
-    /// None: a layer that is copied is the artifact.
+    /// No rules, for an OCI layer with `operation: copy`.
     None,
 }
 
 /// An entry of a GitRepository's `spec.include`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Include {
-    /// The other source.
+    /// The included source.
     pub source: SourceKey,
-    /// Directory there; empty for all.
+    /// `fromPath`; empty for the root.
     pub from: EcoString,
-    /// Directory here.
+    /// `toPath`.
     pub to: EcoString,
 }
 
 impl Definition {
-    /// Reads an object; `None` when it is no source.
+    /// Parses an object. Returns `None` if it is not a source.
     pub fn read(object: &Arc<Object>) -> Option<Definition> {
         let identity = &object.identity;
         let spec = object.node.get("spec")?;
@@ -137,7 +135,7 @@ fn details(kind: &str, spec: &Node) -> Details {
             Some(media_type) if !media_type.is_empty() => Details::Layer(media_type),
             _ => Details::None,
         },
-        // The other clouds have protocols of their own.
+        // The other providers do not use the S3 protocol.
         "Bucket" if matches!(get("provider").as_str(), "" | "generic" | "aws") => {
             Details::Bucket(BucketAddress {
                 endpoint: get("endpoint"),
@@ -151,8 +149,7 @@ fn details(kind: &str, spec: &Node) -> Details {
     }
 }
 
-/// The field the controller goes by when several are set: commit, name, semver,
-/// tag, branch.
+/// Reads `spec.ref` with the controller's precedence: commit, name, semver, tag, branch.
 fn git_reference(node: Option<&Node>) -> Option<EcoString> {
     let get = |field: &str| text(node?.get(field));
     get("commit")
@@ -162,7 +159,7 @@ fn git_reference(node: Option<&Node>) -> Option<EcoString> {
         .or_else(|| get("branch").map(|branch| eco_format!("refs/heads/{branch}")))
 }
 
-/// The field the controller goes by when several are set: digest, semver, tag.
+/// Reads `spec.ref` with the controller's precedence: digest, semver, tag.
 fn oci_reference(node: Option<&Node>) -> Option<EcoString> {
     let get = |field: &str| text(node?.get(field));
     get("digest")

@@ -1,5 +1,4 @@
-//! Tells mirrors how a source is asked: what its object and the Secrets it names
-//! say.
+//! Reads credentials and connection settings from a source and its Secrets.
 
 use std::sync::Arc;
 
@@ -15,7 +14,7 @@ use crate::source::definition::Definition;
 use crate::spec::text;
 use crate::values::Provided;
 
-/// Tells mirrors of a source.
+/// Registers a source's credentials and connection settings with each mirror.
 pub(crate) fn introduce(
     mirrors: &[Arc<dyn Mirror>],
     definition: &Definition,
@@ -60,7 +59,7 @@ pub(crate) fn introduce(
     }
 }
 
-/// The readable values of a Secret: `stringData` wins over `data`.
+/// Returns the readable values of a Secret. `stringData` takes precedence over `data`.
 fn data(secret: &Node) -> Vec<(EcoString, Vec<u8>)> {
     let readable = |field: &str| {
         let entries = secret.get(field).map(Node::entries).unwrap_or_default();

@@ -1,13 +1,12 @@
-//! What source objects say: where a source's files come from, what is taken of
-//! them, and how the place is asked.
+//! Source objects: their URLs, file filters and credentials.
 
 pub(crate) mod definition;
 pub(crate) mod introduction;
 
 use ecow::EcoString;
 
-/// What keeps texts that say where something is, or which, from being asked for:
-/// part of them is not known. The words follow "holds".
+/// Describes the first unknown value or unsubstituted variable in the parts of a reference. The
+/// result is a noun phrase for use in messages.
 pub(crate) fn unsettled<'a>(
     texts: impl IntoIterator<Item = &'a EcoString>,
 ) -> Option<&'static str> {
@@ -15,7 +14,7 @@ pub(crate) fn unsettled<'a>(
         if yaml::unknown::contains(text) {
             Some("a value that no file tells")
         } else {
-            // Left as it is, it is part of no address and no version.
+            // `${` is not valid in a URL or version.
             text.contains("${")
                 .then_some("a variable that nothing replaces")
         }

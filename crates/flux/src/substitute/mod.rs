@@ -1,10 +1,8 @@
-//! Post-build substitution: variables filled into built objects, as
-//! kustomize-controller does it.
+//! Post-build variable substitution, as in kustomize-controller.
 //!
-//! An object is printed, its text expanded, and the result read back by the
-//! YAML 1.1 route of the Kubernetes tools. So a quoted placeholder loses its
-//! quotes before the value goes in, and the value alone decides the type; all
-//! numbers of the object pass through `float64`.
+//! Each object is serialised, expanded and parsed again as YAML 1.1. A quoted placeholder
+//! therefore loses its quotes, and the substituted value alone determines the type. All numbers
+//! in the object pass through `float64`.
 
 mod object;
 mod place;

@@ -13,39 +13,39 @@ use super::variables::Variables;
 use crate::envsubst::{self, Expansion, Failure};
 use crate::number;
 
-/// A label or annotation that keeps an object as it is.
+/// The label or annotation that disables substitution for an object.
 const SWITCH: &str = "kustomize.toolkit.fluxcd.io/substitute";
 
-/// Bytes of an expression that a message shows.
+/// Maximum number of characters of an expression in a message.
 const MAX_SHOWN: usize = 60;
 
-/// What goes into the objects of one Kustomization.
+/// The substitution settings of one Kustomization.
 pub(crate) struct Substitution<'a> {
     pub(crate) variables: &'a Variables,
-    /// An undefined variable without a default fails the build.
+    /// Whether an undefined variable without a default fails the build.
     pub(crate) strict: bool,
     pub(crate) sources: &'a Sources,
 }
 
 /// An object after substitution.
 pub(crate) struct Substituted {
-    /// The object. Where substitution failed, as far as it came.
+    /// The object. After a failure, it may be unchanged or partly substituted.
     pub(crate) node: Node,
-    /// What was found.
+    /// Problems found during substitution.
     pub(crate) problems: Vec<Problem>,
-    /// The build fails here.
+    /// Whether the build fails.
     pub(crate) failed: bool,
 }
 
 impl Substitution<'_> {
-    /// Whether an object says that it is to stay as it is.
+    /// Whether a label or annotation disables substitution for an object.
     pub(crate) fn is_disabled(node: &Node) -> bool {
         ["labels", "annotations"]
             .iter()
             .any(|kind| node.str_at(&["metadata", kind, SWITCH]) == Some("disabled"))
     }
 
-    /// Fills variables into a canonical object.
+    /// Substitutes variables in a canonical object.
     pub(crate) fn apply(&self, node: &Node, identity: &Identity) -> Substituted {
         if needs_text(node) {
             return self.by_text(node, identity);
@@ -57,7 +57,7 @@ impl Substitution<'_> {
         }
     }
 
-    /// The way of every object upstream: print, expand, read.
+    /// Serialises, expands and parses the object, as upstream always does.
     pub(super) fn by_text(&self, node: &Node, identity: &Identity) -> Substituted {
         let text = yaml::emit_v2(node);
         let lookup = |name: &str, has_default: bool| self.variables.look_up(name, has_default);
@@ -102,7 +102,8 @@ impl Substitution<'_> {
         }
     }
 
-    /// Defaults that went into a CRD. Its texts are those of somebody else.
+    /// Reports defaults that were substituted in a CRD, whose text is usually third-party and
+    /// not meant for Flux.
     fn defaults_in_prose(
         &self,
         expansion: &Expansion,
@@ -178,16 +179,16 @@ fn refused(failure: &Failure, printed: &Printed<'_>, text: &str, object: &Identi
     }
 }
 
-/// The beginning of an expression, on one line.
+/// Returns a one-line excerpt of an expression.
 fn shown(text: &str, range: &Range<usize>) -> EcoString {
     let whole = text.get(range.start..).unwrap_or_default();
     let end = range.end.saturating_sub(range.start);
-    // Reading stops at the offending character; show it, and what belongs to it.
+    // The range ends at the offending character. Include the rest of the expression.
     let end = whole
         .get(end..)
         .and_then(|rest| rest.find(['}', '\n']))
         .map_or(whole.len(), |more| end + more + 1);
-    // A template of another tool has two braces at either end.
+    // Other tools use `${{ … }}`, which has a second closing brace.
     let is_double =
         whole.starts_with("${{") && whole.get(end..).is_some_and(|r| r.starts_with('}'));
     let end = end + usize::from(is_double);
@@ -199,7 +200,7 @@ fn shown(text: &str, range: &Range<usize>) -> EcoString {
     }
 }
 
-/// Reads an expanded text. The error comes with the offset it happened at.
+/// Parses expanded text. An error includes its byte offset.
 fn read(text: &str) -> Result<Node, (EcoString, usize)> {
     let node = yaml::sigs_to_json(text, FileId::NONE, false).map_err(|error| {
         (
@@ -225,8 +226,8 @@ fn read(text: &str) -> Result<Node, (EcoString, usize)> {
     Ok(through_float(&node))
 }
 
-/// The resource takes the result over by printing it once more with kyaml's
-/// writer, and reading that.
+/// Checks that the node survives the kyaml round trip with which upstream stores the result in
+/// the resource.
 fn take_over(node: &Node) -> Result<(), (EcoString, usize)> {
     let text = yaml::emit_v3(node);
     match yaml::parse(&text, FileId::NONE, &Limits::default()) {
@@ -239,8 +240,8 @@ fn take_over(node: &Node) -> Result<(), (EcoString, usize)> {
     }
 }
 
-/// Whether kyaml's writer prints a text as a block that its reader refuses: one
-/// of several lines that begins with a tab.
+/// Whether kyaml emits a string as a block scalar that it cannot parse: a multi-line string
+/// that starts with a tab.
 fn is_unreadable(text: &str) -> bool {
     text.starts_with('\t') && text.contains("\n")
 }
@@ -255,7 +256,7 @@ fn has_unreadable(node: &Node) -> bool {
     }
 }
 
-/// Where an offset of the result lies in the text before expansion.
+/// Maps an offset in the expanded text to the original text.
 fn source_offset(expansion: &Expansion, offset: usize) -> usize {
     let pieces = &expansion.pieces;
     let at = pieces.partition_point(|piece| piece.output.start <= offset);
@@ -266,10 +267,11 @@ fn source_offset(expansion: &Expansion, offset: usize) -> usize {
     }
 }
 
-/// Whether an object may change on the way through its text: an expansion would
-/// change a text in it (printing brings no expression in and takes none apart),
-/// it has a key `<<`, which is printed without the quotes it needs, or a text
-/// that cannot be taken over.
+/// Whether the text round trip may change or reject an object.
+///
+/// That is the case if a string is affected by expansion (serialising neither creates nor
+/// splits expressions), a key is `<<` (which is emitted unquoted), or kyaml cannot reparse a
+/// string.
 pub(super) fn needs_text(node: &Node) -> bool {
     match &node.value {
         Value::Scalar(text) => !envsubst::is_plain(text) || is_unreadable(text),
@@ -281,10 +283,10 @@ pub(super) fn needs_text(node: &Node) -> bool {
     }
 }
 
-/// Integers that `float64` holds exactly.
+/// The limit up to which `float64` represents all integers exactly.
 const EXACT: u64 = 1 << 53;
 
-/// Every number as `float64` has it.
+/// Returns a copy with every number rounded to `float64`.
 fn through_float(node: &Node) -> Node {
     let mut node = node.clone();
     round(&mut node);
@@ -311,7 +313,7 @@ fn round(node: &mut Node) {
     }
 }
 
-/// Whether a number below is not sure to stay the same.
+/// Whether conversion to `float64` may change any number in `node`.
 fn has_large_number(node: &Node) -> bool {
     match &node.value {
         Value::Scalar(text) => match node.tag {

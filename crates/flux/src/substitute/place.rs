@@ -1,10 +1,10 @@
-//! Where a stretch of a printed object was written.
+//! Maps ranges of a serialised object back to source spans.
 
 use std::ops::Range;
 
 use yaml::{Node, Sources, Span};
 
-/// A printed object with the place of each of its scalars.
+/// A serialised object with the source span of each scalar.
 pub(super) struct Printed<'a> {
     text: &'a str,
     scalars: Vec<(u32, u32, Span)>,
@@ -13,7 +13,7 @@ pub(super) struct Printed<'a> {
 }
 
 impl<'a> Printed<'a> {
-    /// `text` is what `node` prints as.
+    /// Creates the mapping. `text` must be the serialisation of `node`.
     pub(super) fn new(node: &Node, text: &'a str, sources: &'a Sources) -> Self {
         let (_, scalars) = yaml::emit_v2_mapped(node);
         Printed {
@@ -24,7 +24,7 @@ impl<'a> Printed<'a> {
         }
     }
 
-    /// The place of an expression. The object's, where no file holds it.
+    /// Returns the source span of an expression, falling back to its scalar or the object.
     pub(super) fn expression(&self, range: &Range<usize>) -> Span {
         let Some((start, scalar)) = self.scalar(range.start) else {
             return self.object;
@@ -32,12 +32,12 @@ impl<'a> Printed<'a> {
         self.inside(range, start, scalar).unwrap_or(scalar)
     }
 
-    /// The place of the scalar at an offset.
+    /// Returns the source span of the scalar at an offset.
     pub(super) fn offset(&self, offset: usize) -> Span {
         self.scalar(offset).map_or(self.object, |(_, span)| span)
     }
 
-    /// Start and place of the last scalar that begins at or before an offset.
+    /// Returns the start and span of the last scalar that begins at or before an offset.
     fn scalar(&self, offset: usize) -> Option<(usize, Span)> {
         let before = self
             .scalars
@@ -46,8 +46,7 @@ impl<'a> Printed<'a> {
         (!span.is_none()).then_some((*start as usize, *span))
     }
 
-    /// The same expression within the text of the scalar as it was written: the
-    /// first, second … of equal ones.
+    /// Finds the corresponding occurrence of an expression in the scalar's source text.
     fn inside(&self, range: &Range<usize>, start: usize, scalar: Span) -> Option<Span> {
         let expression = self.text.get(range.clone())?;
         let before = self.text.get(start..range.start)?;

@@ -1,10 +1,9 @@
-//! Giving a re-read object the places of the one it was printed from.
+//! Restores source spans after an object is serialised and parsed again.
 
 use yaml::{Node, Span, Value};
 
-/// Copies places, and what is known to be unknown, from `old` to `new`. Both
-/// have their keys sorted. What `old` has no counterpart for gets the place of
-/// what it came from.
+/// Copies spans and `unknown` flags from `old` to `new`, which must have sorted keys. A new
+/// node inherits the span of the node it was expanded from.
 pub(super) fn respan(old: &Node, new: &mut Node) {
     new.span = old.span;
     match (&old.value, &mut new.value) {
@@ -37,13 +36,12 @@ pub(super) fn respan(old: &Node, new: &mut Node) {
             }
         }
         (Value::Scalar(_), Value::Scalar(_)) => new.unknown |= old.unknown,
-        // A value that grew into a collection, or a collection's end.
+        // The node changed type, for example from a scalar to a collection.
         _ => cover(old.span, new),
     }
 }
 
-/// The place of the key that became `key`: the only one with an expression, or
-/// the mapping.
+/// Returns the span of the key that expanded to `key`, or of the mapping if that is ambiguous.
 fn renamed(old: &Node, key: &str) -> Span {
     let mut candidates = old
         .entries()
@@ -55,7 +53,7 @@ fn renamed(old: &Node, key: &str) -> Span {
     }
 }
 
-/// Gives a whole tree one place.
+/// Sets the span of a node and all its descendants.
 fn cover(place: Span, node: &mut Node) {
     node.span = place;
     match &mut node.value {

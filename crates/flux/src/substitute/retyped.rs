@@ -1,4 +1,4 @@
-//! Texts that are no texts any more once variables are filled in.
+//! Detects strings that change type during substitution.
 
 use std::cell::Cell;
 
@@ -9,11 +9,11 @@ use yaml::{Node, Sources, Tag, Value};
 use super::variables::Variables;
 use crate::envsubst;
 
-/// Longest text of a value that is kept.
+/// Maximum length of a value that is included in a problem.
 const MAX_SHOWN: usize = 60;
 
-/// Finds them in an object, before and after. Both have their keys sorted.
-/// Values that grew into collections are left out: that is done on purpose.
+/// Compares an object before and after substitution. Both must have sorted keys. Strings that
+/// become collections are assumed to be intentional.
 pub(super) struct Search<'a> {
     pub(super) variables: &'a Variables,
     pub(super) sources: &'a Sources,
@@ -70,8 +70,7 @@ impl<'a> Search<'a> {
     }
 
     fn below(&mut self, step: EcoString, old: &Node, new: &Node) {
-        // Nothing below changed unless there is an expression in it, and of
-        // scalars most have none.
+        // Most scalars have no expression and cannot have changed.
         if let Value::Scalar(text) = &old.value
             && envsubst::is_plain(text)
         {
@@ -97,9 +96,8 @@ impl<'a> Search<'a> {
         });
     }
 
-    /// What the text became before it was read; `Some(None)` where a Secret is
-    /// in it. `None` where something in it is not defined, which is told
-    /// otherwise.
+    /// Returns the expanded string, or `Some(None)` if it is too long or comes from a Secret.
+    /// Returns `None` for an undefined variable, which is reported separately.
     fn text(&self, written: &str) -> Option<Option<EcoString>> {
         let is_secret = Cell::new(false);
         let lookup = |name: &str, has_default: bool| {

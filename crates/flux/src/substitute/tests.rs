@@ -6,7 +6,7 @@ use yaml::{Limits, Node, Sources, Span};
 use super::object::Substituted;
 use super::*;
 
-/// One object of a file, and what to substitute.
+/// An object and the variables to substitute.
 struct Case {
     sources: Arc<Sources>,
     node: Node,
@@ -62,7 +62,7 @@ impl Case {
         self.substitution().apply(&self.node, &identity())
     }
 
-    /// The result's text, or its first problem with the line it points to.
+    /// Returns the resulting YAML, or the first problem with its location.
     fn shown(&self) -> String {
         let done = self.run();
         match done.problems.iter().find(|problem| !is_retyped(problem)) {
@@ -107,7 +107,7 @@ fn data(lines: &str, substitute: &str) -> Case {
     case(&format!("{HEAD}data:\n{lines}"), substitute)
 }
 
-/// What `data.k` is, as JSON.
+/// Returns the substituted `data.k` as JSON.
 fn value(written: &str, substitute: &str) -> String {
     let case = data(&format!("  k: {written}\n"), substitute);
     let done = case.run();
@@ -121,7 +121,7 @@ fn value(written: &str, substitute: &str) -> String {
 
 #[test]
 fn the_value_decides_the_type() {
-    // D29, D30, D31: quotes around a placeholder do not survive.
+    // Quotes around a placeholder are lost.
     assert_eq!(value("${ID}", "ID: '004'"), "4");
     assert_eq!(value("'${ID}'", "ID: '004'"), "4");
     assert_eq!(value("\"${X}\"", "X: 'yes'"), "true");
@@ -132,7 +132,7 @@ fn the_value_decides_the_type() {
     assert_eq!(value("${X}", "X: '2024-01-01'"), "\"2024-01-01\"");
     assert_eq!(value("a${X}", "X: '1'"), "\"a1\"");
     assert_eq!(value("'yes'", "X: '1'"), "\"yes\"");
-    // The documented trick.
+    // The workaround from the Flux documentation.
     assert_eq!(value("${q}${ID}${q}", "{q: '\"', ID: '004'}"), "\"004\"");
     assert_eq!(value("${X}", "X: '{a: 1}'"), "{\"a\":1}");
 }
@@ -154,7 +154,6 @@ fn line_breaks_are_cut_from_values() {
 
 #[test]
 fn an_alias_is_no_value() {
-    // D32
     let case = data(
         "  k: x\n  list: |-\n    ${DOMAIN}\n",
         "DOMAIN: '*.example.org'",
@@ -168,7 +167,6 @@ fn an_alias_is_no_value() {
 
 #[test]
 fn defaults_in_plain_scalars_are_fine() {
-    // D33, D34
     assert_eq!(value("${X:-web}", "A: b"), "\"web\"");
     assert_eq!(value("${X:=web}", "A: b"), "\"web\"");
     assert_eq!(value("${X:-y}", "A: b"), "true");
@@ -179,7 +177,6 @@ fn defaults_in_plain_scalars_are_fine() {
 
 #[test]
 fn undefined_variables_are_found_where_they_stand() {
-    // D20, D21, D22
     let script = "  run.sh: |\n    for f in ${FILES}; do echo $f $(date); done\n    # ${FILES}\n";
     let strict = data(script, "OTHER: x");
     let done = strict.run();
@@ -208,7 +205,6 @@ fn an_escaped_expression_is_text() {
 
 #[test]
 fn expressions_that_are_none_fail_in_both_modes() {
-    // D25, D26
     for (written, message) in [
         ("${my-var-name}", "${my-var-name}: missing closing brace"),
         ("${A[@]}", "${A[@]}: missing closing brace"),
@@ -239,7 +235,6 @@ fn the_switch_works_as_label_and_annotation() {
 
 #[test]
 fn names_must_be_identifiers() {
-    // D27
     let case = case(HEAD, "cluster.name: x\nREGION: y\n1a: z\n_ok1: w\n");
     let invalid: Vec<String> = case
         .variables
@@ -379,7 +374,7 @@ fn results_keep_their_places() {
     assert_eq!(case.line(done.node.span), "object.yaml:1:1");
 }
 
-/// The short way for objects without expressions gives what the long way gives.
+/// Objects without expressions skip the text round trip, which must not affect the result.
 #[test]
 fn both_ways_agree() {
     let pieces = [
@@ -514,7 +509,7 @@ fn texts_that_become_something_else_are_told_apart() {
             _ => None,
         })
         .collect();
-    // What is undefined is told otherwise, and a list is meant to be one.
+    // Undefined variables are reported separately, and lists are intentional.
     assert_eq!(
         told,
         [

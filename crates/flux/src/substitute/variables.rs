@@ -9,14 +9,14 @@ use yaml::{Node, Span};
 
 use crate::envsubst::Value;
 
-/// What a ConfigMap or Secret brings to a substitution.
+/// The substitution variables from one ConfigMap or Secret.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Provided {
-    /// What brings it, `Kind/namespace/name`.
+    /// The providing object, as `Kind/namespace/name`.
     pub provider: EcoString,
     /// The variables.
     pub variables: Vec<Variable>,
-    /// It may have more keys than are known here.
+    /// Whether it may have additional, unknown keys.
     pub open: bool,
 }
 
@@ -25,21 +25,21 @@ pub struct Provided {
 pub struct Variable {
     /// Its name.
     pub name: EcoString,
-    /// Its value; `None` when it cannot be read here.
+    /// Its value, or `None` if unknown.
     pub value: Option<EcoString>,
-    /// Where it is written.
+    /// The location of its definition.
     pub span: Span,
 }
 
 impl Provided {
-    /// What a rendered ConfigMap or Secret brings.
+    /// Reads the variables of a rendered ConfigMap or Secret.
     pub fn of(object: &Object) -> Self {
         let node = &*object.node;
         let secret = object.identity.kind == "Secret";
         let mut variables: Vec<Variable> = entries(node, "data")
             .map(|(name, value)| variable(name, value, secret))
             .collect();
-        // The API server folds it into data, where it wins.
+        // The API server merges `stringData` over `data`.
         if secret {
             variables.extend(entries(node, "stringData").map(|(n, v)| variable(n, v, false)));
         }
@@ -79,14 +79,14 @@ fn is_unknown(node: &Node) -> bool {
             .is_some_and(|text| yaml::unknown::contains(text))
 }
 
-/// The text of a base64 value, line breaks ignored. `None` when it is none.
+/// Decodes base64, ignoring line breaks. Returns `None` for invalid base64 or UTF-8.
 fn decode(text: &str) -> Option<EcoString> {
     let joined: String = text.chars().filter(|c| !matches!(c, '\n' | '\r')).collect();
     let bytes = STANDARD.decode(joined).ok()?;
     String::from_utf8(bytes).ok().map(EcoString::from)
 }
 
-/// What a variable has for a value.
+/// The value and origin of a variable.
 #[derive(Clone, Debug)]
 struct Known {
     text: EcoString,
@@ -95,29 +95,28 @@ struct Known {
     span: Span,
 }
 
-/// The variables of one Kustomization, later ones over earlier ones.
+/// The variables of one Kustomization. Later definitions override earlier ones.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Variables {
     known: FxHashMap<EcoString, Known>,
-    /// Something that may bring any variable.
+    /// The first provider with unknown keys, which may define any variable.
     open: Option<EcoString>,
-    /// A source that is missing: what is undefined for its lack is no finding of
-    /// its own.
+    /// The first missing provider. If set, undefined variables are not reported separately.
     incomplete: Option<EcoString>,
 }
 
-/// Where a list of variables comes from.
+/// A provider of variables.
 pub(crate) enum Provider<'a> {
     /// An entry of `substituteFrom`.
     Source(&'a Provided),
-    /// An entry of `substituteFrom` that is not there.
+    /// An entry of `substituteFrom` whose object is missing.
     Missing(&'a str),
     /// `postBuild.substitute`, a mapping.
     Inline(&'a Node),
 }
 
 impl Variables {
-    /// Adds what a provider brings.
+    /// Adds a provider's variables.
     pub(crate) fn add(&mut self, provider: &Provider<'_>) {
         match provider {
             Provider::Source(provided) => {
@@ -142,7 +141,7 @@ impl Variables {
 
     fn insert(&mut self, provider: &EcoString, variable: &Variable) {
         let text = match &variable.value {
-            // No value has a line break.
+            // The controller strips line breaks from values.
             Some(text) => text.replace("\n", ""),
             None => marker(provider, &variable.name),
         };
@@ -155,12 +154,12 @@ impl Variables {
         self.known.insert(variable.name.clone(), known);
     }
 
-    /// Whether there is none, and none can be.
+    /// Whether there are definitely no variables.
     pub(crate) fn is_empty(&self) -> bool {
         self.known.is_empty() && self.open.is_none() && self.incomplete.is_none()
     }
 
-    /// The value of a variable for an expression that has a default, or has not.
+    /// Looks up a variable. `has_default` is whether the expression has a default.
     pub(crate) fn look_up(&self, name: &str, has_default: bool) -> Option<Value<'_>> {
         if let Some(known) = self.known.get(name) {
             return Some(Value {
@@ -179,13 +178,13 @@ impl Variables {
         })
     }
 
-    /// Whether the value of a variable is a Secret's.
+    /// Whether a variable comes from a Secret.
     pub(crate) fn is_secret(&self, name: &str) -> bool {
         let known = self.known.get(name);
         known.is_some_and(|known| known.provider.starts_with("Secret/"))
     }
 
-    /// Names that are no identifiers, sorted: a single one fails the build.
+    /// Reports invalid variable names, sorted. Any one of them fails the build.
     pub(crate) fn invalid_names(&self) -> Vec<Problem> {
         let mut invalid: Vec<_> = self
             .known
@@ -202,7 +201,7 @@ impl Variables {
     }
 }
 
-/// Stands for the value of a provider's key.
+/// Returns the marker for an unknown value of a provider.
 fn marker(provider: &str, name: &str) -> EcoString {
     yaml::unknown::marker(&format!("{provider}#{name}"))
 }

@@ -1,4 +1,4 @@
-//! One component's build, as the walk asks for it.
+//! Runs the build of one component during the walk.
 
 use std::sync::Arc;
 
@@ -19,7 +19,7 @@ use crate::walk::release;
 use crate::workspace::Workspace;
 use crate::{Settings, Variable};
 
-/// What is to be built.
+/// A pending build.
 pub(crate) struct Job {
     pub key: ComponentKey,
     pub node: Arc<Node>,
@@ -27,7 +27,7 @@ pub(crate) struct Job {
     pub given: Given,
 }
 
-/// What a Kustomization is built from.
+/// A pending build of a Kustomization.
 struct Work<'a> {
     key: &'a ComponentKey,
     node: &'a Node,
@@ -35,17 +35,17 @@ struct Work<'a> {
     inputs: &'a Inputs,
 }
 
-/// What came out.
+/// The result of a job.
 pub(crate) struct Result {
     pub state: State,
     pub problems: Vec<Problem>,
     pub extract: Extract,
-    /// What it asked its cluster for.
+    /// The chart's API queries.
     pub asked: apis::Asked,
 }
 
-/// Builds a component. What a failed one would apply is followed all the same:
-/// it tells more than the failure alone.
+/// Builds a component. The objects of a failed build are still followed, so that they can be
+/// checked too.
 pub(crate) fn build(workspace: &Workspace<'_>, job: &Job) -> Result {
     match (&job.spec, &job.given) {
         (Spec::Kustomization(spec), Given::Kustomization(inputs)) => kustomization(
@@ -102,7 +102,7 @@ fn kustomization(workspace: &Workspace<'_>, job: &Work<'_>) -> Result {
     }
 }
 
-/// How a build ended, with the objects it gave.
+/// Combines the status and objects of a build.
 pub(crate) fn state(outcome: Outcome, objects: Vec<Arc<Object>>) -> State {
     let objects = Rendered { objects };
     match outcome {
@@ -113,8 +113,8 @@ pub(crate) fn state(outcome: Outcome, objects: Vec<Arc<Object>>) -> State {
     }
 }
 
-/// The repository, where it has the path of a component, but the source's ignore
-/// rules leave it out: what stands there is still of interest.
+/// Returns the repository without `spec.ignore` if that excludes the component's path, so that
+/// the excluded manifests can still be checked.
 fn unignored(
     workspace: &Workspace<'_>,
     job: &Work<'_>,
@@ -125,12 +125,12 @@ fn unignored(
         _ => None,
     })?;
     let repository = workspace.repository().ok()?;
-    // Files of other repositories are known by another path.
+    // Files from other repositories have a different origin path.
     let same = job.inputs.documents.tree().origin(&path) == path;
     (same && repository.tree().probe(&path) == Some(Kind::Directory)).then_some(repository)
 }
 
-/// What the other components provide, as it was found before the build.
+/// The build environment, backed by the lookups done before the build.
 struct Lookup<'a> {
     job: &'a Work<'a>,
     settings: &'a Settings,
@@ -190,7 +190,7 @@ impl Env for Lookup<'_> {
                             span: external.span,
                         })
                         .collect(),
-                    // An entry that lists nothing leaves its content open.
+                    // A declaration without variables may define any variable.
                     open: external.variables.is_empty(),
                 }
             }
@@ -199,7 +199,7 @@ impl Env for Lookup<'_> {
     }
 }
 
-/// What kustomize asks mirrors for by an address as it is written.
+/// Calls `f` with the mirror request for a remote URL in a kustomization file.
 fn asked_for<T>(address: &str, ask: impl FnOnce(&Asked<'_>) -> T) -> T {
     match GitUrl::parse(address) {
         Some(url) => ask(&Asked::Checkout(
@@ -211,7 +211,7 @@ fn asked_for<T>(address: &str, ask: impl FnOnce(&Asked<'_>) -> T) -> T {
     }
 }
 
-/// The mirrors as kustomize asks them for remote bases.
+/// Adapts the mirrors to kustomize's interface for remote bases.
 fn remote(settings: &Settings) -> Option<Arc<dyn Remote>> {
     if settings.mirrors.is_empty() {
         return None;

@@ -1,5 +1,4 @@
-//! One component while the walk goes on: what it asks for, what it is decided by,
-//! what came of it.
+//! The state of a component during the walk: its spec, inputs and latest result.
 
 use std::sync::Arc;
 
@@ -17,47 +16,47 @@ use crate::walk::release;
 use crate::walk::world::ROOT;
 use crate::{apis, spec};
 
-/// Builds of one component before it counts as never settling. A chain of
-/// substitution sources needs one more build a link.
+/// Maximum number of builds before a component is considered not to converge. Each link in a
+/// chain of substitution sources needs one more build.
 const MAX_BUILDS: usize = 32;
-/// Kustomizations that apply Kustomizations that apply …
+/// Maximum nesting depth of components.
 const MAX_DEPTH: usize = 64;
 
-/// One component while the walk goes on.
+/// The state of one component during the walk.
 pub(crate) struct Slot {
     pub key: ComponentKey,
-    /// The cluster its Flux object lives in.
+    /// The cluster that contains its Flux object.
     pub home: EcoString,
     /// The cluster its objects are applied to.
     pub cluster: EcoString,
-    /// Its Flux object, where a file holds one.
+    /// Its Flux object, unless it is an implied root.
     pub object: Option<Arc<Object>>,
-    /// What the build goes by.
+    /// The effective Flux object for the build.
     pub node: Arc<Node>,
     pub spec: Spec,
     pub suspended: bool,
     /// Components that apply it, in order.
     pub parents: Vec<usize>,
     pub depth: usize,
-    /// Found in this round.
+    /// Whether it is reachable from the root in this round.
     pub alive: bool,
     decision: Option<Decision>,
     builds: usize,
-    /// What the last build asked its cluster for.
+    /// The API queries of the last build.
     pub apis: apis::Asked,
     pub state: State,
     pub problems: Vec<Problem>,
     pub extract: Arc<Extract>,
 }
 
-/// What a release meets in its cluster.
+/// The cluster properties that affect a HelmRelease.
 pub(crate) struct Cluster {
     pub capabilities: Arc<helm::Capabilities>,
     pub helm3: bool,
 }
 
 impl Slot {
-    /// A component that nothing is known of but its name.
+    /// Creates a component with an empty spec.
     pub fn new(home: EcoString, key: ComponentKey, depth: usize) -> Self {
         let node = Arc::new(Node::map::<EcoString>([]));
         Slot {
@@ -80,13 +79,13 @@ impl Slot {
         }
     }
 
-    /// Takes what a Flux object says.
+    /// Sets the component's Flux object.
     pub fn define(&mut self, object: &Arc<Object>) {
         self.define_as(object.node.clone());
         self.object = Some(object.clone());
     }
 
-    /// Takes what a Flux object that no file holds says.
+    /// Sets the effective Flux object without recording a manifest for it.
     pub fn define_as(&mut self, node: Arc<Node>) {
         self.spec = spec::read(&self.key, &node);
         self.suspended = spec::is_suspended(&node);
@@ -97,7 +96,7 @@ impl Slot {
         self.node = node;
     }
 
-    /// What decides the component now, and whether something it asks for is
+    /// Resolves a Kustomization's current inputs. Also returns whether a referenced object is
     /// missing.
     pub fn decide(
         &self,
@@ -147,13 +146,14 @@ impl Slot {
         let given = Inputs {
             documents,
             values: provided,
-            // Only substitution asks.
+            // Strictness only affects substitution.
             strict: strict && spec.post_build,
         };
         (self.decided(Ok(Given::Kustomization(given))), missing)
     }
 
-    /// What decides a release now, and whether something it asks for is missing.
+    /// Resolves a HelmRelease's current inputs. Also returns whether a referenced object is
+    /// missing.
     pub fn decide_release(
         &self,
         spec: &HelmReleaseSpec,
@@ -196,7 +196,7 @@ impl Slot {
         }
     }
 
-    /// Why Flux does not apply what the component says, or we do not follow it.
+    /// Returns the reason why the component is not built, if any.
     fn not_applied(&self) -> Option<EcoString> {
         if self.depth > MAX_DEPTH {
             return Some(eco_format!(
@@ -213,7 +213,7 @@ impl Slot {
         disabled.then(|| "an annotation keeps Flux from applying its Flux object".into())
     }
 
-    /// Whether the component stands as this would decide it.
+    /// Whether the latest result is still valid for `plan`.
     pub fn is_decided_by(&self, decision: &Decision) -> bool {
         let undefined = self
             .problems
@@ -223,8 +223,8 @@ impl Slot {
         before.is_some_and(|before| before.is_same(decision, undefined, &self.apis))
     }
 
-    /// Notes what the component is decided by; decides it, or returns the build
-    /// that will.
+    /// Records a new plan. Returns the job to run, or marks the component as opaque if it
+    /// cannot be built.
     pub fn take(&mut self, decision: Decision) -> Option<Job> {
         let given = decision.given.clone();
         self.decision = Some(decision);
@@ -258,7 +258,7 @@ impl Slot {
         }
     }
 
-    /// Keeps what a build gave.
+    /// Stores the result of a build.
     pub fn keep(&mut self, built: build::Result) {
         self.state = built.state;
         self.problems = built.problems;
@@ -266,7 +266,7 @@ impl Slot {
         self.extract = Arc::new(built.extract);
     }
 
-    /// The artifact of the last build.
+    /// Returns the artifact of the last build.
     pub fn documents(&self) -> Option<&Arc<Documents>> {
         match &self.decision.as_ref()?.given {
             Ok(Given::Kustomization(inputs)) => Some(&inputs.documents),
@@ -274,7 +274,7 @@ impl Slot {
         }
     }
 
-    /// What provided each entry of `substituteFrom` at the last build.
+    /// Returns the lookup result for each `substituteFrom` entry in the last build.
     pub fn provided(&self) -> &[Provided] {
         match self.decision.as_ref().map(|decision| &decision.given) {
             Some(Ok(Given::Kustomization(inputs))) => &inputs.values,

@@ -1,4 +1,4 @@
-//! What decides a component: its Flux object, and what it is built from.
+//! Build plans, which are compared between rounds to decide whether to rebuild.
 
 use std::sync::Arc;
 
@@ -10,16 +10,16 @@ use crate::apis;
 use crate::values::Provided;
 use crate::walk::release;
 
-/// What a component was, or would be, decided by.
+/// Everything that determines a component's result.
 pub(crate) struct Decision {
     pub node: Arc<Node>,
-    /// Why it is not built; else what it is built from.
+    /// The inputs, or the reason why the component cannot be built.
     pub given: Result<Given, EcoString>,
 }
 
 impl Decision {
-    /// Whether the decision would be the same. Strictness matters only where a
-    /// variable was found undefined.
+    /// Whether both plans yield the same result. Strictness only matters if a variable was
+    /// undefined.
     pub fn is_same(&self, other: &Decision, undefined: bool, apis: &apis::Asked) -> bool {
         let same = match (&self.given, &other.given) {
             (Ok(Given::Kustomization(a)), Ok(Given::Kustomization(b))) => {
@@ -35,18 +35,18 @@ impl Decision {
     }
 }
 
-/// What a build gets.
+/// The resolved inputs of a component.
 #[derive(Clone)]
 pub(crate) enum Given {
     Kustomization(Inputs),
     Release(release::Inputs),
 }
 
-/// What the build of a Kustomization gets.
+/// The resolved inputs of a Kustomization.
 #[derive(Clone)]
 pub(crate) struct Inputs {
     pub documents: Arc<Documents>,
-    /// What provides each entry of `substituteFrom`.
+    /// The lookup result for each entry of `substituteFrom`.
     pub values: Vec<Provided>,
     pub strict: bool,
 }

@@ -1,4 +1,4 @@
-//! Which components there are: everything that is applied from the root on.
+//! Discovers the components that are reachable from the root.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -10,12 +10,12 @@ use crate::release::FluxHints;
 use crate::walk::component::Slot;
 use crate::walk::world::{ROOT, Walk};
 
-/// Components of one entrypoint.
+/// Maximum number of components per entrypoint.
 const MAX_COMPONENTS: usize = 50_000;
 
 impl Walk<'_> {
-    /// Goes from the root through everything that is applied: which components
-    /// there are, what they ask for, who applies them.
+    /// Traverses the latest build results from the root and updates each component's spec and
+    /// parents.
     pub(super) fn find_components(&mut self) {
         for slot in &mut self.slots {
             slot.alive = false;
@@ -51,8 +51,8 @@ impl Walk<'_> {
         self.keep_root_source();
     }
 
-    /// A Flux object that a component applies. Returns its component when this
-    /// is the first one to do so.
+    /// Records that `parent` applies a Flux object. Returns its slot on the first visit in this
+    /// round.
     fn meet(
         &mut self,
         by: usize,

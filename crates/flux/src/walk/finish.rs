@@ -1,4 +1,4 @@
-//! What a finished walk hands on.
+//! Converts a finished walk to the model.
 
 use std::sync::Arc;
 
@@ -19,7 +19,8 @@ use crate::walk::component::Slot;
 use crate::walk::world::{ROOT, Walk, alive, sources};
 
 impl Walk<'_> {
-    /// The world that was found: the root first, the others by cluster and key.
+    /// Returns the rendered entrypoint. The root component is first, and the others are sorted
+    /// by cluster and key.
     pub(crate) fn finish(mut self) -> World {
         let mut composed = std::mem::take(&mut self.composed);
         let root = &self.entrypoint.bootstrap.source;
@@ -73,7 +74,7 @@ impl Walk<'_> {
         }
     }
 
-    /// What the sources are that only releases read.
+    /// Classifies the sources of HelmReleases by whether any of their releases could be built.
     fn charts(&self) -> FxHashMap<Placed<SourceKey>, Artifact> {
         let mut found: FxHashMap<Placed<SourceKey>, Artifact> = FxHashMap::default();
         for slot in alive(&self.slots) {
@@ -100,7 +101,7 @@ impl Walk<'_> {
         self.slots.get(at).is_some_and(|slot| slot.alive)
     }
 
-    /// What the bootstrap installs and no component renders.
+    /// Returns the objects that the bootstrap creates and no component renders.
     fn given(&self, components: &[Component]) -> Vec<Identity> {
         let bootstrap = &self.entrypoint.bootstrap;
         let root = bootstrap.kustomization.identity.clone();
@@ -185,8 +186,7 @@ impl Walk<'_> {
     }
 }
 
-/// Takes the namespace away that a release gave to objects of kinds which, as
-/// a definition shows, belong to the cluster.
+/// Removes the namespace from chart objects whose CRD is cluster-scoped.
 fn leave_cluster_kinds(components: &mut [Component]) {
     let mut kinds: FxHashSet<(EcoString, EcoString, EcoString)> = FxHashSet::default();
     for component in components.iter() {
@@ -270,7 +270,7 @@ fn component(slot: &Slot, place: &[Option<usize>], sources: &mut SourceTable<'_>
     }
 }
 
-/// The objects substitution read.
+/// Returns the `substituteFrom` references that were resolved.
 fn substituted_from(slot: &Slot) -> Vec<Reference> {
     let Spec::Kustomization(spec) = &slot.spec else {
         return Vec::new();
@@ -282,7 +282,7 @@ fn substituted_from(slot: &Slot) -> Vec<Reference> {
         .collect()
 }
 
-/// All sources of the world, by key.
+/// Returns all sources of the entrypoint, sorted by cluster and key.
 fn all_sources(
     sources: &SourceTable<'_>,
     charts: &FxHashMap<Placed<SourceKey>, Artifact>,
@@ -305,7 +305,7 @@ fn all_sources(
         Span::NONE,
     );
     let mut all: Vec<_> = defined.chain(made).chain([root]).collect();
-    // An object of the same key goes before what makes it.
+    // A source object takes precedence over a generated one with the same key.
     all.sort_by(|a, b| (&a.0, a.1.is_none()).cmp(&(&b.0, b.1.is_none())));
     all.dedup_by(|a, b| a.0 == b.0);
     let entries = all.into_iter().map(|(placed, identity, span)| {

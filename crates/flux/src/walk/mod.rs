@@ -1,4 +1,4 @@
-//! The walk: from an entrypoint to everything Flux would apply.
+//! Walks from each entrypoint to every object that Flux would apply.
 
 mod build;
 mod component;
@@ -24,12 +24,11 @@ use crate::workspace::Workspace;
 use crate::{Progress, Settings};
 use crate::{helmfile, unreached};
 
-/// Renders a repository: every entrypoint, every component below it.
+/// Renders all components of all entrypoints in a repository.
 ///
-/// `tree` is the repository's working tree, `texts` the table that spans of the
-/// result point into. `progress` is called from several threads. The result
-/// does not depend on the order in which threads run, except for the numbers of
-/// files in `texts`.
+/// `tree` is the working tree, and spans in the result point into `source_map`. `progress` is
+/// called from multiple threads. The result is deterministic, except for the file IDs in
+/// `source_map`.
 pub fn render(
     tree: Tree,
     texts: Arc<Sources>,
@@ -45,7 +44,7 @@ pub fn render(
                 Walk::new(&workspace, entrypoint).run(progress)
             })
             .unzip(),
-        // A tree that cannot be listed has no entrypoint to be found in.
+        // An unreadable tree has no entrypoints.
         Err(_) => Default::default(),
     };
     if let (Ok(documents), false) = (workspace.repository(), settings.partial) {

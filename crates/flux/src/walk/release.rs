@@ -1,4 +1,4 @@
-//! One release, as the walk asks for it.
+//! Builds one HelmRelease during the walk.
 
 use std::sync::Arc;
 
@@ -16,22 +16,22 @@ use crate::values::Provided;
 use crate::walk::build::{Result, state};
 use crate::workspace::Workspace;
 
-/// What a release gets.
+/// The resolved inputs of a HelmRelease.
 #[derive(Clone)]
 pub(crate) struct Inputs {
-    /// The chart it asks for; else why Flux refuses it.
+    /// The chart to load, or Flux's error for an invalid reference.
     pub chart: std::result::Result<Arc<Wanted>, EcoString>,
-    /// What provides each entry of `valuesFrom`.
+    /// The lookup result for each entry of `valuesFrom`.
     pub values: Vec<Provided>,
-    /// What the cluster serves.
+    /// The cluster's Kubernetes version and APIs.
     pub capabilities: Arc<helm::Capabilities>,
-    /// The controller has Helm 3's defaults.
+    /// Whether the controller uses Helm 3 defaults.
     pub helm3: bool,
 }
 
 impl Inputs {
-    /// Whether a release comes out the same; whether the cluster serves the same
-    /// only matters where the chart may ask.
+    /// Whether both inputs yield the same result. Only the APIs that the chart queried are
+    /// compared.
     pub fn is_same(&self, other: &Inputs, asked: &Asked) -> bool {
         self.chart == other.chart
             && self.values == other.values
@@ -41,7 +41,7 @@ impl Inputs {
     }
 }
 
-/// Composes a release.
+/// Loads the chart and renders the release.
 pub(crate) fn build(
     workspace: &Workspace<'_>,
     key: &ComponentKey,
@@ -94,7 +94,7 @@ pub(crate) fn build(
     }
 }
 
-/// Shows a release to what stands beside.
+/// Passes the final result to the render hook.
 fn show(engine: &dyn Engine, request: &Request<'_>, release: &Release) {
     let object = |provided: &Provided| match provided {
         Provided::Object(object) => Some(object.clone()),

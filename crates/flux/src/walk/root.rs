@@ -1,5 +1,4 @@
-//! The root component: what applies the entrypoint, as far as what it renders
-//! tells.
+//! Infers and updates the root component from the objects it renders.
 
 use std::sync::Arc;
 
@@ -13,7 +12,7 @@ use crate::walk::decision::{Decision, Given};
 use crate::walk::world::{ROOT, Walk};
 
 impl Walk<'_> {
-    /// The root's Flux object; its path is the entrypoint, whatever it says.
+    /// Sets the root's Flux object, overriding its path with the entrypoint.
     pub(super) fn define_root(&mut self, object: &Arc<Object>) {
         let held = self.entrypoint.bootstrap.how != How::Implied;
         let path = self.entrypoint.path_in_source();
@@ -30,10 +29,10 @@ impl Walk<'_> {
         }
     }
 
-    /// Takes the root for the Kustomization among what it renders that applies
-    /// the same directory, and its source for the one that the Kustomizations
-    /// it applies mostly name. Without such, both are as `flux bootstrap` names
-    /// them.
+    /// Refines an implied bootstrap from the components that the root renders.
+    ///
+    /// A Kustomization that applies the entrypoint becomes the root. Otherwise the root uses
+    /// the most common source of its Kustomizations, or keeps the `flux bootstrap` defaults.
     pub(super) fn infer(&mut self, components: &[(ComponentKey, Arc<Object>)]) {
         self.inferred = true;
         let bootstrap = &mut self.entrypoint.bootstrap;
@@ -78,7 +77,7 @@ impl Walk<'_> {
         }
         let usual = bootstrap.source.key.clone();
         votes.retain(|(key, _)| key.kind != "ExternalArtifact" && !key.name.is_empty());
-        // The most named; of equals the usual name, else the first.
+        // Ties go to the default source, then to the first.
         votes.sort_by_key(|(key, count)| (std::cmp::Reverse(*count), *key != usual));
         if let Some((key, _)) = votes.into_iter().next() {
             *bootstrap = crate::entrypoint::implied_from(&self.entrypoint.path, key);
@@ -87,8 +86,8 @@ impl Walk<'_> {
         }
     }
 
-    /// Remembers the root source as it was last applied: when it takes away what
-    /// applies it, it stays in the cluster all the same.
+    /// Records the last applied definition of the root source. It remains in the cluster even
+    /// if its ignore rules exclude its own manifest.
     pub(super) fn keep_root_source(&mut self) {
         let root = &mut self.entrypoint.bootstrap.source;
         let applied = self
@@ -102,9 +101,8 @@ impl Walk<'_> {
         }
     }
 
-    /// A root that no file holds was given its source by what it renders. Where
-    /// that source leaves the root's own directory out, the root comes from
-    /// another one of the same repository, which nothing shows.
+    /// Builds an implied root from the whole repository if its inferred source excludes the
+    /// entrypoint. The real root must then use another source that has no manifest.
     pub(super) fn complete_root(&self, decision: &mut Decision) {
         let path = &self.entrypoint.path;
         if let Ok(Given::Kustomization(given)) = &mut decision.given

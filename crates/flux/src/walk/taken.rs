@@ -1,4 +1,4 @@
-//! What the builds of a walk's components take in.
+//! Collects the input files of all components in a walk.
 
 use model::Spec;
 
@@ -6,7 +6,7 @@ use crate::taken::Taken;
 use crate::walk::world::{Walk, alive};
 
 impl Walk<'_> {
-    /// What the builds of its components take in.
+    /// Returns the files that the Kustomizations read, per artifact.
     pub(super) fn taken(&self) -> Vec<Taken> {
         let mut all: Vec<Taken> = Vec::new();
         let repository = self.workspace.repository().ok();
@@ -14,7 +14,7 @@ impl Walk<'_> {
             if !matches!(slot.spec, Spec::Kustomization(_)) {
                 continue;
             }
-            // What is suspended has no artifact here, but a reason to stand there.
+            // A suspended Kustomization has no artifact, but its files still count as reached.
             let Some(documents) = slot.documents().or(repository.as_ref()) else {
                 continue;
             };

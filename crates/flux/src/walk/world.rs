@@ -1,5 +1,5 @@
-//! One entrypoint, walked to a fixpoint: components are built in rounds, each
-//! again only when something it asked for changed.
+//! Walks one entrypoint to a fixpoint. Components are built in rounds and rebuilt only when
+//! their inputs change.
 
 use std::hash::BuildHasher;
 use std::sync::Arc;
@@ -29,24 +29,24 @@ pub(crate) struct Walk<'a> {
     pub slots: Vec<Slot>,
     pub index: FxHashMap<Placed<ComponentKey>, usize>,
     pub composed: Vec<Composed>,
-    /// What each cluster serves, as charts were told last.
+    /// The latest capabilities of each cluster.
     capabilities: FxHashMap<EcoString, Arc<helm::Capabilities>>,
     pub hints: FluxHints,
-    /// The root's place and source were inferred from what it renders.
+    /// Whether the root and its source are explicit or have already been inferred.
     pub inferred: bool,
-    /// The first Flux object beyond those that one entrypoint may have.
+    /// The first Flux object that exceeded the component limit.
     pub left_out: Option<yaml::Span>,
 }
 
 /// The root component's slot.
 pub(crate) const ROOT: usize = 0;
 
-/// Decisions of one round, by slot.
+/// The changed plans of one round, with their slots.
 #[derive(Default)]
 struct Decisions {
-    /// Of components that have all they ask for.
+    /// Components whose references all resolve.
     ready: Vec<(usize, Decision)>,
-    /// Of components that ask for something nobody has brought.
+    /// Components that refer to an object that has not been rendered yet.
     waiting: Vec<(usize, Decision)>,
 }
 
@@ -71,7 +71,7 @@ impl<'a> Walk<'a> {
         walk
     }
 
-    /// Walks until nothing changes any more. Also gives what the builds took in.
+    /// Walks until nothing changes. Also returns the input files of the builds.
     pub fn run(mut self, progress: &(dyn Fn(Progress<'_>) + Sync)) -> (World, Vec<Taken>) {
         loop {
             self.find_components();
@@ -103,7 +103,7 @@ impl<'a> Walk<'a> {
         (self.finish(), taken)
     }
 
-    /// What the components that stand otherwise than now are decided by now.
+    /// Returns new plans for the components that are out of date.
     fn changed(&mut self) -> Decisions {
         let strict = release::is_strict(&self.hints);
         let helm3 = release::has_helm3(&self.hints);
@@ -143,7 +143,7 @@ impl<'a> Walk<'a> {
         changed
     }
 
-    /// The ConfigMaps and Secrets that the components bring.
+    /// Indexes the ConfigMaps and Secrets of all components.
     fn values(&self) -> Values<'a> {
         let mut values = Values::new(self.workspace.settings);
         for slot in alive(&self.slots) {
@@ -154,8 +154,8 @@ impl<'a> Walk<'a> {
         values
     }
 
-    /// The APIs that the components bring, and those of declared groups that
-    /// charts have asked for.
+    /// Collects the APIs that components register, and the queried APIs in
+    /// `externals.crdGroups`.
     fn apis(&self) -> Apis {
         let settings = self.workspace.settings;
         let mut apis = Apis::new(settings, &self.entrypoint.path);
@@ -168,12 +168,12 @@ impl<'a> Walk<'a> {
     }
 }
 
-/// The components that were found in this round.
+/// Returns the components that are reachable in this round.
 pub(crate) fn alive(slots: &[Slot]) -> impl Iterator<Item = &Slot> {
     slots.iter().filter(|slot| slot.alive)
 }
 
-/// The sources that the components bring.
+/// Indexes the sources of all components.
 pub(crate) fn sources<'a>(
     workspace: &'a Workspace<'a>,
     root: &'a RootSource,
@@ -187,7 +187,7 @@ pub(crate) fn sources<'a>(
     sources
 }
 
-/// Tells of the sources whose content Kustomizations will ask for.
+/// Starts fetching the sources of all Kustomizations that are not suspended.
 fn expect(slots: &[Slot], sources: &SourceTable<'_>) {
     for slot in alive(slots).filter(|slot| !slot.suspended) {
         if let Spec::Kustomization(spec) = &slot.spec
@@ -207,15 +207,15 @@ impl Decisions {
         list.push((at, decision));
     }
 
-    /// Those of components that have all they ask for, else also those of
-    /// components that wait for something nobody has brought.
+    /// Selects the plans to run. Waiting components run only if no ready component needs a
+    /// build.
     fn of_this_round(mut self) -> Vec<(usize, Decision)> {
-        // What is decided without a build does not keep others from it.
+        // A plan without a build cannot provide a missing object.
         let build = |(_, decision): &(usize, Decision)| decision.given.is_ok();
         if !self.ready.iter().any(build) {
             self.ready.append(&mut self.waiting);
         }
-        // Charts ask for APIs, and most are brought by Kustomizations.
+        // Build Kustomizations first: they register most of the APIs that charts query.
         let is =
             |decision: &Decision, kind: fn(&Given) -> bool| decision.given.as_ref().is_ok_and(kind);
         let release = |given: &Given| matches!(given, Given::Release(_));
@@ -231,10 +231,10 @@ impl Decisions {
     }
 }
 
-/// Puts the first build of each chart before all others: what takes longest does
-/// not come last, and threads rarely wait for each other's charts.
+/// Moves the first job for each chart to the front, so that slow loads start early and threads
+/// rarely wait for the same chart.
 fn loading_first(jobs: Vec<(usize, Job)>) -> Vec<(usize, Job)> {
-    // Two charts of one hash cost no more than the order.
+    // A hash collision only affects the order.
     let mut charts: FxHashSet<u64> = FxHashSet::default();
     let loads = |(_, job): &(usize, Job)| match &job.given {
         Given::Release(inputs) => inputs

@@ -34,7 +34,7 @@ pub fn render(files: &[(&str, &str)]) -> World {
     render_with(files, &at("cluster"))
 }
 
-/// Settings that name an entrypoint.
+/// Returns settings with one entrypoint.
 pub fn at(entrypoint: &str) -> Settings {
     Settings {
         entrypoints: vec![entrypoint.into()],
@@ -47,8 +47,7 @@ pub fn entrypoints(repository: &Repository) -> Vec<String> {
     worlds.map(|world| world.entrypoint.to_string()).collect()
 }
 
-/// A Flux Kustomization of this repository, in `flux-system`, with more lines
-/// of its spec.
+/// Returns a Flux Kustomization in `flux-system` for this repository, with extra spec lines.
 pub fn kustomization(name: &str, path: &str, more: &str) -> String {
     let mut text = format!(
         "---\napiVersion: kustomize.toolkit.fluxcd.io/v1\nkind: Kustomization\nmetadata:\n  name: {name}\n  namespace: flux-system\n\
@@ -71,18 +70,18 @@ pub fn config_map(name: &str, data: &[(&str, &str)]) -> String {
     text
 }
 
-/// The component with this key, as it prints.
+/// Finds a component by its formatted key.
 pub fn component<'a>(world: &'a World, key: &str) -> &'a Component {
     let found = world.components.iter().find(|c| c.key.to_string() == key);
     found.unwrap_or_else(|| panic!("no {key} among {:?}", keys(world)))
 }
 
-/// All keys, in order.
+/// Returns all component keys, in order.
 pub fn keys(world: &World) -> Vec<String> {
     world.components.iter().map(|c| c.key.to_string()).collect()
 }
 
-/// The objects of a component, as they print.
+/// Returns the identities of a component's objects.
 pub fn objects(world: &World, key: &str) -> Vec<String> {
     let component = component(world, key);
     assert!(
@@ -98,7 +97,7 @@ pub fn objects(world: &World, key: &str) -> Vec<String> {
         .collect()
 }
 
-/// The text at a path of an object of a component.
+/// Returns the scalar at `path` in one of a component's objects.
 pub fn value(world: &World, key: &str, object: &str, path: &[&str]) -> Option<String> {
     let component = component(world, key);
     let found = component
@@ -113,7 +112,7 @@ pub fn value(world: &World, key: &str, object: &str, path: &[&str]) -> Option<St
         .map(ToString::to_string)
 }
 
-/// Why a component is opaque.
+/// Returns the reason why a component is opaque.
 pub fn opaque(world: &World, key: &str) -> String {
     match &component(world, key).state {
         State::Opaque(reason) => reason.to_string(),
@@ -121,7 +120,7 @@ pub fn opaque(world: &World, key: &str) -> String {
     }
 }
 
-/// The names of the keys of a component's parents.
+/// Returns the keys of a component's parents.
 pub fn parents(world: &World, key: &str) -> Vec<String> {
     let parents = component(world, key).parents.iter();
     parents
@@ -129,7 +128,7 @@ pub fn parents(world: &World, key: &str) -> Vec<String> {
         .collect()
 }
 
-/// The kinds of a component's problems.
+/// Summarises a component's problems.
 pub fn problems(world: &World, key: &str) -> Vec<String> {
     let problems = component(world, key).problems.iter();
     problems
