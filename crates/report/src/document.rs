@@ -4,9 +4,9 @@ use lint::{Detail, Evidence, Finding, Fix, Question, Severity};
 use model::{Component, Problem, Spec, State, World};
 use yaml::Sources;
 
+use crate::Run;
 use crate::json::*;
 use crate::order::{Placed, placed};
-use crate::{Judged, Run};
 
 /// The run as one JSON document, ending in a line break.
 pub fn json(run: &Run<'_>) -> String {
@@ -42,7 +42,7 @@ impl Document {
     }
 }
 
-fn entrypoint(world: &World, judged: &Judged, texts: &Sources) -> EntrypointResult {
+fn entrypoint(world: &World, judged: &lint::EntrypointResult, texts: &Sources) -> EntrypointResult {
     EntrypointResult {
         entrypoint: directory(&world.entrypoint),
         kube_release: judged.kube_release.as_ref().map(ToString::to_string),

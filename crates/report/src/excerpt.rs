@@ -4,10 +4,10 @@ use std::collections::HashMap;
 use std::sync::Arc;
 
 use annotate_snippets::{Annotation, AnnotationKind, Group, Level, Renderer, Snippet};
+use lint::SecretMask;
 use lint::Severity;
 use yaml::{FileId, Location, SourceFile, Sources};
 
-use crate::mask::Mask;
 use crate::wording::clean;
 
 /// How far above a place the keys that enclose it are looked for, in lines.
@@ -19,7 +19,7 @@ const LINE_LIMIT: usize = 100_000;
 /// Shows source lines, with what is secret masked.
 pub(crate) struct Excerpts<'a> {
     texts: &'a Sources,
-    masks: HashMap<FileId, Mask>,
+    masks: HashMap<FileId, SecretMask>,
     renderer: Renderer,
 }
 
@@ -37,7 +37,7 @@ impl<'a> Excerpts<'a> {
     pub fn at(&mut self, location: &Location, severity: Severity) -> Option<String> {
         let file = self.texts.get(location.span.file)?;
         let mask = self.masks.entry(location.span.file);
-        let mask = mask.or_insert_with(|| Mask::of(&file.name, &file.text));
+        let mask = mask.or_insert_with(|| SecretMask::new(&file.name, &file.text));
         let text = excerpt(&file, location, mask, severity, &self.renderer);
         Some(text.trim_end_matches('\n').into())
     }
@@ -50,7 +50,7 @@ impl<'a> Excerpts<'a> {
             return None;
         }
         let mask = self.masks.entry(location.span.file);
-        let mask = mask.or_insert_with(|| Mask::of(&file.name, &file.text));
+        let mask = mask.or_insert_with(|| SecretMask::new(&file.name, &file.text));
         let (line, hidden) = mask.apply((location.line as usize).saturating_sub(1), line);
         Some((line, hidden.is_some()))
     }
@@ -61,7 +61,7 @@ impl<'a> Excerpts<'a> {
 fn excerpt(
     file: &SourceFile,
     location: &Location,
-    mask: &Mask,
+    mask: &SecretMask,
     severity: Severity,
     renderer: &Renderer,
 ) -> String {

@@ -10,7 +10,7 @@ use crate::story::{self, Story};
 use crate::summary::{bootstrap, components};
 use crate::text::severity_name;
 use crate::wording::count;
-use crate::{Judged, Run};
+use crate::{EntrypointResult, Run};
 
 const STYLE: &str = include_str!("html.css");
 
@@ -74,7 +74,7 @@ fn entrypoints(out: &mut String, run: &Run<'_>) {
     out.push_str("</tbody>\n</table>\n");
 }
 
-fn number(judged: &Judged, severity: Severity) -> usize {
+fn number(judged: &EntrypointResult, severity: Severity) -> usize {
     let findings = judged.findings.iter();
     findings.filter(|f| f.severity == severity).count()
 }

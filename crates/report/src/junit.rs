@@ -11,7 +11,7 @@ use crate::document::directory;
 use crate::escape::{xml, xml_lines};
 use crate::order::{Placed, placed};
 use crate::text::{place, reason, severity_name};
-use crate::{Judged, Run};
+use crate::{EntrypointResult, Run};
 
 /// The run as JUnit XML, ending in a line break. A component fails when one of
 /// its findings does, as `fails` tells; its other findings are its output. One
@@ -56,7 +56,7 @@ struct Suite {
 
 fn suite(
     world: &World,
-    judged: &Judged,
+    judged: &EntrypointResult,
     texts: &Sources,
     fails: &dyn Fn(&Finding) -> bool,
 ) -> Suite {

@@ -9,7 +9,7 @@
 //! A [`Picture`] is the graph of one entrypoint as it is drawn: by [`dot`],
 //! [`mermaid`], [`svg`] and [`page`], or written out by [`graph_json`].
 
-mod conceal;
+mod compat;
 mod document;
 mod entry;
 mod escape;
@@ -24,7 +24,6 @@ mod html;
 mod json;
 mod junit;
 mod markdown;
-mod mask;
 mod order;
 mod run;
 mod sarif;
@@ -34,7 +33,8 @@ mod text;
 mod timing;
 mod wording;
 
-pub use conceal::concealed;
+#[allow(deprecated)]
+pub use compat::*;
 pub use document::{json, json_schema};
 pub use gantt::timing_svg;
 pub use github::github;
@@ -46,8 +46,9 @@ pub use graph::{
 pub use html::html;
 pub use json::{Document, SCHEMA_VERSION};
 pub use junit::junit;
+pub use lint::{EntrypointResult, Notice};
 pub use markdown::markdown;
-pub use run::{Judged, Notice, Run};
+pub use run::Run;
 pub use sarif::sarif;
 pub use text::{TextOptions, text};
 pub use timing::{Timed, timing_json, timing_text};

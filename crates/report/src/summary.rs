@@ -12,7 +12,7 @@ use crate::document::directory;
 use crate::group::Family;
 use crate::text::{TextOptions, severity_style};
 use crate::wording::{clean, count, duration};
-use crate::{Judged, Run};
+use crate::{EntrypointResult, Run};
 
 /// How many reasons for not rendering are told of an entrypoint.
 const REASONS: usize = 3;
@@ -92,7 +92,13 @@ fn hidden(out: &mut String, families: &[Family<'_>]) {
     );
 }
 
-fn entrypoint(out: &mut String, world: &World, judged: &Judged, several: bool, verbose: bool) {
+fn entrypoint(
+    out: &mut String,
+    world: &World,
+    judged: &EntrypointResult,
+    several: bool,
+    verbose: bool,
+) {
     let indent = if several {
         let _ = writeln!(out, "{}:", clean(&directory(&world.entrypoint)));
         "  "
@@ -130,7 +136,7 @@ fn assumptions(out: &mut String, world: &World, texts: &Sources, indent: &str) {
 }
 
 /// What was taken on trust, and which of it no entrypoint needed.
-fn externals(out: &mut String, judged: &[Judged]) {
+fn externals(out: &mut String, judged: &[EntrypointResult]) {
     let Some((first, rest)) = judged
         .split_first()
         .filter(|(first, _)| first.externals > 0)
@@ -199,7 +205,7 @@ fn opaque(components: &[Component]) -> Vec<(String, usize)> {
 
 /// How long a bootstrap takes, in a line. That it does not end is certain where
 /// an error says so, not where only warnings do.
-pub(crate) fn bootstrap(judged: &Judged) -> Option<String> {
+pub(crate) fn bootstrap(judged: &EntrypointResult) -> Option<String> {
     let timing = judged.timing.as_ref()?;
     if timing.never > 0 {
         let never = count(timing.never, "component");

@@ -9,7 +9,7 @@ use std::time::Duration;
 use common::{finding, key, with_run, world};
 use lint::{Fix, Severity};
 use model::{ComponentKind, Identity, Repository};
-use report::{Judged, Notice, Run};
+use report::{EntrypointResult, Notice, Run};
 use serde_json::Value;
 use yaml::{Sources, Span};
 
@@ -74,9 +74,9 @@ fn with_hostile_run<T>(test: impl FnOnce(&Run<'_>) -> T) -> T {
         version: "0.0.0",
         elapsed: Duration::ZERO,
         repository: &repository,
-        judged: vec![Judged {
+        judged: vec![EntrypointResult {
             findings: vec![bad, lost],
-            ..Judged::default()
+            ..EntrypointResult::default()
         }],
         notices: vec![Notice {
             message: HOSTILE.into(),
@@ -115,9 +115,9 @@ fn with_many<T>(number: usize, shift: usize, test: impl FnOnce(&Run<'_>) -> T) -
         version: "0.0.0",
         elapsed: Duration::ZERO,
         repository: &repository,
-        judged: vec![Judged {
+        judged: vec![EntrypointResult {
             findings: findings.collect(),
-            ..Judged::default()
+            ..EntrypointResult::default()
         }],
         notices: vec![],
     })
@@ -375,9 +375,9 @@ fn with_distinct<T>(number: usize, test: impl FnOnce(&Run<'_>) -> T) -> T {
         version: "0.0.0",
         elapsed: Duration::ZERO,
         repository: &repository,
-        judged: vec![Judged {
+        judged: vec![EntrypointResult {
             findings: findings.collect(),
-            ..Judged::default()
+            ..EntrypointResult::default()
         }],
         notices: vec![],
     })

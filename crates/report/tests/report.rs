@@ -8,7 +8,7 @@ use std::time::Duration;
 use common::{finding, key, with_run, world};
 use lint::Severity;
 use model::{ComponentKind, Repository};
-use report::{Judged, Run, TextOptions};
+use report::{EntrypointResult, Run, TextOptions};
 use yaml::{Sources, Span};
 
 /// Text without its colours.
@@ -102,9 +102,9 @@ fn findings_alike_are_told_together() {
         version: "0.0.0",
         elapsed: Duration::ZERO,
         repository: &repository,
-        judged: vec![Judged {
+        judged: vec![EntrypointResult {
             findings: findings.collect(),
-            ..Judged::default()
+            ..EntrypointResult::default()
         }],
         notices: vec![],
     };

@@ -10,7 +10,7 @@ use lint::{Detail, Evidence, Finding, Question, Severity};
 use model::{
     Component, ComponentKey, ComponentKind, KustomizationSpec, Repository, Spec, State, World,
 };
-use report::{Judged, Notice, Run};
+use report::{EntrypointResult, Notice, Run};
 use yaml::{Sources, Span};
 
 pub const APPS: &str = "\
@@ -162,18 +162,18 @@ pub fn with_run<T>(test: impl FnOnce(&Run<'_>) -> T) -> T {
         elapsed: Duration::from_millis(120),
         repository: &repository,
         judged: vec![
-            Judged {
+            EntrypointResult {
                 findings: vec![note, undefined, dangling("clusters/a")],
                 timing: Some(timing),
                 externals: 2,
                 unused_externals: vec![legacy.clone()],
-                ..Judged::default()
+                ..EntrypointResult::default()
             },
-            Judged {
+            EntrypointResult {
                 findings: vec![dangling("clusters/b")],
                 externals: 2,
                 unused_externals: vec![legacy],
-                ..Judged::default()
+                ..EntrypointResult::default()
             },
         ],
         notices: vec![Notice {

@@ -1,24 +1,25 @@
-//! Which parts of a text are secret. Read from the lines, not from a parse, so
-//! that it also works for texts that do not parse and for manifests inside
-//! block scalars. When in doubt more is masked, never less.
+//! Locates Secret values in a source file.
+//!
+//! The file is scanned line by line instead of parsed, so this also works for invalid YAML and
+//! for manifests inside block scalars. Ambiguous lines are masked.
 
 use std::collections::BTreeMap;
 
-/// Where the secret part of each line starts: line (from 0) to byte column.
+/// The secret parts of a file: the byte column from which each zero-based line is masked.
 #[derive(Debug, Default)]
-pub(crate) struct Mask(BTreeMap<usize, usize>);
+pub struct SecretMask(BTreeMap<usize, usize>);
 
-/// What stands in place of a secret.
-pub(crate) const STARS: &str = "********";
+/// The replacement for a secret value.
+pub(crate) const REDACTED: &str = "********";
 
-impl Mask {
-    /// The mask of the text of a file.
-    pub fn of(name: &str, text: &str) -> Mask {
-        let mut mask = Mask::default();
+impl SecretMask {
+    /// Scans `text`, the contents of the file `name`, for secret values.
+    pub fn new(name: &str, text: &str) -> SecretMask {
+        let mut mask = SecretMask::default();
         if !is_manifest(name) {
-            // An environment or properties file: a generator may read it.
+            // A secretGenerator may read this as an env or properties file.
             for (number, line) in text.lines().enumerate() {
-                mask.behind_sign(number, line, 0);
+                mask.mask_assignment(number, line, 0);
             }
             return mask;
         }
@@ -28,63 +29,63 @@ impl Mask {
         {
             return mask;
         }
-        let lines: Vec<Line<'_>> = text.lines().map(Line::read).collect();
+        let lines: Vec<Line<'_>> = text.lines().map(Line::parse).collect();
         for (at, line) in lines.iter().enumerate() {
             match line.key {
-                "kind" if line.plain_value() == "Secret" => mask.secret(&lines, at),
-                "secretGenerator" => mask.generator(&lines, at),
-                "sops" => mask.below(&lines, at),
-                "path" if is_secret_pointer(line.plain_value()) => mask.patch_value(&lines, at),
+                "kind" if line.plain_value() == "Secret" => mask.mask_secret(&lines, at),
+                "secretGenerator" => mask.mask_generator(&lines, at),
+                "sops" => mask.mask_value(&lines, at),
+                "path" if is_secret_pointer(line.plain_value()) => {
+                    mask.mask_patch_value(&lines, at)
+                }
                 _ => {}
             }
-            mask.inline(at, line);
+            mask.mask_inline(at, line);
         }
         mask
     }
 
-    /// A line (from 0) with its secret part replaced, and the byte column the
-    /// replacement starts at.
+    /// Returns `line` with its secret part replaced, and the byte column of the replacement.
+    /// `number` is zero-based.
     pub fn apply(&self, number: usize, line: &str) -> (String, Option<usize>) {
         match self.0.get(&number) {
             Some(column) if *column < line.len() => {
                 let shown = line.get(..*column).unwrap_or_default();
-                (format!("{shown}{STARS}"), Some(*column))
+                (format!("{shown}{REDACTED}"), Some(*column))
             }
             _ => (line.into(), None),
         }
     }
 
-    fn hide(&mut self, number: usize, column: usize) {
+    fn mask_from(&mut self, number: usize, column: usize) {
         let start = self.0.entry(number).or_insert(column);
         *start = column.min(*start);
     }
 
-    /// `NAME=value`: hides behind the sign, or all of the text when there is
-    /// none.
-    fn behind_sign(&mut self, number: usize, line: &str, text_start: usize) {
+    /// Masks the value in `NAME=value`, or the whole text if it has no `=`.
+    fn mask_assignment(&mut self, number: usize, line: &str, text_start: usize) {
         let text = line.get(text_start..).unwrap_or_default();
         match text.find('=') {
-            Some(sign) => self.hide(number, text_start + sign + 1),
+            Some(sign) => self.mask_from(number, text_start + sign + 1),
             None if !text.trim().is_empty() && !text.trim_start().starts_with('#') => {
-                self.hide(number, text_start);
+                self.mask_from(number, text_start);
             }
             None => {}
         }
     }
 
-    /// Hides the data of the Secret whose `kind` stands at line `at`.
-    fn secret(&mut self, lines: &[Line<'_>], at: usize) {
+    /// Masks the data of the Secret whose `kind` is on line `at`.
+    fn mask_secret(&mut self, lines: &[Line<'_>], at: usize) {
         for number in siblings(lines, at, &["data", "stringData"]) {
-            self.below(lines, number);
+            self.mask_value(lines, number);
         }
     }
 
-    /// Hides the value of the key at line `at`: behind it and in the deeper
-    /// lines below it.
-    fn below(&mut self, lines: &[Line<'_>], at: usize) {
+    /// Masks the value of the key on line `at`, including nested lines.
+    fn mask_value(&mut self, lines: &[Line<'_>], at: usize) {
         let Some(top) = lines.get(at) else { return };
         if !top.value().is_empty() {
-            self.hide(at, top.value_start);
+            self.mask_from(at, top.value_start);
         }
         for (number, line) in lines.iter().enumerate().skip(at + 1) {
             if line.is_blank() {
@@ -101,13 +102,13 @@ impl Mask {
                 line.value_start
             };
             if !line.raw.get(start..).unwrap_or_default().trim().is_empty() {
-                self.hide(number, start);
+                self.mask_from(number, start);
             }
         }
     }
 
-    /// Hides the values of the literals of a secretGenerator.
-    fn generator(&mut self, lines: &[Line<'_>], at: usize) {
+    /// Masks the literal values of a secretGenerator.
+    fn mask_generator(&mut self, lines: &[Line<'_>], at: usize) {
         let Some(top) = lines.get(at) else { return };
         for (number, line) in lines.iter().enumerate().skip(at + 1) {
             if line.is_blank() {
@@ -117,22 +118,22 @@ impl Mask {
                 break;
             }
             if line.key.is_empty() || line.raw.contains('=') {
-                self.behind_sign(number, line.raw, line.indent);
+                self.mask_assignment(number, line.raw, line.indent);
             }
         }
     }
 
-    /// Hides the value of a JSON patch into the data of a Secret.
-    fn patch_value(&mut self, lines: &[Line<'_>], at: usize) {
+    /// Masks the value of a JSON patch operation that targets a Secret's data.
+    fn mask_patch_value(&mut self, lines: &[Line<'_>], at: usize) {
         for number in siblings(lines, at, &["value"]) {
-            self.below(lines, number);
+            self.mask_value(lines, number);
         }
     }
 
-    /// Hides what one line alone shows to be secret.
-    fn inline(&mut self, number: usize, line: &Line<'_>) {
+    /// Masks secrets that can be recognised from a single line.
+    fn mask_inline(&mut self, number: usize, line: &Line<'_>) {
         if let Some(start) = line.raw.find("ENC[") {
-            self.hide(number, start);
+            self.mask_from(number, start);
         }
         // Flow style: {kind: Secret, data: {…}}.
         if line.raw.contains("Secret") && line.raw.contains("kind") {
@@ -141,7 +142,7 @@ impl Mask {
                 .filter_map(|key| Some(line.raw.find(key)? + key.len()))
                 .min();
             if let Some(start) = start {
-                self.hide(number, start);
+                self.mask_from(number, start);
             }
         }
     }
@@ -156,18 +157,18 @@ fn is_secret_pointer(pointer: &str) -> bool {
     pointer.starts_with("/data") || pointer.starts_with("/stringData")
 }
 
-/// The lines with these keys in the mapping that line `at` is a key of.
+/// Returns the lines that define one of `keys` in the same mapping as line `at`.
 fn siblings(lines: &[Line<'_>], at: usize, keys: &[&str]) -> Vec<usize> {
     let (above, rest) = lines.split_at(at.min(lines.len()));
-    let Some((own, below)) = rest.split_first() else {
+    let Some((anchor, below)) = rest.split_first() else {
         return Vec::new();
     };
     let ends =
-        |line: &Line<'_>| !line.is_blank() && (line.indent < own.indent || line.is_separator());
-    let starts = |line: &Line<'_>| line.dash_indent < line.indent && line.indent == own.indent;
-    let wanted = |line: &Line<'_>| line.indent == own.indent && keys.contains(&line.key);
+        |line: &Line<'_>| !line.is_blank() && (line.indent < anchor.indent || line.is_separator());
+    let starts = |line: &Line<'_>| line.dash_indent < line.indent && line.indent == anchor.indent;
+    let wanted = |line: &Line<'_>| line.indent == anchor.indent && keys.contains(&line.key);
     let mut found = Vec::new();
-    if !starts(own) {
+    if !starts(anchor) {
         for (number, line) in above
             .iter()
             .enumerate()
@@ -192,21 +193,21 @@ fn siblings(lines: &[Line<'_>], at: usize, keys: &[&str]) -> Vec<usize> {
     found
 }
 
-/// A line as YAML in block style reads it.
+/// A line, interpreted as block-style YAML.
 struct Line<'a> {
     raw: &'a str,
-    /// Where text starts, behind spaces and the dashes of list items.
+    /// The column of the content, after indentation and list dashes.
     indent: usize,
-    /// Where the first dash stands, or else the text.
+    /// The column of the first dash, or of the content if there is none.
     dash_indent: usize,
     /// The key without quotes; empty when there is none.
     key: &'a str,
-    /// Where the value starts.
+    /// The column of the value.
     value_start: usize,
 }
 
 impl<'a> Line<'a> {
-    fn read(raw: &'a str) -> Self {
+    fn parse(raw: &'a str) -> Self {
         let dash_indent = raw.len() - raw.trim_start().len();
         let mut indent = dash_indent;
         while let Some(rest) = raw.get(indent..).and_then(|text| text.strip_prefix("- ")) {
@@ -219,8 +220,8 @@ impl<'a> Line<'a> {
         });
         let (key, value_start) = match colon {
             Some(colon) => {
-                let behind = text.get(colon + 1..).unwrap_or_default();
-                let blank = behind.len() - behind.trim_start().len();
+                let after = text.get(colon + 1..).unwrap_or_default();
+                let blank = after.len() - after.trim_start().len();
                 (
                     text.get(..colon).unwrap_or_default(),
                     indent + colon + 1 + blank,
@@ -268,21 +269,21 @@ mod tests {
     use super::*;
 
     fn masked(name: &str, text: &str) -> String {
-        let mask = Mask::of(name, text);
+        let mask = SecretMask::new(name, text);
         let lines = text.lines().enumerate();
         let lines: Vec<_> = lines.map(|(n, line)| mask.apply(n, line).0).collect();
         lines.join("\n")
     }
 
     #[test]
-    fn the_data_of_secrets_is_hidden() {
+    fn masks_secret_data() {
         let text = "kind: ConfigMap\ndata:\n  a: b\n---\nstringData:\n  user: me\n  key: |\n    line one\n    x: y\nkind: Secret\nmetadata:\n  name: s";
         let expected = "kind: ConfigMap\ndata:\n  a: b\n---\nstringData:\n  user: ********\n  key: ********\n    ********\n    x: ********\nkind: Secret\nmetadata:\n  name: s";
         assert_eq!(masked("a.yaml", text), expected);
     }
 
     #[test]
-    fn patches_inside_block_scalars_count() {
+    fn masks_patches_in_block_scalars() {
         let text = "patches:\n  - patch: |\n      kind: Secret\n      stringData:\n        token: abc\n    target:\n      name: s";
         assert!(masked("kustomization.yaml", text).contains("token: ********"));
         assert!(masked("kustomization.yaml", text).contains("      name: s"));
@@ -291,7 +292,7 @@ mod tests {
     }
 
     #[test]
-    fn generators_environment_files_and_sops_are_hidden() {
+    fn masks_generators_env_files_and_sops() {
         let text = "secretGenerator:\n- name: a\n  literals:\n  - token=abc\nconfigMapGenerator:\n- name: b";
         let shown = masked("kustomization.yaml", text);
         assert!(shown.contains("- token=********"), "{shown}");
@@ -305,7 +306,7 @@ mod tests {
     }
 
     #[test]
-    fn flow_style_and_json_are_hidden() {
+    fn masks_flow_style_and_json() {
         let json = "{\n  \"kind\": \"Secret\",\n  \"data\": {\n    \"a\": \"b\"\n  }\n}";
         assert!(masked("a.json", json).contains("\"a\": ********"));
         let flow = "{kind: Secret, data: {a: b}}";

@@ -1,0 +1,117 @@
+//! Removes Secret values from findings, whose messages quote the source that they point at.
+
+mod mask;
+
+use std::collections::HashMap;
+
+use ecow::EcoString;
+use yaml::{FileId, Sources, Span};
+
+use crate::Finding;
+use mask::REDACTED;
+pub use mask::SecretMask;
+
+/// Minimum length of a redacted value. Shorter strings would match unrelated text.
+const MIN_SECRET_LEN: usize = 4;
+
+/// Replaces the Secret values that the findings quote with asterisks.
+///
+/// A plain variable reference such as `${name}` is kept, because users need it to find the
+/// problem.
+pub fn redact_findings(mut findings: Vec<Finding>, source_map: &Sources) -> Vec<Finding> {
+    let mut masks = HashMap::new();
+    for finding in &mut findings {
+        let spans = finding.details.iter().filter_map(|detail| detail.span);
+        let spans: Vec<Span> = spans.chain(finding.span).collect();
+        for span in spans {
+            let Some(secret_span) = secret_span(span, source_map, &mut masks) else {
+                continue;
+            };
+            for secret in secrets(finding, &secret_span) {
+                redact(finding, &secret);
+            }
+        }
+    }
+    findings
+}
+
+/// Returns the strings to redact, longest first: the text of the span, and any backticked part
+/// of the finding that occurs in the masked part of the span's line.
+fn secrets(finding: &Finding, secret_span: &SecretSpan) -> Vec<String> {
+    let details = finding.details.iter().map(|detail| &detail.message);
+    let messages = details.chain([&finding.message]).chain(&finding.help);
+    let quoted = messages.flat_map(|text| text.split('`').skip(1).step_by(2));
+    let quoted = quoted.chain(finding.key_names());
+    // Long quotations are truncated with an ellipsis.
+    let quoted = quoted.map(|text| text.trim_end_matches('…'));
+    let quoted = quoted.filter(|text| secret_span.line.contains(text));
+    let whole = secret_span.text.trim();
+    let variants = [whole, whole.trim_matches(['"', '\''])];
+    let variants = variants
+        .into_iter()
+        .chain(secret_span.text.lines().map(str::trim));
+    let mut secrets: Vec<String> = variants
+        .chain(quoted)
+        .filter(|text| text.len() >= MIN_SECRET_LEN && !is_variable(text))
+        .map(ToOwned::to_owned)
+        .collect();
+    secrets.sort_by_key(|text| std::cmp::Reverse(text.len()));
+    secrets.dedup();
+    secrets
+}
+
+fn redact(finding: &mut Finding, secret: &str) {
+    let redact = |text: &mut EcoString| {
+        if text.contains(secret) {
+            *text = text.replace(secret, REDACTED);
+        }
+    };
+    redact(&mut finding.message);
+    finding.key.redact(secret, REDACTED);
+    finding.help.iter_mut().for_each(redact);
+    for detail in &mut finding.details {
+        redact(&mut detail.message);
+    }
+    // A redacted edit would write asterisks to the file, so drop it.
+    finding.fix.retain(|fix| !fix.text.contains(secret));
+}
+
+/// A span inside a Secret's value.
+struct SecretSpan {
+    /// The source text of the span.
+    text: String,
+    /// The masked part of the span's first line.
+    line: String,
+}
+
+fn secret_span(
+    span: Span,
+    source_map: &Sources,
+    masks: &mut HashMap<FileId, SecretMask>,
+) -> Option<SecretSpan> {
+    let location = source_map.location(span)?;
+    let file = source_map.get(location.span.file)?;
+    let mask = masks
+        .entry(location.span.file)
+        .or_insert_with(|| SecretMask::new(&file.name, &file.text));
+    let line = (location.line as usize).checked_sub(1)?;
+    let raw = file.line(location.line)?;
+    let (_, hidden) = mask.apply(line, raw);
+    let (hidden, start) = (hidden?, *file.line_starts().get(line)?);
+    if hidden > location.span.start.saturating_sub(start) as usize {
+        return None;
+    }
+    let range = location.span.start as usize..location.span.end as usize;
+    Some(SecretSpan {
+        text: file.text.get(range)?.into(),
+        line: raw.get(hidden..)?.into(),
+    })
+}
+
+/// Returns whether `text` has the form `${name}`.
+fn is_variable(text: &str) -> bool {
+    let name = text
+        .strip_prefix("${")
+        .and_then(|rest| rest.strip_suffix('}'));
+    name.is_some_and(|name| name.chars().all(|c| c.is_ascii_alphanumeric() || c == '_'))
+}
