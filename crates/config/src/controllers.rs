@@ -1,45 +1,43 @@
-//! How Flux's controllers are run.
+//! The `controllers` section.
 
 use schemars::JsonSchema;
 use serde::Deserialize;
 
 use crate::{Duration, Spanned};
 
-/// How Flux's controllers are run where they are not run as a plain install
-/// runs them. What is left out is read from `gotk-components.yaml` or the
-/// FluxInstance, and else is the controllers' own default.
+/// Flags of the Flux controllers. An omitted value is read from `gotk-components.yaml` or the
+/// FluxInstance, and otherwise has the controller's default.
 #[derive(Clone, Debug, Default, PartialEq, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Controllers {
-    /// `--concurrent`: how many objects a controller works on at once.
+    /// `--concurrent`: the number of objects that each controller reconciles in parallel.
     #[serde(default)]
     pub concurrent: Option<Concurrency>,
-    /// `--requeue-dependency`: how long a component waits before it looks again
-    /// at dependencies that were not ready. Default 30s.
+    /// `--requeue-dependency`: the interval at which dependencies that are not ready are
+    /// checked again. Default: `30s`.
     #[serde(default)]
     pub requeue_dependency: Option<Spanned<Duration>>,
-    /// The feature gate `StrictPostBuildSubstitutions`: whether a variable
-    /// without a value fails the component. Left out: what the release of Flux
-    /// does by itself; recent ones are strict.
+    /// The `StrictPostBuildSubstitutions` feature gate: whether an undefined variable fails the
+    /// Kustomization. The default depends on the Flux version; recent versions are strict.
     #[serde(default)]
     pub strict_substitution: Option<Spanned<bool>>,
-    /// Whether a kustomization may name remote bases; false for controllers run
-    /// with `--no-remote-bases=true`. Default true.
+    /// Whether kustomizations may use remote bases. Set it to `false` if the controller runs
+    /// with `--no-remote-bases=true`. Default: `true`.
     #[serde(default)]
     pub remote_bases: Option<Spanned<bool>>,
 }
 
-/// `--concurrent` of each controller. Default 4, for source-controller 2.
+/// The `--concurrent` flag of each controller.
 #[derive(Clone, Debug, Default, PartialEq, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Concurrency {
-    /// kustomize-controller.
+    /// Workers of kustomize-controller. Default: 4.
     #[serde(default)]
     pub kustomize: Option<Spanned<u32>>,
-    /// helm-controller.
+    /// Workers of helm-controller. Default: 4.
     #[serde(default)]
     pub helm: Option<Spanned<u32>>,
-    /// source-controller.
+    /// Workers of source-controller. Default: 2.
     #[serde(default)]
     pub source: Option<Spanned<u32>>,
 }

@@ -1,5 +1,4 @@
-//! From nodes to types: a serde deserializer that knows the place of
-//! everything it hands out.
+//! A serde deserializer for YAML nodes that attaches spans to values and errors.
 
 use serde::de::value::U32Deserializer;
 use serde::de::{
@@ -12,27 +11,26 @@ use yaml::{Entry, Node, Tag};
 use crate::Error;
 use crate::spanned::SPANNED;
 
-/// A newtype of this name gets the text of any scalar, however YAML would type
-/// it: `1.30` stays `1.30`, `off` stays `off`.
+/// Newtype name that requests a scalar's source text regardless of its YAML type, so `1.30`
+/// stays `1.30` and `off` stays `off`.
 pub(crate) const TEXT: &str = "$fluxlint::Text";
 
-/// A tuple of this name gets the items of a sequence, or itself again as the
-/// only one.
+/// Tuple struct name that requests either a sequence or a single value.
 pub(crate) const ONE_OR_MANY: &str = "$fluxlint::OneOrMany";
 
-/// Hands out one node.
+/// The deserializer for one node.
 pub(crate) struct Decoder<'a>(pub &'a Node);
 
-/// What a node is, for messages.
+/// Describes a node for an error message.
 pub(crate) fn describe(node: &Node) -> String {
     let text = node.text().map_or("", |text| text.as_str());
     match node.tag {
-        Tag::Null => "nothing".into(),
+        Tag::Null => "null".into(),
         Tag::Bool => format!("the boolean `{text}`"),
         Tag::Int | Tag::Float => format!("the number `{text}`"),
         _ if node.is_map() => "a mapping".into(),
         _ if node.is_seq() => "a list".into(),
-        _ => format!("the text `{text}`"),
+        _ => format!("the string `{text}`"),
     }
 }
 
@@ -46,11 +44,11 @@ impl<'a> Decoder<'a> {
         if let Some(text) = node.as_str() {
             return Ok(text);
         }
-        let error = mismatch(node, "text");
+        let error = mismatch(node, "a string");
         match node.text() {
-            Some(text) if !node.is_null() => Err(error.with_help(format!(
-                "put it in quotes if it is meant as text: \"{text}\""
-            ))),
+            Some(text) if !node.is_null() => {
+                Err(error.with_help(format!("quote the value to make it a string: \"{text}\"")))
+            }
             _ => Err(error),
         }
     }
@@ -87,7 +85,7 @@ impl<'de> Deserializer<'de> for Decoder<'de> {
     fn deserialize_u32<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
         match self.0.as_i64().map(u32::try_from) {
             Some(Ok(value)) => visitor.visit_u32(value),
-            _ => Err(mismatch(self.0, "a whole number of 0 or more")),
+            _ => Err(mismatch(self.0, "a non-negative integer")),
         }
     }
 
@@ -137,7 +135,7 @@ impl<'de> Deserializer<'de> for Decoder<'de> {
             Some(text) if !self.0.is_null() => visitor
                 .visit_borrowed_str(text)
                 .map_err(|error: Error| error.at(self.0.span)),
-            _ => Err(mismatch(self.0, "text")),
+            _ => Err(mismatch(self.0, "a string")),
         }
     }
 
@@ -148,7 +146,7 @@ impl<'de> Deserializer<'de> for Decoder<'de> {
         visitor: V,
     ) -> Result<V::Value, Error> {
         if name == SPANNED {
-            return visitor.visit_seq(Placed {
+            return visitor.visit_seq(SpannedParts {
                 node: self.0,
                 at: 0,
             });
@@ -248,7 +246,7 @@ impl<'de> SeqAccess<'de> for Items<'de> {
         self.at += 1;
         seed.deserialize(Decoder(item))
             .map(Some)
-            .map_err(|error| error.at(item.span).below(format!("[{index}]")))
+            .map_err(|error| error.at(item.span).under_key(format!("[{index}]")))
     }
 
     fn size_hint(&self) -> Option<usize> {
@@ -260,8 +258,8 @@ impl<'de> SeqAccess<'de> for Items<'de> {
 struct Entries<'a> {
     rest: std::slice::Iter<'a, Entry>,
     current: Option<&'a Entry>,
-    /// The keys of a type: without a value they count as left out. Empty for a
-    /// map of the user's own names, where a key without a value means something.
+    /// The struct's fields, for which a null value counts as omitted. Empty for a map with
+    /// user-defined keys, where null is meaningful.
     fields: &'static [&'static str],
 }
 
@@ -303,18 +301,22 @@ impl<'de> MapAccess<'de> for Entries<'de> {
             return Err(Error::new("a value without a key"));
         };
         let name = entry.key.text().map_or("?", |text| text.as_str());
-        seed.deserialize(Decoder(&entry.value))
-            .map_err(|error| error.at(entry.value.span).at(entry.key.span).below(name))
+        seed.deserialize(Decoder(&entry.value)).map_err(|error| {
+            error
+                .at(entry.value.span)
+                .at(entry.key.span)
+                .under_key(name)
+        })
     }
 }
 
-/// A node taken apart for [`crate::Spanned`]: file, start, end, value.
-struct Placed<'a> {
+/// Presents a node to [`crate::Spanned`] as the sequence (file, start, end, value).
+struct SpannedParts<'a> {
     node: &'a Node,
     at: u8,
 }
 
-impl<'de> SeqAccess<'de> for Placed<'de> {
+impl<'de> SeqAccess<'de> for SpannedParts<'de> {
     type Error = Error;
 
     fn next_element_seed<T: DeserializeSeed<'de>>(
@@ -334,7 +336,7 @@ impl<'de> SeqAccess<'de> for Placed<'de> {
     }
 }
 
-/// The variant of an enum of plain names.
+/// A unit variant of an enum.
 struct Unit<'a>(&'a str);
 
 impl<'de> EnumAccess<'de> for Unit<'de> {

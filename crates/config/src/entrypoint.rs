@@ -1,4 +1,4 @@
-//! Where a cluster's tree starts.
+//! Items of the `entrypoints` list.
 
 use std::borrow::Cow;
 use std::fmt;
@@ -10,23 +10,22 @@ use serde::de::{Deserializer, MapAccess, Visitor};
 
 use crate::{Spanned, Version};
 
-/// The directory a cluster's root Kustomization points at: what
-/// `flux bootstrap` was given as `--path`.
+/// The directory of a cluster's root Kustomization: the `--path` of `flux bootstrap`.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Entrypoint {
-    /// The directory, relative to the repository's root.
+    /// The directory, relative to the repository root.
     pub path: String,
-    /// The Kubernetes release of this cluster, where it is not the common one.
+    /// The Kubernetes version of this cluster. Overrides the top-level `kubeVersion`.
     pub kube_version: Option<Spanned<Version>>,
 }
 
-/// The long form.
+/// The mapping form of an entrypoint.
 #[derive(Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 struct Long {
-    /// The directory, relative to the repository's root.
+    /// The directory, relative to the repository root.
     path: String,
-    /// The Kubernetes release of this cluster, where it is not the common one.
+    /// The Kubernetes version of this cluster. Overrides the top-level `kubeVersion`.
     #[serde(default)]
     kube_version: Option<Spanned<Version>>,
 }
@@ -71,7 +70,7 @@ impl JsonSchema for Entrypoint {
         let mut long = Long::json_schema(generator);
         long.remove("description");
         json_schema!({
-            "description": "A directory, or a directory with its own Kubernetes release.",
+            "description": "A directory path, or a mapping that also sets the cluster's Kubernetes version.",
             "anyOf": [{ "type": "string" }, long]
         })
     }

@@ -1,25 +1,24 @@
-//! Why a configuration was refused.
+//! Configuration errors.
 
 use std::fmt;
 
 use yaml::{Location, Sources, Span};
 
-/// A refused configuration: what is wrong, where, and what to do.
+/// An error in the configuration, with its location and a suggested fix.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Error {
-    /// What is wrong, in a sentence without a final stop.
+    /// The problem, as a sentence without a final period.
     pub message: String,
-    /// What to do, if there is something to say.
+    /// The suggested fix, if any.
     pub help: Option<String>,
-    /// Keys from the top to the place, outermost first: `externals`, `secrets`,
-    /// `[0]`.
+    /// The path to the invalid value, outermost key first: `externals`, `secrets`, `[0]`.
     pub path: Vec<String>,
-    /// The place.
+    /// The span of the invalid key or value.
     pub span: Option<Span>,
 }
 
 impl Error {
-    /// An error without a place yet.
+    /// Creates an error without a location.
     pub fn new(message: impl Into<String>) -> Self {
         Error {
             message: message.into(),
@@ -29,13 +28,13 @@ impl Error {
         }
     }
 
-    /// Adds what to do.
+    /// Adds a suggested fix.
     pub fn with_help(mut self, help: impl Into<String>) -> Self {
         self.help = Some(help.into());
         self
     }
 
-    /// Says the place, unless a more exact one is known.
+    /// Sets the span, unless a more precise one is already set.
     pub(crate) fn at(mut self, span: Span) -> Self {
         if self.span.is_none() && !span.is_none() {
             self.span = Some(span);
@@ -43,18 +42,18 @@ impl Error {
         self
     }
 
-    /// Says which key the error happened below.
-    pub(crate) fn below(mut self, key: impl Into<String>) -> Self {
+    /// Prepends `key` to the error's path.
+    pub(crate) fn under_key(mut self, key: impl Into<String>) -> Self {
         self.path.insert(0, key.into());
         self
     }
 
-    /// The place as people read it.
+    /// Resolves the span to a file, line and column.
     pub fn location(&self, sources: &Sources) -> Option<Location> {
         sources.location(self.span?)
     }
 
-    /// The dotted path of the place: `externals.secrets[0].name`.
+    /// Returns the path in dotted form: `externals.secrets[0].name`.
     pub fn dotted(&self) -> String {
         let mut dotted = String::new();
         for key in &self.path {
@@ -85,41 +84,42 @@ impl serde::de::Error for Error {
     }
 
     fn unknown_field(field: &str, expected: &'static [&'static str]) -> Self {
-        Error::new(format!("unknown key `{field}`")).with_help(choice(field, expected, "keys"))
+        Error::new(format!("unknown key `{field}`")).with_help(suggestion(field, expected, "keys"))
     }
 
     fn unknown_variant(variant: &str, expected: &'static [&'static str]) -> Self {
         Error::new(format!("unknown value `{variant}`"))
-            .with_help(choice(variant, expected, "values"))
+            .with_help(suggestion(variant, expected, "values"))
     }
 
     fn duplicate_field(field: &'static str) -> Self {
-        Error::new(format!("the key `{field}` appears twice")).with_help("keep one of them")
+        Error::new(format!("duplicate key `{field}`"))
+            .with_help("remove or merge one of the entries")
     }
 
     fn missing_field(field: &'static str) -> Self {
-        Error::new(format!("the key `{field}` is missing"))
+        Error::new(format!("missing required key `{field}`"))
     }
 }
 
-/// A sentence with the nearest of the known names, and all of them.
-pub(crate) fn choice(given: &str, known: &[&str], what: &str) -> String {
+/// Returns a help message that lists the known names and suggests the closest one.
+pub(crate) fn suggestion(input: &str, known: &[&str], what: &str) -> String {
     let all = format!("known {what}: {}", known.join(", "));
-    match nearest(given, known.iter().copied()) {
+    match nearest(input, known.iter().copied()) {
         Some(name) => format!("did you mean `{name}`? ({all})"),
         None => all,
     }
 }
 
-/// The known name that looks most like `given`, if one is near enough to be
-/// meant. Case, `-` and `_` do not count.
-pub fn nearest<'a>(given: &str, known: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
-    let plain = |text: &str| text.to_lowercase().replace(['-', '_'], "");
-    let given = plain(given);
+/// Returns the known name most similar to `input`, if any is close enough to be a typo. Ignores
+/// case, `-` and `_`.
+pub fn nearest<'a>(input: &str, known: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
+    let normalize = |text: &str| text.to_lowercase().replace(['-', '_'], "");
+    let input = normalize(input);
     known
         .into_iter()
-        .map(|name| (strsim::jaro_winkler(&given, &plain(name)), name))
-        .filter(|(likeness, _)| *likeness >= 0.8)
+        .map(|name| (strsim::jaro_winkler(&input, &normalize(name)), name))
+        .filter(|(similarity, _)| *similarity >= 0.8)
         .max_by(|a, b| a.0.total_cmp(&b.0))
         .map(|(_, name)| name)
 }

@@ -1,4 +1,4 @@
-//! What exists outside Git.
+//! The `externals` section.
 
 use std::borrow::Cow;
 use std::fmt;
@@ -10,35 +10,32 @@ use serde::de::{Deserializer, MapAccess, SeqAccess, Visitor};
 use crate::values::from_text;
 use crate::{Pattern, Spanned};
 
-/// What exists in the cluster although no file of the repository makes it. All
-/// of it is taken on trust, so the run counts the entries and reports those that
-/// nothing needs.
+/// Resources that exist in the cluster but are not defined in the repository. fluxlint assumes
+/// that they exist, counts them in the summary and reports unused entries.
 #[derive(Clone, Debug, Default, PartialEq, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Externals {
-    /// Namespaces that something outside Git, or an operator at run time,
-    /// creates. `*` stands for any text.
+    /// Namespaces created outside Git, or by an operator at runtime. Supports `*` wildcards.
     #[serde(default)]
     pub namespaces: Vec<Spanned<Pattern>>,
-    /// API groups whose CRDs are installed from outside Git. `*` stands for any
-    /// text.
+    /// API groups whose CRDs are installed outside Git. Supports `*` wildcards.
     #[serde(default)]
     pub crd_groups: Vec<Spanned<Pattern>>,
-    /// Secrets made by hand or by a tool outside Git.
+    /// Secrets created manually or by a tool outside Git.
     #[serde(default)]
     pub secrets: Vec<Spanned<ExternalSecret>>,
-    /// ConfigMaps and Secrets that `postBuild.substituteFrom` reads and that
-    /// come from outside Git.
+    /// ConfigMaps and Secrets that are created outside Git and referenced by
+    /// `postBuild.substituteFrom`.
     #[serde(default)]
     pub substitutions: Vec<Spanned<ExternalSubstitution>>,
-    /// CRDs that a component creates only while it runs.
+    /// CRDs that a component creates at runtime.
     #[serde(default, rename = "runtimeCRDs")]
     #[schemars(rename = "runtimeCRDs")]
     pub runtime_crds: Vec<Spanned<RuntimeCrd>>,
 }
 
 impl Externals {
-    /// How many entries there are.
+    /// Returns the total number of entries.
     pub fn len(&self) -> usize {
         self.namespaces.len()
             + self.crd_groups.len()
@@ -47,26 +44,26 @@ impl Externals {
             + self.runtime_crds.len()
     }
 
-    /// Whether there is none.
+    /// Returns whether there are no entries.
     pub fn is_empty(&self) -> bool {
         self.len() == 0
     }
 }
 
-/// A Secret made outside Git.
+/// A Secret created outside Git.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct ExternalSecret {
-    /// Its namespace.
+    /// The Secret's namespace.
     pub namespace: String,
-    /// Its name.
+    /// The Secret's name.
     pub name: String,
-    /// The keys it is known to hold. Left out: any key.
+    /// The keys that the Secret contains. If omitted, any key is assumed to exist.
     #[serde(default)]
     pub keys: Option<Spanned<Vec<String>>>,
 }
 
-/// Which kind of object variables come from.
+/// The kind of a substitution source.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Deserialize, JsonSchema)]
 pub enum SubstitutionKind {
     /// A ConfigMap.
@@ -85,21 +82,20 @@ impl SubstitutionKind {
     }
 }
 
-/// A substitution source made outside Git.
+/// A `postBuild.substituteFrom` source created outside Git.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct ExternalSubstitution {
     /// ConfigMap or Secret.
     pub kind: SubstitutionKind,
-    /// Its name.
+    /// The object's name.
     pub name: String,
-    /// Its namespace: that of the Kustomizations that read it. Default
+    /// The object's namespace, which is that of the Kustomizations that reference it. Default:
     /// `flux-system`.
     #[serde(default = "flux_system")]
     pub namespace: String,
-    /// The variables it brings: a list of names, or names with values. A
-    /// variable without a value is known to exist, and what contains it is
-    /// not judged.
+    /// The variables that it provides: a list of names, or a mapping of names to values. A
+    /// variable without a value counts as defined, and fields that use it are not validated.
     #[serde(default)]
     pub variables: Variables,
 }
@@ -108,13 +104,13 @@ fn flux_system() -> String {
     "flux-system".into()
 }
 
-/// Variables by name, in written order; `None` where the value is not known.
+/// Variable names and values in source order. An unknown value is `None`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Variables(pub Vec<(Spanned<String>, Option<String>)>);
 
 impl Variables {
-    /// What is known of a variable: `None` when it is not there, `Some(None)`
-    /// when its value is not known.
+    /// Looks up a variable. Returns `None` if it is undefined, and `Some(None)` if its value is
+    /// unknown.
     pub fn get(&self, name: &str) -> Option<Option<&str>> {
         let found = self.0.iter().find(|(known, _)| known.value == name);
         found.map(|(_, value)| value.as_deref())
@@ -177,7 +173,7 @@ impl JsonSchema for Variables {
 
     fn json_schema(_: &mut SchemaGenerator) -> Schema {
         json_schema!({
-            "description": "Names of variables, or names with values.",
+            "description": "A list of variable names, or a mapping of names to values.",
             "anyOf": [
                 { "type": "array", "items": { "type": "string" } },
                 {
@@ -189,7 +185,7 @@ impl JsonSchema for Variables {
     }
 }
 
-/// CRDs that appear only while a component runs.
+/// CRDs that a component creates at runtime.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct RuntimeCrd {

@@ -1,4 +1,4 @@
-//! The whole file.
+//! The top level of the configuration file.
 
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -7,87 +7,87 @@ use yaml::{Node, Sources};
 use crate::decode::Decoder;
 use crate::rules::{is_rule, unknown_rule};
 use crate::{
-    Assertion, Contracts, Controllers, Entrypoint, Error, Externals, Ignore, Images, Inert,
-    RepoSource, Rules, SourceSettings, Spanned, Timing, Version,
+    Assertion, Contracts, Controllers, Entrypoint, Error, Externals, Ignore, Images, RepoSource,
+    Rules, SourceSettings, Spanned, Timing, UnimplementedKey, Version,
 };
 
-/// The name of the file in a repository's root.
+/// The name of the configuration file in the repository root.
 pub const FILE_NAME: &str = ".fluxlint.yaml";
 
-/// `.fluxlint.yaml`: what fluxlint cannot read from the repository itself. All
-/// of it is optional.
+/// Settings that fluxlint cannot infer from the repository. Every key is optional.
 #[derive(Clone, Debug, Default, PartialEq, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Config {
-    /// The directories clusters start from: what `flux bootstrap` was given as
-    /// `--path`. Left out: they are looked for.
+    /// The root directory of each cluster: the `--path` of `flux bootstrap`. Default:
+    /// discovered automatically.
     #[serde(default)]
     pub entrypoints: Vec<Spanned<Entrypoint>>,
-    /// The Kubernetes release of the clusters, which charts may ask for. Left
-    /// out: the newest one fluxlint knows.
+    /// The Kubernetes version of the clusters, which charts can query. Default: the newest
+    /// version that fluxlint supports.
     #[serde(default)]
     pub kube_version: Option<Spanned<Version>>,
-    /// Source objects that deliver this repository, besides the one that
-    /// bootstraps Flux. One, or a list.
+    /// One or more Flux sources that point at this repository, in addition to the bootstrap
+    /// source.
     #[serde(default, deserialize_with = "crate::repo_source::one_or_many")]
     #[schemars(schema_with = "crate::repo_source::one_or_many_schema")]
     pub repo_source: Vec<Spanned<RepoSource>>,
-    /// What exists in the cluster although no file of the repository makes it.
+    /// Resources that exist in the cluster but are not defined in the repository.
     #[serde(default)]
     pub externals: Externals,
-    /// Where the content of other sources is found.
+    /// Cache, overrides and mirrors for remote sources.
     #[serde(default)]
     pub sources: SourceSettings,
-    /// The release of Flux. Left out: read from `gotk-components.yaml` or the
-    /// FluxInstance, else the newest one fluxlint knows.
+    /// The Flux version. Default: read from `gotk-components.yaml` or the FluxInstance,
+    /// otherwise the newest version that fluxlint supports.
     #[serde(default)]
     pub flux_version: Option<Spanned<Version>>,
-    /// How Flux's controllers are run.
+    /// Flags of the Flux controllers.
     #[serde(default)]
     pub controllers: Controllers,
-    /// What each rule's findings count as.
+    /// Severity overrides by rule.
     #[serde(default)]
     pub rules: Rules,
-    /// Rules of your own.
+    /// Custom rules.
     #[serde(default)]
     pub assertions: Vec<Spanned<Assertion>>,
-    /// Contracts of components.
+    /// Sources of component contracts.
     #[serde(default)]
     pub contracts: Contracts,
-    /// Images to look up.
+    /// Images to verify in their registries.
     #[serde(default)]
     pub images: Images,
-    /// Limits and figures of the timing analysis.
+    /// Settings of the timing analysis.
     #[serde(default)]
     pub timing: Timing,
-    /// Findings that are accepted.
+    /// Findings to suppress.
     #[serde(default)]
     pub ignore: Vec<Spanned<Ignore>>,
 }
 
 impl Config {
-    /// Reads the text of a configuration, known to people as `name`. The text
-    /// is added to `sources`, which the spans of the result point into.
+    /// Parses a configuration. The text is added to `sources` under the file name `name`, and
+    /// the spans of the result point into it.
     ///
     /// # Errors
     ///
-    /// The first thing that is wrong: text that is no YAML, more than one
-    /// document, a key that appears twice, an unknown key, a value of the wrong
-    /// type or form.
+    /// Returns the first error: invalid YAML, more than one document, a duplicate or unknown
+    /// key, or a value of the wrong type or format.
     pub fn parse(name: &str, text: &str, sources: &Sources) -> Result<Config, Error> {
         let file = sources.add(name, text);
         let parsed = yaml::parse_with_duplicates(text, file, &yaml::Limits::default())
             .map_err(|error| Error::new(error.cause.as_str()).at(error.span))?;
-        if let Some(twice) = parsed.duplicates.first() {
-            let error = Error::new(format!("the key `{}` appears twice", twice.key));
-            return Err(error.at(twice.again).with_help("keep one of them"));
+        if let Some(duplicate) = parsed.duplicates.first() {
+            let error = Error::new(format!("duplicate key `{}`", duplicate.key));
+            return Err(error
+                .at(duplicate.again)
+                .with_help("remove or merge one of the entries"));
         }
         match parsed.documents.as_slice() {
             [] => Ok(Config::default()),
             [node] => Self::from_node(node),
-            [_, second, ..] => Err(Error::new("there is more than one document")
+            [_, second, ..] => Err(Error::new("the file contains more than one document")
                 .at(second.span)
-                .with_help("a configuration is one document; remove the `---`")),
+                .with_help("remove the `---` separator and merge the documents")),
         }
     }
 
@@ -105,7 +105,7 @@ impl Config {
         Ok(config)
     }
 
-    /// Refuses values that have the right type and no meaning.
+    /// Rejects values that have the right type but are out of range.
     fn check_values(&self) -> Result<(), Error> {
         if let Some(share) = &self.timing.dominant_share
             && !(0.0..=1.0).contains(&share.value)
@@ -113,33 +113,33 @@ impl Config {
             return Err(
                 Error::new(format!("{} is not between 0 and 1", share.value))
                     .at(share.span)
-                    .below("dominantShare")
-                    .below("timing"),
+                    .under_key("dominantShare")
+                    .under_key("timing"),
             );
         }
         Ok(())
     }
 
-    /// Refuses rule names, in `rules` and `ignore`, that are no rule, given
-    /// (id, name) of all rules.
+    /// Checks the rules named in `rules` and `ignore` against `known`, the (ID, name) pairs of
+    /// all rules.
     ///
     /// # Errors
     ///
-    /// The first unknown name, with its place and the nearest known one.
+    /// Returns the first unknown rule, with its location and the closest known name.
     pub fn check_rules(&self, known: &[(&str, &str)]) -> Result<(), Error> {
         self.rules.check(known)?;
         for (index, ignore) in self.ignore.iter().enumerate() {
             let rule = &ignore.rule;
             if !known.iter().any(|(id, name)| is_rule(rule, id, name)) {
-                let error = unknown_rule(rule, known).below("rule");
-                return Err(error.below(format!("[{index}]")).below("ignore"));
+                let error = unknown_rule(rule, known).under_key("rule");
+                return Err(error.under_key(format!("[{index}]")).under_key("ignore"));
             }
         }
         Ok(())
     }
 
-    /// Keys that are set and have no effect yet, in written order.
-    pub fn inert(&self) -> Vec<Inert> {
-        crate::inert::find(self)
+    /// Returns the keys that are set but have no effect yet, in source order.
+    pub fn unimplemented_keys(&self) -> Vec<UnimplementedKey> {
+        crate::unimplemented::find(self)
     }
 }

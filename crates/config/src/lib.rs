@@ -1,11 +1,13 @@
-//! The typed, positioned `.fluxlint.yaml`.
+//! The parser and schema of `.fluxlint.yaml`.
 //!
-//! [`Config::parse`] reads the text. Unknown keys and wrong types are errors
-//! with the place and, where a name is near, a suggestion. Values that findings
-//! point at keep their place ([`Spanned`]). The doc comments of these types are
-//! what users read: [`json_schema`] publishes them to editors, and
-//! `docs/configuration.md` is checked against it.
+//! [`Config::parse`] reads the file. Unknown keys and wrong types are errors, with a location
+//! and a spelling suggestion where one applies. Values that findings point at keep their span
+//! ([`Spanned`]).
+//!
+//! The doc comments of these types are user documentation: [`json_schema`] publishes them to
+//! editors, and the reference in `docs/configuration.md` is generated from that schema.
 
+mod compat;
 mod controllers;
 mod decode;
 mod entrypoint;
@@ -13,7 +15,6 @@ mod error;
 mod externals;
 mod file;
 mod images;
-mod inert;
 mod policy;
 mod reference;
 mod repo_source;
@@ -22,8 +23,11 @@ mod schema;
 mod sources;
 mod spanned;
 mod timing;
+mod unimplemented;
 mod values;
 
+#[allow(deprecated)]
+pub use compat::*;
 pub use controllers::{Concurrency, Controllers};
 pub use entrypoint::Entrypoint;
 pub use error::{Error, nearest};
@@ -32,7 +36,6 @@ pub use externals::{
 };
 pub use file::{Config, FILE_NAME};
 pub use images::{Contracts, Images};
-pub use inert::Inert;
 pub use policy::{Assertion, Ignore, Match};
 pub use reference::markdown;
 pub use repo_source::RepoSource;
@@ -41,4 +44,5 @@ pub use schema::json_schema;
 pub use sources::{Mirror, Override, SourceKind, SourceSettings};
 pub use spanned::Spanned;
 pub use timing::Timing;
+pub use unimplemented::UnimplementedKey;
 pub use values::{Date, Duration, Pattern, Version};

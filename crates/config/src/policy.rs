@@ -1,4 +1,4 @@
-//! The user's own rules, and what they accept.
+//! The `assertions` and `ignore` sections.
 
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -6,32 +6,31 @@ use serde::Deserialize;
 use crate::rules::is_rule;
 use crate::{Date, Level, Pattern, Spanned};
 
-/// A rule of your own: an expression in CEL that must be true for every object
-/// it matches.
+/// A custom rule: a CEL expression that must be true for every matching object.
 #[derive(Clone, Debug, PartialEq, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Assertion {
     /// A short name, shown with its findings.
     pub name: String,
-    /// Which objects it is about. Left out: all.
+    /// The objects to check. Default: all objects.
     #[serde(default, rename = "match")]
     #[schemars(rename = "match")]
     pub matches: Match,
     /// The expression; `object` is the rendered object.
     pub expr: Spanned<String>,
-    /// What to say when it is false.
+    /// The message to report when the expression is false.
     #[serde(default)]
     pub message: Option<String>,
-    /// What its findings count as. Default error.
+    /// The severity of its findings. Default: `error`.
     #[serde(default)]
     pub severity: Option<Level>,
-    /// Whether it is an error that nothing matches. Default false.
+    /// Whether to report an error if no object matches. Default: `false`.
     #[serde(default)]
     pub must_match: bool,
 }
 
-/// Which objects an assertion is about. `*` stands for any text; what is left
-/// out matches any.
+/// Selects the objects that an assertion checks. Fields support `*` wildcards, and an omitted
+/// field matches everything.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Match {
@@ -47,37 +46,37 @@ pub struct Match {
     /// Name.
     #[serde(default)]
     pub name: Option<Pattern>,
-    /// The component that applies it.
+    /// The component that applies the object.
     #[serde(default)]
     pub component: Option<Pattern>,
 }
 
-/// Findings that are accepted. A finding is left out when all that is given
-/// matches; an entry that matches nothing is reported.
+/// Suppresses the findings that match every field that is set. An entry that matches nothing is
+/// reported.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Ignore {
-    /// The rule's id or name.
+    /// The rule's ID or name.
     pub rule: Spanned<String>,
-    /// The component: `namespace/name` of a Kustomization or
-    /// `HelmRelease/namespace/name`. `*` stands for any text.
+    /// The component: `namespace/name` for a Kustomization, or `HelmRelease/namespace/name`.
+    /// Supports `*` wildcards.
     #[serde(default)]
     pub component: Option<Pattern>,
-    /// The object: `Kind/namespace/name`, or `Kind/name` without a namespace.
-    /// `*` stands for any text.
+    /// The object: `Kind/namespace/name`, or `Kind/name` if it has no namespace. Supports `*`
+    /// wildcards.
     #[serde(default)]
     pub object: Option<Pattern>,
-    /// Why it is accepted, for those who read the file later.
+    /// The reason for the suppression, as documentation.
     #[serde(default)]
     pub reason: Option<String>,
-    /// The last day on which the entry holds.
+    /// The last day on which the entry applies.
     #[serde(default)]
     pub until: Option<Date>,
 }
 
 impl Ignore {
-    /// Whether a finding is meant: its rule, the components it is attributed
-    /// to, its object. Dates are not looked at.
+    /// Returns whether the entry matches a finding's rule, components and object. Does not
+    /// check `until`.
     pub fn matches(
         &self,
         id: &str,
@@ -86,14 +85,15 @@ impl Ignore {
         object: Option<&str>,
     ) -> bool {
         let component = |pattern: &Pattern| components.iter().any(|c| pattern.matches(c.as_ref()));
-        let about = |pattern: &Pattern| object.is_some_and(|object| pattern.matches(object));
+        let matches_object =
+            |pattern: &Pattern| object.is_some_and(|object| pattern.matches(object));
         is_rule(&self.rule, id, name)
             && self.component.as_ref().is_none_or(component)
-            && self.object.as_ref().is_none_or(about)
+            && self.object.as_ref().is_none_or(matches_object)
     }
 
-    /// Whether it no longer holds on `today`.
-    pub fn is_over(&self, today: Date) -> bool {
+    /// Returns whether `until` is before `today`.
+    pub fn is_expired(&self, today: Date) -> bool {
         self.until.is_some_and(|until| until < today)
     }
 }

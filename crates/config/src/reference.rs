@@ -1,15 +1,15 @@
-//! The keys as Markdown, made from the schema.
+//! Generates the Markdown key reference from the JSON Schema.
 
 use std::fmt::Write;
 
 use serde_json::Value;
 
-/// A section for each type of the schema: its description and a table of its
-/// keys. `docs/configuration.md` holds this text.
+/// Renders the reference in `docs/configuration.md`: one section per type, with its description
+/// and a table of its keys.
 pub fn markdown() -> String {
     let schema = crate::json_schema();
-    let mut text = without_effect();
-    section(&mut text, "The file", &schema);
+    let mut text = unimplemented_keys();
+    section(&mut text, "Top-level keys", &schema);
     let mut todo = references(&schema);
     let mut done: Vec<String> = Vec::new();
     while !todo.is_empty() {
@@ -26,10 +26,10 @@ pub fn markdown() -> String {
     text
 }
 
-/// The keys that do nothing yet.
-fn without_effect() -> String {
-    let mut text = String::from("Without effect in this version:\n\n");
-    for (key, why, _) in crate::inert::KEYS {
+/// Lists the keys that have no effect yet.
+fn unimplemented_keys() -> String {
+    let mut text = String::from("These keys are accepted but have no effect in this version:\n\n");
+    for (key, why, _) in crate::unimplemented::KEYS {
         let _ = writeln!(text, "* `{key}`: {why}");
     }
     text.push('\n');
@@ -72,10 +72,10 @@ fn section(text: &mut String, name: &str, schema: &Value) {
         .get("properties")
         .and_then(Value::as_object)
     {
-        let _ = writeln!(text, "| key | value | meaning |\n|---|---|---|");
+        let _ = writeln!(text, "| Key | Type | Description |\n|---|---|---|");
         for (key, value) in keys {
-            let must = is_required(long_form(schema), key);
-            let kind = type_of(value) + if must { ", required" } else { "" };
+            let required = is_required(long_form(schema), key);
+            let kind = type_of(value) + if required { ", required" } else { "" };
             let meaning = description(value).unwrap_or_default();
             let _ = writeln!(text, "| `{key}` | {kind} | {meaning} |");
         }
@@ -89,7 +89,7 @@ fn section(text: &mut String, name: &str, schema: &Value) {
     }
 }
 
-/// The alternative that has keys, for a type that may also be written short.
+/// Returns the mapping form of a type that also has a shorthand.
 fn long_form(schema: &Value) -> &Value {
     let forms = schema.get("anyOf").and_then(Value::as_array);
     let long = forms.and_then(|forms| forms.iter().find(|form| form.get("properties").is_some()));
@@ -114,7 +114,7 @@ fn constant(schema: &Value) -> String {
     })
 }
 
-/// What a value looks like, in a few words, with links to the types.
+/// Describes a value's type, with links to named types.
 fn type_of(schema: &Value) -> String {
     if let Some(target) = schema.get("$ref").and_then(Value::as_str) {
         let name = reference_name(target).unwrap_or_default();
@@ -143,9 +143,6 @@ fn simple_type(kind: &str, schema: &Value) -> String {
             let items = schema.get("items").map(type_of).unwrap_or_default();
             format!("list of {items}")
         }
-        "string" => "text".into(),
-        "boolean" => "true or false".into(),
-        "integer" => "whole number".into(),
         "object" => "mapping".into(),
         other => other.into(),
     }

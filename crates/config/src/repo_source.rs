@@ -1,4 +1,4 @@
-//! Which source objects mean this repository.
+//! The `repoSource` key.
 
 use std::borrow::Cow;
 use std::fmt;
@@ -12,10 +12,10 @@ use crate::Spanned;
 use crate::decode::ONE_OR_MANY;
 use crate::values::from_text;
 
-/// A source object that delivers this repository.
+/// A reference to a Flux source that points at this repository.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum RepoSource {
-    /// By name; what is left out matches any.
+    /// By name. An omitted kind or namespace matches any.
     Object {
         /// `GitRepository`, `OCIRepository`, `Bucket` or `ExternalArtifact`.
         kind: Option<String>,
@@ -29,28 +29,31 @@ pub enum RepoSource {
 }
 
 impl RepoSource {
-    /// Whether a source object is meant.
+    /// Returns whether this refers to the given source object.
     pub fn matches(&self, kind: &str, namespace: &str, name: &str, url: Option<&str>) -> bool {
-        let same =
-            |asked: &Option<String>, has: &str| asked.as_deref().is_none_or(|asked| asked == has);
+        let same = |expected: &Option<String>, actual: &str| {
+            expected
+                .as_deref()
+                .is_none_or(|expected| expected == actual)
+        };
         match self {
             RepoSource::Object {
                 kind: k,
                 namespace: ns,
                 name: n,
             } => n == name && same(k, kind) && same(ns, namespace),
-            RepoSource::Url(asked) => url.is_some_and(|url| same_url(asked, url)),
+            RepoSource::Url(expected) => url.is_some_and(|url| same_url(expected, url)),
         }
     }
 }
 
-/// Whether two addresses differ only by a trailing slash or `.git`.
+/// Compares two URLs, ignoring a trailing slash or `.git`.
 fn same_url(a: &str, b: &str) -> bool {
-    let plain = |url: &str| {
+    let normalize = |url: &str| {
         let url = url.trim_end_matches('/');
         url.strip_suffix(".git").unwrap_or(url).to_owned()
     };
-    plain(a) == plain(b)
+    normalize(a) == normalize(b)
 }
 
 impl FromStr for RepoSource {
@@ -67,7 +70,7 @@ impl FromStr for RepoSource {
         let empty = |part: &Option<String>| part.as_deref() == Some("");
         if parts.next().is_some() || name.is_empty() || empty(&namespace) || empty(&kind) {
             return Err(format!(
-                "`{text}` names no source; write a name, namespace/name, kind/namespace/name or its URL"
+                "`{text}` is not a valid source reference; expected a name, namespace/name, kind/namespace/name or a URL"
             ));
         }
         Ok(RepoSource::Object {

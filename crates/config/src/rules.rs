@@ -1,4 +1,4 @@
-//! Severities of rules.
+//! The `rules` section.
 
 use std::borrow::Cow;
 use std::fmt;
@@ -10,26 +10,26 @@ use serde::de::{Deserializer, MapAccess, Visitor};
 use crate::error::nearest;
 use crate::{Error, Spanned};
 
-/// What a rule's findings count as.
+/// The severity of a rule's findings.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Deserialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum Level {
-    /// An error.
+    /// Report as an error.
     Error,
-    /// A warning.
+    /// Report as a warning.
     Warning,
-    /// Worth knowing.
+    /// Report as a note.
     Info,
-    /// Nothing: the rule does not run.
+    /// Disable the rule.
     Off,
 }
 
-/// Levels by rule, in written order. A rule is named by its id or its name.
+/// Severity overrides, keyed by rule ID or name, in source order.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Rules(pub Vec<(Spanned<String>, Spanned<Level>)>);
 
 impl Rules {
-    /// The level set for a rule; the last entry counts.
+    /// Returns the level configured for a rule. The last matching entry wins.
     pub fn level(&self, id: &str, name: &str) -> Option<Level> {
         let mut entries = self.0.iter().rev();
         entries
@@ -37,11 +37,11 @@ impl Rules {
             .map(|(_, level)| level.value)
     }
 
-    /// Refuses names that are no rule, given (id, name) of all rules.
+    /// Rejects rules that are not among the `known` (ID, name) pairs.
     pub(crate) fn check(&self, known: &[(&str, &str)]) -> Result<(), Error> {
         for (rule, _) in &self.0 {
             if !known.iter().any(|(id, name)| is_rule(rule, id, name)) {
-                return Err(unknown_rule(rule, known).below("rules"));
+                return Err(unknown_rule(rule, known).under_key("rules"));
             }
         }
         Ok(())
@@ -53,14 +53,14 @@ pub(crate) fn is_rule(text: &str, id: &str, name: &str) -> bool {
     text.eq_ignore_ascii_case(id) || text == name
 }
 
-/// The error for a name that is no rule.
+/// Builds the error for an unknown rule.
 pub(crate) fn unknown_rule(rule: &Spanned<String>, known: &[(&str, &str)]) -> Error {
     let names = known.iter().flat_map(|(id, name)| [*id, *name]);
     let help = match nearest(rule, names) {
-        Some(name) => format!("did you mean `{name}`? `fluxlint rules` lists them all"),
-        None => "`fluxlint rules` lists them all".into(),
+        Some(name) => format!("did you mean `{name}`? `fluxlint rules` lists all rules"),
+        None => "`fluxlint rules` lists all rules".into(),
     };
-    Error::new(format!("no rule is called `{}`", rule.value))
+    Error::new(format!("unknown rule `{}`", rule.value))
         .with_help(help)
         .at(rule.span)
 }
@@ -97,7 +97,7 @@ impl JsonSchema for Rules {
     fn json_schema(generator: &mut SchemaGenerator) -> Schema {
         let level = generator.subschema_for::<Level>();
         json_schema!({
-            "description": "Levels by the id or the name of a rule.",
+            "description": "A mapping of rule IDs or names to severity levels.",
             "type": "object",
             "additionalProperties": level
         })

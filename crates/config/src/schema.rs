@@ -15,7 +15,7 @@ pub fn json_schema() -> Value {
     schema
 }
 
-/// Line breaks of doc comments mean nothing to readers of a description.
+/// Removes the line breaks that descriptions inherit from doc comments.
 fn join_lines(schema: &mut Value) {
     match schema {
         Value::Object(map) => {

@@ -1,26 +1,26 @@
-//! Where other sources are found without a network.
+//! The `sources` section.
 
 use schemars::JsonSchema;
 use serde::Deserialize;
 
 use crate::Spanned;
 
-/// Where the content of other sources is found.
+/// Cache, overrides and mirrors for remote sources.
 #[derive(Clone, Debug, Default, PartialEq, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct SourceSettings {
-    /// Directory of the download cache. Relative to the repository's root.
+    /// The download cache directory, relative to the repository root.
     #[serde(default)]
     pub cache_dir: Option<Spanned<String>>,
-    /// Directories that stand for single source objects.
+    /// Local directories that replace individual Flux sources.
     #[serde(default)]
     pub overrides: Vec<Spanned<Override>>,
-    /// Directories and addresses that stand for addresses.
+    /// Local directories or alternative URLs that replace remote URLs.
     #[serde(default)]
     pub mirrors: Vec<Spanned<Mirror>>,
 }
 
-/// Kinds of source objects.
+/// The kind of a Flux source.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Deserialize, JsonSchema)]
 pub enum SourceKind {
     /// A GitRepository.
@@ -51,18 +51,18 @@ impl SourceKind {
     }
 }
 
-/// A directory that stands for one source object.
+/// A local directory that replaces one Flux source.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Override {
-    /// Kind of the source object.
+    /// The source's kind.
     pub kind: SourceKind,
-    /// Its name.
+    /// The source's name.
     pub name: String,
-    /// Its namespace. Default `flux-system`.
+    /// The source's namespace. Default: `flux-system`.
     #[serde(default = "flux_system")]
     pub namespace: String,
-    /// The directory with its content. Relative to the repository's root.
+    /// The directory with the source's content, relative to the repository root.
     pub path: String,
 }
 
@@ -70,19 +70,17 @@ fn flux_system() -> String {
     "flux-system".into()
 }
 
-/// A directory or another address that stands for an address, or a directory
-/// that stands for many.
+/// A directory or URL that mirrors one remote URL, or an indexed directory that mirrors many.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Mirror {
-    /// The address, as sources and remote bases write it; addresses below it
-    /// are looked up below the directory. The directory of a Helm repository
-    /// holds its `index.yaml`, or `<chart>-<version>.tgz`, or charts unpacked;
-    /// that of an OCI artifact `<tag>.tgz`. Left out: the directory's
-    /// `index.json` says which file holds which address and reference.
+    /// The URL to replace, as written in sources and remote bases. Paths under it are looked up
+    /// under `path`. For a Helm repository, the directory contains `index.yaml`,
+    /// `<chart>-<version>.tgz` files or unpacked charts; for an OCI artifact, `<tag>.tgz`. If
+    /// omitted, the directory's `index.json` maps URLs and references to files.
     #[serde(default)]
     pub url: Option<String>,
-    /// The directory. Relative to the repository's root. With a `url` it may be
-    /// an address, which is asked instead.
+    /// The directory, relative to the repository root. If `url` is set, this can also be a URL
+    /// to fetch from instead.
     pub path: String,
 }

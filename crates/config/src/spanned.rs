@@ -1,4 +1,4 @@
-//! A value together with the place it is written at.
+//! Values with source locations.
 
 use std::borrow::Cow;
 use std::fmt;
@@ -9,21 +9,21 @@ use schemars::{JsonSchema, Schema, SchemaGenerator};
 use serde::de::{Deserialize, Deserializer, SeqAccess, Visitor};
 use yaml::{FileId, Span};
 
-/// The name [`crate::decode`] answers with (file, start, end, value).
+/// Tuple struct name for which [`crate::decode`] yields (file, start, end, value).
 pub(crate) const SPANNED: &str = "$fluxlint::Spanned";
 
-/// A value and where it is written. Reads as the value.
+/// A value with its span. Dereferences to the value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Spanned<T> {
     /// The value.
     pub value: T,
-    /// Where it is written; [`Span::NONE`] when a program made it.
+    /// The value's span, or [`Span::NONE`] if it does not come from a file.
     pub span: Span,
 }
 
 impl<T> Spanned<T> {
-    /// A value that no file holds.
-    pub fn made(value: T) -> Self {
+    /// Wraps a value that does not come from a file.
+    pub fn detached(value: T) -> Self {
         Spanned {
             value,
             span: Span::NONE,
@@ -65,11 +65,11 @@ impl<'de, T: Deserialize<'de>> Deserialize<'de> for Spanned<T> {
             type Value = Spanned<T>;
 
             fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-                f.write_str("a value with its place")
+                f.write_str("a value with a span")
             }
 
             fn visit_seq<A: SeqAccess<'de>>(self, mut parts: A) -> Result<Self::Value, A::Error> {
-                let short = || serde::de::Error::custom("a value without its place");
+                let short = || serde::de::Error::custom("missing span");
                 let file = parts.next_element()?.ok_or_else(short)?;
                 let start = parts.next_element()?.ok_or_else(short)?;
                 let end = parts.next_element()?.ok_or_else(short)?;

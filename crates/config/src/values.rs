@@ -1,4 +1,4 @@
-//! Values with a form of their own: versions, durations, dates, patterns.
+//! Scalar types: versions, durations, dates and patterns.
 
 use std::fmt;
 use std::str::FromStr;
@@ -8,15 +8,14 @@ use serde::de::{Deserialize, Deserializer, Visitor};
 
 use crate::decode::TEXT;
 
-/// A release of Kubernetes or Flux, `1.33` or `1.33.2`, with or without a
-/// leading `v`.
+/// A Kubernetes or Flux version, such as `1.33` or `1.33.2`, with an optional leading `v`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Version {
-    /// The first number.
+    /// The major version.
     pub major: u32,
-    /// The second number.
+    /// The minor version.
     pub minor: u32,
-    /// The third number, if given.
+    /// The patch version, if specified.
     pub patch: Option<u32>,
 }
 
@@ -24,7 +23,8 @@ impl FromStr for Version {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
-        let wrong = || format!("`{text}` is no version; write it as 1.33 or 1.33.2");
+        let wrong =
+            || format!("`{text}` is not a valid version; use a value such as 1.33 or 1.33.2");
         let mut parts = text.strip_prefix('v').unwrap_or(text).split('.');
         let mut number = || parts.next().map(|part| part.parse().map_err(|_| wrong()));
         let major = number().ok_or_else(wrong)??;
@@ -51,7 +51,7 @@ impl fmt::Display for Version {
     }
 }
 
-/// A length of time as Go writes it: `90s`, `5m`, `1h30m`, `1.5h`.
+/// A duration in Go syntax: `90s`, `5m`, `1h30m`, `1.5h`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Duration {
     /// Nanoseconds.
@@ -62,7 +62,8 @@ impl FromStr for Duration {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
-        let wrong = || format!("`{text}` is no duration; write it as 90s, 5m or 1h30m");
+        let wrong =
+            || format!("`{text}` is not a valid duration; use a value such as 90s, 5m or 1h30m");
         let mut rest = text;
         let mut nanos = 0.0_f64;
         if rest.is_empty() {
@@ -96,7 +97,7 @@ impl FromStr for Duration {
     }
 }
 
-/// A day, `2026-12-31`.
+/// A calendar date, such as `2026-12-31`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Date {
     /// The year.
@@ -108,7 +109,7 @@ pub struct Date {
 }
 
 impl Date {
-    /// The day, in universal time, `seconds` after 1970-01-01.
+    /// Returns the UTC date of a Unix timestamp.
     pub fn from_unix(seconds: u64) -> Self {
         // Days to a civil date, counting years from March so that the leap day
         // comes last.
@@ -137,7 +138,7 @@ impl FromStr for Date {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
-        let wrong = || format!("`{text}` is no date; write it as 2026-12-31");
+        let wrong = || format!("`{text}` is not a valid date; use the format YYYY-MM-DD");
         let mut parts = text.split('-');
         let mut part = |length: usize| {
             let part = parts.next().filter(|part| part.len() == length);
@@ -167,7 +168,7 @@ impl fmt::Display for Date {
     }
 }
 
-/// A name in which `*` stands for any text, slashes included.
+/// A pattern in which `*` matches any sequence of characters, including slashes.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Pattern {
     text: String,
@@ -207,7 +208,7 @@ impl FromStr for Pattern {
 
     fn from_str(text: &str) -> Result<Self, String> {
         if text.is_empty() {
-            return Err("an empty pattern matches nothing; leave the key out".into());
+            return Err("an empty pattern matches nothing; use `*` or remove it".into());
         }
         Ok(Pattern { text: text.into() })
     }
@@ -219,7 +220,7 @@ impl fmt::Display for Pattern {
     }
 }
 
-/// Reads any scalar by its text.
+/// Deserializes a scalar of any YAML type by parsing its source text.
 pub(crate) fn from_text<'de, D, T>(deserializer: D) -> Result<T, D::Error>
 where
     D: Deserializer<'de>,
@@ -231,7 +232,7 @@ where
         type Value = T;
 
         fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-            f.write_str("text")
+            f.write_str("a string")
         }
 
         fn visit_str<E: serde::de::Error>(self, text: &str) -> Result<T, E> {
@@ -242,7 +243,7 @@ where
     deserializer.deserialize_newtype_struct(TEXT, Text(std::marker::PhantomData))
 }
 
-/// Types that are read by [`from_text`], with their schema.
+/// Implements `Deserialize` (through [`from_text`]) and `JsonSchema` for a type.
 macro_rules! text_value {
     ($type:ident, $schema:tt) => {
         impl<'de> Deserialize<'de> for $type {
@@ -264,22 +265,22 @@ macro_rules! text_value {
 }
 
 text_value!(Version, {
-    "description": "A release, `1.33` or `1.33.2`.",
+    "description": "A version, such as `1.33` or `1.33.2`.",
     "type": ["string", "number"],
     "pattern": r"^v?\d+\.\d+(\.\d+)?$"
 });
 text_value!(Duration, {
-    "description": "A length of time: `90s`, `5m`, `1h30m`.",
+    "description": "A duration, such as `90s`, `5m` or `1h30m`.",
     "type": "string",
     "pattern": r"^(\d+(\.\d+)?(ns|us|µs|ms|s|m|h))+$"
 });
 text_value!(Date, {
-    "description": "A day, `2026-12-31`.",
+    "description": "A date, such as `2026-12-31`.",
     "type": "string",
     "format": "date"
 });
 text_value!(Pattern, {
-    "description": "A name in which `*` stands for any text.",
+    "description": "A name in which `*` matches any sequence of characters.",
     "type": "string",
     "minLength": 1
 });
@@ -309,7 +310,7 @@ mod tests {
     }
 
     #[test]
-    fn dates_know_the_calendar() {
+    fn validates_and_converts_dates() {
         let date: Date = "2028-02-29".parse().unwrap();
         assert!(date > "2028-02-28".parse().unwrap());
         assert!("2026-02-29".parse::<Date>().is_err());

@@ -1,23 +1,23 @@
-//! Flux's objects out of a dump of the cluster.
+//! Extracts Flux objects from `kubectl get` output.
 
 use ecow::{EcoString, eco_format};
 use model::{ComponentKey, ComponentKind};
 use yaml::{FileId, Limits, Node};
 
 use crate::Error;
-use crate::form::is_json;
+use crate::format::is_json;
 
-/// What to do about a file that is no dump.
-const COMMAND: &str =
-    "write it with: kubectl get kustomizations,helmreleases -A -o json > state.json";
+/// The help for a file that is not a valid dump.
+const EXPORT_HELP: &str =
+    "export the objects with: kubectl get kustomizations,helmreleases -A -o json > state.json";
 
-/// One component's Flux object as the cluster has it.
+/// A component's live Flux object.
 pub(crate) struct Entry<'a> {
     pub(crate) key: ComponentKey,
     pub(crate) node: &'a Node,
 }
 
-/// The documents of a text of JSON or YAML.
+/// Parses JSON or YAML into documents.
 pub(crate) fn documents(text: &str, file: FileId) -> Result<Vec<Node>, Error> {
     let limits = Limits::default();
     let read = match is_json(text) {
@@ -27,7 +27,7 @@ pub(crate) fn documents(text: &str, file: FileId) -> Result<Vec<Node>, Error> {
     read.map_err(|error| Error::new(eco_format!("{error}"), error.span))
 }
 
-/// Whether documents are Kubernetes objects.
+/// Returns whether the documents contain Kubernetes objects.
 pub(crate) fn is_dump(documents: &[Node]) -> bool {
     documents.iter().any(|document| {
         document.get("kind").is_some_and(Node::is_scalar)
@@ -35,8 +35,8 @@ pub(crate) fn is_dump(documents: &[Node]) -> bool {
     })
 }
 
-/// The components among the objects of a dump: items of lists, and objects that
-/// stand alone. Objects of other kinds are passed over.
+/// Returns the components in a dump, from both lists and top-level objects. Skips objects of
+/// other kinds.
 pub(crate) fn entries<'a>(documents: &'a [Node], file: FileId) -> Result<Vec<Entry<'a>>, Error> {
     let mut found = Vec::new();
     let mut others = 0_usize;
@@ -44,7 +44,7 @@ pub(crate) fn entries<'a>(documents: &'a [Node], file: FileId) -> Result<Vec<Ent
         let items = match document.get("items") {
             Some(items) if items.is_seq() => items.items(),
             Some(items) if !items.is_null() => {
-                return Err(Error::new("`items` is no list", items.span).help(COMMAND));
+                return Err(Error::new("`items` is not a list", items.span).help(EXPORT_HELP));
             }
             Some(_) => &[],
             None => std::slice::from_ref(document),
@@ -57,18 +57,19 @@ pub(crate) fn entries<'a>(documents: &'a [Node], file: FileId) -> Result<Vec<Ent
         }
     }
     if found.is_empty() {
-        let held = match others {
+        let contents = match others {
             0 => "no objects".into(),
+            1 => "1 object of another kind".into(),
             _ => eco_format!("{others} objects of other kinds"),
         };
-        let message = eco_format!("no Kustomization or HelmRelease of Flux here, but {held}");
+        let message = eco_format!("expected Flux Kustomizations or HelmReleases, found {contents}");
         let start = yaml::Span::new(file, 0, 0);
-        return Err(Error::new(message, start).help(COMMAND));
+        return Err(Error::new(message, start).help(EXPORT_HELP));
     }
     Ok(found)
 }
 
-/// The component that an object is; `None` for objects of other kinds.
+/// Returns the object's component key, or `None` if it is not a component.
 fn key(node: &Node) -> Result<Option<ComponentKey>, Error> {
     let text = |path: &[&str]| node.path(path).and_then(Node::text).cloned();
     let api_version = text(&["apiVersion"]).unwrap_or_default();
@@ -83,8 +84,8 @@ fn key(node: &Node) -> Result<Option<ComponentKey>, Error> {
         text(&["metadata", name])
             .filter(|text| !text.is_empty())
             .ok_or_else(|| {
-                let message = eco_format!("an object without `metadata.{name}`");
-                Error::new(message, node.span).help(COMMAND)
+                let message = eco_format!("object is missing `metadata.{name}`");
+                Error::new(message, node.span).help(EXPORT_HELP)
             })
     };
     Ok(Some(ComponentKey {
@@ -94,7 +95,7 @@ fn key(node: &Node) -> Result<Option<ComponentKey>, Error> {
     }))
 }
 
-/// A string below an object.
+/// Returns the non-null scalar at `path`.
 pub(crate) fn text(node: &Node, path: &[&str]) -> Option<EcoString> {
     node.path(path)
         .filter(|node| !node.is_null())

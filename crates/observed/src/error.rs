@@ -1,18 +1,18 @@
-//! Why a file could not be taken.
+//! Errors in input files.
 
 use std::fmt;
 
 use ecow::EcoString;
 use yaml::{Sources, Span};
 
-/// A file that is not what it should be.
+/// An invalid input file.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Error {
-    /// What is wrong, in a sentence.
+    /// The problem, as one sentence.
     pub message: EcoString,
-    /// Where; [`Span::NONE`] when it is about the file as a whole.
+    /// The span of the problem, or [`Span::NONE`] if it concerns the whole file.
     pub span: Span,
-    /// What to do.
+    /// The suggested fix.
     pub help: Option<EcoString>,
 }
 
@@ -30,9 +30,9 @@ impl Error {
         self
     }
 
-    /// `file:line:column` of the place, where there is one.
-    pub fn place(&self, texts: &Sources) -> Option<String> {
-        let at = texts.location(self.span)?;
+    /// Formats the span as `file:line:column`, if there is one.
+    pub fn location(&self, source_map: &Sources) -> Option<String> {
+        let at = source_map.location(self.span)?;
         Some(format!("{}:{}:{}", at.file, at.line, at.column))
     }
 }

@@ -1,4 +1,4 @@
-//! How long components took, from the history in their status.
+//! Reads reconciliation durations from the status of Flux objects.
 
 use model::{ComponentKind, Duration, Measured};
 use yaml::{Node, Sources};
@@ -6,23 +6,24 @@ use yaml::{Node, Sources};
 use crate::dump::Entry;
 use crate::state::{State, state};
 
-/// The status of a reconciliation in `status.history` that went through.
+/// The status of a successful reconciliation in `status.history`.
 const SUCCEEDED: &str = "ReconciliationSucceeded";
 
-/// What the object of a component says about how long it took; `None` when it
-/// says nothing.
-pub(crate) fn measured(entry: &Entry<'_>, texts: &Sources) -> Option<Measured> {
+/// Returns the duration recorded in the object's status, if any.
+pub(crate) fn duration(entry: &Entry<'_>, source_map: &Sources) -> Option<Measured> {
     match entry.key.kind {
-        ComponentKind::Kustomization => of_snapshots(entry.node, texts),
-        ComponentKind::HelmRelease => of_last_action(entry, texts),
+        ComponentKind::Kustomization => from_snapshots(entry.node, source_map),
+        ComponentKind::HelmRelease => from_last_action(entry, source_map),
     }
 }
 
-/// kustomize-controller keeps up to five snapshots (since Flux 2.7), one for
-/// every set of objects and outcome: how long the last reconciliation with them
-/// took, from building to health, and how many there were. The first with new
-/// objects applied them; what came after had nothing to do.
-fn of_snapshots(node: &Node, texts: &Sources) -> Option<Measured> {
+/// Reads a Kustomization's `status.history`.
+///
+/// Since Flux 2.7, kustomize-controller keeps up to five snapshots, one per set of objects and
+/// outcome. Each has a reconciliation count and the duration of the latest one, from build to
+/// health check. Only the first reconciliation of a snapshot applies changes; later ones are
+/// no-ops.
+fn from_snapshots(node: &Node, source_map: &Sources) -> Option<Measured> {
     let snapshots = node.path(&["status", "history"])?.items();
     let first = |snapshot: &&Node| {
         let total = snapshot.get("totalReconciliations");
@@ -32,8 +33,8 @@ fn of_snapshots(node: &Node, texts: &Sources) -> Option<Measured> {
         let all = snapshots.iter();
         all.filter(|s| s.str_at(&["lastReconciledStatus"]) == Some(SUCCEEDED))
     };
-    range(succeeded().filter(first), texts).or_else(|| {
-        let repeated = range(succeeded(), texts)?;
+    range(succeeded().filter(first), source_map).or_else(|| {
+        let repeated = range(succeeded(), source_map)?;
         Some(Measured {
             average: true,
             ..repeated
@@ -41,8 +42,8 @@ fn of_snapshots(node: &Node, texts: &Sources) -> Option<Measured> {
     })
 }
 
-/// The shortest and the longest of some snapshots.
-fn range<'a>(snapshots: impl Iterator<Item = &'a Node>, texts: &Sources) -> Option<Measured> {
+/// Returns the shortest and longest duration among the snapshots.
+fn range<'a>(snapshots: impl Iterator<Item = &'a Node>, source_map: &Sources) -> Option<Measured> {
     let mut found: Option<Measured> = None;
     for snapshot in snapshots {
         let Some(node) = snapshot.get("lastReconciledDuration") else {
@@ -50,11 +51,11 @@ fn range<'a>(snapshots: impl Iterator<Item = &'a Node>, texts: &Sources) -> Opti
         };
         let Some(nanos) = nanos(node) else { continue };
         match &mut found {
-            None => found = Some(Measured::exactly(nanos, origin(node, texts))),
+            None => found = Some(Measured::exactly(nanos, origin(node, source_map))),
             Some(range) => {
                 if nanos > range.most {
                     range.most = nanos;
-                    range.origin = origin(node, texts).into();
+                    range.origin = origin(node, source_map).into();
                 }
                 range.least = range.least.min(nanos);
             }
@@ -63,16 +64,16 @@ fn range<'a>(snapshots: impl Iterator<Item = &'a Node>, texts: &Sources) -> Opti
     found
 }
 
-/// helm-controller keeps how long the last installation or upgrade took, waits
-/// and hooks included. One that failed says how long patience lasted.
-fn of_last_action(entry: &Entry<'_>, texts: &Sources) -> Option<Measured> {
+/// Reads the duration of a HelmRelease's last install or upgrade, including waits and hooks. A
+/// failed action is ignored, because its duration reflects the timeout.
+fn from_last_action(entry: &Entry<'_>, source_map: &Sources) -> Option<Measured> {
     if !matches!(state(entry.node), State::Ready | State::Suspended) {
         return None;
     }
     let node = entry
         .node
         .path(&["status", "lastAttemptedReleaseActionDuration"])?;
-    Some(Measured::exactly(nanos(node)?, origin(node, texts)))
+    Some(Measured::exactly(nanos(node)?, origin(node, source_map)))
 }
 
 fn nanos(node: &Node) -> Option<Duration> {
@@ -80,8 +81,8 @@ fn nanos(node: &Node) -> Option<Duration> {
 }
 
 /// `file:line` of a node.
-pub(crate) fn origin(node: &Node, texts: &Sources) -> String {
-    texts
+pub(crate) fn origin(node: &Node, source_map: &Sources) -> String {
+    source_map
         .location(node.span)
         .map_or_else(String::new, |at| format!("{}:{}", at.file, at.line))
 }

@@ -1,27 +1,29 @@
-//! What a real cluster reported about its components: how long they took, and
-//! how they are.
+//! Reads reconciliation durations and component status exported from a live cluster.
 //!
-//! [`read_durations`] takes any of three forms, told apart by content:
+//! [`read_durations`] detects and accepts three formats:
 //!
-//! * what `kubectl get kustomizations,helmreleases -A -o json` prints (or
+//! * the output of `kubectl get kustomizations,helmreleases -A -o json` (or
 //!   `-o yaml`): the history in each object's status;
 //! * metrics in Prometheus' text format, with `gotk_reconcile_duration_seconds`:
-//!   means, which count reconciliations that had nothing to do;
+//!   mean durations, which include no-op reconciliations;
 //! * a YAML mapping of components to durations.
 //!
-//! [`read_state`] takes the first form for what each component's `Ready`
-//! condition says. Nothing here judges; what is not there is not guessed.
+//! [`read_state`] reads each component's `Ready` condition from the first format. This crate
+//! only parses: it produces no findings and does not infer missing data.
 
+mod compat;
 mod dump;
 mod error;
-mod form;
+mod format;
 mod history;
 mod list;
 mod metrics;
 mod read;
 mod state;
 
+#[allow(deprecated)]
+pub use compat::*;
 pub use error::Error;
-pub use form::Form;
-pub use read::{Reading, read_durations, read_state};
+pub use format::InputFormat;
+pub use read::{DurationSummary, read_durations, read_state};
 pub use state::{ClusterState, ComponentState, State};

@@ -8,7 +8,7 @@ use rustc_hash::FxHashMap;
 use yaml::{FileId, Sources, Span};
 
 use crate::Error;
-use crate::form::METRIC;
+use crate::format::METRIC;
 
 const SECOND: f64 = 1e9;
 
@@ -27,12 +27,12 @@ struct Line<'a> {
     value: f64,
 }
 
-/// The mean of every component. Several series of one (a controller that was
-/// replaced, several replicas) count together.
-pub(crate) fn measured(
+/// Returns the mean duration of each component. Multiple series for one component, from
+/// controller restarts or replicas, are combined.
+pub(crate) fn durations(
     text: &str,
     file: FileId,
-    texts: &Sources,
+    source_map: &Sources,
 ) -> Result<Vec<(ComponentKey, Span, Measured)>, Error> {
     let mut samples: BTreeMap<ComponentKey, Samples> = BTreeMap::new();
     let mut offset = 0;
@@ -52,7 +52,8 @@ pub(crate) fn measured(
         }
     }
     if samples.is_empty() {
-        let message = eco_format!("no `{METRIC}` of a Kustomization or HelmRelease");
+        let message =
+            eco_format!("no `{METRIC}` samples found for any Kustomization or HelmRelease");
         return Err(Error::new(message, Span::new(file, 0, 0)).help(
             "export it from Prometheus, or from the /metrics endpoints of kustomize-controller \
              and helm-controller",
@@ -64,9 +65,9 @@ pub(crate) fn measured(
             let span = samples.span?;
             let mean = samples.seconds / samples.count;
             (samples.count > 0.0 && mean.is_finite() && mean >= 0.0).then(|| {
-                let place = texts.location(span);
-                let origin = place.map(|at| eco_format!("{}:{}", at.file, at.line));
-                // The cast saturates, which is right for absurd lengths.
+                let location = source_map.location(span);
+                let origin = location.map(|at| eco_format!("{}:{}", at.file, at.line));
+                // The cast saturates on overflow.
                 let nanos = (mean * SECOND).round() as u64;
                 let measured = Measured {
                     average: true,
@@ -90,8 +91,8 @@ fn add(samples: &mut Samples, line: &Line<'_>, span: Span) {
     }
 }
 
-/// The component of a series. Where Prometheus scraped the controllers, the
-/// label `namespace` is theirs, and the component's is `exported_namespace`.
+/// Returns the component of a series. After scraping, `namespace` is the controller's namespace
+/// and `exported_namespace` is the component's.
 fn key(labels: &FxHashMap<&str, EcoString>) -> Option<ComponentKey> {
     let label = |name: &str| labels.get(name).filter(|text| !text.is_empty()).cloned();
     let kind = match label("kind")?.as_str() {
@@ -118,7 +119,7 @@ fn parse(line: &str) -> Result<Line<'_>, EcoString> {
     let value = rest.split_whitespace().next().unwrap_or_default();
     let value = value
         .parse()
-        .map_err(|_| eco_format!("`{value}` is no number"))?;
+        .map_err(|_| eco_format!("`{value}` is not a number"))?;
     Ok(Line {
         name,
         labels,
@@ -143,15 +144,16 @@ fn read_labels<'a>(
         let after = after
             .trim_start()
             .strip_prefix('"')
-            .ok_or_else(|| eco_format!("the value of label `{}` has no quotes", name.trim()))?;
-        let (value, after) = read_quoted(after)
-            .ok_or_else(|| eco_format!("the value of label `{}` has no end", name.trim()))?;
+            .ok_or_else(|| eco_format!("the value of label `{}` is not quoted", name.trim()))?;
+        let (value, after) = read_quoted(after).ok_or_else(|| {
+            eco_format!("the value of label `{}` has no closing quote", name.trim())
+        })?;
         labels.insert(name.trim(), value);
         rest = after;
     }
 }
 
-/// A value up to its closing quote, escapes undone, and what follows.
+/// Unescapes a value up to its closing quote, and returns it with the remaining input.
 fn read_quoted(text: &str) -> Option<(EcoString, &str)> {
     let mut value = EcoString::new();
     let mut characters = text.char_indices();

@@ -1,4 +1,4 @@
-//! Files of any form.
+//! Decodes an input file and dispatches on its format.
 
 use std::sync::Arc;
 
@@ -7,109 +7,107 @@ use model::{ComponentKey, Durations};
 use yaml::{FileId, Sources, Span};
 
 use crate::dump::{documents, entries, is_dump};
-use crate::form::{is_metrics, is_table};
-use crate::{ClusterState, Error, Form, history, list, metrics};
+use crate::format::{is_metrics, is_table};
+use crate::{ClusterState, Error, InputFormat, history, list, metrics};
 
-/// Bytes of a file that are taken. A cluster of some thousand components is a
-/// tenth of it.
-const MOST: usize = 128 << 20;
+/// The maximum file size. A dump of a few thousand components is about a tenth of this.
+const MAX_FILE_BYTES: usize = 128 << 20;
 
-/// What one file said about durations.
+/// A summary of the durations read from one file.
 #[derive(Clone, Debug)]
-pub struct Reading {
-    /// Its form.
-    pub form: Form,
-    /// The components it has a duration of, each with the place that says so.
+pub struct DurationSummary {
+    /// The detected format.
+    pub form: InputFormat,
+    /// The components that have a duration, each with the span of its entry.
     pub measured: Vec<(ComponentKey, Span)>,
-    /// Components that it holds without a duration.
+    /// The number of components listed without a duration.
     pub silent: usize,
 }
 
-/// Reads durations from a file's bytes and adds them to `durations`. The text
-/// is kept in `texts` under `name`.
+/// Parses a file and adds its measurements to `durations`. The text is added to `source_map`
+/// under `name`.
 ///
 /// # Errors
 ///
-/// When the file has none of the known forms, a value in it is malformed, or it
-/// is too large.
+/// Fails if the format is not recognised, a value is malformed, or the file is too large.
 pub fn read_durations(
     name: &str,
     bytes: &[u8],
-    texts: &Sources,
+    source_map: &Sources,
     durations: &mut Durations,
-) -> Result<Reading, Error> {
-    let (text, file) = text(name, bytes, texts)?;
+) -> Result<DurationSummary, Error> {
+    let (text, file) = decode(name, bytes, source_map)?;
     if is_metrics(&text) {
-        let found = metrics::measured(&text, file, texts)?;
-        return Ok(taken(Form::Metrics, found, durations));
+        let found = metrics::durations(&text, file, source_map)?;
+        return Ok(record(InputFormat::Metrics, found, durations));
     }
     let documents = documents(&text, file)?;
     if !is_dump(&documents) {
-        let found = list::measured(&documents, file, texts)?;
-        return Ok(taken(Form::List, found, durations));
+        let found = list::durations(&documents, file, source_map)?;
+        return Ok(record(InputFormat::List, found, durations));
     }
     let entries = entries(&documents, file)?;
     let all = entries.len();
     let found = entries
         .into_iter()
         .filter_map(|entry| {
-            let measured = history::measured(&entry, texts)?;
+            let measured = history::duration(&entry, source_map)?;
             Some((entry.key, entry.node.span, measured))
         })
         .collect();
-    let mut reading = taken(Form::Dump, found, durations);
-    reading.silent = all - reading.measured.len();
-    Ok(reading)
+    let mut summary = record(InputFormat::Dump, found, durations);
+    summary.silent = all - summary.measured.len();
+    Ok(summary)
 }
 
-fn taken(
-    form: Form,
+fn record(
+    form: InputFormat,
     found: Vec<(ComponentKey, Span, model::Measured)>,
     durations: &mut Durations,
-) -> Reading {
+) -> DurationSummary {
     let mut measured = Vec::with_capacity(found.len());
-    for (key, span, what) in found {
-        durations.add(key.clone(), what);
+    for (key, span, measurement) in found {
+        durations.add(key.clone(), measurement);
         measured.push((key, span));
     }
-    Reading {
+    DurationSummary {
         form,
         measured,
         silent: 0,
     }
 }
 
-/// Reads how the components of a cluster are from the bytes of a dump.
+/// Reads the status of each component from `kubectl get` output.
 ///
 /// # Errors
 ///
-/// When the file is no dump, or is too large.
-pub fn read_state(name: &str, bytes: &[u8], texts: &Sources) -> Result<ClusterState, Error> {
-    let (text, file) = text(name, bytes, texts)?;
+/// Fails if the file is not a dump of Flux objects, or is too large.
+pub fn read_state(name: &str, bytes: &[u8], source_map: &Sources) -> Result<ClusterState, Error> {
+    let (text, file) = decode(name, bytes, source_map)?;
     let documents = documents(&text, file)?;
     Ok(ClusterState::of(&entries(&documents, file)?))
 }
 
-/// The text of a file, whatever of Unicode's forms its shell wrote.
-fn text(name: &str, bytes: &[u8], texts: &Sources) -> Result<(Arc<str>, FileId), Error> {
-    if bytes.len() > MOST {
+/// Decodes a file and adds it to the source map. Some shells redirect output as UTF-16.
+fn decode(name: &str, bytes: &[u8], source_map: &Sources) -> Result<(Arc<str>, FileId), Error> {
+    if bytes.len() > MAX_FILE_BYTES {
         return Err(too_large(bytes.len()));
     }
     let text = yaml::decode(bytes, FileId::NONE)
         .map_err(|error| Error::new(eco_format!("{error}"), Span::NONE))?;
     let text: Arc<str> = text.into();
-    let file = texts.add(name, text.clone());
+    let file = source_map.add(name, text.clone());
     if is_table(&text) {
         return Err(
-            Error::new("this is the table for people", Span::new(file, 0, 0))
-                .help("have kubectl write JSON: add -o json"),
+            Error::new("cannot read kubectl's table output", Span::new(file, 0, 0))
+                .help("add `-o json` to the kubectl command"),
         );
     }
     Ok((text, file))
 }
 
 fn too_large(bytes: usize) -> Error {
-    let (size, most) = (bytes >> 20, MOST >> 20);
-    let message = eco_format!("{size} MiB is more than the {most} MiB that are taken");
-    Error::new(message, Span::NONE).help("leave out managed fields and objects of other kinds")
+    let (size, limit) = (bytes >> 20, MAX_FILE_BYTES >> 20);
+    let message = eco_format!("the file is {size} MiB, over the limit of {limit} MiB");
+    Error::new(message, Span::NONE).help("remove `managedFields` and objects of other kinds")
 }

@@ -1,4 +1,4 @@
-//! How components are.
+//! The status of components in a live cluster.
 
 use std::collections::BTreeMap;
 
@@ -8,10 +8,10 @@ use yaml::{Node, Span};
 
 use crate::dump::{Entry, text};
 
-/// How a component is, as its Flux object's status says.
+/// A component's state, according to the status of its Flux object.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum State {
-    /// `Ready` is true, for what its spec says now.
+    /// `Ready` is true for the current generation.
     Ready,
     /// `Ready` is false.
     Failing {
@@ -20,24 +20,24 @@ pub enum State {
         /// The condition's message.
         message: EcoString,
     },
-    /// Its controller is at it, has not looked yet, or is deleting it.
+    /// The object is being reconciled or deleted, or has not been reconciled yet.
     Undecided,
-    /// `spec.suspend`: its condition is of the past.
+    /// `spec.suspend` is set, so the conditions may be stale.
     Suspended,
 }
 
 /// One component of a cluster.
 #[derive(Clone, Debug)]
 pub struct ComponentState {
-    /// How it is.
+    /// The component's state.
     pub state: State,
-    /// The revision that was tried last, if any.
+    /// The last attempted revision, if any.
     pub revision: Option<EcoString>,
-    /// Where the file says so.
+    /// The span of the object in the dump.
     pub span: Span,
 }
 
-/// The components of a cluster at one time.
+/// A snapshot of the components in a cluster.
 #[derive(Clone, Debug, Default)]
 pub struct ClusterState {
     by_key: BTreeMap<ComponentKey, ComponentState>,
@@ -58,7 +58,7 @@ impl ClusterState {
         }
     }
 
-    /// How a component is; `None` when the cluster has none of this name.
+    /// Returns a component's state, or `None` if it is not in the cluster.
     pub fn get(&self, key: &ComponentKey) -> Option<&ComponentState> {
         self.by_key.get(key)
     }
@@ -69,11 +69,10 @@ impl ClusterState {
     }
 }
 
-/// How the component of an object is.
+/// Derives the state of a Flux object.
 ///
-/// While a component fails, its controller leaves `observedGeneration` behind
-/// (both controllers set it when they succeed or give up), so only for a true
-/// `Ready` it matters.
+/// Both controllers update `observedGeneration` only when they succeed or give up. It lags
+/// while a component is failing, so it is checked only when `Ready` is true.
 pub(crate) fn state(node: &Node) -> State {
     if node.path(&["spec", "suspend"]).and_then(Node::as_bool) == Some(true) {
         return State::Suspended;
@@ -99,7 +98,7 @@ pub(crate) fn state(node: &Node) -> State {
     }
 }
 
-/// Whether a condition is about an earlier spec.
+/// Returns whether the condition refers to an earlier generation.
 fn is_outdated(node: &Node, condition: &Node) -> bool {
     let number = |node: &Node, path: &[&str]| node.path(path).and_then(Node::as_i64);
     let Some(generation) = number(node, &["metadata", "generation"]) else {

@@ -1,4 +1,4 @@
-//! From a run to its JSON document.
+//! Builds the JSON report of a run.
 
 use lint::{Detail, Evidence, Finding, Fix, Question, Severity};
 use model::{Component, Problem, Spec, State, World};
@@ -6,9 +6,9 @@ use yaml::Sources;
 
 use crate::Run;
 use crate::json::*;
-use crate::order::{Placed, placed};
+use crate::order::{LocatedFinding, locate_sorted};
 
-/// The run as one JSON document, ending in a line break.
+/// Renders the run as a JSON document with a trailing newline.
 pub fn json(run: &Run<'_>) -> String {
     let document = Document::of(run);
     // Serialising plain structs of strings and numbers into memory cannot fail.
@@ -26,52 +26,56 @@ pub fn json_schema() -> serde_json::Value {
 }
 
 impl Document {
-    /// The document of a run.
+    /// Builds the document for a run.
     pub fn of(run: &Run<'_>) -> Document {
-        let texts = &run.repository.texts;
+        let source_map = &run.repository.texts;
         let worlds = run.repository.worlds.iter().zip(&run.judged);
         Document {
             version: run.version.into(),
             schema_version: SCHEMA_VERSION,
             elapsed_ms: u64::try_from(run.elapsed.as_millis()).unwrap_or(u64::MAX),
-            entrypoints: worlds.map(|(w, j)| entrypoint(w, j, texts)).collect(),
+            entrypoints: worlds.map(|(w, j)| entrypoint(w, j, source_map)).collect(),
             notices: (run.notices.iter())
-                .map(|notice| notice_at(&notice.message, notice.span, texts))
+                .map(|notice| notice_at(&notice.message, notice.span, source_map))
                 .collect(),
         }
     }
 }
 
-fn entrypoint(world: &World, judged: &lint::EntrypointResult, texts: &Sources) -> EntrypointResult {
+fn entrypoint(
+    rendered: &World,
+    result: &lint::EntrypointResult,
+    source_map: &Sources,
+) -> EntrypointResult {
     EntrypointResult {
-        entrypoint: directory(&world.entrypoint),
-        kube_release: judged.kube_release.as_ref().map(ToString::to_string),
-        assumptions: (world.assumptions.iter())
-            .map(|assumed| notice_at(&assumed.message, Some(assumed.span), texts))
+        entrypoint: directory(&rendered.entrypoint),
+        kube_release: result.kube_release.as_ref().map(ToString::to_string),
+        assumptions: (rendered.assumptions.iter())
+            .map(|assumed| notice_at(&assumed.message, Some(assumed.span), source_map))
             .collect(),
         externals: ExternalsResult {
-            entries: judged.externals,
-            unused: (judged.unused_externals.iter())
-                .map(|unused| notice_at(&unused.what, Some(unused.span), texts))
+            entries: result.externals,
+            unused: (result.unused_externals.iter())
+                .map(|unused| notice_at(&unused.what, Some(unused.span), source_map))
                 .collect(),
         },
-        findings: (placed(&judged.findings, texts).iter())
-            .map(|placed| finding(placed, texts))
+        findings: (locate_sorted(&result.findings, source_map).iter())
+            .map(|located| finding(located, source_map))
             .collect(),
-        timing: judged.timing.as_ref().map(timing),
-        components: (world.components.iter())
-            .map(|component_| component(component_, world))
+        timing: result.timing.as_ref().map(timing),
+        components: (rendered.components.iter())
+            .map(|component_| component(component_, rendered))
             .collect(),
     }
 }
 
-/// The root directory has no name of its own.
+/// Formats a repository-relative directory, using `.` for the root.
 pub(crate) fn directory(path: &str) -> String {
     if path.is_empty() { "." } else { path }.into()
 }
 
-fn notice_at(message: &str, span: Option<yaml::Span>, texts: &Sources) -> NoticeResult {
-    let location = span.and_then(|span| texts.location(span));
+fn notice_at(message: &str, span: Option<yaml::Span>, source_map: &Sources) -> NoticeResult {
+    let location = span.and_then(|span| source_map.location(span));
     NoticeResult {
         message: message.into(),
         file: location.as_ref().map(|at| at.file.to_string()),
@@ -79,7 +83,7 @@ fn notice_at(message: &str, span: Option<yaml::Span>, texts: &Sources) -> Notice
     }
 }
 
-fn finding(placed: &Placed<'_>, texts: &Sources) -> FindingResult {
+fn finding(located: &LocatedFinding<'_>, source_map: &Sources) -> FindingResult {
     let Finding {
         rule,
         name,
@@ -96,9 +100,9 @@ fn finding(placed: &Placed<'_>, texts: &Sources) -> FindingResult {
         fix,
         external: _,
         key: _,
-    } = placed.finding;
+    } = located.finding;
     let components: Vec<String> = components.iter().map(ToString::to_string).collect();
-    let location = placed.location.as_ref();
+    let location = located.location.as_ref();
     FindingResult {
         rule: (*rule).into(),
         name: (*name).into(),
@@ -113,15 +117,15 @@ fn finding(placed: &Placed<'_>, texts: &Sources) -> FindingResult {
         line: location.map(|at| at.line),
         column: location.map(|at| at.column),
         message: message.to_string(),
-        detail: details.iter().map(|d| detail(d, texts)).collect(),
+        detail: details.iter().map(|d| detail(d, source_map)).collect(),
         help: help.as_ref().map(ToString::to_string),
-        fix: fix.iter().filter_map(|f| fix_of(f, texts)).collect(),
+        fix: fix.iter().filter_map(|f| fix_of(f, source_map)).collect(),
         existing: None,
     }
 }
 
-fn detail(detail: &Detail, texts: &Sources) -> DetailResult {
-    let location = detail.span.and_then(|span| texts.location(span));
+fn detail(detail: &Detail, source_map: &Sources) -> DetailResult {
+    let location = detail.span.and_then(|span| source_map.location(span));
     DetailResult {
         message: detail.message.to_string(),
         file: location.as_ref().map(|at| at.file.to_string()),
@@ -130,8 +134,8 @@ fn detail(detail: &Detail, texts: &Sources) -> DetailResult {
     }
 }
 
-fn fix_of(fix: &Fix, texts: &Sources) -> Option<FixResult> {
-    let location = texts.location(fix.span)?;
+fn fix_of(fix: &Fix, source_map: &Sources) -> Option<FixResult> {
+    let location = source_map.location(fix.span)?;
     Some(FixResult {
         file: location.file.to_string(),
         start: location.span.start,
@@ -164,9 +168,9 @@ pub(crate) fn timing(timing: &link::Timing) -> TimingResult {
     }
 }
 
-fn component(component: &Component, world: &World) -> ComponentResult {
+fn component(component: &Component, rendered: &World) -> ComponentResult {
     let parent = component.parents.first();
-    let parent = parent.and_then(|index| world.components.get(*index));
+    let parent = parent.and_then(|index| rendered.components.get(*index));
     let (path, mode) = match &component.spec {
         Spec::Kustomization(spec) => (Some(spec.path.to_string()), "kustomize"),
         Spec::HelmRelease(_) => (None, "helm"),
@@ -193,7 +197,7 @@ fn component(component: &Component, world: &World) -> ComponentResult {
     }
 }
 
-/// Why Flux will fail to render a component, in a line.
+/// Returns a one-line reason why Flux will fail to render the component.
 fn failure(component: &Component) -> String {
     let cause = component.problems.iter().find_map(|problem| match problem {
         Problem::PathMissing { path, .. } => Some(format!("{path}: no such directory")),
@@ -206,8 +210,12 @@ fn failure(component: &Component) -> String {
         }
         Problem::UnsupportedExpression { message, .. }
         | Problem::SubstitutedTextInvalid { message, .. } => Some(message.to_string()),
-        Problem::InvalidVariableName { name, .. } => Some(format!("`{name}` is no variable name")),
-        Problem::EncryptedWithoutDecryption { object, .. } => Some(format!("{object}: encrypted")),
+        Problem::InvalidVariableName { name, .. } => {
+            Some(format!("`{name}` is not a valid variable name"))
+        }
+        Problem::EncryptedWithoutDecryption { object, .. } => Some(format!(
+            "{object} is encrypted, but `spec.decryption` is not set"
+        )),
         _ => None,
     });
     cause.unwrap_or_else(|| "rendering failed".into())

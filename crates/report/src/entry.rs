@@ -1,5 +1,4 @@
-//! Findings as machine formats tell them: each once, with a place and a
-//! fingerprint.
+//! Deduplicated findings with locations and fingerprints, for the CI formats.
 
 use std::collections::HashMap;
 
@@ -10,16 +9,16 @@ use crate::Run;
 use crate::document::directory;
 use crate::fingerprint::fingerprint;
 use crate::group::{Group, groups};
-use crate::order::placed;
+use crate::order::locate_sorted;
 
-/// One finding and all it holds for.
+/// A deduplicated finding.
 pub(crate) struct Entry<'a> {
     /// The finding, its components and entrypoints.
     pub group: Group<'a>,
-    /// Its place, or else that of its component's Flux object.
+    /// The finding's location, falling back to that of its component's Flux object.
     pub location: Option<Location>,
-    /// Names the finding wherever its lines move to; 64 hexadecimal digits,
-    /// unique within a run.
+    /// An identifier of 64 hexadecimal digits, unique within a run and independent of line
+    /// numbers.
     pub fingerprint: String,
 }
 
@@ -29,8 +28,7 @@ impl<'a> Entry<'a> {
         self.group.first.finding
     }
 
-    /// The file it is in. Formats that cannot do without one get the
-    /// entrypoint's directory.
+    /// Returns the finding's file, or the entrypoint directory for formats that require a path.
     pub fn file(&self) -> String {
         match &self.location {
             Some(location) => location.file.to_string(),
@@ -47,24 +45,24 @@ impl<'a> Entry<'a> {
             .collect()
     }
 
-    /// The entrypoints it holds for.
+    /// Returns the affected entrypoints.
     pub fn entrypoints(&self) -> Vec<String> {
         let names = self.group.entrypoints.iter();
         names.map(|name| directory(name)).collect()
     }
 }
 
-/// All findings of a run, in order, those that are the same told once.
+/// Returns the findings of a run, sorted and deduplicated.
 pub(crate) fn entries<'a>(run: &'a Run<'_>) -> Vec<Entry<'a>> {
-    let texts = &run.repository.texts;
-    let judged = run.judged.iter();
-    let all = judged.flat_map(|judged| placed(&judged.findings, texts));
+    let source_map = &run.repository.texts;
+    let results = run.judged.iter();
+    let all = results.flat_map(|result| locate_sorted(&result.findings, source_map));
     let mut seen: HashMap<String, usize> = HashMap::new();
     groups(all.collect())
         .into_iter()
         .map(|group| {
             let location = group.first.location.clone();
-            let location = location.or_else(|| object_of(run, &group, texts));
+            let location = location.or_else(|| object_of(run, &group, source_map));
             let file = location.as_ref().map(|at| at.file.as_str());
             let print = fingerprint(&group, file, 0);
             let count = seen.entry(print.clone()).or_default();
@@ -82,18 +80,18 @@ pub(crate) fn entries<'a>(run: &'a Run<'_>) -> Vec<Entry<'a>> {
         .collect()
 }
 
-/// Where the Flux object of a finding's component is written.
-fn object_of(run: &Run<'_>, group: &Group<'_>, texts: &Sources) -> Option<Location> {
+/// Returns the location of the Flux object of the finding's primary component.
+fn object_of(run: &Run<'_>, group: &Group<'_>, source_map: &Sources) -> Option<Location> {
     let finding = group.first.finding;
     let key = finding.components.first()?;
     let mut worlds = run.repository.worlds.iter();
-    let world = worlds.find(|world| world.entrypoint == finding.entrypoint)?;
-    let component = world.components.iter().find(|c| c.key == *key)?;
-    texts.location(component.span())
+    let rendered = worlds.find(|rendered| rendered.entrypoint == finding.entrypoint)?;
+    let component = rendered.components.iter().find(|c| c.key == *key)?;
+    source_map.location(component.span())
 }
 
-/// How many findings there are of a severity.
-pub(crate) fn number(entries: &[Entry<'_>], severity: Severity) -> usize {
+/// Counts the findings of a severity.
+pub(crate) fn count_severity(entries: &[Entry<'_>], severity: Severity) -> usize {
     let of = |entry: &&Entry<'_>| entry.finding().severity == severity;
     entries.iter().filter(of).count()
 }

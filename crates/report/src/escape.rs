@@ -1,9 +1,9 @@
-//! Text from a repository, made harmless for the language it is put into.
-//! Control characters are shown, never passed on.
+//! Escapes untrusted repository text for each output format. Control characters are always
+//! replaced.
 
-use crate::wording::clean;
+use crate::format::clean;
 
-/// For XML and HTML, in text and in quoted attributes.
+/// Escapes XML or HTML text, including quoted attribute values.
 pub(crate) fn xml(text: &str) -> String {
     let mut out = String::with_capacity(text.len());
     for character in clean(text).chars() {
@@ -13,7 +13,7 @@ pub(crate) fn xml(text: &str) -> String {
             '>' => out.push_str("&gt;"),
             '"' => out.push_str("&quot;"),
             '\'' => out.push_str("&#39;"),
-            // XML 1.0 has no way to write these two.
+            // XML 1.0 cannot represent these two characters.
             '\u{fffe}' | '\u{ffff}' => out.push('\u{fffd}'),
             c => out.push(c),
         }
@@ -21,13 +21,13 @@ pub(crate) fn xml(text: &str) -> String {
     out
 }
 
-/// Text of several lines for XML and HTML.
+/// Like [`xml`], but preserves line breaks.
 pub(crate) fn xml_lines(text: &str) -> String {
     let lines: Vec<_> = text.lines().map(xml).collect();
     lines.join("\n")
 }
 
-/// A sentence whose names are in backquotes, as HTML.
+/// Converts a message to HTML, with backticked names as `<code>`.
 pub(crate) fn html(text: &str) -> String {
     pieces(text)
         .map(|piece| match piece {
@@ -37,13 +37,13 @@ pub(crate) fn html(text: &str) -> String {
         .collect()
 }
 
-/// The same for HTML that a forge reads: its names are no mentions.
+/// Like [`html`], but also prevents @-mentions on GitHub and GitLab.
 pub(crate) fn html_in_markdown(text: &str) -> String {
     html(text).replace('@', "@<!-- -->")
 }
 
-/// A sentence whose names are in backquotes, as Markdown. Nothing in it can
-/// make a link, a tag, a mention or a table cell of its own.
+/// Converts a message to Markdown, with backticked names as code. The text cannot create links,
+/// tags, mentions or table cells.
 pub(crate) fn markdown(text: &str) -> String {
     pieces(text)
         .map(|piece| match piece {
@@ -53,10 +53,10 @@ pub(crate) fn markdown(text: &str) -> String {
         .collect()
 }
 
-/// A name as Markdown code.
+/// Formats text as inline Markdown code.
 pub(crate) fn code(text: &str) -> String {
     let text = clean(text);
-    // A table would end its cell at a bar, even within code.
+    // A pipe ends a table cell, even inside a code span.
     if text.contains(['`', '|']) || text.is_empty() {
         return format!("<code>{}</code>", markdown_plain(&text));
     }
@@ -70,7 +70,7 @@ fn markdown_plain(text: &str) -> String {
             '&' => out.push_str("&amp;"),
             '<' => out.push_str("&lt;"),
             '>' => out.push_str("&gt;"),
-            // Forges look for mentions and references in what is rendered.
+            // GitHub and GitLab detect mentions in the rendered text.
             '@' => out.push_str("@<!-- -->"),
             '\\' | '`' | '*' | '_' | '{' | '}' | '[' | ']' | '#' | '|' | '~' | '!' | '$' => {
                 out.push('\\');
@@ -79,12 +79,12 @@ fn markdown_plain(text: &str) -> String {
             c => out.push(c),
         }
     }
-    // Addresses are made links without being asked for it.
+    // Prevent autolinking.
     out.replace("://", ":<!-- -->//")
         .replace("www.", "www<!-- -->.")
 }
 
-/// Text of several lines as a Markdown code block.
+/// Formats text as a fenced Markdown code block.
 pub(crate) fn code_block(text: &str) -> String {
     let lines: Vec<_> = text.lines().map(clean).collect();
     let text = lines.join("\n");
@@ -95,19 +95,19 @@ pub(crate) fn code_block(text: &str) -> String {
     format!("{fence}text\n{text}\n{fence}\n")
 }
 
-/// The message of a GitHub workflow command. Line breaks are kept.
+/// Escapes the message of a GitHub workflow command, preserving line breaks.
 pub(crate) fn github_message(text: &str) -> String {
     let lines: Vec<_> = text.lines().map(clean).collect();
     lines.join("\n").replace('%', "%25").replace('\n', "%0A")
 }
 
-/// A property of a GitHub workflow command.
+/// Escapes a property of a GitHub workflow command.
 pub(crate) fn github_property(text: &str) -> String {
     github_message(text).replace(':', "%3A").replace(',', "%2C")
 }
 
-/// A line of a log in which the runner sees no command: one of the older form
-/// may stand anywhere in a line.
+/// Escapes a log line so that the runner cannot interpret it as a command. The legacy `##[`
+/// syntax is recognised anywhere in a line.
 pub(crate) fn github_log(text: &str) -> String {
     let text = clean(text).replace("##[", "## [");
     match text.trim_start().starts_with("::") {
@@ -116,7 +116,7 @@ pub(crate) fn github_log(text: &str) -> String {
     }
 }
 
-/// A path as a URI reference (RFC 3986).
+/// Percent-encodes a path as a URI reference (RFC 3986).
 pub(crate) fn uri(path: &str) -> String {
     let mut out = String::with_capacity(path.len());
     for byte in path.bytes() {
@@ -135,7 +135,7 @@ enum Piece<'a> {
     Code(&'a str),
 }
 
-/// Text in backquotes, and what is between. A last quote without a partner is
+/// Splits a message into plain and backticked pieces. Text after an unmatched backtick is
 /// plain.
 fn pieces(text: &str) -> impl Iterator<Item = Piece<'_>> {
     let parts: Vec<&str> = text.split('`').collect();

@@ -1,4 +1,4 @@
-//! The source lines around a place.
+//! Source excerpts for findings.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -8,43 +8,43 @@ use lint::SecretMask;
 use lint::Severity;
 use yaml::{FileId, Location, SourceFile, Sources};
 
-use crate::wording::clean;
+use crate::format::clean;
 
-/// How far above a place the keys that enclose it are looked for, in lines.
-const REACH: u32 = 12;
+/// The number of lines searched above a location for its enclosing keys.
+const CONTEXT_LINES: u32 = 12;
 
-/// A longer line, of a minified file say, is not shown.
+/// Longer lines, as in minified files, are not shown.
 const LINE_LIMIT: usize = 100_000;
 
-/// Shows source lines, with what is secret masked.
+/// Renders source excerpts with secret values masked.
 pub(crate) struct Excerpts<'a> {
-    texts: &'a Sources,
+    source_map: &'a Sources,
     masks: HashMap<FileId, SecretMask>,
     renderer: Renderer,
 }
 
 impl<'a> Excerpts<'a> {
-    /// Of these texts, drawn by `renderer`.
-    pub fn new(texts: &'a Sources, renderer: Renderer) -> Self {
+    /// Creates an excerpt renderer for the files in `source_map`.
+    pub fn new(source_map: &'a Sources, renderer: Renderer) -> Self {
         Excerpts {
-            texts,
+            source_map,
             masks: HashMap::new(),
             renderer,
         }
     }
 
-    /// The lines around a place, without a final line break.
+    /// Renders the excerpt for a location, without a trailing newline.
     pub fn at(&mut self, location: &Location, severity: Severity) -> Option<String> {
-        let file = self.texts.get(location.span.file)?;
+        let file = self.source_map.get(location.span.file)?;
         let mask = self.masks.entry(location.span.file);
         let mask = mask.or_insert_with(|| SecretMask::new(&file.name, &file.text));
         let text = excerpt(&file, location, mask, severity, &self.renderer);
         Some(text.trim_end_matches('\n').into())
     }
 
-    /// The line of a place alone, and whether something of it is masked.
+    /// Returns the location's line, and whether part of it is masked.
     pub fn line(&mut self, location: &Location) -> Option<(String, bool)> {
-        let file: Arc<SourceFile> = self.texts.get(location.span.file)?;
+        let file: Arc<SourceFile> = self.source_map.get(location.span.file)?;
         let line = file.line(location.line)?;
         if line.len() > LINE_LIMIT {
             return None;
@@ -56,8 +56,7 @@ impl<'a> Excerpts<'a> {
     }
 }
 
-/// The line of a place with the place marked, and the lines of the keys that
-/// enclose it. Ends without a line break.
+/// Renders the annotated line and the lines of its enclosing keys, without a trailing newline.
 fn excerpt(
     file: &SourceFile,
     location: &Location,
@@ -110,7 +109,7 @@ fn level(severity: Severity) -> Level<'static> {
     }
 }
 
-/// The byte range to mark within a shown line; never empty unless the line is.
+/// Returns the byte range to underline. It is empty only at the end of the line.
 fn marked(
     file: &SourceFile,
     location: &Location,
@@ -123,7 +122,7 @@ fn marked(
     let line_start = line_start.unwrap_or(location.span.start);
     let start = location.span.start.saturating_sub(line_start) as usize;
     let end = location.span.end.saturating_sub(line_start) as usize;
-    // A span of several lines is marked on its first.
+    // Underline only the first line of a multi-line span.
     let end = end.min(raw.trim_end().len());
     let (start, end) = match hidden {
         Some(column) if start >= column => (column, line.len()),
@@ -144,12 +143,12 @@ fn marked(
     start..start + next.map_or(0, char::len_utf8)
 }
 
-/// The lines of the keys that enclose a line, outermost first, within reach.
+/// Returns the line numbers of the nearby keys that enclose `target`, outermost first.
 fn enclosing(file: &SourceFile, target: u32) -> Vec<u32> {
     let indent = |line: &str| line.len() - line.trim_start_matches([' ', '-']).len();
     let mut depth = indent(file.line(target).unwrap_or_default());
     let mut lines = Vec::new();
-    let lowest = target.saturating_sub(REACH).max(1);
+    let lowest = target.saturating_sub(CONTEXT_LINES).max(1);
     for number in (lowest..target).rev() {
         let line = file.line(number).unwrap_or_default();
         let text = line.trim();

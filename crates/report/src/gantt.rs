@@ -1,35 +1,34 @@
-//! When each component is under way, drawn.
+//! Renders timing results as an SVG Gantt chart.
 
 use std::fmt::Write;
 
 use link::{Lane, Timing};
 
 use crate::escape::xml;
-use crate::timing::{Timed, limit};
-use crate::wording::{clean, duration};
+use crate::format::{clean, duration};
+use crate::timing::{ScenarioTiming, is_critical, worst_case};
 
-/// Rules for light and dark surroundings.
+/// Styles for the light and dark colour schemes.
 const STYLE: &str = include_str!("gantt.css");
 
 const ROW: usize = 20;
 const CHART: usize = 720;
 const MARGIN: usize = 16;
 /// Width of a character of a label.
-const CHARACTER: usize = 8;
-/// Characters of a name that are shown.
-const NAME: usize = 60;
-/// About how many lines divide the time.
+const CHAR_WIDTH: usize = 8;
+/// The maximum number of characters in a label.
+const MAX_NAME_CHARS: usize = 60;
+/// The approximate number of ticks on the time axis.
 const TICKS: u64 = 8;
 
-/// The entrypoints below each other, as one SVG that needs nothing else: for each
-/// component a bar from its start to its being ready at worst, within it the
-/// best case, and behind it how much later it could be.
-pub fn timing_svg(all: &[Timed<'_>]) -> String {
+/// Renders a self-contained SVG with one chart per entrypoint. Each component has a worst-case
+/// bar from start to ready, a thinner best-case bar, and a line for its slack.
+pub fn timing_svg(all: &[ScenarioTiming<'_>]) -> String {
     let names = all.iter().flat_map(|timed| {
         let lanes = timed.timing.iter().flat_map(|timing| &timing.lanes);
         lanes.map(|lane| label(timed, lane).chars().count())
     });
-    let labels = names.max().unwrap_or(0) * CHARACTER;
+    let labels = names.max().unwrap_or(0) * CHAR_WIDTH;
     let left = MARGIN + labels + MARGIN;
     let mut body = String::new();
     let mut top = MARGIN;
@@ -44,27 +43,27 @@ pub fn timing_svg(all: &[Timed<'_>]) -> String {
     let width = left + CHART + 5 * MARGIN;
     format!(
         "<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 {width} {top}\" width=\"{width}\" \
-         height=\"{top}\" role=\"img\">\n<title>How long it takes</title>\n<style>\n{STYLE}</style>\n\
+         height=\"{top}\" role=\"img\">\n<title>Reconciliation timeline</title>\n<style>\n{STYLE}</style>\n\
          <rect class=\"ground\" width=\"{width}\" height=\"{top}\"/>\n{body}</svg>\n"
     )
 }
 
 struct Chart<'a> {
-    timed: &'a Timed<'a>,
+    timed: &'a ScenarioTiming<'a>,
     left: usize,
     out: &'a mut String,
 }
 
 impl Chart<'_> {
-    /// Draws one entrypoint from `top` on; returns where the next can begin.
+    /// Draws one entrypoint at `top` and returns the y coordinate for the next.
     fn draw(&mut self, top: usize) -> usize {
         let title = self.timed.title();
-        let (limit, lanes) = match &self.timed.timing {
-            Some(timing) => (limit(timing), by_start(timing)),
+        let (worst_case, lanes) = match &self.timed.timing {
+            Some(timing) => (worst_case(timing), by_start(timing)),
             None => ("nothing becomes ready".into(), Vec::new()),
         };
         self.text("title", MARGIN, top + 14, &title);
-        self.text("axis", MARGIN, top + 32, &limit);
+        self.text("axis", MARGIN, top + 32, &worst_case);
         let rows = top + 44;
         let bottom = rows + ROW + lanes.len() * ROW;
         let end = lanes.iter().map(|lane| lane.ready.latest + lane.slack);
@@ -121,7 +120,11 @@ impl Chart<'_> {
         );
         let _ = writeln!(self.out, "<title>{}</title>", xml(&clean(&tip)));
         self.text("name", MARGIN, y + 14, &name);
-        let class = if lane.critical { "critical" } else { "worst" };
+        let class = if is_critical(lane) {
+            "critical"
+        } else {
+            "worst"
+        };
         self.bar(
             class,
             (lane.start.latest, lane.ready.latest),
@@ -146,7 +149,7 @@ impl Chart<'_> {
         self.out.push_str("</g>\n");
     }
 
-    /// A bar, never too thin to be seen.
+    /// Draws a bar that is at least two pixels wide.
     fn bar(&mut self, class: &str, (from, to): (u64, u64), (y, height): (usize, usize), end: u64) {
         let x = self.x(from, end);
         let width = self.x(to, end).saturating_sub(x).max(2);
@@ -157,9 +160,9 @@ impl Chart<'_> {
     }
 }
 
-fn label(timed: &Timed<'_>, lane: &Lane) -> String {
+fn label(timed: &ScenarioTiming<'_>, lane: &Lane) -> String {
     let name = timed.name(lane.component);
-    match name.char_indices().nth(NAME) {
+    match name.char_indices().nth(MAX_NAME_CHARS) {
         Some((end, _)) => format!("{}…", name.get(..end).unwrap_or_default()),
         None => name,
     }
@@ -171,7 +174,7 @@ fn by_start(timing: &Timing) -> Vec<&Lane> {
     lanes
 }
 
-/// A round time between two lines.
+/// Chooses a round interval between ticks.
 fn step(end: u64) -> u64 {
     const SECOND: u64 = 1_000_000_000;
     let least = end / TICKS;

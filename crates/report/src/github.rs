@@ -1,5 +1,4 @@
-//! Findings as GitHub workflow commands: annotations on the lines of a pull
-//! request.
+//! Renders findings as GitHub workflow commands, which annotate pull requests.
 
 use std::fmt::Write;
 
@@ -7,22 +6,21 @@ use lint::Severity;
 use yaml::Sources;
 
 use crate::Run;
-use crate::entry::{Entry, entries, number};
+use crate::entry::{Entry, count_severity, entries};
 use crate::escape::{github_log, github_message, github_property};
-use crate::text::{place, reason, severity_name};
-use crate::wording::{clean, count};
+use crate::format::{clean, count};
+use crate::text::{format_location, format_note, severity_name};
 
-/// How many annotations of one level GitHub takes from a step; it drops the
-/// rest without a word.
-const LIMIT: usize = 10;
+/// GitHub's limit on annotations per level and step. It silently drops the rest.
+const MAX_ANNOTATIONS: usize = 10;
 
-/// The run as workflow commands, errors first. What is beyond GitHub's limit
-/// goes to the log, in a group. Notes are left out unless `verbose`.
+/// Renders the run as workflow commands, errors first. Findings over GitHub's limit are printed
+/// in a log group. Notes are included only if `verbose` is set.
 pub fn github(run: &Run<'_>, verbose: bool) -> String {
-    let texts = &run.repository.texts;
+    let source_map = &run.repository.texts;
     let entries = entries(run);
     let mut out = String::new();
-    let mut beyond: Vec<&Entry<'_>> = Vec::new();
+    let mut overflow: Vec<&Entry<'_>> = Vec::new();
     for severity in [Severity::Error, Severity::Warning, Severity::Info] {
         if severity == Severity::Info && !verbose {
             continue;
@@ -30,32 +28,32 @@ pub fn github(run: &Run<'_>, verbose: bool) -> String {
         let of = entries.iter();
         let of = of.filter(|entry| entry.finding().severity == severity);
         for (at, entry) in of.enumerate() {
-            match at < LIMIT {
-                true => annotation(&mut out, entry, texts),
-                false => beyond.push(entry),
+            match at < MAX_ANNOTATIONS {
+                true => annotation(&mut out, entry, source_map),
+                false => overflow.push(entry),
             }
         }
     }
     for notice in &run.notices {
         let _ = writeln!(out, "note: {}", github_log(&notice.message));
     }
-    if !beyond.is_empty() {
-        let more = count(beyond.len(), "more finding");
-        let _ = writeln!(out, "::group::{more} without an annotation");
-        for entry in beyond {
-            log(&mut out, entry, texts);
+    if !overflow.is_empty() {
+        let more = count(overflow.len(), "more finding");
+        let _ = writeln!(out, "::group::{more} over GitHub's annotation limit");
+        for entry in overflow {
+            log(&mut out, entry, source_map);
         }
         out.push_str("::endgroup::\n");
     }
     let (errors, warnings) = (
-        count(number(&entries, Severity::Error), "error"),
-        count(number(&entries, Severity::Warning), "warning"),
+        count(count_severity(&entries, Severity::Error), "error"),
+        count(count_severity(&entries, Severity::Warning), "warning"),
     );
     let _ = writeln!(out, "fluxlint: {errors}, {warnings}");
     out
 }
 
-fn annotation(out: &mut String, entry: &Entry<'_>, texts: &Sources) {
+fn annotation(out: &mut String, entry: &Entry<'_>, source_map: &Sources) {
     let finding = entry.finding();
     let command = match finding.severity {
         Severity::Error => "error",
@@ -75,10 +73,10 @@ fn annotation(out: &mut String, entry: &Entry<'_>, texts: &Sources) {
     }
     let mut message = clean(&finding.message).into_owned();
     for detail in &finding.details {
-        let _ = write!(message, "\n- {}", reason(detail, texts));
+        let _ = write!(message, "\n- {}", format_note(detail, source_map));
     }
     if let Some(help) = &finding.help {
-        let _ = write!(message, "\nWhat to do: {}", clean(help));
+        let _ = write!(message, "\nHelp: {}", clean(help));
     }
     let _ = writeln!(
         out,
@@ -88,7 +86,7 @@ fn annotation(out: &mut String, entry: &Entry<'_>, texts: &Sources) {
     );
 }
 
-fn log(out: &mut String, entry: &Entry<'_>, texts: &Sources) {
+fn log(out: &mut String, entry: &Entry<'_>, source_map: &Sources) {
     let finding = entry.finding();
     let severity = severity_name(finding.severity);
     let line = format!(
@@ -97,10 +95,10 @@ fn log(out: &mut String, entry: &Entry<'_>, texts: &Sources) {
     );
     let _ = writeln!(out, "{}", github_log(&line));
     if let Some(location) = &entry.location {
-        let _ = writeln!(out, "  --> {}", github_log(&place(location)));
+        let _ = writeln!(out, "  --> {}", github_log(&format_location(location)));
     }
     for detail in &finding.details {
-        let _ = writeln!(out, "  - {}", github_log(&reason(detail, texts)));
+        let _ = writeln!(out, "  - {}", github_log(&format_note(detail, source_map)));
     }
     if let Some(help) = &finding.help {
         let _ = writeln!(out, "  help: {}", github_log(help));

@@ -5,11 +5,10 @@ use serde_json::{Value, json};
 
 use crate::Run;
 use crate::entry::{Entry, entries};
-use crate::wording::clean;
+use crate::format::clean;
 
-/// The run as a Code Quality report, ending in a line break. Fingerprints do
-/// not depend on line numbers, so that a merge request shows what it adds and
-/// not what it moves.
+/// Renders the run as a Code Quality report with a trailing newline. Fingerprints do not depend
+/// on line numbers, so a merge request does not show moved findings as new.
 pub fn gitlab(run: &Run<'_>) -> String {
     let issues: Vec<Value> = entries(run).iter().map(issue).collect();
     // A value of strings and numbers always serialises.
@@ -20,10 +19,10 @@ pub fn gitlab(run: &Run<'_>) -> String {
 
 fn issue(entry: &Entry<'_>) -> Value {
     let finding = entry.finding();
-    // The widget shows the description and nothing else.
+    // The merge request widget shows only the description.
     let mut description = format!("{}: {}", finding.name, clean(&finding.message));
     if let Some(help) = &finding.help {
-        description.push_str(". What to do: ");
+        description.push_str(". Help: ");
         description.push_str(&clean(help));
     }
     let line = entry.location.as_ref().map_or(1, |at| at.line);

@@ -1,5 +1,4 @@
-//! The same finding met several times is told once, and findings that differ
-//! only in who they are about are told together.
+//! Merges duplicate findings, and groups findings that differ only in their subject.
 
 use std::collections::HashMap;
 
@@ -7,68 +6,68 @@ use ecow::EcoString;
 use lint::{Finding, Severity};
 use model::ComponentKey;
 
-use crate::order::{Placed, compare};
+use crate::order::{LocatedFinding, compare};
 
-/// One finding, and all it holds for: other entrypoints, other components.
+/// A finding merged with its duplicates from other entrypoints and components.
 pub(crate) struct Group<'a> {
-    /// The first of them.
-    pub first: Placed<'a>,
-    /// All components, the primary one of the first finding first.
+    /// The first occurrence.
+    pub first: LocatedFinding<'a>,
+    /// All affected components, starting with the first occurrence's primary component.
     pub components: Vec<&'a ComponentKey>,
     /// All entrypoints, in order.
     pub entrypoints: Vec<&'a EcoString>,
 }
 
-/// Findings alike: they say the same of several places.
-pub(crate) struct Family<'a> {
-    /// The first, told in full.
+/// Findings that report the same problem at different locations.
+pub(crate) struct SimilarFindings<'a> {
+    /// The first finding, which is printed in full.
     pub first: Group<'a>,
     /// The others, in order.
     pub others: Vec<Group<'a>>,
 }
 
-impl Family<'_> {
-    /// How many findings there are.
+impl SimilarFindings<'_> {
+    /// Returns the number of findings.
     pub fn len(&self) -> usize {
         1 + self.others.len()
     }
 }
 
-/// Families of findings, in order.
-pub(crate) fn families(findings: Vec<Placed<'_>>) -> Vec<Family<'_>> {
-    let mut families: Vec<Family<'_>> = Vec::new();
-    let mut by_likeness: HashMap<Likeness<'_>, usize> = HashMap::new();
+/// Sorts and deduplicates findings, then groups similar ones.
+pub(crate) fn similar_groups(findings: Vec<LocatedFinding<'_>>) -> Vec<SimilarFindings<'_>> {
+    let mut similar_groups: Vec<SimilarFindings<'_>> = Vec::new();
+    let mut by_key: HashMap<SimilarityKey<'_>, usize> = HashMap::new();
     for group in groups(findings) {
-        let likeness = Likeness::of(group.first.finding);
-        let at = *by_likeness.entry(likeness).or_insert(families.len());
-        match families.get_mut(at) {
-            Some(family) => family.others.push(group),
-            None => families.push(Family {
+        let key = SimilarityKey::of(group.first.finding);
+        let at = *by_key.entry(key).or_insert(similar_groups.len());
+        match similar_groups.get_mut(at) {
+            Some(similar) => similar.others.push(group),
+            None => similar_groups.push(SimilarFindings {
                 first: group,
                 others: Vec::new(),
             }),
         }
     }
-    families
+    similar_groups
 }
 
-/// Groups findings of the same rule, place and message, in order.
-pub(crate) fn groups(mut findings: Vec<Placed<'_>>) -> Vec<Group<'_>> {
+/// Sorts findings and merges those with the same rule, severity, location and message.
+pub(crate) fn groups(mut findings: Vec<LocatedFinding<'_>>) -> Vec<Group<'_>> {
     findings.sort_by(compare);
     let mut groups: Vec<Group<'_>> = Vec::new();
-    let mut by_content: HashMap<Content<'_>, usize> = HashMap::new();
-    for placed in findings {
-        let content = Content::of(&placed);
+    let mut by_content: HashMap<DuplicateKey<'_>, usize> = HashMap::new();
+    for located in findings {
+        let content = DuplicateKey::of(&located);
         let at = *by_content.entry(content).or_insert(groups.len());
         if at == groups.len() {
             groups.push(Group {
-                first: placed.clone(),
+                first: located.clone(),
                 components: Vec::new(),
                 entrypoints: Vec::new(),
             });
         }
         if let Some(group) = groups.get_mut(at) {
-            let finding = placed.finding;
+            let finding = located.finding;
             add(&mut group.components, finding.components.iter());
             add(&mut group.entrypoints, [&finding.entrypoint].into_iter());
         }
@@ -84,59 +83,59 @@ fn add<'a, T: PartialEq>(list: &mut Vec<&'a T>, items: impl Iterator<Item = &'a 
     }
 }
 
-/// What makes findings the same.
+/// The key by which duplicate findings are merged.
 #[derive(PartialEq, Eq, Hash)]
-struct Content<'a> {
+struct DuplicateKey<'a> {
     rule: &'a str,
     severity: Severity,
-    place: Option<(EcoString, u32, u32)>,
+    position: Option<(EcoString, u32, u32)>,
     message: &'a str,
-    /// Findings without a place are told apart by component and object.
-    about: Option<String>,
+    /// The component and object, which distinguish findings without a location.
+    subject: Option<String>,
 }
 
-impl<'a> Content<'a> {
-    fn of(placed: &Placed<'a>) -> Self {
-        let finding = placed.finding;
-        let location = placed.location.as_ref();
-        let place = location.map(|at| (at.file.clone(), at.line, at.column));
-        let about = place.is_none().then(|| {
+impl<'a> DuplicateKey<'a> {
+    fn of(located: &LocatedFinding<'a>) -> Self {
+        let finding = located.finding;
+        let location = located.location.as_ref();
+        let position = location.map(|at| (at.file.clone(), at.line, at.column));
+        let subject = position.is_none().then(|| {
             let component = finding.components.first();
             let component = component.map(ToString::to_string).unwrap_or_default();
             let object = finding.object.as_ref().map(ToString::to_string);
             format!("{component} {}", object.unwrap_or_default())
         });
-        Content {
+        DuplicateKey {
             rule: finding.rule,
             severity: finding.severity,
-            place,
+            position,
             message: &finding.message,
-            about,
+            subject,
         }
     }
 }
 
-/// What makes findings alike: the rule, and the message with the names of
-/// component and object left out.
+/// The key by which similar findings are grouped. The message omits the component and object
+/// names.
 #[derive(PartialEq, Eq, Hash)]
-struct Likeness<'a> {
+struct SimilarityKey<'a> {
     rule: &'a str,
     severity: Severity,
     message: String,
 }
 
-impl<'a> Likeness<'a> {
+impl<'a> SimilarityKey<'a> {
     fn of(finding: &'a Finding) -> Self {
         let mut message = finding.message.to_string();
-        let mut leave_out = |name: String| message = message.replace(&format!("`{name}`"), "`*`");
+        let mut erase = |name: String| message = message.replace(&format!("`{name}`"), "`*`");
         if let Some(component) = finding.components.first() {
-            leave_out(component.to_string());
+            erase(component.to_string());
         }
         if let Some(object) = &finding.object {
-            leave_out(format!("{}/{}", object.namespace, object.name));
-            leave_out(object.name.to_string());
+            erase(format!("{}/{}", object.namespace, object.name));
+            erase(object.name.to_string());
         }
-        Likeness {
+        SimilarityKey {
             rule: finding.rule,
             severity: finding.severity,
             message,

@@ -1,4 +1,4 @@
-//! Findings as one page without scripts or outside parts.
+//! Renders findings as a self-contained HTML page without scripts.
 
 use std::fmt::Write;
 
@@ -6,18 +6,18 @@ use lint::Severity;
 
 use crate::document::directory;
 use crate::escape::{html as escape, xml, xml_lines};
-use crate::story::{self, Story};
+use crate::format::count;
+use crate::section::{self, Section};
 use crate::summary::{bootstrap, components};
 use crate::text::severity_name;
-use crate::wording::count;
 use crate::{EntrypointResult, Run};
 
 const STYLE: &str = include_str!("html.css");
 
-/// The run as an HTML page. Errors and warnings are open, notes are folded.
+/// Renders the run as an HTML page. Errors and warnings are expanded, and notes are collapsed.
 pub fn html(run: &Run<'_>) -> String {
-    let stories = Story::all(run);
-    let of = |severity| story::count_of(&stories, severity);
+    let sections = Section::all(run);
+    let of = |severity| section::count_of(&sections, severity);
     let mut out = String::new();
     let totals = format!(
         "{}, {}, {}",
@@ -36,13 +36,13 @@ pub fn html(run: &Run<'_>) -> String {
     for notice in &run.notices {
         let _ = writeln!(out, "<p class=\"notice\">{}</p>", escape(&notice.message));
     }
-    let known: usize = run.judged.iter().map(|judged| judged.left_out).sum();
-    if known > 0 {
-        let known = count(known, "finding");
-        let _ = writeln!(out, "<p>{known} left out by the baseline</p>");
+    let suppressed: usize = run.judged.iter().map(|result| result.left_out).sum();
+    if suppressed > 0 {
+        let suppressed = count(suppressed, "finding");
+        let _ = writeln!(out, "<p>{suppressed} suppressed by the baseline</p>");
     }
-    for story in &stories {
-        told(&mut out, story);
+    for section in &sections {
+        render_section(&mut out, section);
     }
     let _ = write!(
         out,
@@ -59,61 +59,61 @@ fn entrypoints(out: &mut String, run: &Run<'_>) {
         "<table>\n<thead><tr><th>entrypoint</th><th>errors</th><th>warnings</th>\
          <th>rendered</th><th>bootstrap</th></tr></thead>\n<tbody>\n",
     );
-    for (world, judged) in run.repository.worlds.iter().zip(&run.judged) {
-        let timing = bootstrap(judged).unwrap_or_default();
+    for (rendered, result) in run.repository.worlds.iter().zip(&run.judged) {
+        let timing = bootstrap(result).unwrap_or_default();
         let _ = writeln!(
             out,
             "<tr><td><code>{}</code></td><td>{}</td><td>{}</td><td>{}</td><td>{}</td></tr>",
-            xml(&directory(&world.entrypoint)),
-            number(judged, Severity::Error),
-            number(judged, Severity::Warning),
-            xml(&components(&world.components)),
+            xml(&directory(&rendered.entrypoint)),
+            number(result, Severity::Error),
+            number(result, Severity::Warning),
+            xml(&components(&rendered.components)),
             xml(timing.strip_prefix("bootstrap: ").unwrap_or(&timing)),
         );
     }
     out.push_str("</tbody>\n</table>\n");
 }
 
-fn number(judged: &EntrypointResult, severity: Severity) -> usize {
-    let findings = judged.findings.iter();
+fn number(result: &EntrypointResult, severity: Severity) -> usize {
+    let findings = result.findings.iter();
     findings.filter(|f| f.severity == severity).count()
 }
 
-fn told(out: &mut String, story: &Story) {
-    let severity = severity_name(story.severity);
-    let open = match story.severity {
+fn render_section(out: &mut String, section: &Section) {
+    let severity = severity_name(section.severity);
+    let open = match section.severity {
         Severity::Info => "",
         _ => " open",
     };
-    let number = match story.len() {
+    let number = match section.len() {
         1 => String::new(),
         number => format!(" ({number} ×)"),
     };
     let _ = writeln!(
         out,
         "<details class=\"{severity}\"{open}>\n<summary><b>{severity} {} {}</b>{number}: {}</summary>",
-        story.rule,
-        story.name,
-        escape(&story.message)
+        section.rule,
+        section.name,
+        escape(&section.message)
     );
-    if let Some(excerpt) = &story.excerpt {
+    if let Some(excerpt) = &section.excerpt {
         let _ = writeln!(out, "<pre>{}</pre>", xml_lines(excerpt));
     }
     out.push_str("<ul>\n");
-    for (label, names) in &story.about {
+    for (label, names) in &section.subjects {
         let names: Vec<String> = names
             .iter()
             .map(|name| format!("<code>{}</code>", xml(name)))
             .collect();
         let _ = writeln!(out, "<li>{label}: {}</li>", names.join(", "));
     }
-    for reason in &story.reasons {
+    for reason in &section.notes {
         let _ = writeln!(out, "<li>{}</li>", escape(reason));
     }
-    if let Some(help) = &story.help {
+    if let Some(help) = &section.help {
         let _ = writeln!(out, "<li class=\"help\">{}</li>", escape(help));
     }
-    for other in &story.others {
+    for other in &section.others {
         let _ = writeln!(out, "<li>also: {}</li>", escape(other));
     }
     out.push_str("</ul>\n</details>\n");

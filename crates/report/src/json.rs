@@ -1,9 +1,9 @@
-//! The types of `check --format json`. Keys are an interface: they are only ever added.
+//! The types of `check --format json`. Keys are a stable interface: never rename or remove one.
 
 use schemars::JsonSchema;
 use serde::Serialize;
 
-/// Goes up when a key changes its meaning; added keys do not count.
+/// Incremented when a key changes its meaning, but not when one is added.
 pub const SCHEMA_VERSION: u32 = 1;
 
 /// The result of one run of `check`.
@@ -14,11 +14,11 @@ pub struct Document {
     pub version: String,
     /// The version of this format.
     pub schema_version: u32,
-    /// How long the run took, in milliseconds.
+    /// The duration of the run, in milliseconds.
     pub elapsed_ms: u64,
-    /// One item an entrypoint, in the order they were asked for.
+    /// One result per entrypoint, in the requested order.
     pub entrypoints: Vec<EntrypointResult>,
-    /// What the run says about itself: settings without effect, say.
+    /// Messages about the run itself, such as settings that have no effect.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub notices: Vec<NoticeResult>,
 }
@@ -27,41 +27,41 @@ pub struct Document {
 #[derive(Clone, Debug, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct EntrypointResult {
-    /// Its directory, relative to the repository's root; `.` for the root.
+    /// The directory, relative to the repository root; `.` for the root.
     pub entrypoint: String,
-    /// The Kubernetes release it was judged for.
+    /// The Kubernetes release that it was checked against.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub kube_release: Option<String>,
-    /// What was taken as given and stands in no file: how the entrypoint is
-    /// bootstrapped, which releases it was judged for.
+    /// Assumptions that fluxlint made, such as the bootstrap method and the Kubernetes and Flux
+    /// versions.
     pub assumptions: Vec<NoticeResult>,
-    /// What was taken on trust.
+    /// Usage of the `externals` configuration.
     pub externals: ExternalsResult,
     /// Errors first, then by file, line, column and rule.
     pub findings: Vec<FindingResult>,
-    /// How long a bootstrap takes; null when it cannot be told.
+    /// The bootstrap timing, or null if it cannot be computed.
     pub timing: Option<TimingResult>,
     /// All components, roots first.
     pub components: Vec<ComponentResult>,
 }
 
-/// What the configuration declares to exist outside Git.
+/// Usage of the resources that the configuration declares as external.
 #[derive(Clone, Debug, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct ExternalsResult {
-    /// How many entries there are.
+    /// The number of entries.
     pub entries: usize,
-    /// The entries that nothing needed.
+    /// The entries that nothing requires.
     pub unused: Vec<NoticeResult>,
 }
 
-/// A message and the place it is about.
+/// A message with an optional location.
 #[derive(Clone, Debug, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct NoticeResult {
     /// The message.
     pub message: String,
-    /// File, relative to the repository's root.
+    /// File, relative to the repository root.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub file: Option<String>,
     /// Line, from 1.
@@ -73,27 +73,27 @@ pub struct NoticeResult {
 #[derive(Clone, Debug, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct FindingResult {
-    /// The rule's id: `FL-G001`.
+    /// The rule's ID: `FL-G001`.
     pub rule: String,
     /// The rule's name: `dangling-reference`.
     pub name: String,
-    /// How bad it is.
+    /// The severity.
     pub severity: SeverityName,
-    /// How far it can be trusted.
+    /// The strength of the evidence.
     pub evidence: EvidenceName,
-    /// What it was read from.
+    /// The analysis that produced the finding.
     pub source: SourceName,
     /// The entrypoint's directory.
     pub entrypoint: String,
-    /// The component it is about: `namespace/name` of a Kustomization or
-    /// `HelmRelease/namespace/name`. Empty when it is about the entrypoint.
+    /// The primary component: `namespace/name` for a Kustomization, or
+    /// `HelmRelease/namespace/name`. Empty if the finding concerns the entrypoint.
     pub component: String,
     /// All components it is attributed to, the primary one first.
     pub components: Vec<String>,
-    /// The object it is about: `Kind/namespace/name`.
+    /// The affected object: `Kind/namespace/name`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub object: Option<String>,
-    /// File of the value that causes it, relative to the repository's root.
+    /// File of the value that causes it, relative to the repository root.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub file: Option<String>,
     /// Line, from 1.
@@ -102,47 +102,48 @@ pub struct FindingResult {
     /// Column in characters, from 1.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub column: Option<u32>,
-    /// What is wrong, in a sentence.
+    /// The problem, as one sentence.
     pub message: String,
-    /// Reasons and further places.
+    /// Notes and related locations.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub detail: Vec<DetailResult>,
-    /// What to do, in a sentence.
+    /// The suggested fix, as one sentence.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub help: Option<String>,
-    /// Edits of source files that do it.
+    /// Source edits that apply the fix.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub fix: Vec<FixResult>,
-    /// With a base: whether the base has it too.
+    /// Whether the base revision also has this finding. Present only when comparing with a
+    /// base.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub existing: Option<bool>,
 }
 
-/// How bad a finding is.
+/// The severity of a finding.
 #[derive(Clone, Copy, Debug, Serialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum SeverityName {
-    /// Will not converge, or the API server refuses it.
+    /// Flux will not converge, or the API server rejects the object.
     Error,
-    /// Converges by luck, late, or loses something.
+    /// Convergence is delayed or depends on timing, or something is lost.
     Warning,
-    /// Worth knowing.
+    /// Informational.
     Info,
 }
 
-/// How far a finding can be trusted.
+/// The strength of the evidence for a finding.
 #[derive(Clone, Copy, Debug, Serialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum EvidenceName {
-    /// The API server or Flux will refuse.
+    /// The API server or Flux will reject the input.
     Authoritative,
-    /// Likely, from conventions or community data.
+    /// Inferred from conventions or community data.
     Heuristic,
-    /// About time, not about correctness.
+    /// Advice on timing; correctness is not affected.
     Advice,
 }
 
-/// What a finding was read from.
+/// The analysis that produced a finding.
 #[derive(Clone, Copy, Debug, Serialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum SourceName {
@@ -150,7 +151,7 @@ pub enum SourceName {
     Graph,
     /// Rendering.
     Render,
-    /// Kubernetes' own schemas.
+    /// The built-in Kubernetes schemas.
     CoreSchema,
     /// A CRD of the repository.
     Crd,
@@ -162,79 +163,79 @@ pub enum SourceName {
     Timing,
 }
 
-/// One reason or further place of a finding.
+/// A note or related location of a finding.
 #[derive(Clone, Debug, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct DetailResult {
-    /// What it says.
+    /// The note's text.
     pub message: String,
-    /// File, relative to the repository's root.
+    /// File, relative to the repository root.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub file: Option<String>,
     /// Line, from 1.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub line: Option<u32>,
-    /// The component it is about.
+    /// The component that the note refers to.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub component: Option<String>,
 }
 
-/// An edit: put `text` in place of the bytes `start..end` of `file`.
+/// An edit that replaces bytes `start..end` of `file` with `text`.
 #[derive(Clone, Debug, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct FixResult {
-    /// File, relative to the repository's root.
+    /// File, relative to the repository root.
     pub file: String,
-    /// Offset in bytes of the first byte to replace.
+    /// The start byte offset, inclusive.
     pub start: u32,
-    /// Offset in bytes behind the last byte to replace.
+    /// The end byte offset, exclusive.
     pub end: u32,
     /// The new text.
     pub text: String,
 }
 
-/// How long a bootstrap takes. Times are nanoseconds after its start.
+/// The bootstrap timing. Times are nanoseconds from the start.
 #[derive(Clone, Debug, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct TimingResult {
-    /// Whether everything is rendered and counted; otherwise `bound` is "at
-    /// least".
+    /// Whether all components and delays are included. If false, the worst case can exceed
+    /// `bound`.
     pub complete: bool,
-    /// The worst case; null where there is no bound.
+    /// The worst case, or null if unbounded.
     pub bound: Option<u64>,
     /// The best case.
     pub best: u64,
-    /// The chain of waits that the bound comes from.
+    /// The longest sequence of waits.
     pub critical_path: Vec<PathStepResult>,
     /// All events.
     pub events: Vec<EventResult>,
 }
 
-/// One wait of the critical path.
+/// One step of the critical path.
 #[derive(Clone, Debug, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct PathStepResult {
     /// The event that is waited for.
     pub event: String,
-    /// When it fires in the worst case.
+    /// The event's worst-case time.
     pub at: u64,
-    /// What this wait adds.
+    /// The delay that this step adds.
     pub added: u64,
-    /// Why.
+    /// The cause of the delay.
     pub reason: String,
 }
 
-/// When an event fires.
+/// The time window of an event.
 #[derive(Clone, Debug, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct EventResult {
     /// The event.
     pub event: String,
-    /// In the best case.
+    /// The best-case time.
     pub earliest: u64,
-    /// In the worst case; null without a bound.
+    /// The worst-case time, or null if unbounded.
     pub latest: Option<u64>,
-    /// How much later it may fire without moving the bound.
+    /// The delay that the event can absorb without increasing `bound`.
     pub slack: Option<u64>,
 }
 
@@ -247,7 +248,7 @@ pub struct ComponentResult {
     /// The component that applies it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub parent: Option<String>,
-    /// The cluster its objects go to, where it is another one.
+    /// The target cluster, if it is a remote one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub cluster: Option<String>,
     /// The source its files come from: `Kind/namespace/name`.
@@ -256,20 +257,20 @@ pub struct ComponentResult {
     /// The directory in the source that is built.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub path: Option<String>,
-    /// How it was rendered: `kustomize` or `helm`.
+    /// The renderer: `kustomize` or `helm`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub render_mode: Option<String>,
     /// Present when it is suspended.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub suspended: bool,
-    /// Whether its objects are known.
+    /// Whether it was rendered.
     pub rendered: bool,
-    /// How many objects it has.
+    /// The number of rendered objects.
     pub objects: usize,
-    /// Why its objects cannot be known here.
+    /// The reason why fluxlint could not render it completely.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub not_rendered: Option<String>,
-    /// Why Flux will fail to render it.
+    /// The error with which Flux will fail to render it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub error: Option<String>,
 }

@@ -1,4 +1,4 @@
-//! Findings as a JUnit report: a suite an entrypoint, a case a component.
+//! Renders findings as JUnit XML: one suite per entrypoint and one test case per component.
 
 use std::collections::HashSet;
 use std::fmt::Write;
@@ -9,18 +9,18 @@ use yaml::Sources;
 
 use crate::document::directory;
 use crate::escape::{xml, xml_lines};
-use crate::order::{Placed, placed};
-use crate::text::{place, reason, severity_name};
+use crate::order::{LocatedFinding, locate_sorted};
+use crate::text::{format_location, format_note, severity_name};
 use crate::{EntrypointResult, Run};
 
-/// The run as JUnit XML, ending in a line break. A component fails when one of
-/// its findings does, as `fails` tells; its other findings are its output. One
-/// that cannot be rendered and has no such finding is skipped.
+/// Renders the run as JUnit XML with a trailing newline. A component fails if `fails` is true
+/// for any of its findings; other findings go to `<system-out>`. An unrendered component
+/// without a failure is skipped.
 pub fn junit(run: &Run<'_>, fails: &dyn Fn(&Finding) -> bool) -> String {
-    let texts = &run.repository.texts;
+    let source_map = &run.repository.texts;
     let worlds = run.repository.worlds.iter().zip(&run.judged);
     let suites: Vec<Suite> = worlds
-        .map(|(world, judged)| suite(world, judged, texts, fails))
+        .map(|(rendered, result)| suite(rendered, result, source_map, fails))
         .collect();
     let total = |of: fn(&Suite) -> usize| suites.iter().map(of).sum::<usize>();
     let (tests, failures) = (total(|s| s.tests), total(|s| s.failures));
@@ -45,7 +45,7 @@ pub fn junit(run: &Run<'_>, fails: &dyn Fn(&Finding) -> bool) -> String {
 }
 
 struct Suite {
-    /// Escaped.
+    /// The XML-escaped suite name.
     name: String,
     tests: usize,
     failures: usize,
@@ -55,46 +55,55 @@ struct Suite {
 }
 
 fn suite(
-    world: &World,
-    judged: &EntrypointResult,
-    texts: &Sources,
+    rendered: &World,
+    result: &EntrypointResult,
+    source_map: &Sources,
     fails: &dyn Fn(&Finding) -> bool,
 ) -> Suite {
-    let findings = placed(&judged.findings, texts);
+    let findings = locate_sorted(&result.findings, source_map);
     let mut suite = Suite {
-        name: xml(&directory(&world.entrypoint)),
+        name: xml(&directory(&rendered.entrypoint)),
         tests: 0,
         failures: 0,
         skipped: 0,
         cases: String::new(),
     };
-    let known: HashSet<&ComponentKey> = world.components.iter().map(|c| &c.key).collect();
-    // What fails fails all it is about; the rest is told once.
-    let about = |placed: &Placed<'_>, key: &ComponentKey| {
-        let finding = placed.finding;
+    let known: HashSet<&ComponentKey> = rendered.components.iter().map(|c| &c.key).collect();
+    // A failure applies to all of its components, any other finding only to the primary one.
+    let applies_to = |located: &LocatedFinding<'_>, key: &ComponentKey| {
+        let finding = located.finding;
         match fails(finding) {
             true => finding.components.contains(key),
             false => finding.components.first() == Some(key),
         }
     };
-    for component in &world.components {
-        let unknown = match &component.state {
+    for component in &rendered.components {
+        let skip_reason = match &component.state {
             State::Opaque(reason) | State::Partial(_, reason) => Some(reason.as_str()),
             _ => None,
         };
         let found = findings
             .iter()
-            .filter(|placed| about(placed, &component.key));
-        let found: Vec<&Placed<'_>> = found.collect();
-        suite.case(&component.key.to_string(), &found, unknown, texts, fails);
+            .filter(|located| applies_to(located, &component.key));
+        let found: Vec<&LocatedFinding<'_>> = found.collect();
+        suite.case(
+            &component.key.to_string(),
+            &found,
+            skip_reason,
+            source_map,
+            fails,
+        );
     }
-    let is_known = |placed: &Placed<'_>| {
-        let mut components = placed.finding.components.iter();
+    let is_known = |located: &LocatedFinding<'_>| {
+        let mut components = located.finding.components.iter();
         components.any(|key| known.contains(key))
     };
-    let rest: Vec<&Placed<'_>> = findings.iter().filter(|placed| !is_known(placed)).collect();
+    let rest: Vec<&LocatedFinding<'_>> = findings
+        .iter()
+        .filter(|located| !is_known(located))
+        .collect();
     if !rest.is_empty() {
-        suite.case("repository", &rest, None, texts, fails);
+        suite.case("repository", &rest, None, source_map, fails);
     }
     suite
 }
@@ -103,14 +112,14 @@ impl Suite {
     fn case(
         &mut self,
         name: &str,
-        findings: &[&Placed<'_>],
-        unknown: Option<&str>,
-        texts: &Sources,
+        findings: &[&LocatedFinding<'_>],
+        skip_reason: Option<&str>,
+        source_map: &Sources,
         fails: &dyn Fn(&Finding) -> bool,
     ) {
         self.tests += 1;
-        let (failing, others): (Vec<&Placed<'_>>, Vec<&Placed<'_>>) =
-            findings.iter().partition(|placed| fails(placed.finding));
+        let (failing, others): (Vec<&LocatedFinding<'_>>, Vec<&LocatedFinding<'_>>) =
+            findings.iter().partition(|located| fails(located.finding));
         let mut body = String::new();
         if let Some(first) = failing.first() {
             self.failures += 1;
@@ -118,20 +127,20 @@ impl Suite {
                 1 => first.finding.message.to_string(),
                 more => format!("{} (and {} more)", first.finding.message, more - 1),
             };
-            // One element with all of them: several are not read everywhere.
+            // Some consumers read only one `<failure>` per test case.
             let _ = writeln!(
                 body,
                 "      <failure type=\"{}\" message=\"{}\">{}</failure>",
                 first.finding.rule,
                 xml(&message),
-                xml_lines(&told(&failing, texts))
+                xml_lines(&format_findings(&failing, source_map))
             );
-        } else if let Some(reason) = unknown {
+        } else if let Some(reason) = skip_reason {
             self.skipped += 1;
             let _ = writeln!(body, "      <skipped message=\"{}\"/>", xml(reason));
         }
         if !others.is_empty() {
-            let text = xml_lines(&told(&others, texts));
+            let text = xml_lines(&format_findings(&others, source_map));
             let _ = writeln!(body, "      <system-out>{text}</system-out>");
         }
         let (class, name) = (&self.name, xml(name));
@@ -149,24 +158,24 @@ impl Suite {
 }
 
 /// Findings as plain text.
-fn told(findings: &[&Placed<'_>], texts: &Sources) -> String {
+fn format_findings(findings: &[&LocatedFinding<'_>], source_map: &Sources) -> String {
     let mut out = String::new();
-    for placed in findings {
-        let finding = placed.finding;
+    for located in findings {
+        let finding = located.finding;
         let severity = severity_name(finding.severity);
         let _ = writeln!(
             out,
             "{severity}[{}] {}: {}",
             finding.rule, finding.name, finding.message
         );
-        if let Some(location) = &placed.location {
-            let _ = writeln!(out, "  --> {}", place(location));
+        if let Some(location) = &located.location {
+            let _ = writeln!(out, "  --> {}", format_location(location));
         }
         if let Some(object) = &finding.object {
             let _ = writeln!(out, "  object: {object}");
         }
         for detail in &finding.details {
-            let _ = writeln!(out, "  note: {}", reason(detail, texts));
+            let _ = writeln!(out, "  note: {}", format_note(detail, source_map));
         }
         if let Some(help) = &finding.help {
             let _ = writeln!(out, "  help: {help}");

@@ -1,13 +1,12 @@
-//! Findings in the forms that people and programs read.
+//! Output formats for findings, graphs and timing results.
 //!
-//! A [`Run`] is all a report needs: the rendered repository, what was judged
-//! about each entrypoint, and how long it took. [`text`], [`markdown`] and
-//! [`html`] are for people, [`json`], [`sarif`], [`gitlab`], [`github`] and
-//! [`junit`] for programs. All of them order findings the same way and none
-//! shows the value of a Secret.
+//! Every report is rendered from a [`Run`]. [`text`], [`markdown`] and [`html`] are
+//! human-readable; [`json`], [`sarif`], [`gitlab`], [`github`] and [`junit`] are
+//! machine-readable. All formats sort findings the same way and mask Secret values in source
+//! excerpts. The caller redacts messages with [`lint::redact_findings`].
 //!
-//! A [`Picture`] is the graph of one entrypoint as it is drawn: by [`dot`],
-//! [`mermaid`], [`svg`] and [`page`], or written out by [`graph_json`].
+//! A [`Diagram`] is the graph of one entrypoint. Render it with [`dot`], [`mermaid`], [`svg`],
+//! [`page`] or [`graph_json`].
 
 mod compat;
 mod document;
@@ -15,6 +14,7 @@ mod entry;
 mod escape;
 mod excerpt;
 mod fingerprint;
+mod format;
 mod gantt;
 mod github;
 mod gitlab;
@@ -27,21 +27,21 @@ mod markdown;
 mod order;
 mod run;
 mod sarif;
-mod story;
+mod section;
 mod summary;
 mod text;
 mod timing;
-mod wording;
 
 #[allow(deprecated)]
 pub use compat::*;
 pub use document::{json, json_schema};
+pub use format::{clean, duration};
 pub use gantt::timing_svg;
 pub use github::github;
 pub use gitlab::gitlab;
 pub use graph::{
-    Edge, EdgeKind, Grouping, Node, NodeState, Picture, Selection, Trouble, Unknown, dot,
-    graph_json, graph_schema, mermaid, page, svg,
+    Cycle, Diagram, Edge, EdgeKind, Grouping, Node, NodeState, Selection, UnknownComponentError,
+    dot, graph_json, graph_schema, mermaid, page, svg,
 };
 pub use html::html;
 pub use json::{Document, SCHEMA_VERSION};
@@ -51,5 +51,4 @@ pub use markdown::markdown;
 pub use run::Run;
 pub use sarif::sarif;
 pub use text::{TextOptions, text};
-pub use timing::{Timed, timing_json, timing_text};
-pub use wording::{clean, duration};
+pub use timing::{ScenarioTiming, timing_json, timing_text};

@@ -1,4 +1,4 @@
-//! Findings as a comment on a merge request.
+//! Renders findings as a Markdown comment for a pull or merge request.
 
 use std::fmt::Write;
 
@@ -7,42 +7,45 @@ use lint::Severity;
 use crate::Run;
 use crate::document::directory;
 use crate::escape::{code, code_block, html_in_markdown, markdown as escape};
-use crate::story::{self, Story};
+use crate::format::count;
+use crate::section::{self, Section};
 use crate::summary::{bootstrap, components};
-use crate::wording::count;
 
-/// What comments may be long, in characters. GitHub takes 65,536.
-const LIMIT: usize = 60_000;
+/// The size budget of a comment, in bytes. GitHub allows 65,536 characters.
+const MAX_BYTES: usize = 60_000;
 
-/// How many reasons, names and further findings of a family are told.
-const NAMES: usize = 8;
+/// The maximum number of notes, names and similar findings listed per group.
+const MAX_NAMES: usize = 8;
 
-/// How many entrypoints the table has.
-const ENTRYPOINTS: usize = 30;
+/// The maximum number of rows in the entrypoint table.
+const MAX_ENTRYPOINTS: usize = 30;
 
-/// By this line a job finds the comment it wrote before.
-const MARK: &str = "<!-- fluxlint -->";
+/// The marker by which a CI job finds its previous comment.
+const COMMENT_MARKER: &str = "<!-- fluxlint -->";
 
-/// The run as Markdown for GitHub, GitLab and their kin. Bounded in size: what
-/// is left out is counted. Notes are only counted unless `verbose`.
+/// Renders the run as GitHub- and GitLab-compatible Markdown. Findings over the size limit are
+/// only counted, and so are notes unless `verbose` is set.
 pub fn markdown(run: &Run<'_>, verbose: bool) -> String {
-    let stories = Story::all(run);
-    let of = |severity| story::count_of(&stories, severity);
+    let sections = Section::all(run);
+    let of = |severity| section::count_of(&sections, severity);
     let [errors, warnings, notes] = [Severity::Error, Severity::Warning, Severity::Info].map(of);
-    let mut out = format!("{MARK}\n### fluxlint: {}\n\n", verdict(errors, warnings));
+    let mut out = format!(
+        "{COMMENT_MARKER}\n### fluxlint: {}\n\n",
+        verdict(errors, warnings)
+    );
     entrypoints(&mut out, run);
     for notice in &run.notices {
         let _ = writeln!(out, "> {}\n", escape(&notice.message));
     }
-    let shown = stories
+    let shown = sections
         .iter()
-        .filter(|story| verbose || story.severity != Severity::Info);
+        .filter(|section| verbose || section.severity != Severity::Info);
     let mut left_out = 0;
-    for story in shown {
-        let text = told(story);
-        match left_out == 0 && out.len() + text.len() <= LIMIT {
+    for section in shown {
+        let text = render_section(section);
+        match left_out == 0 && out.len() + text.len() <= MAX_BYTES {
             true => out.push_str(&text),
-            false => left_out += story.len(),
+            false => left_out += section.len(),
         }
     }
     if left_out > 0 {
@@ -56,10 +59,10 @@ pub fn markdown(run: &Run<'_>, verbose: bool) -> String {
         let notes = count(notes, "note");
         let _ = writeln!(out, "{notes} not shown; `fluxlint check -v` shows them.\n");
     }
-    let known: usize = run.judged.iter().map(|judged| judged.left_out).sum();
-    if known > 0 {
-        let known = count(known, "finding");
-        let _ = writeln!(out, "{known} left out by the baseline.\n");
+    let suppressed: usize = run.judged.iter().map(|result| result.left_out).sum();
+    if suppressed > 0 {
+        let suppressed = count(suppressed, "finding");
+        let _ = writeln!(out, "{suppressed} suppressed by the baseline.\n");
     }
     let _ = writeln!(
         out,
@@ -73,7 +76,7 @@ pub fn markdown(run: &Run<'_>, verbose: bool) -> String {
 
 fn verdict(errors: usize, warnings: usize) -> String {
     match (errors, warnings) {
-        (0, 0) => "nothing found ✔".into(),
+        (0, 0) => "no errors or warnings ✔".into(),
         (0, _) => count(warnings, "warning"),
         (_, 0) => count(errors, "error"),
         _ => format!("{}, {}", count(errors, "error"), count(warnings, "warning")),
@@ -84,77 +87,85 @@ fn entrypoints(out: &mut String, run: &Run<'_>) {
     out.push_str("| entrypoint | errors | warnings | rendered | bootstrap |\n");
     out.push_str("|---|--:|--:|---|---|\n");
     let worlds = run.repository.worlds.iter().zip(&run.judged);
-    for (world, judged) in worlds.clone().take(ENTRYPOINTS) {
+    for (rendered, result) in worlds.clone().take(MAX_ENTRYPOINTS) {
         let of = |severity| {
-            let findings = judged.findings.iter();
+            let findings = result.findings.iter();
             findings.filter(|f| f.severity == severity).count()
         };
-        let timing = bootstrap(judged).unwrap_or_default();
+        let timing = bootstrap(result).unwrap_or_default();
         let timing = timing.strip_prefix("bootstrap: ").unwrap_or(&timing);
         let _ = writeln!(
             out,
             "| {} | {} | {} | {} | {} |",
-            code(&directory(&world.entrypoint)),
+            code(&directory(&rendered.entrypoint)),
             of(Severity::Error),
             of(Severity::Warning),
-            components(&world.components),
+            components(&rendered.components),
             timing,
         );
     }
-    let more = worlds.len().saturating_sub(ENTRYPOINTS);
+    let more = worlds.len().saturating_sub(MAX_ENTRYPOINTS);
     if more > 0 {
         let _ = writeln!(out, "| {more} more | | | | |");
     }
     out.push('\n');
 }
 
-fn told(story: &Story) -> String {
+fn render_section(section: &Section) -> String {
     let mut out = String::new();
-    let severity = match story.severity {
+    let severity = match section.severity {
         Severity::Error => "🔴",
         Severity::Warning => "🟡",
         Severity::Info => "🔵",
     };
-    let number = match story.len() {
+    let number = match section.len() {
         1 => String::new(),
         number => format!(" ({number} ×)"),
     };
     let _ = writeln!(
         out,
         "<details><summary>{severity} <b>{} {}</b>{number}: {}</summary>\n",
-        story.rule,
-        story.name,
-        html_in_markdown(&story.message)
+        section.rule,
+        section.name,
+        html_in_markdown(&section.message)
     );
-    if let Some(excerpt) = &story.excerpt {
+    if let Some(excerpt) = &section.excerpt {
         out.push_str(&code_block(excerpt));
         out.push('\n');
     }
-    for (label, names) in &story.about {
-        let shown: Vec<String> = names.iter().take(NAMES).map(|name| code(name)).collect();
+    for (label, names) in &section.subjects {
+        let shown: Vec<String> = names
+            .iter()
+            .take(MAX_NAMES)
+            .map(|name| code(name))
+            .collect();
         let _ = writeln!(out, "* {label}: {}{}", shown.join(", "), more(names.len()));
     }
-    for reason in story.reasons.iter().take(NAMES) {
+    for reason in section.notes.iter().take(MAX_NAMES) {
         let _ = writeln!(out, "* {}", escape(reason));
     }
-    if story.reasons.len() > NAMES {
-        let _ = writeln!(out, "* {} more reasons", story.reasons.len() - NAMES);
+    if section.notes.len() > MAX_NAMES {
+        let _ = writeln!(
+            out,
+            "* {}",
+            count(section.notes.len() - MAX_NAMES, "more note")
+        );
     }
-    if let Some(help) = &story.help {
-        let _ = writeln!(out, "* **what to do**: {}", escape(help));
+    if let Some(help) = &section.help {
+        let _ = writeln!(out, "* **help**: {}", escape(help));
     }
-    for other in story.others.iter().take(NAMES) {
+    for other in section.others.iter().take(MAX_NAMES) {
         let _ = writeln!(out, "* also: {}", escape(other));
     }
-    if story.others.len() > NAMES {
-        let _ = writeln!(out, "* also: {} more like it", story.others.len() - NAMES);
+    if section.others.len() > MAX_NAMES {
+        let _ = writeln!(out, "* also: {} more", section.others.len() - MAX_NAMES);
     }
     out.push_str("\n</details>\n\n");
     out
 }
 
 fn more(number: usize) -> String {
-    match number.saturating_sub(NAMES) {
+    match number.saturating_sub(MAX_NAMES) {
         0 => String::new(),
         more => format!(" and {more} more"),
     }

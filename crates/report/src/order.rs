@@ -1,43 +1,45 @@
-//! The one order of findings: errors first, advice last among equals, then by
-//! place, then by name. It
-//! depends on nothing but the findings themselves.
+//! The deterministic order of findings: by severity, with advice last within a severity, then
+//! by location, rule and subject.
 
 use std::cmp::Ordering;
 
 use lint::{Evidence, Finding};
 use yaml::{Location, Sources};
 
-/// A finding with its place.
+/// A finding with its resolved location.
 #[derive(Clone)]
-pub(crate) struct Placed<'a> {
+pub(crate) struct LocatedFinding<'a> {
     pub finding: &'a Finding,
     pub location: Option<Location>,
 }
 
-/// Findings of one entrypoint, with places, in order.
-pub(crate) fn placed<'a>(findings: &'a [Finding], texts: &Sources) -> Vec<Placed<'a>> {
-    let mut placed: Vec<_> = findings
+/// Resolves the locations of findings and sorts them.
+pub(crate) fn locate_sorted<'a>(
+    findings: &'a [Finding],
+    source_map: &Sources,
+) -> Vec<LocatedFinding<'a>> {
+    let mut located: Vec<_> = findings
         .iter()
-        .map(|finding| Placed {
+        .map(|finding| LocatedFinding {
             finding,
-            location: finding.span.and_then(|span| texts.location(span)),
+            location: finding.span.and_then(|span| source_map.location(span)),
         })
         .collect();
-    placed.sort_by(compare);
-    placed
+    located.sort_by(compare);
+    located
 }
 
-/// The order.
-pub(crate) fn compare(a: &Placed<'_>, b: &Placed<'_>) -> Ordering {
-    let place = |placed: &Placed<'_>| {
-        let location = placed.location.as_ref();
+/// Compares findings in report order.
+pub(crate) fn compare(a: &LocatedFinding<'_>, b: &LocatedFinding<'_>) -> Ordering {
+    let position = |located: &LocatedFinding<'_>| {
+        let location = located.location.as_ref();
         location.map(|at| (at.file.clone(), at.line, at.column))
     };
     let (x, y) = (a.finding, b.finding);
     y.severity
         .cmp(&x.severity)
         .then_with(|| is_advice(x).cmp(&is_advice(y)))
-        .then_with(|| place(a).cmp(&place(b)))
+        .then_with(|| position(a).cmp(&position(b)))
         .then_with(|| x.rule.cmp(y.rule))
         .then_with(|| x.components.cmp(&y.components))
         .then_with(|| x.object.cmp(&y.object))
@@ -45,7 +47,7 @@ pub(crate) fn compare(a: &Placed<'_>, b: &Placed<'_>) -> Ordering {
         .then_with(|| x.entrypoint.cmp(&y.entrypoint))
 }
 
-/// What would only be better otherwise comes after what is wrong.
+/// Advice sorts after correctness problems.
 fn is_advice(finding: &Finding) -> bool {
     finding.evidence == Evidence::Advice
 }

@@ -9,39 +9,39 @@ use crate::Run;
 use crate::entry::{Entry, entries};
 use crate::escape::uri;
 use crate::excerpt::Excerpts;
-use crate::text::reason;
-use crate::wording::clean;
+use crate::format::clean;
+use crate::text::format_note;
 
-/// What paths are relative to: the root of the repository.
+/// The URI base ID of the repository root.
 const ROOT: &str = "%SRCROOT%";
 
-/// How many related places of a finding are given.
-const RELATED: usize = 50;
+/// The maximum number of related locations per finding.
+const MAX_RELATED: usize = 50;
 
-/// The run as a SARIF log, ending in a line break. Findings of several
-/// entrypoints that are the same are one result.
+/// Renders the run as a SARIF log with a trailing newline. Identical findings from several
+/// entrypoints become one result.
 pub fn sarif(run: &Run<'_>) -> String {
-    let texts = &run.repository.texts;
+    let source_map = &run.repository.texts;
     let entries = entries(run);
     let mut rules: Vec<&'static str> = entries.iter().map(|entry| entry.finding().rule).collect();
     rules.sort_unstable();
     rules.dedup();
-    let mut excerpts = Excerpts::new(texts, Renderer::plain());
+    let mut excerpts = Excerpts::new(source_map, Renderer::plain());
     let results: Vec<Value> = entries
         .iter()
-        .map(|entry| result(entry, &rules, texts, &mut excerpts))
+        .map(|entry| result(entry, &rules, source_map, &mut excerpts))
         .collect();
     let notices: Vec<Value> = run
         .notices
         .iter()
         .map(|notice| {
-            let location = notice.span.and_then(|span| texts.location(span));
+            let location = notice.span.and_then(|span| source_map.location(span));
             let mut notification = json!({
                 "level": "warning",
                 "message": { "text": plain(&notice.message) },
             });
             if let Some(location) = location {
-                notification["locations"] = json!([place(&location, texts)]);
+                notification["locations"] = json!([physical_location(&location, source_map)]);
             }
             notification
         })
@@ -54,7 +54,6 @@ pub fn sarif(run: &Run<'_>) -> String {
                 "name": "fluxlint",
                 "version": run.version,
                 "semanticVersion": run.version,
-                "informationUri": env!("CARGO_PKG_REPOSITORY"),
                 "rules": rules.iter().map(|id| rule(id)).collect::<Vec<_>>(),
             }},
             "columnKind": "unicodeCodePoints",
@@ -84,14 +83,14 @@ fn rule(id: &str) -> Value {
         "properties": { "tags": ["flux", "kubernetes"] },
     });
     if let Some(page) = lint::explain(rule.id) {
-        // The examples are long; `fluxlint explain` has them.
+        // Omit the examples, which `fluxlint explain` prints.
         let page = page
             .split("\n## ")
             .take(3)
             .collect::<Vec<_>>()
             .join("\n## ");
         let text = format!(
-            "{}. `fluxlint explain {}` says more.",
+            "{}. Run `fluxlint explain {}` for details.",
             rule.summary, rule.id
         );
         descriptor["help"] = json!({ "text": text, "markdown": page });
@@ -102,7 +101,7 @@ fn rule(id: &str) -> Value {
 fn result(
     entry: &Entry<'_>,
     rules: &[&str],
-    texts: &Sources,
+    source_map: &Sources,
     excerpts: &mut Excerpts<'_>,
 ) -> Value {
     let finding = entry.finding();
@@ -110,42 +109,42 @@ fn result(
         "ruleId": finding.rule,
         "ruleIndex": rules.binary_search(&finding.rule).unwrap_or_default(),
         "level": level(finding.severity),
-        "message": { "text": message(finding, texts) },
-        "locations": [location(entry, texts, excerpts)],
+        "message": { "text": message(finding, source_map) },
+        "locations": [location(entry, source_map, excerpts)],
         "partialFingerprints": { "fluxlint/v1": entry.fingerprint },
         "properties": {
             "entrypoints": entry.entrypoints(),
             "components": entry.components(),
         },
     });
-    let placed: Vec<(&Detail, Location)> = finding
+    let located: Vec<(&Detail, Location)> = finding
         .details
         .iter()
-        .filter_map(|detail| Some((detail, texts.location(detail.span?)?)))
-        .take(RELATED)
+        .filter_map(|detail| Some((detail, source_map.location(detail.span?)?)))
+        .take(MAX_RELATED)
         .collect();
-    if !placed.is_empty() {
-        let related = placed.iter().enumerate().map(|(at, (detail, location))| {
-            let mut related = place(location, texts);
+    if !located.is_empty() {
+        let related = located.iter().enumerate().map(|(at, (detail, location))| {
+            let mut related = physical_location(location, source_map);
             related["id"] = json!(at + 1);
             related["message"] = json!({ "text": plain(&detail.message) });
             related
         });
         result["relatedLocations"] = related.collect();
     }
-    // A chain of reasons, each with its place, is read as a path.
-    if placed.len() > 1 {
-        let steps = placed.iter().map(|(detail, location)| {
-            let mut step = place(location, texts);
+    // Viewers display a code flow as a sequence of steps.
+    if located.len() > 1 {
+        let steps = located.iter().map(|(detail, location)| {
+            let mut step = physical_location(location, source_map);
             step["message"] = json!({ "text": plain(&detail.message) });
             json!({ "location": step })
         });
         let steps: Vec<Value> = steps.collect();
         result["codeFlows"] = json!([{ "threadFlows": [{ "locations": steps }] }]);
     }
-    let changes = changes(finding, texts);
+    let changes = changes(finding, source_map);
     if !changes.is_empty() {
-        let text = finding.help.as_ref().map_or("the edit", |help| help);
+        let text = finding.help.as_ref().map_or("suggested fix", |help| help);
         result["fixes"] = json!([{
             "description": { "text": plain(text) },
             "artifactChanges": changes,
@@ -154,24 +153,24 @@ fn result(
     result
 }
 
-/// Message, reasons without a place, and what to do.
-fn message(finding: &Finding, texts: &Sources) -> String {
+/// Joins the finding's message, notes and help.
+fn message(finding: &Finding, source_map: &Sources) -> String {
     let mut text = plain(&finding.message);
-    for detail in finding.details.iter().take(RELATED) {
+    for detail in finding.details.iter().take(MAX_RELATED) {
         text.push_str("\n- ");
-        text.push_str(&plain(&reason(detail, texts)));
+        text.push_str(&plain(&format_note(detail, source_map)));
     }
     if let Some(help) = &finding.help {
-        text.push_str("\nWhat to do: ");
+        text.push_str("\nHelp: ");
         text.push_str(&plain(help));
     }
     text
 }
 
-fn location(entry: &Entry<'_>, texts: &Sources, excerpts: &mut Excerpts<'_>) -> Value {
+fn location(entry: &Entry<'_>, source_map: &Sources, excerpts: &mut Excerpts<'_>) -> Value {
     let mut location = match &entry.location {
         Some(location) => {
-            let mut value = place(location, texts);
+            let mut value = physical_location(location, source_map);
             if let Some((line, hidden)) = excerpts.line(location) {
                 let region = &mut value["physicalLocation"]["region"];
                 region["snippet"] = json!({ "text": clean(&line) });
@@ -198,12 +197,12 @@ fn location(entry: &Entry<'_>, texts: &Sources, excerpts: &mut Excerpts<'_>) -> 
     location
 }
 
-fn place(location: &Location, texts: &Sources) -> Value {
+fn physical_location(location: &Location, source_map: &Sources) -> Value {
     let mut region = Map::new();
     region.insert("startLine".into(), json!(location.line));
     region.insert("startColumn".into(), json!(location.column));
-    // What spans several lines is marked to the end of its first.
-    let file = texts.get(location.span.file);
+    // Without `endColumn`, a multi-line span extends to the end of its first line.
+    let file = source_map.get(location.span.file);
     let end = file.map(|file| file.line_column(location.span.end));
     if let Some((line, column)) = end
         && line == location.line
@@ -225,11 +224,11 @@ fn artifact(path: &str) -> Value {
     }
 }
 
-fn changes(finding: &Finding, texts: &Sources) -> Vec<Value> {
+fn changes(finding: &Finding, source_map: &Sources) -> Vec<Value> {
     let fixes = finding.fix.iter();
     fixes
         .filter_map(|fix| {
-            let location = texts.location(fix.span)?;
+            let location = source_map.location(fix.span)?;
             let span = location.span;
             Some(json!({
                 "artifactLocation": artifact(&location.file),
@@ -245,7 +244,7 @@ fn changes(finding: &Finding, texts: &Sources) -> Vec<Value> {
         .collect()
 }
 
-/// Text of a message: what looks like one of SARIF's embedded links is not.
+/// Escapes message text that SARIF would interpret as an embedded link.
 fn plain(text: &str) -> String {
     let text = clean(text);
     match text.contains("](") {

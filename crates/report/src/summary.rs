@@ -1,5 +1,4 @@
-//! The lines below the findings: counts, what was rendered and what not, how
-//! long a bootstrap takes, how long the run took.
+//! The summary after the findings: totals, rendering coverage, bootstrap time and run time.
 
 use std::collections::BTreeMap;
 use std::fmt::Write;
@@ -9,33 +8,38 @@ use model::{Component, ComponentKind, State, World};
 use yaml::Sources;
 
 use crate::document::directory;
-use crate::group::Family;
+use crate::format::{clean, count, duration};
+use crate::group::SimilarFindings;
 use crate::text::{TextOptions, severity_style};
-use crate::wording::{clean, count, duration};
+use crate::timing::worst_case;
 use crate::{EntrypointResult, Run};
 
-/// How many reasons for not rendering are told of an entrypoint.
-const REASONS: usize = 3;
+/// The maximum number of "not rendered" reasons printed per entrypoint.
+const MAX_REASONS: usize = 3;
 
-/// The summary, ending in a line break.
-pub(crate) fn summary(run: &Run<'_>, families: &[Family<'_>], options: TextOptions) -> String {
+/// Renders the summary with a trailing newline.
+pub(crate) fn summary(
+    run: &Run<'_>,
+    similar_groups: &[SimilarFindings<'_>],
+    options: TextOptions,
+) -> String {
     let mut out = String::new();
-    totals(&mut out, families);
+    totals(&mut out, similar_groups);
     if !options.verbose {
-        hidden(&mut out, families);
+        hidden(&mut out, similar_groups);
     }
-    for (world, judged) in run.repository.worlds.iter().zip(&run.judged) {
+    for (rendered, result) in run.repository.worlds.iter().zip(&run.judged) {
         let several = run.repository.worlds.len() > 1;
-        entrypoint(&mut out, world, judged, several, options.verbose);
+        entrypoint(&mut out, rendered, result, several, options.verbose);
         if options.verbose {
             let indent = if several { "  " } else { "" };
-            assumptions(&mut out, world, &run.repository.texts, indent);
+            assumptions(&mut out, rendered, &run.repository.texts, indent);
         }
     }
     externals(&mut out, &run.judged);
-    let left_out: usize = run.judged.iter().map(|judged| judged.left_out).sum();
+    let left_out: usize = run.judged.iter().map(|result| result.left_out).sum();
     if left_out > 0 {
-        let _ = writeln!(out, "left out by the baseline: {left_out}");
+        let _ = writeln!(out, "suppressed by the baseline: {left_out}");
     }
     let entrypoints = count(run.judged.len(), "entrypoint");
     let seconds = run.elapsed.as_secs_f64();
@@ -43,11 +47,11 @@ pub(crate) fn summary(run: &Run<'_>, families: &[Family<'_>], options: TextOptio
     out
 }
 
-fn totals(out: &mut String, families: &[Family<'_>]) {
+fn totals(out: &mut String, similar_groups: &[SimilarFindings<'_>]) {
     let of = |severity| -> usize {
-        let families = families.iter();
-        let of = families.filter(|family| family.first.first.finding.severity == severity);
-        of.map(Family::len).sum()
+        let similar_groups = similar_groups.iter();
+        let of = similar_groups.filter(|similar| similar.first.first.finding.severity == severity);
+        of.map(SimilarFindings::len).sum()
     };
     let (errors, warnings) = (of(Severity::Error), of(Severity::Warning));
     if errors == 0 && warnings == 0 {
@@ -68,13 +72,13 @@ fn totals(out: &mut String, families: &[Family<'_>]) {
     let _ = writeln!(out, "{}", parts.join(", "));
 }
 
-/// How many findings of severity info are not shown, by rule.
-fn hidden(out: &mut String, families: &[Family<'_>]) {
+/// Writes the number of hidden info findings per rule.
+fn hidden(out: &mut String, similar_groups: &[SimilarFindings<'_>]) {
     let mut by_rule: BTreeMap<(&str, &str), usize> = BTreeMap::new();
-    for family in families {
-        let finding = family.first.first.finding;
+    for similar in similar_groups {
+        let finding = similar.first.first.finding;
         if finding.severity == Severity::Info {
-            *by_rule.entry((finding.rule, finding.name)).or_default() += family.len();
+            *by_rule.entry((finding.rule, finding.name)).or_default() += similar.len();
         }
     }
     if by_rule.is_empty() {
@@ -94,20 +98,20 @@ fn hidden(out: &mut String, families: &[Family<'_>]) {
 
 fn entrypoint(
     out: &mut String,
-    world: &World,
-    judged: &EntrypointResult,
+    rendered: &World,
+    result: &EntrypointResult,
     several: bool,
     verbose: bool,
 ) {
     let indent = if several {
-        let _ = writeln!(out, "{}:", clean(&directory(&world.entrypoint)));
+        let _ = writeln!(out, "{}:", clean(&directory(&rendered.entrypoint)));
         "  "
     } else {
         ""
     };
-    let _ = writeln!(out, "{indent}{}", components(&world.components));
-    let reasons = opaque(&world.components);
-    let shown = if verbose { reasons.len() } else { REASONS };
+    let _ = writeln!(out, "{indent}{}", components(&rendered.components));
+    let reasons = unrendered_reasons(&rendered.components);
+    let shown = if verbose { reasons.len() } else { MAX_REASONS };
     for (reason, number) in reasons.iter().take(shown) {
         let _ = writeln!(out, "{indent}  not rendered: {number} × {}", clean(reason));
     }
@@ -117,27 +121,30 @@ fn entrypoint(
             .skip(shown)
             .map(|(_, number)| number)
             .sum::<usize>();
-        let _ = writeln!(out, "{indent}  not rendered: {rest} more (-v says why)");
+        let _ = writeln!(
+            out,
+            "{indent}  not rendered: {rest} more (-v lists the reasons)"
+        );
     }
-    if let Some(line) = bootstrap(judged) {
+    if let Some(line) = bootstrap(result) {
         let _ = writeln!(out, "{indent}{line}");
     }
 }
 
-/// What was taken as given, with its place.
-fn assumptions(out: &mut String, world: &World, texts: &Sources, indent: &str) {
-    for assumed in &world.assumptions {
+/// Writes each assumption with its location.
+fn assumptions(out: &mut String, rendered: &World, source_map: &Sources, indent: &str) {
+    for assumed in &rendered.assumptions {
         let _ = write!(out, "{indent}assumed: {}", clean(&assumed.message));
-        if let Some(at) = texts.location(assumed.span) {
+        if let Some(at) = source_map.location(assumed.span) {
             let _ = write!(out, " [{}:{}]", clean(&at.file), at.line);
         }
         out.push('\n');
     }
 }
 
-/// What was taken on trust, and which of it no entrypoint needed.
-fn externals(out: &mut String, judged: &[EntrypointResult]) {
-    let Some((first, rest)) = judged
+/// Writes the number of `externals` entries, and those that no entrypoint uses.
+fn externals(out: &mut String, results: &[EntrypointResult]) {
+    let Some((first, rest)) = results
         .split_first()
         .filter(|(first, _)| first.externals > 0)
     else {
@@ -145,7 +152,7 @@ fn externals(out: &mut String, judged: &[EntrypointResult]) {
     };
     let entries = first.externals;
     let noun = if entries == 1 { "entry" } else { "entries" };
-    let _ = write!(out, "externals: {entries} {noun} taken on trust");
+    let _ = write!(out, "externals: {entries} {noun} assumed to exist");
     let unused = first.unused_externals.iter();
     let unused: Vec<_> = unused
         .filter(|unused| {
@@ -155,12 +162,12 @@ fn externals(out: &mut String, judged: &[EntrypointResult]) {
         .map(|unused| clean(&unused.what))
         .collect();
     if !unused.is_empty() {
-        let _ = write!(out, ", not needed: {}", unused.join(", "));
+        let _ = write!(out, ", unused: {}", unused.join(", "));
     }
     out.push('\n');
 }
 
-/// What was rendered of some components, in a line.
+/// Summarises the component counts and rendering results in one line.
 pub(crate) fn components(components: &[Component]) -> String {
     let of = |kind| components.iter().filter(|c| c.key.kind == kind).count();
     let objects: usize = components.iter().map(|c| c.objects().len()).sum();
@@ -190,8 +197,8 @@ pub(crate) fn components(components: &[Component]) -> String {
     line
 }
 
-/// Reasons components are not rendered for, the most frequent first.
-fn opaque(components: &[Component]) -> Vec<(String, usize)> {
+/// Counts unrendered components by reason, most frequent first.
+fn unrendered_reasons(components: &[Component]) -> Vec<(String, usize)> {
     let mut reasons: BTreeMap<String, usize> = BTreeMap::new();
     for component in components {
         if let State::Opaque(reason) | State::Partial(_, reason) = &component.state {
@@ -203,29 +210,21 @@ fn opaque(components: &[Component]) -> Vec<(String, usize)> {
     reasons
 }
 
-/// How long a bootstrap takes, in a line. That it does not end is certain where
-/// an error says so, not where only warnings do.
-pub(crate) fn bootstrap(judged: &EntrypointResult) -> Option<String> {
-    let timing = judged.timing.as_ref()?;
+/// Summarises the bootstrap time in one line. A blocked bootstrap is stated as certain only if
+/// there is an error.
+pub(crate) fn bootstrap(result: &EntrypointResult) -> Option<String> {
+    let timing = result.timing.as_ref()?;
     if timing.never > 0 {
         let never = count(timing.never, "component");
         let is_error = |finding: &Finding| finding.severity == Severity::Error;
-        return Some(match judged.findings.iter().any(is_error) {
+        return Some(match result.findings.iter().any(is_error) {
             true => format!("bootstrap: never ends, {never} cannot become ready"),
             false => format!("bootstrap: may never end, {never} may not become ready"),
         });
     }
-    let mut line = match timing.bound {
-        Some(bound) if timing.complete => format!("at most {}", duration(bound)),
-        Some(bound) => format!("worst case at least {}", duration(bound)),
-        None => format!(
-            "no bound ({} retried without limit), {} if each needs one try",
-            count(timing.unlimited.len(), "component"),
-            duration(timing.one_try)
-        ),
-    };
+    let mut line = worst_case(timing);
     if timing.best > 0 {
-        let _ = write!(line, ", at best {}", duration(timing.best));
+        let _ = write!(line, ", best case {}", duration(timing.best));
     }
     Some(format!("bootstrap: {line}"))
 }

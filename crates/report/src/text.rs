@@ -1,4 +1,4 @@
-//! Findings for people.
+//! Renders findings for the terminal.
 
 use std::fmt::Write;
 
@@ -10,23 +10,23 @@ use yaml::{Location, Sources};
 use crate::Run;
 use crate::document::directory;
 use crate::excerpt::Excerpts;
-use crate::group::{Family, Group, families};
-use crate::order::placed;
+use crate::format::clean;
+use crate::group::{Group, SimilarFindings, similar_groups};
+use crate::order::locate_sorted;
 use crate::summary::summary;
-use crate::wording::clean;
 
-/// How many names of a long list are shown.
-const NAMES: usize = 5;
+/// The maximum number of names printed from a list.
+const MAX_NAMES: usize = 5;
 
-/// How many reasons of a finding are shown.
-const DETAILS: usize = 7;
+/// The maximum number of notes printed per finding.
+const MAX_NOTES: usize = 7;
 
-/// How text is made.
+/// Options of the text format.
 #[derive(Clone, Copy, Debug)]
 pub struct TextOptions {
-    /// Show findings of severity info, and list all that are alike.
+    /// Show info findings, all notes and all similar findings.
     pub verbose: bool,
-    /// Leave the summary out.
+    /// Omit the summary.
     pub quiet: bool,
     /// The width of the terminal in columns.
     pub width: usize,
@@ -42,37 +42,40 @@ impl Default for TextOptions {
     }
 }
 
-/// The run as text with ANSI colours; strip them where they are not wanted.
+/// Renders the run as text with ANSI colours, which the caller can strip.
 pub fn text(run: &Run<'_>, options: TextOptions) -> String {
-    let texts = &run.repository.texts;
+    let source_map = &run.repository.texts;
     let all = run.judged.iter();
-    let all = all.flat_map(|judged| placed(&judged.findings, texts));
-    let families = families(all.collect());
+    let all = all.flat_map(|result| locate_sorted(&result.findings, source_map));
+    let similar_groups = similar_groups(all.collect());
     let mut printer = Printer {
         out: String::new(),
-        texts,
-        excerpts: Excerpts::new(texts, Renderer::styled().term_width(options.width)),
+        source_map,
+        excerpts: Excerpts::new(source_map, Renderer::styled().term_width(options.width)),
         options,
         several_entrypoints: run.judged.len() > 1,
     };
     for notice in &run.notices {
         printer.notice(&notice.message, notice.span);
     }
-    let is_info = |family: &Family<'_>| family.first.first.finding.severity == Severity::Info;
-    for family in &families {
-        if options.verbose || !is_info(family) {
-            printer.family(family);
+    let is_info =
+        |similar: &SimilarFindings<'_>| similar.first.first.finding.severity == Severity::Info;
+    for similar in &similar_groups {
+        if options.verbose || !is_info(similar) {
+            printer.similar(similar);
         }
     }
     if !options.quiet {
-        printer.out.push_str(&summary(run, &families, options));
+        printer
+            .out
+            .push_str(&summary(run, &similar_groups, options));
     }
     printer.out
 }
 
 struct Printer<'a> {
     out: String,
-    texts: &'a Sources,
+    source_map: &'a Sources,
     excerpts: Excerpts<'a>,
     options: TextOptions,
     several_entrypoints: bool,
@@ -82,14 +85,14 @@ impl Printer<'_> {
     fn notice(&mut self, message: &str, span: Option<yaml::Span>) {
         let style = severity_style(Severity::Warning);
         let _ = writeln!(self.out, "{style}warning{style:#}: {}", clean(message));
-        if let Some(location) = span.and_then(|span| self.texts.location(span)) {
-            let _ = writeln!(self.out, "  --> {}", place(&location));
+        if let Some(location) = span.and_then(|span| self.source_map.location(span)) {
+            let _ = writeln!(self.out, "  --> {}", format_location(&location));
         }
         self.out.push('\n');
     }
 
-    fn family(&mut self, family: &Family<'_>) {
-        let group = &family.first;
+    fn similar(&mut self, similar: &SimilarFindings<'_>) {
+        let group = &similar.first;
         let finding = group.first.finding;
         let style = severity_style(finding.severity);
         let bold = Style::new().bold();
@@ -105,42 +108,42 @@ impl Printer<'_> {
             Some(location) => self.source(location, finding.severity),
             None => 2,
         };
-        self.about(group, margin);
+        self.subjects(group, margin);
         self.details(&finding.details, margin);
         if let Some(help) = &finding.help {
-            self.remark(margin, "help", &clean(help));
+            self.footer(margin, "help", &clean(help));
         }
-        self.others(&family.others, margin);
+        self.others(&similar.others, margin);
         self.out.push('\n');
     }
 
-    /// Who else the same holds for.
+    /// Lists the other findings of a group.
     fn others(&mut self, others: &[Group<'_>], margin: usize) {
         let shown = match self.options.verbose {
             true => others.len(),
-            false => NAMES,
+            false => MAX_NAMES,
         };
         for group in others.iter().take(shown) {
             let finding = group.first.finding;
             let component = group.components.first().map(ToString::to_string);
             let object = finding.object.as_ref().map(ToString::to_string);
-            let mut about: Vec<_> = component.into_iter().chain(object).collect();
-            about.extend(
+            let mut subjects: Vec<_> = component.into_iter().chain(object).collect();
+            subjects.extend(
                 group
                     .first
                     .location
                     .as_ref()
-                    .map(|at| format!("[{}]", place(at))),
+                    .map(|at| format!("[{}]", format_location(at))),
             );
-            self.remark(margin, "also", &clean(&about.join(" ")));
+            self.footer(margin, "also", &clean(&subjects.join(" ")));
         }
         if others.len() > shown {
-            let more = format!("{} more like it (-v lists them)", others.len() - shown);
-            self.remark(margin, "also", &more);
+            let more = format!("{} more (-v lists them)", others.len() - shown);
+            self.footer(margin, "also", &more);
         }
     }
 
-    /// The source of a place; returns the margin of what follows.
+    /// Prints a source excerpt and returns the indentation for the lines after it.
     fn source(&mut self, location: &Location, severity: Severity) -> usize {
         let Some(excerpt) = self.excerpts.at(location, severity) else {
             return 2;
@@ -150,16 +153,16 @@ impl Printer<'_> {
         location.line.to_string().len() + 1
     }
 
-    /// Component, object and entrypoints.
-    fn about(&mut self, group: &Group<'_>, margin: usize) {
+    /// Prints the affected components, object and entrypoints.
+    fn subjects(&mut self, group: &Group<'_>, margin: usize) {
         let names: Vec<_> = group.components.iter().map(ToString::to_string).collect();
         match names.as_slice() {
             [] => {}
-            [name] => self.remark(margin, "component", &clean(name)),
-            names => self.remark(margin, "components", &clean(&list(names))),
+            [name] => self.footer(margin, "component", &clean(name)),
+            names => self.footer(margin, "components", &clean(&list(names))),
         }
         if let Some(object) = &group.first.finding.object {
-            self.remark(margin, "object", &clean(&object.to_string()));
+            self.footer(margin, "object", &clean(&object.to_string()));
         }
         if self.several_entrypoints {
             let names: Vec<_> = group
@@ -172,14 +175,14 @@ impl Printer<'_> {
             } else {
                 "entrypoints"
             };
-            self.remark(margin, label, &clean(&list(&names)));
+            self.footer(margin, label, &clean(&list(&names)));
         }
     }
 
-    /// Reasons; the middle of a long list is left out.
+    /// Prints a finding's notes, abbreviating a long list.
     fn details(&mut self, details: &[Detail], margin: usize) {
-        let (head, tail) = match details.len() > DETAILS && !self.options.verbose {
-            true => details.split_at(DETAILS - 1),
+        let (head, tail) = match details.len() > MAX_NOTES && !self.options.verbose {
+            true => details.split_at(MAX_NOTES - 1),
             false => (details, Default::default()),
         };
         for detail in head {
@@ -187,16 +190,16 @@ impl Printer<'_> {
         }
         if let [left_out @ .., last] = tail {
             let more = format!("{} more (-v lists them)", left_out.len());
-            self.remark(margin, "note", &more);
+            self.footer(margin, "note", &more);
             self.detail(last, margin);
         }
     }
 
     fn detail(&mut self, detail: &Detail, margin: usize) {
-        self.remark(margin, "note", &reason(detail, self.texts));
+        self.footer(margin, "note", &format_note(detail, self.source_map));
     }
 
-    fn remark(&mut self, margin: usize, label: &str, message: &str) {
+    fn footer(&mut self, margin: usize, label: &str, message: &str) {
         let (blue, bold) = (
             AnsiColor::BrightBlue.on_default().bold(),
             Style::new().bold(),
@@ -212,19 +215,19 @@ impl Printer<'_> {
 fn list(names: &[String]) -> String {
     let shown = names
         .iter()
-        .take(NAMES)
+        .take(MAX_NAMES)
         .cloned()
         .collect::<Vec<_>>()
         .join(", ");
-    match names.len().saturating_sub(NAMES) {
+    match names.len().saturating_sub(MAX_NAMES) {
         0 => shown,
         more => format!("{shown} and {more} more"),
     }
 }
 
-/// One reason in a line, with its component and its place.
-pub(crate) fn reason(detail: &Detail, texts: &Sources) -> String {
-    let location = detail.span.and_then(|span| texts.location(span));
+/// Formats a note on one line, with its component and location.
+pub(crate) fn format_note(detail: &Detail, source_map: &Sources) -> String {
+    let location = detail.span.and_then(|span| source_map.location(span));
     let mut message = clean(&detail.message).into_owned();
     if let Some(component) = &detail.component
         && !message.contains(&component.to_string())
@@ -232,12 +235,12 @@ pub(crate) fn reason(detail: &Detail, texts: &Sources) -> String {
         let _ = write!(message, " ({})", clean(&component.to_string()));
     }
     if let Some(location) = &location {
-        let _ = write!(message, " [{}]", place(location));
+        let _ = write!(message, " [{}]", format_location(location));
     }
     message
 }
 
-pub(crate) fn place(location: &Location) -> String {
+pub(crate) fn format_location(location: &Location) -> String {
     format!(
         "{}:{}:{}",
         clean(&location.file),

@@ -1,4 +1,4 @@
-//! How long things take: a table for people, a document for programs.
+//! The text and JSON output of `fluxlint timing`.
 
 use std::fmt::Write;
 
@@ -9,59 +9,69 @@ use serde::Serialize;
 use yaml::Sources;
 
 use crate::document::{directory, timing as timing_result};
+use crate::format::{clean, count, duration};
 use crate::json::{SCHEMA_VERSION, TimingResult};
-use crate::wording::{clean, count, duration};
 
-/// How long something takes at one entrypoint.
-pub struct Timed<'a> {
+/// The timing of one scenario for one entrypoint.
+pub struct ScenarioTiming<'a> {
     /// The entrypoint.
     pub world: &'a World,
-    /// What happens, as a flag says it: `empty`, `commit=flux-system/apps`.
+    /// The scenario in command-line syntax: `empty`, `commit=flux-system/apps`.
     pub scenario: String,
-    /// The answer; `None` where nothing becomes ready.
+    /// The result, or `None` if nothing becomes ready.
     pub timing: Option<Timing>,
-    /// What is asked to be otherwise, a clause each.
+    /// A description of each what-if change.
     pub changes: Vec<String>,
-    /// The answer without those changes.
+    /// The result without those changes.
     pub before: Option<Timing>,
 }
 
-impl Timed<'_> {
+impl ScenarioTiming<'_> {
     pub(crate) fn name(&self, component: usize) -> String {
         let component = self.world.components.get(component);
         component.map_or_else(String::new, |c| c.key.to_string())
     }
 
-    /// What happens, in words.
+    /// Describes the entrypoint and scenario.
     pub(crate) fn title(&self) -> String {
         let entrypoint = directory(&self.world.entrypoint);
         let what = match self.scenario.split_once('=') {
             Some(("commit", component)) => format!("after a commit that changes {component}"),
             Some(("failure", component)) => {
-                format!("from an empty cluster, while {component} never becomes ready")
+                format!("from an empty cluster, if {component} never becomes ready")
             }
-            _ if self.scenario == "restart" => "after a restart, everything being applied".into(),
+            _ if self.scenario == "restart" => {
+                "after a restart, with all objects already applied".into()
+            }
             _ => "from an empty cluster".into(),
         };
         format!("{entrypoint}: {what}")
     }
 }
 
-/// The worst case of a timing, in a clause.
-pub(crate) fn limit(timing: &Timing) -> String {
+/// Describes the worst-case time, with the assumption that it depends on.
+pub(crate) fn worst_case(timing: &Timing) -> String {
     let time = duration(timing.one_try);
-    let limit = match timing.complete {
-        true => "at most",
-        false => "worst case at least",
+    let estimate = match timing.complete {
+        true => format!("at most {time}"),
+        false => format!("worst case {time} or more"),
     };
     match timing.bound {
-        Some(_) => format!("{limit} {time}"),
-        None => format!("no bound; with one try of each release {limit} {time}"),
+        Some(_) => estimate,
+        None => format!("{estimate} if HelmReleases with unlimited retries succeed first time"),
     }
 }
 
-/// Tables for people, with colours.
-pub fn timing_text(all: &[Timed<'_>], texts: &Sources) -> String {
+/// Returns whether any delay in the component's readiness delays the whole scenario.
+///
+/// The critical path can also pass through a parent that only applies the next component.
+/// Nothing on the path waits for that parent to be ready, so it has slack.
+pub(crate) fn is_critical(lane: &Lane) -> bool {
+    lane.critical && lane.slack == 0
+}
+
+/// Renders timing results as text with ANSI colours.
+pub fn timing_text(all: &[ScenarioTiming<'_>], source_map: &Sources) -> String {
     let mut out = String::new();
     for (at, timed) in all.iter().enumerate() {
         if at > 0 {
@@ -69,7 +79,7 @@ pub fn timing_text(all: &[Timed<'_>], texts: &Sources) -> String {
         }
         Text {
             timed,
-            texts,
+            source_map,
             out: &mut out,
         }
         .write();
@@ -78,8 +88,8 @@ pub fn timing_text(all: &[Timed<'_>], texts: &Sources) -> String {
 }
 
 struct Text<'a> {
-    timed: &'a Timed<'a>,
-    texts: &'a Sources,
+    timed: &'a ScenarioTiming<'a>,
+    source_map: &'a Sources,
     out: &'a mut String,
 }
 
@@ -93,32 +103,36 @@ impl Text<'_> {
         }
         let Some(timing) = &self.timed.timing else {
             self.out
-                .push_str("nothing becomes ready: `fluxlint check` says why\n");
+                .push_str("nothing becomes ready: run `fluxlint check` for the cause\n");
             return;
         };
         let best = match timing.best {
             0 => String::new(),
-            best => format!(", at best {}", duration(best)),
+            best => format!(", best case {}", duration(best)),
         };
-        let _ = writeln!(self.out, "{}{best}", limit(timing));
+        let _ = writeln!(self.out, "{}{best}", worst_case(timing));
         self.difference(timing);
         self.notes(timing);
         self.path(timing);
         self.table(timing);
     }
 
-    /// What the changes win or cost.
+    /// Prints the effect of the what-if changes.
     fn difference(&mut self, timing: &Timing) {
         let Some(before) = &self.timed.before else {
             return;
         };
         let (now, then) = (timing.one_try, before.one_try);
         let difference = match now.cmp(&then) {
-            std::cmp::Ordering::Less => format!("{} less", duration(then - now)),
+            std::cmp::Ordering::Less => format!("the changes save {}", duration(then - now)),
             std::cmp::Ordering::Equal => "no difference".into(),
-            std::cmp::Ordering::Greater => format!("{} more", duration(now - then)),
+            std::cmp::Ordering::Greater => format!("the changes add {}", duration(now - then)),
         };
-        let _ = writeln!(self.out, "as it is: {} ({difference})", limit(before));
+        let _ = writeln!(
+            self.out,
+            "without the changes: {} ({difference})",
+            worst_case(before)
+        );
     }
 
     fn notes(&mut self, timing: &Timing) {
@@ -128,20 +142,20 @@ impl Text<'_> {
         }
         if !timing.blocked.is_empty() {
             notes.push(format!(
-                "never ready because of it: {}",
+                "blocked by this failure: {}",
                 self.names(&timing.blocked)
             ));
         }
         let others = timing.never - timing.blocked.len().min(timing.never);
         if others > 0 {
             notes.push(format!(
-                "never ready in any case: {} (`fluxlint check` says why)",
+                "cannot become ready: {} (run `fluxlint check` for the cause)",
                 count(others, "component")
             ));
         }
         if !timing.unlimited.is_empty() {
             notes.push(format!(
-                "retried without limit: {}",
+                "unlimited retries, so no upper bound: {}",
                 self.names(&timing.unlimited)
             ));
         }
@@ -152,14 +166,14 @@ impl Text<'_> {
         let unrendered = unrendered.count();
         if unrendered > 0 {
             notes.push(format!(
-                "not rendered here: {}",
+                "not rendered, so the worst case may be longer: {}",
                 count(unrendered, "component")
             ));
         }
         if let (number @ 1.., means) = timing.measured {
             let means = match means {
                 0 => String::new(),
-                means => format!(", {means} of them as a mean that counts runs with nothing to do"),
+                means => format!(" ({means} from averages that include no-op reconciliations)"),
             };
             notes.push(format!("measured: {}{means}", count(number, "component")));
         }
@@ -172,10 +186,13 @@ impl Text<'_> {
     }
 
     fn names(&self, components: &[usize]) -> String {
-        const NAMES: usize = 8;
-        let names = components.iter().take(NAMES).map(|at| self.timed.name(*at));
+        const MAX_NAMES: usize = 8;
+        let names = components
+            .iter()
+            .take(MAX_NAMES)
+            .map(|at| self.timed.name(*at));
         let names = names.collect::<Vec<_>>().join(", ");
-        match components.len().saturating_sub(NAMES) {
+        match components.len().saturating_sub(MAX_NAMES) {
             0 => names,
             more => format!("{names} and {more} more"),
         }
@@ -189,13 +206,13 @@ impl Text<'_> {
         let bold = Style::new().bold();
         let _ = writeln!(self.out, "\n{bold}critical path{bold:#}");
         for step in steps {
-            let place = step.span.and_then(|span| self.texts.location(span));
-            let place = place.map_or_else(String::new, |at| {
+            let location = step.span.and_then(|span| self.source_map.location(span));
+            let location = location.map_or_else(String::new, |at| {
                 format!(" [{}:{}]", clean(&at.file), at.line)
             });
             let _ = writeln!(
                 self.out,
-                "{:>8} {:>8}  {}{place}",
+                "{:>8} {:>8}  {}{location}",
                 duration(step.at),
                 format!("+{}", duration(step.added)),
                 clean(&step.reason)
@@ -221,7 +238,7 @@ impl Text<'_> {
             "component", "earliest", "latest", "slack"
         );
         for (lane, name) in lanes.iter().zip(&names) {
-            let (style, mark) = match lane.critical {
+            let (style, mark) = match is_critical(lane) {
                 true => (AnsiColor::BrightRed.on_default(), "  yes"),
                 false => (Style::new(), ""),
             };
@@ -236,32 +253,34 @@ impl Text<'_> {
     }
 }
 
+/// Describes the queueing delay of a controller, if there is any.
 fn workers(pool: &Workers, counted: bool) -> Option<String> {
-    let (name, workers) = (pool.controller, pool.workers);
-    let enough = format!("with {} nothing waits", pool.enough);
-    match pool.wait {
-        Some(0) => None,
-        Some(wait) => Some(format!(
-            "waits for one of the {workers} workers of {name}: up to {}{} ({enough})",
-            duration(wait),
-            if counted { "" } else { ", not counted" }
-        )),
-        None => Some(format!(
-            "waits for one of the {workers} workers of {name}: no limit, for {} waiting components \
-             can keep them all ({enough})",
-            pool.held
-        )),
-    }
+    let delay = match pool.wait {
+        Some(0) => return None,
+        Some(wait) if counted => format!("adds up to {}", duration(wait)),
+        Some(wait) => format!("adds up to {}, not included above", duration(wait)),
+        None if pool.held < pool.workers => "has no upper bound".into(),
+        None => format!(
+            "has no upper bound, because {} can occupy every worker",
+            count(pool.held, "waiting component")
+        ),
+    };
+    Some(format!(
+        "queueing for {} ({}) {delay}; `--concurrent={}` avoids this",
+        pool.controller,
+        count(pool.workers, "worker"),
+        pool.enough
+    ))
 }
 
-/// Components in the order they are ready at worst.
+/// Returns the components sorted by worst-case ready time.
 pub(crate) fn ordered(timing: &Timing) -> Vec<&Lane> {
     let mut lanes: Vec<&Lane> = timing.lanes.iter().collect();
     lanes.sort_by_key(|lane| (lane.ready.latest, lane.start.latest, lane.component));
     lanes
 }
 
-/// The answer of `fluxlint timing --format json`. Durations are nanoseconds.
+/// The output of `fluxlint timing --format json`. Durations are nanoseconds.
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
 struct Document {
@@ -275,21 +294,21 @@ struct Document {
 struct Entry {
     entrypoint: String,
     scenario: String,
-    /// What is asked to be otherwise.
+    /// The what-if changes.
     changes: Vec<String>,
     timing: Option<TimingResult>,
-    /// The longest chain of waits alone; the worst case with one try where
-    /// nothing limits releases.
+    /// The length of the critical path, without worker queueing. Releases with unlimited
+    /// retries count as one attempt.
     critical: Option<u64>,
     components: Vec<Row>,
     workers: Vec<Pool>,
-    /// Never ready in this scenario only.
+    /// Components that only this scenario prevents from becoming ready.
     blocked: Vec<String>,
     never_ready: usize,
     unlimited: Vec<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pickup: Option<u64>,
-    /// Without the changes.
+    /// The result without the what-if changes.
     #[serde(skip_serializing_if = "Option::is_none")]
     before: Option<Before>,
 }
@@ -320,9 +339,8 @@ struct Before {
     critical: u64,
 }
 
-/// The document for programs, ending in a line break. `version` is the
-/// program's.
-pub fn timing_json(all: &[Timed<'_>], version: &'static str) -> String {
+/// Renders timing results as JSON with a trailing newline. `version` is the fluxlint version.
+pub fn timing_json(all: &[ScenarioTiming<'_>], version: &'static str) -> String {
     let document = Document {
         version,
         schema_version: SCHEMA_VERSION,
@@ -333,7 +351,7 @@ pub fn timing_json(all: &[Timed<'_>], version: &'static str) -> String {
     text
 }
 
-fn entry(timed: &Timed<'_>) -> Entry {
+fn entry(timed: &ScenarioTiming<'_>) -> Entry {
     let timing = timed.timing.as_ref();
     let names = |components: &[usize]| components.iter().map(|at| timed.name(*at)).collect();
     let span = |span: link::Span| [span.earliest, span.latest];

@@ -4,12 +4,11 @@ use std::collections::VecDeque;
 
 use crate::Link;
 
-/// Steps a search may take. It is quadratic in the size of a deadlock:
-/// thousands of events are searched to the end, and beyond that a short cycle
-/// is as good to a reader as the shortest.
-const BUDGET: usize = 30_000_000;
+/// The step limit of the search, which is quadratic in the size of a deadlock. It covers
+/// thousands of events; beyond that, the shortest cycle found so far is returned.
+const MAX_STEPS: usize = 30_000_000;
 
-/// A shortest cycle of a graph that has one, as the links along it.
+/// Returns the links of a shortest cycle, or `None` if the graph is acyclic.
 pub(crate) fn shortest_cycle(next: &[Vec<(usize, Link)>]) -> Option<Vec<Link>> {
     let mut search = Search {
         next,
@@ -19,7 +18,7 @@ pub(crate) fn shortest_cycle(next: &[Vec<(usize, Link)>]) -> Option<Vec<Link>> {
     let mut best: Option<Vec<Link>> = None;
     for start in 0..next.len() {
         let limit = best.as_ref().map_or(usize::MAX, Vec::len);
-        if limit <= 1 || search.steps > BUDGET {
+        if limit <= 1 || search.steps > MAX_STEPS {
             break;
         }
         if let Some(cycle) = search.through(start, limit) {
@@ -29,10 +28,10 @@ pub(crate) fn shortest_cycle(next: &[Vec<(usize, Link)>]) -> Option<Vec<Link>> {
     best
 }
 
-/// Breadth-first search for the shortest way from a node back to itself.
+/// Breadth-first search for the shortest path from a node back to itself.
 struct Search<'a> {
     next: &'a [Vec<(usize, Link)>],
-    /// For each node: the search that saw it last, and how it got there.
+    /// For each node: the last search that visited it, its predecessor and the link followed.
     seen: Vec<(usize, usize, Option<Link>)>,
     steps: usize,
 }

@@ -1,41 +1,45 @@
-//! What waits for itself.
+//! Deadlock detection.
 
 use crate::cycle::shortest_cycle;
 use crate::{Delay, Event, Graph, Link, Need, NeedId, Producer, components};
 
-/// Events that each wait for others of them, so that none can fire even if
-/// everything else did.
+/// A set of events that wait for each other, so none can fire even if all other events do.
 #[derive(Clone, Debug)]
 pub struct Deadlock {
-    /// Its events, in the graph's order. They are strongly connected.
+    /// The events, in graph order. They are strongly connected.
     pub members: Vec<Event>,
-    /// A shortest cycle through some of them. The event in need of one link
-    /// is the producer of the next, and that of the last is the producer of
-    /// the first.
+    /// A shortest cycle among the members. Each link's waiting event is the producer of the
+    /// next link, wrapping around at the end.
     pub cycle: Vec<Link>,
 }
 
-/// Some events of a graph alone, with the needs that nothing else can meet.
-/// Named by the events and needs of that graph.
-type Part = Graph<Event, NeedId>;
+/// A subset of a graph's events, with the needs that only those events can meet. Keys and
+/// reasons are the IDs in the original graph.
+type Subgraph = Graph<Event, NeedId>;
 
 impl<K, R> Graph<K, R> {
-    /// All deadlocks. Needs without a producer are taken as met: that they are
-    /// missing is another fault, and the cycle is there without it.
+    /// Finds all deadlocks. Needs without a producer count as met, because a missing producer
+    /// is a separate problem and the cycle exists regardless.
     pub fn deadlocks(&self) -> Vec<Deadlock> {
         let all: Vec<Event> = self.events().collect();
         let mut work = vec![restrict(self, &all, |e| e, |id, _| id, |_| false)];
         let mut found = Vec::new();
-        while let Some(part) = work.pop() {
-            for knot in knots(&part) {
-                if knot.len() == part.len() {
-                    found.extend(deadlock(&part));
+        while let Some(subgraph) = work.pop() {
+            for component in blocked_components(&subgraph) {
+                if component.len() == subgraph.len() {
+                    found.extend(deadlock(&subgraph));
                 } else {
-                    // An alternative outside of the knot may only be waiting
-                    // for another deadlock: then the knot is a consequence, not
-                    // a cause. So look again at the knot alone.
-                    let name = |event| part.key(event).copied().unwrap_or(event);
-                    work.push(restrict(&part, &knot, name, |_, n| n.reason, |_| false));
+                    // An alternative producer outside this component may be blocked by another
+                    // deadlock, which makes this one a consequence. Check it again in
+                    // isolation.
+                    let name = |event| subgraph.key(event).copied().unwrap_or(event);
+                    work.push(restrict(
+                        &subgraph,
+                        &component,
+                        name,
+                        |_, n| n.reason,
+                        |_| false,
+                    ));
                 }
             }
         }
@@ -43,30 +47,30 @@ impl<K, R> Graph<K, R> {
         found
     }
 
-    /// Whether every one of `members` fires when everything outside of them is
-    /// given and the needs that `assumed` accepts are dropped.
+    /// Returns whether all `members` fire, assuming that all other events have fired and that
+    /// the needs selected by `assumed` are met.
     pub fn fires_within(&self, members: &[Event], assumed: impl Fn(NeedId) -> bool) -> bool {
-        let part = restrict(self, members, |e| e, |id, _| id, assumed);
-        let firing = part.fire();
-        part.events().all(|event| firing.fired(event))
+        let subgraph = restrict(self, members, |e| e, |id, _| id, assumed);
+        let firing = subgraph.fire();
+        subgraph.events().all(|event| firing.fired(event))
     }
 }
 
-/// `members` of a graph alone. `name` and `origin` say what events and needs
-/// are called; needs that `assumed` accepts are left out.
+/// Builds the subgraph of `members`. `name` and `origin` map events and needs to their original
+/// IDs. Needs selected by `assumed` are omitted.
 fn restrict<K, R>(
     graph: &Graph<K, R>,
     members: &[Event],
     name: impl Fn(Event) -> Event,
     origin: impl Fn(NeedId, &Need<R>) -> NeedId,
     assumed: impl Fn(NeedId) -> bool,
-) -> Part {
-    let mut part = Part::new();
+) -> Subgraph {
+    let mut subgraph = Subgraph::new();
     for member in members {
-        part.event(name(*member));
+        subgraph.event(name(*member));
     }
     for member in members {
-        let event = part.event(name(*member));
+        let event = subgraph.event(name(*member));
         for id in graph.needs_of(*member) {
             let Some(need) = graph.get(*id) else { continue };
             if need.producers.is_empty() || assumed(*id) {
@@ -78,35 +82,35 @@ fn restrict<K, R>(
                 .iter()
                 .map(|producer| {
                     Some(Producer {
-                        event: part.find(&name(producer.event))?,
+                        event: subgraph.find(&name(producer.event))?,
                         delay: Delay::ZERO,
                         reason,
                     })
                 })
                 .collect();
             if let Some(inside) = inside {
-                part.need(event, reason, inside);
+                subgraph.need(event, reason, inside);
             }
         }
     }
-    part
+    subgraph
 }
 
-/// Strongly connected groups of more than one event, or of one that waits for
-/// itself, among the events that do not fire.
-fn knots(part: &Part) -> Vec<Vec<Event>> {
-    let firing = part.fire();
-    let next: Vec<Vec<usize>> = part
+/// Returns the strongly connected components of unfired events that contain a cycle.
+fn blocked_components(subgraph: &Subgraph) -> Vec<Vec<Event>> {
+    let firing = subgraph.fire();
+    let next: Vec<Vec<usize>> = subgraph
         .events()
         .map(|event| {
-            part.links_from(event)
+            subgraph
+                .links_from(event)
                 .iter()
                 .filter(|link| !firing.met(link.need))
-                .filter_map(|link| Some(part.get(link.need)?.event.index()))
+                .filter_map(|link| Some(subgraph.get(link.need)?.event.index()))
                 .collect()
         })
         .collect();
-    components(part.len(), &next)
+    components(subgraph.len(), &next)
         .into_iter()
         .filter(|group| match group.as_slice() {
             [one] => next.get(*one).is_some_and(|to| to.contains(one)),
@@ -116,14 +120,15 @@ fn knots(part: &Part) -> Vec<Vec<Event>> {
         .collect()
 }
 
-/// The deadlock of a part that is strongly connected and stuck as a whole.
-fn deadlock(part: &Part) -> Option<Deadlock> {
-    let links: Vec<Vec<(usize, Link)>> = part
+/// Builds the deadlock for a strongly connected subgraph in which no event fires.
+fn deadlock(subgraph: &Subgraph) -> Option<Deadlock> {
+    let links: Vec<Vec<(usize, Link)>> = subgraph
         .events()
         .map(|event| {
-            part.links_from(event)
+            subgraph
+                .links_from(event)
                 .iter()
-                .filter_map(|link| Some((part.get(link.need)?.event.index(), *link)))
+                .filter_map(|link| Some((subgraph.get(link.need)?.event.index(), *link)))
                 .collect()
         })
         .collect();
@@ -131,14 +136,14 @@ fn deadlock(part: &Part) -> Option<Deadlock> {
         .into_iter()
         .filter_map(|link| {
             Some(Link {
-                need: part.get(link.need)?.reason,
+                need: subgraph.get(link.need)?.reason,
                 ..link
             })
         })
         .collect();
-    let mut members: Vec<Event> = part
+    let mut members: Vec<Event> = subgraph
         .events()
-        .filter_map(|event| part.key(event).copied())
+        .filter_map(|event| subgraph.key(event).copied())
         .collect();
     members.sort_unstable();
     Some(Deadlock { members, cycle })

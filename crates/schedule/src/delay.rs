@@ -1,15 +1,15 @@
-//! How long things take.
+//! Delays between events.
 
 /// A duration that is known only as an interval, in nanoseconds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Delay {
-    /// The shortest it can take.
+    /// The minimum duration.
     pub best: u64,
-    /// The longest it can take; `None` when nothing limits it.
+    /// The maximum duration, or `None` if unbounded.
     pub worst: Option<u64>,
 }
 
-/// No time at all: a default without a limit would be a trap.
+/// Defaults to [`Delay::ZERO`]. A derived default would be unbounded.
 impl Default for Delay {
     fn default() -> Self {
         Delay::ZERO
@@ -17,18 +17,18 @@ impl Default for Delay {
 }
 
 impl Delay {
-    /// No time at all.
+    /// No delay.
     pub const ZERO: Delay = Delay {
         best: 0,
         worst: Some(0),
     };
 
-    /// Between nothing and `worst`.
+    /// Creates a delay between zero and `worst`.
     pub fn up_to(worst: u64) -> Self {
         Self::between(0, worst)
     }
 
-    /// Between `best` and `worst`.
+    /// Creates a delay between `best` and `worst`.
     pub fn between(best: u64, worst: u64) -> Self {
         Delay {
             best: best.min(worst),
@@ -36,12 +36,12 @@ impl Delay {
         }
     }
 
-    /// At least `best`, without a limit.
+    /// Creates an unbounded delay of at least `best`.
     pub fn unlimited(best: u64) -> Self {
         Delay { best, worst: None }
     }
 
-    /// One delay after the other.
+    /// Adds two delays, saturating on overflow.
     pub fn plus(self, other: Delay) -> Self {
         Delay {
             best: self.best.saturating_add(other.best),

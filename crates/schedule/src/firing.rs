@@ -1,15 +1,15 @@
-//! What can happen at all.
+//! Computes the events that can fire, ignoring time.
 
 use crate::{Event, Graph, NeedId};
 
-/// Which events fire, and in which order they can.
+/// The events that fire, in a valid order.
 #[derive(Clone, Debug)]
 pub struct Firing {
     /// Rank of each fired event.
     rank: Vec<Option<u32>>,
     /// Fired events in an order in which they can fire.
     order: Vec<Event>,
-    /// Which needs are met.
+    /// Whether each need is met.
     met: Vec<bool>,
 }
 
@@ -47,9 +47,8 @@ impl Firing {
             .filter(|need| !self.met(*need))
     }
 
-    /// Every need without a producer that, through any number of steps, keeps
-    /// `event` from firing, nearest first. Empty when the event fires or only
-    /// a cycle stops it.
+    /// Returns the needs without a producer that block `event`, directly or transitively,
+    /// nearest first. Empty if the event fires or is blocked only by a cycle.
     pub fn missing<K, R>(&self, graph: &Graph<K, R>, event: Event) -> Vec<NeedId> {
         let mut seen = vec![false; graph.len()];
         let mut queue = std::collections::VecDeque::from([event]);
@@ -72,27 +71,26 @@ impl Firing {
 }
 
 impl<K, R> Graph<K, R> {
-    /// Lets everything fire that can.
+    /// Fires every event whose needs can be met.
     pub fn fire(&self) -> Firing {
         self.fire_assuming(|_| false)
     }
 
-    /// Lets everything fire that can when the needs that `assumed` accepts are
-    /// taken as met.
+    /// Like [`Graph::fire`], but treats the needs selected by `assumed` as met.
     pub fn fire_assuming(&self, assumed: impl Fn(NeedId) -> bool) -> Firing {
-        self.fire_given(assumed, |_| None)
+        self.fire_with_overrides(assumed, |_| None)
     }
 
-    /// The same when it is known of some events whether they happen, whatever
-    /// they need.
-    pub(crate) fn fire_given(
+    /// Like [`Graph::fire_assuming`], but `fixed` can force an event to fire or not, regardless
+    /// of its needs.
+    pub(crate) fn fire_with_overrides(
         &self,
         assumed: impl Fn(NeedId) -> bool,
-        given: impl Fn(Event) -> Option<bool>,
+        fixed: impl Fn(Event) -> Option<bool>,
     ) -> Firing {
         let mut met = vec![false; self.need_count()];
-        // How many needs of each event are still open.
-        let mut open: Vec<usize> = Vec::with_capacity(self.len());
+        // The number of unmet needs of each event.
+        let mut unmet: Vec<usize> = Vec::with_capacity(self.len());
         for event in self.events() {
             let needs = self.needs_of(event);
             let mut count = needs.len();
@@ -104,11 +102,11 @@ impl<K, R> Graph<K, R> {
                     }
                 }
             }
-            open.push(count);
+            unmet.push(count);
         }
         let mut order: Vec<Event> = self
             .events()
-            .filter(|event| given(*event).unwrap_or(open.get(event.index()) == Some(&0)))
+            .filter(|event| fixed(*event).unwrap_or(unmet.get(event.index()) == Some(&0)))
             .collect();
         let mut rank = vec![None; self.len()];
         let mut next = 0;
@@ -125,9 +123,9 @@ impl<K, R> Graph<K, R> {
                     Some(met) if !*met => *met = true,
                     _ => continue,
                 }
-                if let Some(open) = open.get_mut(need.event.index()) {
-                    *open -= 1;
-                    if *open == 0 && given(need.event).is_none() {
+                if let Some(unmet) = unmet.get_mut(need.event.index()) {
+                    *unmet -= 1;
+                    if *unmet == 0 && fixed(need.event).is_none() {
                         order.push(need.event);
                     }
                 }

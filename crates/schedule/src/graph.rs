@@ -1,16 +1,16 @@
-//! Events and what they need.
+//! The event graph.
 
 use std::collections::HashMap;
 use std::hash::Hash;
 
 use crate::Delay;
 
-/// An event of a graph, by number.
+/// The ID of an event in a [`Graph`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct Event(pub(crate) u32);
 
 impl Event {
-    /// Its number: events count from 0 in the order they were added.
+    /// Returns the event's zero-based index, in insertion order.
     pub fn index(self) -> usize {
         self.0 as usize
     }
@@ -20,12 +20,12 @@ impl Event {
     }
 }
 
-/// A need of a graph, by number.
+/// The ID of a [`Need`] in a [`Graph`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct NeedId(pub(crate) u32);
 
 impl NeedId {
-    /// Its number: needs count from 0 in the order they were added.
+    /// Returns the need's zero-based index, in insertion order.
     pub fn index(self) -> usize {
         self.0 as usize
     }
@@ -36,20 +36,20 @@ impl NeedId {
 pub struct Producer<R> {
     /// The event.
     pub event: Event,
-    /// What passes between it and the event in need of it.
+    /// The delay between this event and the event that waits for it.
     pub delay: Delay,
-    /// Why it meets the need.
+    /// The caller's explanation of this edge.
     pub reason: R,
 }
 
-/// What an event cannot do without.
+/// A precondition of an event.
 #[derive(Clone, Debug)]
 pub struct Need<R> {
-    /// The event in need.
+    /// The waiting event.
     pub event: Event,
-    /// What is needed.
+    /// The caller's description of the precondition.
     pub reason: R,
-    /// Any one of these is enough. Without one the event never fires.
+    /// The alternatives that meet the need. If empty, the event never fires.
     pub producers: Vec<Producer<R>>,
 }
 
@@ -58,20 +58,20 @@ pub struct Need<R> {
 pub struct Link {
     /// The need.
     pub need: NeedId,
-    /// Which of its producers, by position.
+    /// An index into [`Need::producers`].
     pub producer: usize,
 }
 
-/// Events, named by `K`, and their needs, explained by `R`.
+/// A graph of events with keys of type `K`, whose needs carry reasons of type `R`.
 #[derive(Clone, Debug)]
 pub struct Graph<K, R> {
     keys: Vec<K>,
     index: HashMap<K, Event>,
     needs: Vec<Need<R>>,
     /// Needs of each event.
-    of: Vec<Vec<NeedId>>,
+    needs_by_event: Vec<Vec<NeedId>>,
     /// Links that leave each event.
-    out: Vec<Vec<Link>>,
+    outgoing: Vec<Vec<Link>>,
 }
 
 impl<K, R> Default for Graph<K, R> {
@@ -80,19 +80,19 @@ impl<K, R> Default for Graph<K, R> {
             keys: Vec::new(),
             index: HashMap::new(),
             needs: Vec::new(),
-            of: Vec::new(),
-            out: Vec::new(),
+            needs_by_event: Vec::new(),
+            outgoing: Vec::new(),
         }
     }
 }
 
 impl<K: Clone + Eq + Hash, R> Graph<K, R> {
-    /// An empty graph.
+    /// Creates an empty graph.
     pub fn new() -> Self {
         Self::default()
     }
 
-    /// The event of this name, added if new.
+    /// Returns the event for `key`, adding it if necessary.
     pub fn event(&mut self, key: K) -> Event {
         if let Some(event) = self.index.get(&key) {
             return *event;
@@ -100,13 +100,12 @@ impl<K: Clone + Eq + Hash, R> Graph<K, R> {
         let event = Event::new(self.keys.len());
         self.keys.push(key.clone());
         self.index.insert(key, event);
-        self.of.push(Vec::new());
-        self.out.push(Vec::new());
+        self.needs_by_event.push(Vec::new());
+        self.outgoing.push(Vec::new());
         event
     }
 
-    /// The same events with the needs that `keep` accepts, and with other
-    /// delays.
+    /// Copies the graph, retaining the needs selected by `keep` and replacing each delay.
     pub fn adjusted(
         &self,
         keep: impl Fn(&Need<R>) -> bool,
@@ -129,15 +128,15 @@ impl<K: Clone + Eq + Hash, R> Graph<K, R> {
         graph
     }
 
-    /// The event of this name.
+    /// Looks up an event by key.
     pub fn find(&self, key: &K) -> Option<Event> {
         self.index.get(key).copied()
     }
 }
 
 impl<K, R> Graph<K, R> {
-    /// `event` cannot fire before one of `producers` has. With none it never
-    /// fires, for this reason. Events of another graph are ignored.
+    /// Adds a need: `event` cannot fire until one of `producers` has. Without producers it
+    /// never fires. Producers whose index is out of range are ignored.
     pub fn need(
         &mut self,
         event: Event,
@@ -151,15 +150,15 @@ impl<K, R> Graph<K, R> {
             .filter(|producer| producer.event.index() < events)
             .collect();
         for (position, producer) in producers.iter().enumerate() {
-            if let Some(out) = self.out.get_mut(producer.event.index()) {
-                out.push(Link {
+            if let Some(outgoing) = self.outgoing.get_mut(producer.event.index()) {
+                outgoing.push(Link {
                     need: id,
                     producer: position,
                 });
             }
         }
-        if let Some(of) = self.of.get_mut(event.index()) {
-            of.push(id);
+        if let Some(needs_by_event) = self.needs_by_event.get_mut(event.index()) {
+            needs_by_event.push(id);
         }
         self.needs.push(Need {
             event,
@@ -169,7 +168,7 @@ impl<K, R> Graph<K, R> {
         id
     }
 
-    /// `to` cannot fire before `from`: a need with one producer.
+    /// Adds a need with a single producer: `to` cannot fire before `from`.
     pub fn precede(&mut self, from: Event, to: Event, delay: Delay, reason: R) -> NeedId
     where
         R: Clone,
@@ -182,12 +181,12 @@ impl<K, R> Graph<K, R> {
         self.need(to, reason, [producer])
     }
 
-    /// How many events there are.
+    /// Returns the number of events.
     pub fn len(&self) -> usize {
         self.keys.len()
     }
 
-    /// Whether there is no event.
+    /// Returns whether the graph has no events.
     pub fn is_empty(&self) -> bool {
         self.keys.is_empty()
     }
@@ -197,7 +196,7 @@ impl<K, R> Graph<K, R> {
         (0..self.keys.len()).map(Event::new)
     }
 
-    /// The name of an event of this graph.
+    /// Returns the key of an event.
     pub fn key(&self, event: Event) -> Option<&K> {
         self.keys.get(event.index())
     }
@@ -210,22 +209,24 @@ impl<K, R> Graph<K, R> {
             .map(|(at, need)| (NeedId(u32::try_from(at).unwrap_or(u32::MAX)), need))
     }
 
-    /// A need of this graph.
+    /// Looks up a need by ID.
     pub fn get(&self, need: NeedId) -> Option<&Need<R>> {
         self.needs.get(need.index())
     }
 
-    /// What an event needs.
+    /// Returns the needs of an event.
     pub fn needs_of(&self, event: Event) -> &[NeedId] {
-        self.of.get(event.index()).map_or(&[], Vec::as_slice)
+        self.needs_by_event
+            .get(event.index())
+            .map_or(&[], Vec::as_slice)
     }
 
-    /// Where an event is a producer.
+    /// Returns the links in which `event` is the producer.
     pub fn links_from(&self, event: Event) -> &[Link] {
-        self.out.get(event.index()).map_or(&[], Vec::as_slice)
+        self.outgoing.get(event.index()).map_or(&[], Vec::as_slice)
     }
 
-    /// The need and the producer of a link of this graph.
+    /// Resolves a link to its need and producer.
     pub fn link(&self, link: Link) -> Option<(&Need<R>, &Producer<R>)> {
         let need = self.get(link.need)?;
         Some((need, need.producers.get(link.producer)?))

@@ -1,21 +1,19 @@
-//! Timed event graphs. Generic over keys: this room knows no Kubernetes.
+//! Timed event graphs, generic over keys and independent of Kubernetes.
 //!
-//! A [`Graph`] holds events and what each of them needs. An event *fires* once
-//! every one of its needs has a producer that fired; a need with several
-//! producers is met by any of them. From that one definition follow
+//! A [`Graph`] consists of events and their preconditions, called *needs*. A need is met when
+//! any of its producers has fired, and an event *fires* when all of its needs are met. The
+//! crate computes:
 //!
-//! * what can happen at all, and why the rest cannot ([`Graph::fire`]),
-//! * what waits for itself ([`Graph::deadlocks`]), with a shortest cycle,
-//! * when things happen, at best and at worst ([`Graph::times`]), through
-//!   which chain, and with how much slack,
-//! * the same when some events happen at a known time, or never
-//!   ([`Graph::times_given`]),
-//! * what a limited number of workers adds ([`Graph::pools`]),
-//! * which orderings are implied by others ([`redundant`]).
+//! * the events that can fire, and why the others cannot ([`Graph::fire`]),
+//! * deadlocks ([`Graph::deadlocks`]), with a shortest cycle,
+//! * best- and worst-case times, critical paths and slack ([`Graph::times`]),
+//! * the same with the times of some events fixed ([`Graph::times_given`]),
+//! * the queueing delay of limited worker pools ([`Graph::pools`]),
+//! * transitively implied edges ([`redundant`]).
 //!
-//! Where each need has one producer the times are a longest path, that is a
-//! linear system over (max, +), which has a solution exactly when the graph
-//! has no cycle: both questions are one.
+//! If every need has one producer, event times are longest paths: the solution of a linear
+//! system over (max, +). That solution exists exactly when the graph is acyclic, so one model
+//! covers both timing and deadlocks.
 
 mod cycle;
 mod deadlock;

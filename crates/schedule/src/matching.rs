@@ -1,9 +1,10 @@
-//! How many things no order keeps apart.
+//! The width of a partial order.
 
-/// The size of a largest set of nodes none of which comes before another, given
-/// for each node those that come before it (all of them, not only the nearest).
-/// By Dilworth's theorem it is the least number of chains that cover all nodes:
-/// the nodes less a largest matching of each with one that comes before it.
+/// Returns the size of a maximum antichain. `before` lists all transitive predecessors of each
+/// node.
+///
+/// By Dilworth's theorem this equals the size of a minimum chain cover: the number of nodes
+/// minus the size of a maximum matching between nodes and predecessors.
 pub(crate) fn width(before: &[Vec<usize>]) -> usize {
     let mut matching = Matching {
         before,
@@ -21,17 +22,17 @@ pub(crate) fn width(before: &[Vec<usize>]) -> usize {
 
 struct Matching<'a> {
     before: &'a [Vec<usize>],
-    /// For each node, the one it is matched with that comes after it.
+    /// The successor matched to each node.
     next: Vec<Option<usize>>,
-    /// For each node, the search that saw it last.
+    /// The last search that visited each node.
     seen: Vec<usize>,
 }
 
 impl Matching<'_> {
-    /// Looks for a path that gives `root` a partner, moving partners along it;
-    /// iterative, since paths can be as long as there are nodes.
+    /// Finds and applies an augmenting path from `root`. Iterative, because a path can include
+    /// every node.
     fn extend(&mut self, root: usize) -> bool {
-        // (node in want of a partner, next candidate, candidate under trial)
+        // (node to match, next candidate, current candidate)
         let mut stack: Vec<(usize, usize, usize)> = vec![(root, 0, 0)];
         while let Some((node, candidate, _)) = stack.last().copied() {
             let Some(before) = self
@@ -71,7 +72,7 @@ mod tests {
     use super::width;
 
     #[test]
-    fn chains_are_narrow_and_crowds_are_wide() {
+    fn width_of_chains_and_antichains() {
         assert_eq!(width(&[]), 0);
         assert_eq!(width(&[vec![], vec![0], vec![0, 1]]), 1);
         assert_eq!(width(&[vec![], vec![], vec![]]), 3);
@@ -80,7 +81,7 @@ mod tests {
     }
 
     #[test]
-    fn it_is_the_largest_set_without_order() {
+    fn width_matches_brute_force() {
         for seed in 0_usize..400 {
             let size = 1 + seed % 7;
             let mut bits = seed.wrapping_mul(0x9e37_79b9) ^ 0x5bd1;

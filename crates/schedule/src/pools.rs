@@ -1,48 +1,43 @@
-//! What waiting for a free worker adds.
+//! Bounds the queueing delay caused by limited worker pools.
 
 use crate::matching::width;
 use crate::{Event, Graph, Time};
 
-/// Something that keeps a worker of a pool from one event to another.
+/// A task that occupies one worker between two events.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Task {
-    /// The pool, by position.
+    /// The index of the pool.
     pub pool: usize,
-    /// It can begin; from then on it waits for a worker or has one.
+    /// The event at which the task requests a worker.
     pub start: Event,
-    /// It gives the worker back. Cannot happen before `start`.
+    /// The event at which the task releases the worker. Cannot precede `start`.
     pub end: Event,
 }
 
-/// What the size of one pool means.
+/// The contention analysis of one worker pool.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Pool {
-    /// With so many workers no task ever waits for one: the most tasks that no
-    /// order keeps apart.
+    /// The pool size at which no task queues: the maximum number of mutually unordered tasks.
     pub enough: usize,
-    /// Tasks, by position, that can keep a worker while they wait for another
-    /// task that itself needs one of this or of a later pool, and those that
-    /// start and never end.
+    /// Indices of the tasks that can hold a worker while waiting for another task of this or a
+    /// later pool, and of tasks that start but never end.
     pub holders: Vec<usize>,
-    /// The most of those at the same time.
+    /// The maximum number of concurrent `holders`.
     pub held: usize,
-    /// What waits for a worker of this pool add, at most, to the time of any
-    /// event. `None` without a limit.
+    /// The maximum delay that queueing in this pool adds to any event, or `None` if unbounded.
     pub wait: Option<u64>,
 }
 
 impl<K, R> Graph<K, R> {
-    /// What waits for workers add when every pool gives a free worker to any
-    /// task that wants one, in whatever order. `workers` says how many each
-    /// pool has; a pool whose tasks wait for tasks of another comes after it.
+    /// Bounds the queueing delay of each pool, assuming that free workers are assigned to
+    /// waiting tasks in any order. `workers` lists the pool sizes. A pool whose tasks wait for
+    /// another pool's tasks must come after that pool.
     ///
-    /// Every event happens by its worst time ([`crate::End::Worst`]) and the waits of
-    /// all pools together. The argument is that of list scheduling: whenever a
-    /// task waits, all workers of its pool are busy. At most `held` of them only
-    /// wait themselves; the others get on with their tasks (or an earlier
-    /// pool is the one that is full), and that lasts no longer than those tasks
-    /// together take, divided by the workers that do them. The task that
-    /// starts last is never waited for.
+    /// Every event fires by its worst-case time ([`crate::End::Worst`]) plus the waits of all
+    /// pools. This is the list scheduling bound: while a task queues, all workers of its pool
+    /// are busy. At most `held` of them are blocked, and the rest make progress (unless an
+    /// earlier pool is the saturated one). That lasts at most the total duration of their tasks
+    /// divided by the number of those workers. No task queues behind the one that starts last.
     pub fn pools(&self, workers: &[usize], tasks: &[Task]) -> Vec<Pool> {
         let spans: Vec<_> = tasks
             .iter()
@@ -51,16 +46,16 @@ impl<K, R> Graph<K, R> {
         let firing = self.fire();
         let starts = |at: &usize| tasks.get(*at).is_some_and(|task| firing.fired(task.start));
         let ends = |at: usize| tasks.get(at).is_some_and(|task| firing.fired(task.end));
-        let mut of_start: Vec<Option<usize>> = vec![None; self.len()];
+        let mut task_by_start: Vec<Option<usize>> = vec![None; self.len()];
         for (at, task) in tasks.iter().enumerate() {
-            if let Some(slot) = of_start.get_mut(task.start.index()) {
+            if let Some(slot) = task_by_start.get_mut(task.start.index()) {
                 *slot = Some(at);
             }
         }
         let waits_for_worker = |at: usize, pool: usize| {
             let events = spans.get(at).map_or(&[][..], |span| &span.events);
             events.iter().any(|event| {
-                let other = of_start.get(event.index()).copied().flatten();
+                let other = task_by_start.get(event.index()).copied().flatten();
                 let other = other.filter(|other| *other != at);
                 other
                     .and_then(|other| tasks.get(other))
@@ -78,9 +73,9 @@ impl<K, R> Graph<K, R> {
                 let (holders, others): (Vec<usize>, Vec<usize>) = own
                     .iter()
                     .partition(|at| !ends(**at) || waits_for_worker(**at, pool));
-                let enough = self.side_by_side(tasks, &own);
-                let held = self.side_by_side(tasks, &holders);
-                let takes = |at: &usize| match spans.get(*at).map(|span| span.lag) {
+                let enough = self.max_concurrency(tasks, &own);
+                let held = self.max_concurrency(tasks, &holders);
+                let duration = |at: &usize| match spans.get(*at).map(|span| span.lag) {
                     Some(Time::At(time)) => Some(time),
                     _ => None,
                 };
@@ -88,14 +83,14 @@ impl<K, R> Graph<K, R> {
                     _ if enough <= *workers => Some(0),
                     None | Some(0) => None,
                     Some(free) => {
-                        let each: Option<Vec<u64>> = others.iter().map(takes).collect();
+                        let each: Option<Vec<u64>> = others.iter().map(duration).collect();
                         each.map(|each| {
-                            let spared = match holders.is_empty() {
+                            let shortest = match holders.is_empty() {
                                 true => each.iter().min().copied().unwrap_or(0),
                                 false => 0,
                             };
                             let sum = each.iter().fold(0_u64, |sum, one| sum.saturating_add(*one));
-                            (sum - spared).div_ceil(free as u64)
+                            (sum - shortest).div_ceil(free as u64)
                         })
                     }
                 };
@@ -109,13 +104,13 @@ impl<K, R> Graph<K, R> {
             .collect()
     }
 
-    /// How many of some tasks can be under way at once: no two of them in an
-    /// order in which one ends before the other starts.
-    fn side_by_side(&self, tasks: &[Task], some: &[usize]) -> usize {
-        let chosen: Vec<&Task> = some.iter().filter_map(|at| tasks.get(*at)).collect();
-        let mut of_end: Vec<Vec<usize>> = vec![Vec::new(); self.len()];
+    /// Returns the maximum number of the selected tasks that can run concurrently, meaning that
+    /// none must end before another starts.
+    fn max_concurrency(&self, tasks: &[Task], selected: &[usize]) -> usize {
+        let chosen: Vec<&Task> = selected.iter().filter_map(|at| tasks.get(*at)).collect();
+        let mut tasks_by_end: Vec<Vec<usize>> = vec![Vec::new(); self.len()];
         for (at, task) in chosen.iter().enumerate() {
-            if let Some(slot) = of_end.get_mut(task.end.index()) {
+            if let Some(slot) = tasks_by_end.get_mut(task.end.index()) {
                 slot.push(at);
             }
         }
@@ -125,7 +120,7 @@ impl<K, R> Graph<K, R> {
                 let necessary = self.necessary(task.start);
                 let happened = necessary.iter().enumerate().filter(|(_, is)| **is);
                 happened
-                    .flat_map(|(event, _)| of_end.get(event).into_iter().flatten())
+                    .flat_map(|(event, _)| tasks_by_end.get(event).into_iter().flatten())
                     .copied()
                     .collect()
             })

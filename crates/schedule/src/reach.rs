@@ -1,8 +1,8 @@
-//! What comes before and after an event, and how long lies between two.
+//! Reachability and the maximum time between two events.
 
 use crate::{End, Event, Graph, Producer, Time};
 
-/// What lies between two events.
+/// The part of a graph between two events.
 #[derive(Clone, Debug)]
 pub(crate) struct Between {
     /// The longest time from the first to the second.
@@ -13,8 +13,7 @@ pub(crate) struct Between {
 }
 
 impl<K, R> Graph<K, R> {
-    /// By number, the events that may have to wait for `event`: those it can,
-    /// through any number of needs, be a producer for, and itself.
+    /// Marks, by event index, `event` and every event that may transitively wait for it.
     pub fn after(&self, event: Event) -> Vec<bool> {
         let mut after = vec![false; self.len()];
         let mut stack = vec![event];
@@ -30,8 +29,8 @@ impl<K, R> Graph<K, R> {
         after
     }
 
-    /// By number, the events that have happened whenever `event` has, whichever
-    /// producers meet its needs; itself included.
+    /// Marks, by event index, `event` and the events that must fire before it, whichever
+    /// producers meet its needs.
     pub fn necessary(&self, event: Event) -> Vec<bool> {
         let mut before = vec![false; self.len()];
         let mut stack = vec![event];
@@ -49,31 +48,29 @@ impl<K, R> Graph<K, R> {
         before
     }
 
-    /// The longest time that can pass after `from` until `to`, whatever
-    /// happens when: 0 when `to` always comes first, [`Time::Never`] when it
-    /// does not happen.
+    /// Returns the maximum time between `from` and `to` over all schedules: 0 if `to` always
+    /// fires first, and [`Time::Never`] if it never fires.
     pub fn lag(&self, from: Event, to: Event) -> Time {
         self.between(from, to).lag
     }
 
-    /// Walks back from `to` as far as what has happened by the time of `from`,
-    /// and solves that part alone with those events at 0. It is an upper bound:
-    /// an event that needs nothing is counted from `from` although it may have
-    /// happened long before.
+    /// Walks back from `to` to the events that precede `from`, and solves that subgraph with
+    /// those events at time 0. The result is an upper bound: an event without needs is counted
+    /// from `from`, although it may have fired much earlier.
     pub(crate) fn between(&self, from: Event, to: Event) -> Between {
         let before = self.necessary(from);
-        let has_been = |event: Event| before.get(event.index()) == Some(&true);
+        let has_fired = |event: Event| before.get(event.index()) == Some(&true);
         let mut seen = vec![false; self.len()];
         let mut events = Vec::new();
-        let mut part: Graph<Event, ()> = Graph::new();
+        let mut subgraph: Graph<Event, ()> = Graph::new();
         let mut stack = vec![to];
         while let Some(event) = stack.pop() {
             match seen.get_mut(event.index()) {
                 Some(slot) if !*slot => *slot = true,
                 _ => continue,
             }
-            let target = part.event(event);
-            if has_been(event) {
+            let target = subgraph.event(event);
+            if has_fired(event) {
                 continue;
             }
             events.push(event);
@@ -84,17 +81,17 @@ impl<K, R> Graph<K, R> {
                     .map(|producer| {
                         stack.push(producer.event);
                         Producer {
-                            event: part.event(producer.event),
+                            event: subgraph.event(producer.event),
                             delay: producer.delay,
                             reason: (),
                         }
                     })
                     .collect();
-                part.need(target, (), producers);
+                subgraph.need(target, (), producers);
             }
         }
-        let lag = match part.find(&to) {
-            Some(event) => part.times(End::Worst).at(event),
+        let lag = match subgraph.find(&to) {
+            Some(event) => subgraph.times(End::Worst).at(event),
             None => Time::Never,
         };
         Between { lag, events }

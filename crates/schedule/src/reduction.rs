@@ -1,11 +1,9 @@
-//! Orderings that others imply.
+//! Transitive reduction.
 
 use crate::components;
 
-/// The positions of those `edges` (`from`, `to`) of a graph of `nodes` nodes
-/// that a longer path implies: the graph without them has the same reachable
-/// pairs. Edges inside a cycle are kept, since each may be what closes it; of
-/// several equal edges the first is kept.
+/// Returns the indices of the `(from, to)` edges that a longer path implies. Removing them
+/// preserves reachability. Edges inside a cycle are kept, as is the first of any duplicates.
 pub fn redundant(nodes: usize, edges: &[(usize, usize)]) -> Vec<usize> {
     let mut next: Vec<Vec<usize>> = vec![Vec::new(); nodes];
     for (from, to) in edges {
@@ -35,7 +33,7 @@ pub fn redundant(nodes: usize, edges: &[(usize, usize)]) -> Vec<usize> {
         if source == target {
             continue;
         }
-        // Another way: through any other group that the source's edges enter.
+        // Look for a path through any other successor of the source's component.
         let detour = groups.get(source).into_iter().flatten().any(|node| {
             next.get(*node).into_iter().flatten().any(|via| {
                 of(*via).is_some_and(|via| {
@@ -50,8 +48,8 @@ pub fn redundant(nodes: usize, edges: &[(usize, usize)]) -> Vec<usize> {
     found
 }
 
-/// For each group, the groups it leads to. Groups come after those that they
-/// lead to, so one pass is enough.
+/// Returns the components reachable from each component. They are in reverse topological order,
+/// so one pass is enough.
 fn reachable(groups: &[Vec<usize>], next: &[Vec<usize>], group_of: &[usize]) -> Vec<Bits> {
     let mut reach: Vec<Bits> = Vec::with_capacity(groups.len());
     for (at, group) in groups.iter().enumerate() {

@@ -1,9 +1,9 @@
 //! Strongly connected components.
 
-/// The strongly connected components of a graph of `nodes` nodes whose edges
-/// `next` yields, each component after all that it leads to. Nodes that `next`
-/// yields beyond `nodes` are ignored. Tarjan's algorithm, without recursion:
-/// the depth of a graph is the user's choice, the depth of our stack is not.
+/// Returns the strongly connected components of the adjacency list `next`, in reverse
+/// topological order. Edges to indices outside `0..nodes` are ignored.
+///
+/// Uses an iterative form of Tarjan's algorithm, so a deep graph cannot overflow the stack.
 pub fn components(nodes: usize, next: &[Vec<usize>]) -> Vec<Vec<usize>> {
     let mut search = Search {
         next,

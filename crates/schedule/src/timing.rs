@@ -1,11 +1,11 @@
-//! When things happen.
+//! Event times, critical paths and slack.
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 
 use crate::{Delay, Event, Firing, Graph, Link, NeedId};
 
-/// Which end of every delay counts.
+/// Selects the best or the worst case of every delay.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum End {
     /// [`Delay::best`].
@@ -23,19 +23,19 @@ impl End {
     }
 }
 
-/// When an event happens, counted from the start in nanoseconds.
+/// The time at which an event fires, in nanoseconds from the start.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub enum Time {
     /// At this time.
     At(u64),
-    /// It happens, but nothing limits when.
+    /// The event fires, but its time is unbounded.
     Unlimited,
-    /// It does not happen.
+    /// The event never fires.
     Never,
 }
 
 impl Time {
-    /// The time, when there is one.
+    /// Returns the time if it is finite.
     pub fn known(self) -> Option<u64> {
         match self {
             Time::At(time) => Some(time),
@@ -44,100 +44,97 @@ impl Time {
     }
 }
 
-/// One step of a chain that explains a time.
+/// One step of a critical path.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Step {
-    /// The event that happens.
+    /// The event that fires.
     pub event: Event,
-    /// When.
+    /// The time at which it fires.
     pub at: Time,
-    /// What made it happen then: the last of its needs to be met, by the
-    /// producer that met it. `None` for an event that needs nothing, and for one
-    /// whose time was known.
+    /// The link that met the event's last need. `None` if the event has no needs or its time
+    /// was fixed.
     pub link: Option<Link>,
-    /// What that link adds, or the known time; `None` without a limit.
+    /// The link's delay, or the fixed time. `None` if unbounded.
     pub added: Option<u64>,
 }
 
-/// When every event happens, at one end of the delays.
+/// The time of every event in either the best or the worst case.
 #[derive(Clone, Debug)]
 pub struct Times {
     end: End,
     at: Vec<Time>,
     /// The link that met each event's last need.
-    by: Vec<Option<Link>>,
+    critical_link: Vec<Option<Link>>,
     /// The producer that met each need first.
     chosen: Vec<Option<usize>>,
-    /// Events that happen, each after those that its needs were met by.
+    /// Fired events, each after the producers that met its needs.
     order: Vec<Event>,
-    /// Times that were known beforehand.
-    given: Vec<Option<Time>>,
+    /// Times fixed by the caller.
+    fixed: Vec<Option<Time>>,
     firing: Firing,
 }
 
 impl<K, R> Graph<K, R> {
-    /// When every event happens if each delay takes its `end`: an event at the
-    /// latest of its needs, a need at the earliest of its producers.
+    /// Computes the time of every event. A need is met by its earliest producer, and an event
+    /// fires when its last need is met.
     pub fn times(&self, end: End) -> Times {
         self.times_given(end, |_| None)
     }
 
-    /// The same when some events happen at a known time, or never, whatever
-    /// they need.
-    pub fn times_given(&self, end: End, given: impl Fn(Event) -> Option<Time>) -> Times {
-        let given: Vec<Option<Time>> = self.events().map(given).collect();
-        let of = |event: Event| given.get(event.index()).copied().flatten();
-        let firing = self.fire_given(|_| false, |e| of(e).map(|time| time != Time::Never));
+    /// Like [`Graph::times`], but `fixed` can set the time of an event regardless of its needs.
+    pub fn times_given(&self, end: End, fixed: impl Fn(Event) -> Option<Time>) -> Times {
+        let fixed: Vec<Option<Time>> = self.events().map(fixed).collect();
+        let of = |event: Event| fixed.get(event.index()).copied().flatten();
+        let firing = self.fire_with_overrides(|_| false, |e| of(e).map(|time| time != Time::Never));
         let mut solver = Solver {
             graph: self,
             end,
             at: self.events().map(|_| Time::Never).collect(),
-            by: vec![None; self.len()],
+            critical_link: vec![None; self.len()],
             chosen: vec![None; self.need_count()],
-            open: self.events().map(|e| self.needs_of(e).len()).collect(),
+            unmet: self.events().map(|e| self.needs_of(e).len()).collect(),
             order: Vec::new(),
             queue: BinaryHeap::new(),
-            given,
+            fixed,
         };
         solver.run();
         solver.unlimited(&firing);
         Times {
             end,
             at: solver.at,
-            by: solver.by,
+            critical_link: solver.critical_link,
             chosen: solver.chosen,
             order: solver.order,
-            given: solver.given,
+            fixed: solver.fixed,
             firing,
         }
     }
 }
 
-/// Knuth's generalisation of Dijkstra's algorithm: a need is the least of its
-/// producers, an event the greatest of its needs, and both only grow, so what
-/// leaves the queue first is final. It holds with alternatives that lie on a
-/// cycle, where a topological order does not exist.
+/// Knuth's generalisation of Dijkstra's algorithm. A need's time is the minimum over its
+/// producers, and an event's is the maximum over its needs. Both are monotonic, so the first
+/// time dequeued is final. This also works when alternatives form a cycle and no topological
+/// order exists.
 struct Solver<'a, K, R> {
     graph: &'a Graph<K, R>,
     end: End,
     at: Vec<Time>,
-    by: Vec<Option<Link>>,
+    critical_link: Vec<Option<Link>>,
     chosen: Vec<Option<usize>>,
     /// Needs of each event that are not met yet.
-    open: Vec<usize>,
+    unmet: Vec<usize>,
     order: Vec<Event>,
-    /// (time, need, producer), least first; ties by number so that two runs
-    /// give one answer.
+    /// (time, need, producer), earliest first. Ties are broken by index for determinism.
     queue: BinaryHeap<Reverse<(u64, NeedId, usize)>>,
-    given: Vec<Option<Time>>,
+    fixed: Vec<Option<Time>>,
 }
 
 impl<K, R> Solver<'_, K, R> {
     fn run(&mut self) {
         for event in self.graph.events() {
-            match self.given(event) {
-                Some(Time::At(time)) => self.happen(event, time, None),
-                None if self.open.get(event.index()) == Some(&0) => self.happen(event, 0, None),
+            match self.fixed(event) {
+                Some(Time::At(time)) => self.fire_at(event, time, None),
+                None if self.unmet.get(event.index()) == Some(&0) => self.fire_at(event, 0, None),
                 _ => {}
             }
         }
@@ -149,27 +146,27 @@ impl<K, R> Solver<'_, K, R> {
             let Some(event) = self.graph.get(need).map(|n| n.event) else {
                 continue;
             };
-            let Some(open) = self.open.get_mut(event.index()) else {
+            let Some(unmet) = self.unmet.get_mut(event.index()) else {
                 continue;
             };
-            *open -= 1;
-            if *open == 0 && self.given(event).is_none() {
-                self.happen(event, time, Some(Link { need, producer }));
+            *unmet -= 1;
+            if *unmet == 0 && self.fixed(event).is_none() {
+                self.fire_at(event, time, Some(Link { need, producer }));
             }
         }
     }
 
-    fn given(&self, event: Event) -> Option<Time> {
-        self.given.get(event.index()).copied().flatten()
+    fn fixed(&self, event: Event) -> Option<Time> {
+        self.fixed.get(event.index()).copied().flatten()
     }
 
-    fn happen(&mut self, event: Event, time: u64, by: Option<Link>) {
+    fn fire_at(&mut self, event: Event, time: u64, critical_link: Option<Link>) {
         if let (Some(at), Some(slot)) = (
             self.at.get_mut(event.index()),
-            self.by.get_mut(event.index()),
+            self.critical_link.get_mut(event.index()),
         ) {
             *at = Time::At(time);
-            *slot = by;
+            *slot = critical_link;
         }
         self.order.push(event);
         for link in self.graph.links_from(event) {
@@ -185,14 +182,14 @@ impl<K, R> Solver<'_, K, R> {
         }
     }
 
-    /// Events that fire but have no time depend on a delay without a limit.
+    /// Marks events that fire but have no time yet: they depend on an unbounded delay.
     fn unlimited(&mut self, firing: &Firing) {
         for event in firing.order() {
             if self.at.get(event.index()) != Some(&Time::Never) {
                 continue;
             }
-            let mut by = None;
-            let needs = match self.given(*event) {
+            let mut critical_link = None;
+            let needs = match self.fixed(*event) {
                 Some(_) => &[],
                 None => self.graph.needs_of(*event),
             };
@@ -200,7 +197,7 @@ impl<K, R> Solver<'_, K, R> {
                 if self.chosen.get(need.index()).copied().flatten().is_some() {
                     continue;
                 }
-                // The producer that fires first: its chain cannot come back.
+                // Choose the producer that fires first, so the path cannot contain a cycle.
                 let producers = self.graph.get(*need).map_or(&[][..], |n| &n.producers);
                 let first = producers
                     .iter()
@@ -211,7 +208,7 @@ impl<K, R> Solver<'_, K, R> {
                     (first, self.chosen.get_mut(need.index()))
                 {
                     *slot = Some(producer);
-                    by = Some(Link {
+                    critical_link = Some(Link {
                         need: *need,
                         producer,
                     });
@@ -219,10 +216,10 @@ impl<K, R> Solver<'_, K, R> {
             }
             if let (Some(at), Some(slot)) = (
                 self.at.get_mut(event.index()),
-                self.by.get_mut(event.index()),
+                self.critical_link.get_mut(event.index()),
             ) {
                 *at = Time::Unlimited;
-                *slot = by;
+                *slot = critical_link;
             }
             self.order.push(*event);
         }
@@ -230,7 +227,7 @@ impl<K, R> Solver<'_, K, R> {
 }
 
 impl Times {
-    /// When an event happens.
+    /// Returns the time of an event.
     pub fn at(&self, event: Event) -> Time {
         self.at.get(event.index()).copied().unwrap_or(Time::Never)
     }
@@ -240,13 +237,12 @@ impl Times {
         &self.firing
     }
 
-    /// The last event of those that happen, the first added among equals;
-    /// `None` when none happens.
+    /// Returns the last event to fire, if any. Ties go to the event added first.
     pub fn last(&self) -> Option<Event> {
         self.last_of(self.firing.order().iter().copied())
     }
 
-    /// The last of some events, leaving out those that do not happen.
+    /// Returns the last of `events` to fire, ignoring those that never do.
     pub fn last_of(&self, events: impl IntoIterator<Item = Event>) -> Option<Event> {
         events
             .into_iter()
@@ -254,16 +250,16 @@ impl Times {
             .max_by_key(|event| (self.at(*event), Reverse(*event)))
     }
 
-    /// The chain of waits that ends with `event`, first step first. Empty when
-    /// the event does not happen.
+    /// Returns the critical path to `event` in chronological order. Empty if the event never
+    /// fires.
     pub fn path<K, R>(&self, graph: &Graph<K, R>, event: Event) -> Vec<Step> {
         let mut steps = Vec::new();
         let mut next = Some(event).filter(|event| self.at(*event) != Time::Never);
-        // A chain visits no event twice; the bound only guards a wrong graph.
+        // A path never repeats an event. The limit guards against a mismatched `graph`.
         while let Some(event) = next
             && steps.len() <= graph.len()
         {
-            let link = self.by.get(event.index()).copied().flatten();
+            let link = self.critical_link.get(event.index()).copied().flatten();
             let producer = link.and_then(|link| graph.link(link)).map(|(_, p)| p);
             steps.push(Step {
                 event,
@@ -280,9 +276,9 @@ impl Times {
         steps
     }
 
-    /// The latest time of each event, by number, that lets everything end by
-    /// `horizon`, given the producer that met each need. `None` for events that
-    /// do not happen or have no limit.
+    /// Returns, by event index, the latest time that still lets all events fire by `horizon`,
+    /// keeping the producer that met each need. `None` for events that never fire or are
+    /// unbounded.
     pub fn latest<K, R>(&self, graph: &Graph<K, R>, horizon: u64) -> Vec<Option<u64>> {
         let mut latest: Vec<Option<u64>> = self
             .at
@@ -293,7 +289,7 @@ impl Times {
             let Some(limit) = latest.get(event.index()).copied().flatten() else {
                 continue;
             };
-            if self.given.get(event.index()).copied().flatten().is_some() {
+            if self.fixed.get(event.index()).copied().flatten().is_some() {
                 continue;
             }
             for need in graph.needs_of(*event) {

@@ -4,18 +4,18 @@ use model::ComponentKind;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::{EdgeKind, NodeState, Picture};
+use super::{Diagram, EdgeKind, NodeState};
 
-/// The version of the meaning of the keys. Keys are only ever added.
+/// Incremented when a key changes its meaning. Keys are never removed.
 const SCHEMA_VERSION: u32 = 1;
 
-/// Pictures as one JSON document, ending in a line break. `version` is that of
-/// the program.
-pub fn graph_json(pictures: &[Picture], version: &str) -> String {
+/// Renders diagrams as one JSON document with a trailing newline. `version` is the fluxlint
+/// version.
+pub fn graph_json(diagrams: &[Diagram], version: &str) -> String {
     let document = GraphDocument {
         version: version.into(),
         schema_version: SCHEMA_VERSION,
-        entrypoints: pictures.iter().map(entrypoint).collect(),
+        entrypoints: diagrams.iter().map(entrypoint).collect(),
     };
     // Plain structs of strings and numbers always serialise.
     let mut text = serde_json::to_string_pretty(&document).unwrap_or_default();
@@ -23,7 +23,7 @@ pub fn graph_json(pictures: &[Picture], version: &str) -> String {
     text
 }
 
-/// The JSON Schema of that document.
+/// Returns the JSON Schema of the output of [`graph_json`].
 pub fn graph_schema() -> serde_json::Value {
     let settings = schemars::generate::SchemaSettings::draft2020_12().for_serialize();
     let generator = settings.into_generator();
@@ -31,15 +31,15 @@ pub fn graph_schema() -> serde_json::Value {
     schema.to_value()
 }
 
-/// What `fluxlint graph --format json` prints.
+/// The output of `fluxlint graph --format json`.
 #[derive(Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 struct GraphDocument {
     /// The version of fluxlint.
     version: String,
-    /// The version of the meaning of the keys.
+    /// The version of this format.
     schema_version: u32,
-    /// A graph an entrypoint.
+    /// One graph per entrypoint.
     entrypoints: Vec<GraphResult>,
 }
 
@@ -49,52 +49,51 @@ struct GraphDocument {
 struct GraphResult {
     /// The entrypoint's directory.
     entrypoint: String,
-    /// Components, and what is needed and nothing makes.
+    /// Components and missing resources.
     nodes: Vec<NodeResult>,
-    /// What comes before what.
+    /// Ordering constraints between nodes.
     edges: Vec<EdgeResult>,
-    /// The components of the critical path, in its order: ids of nodes. One
-    /// that it comes back to is there again.
+    /// The node IDs along the critical path, in order. A node can appear more than once.
     critical_path: Vec<String>,
-    /// Circles of waits.
+    /// Dependency cycles.
     deadlocks: Vec<DeadlockResult>,
 }
 
-/// A component, or something that is needed and that nothing makes.
+/// A component, or a required resource that nothing creates.
 #[derive(Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 struct NodeResult {
-    /// Names the node within its entrypoint: `namespace/name` of a
-    /// Kustomization, `HelmRelease/namespace/name`, or in words what is
-    /// missing. A component of another cluster's Flux ends in `@cluster`.
+    /// The node's ID within its entrypoint: `namespace/name` for a Kustomization,
+    /// `HelmRelease/namespace/name`, or a description of the missing resource. The ID ends in
+    /// `@cluster` if Flux on another cluster reconciles the component.
     id: String,
-    /// What it is.
+    /// The kind of node.
     kind: NodeKindName,
     /// Namespace of the Flux object.
     #[serde(skip_serializing_if = "Option::is_none")]
     namespace: Option<String>,
-    /// Name of the Flux object, or what is missing.
+    /// Name of the Flux object, or a description of the missing resource.
     name: String,
-    /// The cluster its objects go to, where it is another one.
+    /// The target cluster, if it is a remote one.
     #[serde(skip_serializing_if = "Option::is_none")]
     cluster: Option<String>,
-    /// The components that apply its Flux object: ids of nodes.
+    /// The IDs of the components that apply this Flux object.
     parents: Vec<String>,
-    /// What is known of it.
+    /// The rendering state.
     state: StateName,
-    /// How many objects it has.
+    /// The number of rendered objects.
     objects: usize,
     /// Whether it ever becomes ready on an empty cluster.
     ready: bool,
     /// Whether it is on the critical path.
     critical: bool,
-    /// Whether it is part of a circle of waits.
+    /// Whether it is part of a deadlock.
     deadlock: bool,
-    /// Whether it is part of one that is only likely.
+    /// Whether it is part of a likely deadlock.
     likely_deadlock: bool,
-    /// Whether only circles that are likely keep it from becoming ready.
+    /// Whether it is blocked only by likely deadlocks.
     doubtful: bool,
-    /// Where its Flux object is written, relative to the repository's root.
+    /// The file that defines the Flux object, relative to the repository root.
     #[serde(skip_serializing_if = "Option::is_none")]
     file: Option<String>,
     /// The line, from 1.
@@ -102,7 +101,7 @@ struct NodeResult {
     line: Option<u32>,
 }
 
-/// One order between two nodes.
+/// An ordering constraint between two nodes.
 #[derive(Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 struct EdgeResult {
@@ -110,90 +109,90 @@ struct EdgeResult {
     from: String,
     /// The node that waits.
     to: String,
-    /// What kind of order it is.
+    /// The kind of constraint.
     kind: EdgeKindName,
-    /// What the second needs of the first.
+    /// The resources that `to` requires from `from`.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     what: Vec<String>,
-    /// Why, in a clause.
+    /// An explanation of the constraint.
     reason: String,
-    /// Where it is demanded, relative to the repository's root.
+    /// The file that introduces the constraint, relative to the repository root.
     #[serde(skip_serializing_if = "Option::is_none")]
     file: Option<String>,
     /// The line, from 1.
     #[serde(skip_serializing_if = "Option::is_none")]
     line: Option<u32>,
-    /// Whether another node would do as well.
+    /// Whether another node can also satisfy the requirement.
     any_of: bool,
     /// Whether it is on the critical path.
     critical: bool,
-    /// Whether it is part of a shortest circle of waits.
+    /// Whether it is on the shortest cycle of a deadlock.
     deadlock: bool,
-    /// Whether it is part of one that is only likely.
+    /// Whether it is on the shortest cycle of a likely deadlock.
     likely_deadlock: bool,
 }
 
 /// Components that wait for each other.
 #[derive(Serialize, JsonSchema)]
 struct DeadlockResult {
-    /// A shortest circle: ids of nodes, each waiting for the next, the last for
-    /// the first.
+    /// The node IDs of a shortest cycle. Each waits for the next, and the last for the first.
     circle: Vec<String>,
-    /// Further nodes that take part.
+    /// The other nodes in the deadlock.
     others: Vec<String>,
-    /// Whether it holds only if CRDs come from the components whose names say
-    /// so, or if nobody applies by hand what a component reads of its own.
+    /// Whether the deadlock rests on an assumption: that a CRD comes from the component with a
+    /// matching name, or that an object which a component both reads and applies is not created
+    /// manually.
     likely: bool,
 }
 
-/// What a node is.
+/// The kind of a node.
 #[derive(Serialize, JsonSchema)]
 enum NodeKindName {
     /// A Flux Kustomization.
     Kustomization,
     /// A HelmRelease.
     HelmRelease,
-    /// Something that is needed and that nothing makes.
+    /// A required resource that nothing creates.
     #[serde(rename = "missing")]
     Missing,
 }
 
-/// What is known of a node.
+/// The rendering state of a node.
 #[derive(Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 enum StateName {
-    /// Its objects are known.
+    /// The component was rendered.
     Rendered,
-    /// Its objects cannot be known here.
+    /// fluxlint could not render the component completely.
     NotRendered,
     /// Flux will fail to render it.
     Failed,
     /// It is suspended.
     Suspended,
-    /// Nothing makes it.
+    /// Nothing creates the resource.
     Missing,
 }
 
-/// What kind of order an edge stands for.
+/// The kind of an ordering constraint.
 #[derive(Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 enum EdgeKindName {
-    /// `dependsOn`: the first is ready before the second starts.
+    /// `dependsOn`: `from` must be ready before `to` starts.
     DependsOn,
-    /// The first applies the Flux object of the second.
+    /// `from` applies the Flux object of `to`.
     Creates,
-    /// The first makes something that the second needs.
+    /// `from` creates a resource that `to` requires.
     Needs,
-    /// The second is ready only when the first, which it applies or checks, is.
+    /// `to` is not ready until `from` is, because of `wait` or a health check.
     Waits,
 }
 
-fn entrypoint(picture: &Picture) -> GraphResult {
-    let id = |at: &usize| picture.nodes.get(*at).map(|node| node.id.clone());
+fn entrypoint(diagram: &Diagram) -> GraphResult {
+    let id = |at: &usize| diagram.nodes.get(*at).map(|node| node.id.clone());
     let ids = |nodes: &[usize]| nodes.iter().filter_map(id).collect::<Vec<_>>();
     GraphResult {
-        entrypoint: picture.entrypoint.clone(),
-        nodes: picture
+        entrypoint: diagram.entrypoint.clone(),
+        nodes: diagram
             .nodes
             .iter()
             .map(|node| NodeResult {
@@ -224,7 +223,7 @@ fn entrypoint(picture: &Picture) -> GraphResult {
                 line: node.place.as_ref().map(|at| at.1),
             })
             .collect(),
-        edges: picture
+        edges: diagram
             .edges
             .iter()
             .map(|edge| EdgeResult {
@@ -246,14 +245,14 @@ fn entrypoint(picture: &Picture) -> GraphResult {
                 likely_deadlock: edge.likely,
             })
             .collect(),
-        critical_path: ids(&picture.critical),
-        deadlocks: picture
+        critical_path: ids(&diagram.critical),
+        deadlocks: diagram
             .troubles
             .iter()
-            .map(|trouble| DeadlockResult {
-                circle: ids(&trouble.circle),
-                others: ids(&trouble.others),
-                likely: trouble.likely,
+            .map(|cycle| DeadlockResult {
+                circle: ids(&cycle.circle),
+                others: ids(&cycle.others),
+                likely: cycle.likely,
             })
             .collect(),
     }

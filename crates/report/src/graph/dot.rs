@@ -1,26 +1,26 @@
-//! The graph in the language of Graphviz.
+//! Renders the graph in Graphviz DOT.
 
 use std::fmt::Write;
 
 use model::ComponentKind;
 
-use super::words::{about, groups, hint, label};
-use super::{Edge, EdgeKind, Grouping, Node, NodeState, Picture};
-use crate::wording::clean;
+use super::labels::{edge_tooltip, groups, label, node_tooltip};
+use super::{Diagram, Edge, EdgeKind, Grouping, Node, NodeState};
+use crate::format::clean;
 
-/// Pictures as one DOT digraph, ending in a line break. Node ids are
-/// `n<picture>_<node>`; all text is quoted.
-pub fn dot(pictures: &[Picture], grouping: Grouping) -> String {
+/// Renders diagrams as one DOT digraph with a trailing newline. Node IDs are
+/// `n<diagram>_<node>`, and all text is quoted.
+pub fn dot(diagrams: &[Diagram], grouping: Grouping) -> String {
     let mut out = String::from(
         "digraph fluxlint {\n  rankdir=LR;\n  compound=true;\n  nodesep=0.15;\n  \
          node [shape=box, style=filled, fillcolor=white, fontname=\"sans-serif\", fontsize=11, \
          height=0.3];\n  edge [fontname=\"sans-serif\", fontsize=9, color=\"#57606a\"];\n",
     );
-    for (number, picture) in pictures.iter().enumerate() {
+    for (number, diagram) in diagrams.iter().enumerate() {
         let _ = writeln!(out, "  subgraph cluster_{number} {{");
-        let _ = writeln!(out, "    label={};", quote(&picture.entrypoint));
+        let _ = writeln!(out, "    label={};", quote(&diagram.entrypoint));
         out.push_str("    color=\"#8c959f\";\n");
-        for (at, (name, members)) in groups(picture, grouping).iter().enumerate() {
+        for (at, (name, members)) in groups(diagram, grouping).iter().enumerate() {
             let indent = match name.is_empty() {
                 true => "    ",
                 false => {
@@ -31,8 +31,8 @@ pub fn dot(pictures: &[Picture], grouping: Grouping) -> String {
                 }
             };
             for member in members {
-                if let Some(node) = picture.nodes.get(*member) {
-                    let _ = writeln!(out, "{indent}n{number}_{member} [{}];", of_node(node));
+                if let Some(node) = diagram.nodes.get(*member) {
+                    let _ = writeln!(out, "{indent}n{number}_{member} [{}];", render_node(node));
                 }
             }
             if !name.is_empty() {
@@ -40,12 +40,12 @@ pub fn dot(pictures: &[Picture], grouping: Grouping) -> String {
             }
         }
         out.push_str("  }\n");
-        for edge in picture.drawn() {
+        for edge in diagram.drawn() {
             let (from, to) = (edge.from, edge.to);
             let _ = writeln!(
                 out,
                 "  n{number}_{from} -> n{number}_{to} [{}];",
-                of_edge(&edge)
+                render_edge(&edge)
             );
         }
     }
@@ -53,11 +53,11 @@ pub fn dot(pictures: &[Picture], grouping: Grouping) -> String {
     out
 }
 
-fn of_node(node: &Node) -> String {
+fn render_node(node: &Node) -> String {
     let mut text = format!(
         "label={}, tooltip={}",
         quote(&node.name),
-        quote(&about(node))
+        quote(&node_tooltip(node))
     );
     let mut style = vec!["filled"];
     if node.kind == Some(ComponentKind::HelmRelease) {
@@ -87,7 +87,7 @@ fn of_node(node: &Node) -> String {
     text
 }
 
-fn of_edge(edge: &Edge) -> String {
+fn render_edge(edge: &Edge) -> String {
     let style = match edge.kind {
         EdgeKind::DependsOn => "solid",
         EdgeKind::Creates => "dotted",
@@ -98,7 +98,7 @@ fn of_edge(edge: &Edge) -> String {
     if !label.is_empty() {
         let _ = write!(text, ", label={}", quote(&label));
     }
-    let _ = write!(text, ", tooltip={}", quote(&hint(edge)));
+    let _ = write!(text, ", tooltip={}", quote(&edge_tooltip(edge)));
     if edge.kind == EdgeKind::Waits {
         text.push_str(", constraint=false");
     }
@@ -112,7 +112,7 @@ fn of_edge(edge: &Edge) -> String {
     text
 }
 
-/// A quoted string. Line breaks are kept, control characters shown.
+/// Quotes a string, preserving line breaks and escaping control characters.
 fn quote(text: &str) -> String {
     let lines: Vec<String> = text
         .split('\n')

@@ -1,31 +1,30 @@
-//! The graph as a Mermaid flowchart, which forges draw in Markdown.
+//! Renders the graph as a Mermaid flowchart, which GitHub and GitLab display in Markdown.
 
 use std::fmt::Write;
 
 use model::ComponentKind;
 
-use super::words::{groups, label};
-use super::{Edge, EdgeKind, Grouping, Node, NodeState, Picture};
-use crate::wording::clean;
+use super::labels::{groups, label};
+use super::{Diagram, Edge, EdgeKind, Grouping, Node, NodeState};
+use crate::format::clean;
 
-/// Pictures as one flowchart, ending in a line break. Node ids are
-/// `n<picture>_<node>`; all text is quoted, with entities for what Mermaid or
-/// HTML would read.
-pub fn mermaid(pictures: &[Picture], grouping: Grouping) -> String {
+/// Renders diagrams as one flowchart with a trailing newline. Node IDs are `n<diagram>_<node>`,
+/// and all text is quoted and escaped.
+pub fn mermaid(diagrams: &[Diagram], grouping: Grouping) -> String {
     let mut out = String::from("flowchart LR\n");
     let mut links = Vec::new();
-    for (number, picture) in pictures.iter().enumerate() {
-        let several = pictures.len() > 1;
+    for (number, diagram) in diagrams.iter().enumerate() {
+        let several = diagrams.len() > 1;
         if several {
-            let _ = writeln!(out, "  subgraph e{number}[{}]", quote(&picture.entrypoint));
+            let _ = writeln!(out, "  subgraph e{number}[{}]", quote(&diagram.entrypoint));
         }
-        for (at, (name, members)) in groups(picture, grouping).iter().enumerate() {
+        for (at, (name, members)) in groups(diagram, grouping).iter().enumerate() {
             if !name.is_empty() {
                 let _ = writeln!(out, "  subgraph g{number}_{at}[{}]", quote(name));
             }
             for member in members {
-                if let Some(node) = picture.nodes.get(*member) {
-                    of_node(&mut out, &format!("n{number}_{member}"), node);
+                if let Some(node) = diagram.nodes.get(*member) {
+                    render_node(&mut out, &format!("n{number}_{member}"), node);
                 }
             }
             if !name.is_empty() {
@@ -35,7 +34,7 @@ pub fn mermaid(pictures: &[Picture], grouping: Grouping) -> String {
         if several {
             out.push_str("  end\n");
         }
-        for edge in picture.drawn() {
+        for edge in diagram.drawn() {
             let (from, to) = (edge.from, edge.to);
             let label = label(&edge);
             let label = match label.is_empty() {
@@ -64,7 +63,7 @@ pub fn mermaid(pictures: &[Picture], grouping: Grouping) -> String {
     out
 }
 
-fn of_node(out: &mut String, id: &str, node: &Node) {
+fn render_node(out: &mut String, id: &str, node: &Node) {
     let text = quote(&node.name);
     let _ = match node.kind {
         Some(ComponentKind::HelmRelease) => write!(out, "    {id}([{text}])"),
@@ -106,7 +105,7 @@ fn style(edge: &Edge) -> String {
     parts.join(",")
 }
 
-/// A quoted string in which nothing has a meaning to Mermaid.
+/// Quotes a string, replacing Mermaid and HTML syntax with entities.
 fn quote(text: &str) -> String {
     let mut out = String::from("\"");
     for character in clean(text).chars() {

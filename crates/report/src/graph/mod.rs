@@ -1,24 +1,23 @@
-//! Pictures of the graph: components, and what comes before what.
+//! Diagrams of the dependency graph.
 //!
-//! A [`Picture`] is read from a [`link::Linked`]: its events are folded to the
-//! components they happen to, its needs to edges between them. Arrows follow
-//! time: they lead from what comes first to what waits for it.
+//! A [`Diagram`] is built from a [`link::Linked`] by collapsing events into their components
+//! and needs into edges. Arrows point from a dependency to its dependent.
 
+mod build;
+mod diagram;
 mod document;
 mod dot;
+mod labels;
 mod layout;
 mod mermaid;
 mod page;
-mod picture;
-mod read;
 mod select;
 mod svg;
-mod words;
 
+pub use diagram::{Cycle, Diagram, Edge, EdgeKind, Node, NodeState};
 pub use document::{graph_json, graph_schema};
 pub use dot::dot;
 pub use mermaid::mermaid;
 pub use page::page;
-pub use picture::{Edge, EdgeKind, Node, NodeState, Picture, Trouble};
-pub use select::{Grouping, Selection, Unknown};
+pub use select::{Grouping, Selection, UnknownComponentError};
 pub use svg::svg;

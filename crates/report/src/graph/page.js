@@ -1,16 +1,16 @@
 "use strict";
 (() => {
   const svg = document.querySelector("svg");
-  const told = document.getElementById("told");
+  const status = document.getElementById("status");
   const search = document.getElementById("search");
-  const intro = told.textContent;
+  const intro = status.textContent;
   const nodes = new Map();
   for (const node of svg.querySelectorAll(".node")) nodes.set(node.dataset.node, node);
   const edges = [...svg.querySelectorAll(".edge[data-from]")];
   const clear = () => {
     svg.classList.remove("some");
     for (const part of svg.querySelectorAll(".on, .picked")) part.classList.remove("on", "picked");
-    told.textContent = intro;
+    status.textContent = intro;
   };
   const reach = (start, from, to) => {
     const seen = new Set([start]);
@@ -29,7 +29,7 @@
     const before = reach(node.dataset.node, "to", "from");
     for (const id of [...after, ...before]) nodes.get(id)?.classList.add("on");
     node.classList.add("picked");
-    told.textContent = `${node.dataset.name}: ${before.size - 1} before, ${after.size - 1} after`;
+    status.textContent = `${node.dataset.name}: ${before.size - 1} upstream, ${after.size - 1} downstream`;
   };
   svg.addEventListener("click", (event) => {
     const node = event.target.closest(".node");
@@ -43,6 +43,6 @@
     const found = [...nodes.values()].filter((n) => n.dataset.name.toLowerCase().includes(text));
     for (const node of found) node.classList.add("on");
     found[0]?.scrollIntoView({ block: "center", inline: "center" });
-    told.textContent = `${found.length} found`;
+    status.textContent = `${found.length} found`;
   });
 })();

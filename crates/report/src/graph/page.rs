@@ -1,22 +1,21 @@
-//! The graph as a page: the drawing, with a search and the way of what is
-//! clicked.
+//! Renders the graph as an HTML page with search and dependency highlighting.
 
-use super::{Grouping, Picture, svg};
+use super::{Diagram, Grouping, svg};
 
 const STYLE: &str = include_str!("page.css");
 const SCRIPT: &str = include_str!("page.js");
 
-/// Pictures as an HTML page that needs nothing else, ending in a line break.
-/// Without its script it is still the drawing.
-pub fn page(pictures: &[Picture], grouping: Grouping) -> String {
-    let drawing = svg(pictures, grouping);
+/// Renders diagrams as a self-contained HTML page with a trailing newline. The drawing is also
+/// visible without JavaScript.
+pub fn page(diagrams: &[Diagram], grouping: Grouping) -> String {
+    let drawing = svg(diagrams, grouping);
     format!(
         "<!DOCTYPE html>\n<html lang=\"en\">\n<head>\n<meta charset=\"utf-8\">\n\
          <meta name=\"viewport\" content=\"width=device-width\">\n<title>fluxlint graph</title>\n\
          <style>\n{STYLE}</style>\n</head>\n<body>\n<header><b>fluxlint graph</b> \
-         <input id=\"search\" type=\"search\" placeholder=\"name\" aria-label=\"search\"> \
-         <span id=\"told\">Arrows lead from what comes first to what waits for it. Click a component \
-         for all that comes before and after it.</span></header>\n<main>\n{drawing}</main>\n\
+         <input id=\"search\" type=\"search\" placeholder=\"Search by name\" aria-label=\"search\"> \
+         <span id=\"status\">Arrows point from a dependency to its dependents. Click a component \
+         to highlight its dependencies and dependents.</span></header>\n<main>\n{drawing}</main>\n\
          <script>\n{SCRIPT}</script>\n</body>\n</html>\n"
     )
 }

@@ -1,12 +1,12 @@
-//! A part of a picture.
+//! Filters diagrams.
 
 use std::collections::{HashMap, VecDeque};
 
 use model::ComponentKind;
 
-use super::{EdgeKind, Node, Picture};
+use super::{Diagram, EdgeKind, Node};
 
-/// How nodes are put together.
+/// The grouping of nodes in a drawing.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Grouping {
     /// By the namespace of the Flux object.
@@ -14,70 +14,70 @@ pub enum Grouping {
     Namespace,
     /// By the component that applies it.
     Parent,
-    /// Not at all.
+    /// No grouping.
     None,
 }
 
-/// Which part of a picture is wanted.
+/// Filters that select part of a diagram.
 #[derive(Clone, Debug, Default)]
 pub struct Selection {
-    /// Only these components, `namespace/name` or `HelmRelease/namespace/name`,
-    /// or the name alone where one component has it, and what is around them.
+    /// Keep only these components and their neighbours. Each is `namespace/name`,
+    /// `HelmRelease/namespace/name`, or an unambiguous bare name.
     pub focus: Vec<String>,
-    /// How many steps around them, in both directions.
+    /// The maximum distance from a focused component, in either direction.
     pub depth: usize,
-    /// Leave out orders that others imply.
+    /// Remove transitively implied edges.
     pub reduce: bool,
-    /// Only these kinds of edges; all of them when empty.
+    /// The edge kinds to keep. Empty keeps all.
     pub kinds: Vec<EdgeKind>,
 }
 
-/// A component of the focus that no picture has.
+/// A name in [`Selection::focus`] is unknown or ambiguous.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Unknown {
-    /// As asked for.
+pub struct UnknownComponentError {
+    /// The requested name.
     pub name: String,
-    /// Components whose name it is, when there are several; else similar ones.
+    /// The IDs of components with the same or a similar name.
     pub near: Vec<String>,
 }
 
 impl Selection {
-    /// The part of each picture. Those of which nothing is left are left out.
-    pub fn apply(&self, pictures: Vec<Picture>) -> Result<Vec<Picture>, Unknown> {
-        let mut focus: Vec<Vec<usize>> = vec![Vec::new(); pictures.len()];
+    /// Filters each diagram and drops those that become empty.
+    pub fn apply(&self, diagrams: Vec<Diagram>) -> Result<Vec<Diagram>, UnknownComponentError> {
+        let mut focus: Vec<Vec<usize>> = vec![Vec::new(); diagrams.len()];
         for name in &self.focus {
             let mut found = false;
-            for (picture, focus) in pictures.iter().zip(&mut focus) {
-                let nodes = named(picture, name);
+            for (diagram, focus) in diagrams.iter().zip(&mut focus) {
+                let nodes = find_nodes(diagram, name);
                 found |= !nodes.is_empty();
                 focus.extend(nodes);
             }
             if !found {
-                return Err(unknown(&pictures, name));
+                return Err(unknown(&diagrams, name));
             }
         }
-        let parts = pictures.into_iter().zip(focus).map(|(mut picture, focus)| {
+        let parts = diagrams.into_iter().zip(focus).map(|(mut diagram, focus)| {
             if !self.kinds.is_empty() {
                 let wanted = |kind: EdgeKind| self.kinds.contains(&kind);
-                picture.edges.retain(|edge| wanted(edge.kind));
+                diagram.edges.retain(|edge| wanted(edge.kind));
             }
             if self.reduce {
-                reduce(&mut picture);
+                reduce(&mut diagram);
             }
             match self.focus.is_empty() {
-                true => picture,
-                false => around(&picture, &focus, self.depth),
+                true => diagram,
+                false => neighbourhood(&diagram, &focus, self.depth),
             }
         });
-        Ok(parts.filter(|picture| !picture.nodes.is_empty()).collect())
+        Ok(parts.filter(|diagram| !diagram.nodes.is_empty()).collect())
     }
 }
 
-/// The nodes of a name: by id, or else the only ones so called. Of a release and
-/// the Kustomization that brings it, which often have one name, the latter.
-fn named(picture: &Picture, name: &str) -> Vec<usize> {
+/// Finds nodes by ID, or else by unique name. A Kustomization takes precedence over a
+/// HelmRelease, since the two often share a name.
+fn find_nodes(diagram: &Diagram, name: &str) -> Vec<usize> {
     let of = |is: &dyn Fn(&Node) -> bool| -> Vec<usize> {
-        let nodes = picture.nodes.iter().enumerate();
+        let nodes = diagram.nodes.iter().enumerate();
         nodes
             .filter(|(_, node)| is(node))
             .map(|(at, _)| at)
@@ -88,19 +88,19 @@ fn named(picture: &Picture, name: &str) -> Vec<usize> {
         return exact;
     }
     for kind in [ComponentKind::Kustomization, ComponentKind::HelmRelease] {
-        let called = of(&|node| node.kind == Some(kind) && node.name == name);
-        match called.len() {
+        let matches = of(&|node| node.kind == Some(kind) && node.name == name);
+        match matches.len() {
             0 => {}
-            1 => return called,
+            1 => return matches,
             _ => return Vec::new(),
         }
     }
     Vec::new()
 }
 
-fn unknown(pictures: &[Picture], name: &str) -> Unknown {
+fn unknown(diagrams: &[Diagram], name: &str) -> UnknownComponentError {
     let last = name.rsplit('/').next().unwrap_or(name);
-    let nodes = pictures.iter().flat_map(|picture| &picture.nodes);
+    let nodes = diagrams.iter().flat_map(|diagram| &diagram.nodes);
     let mut near: Vec<String> = nodes
         .filter(|node| node.kind.is_some())
         .filter(|node| node.name == last || (!last.is_empty() && node.name.contains(last)))
@@ -108,51 +108,50 @@ fn unknown(pictures: &[Picture], name: &str) -> Unknown {
         .collect();
     near.sort_unstable();
     near.dedup();
-    Unknown {
+    UnknownComponentError {
         name: name.into(),
         near,
     }
 }
 
-/// Leaves out orders between components that longer ways imply. What is on the
-/// critical path or in a circle stays.
-fn reduce(picture: &mut Picture) {
+/// Removes transitively implied edges, except on the critical path or in a cycle.
+fn reduce(diagram: &mut Diagram) {
     let is_order = |kind: EdgeKind| kind != EdgeKind::Waits;
-    let edges: Vec<(usize, usize)> = picture
+    let edges: Vec<(usize, usize)> = diagram
         .edges
         .iter()
         .filter(|edge| is_order(edge.kind) && !edge.any_of)
         .map(|edge| (edge.from, edge.to))
         .collect();
-    // Between the same two, an equal edge is no longer way: only when all of
-    // them are implied is one.
+    // `redundant` also reports duplicates, so a pair of nodes is implied only if all of its
+    // parallel edges are reported.
     let mut left: HashMap<(usize, usize), usize> = HashMap::new();
     for ends in &edges {
         *left.entry(*ends).or_default() += 1;
     }
-    for at in schedule::redundant(picture.nodes.len(), &edges) {
+    for at in schedule::redundant(diagram.nodes.len(), &edges) {
         if let Some(left) = edges.get(at).and_then(|ends| left.get_mut(ends)) {
             *left -= 1;
         }
     }
-    picture.edges.retain(|edge| {
+    diagram.edges.retain(|edge| {
         let implied = left.get(&(edge.from, edge.to)) == Some(&0);
-        let matters = edge.critical || edge.deadlock || edge.likely;
-        matters || edge.kind == EdgeKind::Waits || !implied
+        let highlighted = edge.critical || edge.deadlock || edge.likely;
+        highlighted || edge.kind == EdgeKind::Waits || !implied
     });
 }
 
-/// The nodes within some steps of others, and the edges among them.
-fn around(picture: &Picture, focus: &[usize], depth: usize) -> Picture {
-    let mut next: Vec<Vec<usize>> = vec![Vec::new(); picture.nodes.len()];
-    for edge in &picture.edges {
+/// Returns the subgraph within `depth` edges of the `focus` nodes.
+fn neighbourhood(diagram: &Diagram, focus: &[usize], depth: usize) -> Diagram {
+    let mut next: Vec<Vec<usize>> = vec![Vec::new(); diagram.nodes.len()];
+    for edge in &diagram.edges {
         for (from, to) in [(edge.from, edge.to), (edge.to, edge.from)] {
             if let Some(next) = next.get_mut(from) {
                 next.push(to);
             }
         }
     }
-    let mut kept = vec![false; picture.nodes.len()];
+    let mut kept = vec![false; diagram.nodes.len()];
     let mut queue: VecDeque<(usize, usize)> = focus.iter().map(|at| (*at, 0)).collect();
     while let Some((at, steps)) = queue.pop_front() {
         match kept.get_mut(at) {
@@ -164,12 +163,12 @@ fn around(picture: &Picture, focus: &[usize], depth: usize) -> Picture {
             queue.extend(next.map(|to| (*to, steps + 1)));
         }
     }
-    only(picture, &kept)
+    subgraph(diagram, &kept)
 }
 
-/// The nodes that are kept, numbered anew.
-fn only(picture: &Picture, kept: &[bool]) -> Picture {
-    let mut number = vec![None; picture.nodes.len()];
+/// Returns the subgraph of the `kept` nodes, renumbered.
+fn subgraph(diagram: &Diagram, kept: &[bool]) -> Diagram {
+    let mut number = vec![None; diagram.nodes.len()];
     let mut count = 0;
     for (slot, kept) in number.iter_mut().zip(kept) {
         if *kept {
@@ -179,9 +178,9 @@ fn only(picture: &Picture, kept: &[bool]) -> Picture {
     }
     let of = |at: usize| number.get(at).copied().flatten();
     let all = |nodes: &[usize]| nodes.iter().filter_map(|at| of(*at)).collect::<Vec<_>>();
-    let nodes = picture.nodes.iter().zip(kept).filter(|(_, kept)| **kept);
-    Picture {
-        entrypoint: picture.entrypoint.clone(),
+    let nodes = diagram.nodes.iter().zip(kept).filter(|(_, kept)| **kept);
+    Diagram {
+        entrypoint: diagram.entrypoint.clone(),
         nodes: nodes
             .map(|(node, _)| {
                 let mut node = node.clone();
@@ -189,7 +188,7 @@ fn only(picture: &Picture, kept: &[bool]) -> Picture {
                 node
             })
             .collect(),
-        edges: picture
+        edges: diagram
             .edges
             .iter()
             .filter_map(|edge| {
@@ -198,16 +197,16 @@ fn only(picture: &Picture, kept: &[bool]) -> Picture {
                 Some(edge)
             })
             .collect(),
-        critical: all(&picture.critical),
-        troubles: picture
+        critical: all(&diagram.critical),
+        troubles: diagram
             .troubles
             .iter()
-            .map(|trouble| super::Trouble {
-                circle: all(&trouble.circle),
-                others: all(&trouble.others),
-                likely: trouble.likely,
+            .map(|cycle| super::Cycle {
+                circle: all(&cycle.circle),
+                others: all(&cycle.others),
+                likely: cycle.likely,
             })
-            .filter(|trouble| !trouble.circle.is_empty())
+            .filter(|cycle| !cycle.circle.is_empty())
             .collect(),
     }
 }

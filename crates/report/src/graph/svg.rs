@@ -1,21 +1,21 @@
-//! The graph as a drawing.
+//! Renders the graph as SVG.
 
 use std::collections::HashSet;
 use std::fmt::Write;
 
 use model::ComponentKind;
 
+use super::labels::{edge_tooltip, groups, label, node_tooltip, truncate};
 use super::layout::{Input, Layout, NODE, layout};
-use super::words::{about, groups, hint, label, shorten};
-use super::{Edge, EdgeKind, Grouping, Node, NodeState, Picture};
+use super::{Diagram, Edge, EdgeKind, Grouping, Node, NodeState};
 use crate::escape::{xml, xml_lines};
-use crate::wording::clean;
+use crate::format::clean;
 
 /// The mean width of a character of the font, in pixels.
-const CHARACTER: f64 = 7.2;
+const CHAR_WIDTH: f64 = 7.2;
 
-/// The longest name that is shown whole, in characters.
-const NAME: usize = 40;
+/// The maximum number of characters in a node name.
+const MAX_NAME_CHARS: usize = 40;
 
 /// The height of a label and the mean width of its characters, in pixels.
 const LABEL: (f64, f64) = (12.0, 5.4);
@@ -24,15 +24,15 @@ const MARGIN: f64 = 16.0;
 const TITLE: f64 = 34.0;
 const LEGEND: f64 = 40.0;
 
-/// How edges and nodes look. Kept within the drawing, which has no other part.
+/// The stylesheet, embedded to keep the SVG self-contained.
 const STYLE: &str = include_str!("svg.css");
 
-/// Pictures as one SVG, one below the other, ending in a line break.
-pub fn svg(pictures: &[Picture], grouping: Grouping) -> String {
-    let drawn: Vec<Drawn> = pictures
+/// Renders diagrams, stacked vertically, as one SVG with a trailing newline.
+pub fn svg(diagrams: &[Diagram], grouping: Grouping) -> String {
+    let drawn: Vec<Drawn> = diagrams
         .iter()
         .enumerate()
-        .map(|(number, picture)| draw(number, picture, grouping))
+        .map(|(number, diagram)| draw(number, diagram, grouping))
         .collect();
     let width = drawn.iter().fold(560.0_f64, |w, d| w.max(d.width)) + 2.0 * MARGIN;
     let height: f64 = drawn.iter().map(|d| d.height).sum::<f64>() + LEGEND + 2.0 * MARGIN;
@@ -70,46 +70,46 @@ struct Drawn {
     text: String,
 }
 
-fn draw(number: usize, picture: &Picture, grouping: Grouping) -> Drawn {
-    let edges = picture.drawn();
-    let names: Vec<String> = picture
+fn draw(number: usize, diagram: &Diagram, grouping: Grouping) -> Drawn {
+    let edges = diagram.drawn();
+    let names: Vec<String> = diagram
         .nodes
         .iter()
-        .map(|node| shorten(&clean(&node.name), NAME))
+        .map(|node| truncate(&clean(&node.name), MAX_NAME_CHARS))
         .collect();
-    let widths: Vec<f64> = picture
+    let widths: Vec<f64> = diagram
         .nodes
         .iter()
         .zip(&names)
         .map(|(node, name)| width(node, name))
         .collect();
     let layout = layout(&Input {
-        edges: edges.iter().map(flow).collect(),
+        edges: edges.iter().map(layout_edge).collect(),
         widths: widths.clone(),
     });
     let mut text = String::new();
     let _ = writeln!(
         text,
         "<text class=\"title\" x=\"0\" y=\"16\">{}</text>\n<g transform=\"translate(0 {TITLE:.0})\">",
-        xml(&picture.entrypoint)
+        xml(&diagram.entrypoint)
     );
-    // What matters is drawn last, above the rest.
+    // Draw highlighted edges last, on top of the others.
     let mut order: Vec<usize> = (0..edges.len()).collect();
-    order.sort_by_key(|at| edges.get(*at).map(weight));
-    let mut ways: Vec<(&Edge, Vec<(f64, f64)>)> = Vec::with_capacity(edges.len());
+    order.sort_by_key(|at| edges.get(*at).map(z_order));
+    let mut routes: Vec<(&Edge, Vec<(f64, f64)>)> = Vec::with_capacity(edges.len());
     for at in order {
         if let (Some(edge), Some(points)) = (edges.get(at), layout.edges.get(at)) {
             let points: Vec<(f64, f64)> = match edge.kind {
-                // It was laid out along what its node creates.
+                // This edge was reversed for layout.
                 EdgeKind::Waits => points.iter().rev().copied().collect(),
                 _ => points.clone(),
             };
-            of_edge(&mut text, number, edge, &points);
-            ways.push((edge, points));
+            render_edge(&mut text, number, edge, &points);
+            routes.push((edge, points));
         }
     }
-    let groups = groups(picture, grouping);
-    let mut hues = vec![0_usize; picture.nodes.len()];
+    let groups = groups(diagram, grouping);
+    let mut hues = vec![0_usize; diagram.nodes.len()];
     for (hue, members) in groups.values().enumerate() {
         for at in members {
             if let Some(slot) = hues.get_mut(*at) {
@@ -117,16 +117,16 @@ fn draw(number: usize, picture: &Picture, grouping: Grouping) -> Drawn {
             }
         }
     }
-    for (at, (node, name)) in picture.nodes.iter().zip(&names).enumerate() {
-        let place = Place {
+    for (at, (node, name)) in diagram.nodes.iter().zip(&names).enumerate() {
+        let bounds = NodeBox {
             left: layout.nodes.get(at).map_or(0.0, |n| n.0),
             middle: layout.nodes.get(at).map_or(0.0, |n| n.1),
             width: widths.get(at).copied().unwrap_or(0.0),
         };
         let hue = hues.get(at).copied().filter(|_| groups.len() > 1);
-        of_node(&mut text, (number, at), node, name, &place, hue);
+        render_node(&mut text, (number, at), node, name, &bounds, hue);
     }
-    labels(&mut text, &ways, &layout.nodes, &widths);
+    labels(&mut text, &routes, &layout.nodes, &widths);
     text.push_str("</g>\n");
     let Layout { size, .. } = layout;
     Drawn {
@@ -136,8 +136,8 @@ fn draw(number: usize, picture: &Picture, grouping: Grouping) -> Drawn {
     }
 }
 
-/// What is drawn later lies above.
-fn weight(edge: &Edge) -> (bool, bool, bool, bool) {
+/// Returns the sort key for drawing. Greater keys are drawn on top.
+fn z_order(edge: &Edge) -> (bool, bool, bool, bool) {
     (
         edge.deadlock,
         edge.likely,
@@ -146,9 +146,9 @@ fn weight(edge: &Edge) -> (bool, bool, bool, bool) {
     )
 }
 
-/// An edge as it is laid out. A wait for what one creates runs beside the edge
-/// by which one creates it.
-fn flow(edge: &Edge) -> (usize, usize, u8) {
+/// Converts an edge for layout. A `Waits` edge is reversed, so it runs alongside the
+/// corresponding `Creates` edge.
+fn layout_edge(edge: &Edge) -> (usize, usize, u8) {
     match edge.kind {
         EdgeKind::DependsOn => (edge.from, edge.to, 0),
         EdgeKind::Creates => (edge.from, edge.to, 1),
@@ -159,10 +159,10 @@ fn flow(edge: &Edge) -> (usize, usize, u8) {
 
 fn width(node: &Node, name: &str) -> f64 {
     let bold = if node.critical { 1.1 } else { 1.0 };
-    name.chars().count() as f64 * CHARACTER * bold + 24.0
+    name.chars().count() as f64 * CHAR_WIDTH * bold + 24.0
 }
 
-fn of_edge(out: &mut String, number: usize, edge: &Edge, points: &[(f64, f64)]) {
+fn render_edge(out: &mut String, number: usize, edge: &Edge, points: &[(f64, f64)]) {
     let kind = match edge.kind {
         EdgeKind::DependsOn => "depends",
         EdgeKind::Creates => "creates",
@@ -182,12 +182,12 @@ fn of_edge(out: &mut String, number: usize, edge: &Edge, points: &[(f64, f64)]) 
         "<g class=\"edge {kind}{class}\" data-from=\"{number}-{from}\" data-to=\"{number}-{to}\">\
          <path d=\"{}\" marker-end=\"url(#{marker})\"/><title>{}</title></g>",
         path(points, edge.kind == EdgeKind::Waits),
-        xml_lines(&hint(edge))
+        xml_lines(&edge_tooltip(edge))
     );
 }
 
-/// Between layers a curve, across them a line. A wait bows out, so that it does
-/// not lie upon the edge it answers.
+/// Builds SVG path data: curves between layers and lines through them. `bowed` offsets the
+/// curves so that they do not overlap a parallel edge.
 fn path(points: &[(f64, f64)], bowed: bool) -> String {
     let mut out = String::new();
     let mut previous: Option<(f64, f64)> = None;
@@ -216,39 +216,38 @@ fn path(points: &[(f64, f64)], bowed: bool) -> String {
     out
 }
 
-/// Labels, as far as there is room: none lies on a node or on another, and what
-/// leaves one node for the same reason several times says so once. The rest is
-/// told when an edge is pointed at.
+/// Draws the edge labels that fit without overlapping a node or another label. Identical labels
+/// from one node are drawn once. Tooltips show the rest.
 fn labels(
     out: &mut String,
-    ways: &[(&Edge, Vec<(f64, f64)>)],
+    routes: &[(&Edge, Vec<(f64, f64)>)],
     nodes: &[(f64, f64)],
     widths: &[f64],
 ) {
-    let mut taken: Vec<[f64; 4]> = nodes
+    let mut occupied: Vec<[f64; 4]> = nodes
         .iter()
         .zip(widths)
         .map(|((x, y), width)| [*x, y - NODE / 2.0, x + width, y + NODE / 2.0])
         .collect();
-    let mut said: HashSet<(usize, String)> = HashSet::new();
-    // What matters most comes last, and has the first choice.
-    for (edge, points) in ways.iter().rev() {
+    let mut seen: HashSet<(usize, String)> = HashSet::new();
+    // Highlighted edges come last; position their labels first.
+    for (edge, points) in routes.iter().rev() {
         let text = label(edge);
-        if text.is_empty() || !said.insert((edge.from, text.clone())) {
+        if text.is_empty() || !seen.insert((edge.from, text.clone())) {
             continue;
         }
         let half = text.chars().count() as f64 * LABEL.1 / 2.0;
-        let Some((place, x, y)) = places(points).into_iter().find_map(|(x, y)| {
-            let place = [x - half, y - LABEL.0 + 2.0, x + half, y + 2.0];
+        let Some((bounds, x, y)) = label_positions(points).into_iter().find_map(|(x, y)| {
+            let bounds = [x - half, y - LABEL.0 + 2.0, x + half, y + 2.0];
             let is_free = |other: &[f64; 4]| {
-                let beside = place[2] < other[0] || other[2] < place[0];
-                beside || place[3] < other[1] || other[3] < place[1]
+                let beside = bounds[2] < other[0] || other[2] < bounds[0];
+                beside || bounds[3] < other[1] || other[3] < bounds[1]
             };
-            taken.iter().all(is_free).then_some((place, x, y))
+            occupied.iter().all(is_free).then_some((bounds, x, y))
         }) else {
             continue;
         };
-        taken.push(place);
+        occupied.push(bounds);
         let class = match (edge.deadlock, edge.likely) {
             (true, _) => " deadlock",
             (_, true) => " likely",
@@ -262,47 +261,46 @@ fn labels(
     }
 }
 
-/// Where the label of an edge may stand, best first: on its last stretch, where
-/// it runs level, on its first stretch.
-fn places(points: &[(f64, f64)]) -> Vec<(f64, f64)> {
-    let mut stretches: Vec<(f64, f64, f64, f64)> = points
+/// Returns candidate label positions, best first, starting from the edge's last segment.
+fn label_positions(points: &[(f64, f64)]) -> Vec<(f64, f64)> {
+    let mut segments: Vec<(f64, f64, f64, f64)> = points
         .windows(2)
         .filter_map(|pair| match pair {
             [(x1, y1), (x2, y2)] => Some((*x1, *y1, *x2, *y2)),
             _ => None,
         })
         .collect();
-    stretches.reverse();
+    segments.reverse();
     let on = |part: f64| {
         move |(x1, y1, x2, y2): &(f64, f64, f64, f64)| {
             (x1 + (x2 - x1) * part, y1 + (y2 - y1) * part - 3.0)
         }
     };
-    let first = stretches.iter().take(1).map(on(0.5));
-    let level = stretches.iter().skip(1).map(on(0.5));
-    let ends = stretches.iter().take(1).map(on(0.25));
+    let first = segments.iter().take(1).map(on(0.5));
+    let level = segments.iter().skip(1).map(on(0.5));
+    let ends = segments.iter().take(1).map(on(0.25));
     first.chain(level).chain(ends).collect()
 }
 
-struct Place {
+struct NodeBox {
     left: f64,
     middle: f64,
     width: f64,
 }
 
-fn of_node(
+fn render_node(
     out: &mut String,
     id: (usize, usize),
     node: &Node,
     name: &str,
-    place: &Place,
+    bounds: &NodeBox,
     hue: Option<usize>,
 ) {
-    let Place {
+    let NodeBox {
         left,
         middle,
         width,
-    } = place;
+    } = bounds;
     let mut classes = vec!["node"];
     classes.push(match node.state {
         NodeState::Rendered => "rendered",
@@ -339,7 +337,7 @@ fn of_node(
         xml(&node.id)
     );
     if let Some(hue) = hue {
-        // Steps of the golden angle are far from each other.
+        // The golden angle keeps consecutive hues distinct.
         let degrees = (hue as f64 * 137.5) % 360.0;
         let _ = write!(
             out,
@@ -353,7 +351,7 @@ fn of_node(
         left + 16.0,
         middle + 4.0,
         xml(name),
-        xml_lines(&about(node))
+        xml_lines(&node_tooltip(node))
     );
 }
 
@@ -361,7 +359,7 @@ fn legend(out: &mut String, height: f64) {
     let entries = [
         ("edge depends", "order", "dependsOn"),
         ("edge creates", "faint", "creates"),
-        ("edge needs", "order", "needs"),
+        ("edge needs", "order", "required by"),
         ("edge depends critical", "critical", "critical path"),
         ("edge depends deadlock", "deadlock", "deadlock"),
         ("edge depends likely", "likely", "likely deadlock"),
@@ -376,7 +374,7 @@ fn legend(out: &mut String, height: f64) {
              marker-end=\"url(#{marker})\"/></g><text x=\"{:.0}\" y=\"{baseline:.0}\">{text}</text>",
             end + 6.0
         );
-        left = end + 22.0 + text.len() as f64 * CHARACTER;
+        left = end + 22.0 + text.len() as f64 * CHAR_WIDTH;
     }
     out.push_str("</g>\n");
 }

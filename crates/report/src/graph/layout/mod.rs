@@ -1,67 +1,65 @@
-//! Where nodes and edges of a layered drawing go.
+//! Deterministic layered graph layout.
 //!
-//! Four steps, after Sugiyama: edges against the flow are turned around, every
-//! node gets the layer of the longest way to it, the order within layers is
-//! chosen for few crossings, and positions are chosen for straight edges. All
-//! of it is deterministic.
+//! Follows Sugiyama's four steps: reverse back edges, assign layers by longest path, order each
+//! layer to reduce crossings, and choose coordinates that keep edges straight.
 
 mod order;
 mod position;
 mod rank;
 
-/// What is laid out.
+/// The graph to lay out.
 pub(crate) struct Input {
     /// The width of each node, in pixels.
     pub widths: Vec<f64>,
-    /// (from, to, bundle): edges of one node and bundle share their way.
+    /// (from, to, bundle). Edges with the same source and bundle share a route.
     pub edges: Vec<(usize, usize, u8)>,
 }
 
-/// Where everything is, in pixels from the upper left.
+/// Coordinates in pixels from the top left.
 #[derive(Debug)]
 pub(crate) struct Layout {
-    /// The left end and the middle height of each node.
+    /// The left edge and vertical centre of each node.
     pub nodes: Vec<(f64, f64)>,
     /// The points each edge passes, from its start to its end.
     pub edges: Vec<Vec<(f64, f64)>>,
-    /// Width and height of the whole.
+    /// The overall width and height.
     pub size: (f64, f64),
 }
 
-/// The height of a node and the room it takes.
+/// The height of a node. `ROW` includes the spacing.
 pub(crate) const NODE: f64 = 22.0;
 const ROW: f64 = 28.0;
-/// The room an edge takes where it passes a layer.
+/// The vertical space for an edge that passes through a layer.
 const LANE: f64 = 7.0;
-/// The room between layers; wider where many edges pass.
+/// The minimum gap between layers. It grows with the number of edges.
 const GAP: f64 = 56.0;
 
-/// A place in a layer: a node, or where an edge passes.
+/// An element of a layer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub(crate) enum Slot {
     /// A node.
     Node(usize),
-    /// Edges of a node and bundle, on their way, in a layer.
+    /// A dummy node for edges that pass through: (source node, bundle, layer).
     Lane(usize, u8, usize),
 }
 
-/// Layers of slots and the steps between neighbouring ones, by number.
+/// The layered graph. Slots are referenced by index.
 pub(crate) struct Layers {
     /// The slots.
     pub slots: Vec<Slot>,
     /// The layers, each in order.
     pub layers: Vec<Vec<usize>>,
-    /// Slots of the layer before that lead to a slot.
+    /// Each slot's neighbours in the previous layer.
     pub before: Vec<Vec<usize>>,
-    /// Slots of the layer behind that a slot leads to.
-    pub behind: Vec<Vec<usize>>,
+    /// Each slot's neighbours in the next layer.
+    pub after: Vec<Vec<usize>>,
 }
 
 /// Lays out a graph from left to right.
 pub(crate) fn layout(input: &Input) -> Layout {
     let ends: Vec<(usize, usize)> = input.edges.iter().map(|e| (e.0, e.1)).collect();
     let ranks = rank::ranks(input.widths.len(), &ends);
-    let (mut layers, ways) = rank::layers(&ranks, &input.edges);
+    let (mut layers, routes) = rank::layers(&ranks, &input.edges);
     order::order(&mut layers);
     let heights = position::heights(&layers);
     let columns = columns(&layers, &input.widths);
@@ -75,38 +73,42 @@ pub(crate) fn layout(input: &Input) -> Layout {
         for slot in layer {
             size.1 = size.1.max(at(*slot) + ROW);
             if let Some(Slot::Node(node)) = layers.slots.get(*slot)
-                && let Some(place) = nodes.get_mut(*node)
+                && let Some(point) = nodes.get_mut(*node)
             {
-                *place = (left, at(*slot));
+                *point = (left, at(*slot));
             }
         }
         size.0 = size.0.max(right);
     }
-    let edges = input.edges.iter().zip(&ways).map(|((from, to, _), way)| {
-        let width = |node: usize| input.widths.get(node).copied().unwrap_or(0.0);
-        let place = |node: usize| nodes.get(node).copied().unwrap_or_default();
-        let (start, end) = (place(*from), place(*to));
-        let mut points = vec![(start.0 + width(*from), start.1)];
-        // An edge against the flow leaves to the left as well.
-        let turned = way.turned || start.0 >= end.0;
-        if turned {
-            points = vec![(start.0, start.1)];
-        }
-        for slot in &way.slots {
-            let (slot, rank) = *slot;
-            let (left, right) = columns.get(rank).copied().unwrap_or_default();
-            let mut across = [(left, at(slot)), (right, at(slot))];
-            if turned {
-                across.reverse();
+    let edges = input
+        .edges
+        .iter()
+        .zip(&routes)
+        .map(|((from, to, _), route)| {
+            let width = |node: usize| input.widths.get(node).copied().unwrap_or(0.0);
+            let point = |node: usize| nodes.get(node).copied().unwrap_or_default();
+            let (start, end) = (point(*from), point(*to));
+            let mut points = vec![(start.0 + width(*from), start.1)];
+            // A back edge leaves from the left side of its node.
+            let reversed = route.reversed || start.0 >= end.0;
+            if reversed {
+                points = vec![(start.0, start.1)];
             }
-            points.extend(across);
-        }
-        points.push(match turned {
-            true => (end.0 + width(*to), end.1),
-            false => (end.0, end.1),
+            for slot in &route.slots {
+                let (slot, rank) = *slot;
+                let (left, right) = columns.get(rank).copied().unwrap_or_default();
+                let mut across = [(left, at(slot)), (right, at(slot))];
+                if reversed {
+                    across.reverse();
+                }
+                points.extend(across);
+            }
+            points.push(match reversed {
+                true => (end.0 + width(*to), end.1),
+                false => (end.0, end.1),
+            });
+            points
         });
-        points
-    });
     Layout {
         edges: edges.collect(),
         nodes,
@@ -114,7 +116,7 @@ pub(crate) fn layout(input: &Input) -> Layout {
     }
 }
 
-/// Left and right of each layer.
+/// Returns the left and right x coordinates of each layer.
 fn columns(layers: &Layers, widths: &[f64]) -> Vec<(f64, f64)> {
     let mut left = 0.0;
     let mut columns = Vec::with_capacity(layers.layers.len());
@@ -125,7 +127,7 @@ fn columns(layers: &Layers, widths: &[f64]) -> Vec<(f64, f64)> {
             if let Some(Slot::Node(node)) = layers.slots.get(*slot) {
                 width = width.max(widths.get(*node).copied().unwrap_or(0.0));
             }
-            steps += layers.behind.get(*slot).map_or(0, Vec::len);
+            steps += layers.after.get(*slot).map_or(0, Vec::len);
         }
         columns.push((left, left + width));
         left += width + GAP + 12.0 * (steps as f64).sqrt();
@@ -144,14 +146,6 @@ mod tests {
         })
     }
 
-    /// A small generator, so that cases can be repeated.
-    fn random(seed: &mut u64) -> usize {
-        *seed = seed
-            .wrapping_mul(6_364_136_223_846_793_005)
-            .wrapping_add(1_442_695_040_888_963_407);
-        (*seed >> 33) as usize
-    }
-
     #[test]
     fn a_chain_is_a_straight_line() {
         let layout = laid_out(3, &[(0, 1), (1, 2)]);
@@ -161,7 +155,7 @@ mod tests {
     }
 
     #[test]
-    fn edges_end_at_nodes_even_in_circles() {
+    fn edges_end_at_nodes_in_cyclic_graphs() {
         for edges in [vec![(0, 1), (1, 0)], vec![(0, 1), (1, 2), (2, 0), (0, 2)]] {
             let layout = laid_out(3, &edges);
             for ((from, to), points) in edges.iter().zip(&layout.edges) {
@@ -172,9 +166,9 @@ mod tests {
         }
     }
 
-    /// What nobody could read is drawn all the same, and soon.
+    /// Above the limit on dummy nodes, edges are drawn directly.
     #[test]
-    fn a_graph_beyond_all_measure_is_laid_out() {
+    fn huge_graphs_use_direct_edges() {
         let nodes = 3_000;
         let mut edges: Vec<(usize, usize)> = (1..nodes).map(|n| (n - 1, n)).collect();
         edges.extend((0..nodes - 2).map(|n| (n, nodes - 1)));
@@ -185,11 +179,11 @@ mod tests {
 
     #[test]
     fn nodes_never_overlap_and_edges_follow_the_flow() {
-        let mut seed = 7;
+        let mut random = testkit::Random::new(7);
         for case in 0..30 {
             let nodes = 5 + case * 5;
             let edges: Vec<(usize, usize)> = (0..nodes * 2)
-                .map(|_| (random(&mut seed) % nodes, random(&mut seed) % nodes))
+                .map(|_| (random.below(nodes), random.below(nodes)))
                 .filter(|(a, b)| a < b)
                 .collect();
             let layout = laid_out(nodes, &edges);

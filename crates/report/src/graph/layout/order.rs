@@ -1,13 +1,12 @@
-//! The order within layers.
+//! Crossing reduction.
 
 use super::Layers;
 
-/// How often all layers are gone through.
+/// The maximum number of passes over all layers.
 const SWEEPS: usize = 16;
 
-/// Orders every layer so that few steps cross: each slot at the mean of its
-/// neighbours in the layer before, then in the layer behind, by turns. The best
-/// order met is kept.
+/// Orders each layer with the barycentre heuristic, alternating forward and backward sweeps.
+/// Keeps the order with the fewest crossings.
 pub(crate) fn order(layers: &mut Layers) {
     let mut best = layers.layers.clone();
     let mut least = crossings(layers);
@@ -25,7 +24,7 @@ pub(crate) fn order(layers: &mut Layers) {
             };
             let neighbours = match sweep % 2 == 0 {
                 true => &layers.before,
-                false => &layers.behind,
+                false => &layers.after,
             };
             let Some(layer) = layers.layers.get_mut(rank) else {
                 continue;
@@ -72,7 +71,7 @@ fn positions(layers: &Layers) -> Vec<usize> {
     position
 }
 
-/// How many pairs of steps cross.
+/// Counts edge crossings.
 fn crossings(layers: &Layers) -> usize {
     let position = positions(layers);
     let of = |slot: usize| position.get(slot).copied().unwrap_or(0);
@@ -81,8 +80,8 @@ fn crossings(layers: &Layers) -> usize {
         let mut ends: Vec<usize> = Vec::new();
         let mut width = 0;
         for slot in layer {
-            let behind = layers.behind.get(*slot).into_iter().flatten();
-            let mut to: Vec<usize> = behind.map(|slot| of(*slot)).collect();
+            let after = layers.after.get(*slot).into_iter().flatten();
+            let mut to: Vec<usize> = after.map(|slot| of(*slot)).collect();
             to.sort_unstable();
             width = to.last().map_or(width, |last| width.max(last + 1));
             ends.extend(to);
@@ -92,8 +91,7 @@ fn crossings(layers: &Layers) -> usize {
     count
 }
 
-/// How many pairs of a list are the wrong way round, by a Fenwick tree over
-/// values below `width`.
+/// Counts inversions with a Fenwick tree. Values must be less than `width`.
 fn inversions(list: &[usize], width: usize) -> usize {
     let mut tree = vec![0_usize; width + 1];
     let mut count = 0;
@@ -129,7 +127,7 @@ mod tests {
     }
 
     #[test]
-    fn a_crossing_that_need_not_be_is_gone() {
+    fn removes_avoidable_crossings() {
         let ranks = [0, 0, 1, 1];
         let (mut layers, _) = rank::layers(&ranks, &[(0, 3, 0), (1, 2, 0)]);
         assert_eq!(crossings(&layers), 1);

@@ -1,19 +1,18 @@
-//! Heights within layers.
+//! Vertical coordinate assignment.
 
 use super::{LANE, Layers, ROW, Slot};
 
-/// How often all layers are gone through.
+/// The number of passes over all layers.
 const SWEEPS: usize = 12;
 
-/// The height of each slot: as near to its neighbours as the order within its
-/// layer and the room of the others allow.
+/// Returns each slot's y coordinate, as close to its neighbours as order and spacing allow.
 pub(crate) fn heights(layers: &Layers) -> Vec<f64> {
     let mut heights = vec![0.0; layers.slots.len()];
     for layer in &layers.layers {
         let mut at = 0.0;
         let mut before = None;
         for slot in layer {
-            at += before.map_or(0.0, |before| room(layers, before, *slot));
+            at += before.map_or(0.0, |before| spacing(layers, before, *slot));
             set(&mut heights, *slot, at);
             before = Some(*slot);
         }
@@ -50,8 +49,8 @@ fn set(heights: &mut [f64], slot: usize, value: f64) {
     }
 }
 
-/// What two neighbours of a layer need between their middles.
-fn room(layers: &Layers, one: usize, other: usize) -> f64 {
+/// Returns the minimum distance between the centres of two adjacent slots.
+fn spacing(layers: &Layers, one: usize, other: usize) -> f64 {
     let half = |slot: usize| match layers.slots.get(slot) {
         Some(Slot::Node(_)) => ROW / 2.0,
         _ => LANE / 2.0,
@@ -59,24 +58,23 @@ fn room(layers: &Layers, one: usize, other: usize) -> f64 {
     half(one) + half(other)
 }
 
-/// Moves the slots of a layer towards the mean of their neighbours: of one side
-/// at first, of both in the end. What would be too near is put together and
-/// moved as one, which gives the least squares of all moves (pooling of
-/// adjacent violators).
+/// Moves a layer's slots towards the mean of their neighbours on one side, or on `both`. Slots
+/// that would overlap move as a block, which minimises the squared displacement (pool adjacent
+/// violators).
 fn settle(layers: &Layers, layer: &[usize], heights: &mut [f64], both: bool, forward: bool) {
     let mut offset = 0.0;
     let mut offsets = Vec::with_capacity(layer.len());
     let mut before = None;
     for slot in layer {
-        offset += before.map_or(0.0, |before| room(layers, before, *slot));
+        offset += before.map_or(0.0, |before| spacing(layers, before, *slot));
         offsets.push(offset);
         before = Some(*slot);
     }
-    // (sum, weight, how many)
+    // (sum, weight, count)
     let mut blocks: Vec<(f64, f64, usize)> = Vec::with_capacity(layer.len());
     for (slot, offset) in layer.iter().zip(&offsets) {
-        let (wanted, weight) = wanted(layers, *slot, heights, both, forward);
-        blocks.push(((wanted - offset) * weight, weight, 1));
+        let (target, weight) = target(layers, *slot, heights, both, forward);
+        blocks.push(((target - offset) * weight, weight, 1));
         while let [.., one, other] = blocks.as_slice()
             && one.0 / one.1 > other.0 / other.1
         {
@@ -93,17 +91,17 @@ fn settle(layers: &Layers, layer: &[usize], heights: &mut [f64], both: bool, for
     }
 }
 
-/// Where a slot would like to be, and how much. Edges on their way want to be
-/// straight more than nodes want to be central.
-fn wanted(layers: &Layers, slot: usize, heights: &[f64], both: bool, forward: bool) -> (f64, f64) {
+/// Returns a slot's preferred y coordinate and its weight. Dummy nodes weigh more, which keeps
+/// long edges straight.
+fn target(layers: &Layers, slot: usize, heights: &[f64], both: bool, forward: bool) -> (f64, f64) {
     let before = layers.before.get(slot).into_iter().flatten();
-    let behind = layers.behind.get(slot).into_iter().flatten();
+    let after = layers.after.get(slot).into_iter().flatten();
     let own = heights.get(slot).copied().unwrap_or(0.0);
     let of = |slot: &usize| heights.get(*slot).copied();
     let near: Vec<f64> = match (both, forward) {
-        (true, _) => before.chain(behind).filter_map(of).collect(),
+        (true, _) => before.chain(after).filter_map(of).collect(),
         (false, true) => before.filter_map(of).collect(),
-        (false, false) => behind.filter_map(of).collect(),
+        (false, false) => after.filter_map(of).collect(),
     };
     if near.is_empty() {
         return (own, 0.1);

@@ -1,24 +1,22 @@
-//! Layers.
+//! Layer assignment.
 
 use std::collections::{HashMap, HashSet};
 
 use super::{Layers, Slot};
 
-/// How many places edges may take up on their way. Beyond that a drawing is of
-/// no use to anybody, and edges go straight to their ends.
-const LANES: usize = 100_000;
+/// The limit on dummy nodes. A larger drawing is unreadable anyway, so its edges are drawn
+/// directly.
+const MAX_DUMMY_NODES: usize = 100_000;
 
-/// The way of an edge between its ends.
-pub(crate) struct Way {
-    /// It leads against the flow.
-    pub turned: bool,
+/// The route of an edge through intermediate layers.
+pub(crate) struct Route {
+    /// Whether the edge points to an earlier layer.
+    pub reversed: bool,
     /// The slots it passes, from its start to its end, with their layers.
     pub slots: Vec<(usize, usize)>,
 }
 
-/// The layer of each node: the longest way to it, edges that close a circle
-/// turned around. Nodes without an edge come into a layer behind the last, a
-/// few at a time, where they do not draw the others apart.
+/// Assigns each node a layer by longest path, after reversing edges that close a cycle.
 pub(crate) fn ranks(nodes: usize, edges: &[(usize, usize)]) -> Vec<usize> {
     let forward = forward(nodes, edges);
     let mut next: Vec<Vec<usize>> = vec![Vec::new(); nodes];
@@ -45,7 +43,7 @@ pub(crate) fn ranks(nodes: usize, edges: &[(usize, usize)]) -> Vec<usize> {
             }
         }
     }
-    // What nothing leads to moves up to what it leads to.
+    // Move each source node next to its nearest successor.
     let mut entered = vec![false; nodes];
     for (_, to) in &forward {
         if let Some(entered) = entered.get_mut(*to) {
@@ -64,8 +62,7 @@ pub(crate) fn ranks(nodes: usize, edges: &[(usize, usize)]) -> Vec<usize> {
     ranks
 }
 
-/// The edges without those to themselves, each turned so that there is no
-/// circle.
+/// Returns an acyclic edge list, with self-loops removed and back edges reversed.
 fn forward(nodes: usize, edges: &[(usize, usize)]) -> Vec<(usize, usize)> {
     let mut next: Vec<Vec<usize>> = vec![Vec::new(); nodes];
     for (from, to) in edges {
@@ -85,10 +82,10 @@ fn forward(nodes: usize, edges: &[(usize, usize)]) -> Vec<(usize, usize)> {
     .collect()
 }
 
-/// Edges that lead back to where a depth-first walk still is.
+/// Finds the back edges of a depth-first search.
 fn back_edges(next: &[Vec<usize>]) -> HashSet<(usize, usize)> {
     let mut back = HashSet::new();
-    // 0: not seen, 1: on the way, 2: done.
+    // 0: unvisited, 1: on the stack, 2: finished.
     let mut state = vec![0_u8; next.len()];
     let mut entered = vec![false; next.len()];
     for to in next.iter().flatten() {
@@ -127,14 +124,14 @@ fn back_edges(next: &[Vec<usize>]) -> HashSet<(usize, usize)> {
     back
 }
 
-/// Slots in layers, and the way of each edge.
-pub(crate) fn layers(ranks: &[usize], edges: &[(usize, usize, u8)]) -> (Layers, Vec<Way>) {
+/// Builds the layered graph and the route of each edge.
+pub(crate) fn layers(ranks: &[usize], edges: &[(usize, usize, u8)]) -> (Layers, Vec<Route>) {
     let last = ranks.iter().copied().max().unwrap_or(0);
     let mut layers = Layers {
         slots: Vec::new(),
         layers: vec![Vec::new(); last + 1],
         before: Vec::new(),
-        behind: Vec::new(),
+        after: Vec::new(),
     };
     let mut numbers = HashMap::new();
     for (node, rank) in ranks.iter().enumerate() {
@@ -144,12 +141,12 @@ pub(crate) fn layers(ranks: &[usize], edges: &[(usize, usize, u8)]) -> (Layers, 
     let spans = edges
         .iter()
         .map(|(from, to, _)| rank(*from).abs_diff(rank(*to)));
-    let is_plain = spans.sum::<usize>() > LANES;
+    let is_plain = spans.sum::<usize>() > MAX_DUMMY_NODES;
     let mut linked = HashSet::new();
-    let mut ways = Vec::with_capacity(edges.len());
+    let mut routes = Vec::with_capacity(edges.len());
     for (from, to, bundle) in edges {
-        let turned = rank(*from) > rank(*to);
-        let (first, then) = if turned { (*to, *from) } else { (*from, *to) };
+        let reversed = rank(*from) > rank(*to);
+        let (first, then) = if reversed { (*to, *from) } else { (*from, *to) };
         let mut slots = Vec::new();
         let mut previous = slot(&mut layers, &mut numbers, Slot::Node(first), rank(first));
         let between = rank(first) + 1..if is_plain { 0 } else { rank(then) };
@@ -165,12 +162,12 @@ pub(crate) fn layers(ranks: &[usize], edges: &[(usize, usize, u8)]) -> (Layers, 
         if rank(first) < rank(then) && is_step {
             link(&mut layers, &mut linked, previous, end);
         }
-        if turned {
+        if reversed {
             slots.reverse();
         }
-        ways.push(Way { turned, slots });
+        routes.push(Route { reversed, slots });
     }
-    (layers, ways)
+    (layers, routes)
 }
 
 fn slot(layers: &mut Layers, numbers: &mut HashMap<Slot, usize>, slot: Slot, rank: usize) -> usize {
@@ -178,7 +175,7 @@ fn slot(layers: &mut Layers, numbers: &mut HashMap<Slot, usize>, slot: Slot, ran
         let number = layers.slots.len();
         layers.slots.push(slot);
         layers.before.push(Vec::new());
-        layers.behind.push(Vec::new());
+        layers.after.push(Vec::new());
         if let Some(layer) = layers.layers.get_mut(rank) {
             layer.push(number);
         }
@@ -190,8 +187,8 @@ fn link(layers: &mut Layers, linked: &mut HashSet<(usize, usize)>, from: usize, 
     if !linked.insert((from, to)) {
         return;
     }
-    if let Some(behind) = layers.behind.get_mut(from) {
-        behind.push(to);
+    if let Some(after) = layers.after.get_mut(from) {
+        after.push(to);
     }
     if let Some(before) = layers.before.get_mut(to) {
         before.push(from);

@@ -1,17 +1,15 @@
-//! A report of hand-made findings, as text and as JSON.
-
-mod common;
+//! The text and JSON reports.
 
 use std::sync::Arc;
 use std::time::Duration;
 
-use common::{finding, key, with_run, world};
+use crate::common::{entrypoint, finding, key, with_run};
 use lint::Severity;
 use model::{ComponentKind, Repository};
 use report::{EntrypointResult, Run, TextOptions};
 use yaml::{Sources, Span};
 
-/// Text without its colours.
+/// Strips ANSI colours.
 fn plain(text: &str) -> String {
     let mut plain = String::new();
     let mut rest = text;
@@ -56,11 +54,11 @@ warning[FL-S001] undefined-variable: `cluster` has no value
 clusters/a:
   1 Kustomization, 1 HelmRelease: 1 rendered (0 objects)
     not rendered: 1 × charts are not rendered
-  bootstrap: worst case at least 12m30s
+  bootstrap: worst case 12m30s or more
 clusters/b:
   1 Kustomization, 1 HelmRelease: 1 rendered (0 objects)
     not rendered: 1 × charts are not rendered
-externals: 2 entries taken on trust, not needed: namespace legacy
+externals: 2 entries assumed to exist, unused: namespace legacy
 checked 2 entrypoints in 0.12 s
 ";
     assert_eq!(text, expected, "\n{text}");
@@ -77,9 +75,9 @@ fn verbose_text_shows_notes_and_lists_all() {
     assert!(!text.contains("not shown"), "{text}");
 }
 
-/// Nine findings that differ only in their component and place.
+/// Nine findings that differ only in their component and location.
 #[test]
-fn findings_alike_are_told_together() {
+fn groups_similar_findings() {
     let texts = Sources::new();
     let manifest: String = (0..9).map(|n| format!("- name: app-{n}\n")).collect();
     let file = texts.add("apps.yaml", manifest.as_str());
@@ -96,7 +94,7 @@ fn findings_alike_are_told_together() {
     });
     let repository = Repository {
         texts: Arc::clone(&texts),
-        worlds: vec![world("a")],
+        worlds: vec![entrypoint("a")],
     };
     let run = Run {
         version: "0.0.0",
@@ -114,10 +112,7 @@ fn findings_alike_are_told_together() {
         text.contains("= also: flux-system/app-1 [apps.yaml:2:9]\n"),
         "{text}"
     );
-    assert!(
-        text.contains("= also: 3 more like it (-v lists them)\n"),
-        "{text}"
-    );
+    assert!(text.contains("= also: 3 more (-v lists them)\n"), "{text}");
     assert!(text.contains("9 errors\n"), "{text}");
 }
 
@@ -182,7 +177,7 @@ fn json_has_the_documented_keys_in_order() {
 }
 
 #[test]
-fn the_published_schema_is_the_one_of_the_types() {
+fn published_schema_is_up_to_date() {
     let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/check.schema.json");
     let mut expected = serde_json::to_string_pretty(&report::json_schema()).unwrap();
     expected.push('\n');

@@ -1,4 +1,4 @@
-//! From the linked world to its picture.
+//! Builds a diagram from the dependency graph.
 
 use std::collections::BTreeMap;
 
@@ -12,49 +12,49 @@ use rustc_hash::{FxHashMap, FxHashSet};
 use schedule::{Link, Need, NeedId};
 use yaml::{Sources, Span};
 
-use super::{Edge, EdgeKind, Node, NodeState, Picture, Trouble};
+use super::{Cycle, Diagram, Edge, EdgeKind, Node, NodeState};
 use crate::document::directory;
 
-impl Picture {
-    /// The picture of a linked world; `texts` are those its spans point into.
-    pub fn of(linked: &Linked<'_>, texts: &Sources) -> Picture {
-        let mut reader = Reader::new(linked, texts);
+impl Diagram {
+    /// Builds the diagram of an entrypoint. `source_map` resolves its spans.
+    pub fn of(linked: &Linked<'_>, source_map: &Sources) -> Diagram {
+        let mut builder = Builder::new(linked, source_map);
         for (id, need) in linked.graph.needs() {
             match need.producers.is_empty() {
-                true => reader.missing(need),
-                false => reader.need(id, need),
+                true => builder.missing(need),
+                false => builder.need(id, need),
             }
         }
-        reader.finish()
+        builder.finish()
     }
 }
 
-/// The ends and the kind of an edge. Kinds come in the order of [`EdgeKind`],
-/// so that a need comes after the order that may tell it.
-type Ends = (usize, usize, EdgeKind);
+/// The endpoints and kind of an edge. [`EdgeKind`] sorts a `Needs` edge after the edges that it
+/// can be merged into.
+type EdgeKey = (usize, usize, EdgeKind);
 
-struct Reader<'a, 'b> {
+struct Builder<'a, 'b> {
     linked: &'b Linked<'a>,
-    texts: &'b Sources,
+    source_map: &'b Sources,
     nodes: Vec<Node>,
-    edges: BTreeMap<Ends, Edge>,
-    /// Where each edge is demanded.
-    spans: FxHashMap<Ends, FxHashSet<Span>>,
-    /// Nodes of what is missing.
-    ghosts: FxHashMap<String, usize>,
+    edges: BTreeMap<EdgeKey, Edge>,
+    /// The spans that introduce each edge.
+    spans: FxHashMap<EdgeKey, FxHashSet<Span>>,
+    /// The node index of each missing resource.
+    missing_nodes: FxHashMap<String, usize>,
 }
 
-impl<'a, 'b> Reader<'a, 'b> {
-    fn new(linked: &'b Linked<'a>, texts: &'b Sources) -> Self {
+impl<'a, 'b> Builder<'a, 'b> {
+    fn new(linked: &'b Linked<'a>, source_map: &'b Sources) -> Self {
         let components = linked.world.components.iter().enumerate();
-        let nodes = components.map(|(at, component)| node(linked, texts, at, component));
-        Reader {
+        let nodes = components.map(|(at, component)| node(linked, source_map, at, component));
+        Builder {
             nodes: nodes.collect(),
             linked,
-            texts,
+            source_map,
             edges: BTreeMap::new(),
             spans: FxHashMap::default(),
-            ghosts: FxHashMap::default(),
+            missing_nodes: FxHashMap::default(),
         }
     }
 
@@ -78,7 +78,7 @@ impl<'a, 'b> Reader<'a, 'b> {
                 ),
                 (Why::AppliedBy, _) => (from, EdgeKind::Creates, None),
                 (Why::Waits | Why::HealthCheck, _) => (from, EdgeKind::Waits, None),
-                (Why::Import, Some(import)) => (from, EdgeKind::Needs, Some(said(import))),
+                (Why::Import, Some(import)) => (from, EdgeKind::Needs, Some(import_label(import))),
                 _ => continue,
             };
             if from == to {
@@ -93,8 +93,8 @@ impl<'a, 'b> Reader<'a, 'b> {
         }
     }
 
-    fn add(&mut self, ends: Ends, what: Option<String>, link: Link, span: Span, any_of: bool) {
-        let (linked, texts) = (self.linked, self.texts);
+    fn add(&mut self, ends: EdgeKey, what: Option<String>, link: Link, span: Span, any_of: bool) {
+        let (linked, source_map) = (self.linked, self.source_map);
         self.spans.entry(ends).or_default().insert(span);
         let (from, to, kind) = ends;
         let edge = self.edges.entry(ends).or_insert_with(|| {
@@ -105,14 +105,14 @@ impl<'a, 'b> Reader<'a, 'b> {
                 kind,
                 what: Vec::new(),
                 reason: explained.map(|e| e.message.to_string()).unwrap_or_default(),
-                place: place(texts, span),
+                place: file_and_line(source_map, span),
                 any_of,
                 critical: false,
                 deadlock: false,
                 likely: false,
             }
         });
-        // One that nothing else can do for makes the order a must.
+        // One requirement without an alternative makes the edge mandatory.
         edge.any_of &= any_of;
         if let Some(what) = what
             && !edge.what.contains(&what)
@@ -121,7 +121,7 @@ impl<'a, 'b> Reader<'a, 'b> {
         }
     }
 
-    /// What nothing makes is a node too: people look for the end of the arrow.
+    /// Adds a node for a missing resource, so that its edge has a visible source.
     fn missing(&mut self, need: &Need<Reason>) {
         let linked = self.linked;
         let event = linked.graph.key(need.event).and_then(Event::component);
@@ -129,10 +129,10 @@ impl<'a, 'b> Reader<'a, 'b> {
         let (Some((to, _)), Some(import)) = (event, import) else {
             return;
         };
-        let name = said(import);
+        let name = import_label(import);
         let nodes = &mut self.nodes;
-        let from = *self.ghosts.entry(name.clone()).or_insert_with(|| {
-            nodes.push(ghost(&name));
+        let from = *self.missing_nodes.entry(name.clone()).or_insert_with(|| {
+            nodes.push(missing_node(&name));
             nodes.len() - 1
         });
         let kind = match import.cause {
@@ -140,8 +140,8 @@ impl<'a, 'b> Reader<'a, 'b> {
             Cause::HealthCheck => EdgeKind::Waits,
             _ => EdgeKind::Needs,
         };
-        let reason = format!("{}, which nothing makes", linked.demand(import));
-        let place = place(self.texts, need.reason.span);
+        let reason = format!("{}, which nothing creates", linked.demand(import));
+        let place = file_and_line(self.source_map, need.reason.span);
         self.edges.entry((from, to, kind)).or_insert(Edge {
             from,
             to,
@@ -156,10 +156,10 @@ impl<'a, 'b> Reader<'a, 'b> {
         });
     }
 
-    fn finish(mut self) -> Picture {
+    fn finish(mut self) -> Diagram {
         let critical = self.critical();
-        let troubles = self.troubles();
-        Picture {
+        let troubles = self.mark_deadlocks();
+        Diagram {
             entrypoint: directory(&self.linked.world.entrypoint),
             nodes: self.nodes,
             edges: self.edges.into_values().collect(),
@@ -168,7 +168,7 @@ impl<'a, 'b> Reader<'a, 'b> {
         }
     }
 
-    /// Marks the chain of waits that the bound comes from.
+    /// Marks the critical path and returns its nodes.
     fn critical(&mut self) -> Vec<usize> {
         let chain = self.linked.timing().map_or(&[][..], |timing| &timing.chain);
         let mut path: Vec<usize> = chain.iter().filter_map(|step| step.component).collect();
@@ -192,14 +192,14 @@ impl<'a, 'b> Reader<'a, 'b> {
         }
     }
 
-    /// Marks circles of waits.
-    fn troubles(&mut self) -> Vec<Trouble> {
+    /// Marks and returns the deadlocks.
+    fn mark_deadlocks(&mut self) -> Vec<Cycle> {
         let linked = self.linked;
         let mut troubles = Vec::new();
-        let (mut doubts, mut certain) = (Vec::new(), FxHashSet::default());
-        let told = linked.deadlocks.iter();
-        for deadlock in told.filter(|deadlock| !is_only_missing(linked, deadlock)) {
-            let likely = deadlock.likely || is_of_its_own_making(linked, deadlock);
+        let (mut possibly_blocked, mut certain) = (Vec::new(), FxHashSet::default());
+        let deadlocks = linked.deadlocks.iter();
+        for deadlock in deadlocks.filter(|deadlock| !is_only_missing(linked, deadlock)) {
+            let likely = deadlock.likely || is_self_dependency(linked, deadlock);
             for at in deadlock.on_circle.iter().chain(&deadlock.others) {
                 if let Some(node) = self.nodes.get_mut(*at) {
                     node.deadlock |= !likely;
@@ -210,25 +210,25 @@ impl<'a, 'b> Reader<'a, 'b> {
                 let next = deadlock.circle.get((at + 1) % deadlock.circle.len());
                 let ends = (next.and_then(|next| next.component), wait.component);
                 if let (Some(from), Some(to)) = ends {
-                    self.closes(from, to, wait, likely);
+                    self.mark_cycle_edge(from, to, wait, likely);
                 }
             }
             match likely {
-                true => doubts.extend(&deadlock.blocked),
+                true => possibly_blocked.extend(&deadlock.blocked),
                 false => certain.extend(&deadlock.blocked),
             }
-            troubles.push(Trouble {
+            troubles.push(Cycle {
                 circle: deadlock.on_circle.clone(),
                 others: deadlock.others.clone(),
                 likely,
             });
         }
-        self.doubt(&doubts, &certain);
+        self.mark_possibly_blocked(&possibly_blocked, &certain);
         troubles
     }
 
-    /// Marks what only circles that are likely keep from becoming ready.
-    fn doubt(&mut self, blocked: &[usize], certain: &FxHashSet<usize>) {
+    /// Marks the nodes that are blocked only by likely deadlocks.
+    fn mark_possibly_blocked(&mut self, blocked: &[usize], certain: &FxHashSet<usize>) {
         let linked = self.linked;
         let lacks = |at: usize| {
             let ready = linked.graph.find(&Event::Component(at, Phase::Ready));
@@ -242,9 +242,9 @@ impl<'a, 'b> Reader<'a, 'b> {
         }
     }
 
-    /// Marks the edge of a circle: the one demanded at its place, or else all
-    /// between its ends. What only a name suggests has no edge yet.
-    fn closes(&mut self, from: usize, to: usize, wait: &Explained, likely: bool) {
+    /// Marks one step of a cycle: the edges introduced at its span, or all edges between the
+    /// two nodes if it has no span. A dependency inferred from a name gets a new edge.
+    fn mark_cycle_edge(&mut self, from: usize, to: usize, wait: &Explained, likely: bool) {
         let kinds = [
             EdgeKind::DependsOn,
             EdgeKind::Creates,
@@ -264,7 +264,9 @@ impl<'a, 'b> Reader<'a, 'b> {
             self.edges.get_mut(&(from, to, *kind)).map(mark);
         }
         if kinds.is_empty() && from != to {
-            let place = wait.span.and_then(|span| place(self.texts, span));
+            let place = wait
+                .span
+                .and_then(|span| file_and_line(self.source_map, span));
             let edge = self.edges.entry((from, to, EdgeKind::Needs));
             mark(edge.or_insert(Edge {
                 from,
@@ -282,8 +284,8 @@ impl<'a, 'b> Reader<'a, 'b> {
     }
 }
 
-/// Whether a circle closes only because a component nobody could render may
-/// make what is missing: then that it is missing is the news.
+/// Returns whether the cycle exists only because an unrendered component might create a missing
+/// resource. The missing resource is then the problem to show.
 fn is_only_missing(linked: &Linked<'_>, deadlock: &Deadlock) -> bool {
     deadlock
         .circle_import
@@ -291,9 +293,9 @@ fn is_only_missing(linked: &Linked<'_>, deadlock: &Deadlock) -> bool {
         .is_some_and(|import| import.cause != Cause::CustomResource)
 }
 
-/// Whether a component only waits for a manifest of its own that it reads before
-/// it is applied: a bootstrap script may apply that one first.
-fn is_of_its_own_making(linked: &Linked<'_>, deadlock: &Deadlock) -> bool {
+/// Returns whether a component waits only for one of its own manifests, which it reads before
+/// applying. A bootstrap script may apply that manifest first.
+fn is_self_dependency(linked: &Linked<'_>, deadlock: &Deadlock) -> bool {
     let ([component], [_], Some(import)) = (
         deadlock.on_circle.as_slice(),
         deadlock.circle.as_slice(),
@@ -315,8 +317,8 @@ fn is_of_its_own_making(linked: &Linked<'_>, deadlock: &Deadlock) -> bool {
     }
 }
 
-/// The component that `dependsOn` names. The graph waits for what applies it
-/// where a `readyExpr` makes its existence enough.
+/// Returns the component named in `dependsOn`. If a `readyExpr` only requires it to exist, the
+/// event graph waits for its parent instead.
 fn dependency(linked: &Linked<'_>, import: Option<&Import>) -> Option<usize> {
     match linked.target(import?) {
         Target::Component(at) => Some(at),
@@ -324,7 +326,7 @@ fn dependency(linked: &Linked<'_>, import: Option<&Import>) -> Option<usize> {
     }
 }
 
-fn node(linked: &Linked<'_>, texts: &Sources, at: usize, component: &Component) -> Node {
+fn node(linked: &Linked<'_>, source_map: &Sources, at: usize, component: &Component) -> Node {
     let state = match &component.state {
         _ if component.suspended => NodeState::Suspended,
         State::Rendered(_) => NodeState::Rendered,
@@ -349,11 +351,11 @@ fn node(linked: &Linked<'_>, texts: &Sources, at: usize, component: &Component) 
         deadlock: false,
         likely: false,
         doubtful: false,
-        place: place(texts, component.span()),
+        place: file_and_line(source_map, component.span()),
     }
 }
 
-fn ghost(name: &str) -> Node {
+fn missing_node(name: &str) -> Node {
     Node {
         id: name.into(),
         kind: None,
@@ -372,13 +374,13 @@ fn ghost(name: &str) -> Node {
     }
 }
 
-fn place(texts: &Sources, span: Span) -> Option<(EcoString, u32)> {
-    let location = texts.location(span)?;
+fn file_and_line(source_map: &Sources, span: Span) -> Option<(EcoString, u32)> {
+    let location = source_map.location(span)?;
     Some((location.file, location.line))
 }
 
-/// What an import asks for, in few words.
-fn said(import: &Import) -> String {
+/// Returns a short label for the imported resource.
+fn import_label(import: &Import) -> String {
     match &import.place.item {
         Item::Namespace(name) => format!("namespace {name}"),
         Item::Crd { kind, .. } => format!("CRD {kind}"),

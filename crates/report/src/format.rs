@@ -1,10 +1,9 @@
-//! Small pieces of text.
+//! Formatting helpers for messages.
 
 use std::borrow::Cow;
 
-/// Text from a repository, fit for a terminal: control characters, which could
-/// move the cursor or set colours, and characters that change the direction of
-/// text are shown as `\u{..}`; line breaks become spaces.
+/// Makes untrusted text safe for a terminal. Control and bidirectional characters become
+/// `\u{..}`, and line breaks and tabs become spaces.
 pub fn clean(text: &str) -> Cow<'_, str> {
     if !text.chars().any(is_control) {
         return Cow::Borrowed(text);
@@ -26,13 +25,13 @@ fn is_control(c: char) -> bool {
         || matches!(c, '\u{200e}' | '\u{200f}' | '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}' | '\u{feff}')
 }
 
-/// `1 error`, `2 errors`.
+/// Formats a count with a regular noun: `1 error`, `2 errors`.
 pub(crate) fn count(number: usize, noun: &str) -> String {
     let plural = if number == 1 { "" } else { "s" };
     format!("{number} {noun}{plural}")
 }
 
-/// A time in nanoseconds as people say it: `45s`, `12m30s`, `1h05m`.
+/// Formats nanoseconds as a short duration: `45s`, `12m30s`, `1h05m`.
 pub fn duration(nanos: u64) -> String {
     let seconds = nanos / 1_000_000_000;
     let (hours, minutes, rest) = (seconds / 3600, seconds / 60 % 60, seconds % 60);

@@ -1,14 +1,13 @@
-//! Waits for workers, against simulated list schedules.
+//! Compares the queueing bounds with simulated list schedules.
 
-mod common;
-
-use common::{Plain, Random};
+use crate::common::TestGraph;
 use schedule::{Delay, End, Event, Graph, Task, Time};
+use testkit::Random;
 
 /// Tasks with an inner and an outer pool. A task of the outer pool may end only
 /// after one of the inner pool, and sometimes after one of its own.
 struct Case {
-    graph: Plain,
+    graph: TestGraph,
     tasks: Vec<Task>,
     workers: Vec<usize>,
 }
@@ -16,7 +15,7 @@ struct Case {
 fn case(seed: u64) -> Case {
     let mut random = Random::new(seed);
     let count = 2 + random.below(9);
-    let mut graph: Plain = Graph::new();
+    let mut graph: TestGraph = Graph::new();
     let mut tasks: Vec<Task> = Vec::new();
     for at in 0..count {
         let (start, end) = (graph.event(2 * at), graph.event(2 * at + 1));
@@ -54,10 +53,9 @@ fn case(seed: u64) -> Case {
     }
 }
 
-/// Plays one list schedule: whoever can start takes a free worker, in an order
-/// given by `random`, and every delay takes some time within its interval.
-/// Returns when each event happened; `None` for one that never did.
-fn play(case: &Case, random: &mut Random, at_worst: bool) -> Vec<Option<u64>> {
+/// Simulates one list schedule, with a random task order and delays within their intervals.
+/// Returns the time of each event, or `None` if it never fired.
+fn simulate(case: &Case, random: &mut Random, at_worst: bool) -> Vec<Option<u64>> {
     let graph = &case.graph;
     let mut takes = |delay: Delay| match at_worst {
         true => delay.worst.unwrap(),
@@ -129,7 +127,7 @@ fn no_list_schedule_is_later_than_the_bound() {
         let worst = case.graph.times(End::Worst);
         for round in 0..4 {
             let mut random = Random::new(seed * 7 + round);
-            let played = play(&case, &mut random, round == 0);
+            let played = simulate(&case, &mut random, round == 0);
             for event in case.graph.events() {
                 let Time::At(bound) = worst.at(event) else {
                     panic!("seed {seed}")
@@ -147,7 +145,7 @@ fn no_list_schedule_is_later_than_the_bound() {
 }
 
 #[test]
-fn enough_workers_end_every_wait() {
+fn enough_workers_prevent_queueing() {
     for seed in 0..1500 {
         let mut case = case(seed);
         let pools = case.graph.pools(&case.workers, &case.tasks);
@@ -155,7 +153,7 @@ fn enough_workers_end_every_wait() {
         let again = case.graph.pools(&case.workers, &case.tasks);
         assert!(again.iter().all(|pool| pool.wait == Some(0)), "seed {seed}");
         let worst = case.graph.times(End::Worst);
-        let played = play(&case, &mut Random::new(seed), true);
+        let played = simulate(&case, &mut Random::new(seed), true);
         for event in case.graph.events() {
             let at = worst.at(event).known();
             assert_eq!(played[event.index()], at, "seed {seed}");
@@ -166,7 +164,7 @@ fn enough_workers_end_every_wait() {
 #[test]
 fn one_task_of_many_can_starve_the_rest() {
     // A task that ends after another of its own pool, and one worker.
-    let mut graph: Plain = Graph::new();
+    let mut graph: TestGraph = Graph::new();
     let events: Vec<Event> = (0..4).map(|key| graph.event(key)).collect();
     let [a, b, c, d] = events.try_into().unwrap();
     graph.precede(a, b, Delay::up_to(5), ());
@@ -185,8 +183,8 @@ fn one_task_of_many_can_starve_the_rest() {
 }
 
 #[test]
-fn what_never_ends_keeps_its_worker() {
-    let mut graph: Plain = Graph::new();
+fn unfinished_tasks_hold_their_workers() {
+    let mut graph: TestGraph = Graph::new();
     let events: Vec<Event> = (0..8).map(|key| graph.event(key)).collect();
     let task = |at: usize| Task {
         pool: 0,
@@ -198,7 +196,7 @@ fn what_never_ends_keeps_its_worker() {
         graph.precede(task.start, task.end, Delay::up_to(6), ());
     }
     graph.need(tasks[0].end, (), []);
-    // The last never starts, and wants no worker.
+    // The last task never starts, so it needs no worker.
     graph.precede(tasks[0].end, tasks[3].start, Delay::ZERO, ());
     let pool = |workers| graph.pools(&[workers], &tasks).remove(0);
     assert_eq!((pool(1).held, pool(1).wait), (1, None));
@@ -208,7 +206,7 @@ fn what_never_ends_keeps_its_worker() {
 
 #[test]
 fn a_lag_is_counted_from_the_first_event() {
-    let mut graph: Plain = Graph::new();
+    let mut graph: TestGraph = Graph::new();
     let events: Vec<Event> = (0..5).map(|key| graph.event(key)).collect();
     let [root, from, to, side, early] = events.try_into().unwrap();
     graph.precede(root, from, Delay::up_to(100), ());
@@ -221,12 +219,11 @@ fn a_lag_is_counted_from_the_first_event() {
     assert_eq!(graph.lag(from, from), Time::At(0));
 }
 
-/// The time of `to` less that of `from`, when every delay takes some time within its
-/// interval.
+/// The time between two events stays within the lag for any delays within their intervals.
 #[test]
 fn a_lag_is_never_exceeded() {
     for seed in 0..2000 {
-        let (graph, list) = common::random(seed, true, 3);
+        let (graph, list) = crate::common::random(seed, true, 3);
         let mut random = Random::new(seed ^ 0xabc);
         for _ in 0..6 {
             let fixed = graph.adjusted(
@@ -257,7 +254,7 @@ fn a_lag_is_never_exceeded() {
 
 #[test]
 fn known_times_replace_needs() {
-    let mut graph: Plain = Graph::new();
+    let mut graph: TestGraph = Graph::new();
     let events: Vec<Event> = (0..4).map(|key| graph.event(key)).collect();
     let [a, b, c, d] = events.try_into().unwrap();
     graph.precede(a, b, Delay::up_to(10), ());

@@ -1,44 +1,28 @@
 //! Random graphs, the same in every run.
 
-#![allow(dead_code)]
-
 use schedule::{Delay, Event, Graph, Producer};
+use testkit::Random;
 
-/// A small generator (xorshift); tests must not depend on the machine.
-pub struct Random(u64);
-
-impl Random {
-    pub fn new(seed: u64) -> Self {
-        Random(seed.wrapping_mul(0x9e37_79b9_7f4a_7c15) | 1)
-    }
-
-    pub fn below(&mut self, limit: usize) -> usize {
-        self.0 ^= self.0 << 13;
-        self.0 ^= self.0 >> 7;
-        self.0 ^= self.0 << 17;
-        usize::try_from(self.0 >> 33).unwrap() % limit.max(1)
-    }
-
-    pub fn delay(&mut self) -> Delay {
-        let best = self.below(5) as u64;
-        match self.below(12) {
-            0 => Delay::unlimited(best),
-            _ => Delay::between(best, best + self.below(6) as u64),
-        }
+/// A short delay that is occasionally unbounded.
+pub fn random_delay(random: &mut Random) -> Delay {
+    let best = random.below(5) as u64;
+    match random.below(12) {
+        0 => Delay::unlimited(best),
+        _ => Delay::between(best, best + random.below(6) as u64),
     }
 }
 
-pub type Plain = Graph<usize, ()>;
+pub type TestGraph = Graph<usize, ()>;
 
 /// A graph of `size` events without needs.
-pub fn events(size: usize) -> (Plain, Vec<Event>) {
-    let mut graph = Plain::new();
+pub fn events(size: usize) -> (TestGraph, Vec<Event>) {
+    let mut graph = TestGraph::new();
     let events = (0..size).map(|key| graph.event(key)).collect();
     (graph, events)
 }
 
 /// A graph with needs of up to three producers; `forward` keeps it acyclic.
-pub fn random(seed: u64, forward: bool, alternatives: usize) -> (Plain, Vec<Event>) {
+pub fn random(seed: u64, forward: bool, alternatives: usize) -> (TestGraph, Vec<Event>) {
     let mut random = Random::new(seed);
     let size = 2 + random.below(7);
     let (mut graph, list) = events(size);
@@ -54,7 +38,7 @@ pub fn random(seed: u64, forward: bool, alternatives: usize) -> (Plain, Vec<Even
                 let from = random.below(if forward { to } else { size });
                 (!forward || from < to).then(|| Producer {
                     event: list[from],
-                    delay: random.delay(),
+                    delay: random_delay(&mut random),
                     reason: (),
                 })
             })

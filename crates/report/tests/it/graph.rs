@@ -1,11 +1,11 @@
-//! Pictures of the graph, in every form.
+//! Graph output formats and filters.
 
 use std::collections::HashSet;
 
 use model::ComponentKind;
-use report::{Edge, EdgeKind, Grouping, Node, NodeState, Picture, Selection, Trouble};
+use report::{Cycle, Diagram, Edge, EdgeKind, Grouping, Node, NodeState, Selection};
 
-/// Names that mean something in every language a picture is written in.
+/// A name with special characters from every graph format.
 const HOSTILE: &str = "<b>\"\\n]);end --> \u{1b}[31m\r\n`|'&#quot;{}%%\u{202e}\\";
 
 fn node(name: &str) -> Node {
@@ -42,8 +42,8 @@ fn edge(from: usize, to: usize, kind: EdgeKind) -> Edge {
     }
 }
 
-fn picture(names: &[&str], edges: &[(usize, usize, EdgeKind)]) -> Picture {
-    Picture {
+fn diagram(names: &[&str], edges: &[(usize, usize, EdgeKind)]) -> Diagram {
+    Diagram {
         entrypoint: "clusters/a".into(),
         nodes: names.iter().map(|name| node(name)).collect(),
         edges: edges
@@ -55,10 +55,10 @@ fn picture(names: &[&str], edges: &[(usize, usize, EdgeKind)]) -> Picture {
     }
 }
 
-/// Every kind of node and edge, with names that try to break out.
-fn hostile() -> Vec<Picture> {
+/// Every kind of node and edge, with names that need escaping.
+fn hostile() -> Vec<Diagram> {
     use EdgeKind::{Creates, DependsOn, Needs, Waits};
-    let mut picture = picture(
+    let mut diagram = diagram(
         &["root", HOSTILE, "release", "missing", "suspended"],
         &[
             (0, 1, Creates),
@@ -69,41 +69,41 @@ fn hostile() -> Vec<Picture> {
             (4, 1, Needs),
         ],
     );
-    for node in &mut picture.nodes {
+    for node in &mut diagram.nodes {
         node.namespace = HOSTILE.into();
         node.cluster = HOSTILE.into();
         node.id.push_str(HOSTILE);
         node.place = Some((HOSTILE.into(), 1));
     }
-    picture.nodes[2].kind = Some(ComponentKind::HelmRelease);
-    picture.nodes[2].deadlock = true;
-    picture.nodes[1].likely = true;
-    picture.nodes[3].kind = None;
-    picture.nodes[3].state = NodeState::Missing;
-    picture.nodes[4].state = NodeState::Suspended;
-    picture.nodes[0].critical = true;
-    picture.nodes[4].doubtful = true;
-    for edge in &mut picture.edges {
+    diagram.nodes[2].kind = Some(ComponentKind::HelmRelease);
+    diagram.nodes[2].deadlock = true;
+    diagram.nodes[1].likely = true;
+    diagram.nodes[3].kind = None;
+    diagram.nodes[3].state = NodeState::Missing;
+    diagram.nodes[4].state = NodeState::Suspended;
+    diagram.nodes[0].critical = true;
+    diagram.nodes[4].doubtful = true;
+    for edge in &mut diagram.edges {
         edge.reason = HOSTILE.into();
         edge.what = vec![HOSTILE.into(), HOSTILE.into()];
         edge.place = Some((HOSTILE.into(), 1));
     }
-    picture.edges[0].critical = true;
-    picture.edges[1].deadlock = true;
-    picture.edges[3].deadlock = true;
-    picture.edges[4].likely = true;
-    picture.critical = vec![0, 1];
-    picture.troubles = vec![Trouble {
+    diagram.edges[0].critical = true;
+    diagram.edges[1].deadlock = true;
+    diagram.edges[3].deadlock = true;
+    diagram.edges[4].likely = true;
+    diagram.critical = vec![0, 1];
+    diagram.troubles = vec![Cycle {
         circle: vec![1, 2],
         others: vec![0],
         likely: false,
     }];
-    picture.entrypoint = HOSTILE.into();
-    vec![picture.clone(), picture]
+    diagram.entrypoint = HOSTILE.into();
+    vec![diagram.clone(), diagram]
 }
 
 /// A layered graph of some size, as large repositories have.
-fn large(size: usize) -> Picture {
+fn large(size: usize) -> Diagram {
     let names: Vec<String> = (0..size).map(|n| format!("component-{n}")).collect();
     let names: Vec<&str> = names.iter().map(String::as_str).collect();
     let mut edges = vec![];
@@ -117,10 +117,10 @@ fn large(size: usize) -> Picture {
         edges.push((n / 3, n, EdgeKind::DependsOn));
     }
     edges.retain(|(a, b, _)| a != b);
-    picture(&names, &edges)
+    diagram(&names, &edges)
 }
 
-/// The text without its quoted strings, which are checked on the way.
+/// Validates and removes the quoted strings in `text`.
 fn outside_quotes(text: &str, is_escape: bool) -> String {
     let mut outside = String::new();
     let mut characters = text.chars();
@@ -147,7 +147,7 @@ fn outside_quotes(text: &str, is_escape: bool) -> String {
 }
 
 #[test]
-fn dot_is_well_formed_whatever_names_are() {
+fn dot_escapes_names() {
     for grouping in [Grouping::Namespace, Grouping::Parent, Grouping::None] {
         let text = report::dot(&hostile(), grouping);
         let outside = outside_quotes(&text, true);
@@ -182,7 +182,7 @@ fn dot_is_well_formed_whatever_names_are() {
 }
 
 #[test]
-fn mermaid_is_well_formed_whatever_names_are() {
+fn mermaid_escapes_names() {
     for grouping in [Grouping::Namespace, Grouping::Parent, Grouping::None] {
         let text = report::mermaid(&hostile(), grouping);
         for string in text.split('"').skip(1).step_by(2) {
@@ -206,12 +206,12 @@ fn mermaid_is_well_formed_whatever_names_are() {
 }
 
 #[test]
-fn json_is_as_its_published_schema_says() {
+fn json_matches_the_published_schema() {
     let schema = report::graph_schema();
     let validator = jsonschema::validator_for(&schema).unwrap();
-    for pictures in [hostile(), vec![large(150)], vec![]] {
+    for diagrams in [hostile(), vec![large(150)], vec![]] {
         let document: serde_json::Value =
-            serde_json::from_str(&report::graph_json(&pictures, "0.0.0")).unwrap();
+            serde_json::from_str(&report::graph_json(&diagrams, "0.0.0")).unwrap();
         let errors: Vec<String> = validator
             .iter_errors(&document)
             .map(|error| format!("{}: {error}", error.instance_path()))
@@ -247,16 +247,16 @@ fn drawn(text: &str) -> (Vec<String>, Vec<(String, String)>) {
 
 #[test]
 fn svg_is_well_formed_and_its_edges_have_ends() {
-    for pictures in [hostile(), vec![large(150)], vec![]] {
-        let text = report::svg(&pictures, Grouping::Namespace);
+    for diagrams in [hostile(), vec![large(150)], vec![]] {
+        let text = report::svg(&diagrams, Grouping::Namespace);
         let (nodes, edges) = drawn(&text);
         assert_eq!(
             nodes.len(),
-            pictures.iter().map(|p| p.nodes.len()).sum::<usize>()
+            diagrams.iter().map(|p| p.nodes.len()).sum::<usize>()
         );
         assert_eq!(
             edges.len(),
-            pictures.iter().map(|p| p.drawn().len()).sum::<usize>()
+            diagrams.iter().map(|p| p.drawn().len()).sum::<usize>()
         );
         let nodes: HashSet<String> = nodes.into_iter().collect();
         for (from, to) in edges {
@@ -266,8 +266,7 @@ fn svg_is_well_formed_and_its_edges_have_ends() {
     }
 }
 
-/// A drawing that people can read: no node lies on another, and the whole is of
-/// a size to scroll through.
+/// Nodes must not overlap, and the drawing must have a reasonable size.
 #[test]
 fn a_large_drawing_stays_readable() {
     let text = report::svg(&[large(150)], Grouping::None);
@@ -299,7 +298,7 @@ fn a_large_drawing_stays_readable() {
 }
 
 #[test]
-fn the_page_has_no_markup_of_a_repository() {
+fn html_escapes_names() {
     let page = report::page(&hostile(), Grouping::Namespace);
     assert!(!page.contains("<b>\""), "{page}");
     assert_eq!(page.matches("<script>").count(), 1);
@@ -310,17 +309,17 @@ fn the_page_has_no_markup_of_a_repository() {
     );
 }
 
-fn ids(pictures: &[Picture]) -> Vec<String> {
-    pictures
+fn ids(diagrams: &[Diagram]) -> Vec<String> {
+    diagrams
         .iter()
-        .flat_map(|picture| picture.nodes.iter().map(|node| node.id.clone()))
+        .flat_map(|diagram| diagram.nodes.iter().map(|node| node.id.clone()))
         .collect()
 }
 
-/// a → b → c → d, and what a also creates.
-fn chain() -> Vec<Picture> {
+/// a → b → c → d, plus `Creates` edges from a.
+fn chain() -> Vec<Diagram> {
     use EdgeKind::{Creates, DependsOn};
-    vec![picture(
+    vec![diagram(
         &["a", "b", "c", "d", "e"],
         &[
             (0, 1, Creates),
@@ -334,7 +333,7 @@ fn chain() -> Vec<Picture> {
 }
 
 #[test]
-fn a_focus_is_what_is_near() {
+fn focus_selects_neighbours() {
     let focus = |name: &str, depth| {
         let selection = Selection {
             focus: vec![name.into()],
@@ -347,7 +346,7 @@ fn a_focus_is_what_is_near() {
     assert_eq!(ids(&focus("c", 1).unwrap()), ["apps/b", "apps/c", "apps/d"]);
     let two = focus("c", 2).unwrap();
     assert_eq!(ids(&two), ["apps/a", "apps/b", "apps/c", "apps/d"]);
-    // Edges are those among what is kept, with their new numbers.
+    // Only edges between selected nodes remain, renumbered.
     let ends: Vec<_> = two[0]
         .edges
         .iter()
@@ -359,7 +358,7 @@ fn a_focus_is_what_is_near() {
 }
 
 #[test]
-fn what_others_imply_can_be_left_out() {
+fn reduce_removes_implied_edges() {
     let selection = Selection {
         reduce: true,
         ..Selection::default()
@@ -371,11 +370,11 @@ fn what_others_imply_can_be_left_out() {
         .map(|edge| (edge.from, edge.to))
         .collect();
     assert_eq!(ends, [(0, 1), (1, 2), (2, 3), (0, 4)]);
-    // What matters stays, and so does a circle.
-    let mut pictures = chain();
-    pictures[0].edges[4].critical = true;
-    pictures[0].edges.push(edge(3, 2, EdgeKind::DependsOn));
-    let reduced = selection.apply(pictures).unwrap();
+    // Critical edges and cycles are kept.
+    let mut diagrams = chain();
+    diagrams[0].edges[4].critical = true;
+    diagrams[0].edges.push(edge(3, 2, EdgeKind::DependsOn));
+    let reduced = selection.apply(diagrams).unwrap();
     let ends: Vec<_> = reduced[0]
         .edges
         .iter()
@@ -390,9 +389,9 @@ fn what_others_imply_can_be_left_out() {
 }
 
 #[test]
-fn a_need_is_told_by_the_dependency_it_justifies() {
+fn needs_merge_into_parallel_depends_on_edges() {
     use EdgeKind::{Creates, DependsOn, Needs, Waits};
-    let mut picture = picture(
+    let mut diagram = diagram(
         &["a", "b", "c"],
         &[
             (0, 1, DependsOn),
@@ -404,9 +403,9 @@ fn a_need_is_told_by_the_dependency_it_justifies() {
         ],
     );
     for at in [1, 3, 4] {
-        picture.edges[at].what = vec!["CRD Widget".into()];
+        diagram.edges[at].what = vec!["CRD Widget".into()];
     }
-    let drawn = picture.drawn();
+    let drawn = diagram.drawn();
     let kinds: Vec<_> = drawn
         .iter()
         .map(|edge| (edge.from, edge.to, edge.kind))
@@ -414,7 +413,7 @@ fn a_need_is_told_by_the_dependency_it_justifies() {
     assert_eq!(kinds, [(0, 1, DependsOn), (0, 2, Creates), (1, 2, Needs)]);
     assert_eq!(drawn[0].what, ["CRD Widget"]);
     assert!(drawn[1].what.is_empty());
-    // A wait is shown where it matters.
-    picture.edges[5].deadlock = true;
-    assert_eq!(picture.drawn().len(), 4);
+    // A `Waits` edge is drawn when it is highlighted.
+    diagram.edges[5].deadlock = true;
+    assert_eq!(diagram.drawn().len(), 4);
 }

@@ -1,7 +1,9 @@
-//! The three forms of durations, states, and what is refused.
+//! Parsing of durations and cluster state, including invalid input.
 
 use model::{ComponentKey, ComponentKind, Durations, Measured};
-use observed::{ClusterState, Error, Form, Reading, State, read_durations, read_state};
+use observed::{
+    ClusterState, DurationSummary, Error, InputFormat, State, read_durations, read_state,
+};
 use yaml::Sources;
 
 const SECOND: u64 = 1_000_000_000;
@@ -18,30 +20,30 @@ fn key(kind: ComponentKind, namespace: &str, name: &str) -> ComponentKey {
     }
 }
 
-fn read(text: &str) -> (Reading, Durations) {
+fn read(text: &str) -> (DurationSummary, Durations) {
     let mut durations = Durations::default();
-    let texts = Sources::new();
-    let reading = read_durations("seen.txt", text.as_bytes(), &texts, &mut durations);
-    (reading.expect("a reading"), durations)
+    let source_map = Sources::new();
+    let summary = read_durations("seen.txt", text.as_bytes(), &source_map, &mut durations);
+    (summary.expect("a reading"), durations)
 }
 
 /// `file:line:column message` and the help.
-fn refused(text: &str) -> (String, String) {
-    let texts = Sources::new();
+fn read_error(text: &str) -> (String, String) {
+    let source_map = Sources::new();
     let error = read_durations(
         "seen.txt",
         text.as_bytes(),
-        &texts,
+        &source_map,
         &mut Durations::default(),
     )
     .expect_err("a refusal");
-    said(&error, &texts)
+    message(&error, &source_map)
 }
 
-fn said(error: &Error, texts: &Sources) -> (String, String) {
-    let place = error.place(texts).unwrap_or_default();
+fn message(error: &Error, source_map: &Sources) -> (String, String) {
+    let location = error.location(source_map).unwrap_or_default();
     let help = error.help.clone().unwrap_or_default();
-    (format!("{place} {error}"), help.to_string())
+    (format!("{location} {error}"), help.to_string())
 }
 
 fn state(text: &str) -> ClusterState {
@@ -102,11 +104,11 @@ const DUMP: &str = r#"{
 }"#;
 
 #[test]
-fn a_dump_tells_what_its_history_holds() {
-    let (reading, durations) = read(DUMP);
-    assert_eq!(reading.form, Form::Dump);
-    assert_eq!((reading.measured.len(), reading.silent), (3, 1));
-    // What was applied, not what was looked at for the 212th time, nor what failed.
+fn reads_durations_from_status_history() {
+    let (summary, durations) = read(DUMP);
+    assert_eq!(summary.form, InputFormat::Dump);
+    assert_eq!((summary.measured.len(), summary.silent), (3, 1));
+    // No-op and failed reconciliations are ignored.
     let apps = durations.get(&kustomization("apps")).expect("apps");
     assert_eq!((apps.least, apps.most), (42_500_000_000, 130 * SECOND));
     assert!(!apps.average);
@@ -119,8 +121,8 @@ fn a_dump_tells_what_its_history_holds() {
 }
 
 #[test]
-fn metrics_tell_means() {
-    let (reading, durations) = read(
+fn reads_means_from_metrics() {
+    let (summary, durations) = read(
         "# TYPE gotk_reconcile_duration_seconds histogram\n\
          gotk_reconcile_duration_seconds_bucket{kind=\"Kustomization\",le=\"0.01\",name=\"apps\",namespace=\"flux-system\"} 0\n\
          gotk_reconcile_duration_seconds_sum{kind=\"Kustomization\",name=\"apps\",namespace=\"flux-system\"} 12.5\n\
@@ -131,7 +133,7 @@ fn metrics_tell_means() {
          gotk_reconcile_duration_seconds_count{kind=\"HelmRelease\",name=\"idle\",namespace=\"media\"} 0\n\
          gotk_reconcile_duration_seconds_sum{kind=\"HelmRelease\",name=\"idle\",namespace=\"media\"} NaN\n",
     );
-    assert_eq!(reading.form, Form::Metrics);
+    assert_eq!(summary.form, InputFormat::Metrics);
     assert_eq!(durations.len(), 2);
     let apps = durations.get(&kustomization("apps")).expect("apps");
     let mean = Measured {
@@ -147,17 +149,17 @@ fn metrics_tell_means() {
 }
 
 #[test]
-fn a_list_tells_what_somebody_wrote() {
-    let (reading, durations) =
+fn reads_a_duration_mapping() {
+    let (summary, durations) =
         read("# by hand\nflux-system/apps: 90s\nHelmRelease/media/plex: 1h30m\n");
-    assert_eq!(reading.form, Form::List);
-    assert_eq!(reading.measured.len(), 2);
+    assert_eq!(summary.form, InputFormat::List);
+    assert_eq!(summary.measured.len(), 2);
     let apps = durations.get(&kustomization("apps")).expect("apps");
     assert_eq!(*apps, Measured::exactly(90 * SECOND, "seen.txt:2"));
 }
 
 #[test]
-fn text_of_windows_is_read() {
+fn reads_windows_encodings() {
     let bytes: Vec<u8> = [0xFEFF_u16]
         .into_iter()
         .chain("flux-system/apps: 90s\r\n".encode_utf16())
@@ -169,65 +171,68 @@ fn text_of_windows_is_read() {
 }
 
 #[test]
-fn what_is_no_such_file_is_refused_with_its_place() {
+fn invalid_input_has_a_located_error() {
     assert_eq!(
-        refused("apps: 90s\n").0,
-        "seen.txt:1:1 `apps` names no component"
+        read_error("apps: 90s\n").0,
+        "seen.txt:1:1 `apps` is not a valid component name"
     );
-    let (said, help) = refused("flux-system/apps: 90s\nflux-system/db: 90\n");
+    let (message, help) = read_error("flux-system/apps: 90s\nflux-system/db: 90\n");
     assert_eq!(
-        said,
-        "seen.txt:2:17 `90`, for `flux-system/db`, is no duration"
+        message,
+        "seen.txt:2:17 invalid duration `90` for `flux-system/db`"
     );
-    assert_eq!(help, "write it as 90s, 5m or 1h30m");
+    assert_eq!(help, "use a value such as 90s, 5m or 1h30m");
     assert_eq!(
-        refused("flux-system/db: {a: 1}\n").0,
-        "seen.txt:1:17 `…`, for `flux-system/db`, is no duration"
+        read_error("flux-system/db: {a: 1}\n").0,
+        "seen.txt:1:17 invalid duration `…` for `flux-system/db`"
     );
     assert!(
-        refused("- 1\n")
+        read_error("- 1\n")
             .0
-            .starts_with("seen.txt:1:1 neither Kubernetes objects")
+            .starts_with("seen.txt:1:1 expected Kubernetes objects")
     );
-    assert_eq!(refused("").0, "seen.txt:1:1 the file is empty");
-    let (said, help) =
-        refused("NAMESPACE     NAME   AGE   READY\nflux-system   apps   3d    True\n");
-    assert_eq!(said, "seen.txt:1:1 this is the table for people");
+    assert_eq!(read_error("").0, "seen.txt:1:1 the file is empty");
+    let (message, help) =
+        read_error("NAMESPACE     NAME   AGE   READY\nflux-system   apps   3d    True\n");
+    assert_eq!(message, "seen.txt:1:1 cannot read kubectl's table output");
     assert!(help.contains("-o json"));
-    let (said, help) =
-        refused(r#"{"kind": "List", "items": [{"kind": "Pod", "apiVersion": "v1"}]}"#);
-    assert!(said.ends_with("but 1 objects of other kinds"), "{said}");
+    let (message, help) =
+        read_error(r#"{"kind": "List", "items": [{"kind": "Pod", "apiVersion": "v1"}]}"#);
+    assert!(
+        message.ends_with("found 1 object of another kind"),
+        "{message}"
+    );
     assert!(help.contains("kubectl get kustomizations,helmreleases -A -o json"));
     assert!(
-        refused("{\n  \"kind\": \"List\",\n  \"items\": [\n")
+        read_error("{\n  \"kind\": \"List\",\n  \"items\": [\n")
             .0
             .starts_with("seen.txt:4:")
     );
     let metric = "gotk_reconcile_duration_seconds_sum";
     assert_eq!(
-        refused(&format!("# TYPE x y\n{metric}{{kind=\"a\n")).0,
-        "seen.txt:2:1 the value of label `kind` has no end"
+        read_error(&format!("# TYPE x y\n{metric}{{kind=\"a\n")).0,
+        "seen.txt:2:1 the value of label `kind` has no closing quote"
     );
     assert_eq!(
-        refused(&format!("{metric}{{}} x\n")).0,
-        "seen.txt:1:1 `x` is no number"
+        read_error(&format!("{metric}{{}} x\n")).0,
+        "seen.txt:1:1 `x` is not a number"
     );
     assert!(
-        refused("# TYPE up gauge\nup 1\n")
+        read_error("# TYPE up gauge\nup 1\n")
             .0
             .contains("no `gotk_reconcile_duration_seconds`")
     );
 }
 
 #[test]
-fn deep_nesting_is_refused() {
+fn rejects_deep_nesting() {
     for text in ["[".repeat(2_000_000), format!("a: {}", "[".repeat(200_000))] {
-        assert!(!refused(&text).0.is_empty());
+        assert!(!read_error(&text).0.is_empty());
     }
 }
 
 #[test]
-fn a_state_is_what_the_ready_condition_says() {
+fn state_follows_the_ready_condition() {
     let of = |object: &str| {
         let text = format!(
             "apiVersion: kustomize.toolkit.fluxcd.io/v1\nkind: Kustomization\n\
@@ -262,32 +267,28 @@ fn a_state_is_what_the_ready_condition_says() {
     assert_eq!(of(&ready("False", more)), failing);
 }
 
-/// Files that were cut off or damaged are read or refused, and never more.
+/// Truncated or corrupted input must not cause a panic.
 #[test]
-fn damaged_files_are_read_or_refused() {
+fn corrupted_files_do_not_panic() {
     let metrics = "gotk_reconcile_duration_seconds_sum{kind=\"Kustomization\",name=\"a\\\"\",namespace=\"b\"} 1e3 5\n";
     let list = "flux-system/apps: 90s\nHelmRelease/media/plex: 1h30m\n";
-    let mut random: u32 = 1;
-    let mut next = |below: usize| {
-        random = random.wrapping_mul(1_664_525).wrapping_add(1_013_904_223);
-        (random >> 8) as usize % below.max(1)
-    };
+    let mut random = testkit::Random::new(1);
     for text in [DUMP, metrics, list] {
         for round in 0..400 {
             let mut bytes = text.as_bytes().to_vec();
             if round % 2 == 0 {
-                bytes.truncate(next(text.len()));
+                bytes.truncate(random.below(text.len()));
             }
-            for _ in 0..next(4) {
-                let at = next(bytes.len());
+            for _ in 0..random.below(4) {
+                let at = random.below(bytes.len());
                 if let Some(byte) = bytes.get_mut(at) {
-                    *byte = b"\"{}[]:,\\\n -0x\xFF\0="[next(16)];
+                    *byte = b"\"{}[]:,\\\n -0x\xFF\0="[random.below(16)];
                 }
             }
-            let texts = Sources::new();
+            let source_map = Sources::new();
             for error in [
-                read_durations("seen", &bytes, &texts, &mut Durations::default()).err(),
-                read_state("seen", &bytes, &texts).err(),
+                read_durations("seen", &bytes, &source_map, &mut Durations::default()).err(),
+                read_state("seen", &bytes, &source_map).err(),
             ]
             .into_iter()
             .flatten()

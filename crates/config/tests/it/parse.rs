@@ -1,19 +1,19 @@
-//! Configurations as people write them, and what they are told.
+//! Configuration parsing and error messages.
 
 use config::{Config, Level};
 use yaml::Sources;
 
-/// The error of a text: place, message, help.
-fn refused(text: &str) -> String {
+/// Returns the parse error of `text`: location, message and help.
+fn parse_error(text: &str) -> String {
     let sources = Sources::new();
     let error = Config::parse(".fluxlint.yaml", text, &sources).unwrap_err();
-    let place = error.location(&sources).map_or_else(
+    let location = error.location(&sources).map_or_else(
         || "nowhere".into(),
         |at| format!("{}:{}:{}", at.file, at.line, at.column),
     );
     let help = error.help.as_deref().unwrap_or("-");
     let help = help.split(" (known").next().unwrap_or(help);
-    format!("{place}: {error} | {help}")
+    format!("{location}: {error} | {help}")
 }
 
 fn read(text: &str) -> Config {
@@ -24,92 +24,92 @@ fn read(text: &str) -> Config {
 }
 
 #[test]
-fn nothing_is_a_configuration() {
+fn empty_files_are_valid() {
     assert_eq!(read(""), Config::default());
     assert_eq!(read("# only a comment\n"), Config::default());
     assert_eq!(read("externals:\nrules:\n"), Config::default());
 }
 
 #[test]
-fn unknown_keys_come_with_place_and_nearest_name() {
+fn unknown_keys_have_a_location_and_suggestion() {
     assert_eq!(
-        refused("kubeVersion: 1.33\nentrypoint: [a]\n"),
+        parse_error("kubeVersion: 1.33\nentrypoint: [a]\n"),
         ".fluxlint.yaml:2:1: unknown key `entrypoint` | did you mean `entrypoints`?"
     );
     assert_eq!(
-        refused("externals:\n  runtimeCRDs:\n    - group: a\n      provided-by: b\n"),
+        parse_error("externals:\n  runtimeCRDs:\n    - group: a\n      provided-by: b\n"),
         ".fluxlint.yaml:4:7: externals.runtimeCRDs[0]: unknown key `provided-by` | did you mean `providedBy`?"
     );
     assert_eq!(
-        refused("entrypoints:\n- path: a\n  kubeversion: 1.30\n"),
+        parse_error("entrypoints:\n- path: a\n  kubeversion: 1.30\n"),
         ".fluxlint.yaml:3:3: entrypoints[0]: unknown key `kubeversion` | did you mean `kubeVersion`?"
     );
     // A key without a value is still a key.
-    assert!(refused("external:\n").starts_with(".fluxlint.yaml:1:1: unknown key"));
+    assert!(parse_error("external:\n").starts_with(".fluxlint.yaml:1:1: unknown key"));
 }
 
 #[test]
-fn wrong_types_say_what_was_found_and_where() {
+fn reports_type_mismatches() {
     assert_eq!(
-        refused("externals:\n  namespaces: legacy\n"),
-        ".fluxlint.yaml:2:15: externals.namespaces: expected a list, found the text `legacy` | -"
+        parse_error("externals:\n  namespaces: legacy\n"),
+        ".fluxlint.yaml:2:15: externals.namespaces: expected a list, found the string `legacy` | -"
     );
     assert_eq!(
-        refused("externals:\n  secrets:\n  - namespace: 7\n    name: a\n"),
-        ".fluxlint.yaml:3:16: externals.secrets[0].namespace: expected text, found the number `7` | \
-         put it in quotes if it is meant as text: \"7\""
+        parse_error("externals:\n  secrets:\n  - namespace: 7\n    name: a\n"),
+        ".fluxlint.yaml:3:16: externals.secrets[0].namespace: expected a string, found the number `7` | \
+         quote the value to make it a string: \"7\""
     );
     assert_eq!(
-        refused("externals:\n  secrets:\n  - namespace: a\n"),
-        ".fluxlint.yaml:3:5: externals.secrets[0]: the key `name` is missing | -"
+        parse_error("externals:\n  secrets:\n  - namespace: a\n"),
+        ".fluxlint.yaml:3:5: externals.secrets[0]: missing required key `name` | -"
     );
     assert_eq!(
-        refused("controllers: {strictSubstitution: \"true\"}\n"),
-        ".fluxlint.yaml:1:35: controllers.strictSubstitution: expected true or false, found the text `true` | -"
+        parse_error("controllers: {strictSubstitution: \"true\"}\n"),
+        ".fluxlint.yaml:1:35: controllers.strictSubstitution: expected true or false, found the string `true` | -"
     );
     assert_eq!(
-        refused("[]"),
+        parse_error("[]"),
         ".fluxlint.yaml:1:1: expected a mapping, found a list | -"
     );
 }
 
 #[test]
-fn wrong_values_are_refused() {
+fn rejects_invalid_values() {
     assert_eq!(
-        refused("rules:\n  FL-G001: warn\n"),
+        parse_error("rules:\n  FL-G001: warn\n"),
         ".fluxlint.yaml:2:12: rules.FL-G001: unknown value `warn` | did you mean `warning`?"
     );
     assert_eq!(
-        refused("timing:\n  maxBootstrapBound: 10\n"),
-        ".fluxlint.yaml:2:22: timing.maxBootstrapBound: `10` is no duration; write it as 90s, 5m or 1h30m | -"
+        parse_error("timing:\n  maxBootstrapBound: 10\n"),
+        ".fluxlint.yaml:2:22: timing.maxBootstrapBound: `10` is not a valid duration; use a value such as 90s, 5m or 1h30m | -"
     );
     assert_eq!(
-        refused("timing:\n  dominantShare: 40\n"),
+        parse_error("timing:\n  dominantShare: 40\n"),
         ".fluxlint.yaml:2:18: timing.dominantShare: 40 is not between 0 and 1 | -"
     );
     assert_eq!(
-        refused("ignore:\n- rule: FL-G001\n  until: soon\n"),
-        ".fluxlint.yaml:3:10: ignore[0].until: `soon` is no date; write it as 2026-12-31 | -"
+        parse_error("ignore:\n- rule: FL-G001\n  until: soon\n"),
+        ".fluxlint.yaml:3:10: ignore[0].until: `soon` is not a valid date; use the format YYYY-MM-DD | -"
     );
     assert_eq!(
-        refused("repoSource: a/b/c/d\n"),
-        ".fluxlint.yaml:1:13: repoSource: `a/b/c/d` names no source; write a name, namespace/name, \
-         kind/namespace/name or its URL | -"
+        parse_error("repoSource: a/b/c/d\n"),
+        ".fluxlint.yaml:1:13: repoSource: `a/b/c/d` is not a valid source reference; expected a name, namespace/name, \
+         kind/namespace/name or a URL | -"
     );
 }
 
 #[test]
-fn text_that_is_no_configuration_is_refused() {
-    assert!(refused("a: [").starts_with(".fluxlint.yaml:1:"));
+fn rejects_malformed_documents() {
+    assert!(parse_error("a: [").starts_with(".fluxlint.yaml:1:"));
     assert_eq!(
-        refused("rules:\n  FL-G001: off\n  FL-G001: info\n"),
-        ".fluxlint.yaml:3:3: the key `FL-G001` appears twice | keep one of them"
+        parse_error("rules:\n  FL-G001: off\n  FL-G001: info\n"),
+        ".fluxlint.yaml:3:3: duplicate key `FL-G001` | remove or merge one of the entries"
     );
-    assert!(refused("rules: {}\n---\nrules: {}\n").contains("more than one document"));
+    assert!(parse_error("rules: {}\n---\nrules: {}\n").contains("more than one document"));
 }
 
 #[test]
-fn versions_levels_and_dates_keep_what_was_written() {
+fn scalars_are_parsed_from_source_text() {
     let config = read(
         "kubeVersion: 1.30\nrules: {FL-G001: off}\nignore: [{rule: FL-G002, until: 2027-01-31}]\n",
     );
@@ -119,7 +119,7 @@ fn versions_levels_and_dates_keep_what_was_written() {
 }
 
 #[test]
-fn one_source_needs_no_list() {
+fn repo_source_accepts_a_scalar_or_list() {
     let matches = |text: &str, url| {
         let config = read(text);
         config.repo_source[0].matches("GitRepository", "flux-system", "home", url)
@@ -146,7 +146,7 @@ fn variables_may_have_values() {
 }
 
 #[test]
-fn a_rule_that_does_not_exist_is_refused() {
+fn rejects_unknown_rules() {
     let known = [
         ("FL-G001", "dangling-reference"),
         ("FL-G004", "missing-namespace"),
@@ -158,15 +158,19 @@ fn a_rule_that_does_not_exist_is_refused() {
     );
     assert_eq!(
         check("ignore: [{rule: dangling-referense}]"),
-        Err("ignore[0].rule: no rule is called `dangling-referense`".into())
+        Err("ignore[0].rule: unknown rule `dangling-referense`".into())
     );
 }
 
 #[test]
-fn keys_without_effect_are_known() {
+fn lists_unimplemented_keys() {
     let config = read("images: {verify: [a]}\nkubeVersion: 1.33\ncontracts: {images: [a]}\n");
-    let inert: Vec<_> = config.inert().iter().map(|inert| inert.key).collect();
-    assert_eq!(inert, ["images.verify", "contracts.images"]);
+    let unimplemented: Vec<_> = config
+        .unimplemented_keys()
+        .iter()
+        .map(|entry| entry.key)
+        .collect();
+    assert_eq!(unimplemented, ["images.verify", "contracts.images"]);
 }
 
 #[test]
@@ -182,7 +186,7 @@ fn ignores_match_rule_component_and_object() {
 
 /// Every example of a configuration in the documentation is read.
 #[test]
-fn the_examples_of_the_documentation_are_valid() {
+fn documentation_examples_are_valid() {
     let root = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
     for page in ["README.md", "docs/configuration.md"] {
         let text = std::fs::read_to_string(format!("{root}/{page}")).unwrap();

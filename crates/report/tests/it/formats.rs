@@ -1,24 +1,22 @@
-//! The forms that other programs read, each against its schema.
-
-mod common;
+//! Output formats, validated against their schemas.
 
 use std::collections::HashSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use common::{finding, key, with_run, world};
+use crate::common::{entrypoint, finding, key, with_run};
 use lint::{Fix, Severity};
 use model::{ComponentKind, Identity, Repository};
 use report::{EntrypointResult, Notice, Run};
 use serde_json::Value;
 use yaml::{Sources, Span};
 
-/// Names that mean something in every language a report is written in.
+/// A name with special characters from every output format.
 const HOSTILE: &str =
     "<script>alert(1)</script>\u{1b}[31m\r\n::error::x%0A##[debug]`|`\"'&]]>@all\u{202e}\u{0}](x)";
 
-/// Every form there is, by name.
-fn forms(run: &Run<'_>) -> Vec<(&'static str, String)> {
+/// Renders the run in every format.
+fn formats(run: &Run<'_>) -> Vec<(&'static str, String)> {
     let options = report::TextOptions {
         verbose: true,
         ..report::TextOptions::default()
@@ -39,7 +37,7 @@ fn fails(finding: &lint::Finding) -> bool {
     finding.severity == Severity::Error
 }
 
-/// A run in which everything that a repository decides is hostile.
+/// A run with special characters in every repository-controlled string.
 fn with_hostile_run<T>(test: impl FnOnce(&Run<'_>) -> T) -> T {
     let texts = Sources::new();
     let file = texts.add(format!("a {HOSTILE}.yaml"), format!("kind: {HOSTILE}\n"));
@@ -63,12 +61,12 @@ fn with_hostile_run<T>(test: impl FnOnce(&Run<'_>) -> T) -> T {
     }];
     let mut lost = bad.clone();
     (lost.span, lost.severity) = (None, Severity::Warning);
-    let mut world = world(HOSTILE);
-    world.components[1].state = model::State::Opaque(HOSTILE.into());
-    world.components[1].key.name = HOSTILE.into();
+    let mut rendered = entrypoint(HOSTILE);
+    rendered.components[1].state = model::State::Opaque(HOSTILE.into());
+    rendered.components[1].key.name = HOSTILE.into();
     let repository = Repository {
         texts: Arc::clone(&texts),
-        worlds: vec![world],
+        worlds: vec![rendered],
     };
     test(&Run {
         version: "0.0.0",
@@ -85,8 +83,7 @@ fn with_hostile_run<T>(test: impl FnOnce(&Run<'_>) -> T) -> T {
     })
 }
 
-/// A run of many findings of one rule in a file of many lines; `shift` lines
-/// come before all of them.
+/// A run with `number` findings of one rule in one file, moved down by `shift` lines.
 fn with_many<T>(number: usize, shift: usize, test: impl FnOnce(&Run<'_>) -> T) -> T {
     let texts = Sources::new();
     let mut text = "# a line\n".repeat(shift);
@@ -102,14 +99,14 @@ fn with_many<T>(number: usize, shift: usize, test: impl FnOnce(&Run<'_>) -> T) -
             _ => Severity::Error,
         };
         let mut finding = finding("a", severity, Span::new(file, start + 8, start + 13));
-        // Two in five are the same but for their place.
+        // Two in five differ only in their location.
         finding.message =
             format!("`flux-system/app-{}` lacks `x` ({n} times)", n - n % 5 / 4).into();
         finding
     });
     let repository = Repository {
         texts: Arc::clone(&texts),
-        worlds: vec![world("a")],
+        worlds: vec![entrypoint("a")],
     };
     test(&Run {
         version: "0.0.0",
@@ -123,7 +120,7 @@ fn with_many<T>(number: usize, shift: usize, test: impl FnOnce(&Run<'_>) -> T) -
     })
 }
 
-/// Fails with all the ways in which a document is not as its schema wants.
+/// Asserts that the document matches the schema, listing all violations.
 fn validate(schema: &str, document: &str) -> Value {
     let schema: Value = serde_json::from_str(schema).unwrap();
     let document: Value = serde_json::from_str(document).unwrap();
@@ -136,11 +133,11 @@ fn validate(schema: &str, document: &str) -> Value {
     document
 }
 
-const SARIF: &str = include_str!("data/sarif-2.1.0.schema.json");
-const GITLAB: &str = include_str!("data/gitlab-codequality.schema.json");
+const SARIF: &str = include_str!("../data/sarif-2.1.0.schema.json");
+const GITLAB: &str = include_str!("../data/gitlab-codequality.schema.json");
 
 #[test]
-fn the_schemas_refuse_what_is_wrong() {
+fn schemas_reject_invalid_documents() {
     let refuses = |schema: &str, document: &str| {
         let schema: Value = serde_json::from_str(schema).unwrap();
         let document: Value = serde_json::from_str(document).unwrap();
@@ -155,7 +152,7 @@ fn the_schemas_refuse_what_is_wrong() {
 }
 
 #[test]
-fn json_is_as_its_published_schema_says() {
+fn json_matches_the_published_schema() {
     let schema = report::json_schema().to_string();
     for text in [with_run(report::json), with_hostile_run(report::json)] {
         validate(&schema, &text);
@@ -163,7 +160,7 @@ fn json_is_as_its_published_schema_says() {
 }
 
 #[test]
-fn sarif_is_valid_and_tells_each_finding_once() {
+fn sarif_is_valid_and_deduplicated() {
     validate(SARIF, &with_hostile_run(report::sarif));
     validate(SARIF, &with_many(50, 0, report::sarif));
     let log = validate(SARIF, &with_run(report::sarif));
@@ -186,7 +183,7 @@ fn sarif_is_valid_and_tells_each_finding_once() {
     );
     assert_eq!(region["endColumn"], 18);
     assert_eq!(first["relatedLocations"][0]["id"], 1);
-    // Every result leads to its rule.
+    // Every `ruleIndex` refers to the result's rule.
     let rules = run["tool"]["driver"]["rules"].as_array().unwrap();
     for result in results {
         let index = result["ruleIndex"].as_u64().unwrap() as usize;
@@ -200,7 +197,7 @@ fn sarif_is_valid_and_tells_each_finding_once() {
 }
 
 #[test]
-fn gitlab_is_valid_and_its_fingerprints_outlive_moved_lines() {
+fn gitlab_is_valid_and_fingerprints_ignore_line_numbers() {
     validate(GITLAB, &with_run(report::gitlab));
     validate(GITLAB, &with_hostile_run(report::gitlab));
     let prints = |document: &Value| -> Vec<String> {
@@ -218,14 +215,14 @@ fn gitlab_is_valid_and_its_fingerprints_outlive_moved_lines() {
 }
 
 #[test]
-fn github_annotates_errors_first_and_no_more_than_it_may() {
+fn github_annotates_errors_first_within_the_limit() {
     let text = with_many(50, 0, |run| report::github(run, false));
     let starting = |with: &str| text.lines().filter(|line| line.starts_with(with)).count();
     assert_eq!(starting("::error "), 10, "{text}");
     assert_eq!(starting("::warning "), 10, "{text}");
     assert!(text.starts_with("::error file=apps.yaml,line="), "{text}");
     assert!(
-        text.contains("::group::30 more findings without an annotation\n"),
+        text.contains("::group::30 more findings over GitHub's annotation limit\n"),
         "{text}"
     );
     assert!(
@@ -237,7 +234,7 @@ fn github_annotates_errors_first_and_no_more_than_it_may() {
     assert!(notes(true).contains("::notice "));
 }
 
-/// A command of the runner is only where the report means one to be.
+/// Repository text must not become a workflow command.
 #[test]
 fn github_commands_cannot_be_smuggled_in() {
     let text = with_hostile_run(|run| report::github(run, true));
@@ -256,7 +253,7 @@ fn github_commands_cannot_be_smuggled_in() {
     assert_eq!(text.matches("\n::").count() + 1, 2, "{text}");
 }
 
-/// What the JUnit schemas of Jenkins and GitLab agree on.
+/// Checks the structure that both Jenkins and GitLab require.
 fn check_junit(text: &str) -> Vec<(String, &'static str)> {
     let document = roxmltree::Document::parse(text).unwrap();
     let root = document.root_element();
@@ -302,7 +299,7 @@ fn check_junit(text: &str) -> Vec<(String, &'static str)> {
 }
 
 #[test]
-fn junit_has_a_case_a_component() {
+fn junit_has_one_case_per_component() {
     let cases = check_junit(&with_run(|run| report::junit(run, &fails)));
     let expected = [
         ("flux-system/apps", "failure"),
@@ -325,7 +322,7 @@ fn junit_has_a_case_a_component() {
 }
 
 #[test]
-fn markdown_is_bounded_and_says_what_is_left_out() {
+fn markdown_is_bounded_and_counts_omissions() {
     let text = with_run(|run| report::markdown(run, false));
     assert!(
         text.starts_with("<!-- fluxlint -->\n### fluxlint: 1 error, 1 warning\n"),
@@ -333,32 +330,34 @@ fn markdown_is_bounded_and_says_what_is_left_out() {
     );
     assert!(text.contains("1 note not shown"), "{text}");
     let known = with_run(|run| {
-        let mut judged = run.judged.clone();
-        judged[1].left_out = 3;
+        let mut results = run.judged.clone();
+        results[1].left_out = 3;
         let run = Run {
-            judged,
+            judged: results,
             notices: vec![],
             ..*run
         };
         report::markdown(&run, false) + &report::html(&run)
     });
     assert_eq!(
-        known.matches("3 findings left out by the baseline").count(),
+        known
+            .matches("3 findings suppressed by the baseline")
+            .count(),
         2
     );
-    // None alike, so that each is told on its own.
+    // Distinct findings are not grouped.
     let long = with_distinct(2_000, |run| report::markdown(run, false));
     assert!(long.len() < 65_536, "{}", long.len());
-    let told = long.matches("<details>").count();
-    let rest = format!("**{} more findings not shown here**", 2_000 - told);
-    assert!(long.contains(&rest), "{told} told");
+    let shown = long.matches("<details>").count();
+    let rest = format!("**{} more findings not shown here**", 2_000 - shown);
+    assert!(long.contains(&rest), "{shown} shown");
     assert_eq!(
         long.matches("<details>").count(),
         long.matches("</details>").count()
     );
 }
 
-/// Many findings that no grouping brings together.
+/// A run with findings that cannot be grouped.
 fn with_distinct<T>(number: usize, test: impl FnOnce(&Run<'_>) -> T) -> T {
     let texts = Sources::new();
     let file = texts.add("apps.yaml", "a: b\n".repeat(number));
@@ -369,7 +368,7 @@ fn with_distinct<T>(number: usize, test: impl FnOnce(&Run<'_>) -> T) -> T {
     });
     let repository = Repository {
         texts: Arc::clone(&texts),
-        worlds: vec![world("a")],
+        worlds: vec![entrypoint("a")],
     };
     test(&Run {
         version: "0.0.0",
@@ -383,7 +382,7 @@ fn with_distinct<T>(number: usize, test: impl FnOnce(&Run<'_>) -> T) -> T {
     })
 }
 
-/// Elements that a page may have; a repository can add none.
+/// Repository text must not add HTML elements.
 #[test]
 fn html_and_markdown_have_no_foreign_markup() {
     let known = [
@@ -415,12 +414,12 @@ fn html_and_markdown_have_no_foreign_markup() {
 }
 
 #[test]
-fn no_form_shows_a_secret_or_passes_control_characters_on() {
-    for (name, text) in with_run(forms) {
+fn no_format_leaks_secrets_or_control_characters() {
+    for (name, text) in with_run(formats) {
         assert!(!text.contains("hunter2"), "{name}: {text}");
     }
-    for (name, text) in with_hostile_run(forms) {
-        // The direction of text is no concern of data.
+    for (name, text) in with_hostile_run(formats) {
+        // JSON formats may contain bidirectional characters.
         let is_data = ["json", "sarif", "gitlab"].contains(&name);
         let is_bad = |c: char| match c {
             '\n' => false,
@@ -430,7 +429,7 @@ fn no_form_shows_a_secret_or_passes_control_characters_on() {
         };
         let bad: Vec<char> = text.chars().filter(|c| is_bad(*c)).collect();
         assert_eq!(bad, [], "{name}: {text:?}");
-        // What text has of escapes is its own.
+        // The text format may contain only its own escape sequences.
         assert!(!text.contains("</script>\u{1b}"), "{name}");
     }
 }

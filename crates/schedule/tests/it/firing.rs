@@ -1,12 +1,11 @@
-//! What fires, and what waits for itself.
+//! Firing and deadlock detection.
 
-mod common;
-
-use common::{Plain, Random, events, random};
+use crate::common::{TestGraph, events, random};
 use schedule::{Deadlock, Delay, Event, Graph};
+use testkit::Random;
 
-/// The definition, word for word, by repetition.
-fn naive(graph: &Plain) -> Vec<bool> {
+/// A reference implementation that iterates the definition to a fixed point.
+fn naive(graph: &TestGraph) -> Vec<bool> {
     let mut fired = vec![false; graph.len()];
     loop {
         let before = fired.clone();
@@ -46,7 +45,7 @@ fn an_event_fires_when_each_of_its_needs_has_a_fired_producer() {
 }
 
 #[test]
-fn what_does_not_fire_is_missing_something_or_waits_for_itself() {
+fn blocked_events_have_a_missing_producer_or_deadlock() {
     for seed in 0..4000 {
         let (graph, _) = random(seed, false, 3);
         let firing = graph.fire();
@@ -83,7 +82,7 @@ fn what_does_not_fire_is_missing_something_or_waits_for_itself() {
     }
 }
 
-fn is_cycle(graph: &Plain, deadlock: &Deadlock) -> bool {
+fn is_cycle(graph: &TestGraph, deadlock: &Deadlock) -> bool {
     let links = &deadlock.cycle;
     (0..links.len()).all(|at| {
         let (need, producer) = graph.link(links[at]).unwrap();
@@ -94,7 +93,7 @@ fn is_cycle(graph: &Plain, deadlock: &Deadlock) -> bool {
 
 /// The length of the shortest cycle of a graph whose needs have one producer
 /// each, by Floyd and Warshall.
-fn girth(graph: &Plain) -> Option<usize> {
+fn girth(graph: &TestGraph) -> Option<usize> {
     let n = graph.len();
     let mut distance = vec![vec![usize::MAX / 4; n]; n];
     for (_, need) in graph.needs() {
@@ -117,7 +116,7 @@ fn girth(graph: &Plain) -> Option<usize> {
 }
 
 #[test]
-fn the_cycles_of_single_needs_are_found_and_the_shortest_is_shown() {
+fn finds_the_shortest_cycle() {
     let mut cyclic = 0;
     for seed in 0..4000 {
         let (graph, _) = random(seed, false, 1);
@@ -157,7 +156,7 @@ fn a_planted_cycle_is_found() {
     }
 }
 
-fn reaches(graph: &Plain, from: Event, to: Event) -> bool {
+fn reaches(graph: &TestGraph, from: Event, to: Event) -> bool {
     let mut seen = vec![false; graph.len()];
     let mut stack = vec![from];
     while let Some(event) = stack.pop() {
@@ -175,7 +174,7 @@ fn reaches(graph: &Plain, from: Event, to: Event) -> bool {
 }
 
 #[test]
-fn deadlocks_stay_stuck_whatever_happens_outside() {
+fn deadlocks_are_independent_of_other_events() {
     for seed in 0..4000 {
         let (graph, _) = random(seed, false, 3);
         for deadlock in graph.deadlocks() {

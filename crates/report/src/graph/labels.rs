@@ -1,18 +1,18 @@
-//! What pictures say of nodes and edges.
+//! Labels, tooltips and group names for diagrams.
 
 use std::collections::BTreeMap;
 
-use crate::wording::count;
+use crate::format::count;
 
-use super::{Edge, EdgeKind, Grouping, Node, NodeState, Picture};
+use super::{Diagram, Edge, EdgeKind, Grouping, Node, NodeState};
 
-/// How many things an edge's label names.
-const NAMES: usize = 2;
+/// The maximum number of resources named in an edge label.
+const MAX_NAMES: usize = 2;
 
 /// The longest label of an edge, in characters.
-const LENGTH: usize = 48;
+const MAX_LABEL_CHARS: usize = 48;
 
-/// What stands on an edge; empty where its line says all.
+/// Returns an edge's label. Empty if the line style is sufficient.
 pub(crate) fn label(edge: &Edge) -> String {
     if edge.kind == EdgeKind::Waits {
         return "wait".into();
@@ -20,18 +20,18 @@ pub(crate) fn label(edge: &Edge) -> String {
     let mut text = edge
         .what
         .iter()
-        .take(NAMES)
+        .take(MAX_NAMES)
         .map(String::as_str)
         .collect::<Vec<_>>()
         .join(", ");
-    if edge.what.len() > NAMES {
-        text.push_str(&format!(" +{}", edge.what.len() - NAMES));
+    if edge.what.len() > MAX_NAMES {
+        text.push_str(&format!(" +{}", edge.what.len() - MAX_NAMES));
     }
-    shorten(&text, LENGTH)
+    truncate(&text, MAX_LABEL_CHARS)
 }
 
-/// Text of at most so many characters.
-pub(crate) fn shorten(text: &str, length: usize) -> String {
+/// Truncates `text` to `length` characters, including the ellipsis.
+pub(crate) fn truncate(text: &str, length: usize) -> String {
     match text.chars().count() > length {
         true => {
             let kept: String = text.chars().take(length.saturating_sub(1)).collect();
@@ -41,11 +41,11 @@ pub(crate) fn shorten(text: &str, length: usize) -> String {
     }
 }
 
-/// What is said of an edge where there is room: why, and where.
-pub(crate) fn hint(edge: &Edge) -> String {
+/// Returns an edge's tooltip: its reason and location.
+pub(crate) fn edge_tooltip(edge: &Edge) -> String {
     let mut text = edge.reason.replace('`', "");
     if edge.what.len() > 1 {
-        text.push_str(&format!("\nneeds {}", edge.what.join(", ")));
+        text.push_str(&format!("\nrequires {}", edge.what.join(", ")));
     }
     if let Some((file, line)) = &edge.place {
         text.push_str(&format!("\n{file}:{line}"));
@@ -53,24 +53,24 @@ pub(crate) fn hint(edge: &Edge) -> String {
     text
 }
 
-/// What is said of a node where there is room.
-pub(crate) fn about(node: &Node) -> String {
+/// Returns a node's tooltip: its ID, state and location.
+pub(crate) fn node_tooltip(node: &Node) -> String {
     let mut text = node.id.clone();
     let state = match node.state {
         NodeState::Rendered => count(node.objects, "object"),
         NodeState::NotRendered => "not rendered".into(),
-        NodeState::Failed => "cannot be built".into(),
+        NodeState::Failed => "build failed".into(),
         NodeState::Suspended => "suspended".into(),
-        NodeState::Missing => "nothing makes it".into(),
+        NodeState::Missing => "missing: nothing creates it".into(),
     };
     text.push_str(&format!("\n{state}"));
     if !node.cluster.is_empty() {
         text.push_str(&format!("\napplied to cluster {}", node.cluster));
     }
     if node.deadlock {
-        text.push_str("\npart of a circle of waits");
+        text.push_str("\npart of a deadlock");
     } else if node.likely {
-        text.push_str("\nprobably part of a circle of waits");
+        text.push_str("\npart of a likely deadlock");
     } else if node.doubtful {
         text.push_str("\nmay never become ready");
     } else if !node.ready && node.kind.is_some() {
@@ -82,25 +82,24 @@ pub(crate) fn about(node: &Node) -> String {
     text
 }
 
-/// The nodes of a picture by group, groups in order of their names. Nodes that
-/// belong to none come under an empty name.
-pub(crate) fn groups(picture: &Picture, grouping: Grouping) -> BTreeMap<String, Vec<usize>> {
+/// Returns node indices by group name. Ungrouped nodes have an empty name.
+pub(crate) fn groups(diagram: &Diagram, grouping: Grouping) -> BTreeMap<String, Vec<usize>> {
     let mut groups: BTreeMap<String, Vec<usize>> = BTreeMap::new();
-    for (at, node) in picture.nodes.iter().enumerate() {
-        let name = group(picture, node, grouping);
+    for (at, node) in diagram.nodes.iter().enumerate() {
+        let name = group(diagram, node, grouping);
         groups.entry(name).or_default().push(at);
     }
     groups
 }
 
-fn group(picture: &Picture, node: &Node, grouping: Grouping) -> String {
+fn group(diagram: &Diagram, node: &Node, grouping: Grouping) -> String {
     if node.kind.is_none() {
         return String::new();
     }
     let name = match grouping {
         Grouping::Namespace => node.namespace.to_string(),
         Grouping::Parent => {
-            let parent = node.parents.first().and_then(|at| picture.nodes.get(*at));
+            let parent = node.parents.first().and_then(|at| diagram.nodes.get(*at));
             parent.map(|parent| parent.id.clone()).unwrap_or_default()
         }
         Grouping::None => String::new(),

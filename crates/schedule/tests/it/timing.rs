@@ -1,9 +1,8 @@
-//! When events happen.
+//! Event times, critical paths and slack.
 
-mod common;
-
-use common::{Plain, Random, events, random};
+use crate::common::{TestGraph, events, random, random_delay};
 use schedule::{Delay, End, Event, Graph, Producer, Time};
+use testkit::Random;
 
 const ENDS: [End; 2] = [End::Best, End::Worst];
 
@@ -15,7 +14,7 @@ fn delay_at(delay: Delay, end: End) -> Option<u64> {
 }
 
 /// The longest path to `event`, by trying every path. `None` without a limit.
-fn longest(graph: &Plain, event: Event, end: End) -> Option<u64> {
+fn longest(graph: &TestGraph, event: Event, end: End) -> Option<u64> {
     let mut longest = 0;
     for need in graph.needs_of(event) {
         for producer in &graph.get(*need).unwrap().producers {
@@ -26,7 +25,7 @@ fn longest(graph: &Plain, event: Event, end: End) -> Option<u64> {
     Some(longest)
 }
 
-fn longest_before(graph: &Plain, producer: &Producer<()>, end: End) -> Option<u64> {
+fn longest_before(graph: &TestGraph, producer: &Producer<()>, end: End) -> Option<u64> {
     Some(longest(graph, producer.event, end)? + delay_at(producer.delay, end)?)
 }
 
@@ -46,7 +45,7 @@ fn a_time_is_the_longest_path() {
 
 /// Time by relaxation from above: start with "never" and lower until nothing
 /// changes.
-fn relaxed(graph: &Plain, end: End) -> Vec<Option<u64>> {
+fn relaxed(graph: &TestGraph, end: End) -> Vec<Option<u64>> {
     let mut at: Vec<Option<u64>> = vec![None; graph.len()];
     loop {
         let before = at.clone();
@@ -113,8 +112,8 @@ fn a_path_explains_its_time() {
     }
 }
 
-/// Adds `extra` to what precedes `event`, by an event of its own.
-fn delayed(graph: &Plain, event: Event, extra: u64) -> Plain {
+/// Delays `event` by `extra`, using an additional predecessor.
+fn delayed(graph: &TestGraph, event: Event, extra: u64) -> TestGraph {
     let mut graph = graph.clone();
     let start = graph.event(usize::MAX);
     graph.precede(start, event, Delay::between(extra, extra), ());
@@ -122,7 +121,7 @@ fn delayed(graph: &Plain, event: Event, extra: u64) -> Plain {
 }
 
 #[test]
-fn slack_is_how_late_an_event_can_be() {
+fn slack_is_the_maximum_harmless_delay() {
     for seed in 0..1500 {
         let (graph, _) = random(seed, true, 1);
         let times = graph.times(End::Worst);
@@ -153,7 +152,7 @@ fn slack_is_how_late_an_event_can_be() {
 }
 
 #[test]
-fn an_unlimited_delay_is_named() {
+fn paths_include_unbounded_delays() {
     let mut graph: Graph<&str, &str> = Graph::new();
     let (a, b, c) = (graph.event("a"), graph.event("b"), graph.event("c"));
     graph.precede(a, b, Delay::unlimited(3), "endless");
@@ -172,13 +171,18 @@ fn an_unlimited_delay_is_named() {
 }
 
 #[test]
-fn large_graphs_take_no_time_worth_mentioning() {
+fn solves_large_graphs() {
     let mut random = Random::new(7);
     let size = 20_000;
     let (mut graph, list) = events(size);
     for to in 1..size {
         for _ in 0..4 {
-            graph.precede(list[random.below(to)], list[to], random.delay(), ());
+            graph.precede(
+                list[random.below(to)],
+                list[to],
+                random_delay(&mut random),
+                (),
+            );
         }
     }
     let times = graph.times(End::Best);

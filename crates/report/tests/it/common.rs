@@ -1,6 +1,4 @@
-//! A run of hand-made findings.
-
-#![allow(dead_code)] // Each test file uses its part.
+//! Fixtures for report tests.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -61,7 +59,7 @@ pub fn component(key: ComponentKey, state: State, parents: Vec<usize>) -> Compon
     }
 }
 
-pub fn world(entrypoint: &str) -> World {
+pub fn entrypoint(entrypoint: &str) -> World {
     let rendered = || State::Rendered(model::Rendered::default());
     let opaque = State::Opaque("charts are not rendered".into());
     World {
@@ -106,7 +104,7 @@ pub fn finding(entrypoint: &str, severity: Severity, span: Span) -> Finding {
     }
 }
 
-/// Two entrypoints that share a fault, a fault within a Secret, and a note.
+/// A run with an error shared by two entrypoints, a warning inside a Secret, and a note.
 pub fn with_run<T>(test: impl FnOnce(&Run<'_>) -> T) -> T {
     let texts = Sources::new();
     let apps = texts.add("base/apps.yaml", APPS);
@@ -128,7 +126,7 @@ pub fn with_run<T>(test: impl FnOnce(&Run<'_>) -> T) -> T {
     note.span = None;
     let repository = Repository {
         texts: Arc::clone(&texts),
-        worlds: vec![world("clusters/a"), world("clusters/b")],
+        worlds: vec![entrypoint("clusters/a"), entrypoint("clusters/b")],
     };
     let legacy = UnusedExternal {
         what: "namespace legacy".into(),

@@ -1,8 +1,8 @@
-//! Which of the forms a text has.
+//! Input format detection.
 
-/// A form of what a cluster reported.
+/// The format of an input file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Form {
+pub enum InputFormat {
     /// Kubernetes objects, as JSON or YAML.
     Dump,
     /// Prometheus' text format.
@@ -11,27 +11,27 @@ pub enum Form {
     List,
 }
 
-/// The metric of both controllers that tells how long reconciliations take.
+/// The reconciliation duration metric of kustomize-controller and helm-controller.
 pub(crate) const METRIC: &str = "gotk_reconcile_duration_seconds";
 
-/// Lines that are looked at to tell metrics from YAML.
-const HEAD: usize = 200;
+/// The number of lines inspected to distinguish metrics from YAML.
+const SNIFF_LINES: usize = 200;
 
-/// Whether a text is JSON.
+/// Returns whether `text` looks like JSON.
 pub(crate) fn is_json(text: &str) -> bool {
     text.trim_start().starts_with(['{', '['])
 }
 
-/// Whether a text is metrics. `name{label="value"} 1` or `name 1` is no YAML
-/// mapping, and comments like `# TYPE` are rare elsewhere.
+/// Returns whether `text` looks like Prometheus metrics. Sample lines are not YAML mappings,
+/// and `# TYPE` comments are rare elsewhere.
 pub(crate) fn is_metrics(text: &str) -> bool {
     let mut lines = text.lines().map(str::trim).filter(|line| !line.is_empty());
-    lines.by_ref().take(HEAD).any(|line| {
+    lines.by_ref().take(SNIFF_LINES).any(|line| {
         line.starts_with("# TYPE ") || line.starts_with("# HELP ") || line.starts_with(METRIC)
     })
 }
 
-/// Whether a text is the table `kubectl get` prints for people.
+/// Returns whether `text` is the default table output of `kubectl get`.
 pub(crate) fn is_table(text: &str) -> bool {
     let head = text.lines().find(|line| !line.trim().is_empty());
     head.is_some_and(|head| {

@@ -1,9 +1,7 @@
 //! Transitive reduction.
 
-mod common;
-
-use common::Random;
 use schedule::redundant;
+use testkit::Random;
 
 fn closure(nodes: usize, edges: &[(usize, usize)]) -> Vec<Vec<bool>> {
     let mut reach = vec![vec![false; nodes]; nodes];
@@ -21,7 +19,7 @@ fn closure(nodes: usize, edges: &[(usize, usize)]) -> Vec<Vec<bool>> {
 }
 
 #[test]
-fn without_redundant_edges_everything_is_still_reached_and_no_more_can_go() {
+fn reduction_is_minimal_and_preserves_reachability() {
     for seed in 0..3000 {
         let mut random = Random::new(seed);
         let nodes = 2 + random.below(7);

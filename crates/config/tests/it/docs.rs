@@ -1,4 +1,4 @@
-//! `docs/configuration.md` holds the reference made from the types.
+//! Checks the generated reference in `docs/configuration.md`.
 
 const PATH: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/configuration.md");
 const START: &str = "<!-- generated: run the tests with FLUXLINT_BLESS=1 -->\n";

@@ -1,0 +1,119 @@
+//! Groups of findings as unescaped strings, shared by the HTML and Markdown formats.
+
+use annotate_snippets::Renderer;
+use lint::Severity;
+use yaml::Sources;
+
+use crate::Run;
+use crate::document::directory;
+use crate::excerpt::Excerpts;
+use crate::group::{Group, SimilarFindings, similar_groups};
+use crate::order::locate_sorted;
+use crate::text::{format_location, format_note};
+
+/// A group of similar findings, with the details of the first.
+pub(crate) struct Section {
+    pub severity: Severity,
+    pub rule: &'static str,
+    pub name: &'static str,
+    /// The message, with names in backticks.
+    pub message: String,
+    /// Source lines, secrets masked.
+    pub excerpt: Option<String>,
+    /// Labelled lists of the affected components, object and entrypoints.
+    pub subjects: Vec<(&'static str, Vec<String>)>,
+    /// The notes, each with its location.
+    pub notes: Vec<String>,
+    /// The suggested fix.
+    pub help: Option<String>,
+    /// One line for each other finding in the group.
+    pub others: Vec<String>,
+}
+
+/// Counts the findings of a severity.
+pub(crate) fn count_of(sections: &[Section], severity: Severity) -> usize {
+    let sections = sections
+        .iter()
+        .filter(|section| section.severity == severity);
+    sections.map(Section::len).sum()
+}
+
+impl Section {
+    /// Builds the sections of a run, in report order.
+    pub fn all(run: &Run<'_>) -> Vec<Section> {
+        let source_map = &run.repository.texts;
+        let all = run.judged.iter();
+        let all = all.flat_map(|result| locate_sorted(&result.findings, source_map));
+        let several = run.judged.len() > 1;
+        let mut excerpts = Excerpts::new(source_map, Renderer::plain());
+        similar_groups(all.collect())
+            .iter()
+            .map(|similar| Section::of(similar, source_map, &mut excerpts, several))
+            .collect()
+    }
+
+    /// Builds the section for a group. Entrypoints are listed if the run has `several`.
+    fn of(
+        similar: &SimilarFindings<'_>,
+        source_map: &Sources,
+        excerpts: &mut Excerpts<'_>,
+        several: bool,
+    ) -> Self {
+        let group = &similar.first;
+        let finding = group.first.finding;
+        let location = group.first.location.as_ref();
+        let details = finding.details.iter();
+        Section {
+            severity: finding.severity,
+            rule: finding.rule,
+            name: finding.name,
+            message: finding.message.to_string(),
+            excerpt: location.and_then(|at| excerpts.at(at, finding.severity)),
+            subjects: subjects(group, several),
+            notes: details
+                .map(|detail| format_note(detail, source_map))
+                .collect(),
+            help: finding.help.as_ref().map(ToString::to_string),
+            others: similar.others.iter().map(other).collect(),
+        }
+    }
+
+    /// Returns the number of findings.
+    pub fn len(&self) -> usize {
+        1 + self.others.len()
+    }
+}
+
+fn subjects(group: &Group<'_>, several: bool) -> Vec<(&'static str, Vec<String>)> {
+    let mut subjects = Vec::new();
+    let names: Vec<_> = group.components.iter().map(ToString::to_string).collect();
+    match names.len() {
+        0 => {}
+        1 => subjects.push(("component", names)),
+        _ => subjects.push(("components", names)),
+    }
+    if let Some(object) = &group.first.finding.object {
+        subjects.push(("object", vec![object.to_string()]));
+    }
+    if several {
+        let names: Vec<_> = group.entrypoints.iter().map(|e| directory(e)).collect();
+        let label = match names.len() {
+            1 => "entrypoint",
+            _ => "entrypoints",
+        };
+        subjects.push((label, names));
+    }
+    subjects
+}
+
+/// Formats the subject and location of a similar finding, with names in backticks.
+fn other(group: &Group<'_>) -> String {
+    let finding = group.first.finding;
+    let component = group.components.first().map(|key| format!("`{key}`"));
+    let object = finding.object.as_ref().map(|object| format!("`{object}`"));
+    let mut parts: Vec<String> = component.into_iter().chain(object).collect();
+    if let Some(location) = &group.first.location {
+        parts.push(format!("[{}]", format_location(location)));
+    }
+    parts.join(" ")
+}

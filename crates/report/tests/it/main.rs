@@ -1,0 +1,7 @@
+//! Integration tests.
+
+mod common;
+mod formats;
+mod graph;
+mod text_and_json;
+mod timing;

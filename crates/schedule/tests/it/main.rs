@@ -1,0 +1,7 @@
+//! Integration tests.
+
+mod common;
+mod firing;
+mod pools;
+mod reduction;
+mod timing;
