@@ -75,10 +75,8 @@ fn key(node: &Node) -> Result<Option<ComponentKey>, Error> {
     let api_version = text(&["apiVersion"]).unwrap_or_default();
     let (group, _) = api_version.split_once('/').unwrap_or_default();
     let kind = text(&["kind"]).unwrap_or_default();
-    let kind = match (group, kind.as_str()) {
-        ("kustomize.toolkit.fluxcd.io", "Kustomization") => ComponentKind::Kustomization,
-        ("helm.toolkit.fluxcd.io", "HelmRelease") => ComponentKind::HelmRelease,
-        _ => return Ok(None),
+    let Some(kind) = ComponentKind::from_group_kind(group, &kind) else {
+        return Ok(None);
     };
     let field = |name: &str| {
         text(&["metadata", name])

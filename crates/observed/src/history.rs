@@ -1,6 +1,6 @@
 //! Reads reconciliation durations from the status of Flux objects.
 
-use model::{ComponentKind, Duration, Measured};
+use model::{Duration, Measured};
 use yaml::{Node, Sources};
 
 use crate::dump::Entry;
@@ -11,9 +11,9 @@ const SUCCEEDED: &str = "ReconciliationSucceeded";
 
 /// Returns the duration recorded in the object's status, if any.
 pub(crate) fn duration(entry: &Entry<'_>, source_map: &Sources) -> Option<Measured> {
-    match entry.key.kind {
-        ComponentKind::Kustomization => from_snapshots(entry.node, source_map),
-        ComponentKind::HelmRelease => from_last_action(entry, source_map),
+    match entry.key.kind.installs_chart() {
+        false => from_snapshots(entry.node, source_map),
+        true => from_last_action(entry, source_map),
     }
 }
 

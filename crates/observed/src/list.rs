@@ -47,20 +47,19 @@ fn key(node: &Node) -> Result<ComponentKey, Error> {
     let mut parts = text.split('/');
     let parts = [parts.next(), parts.next(), parts.next(), parts.next()];
     let (kind, namespace, name) = match parts {
-        [Some(namespace), Some(name), None, None]
-        | [Some("Kustomization"), Some(namespace), Some(name), None] => {
-            (ComponentKind::Kustomization, namespace, name)
+        [Some(namespace), Some(name), None, None] => {
+            (Some(ComponentKind::Kustomization), namespace, name)
         }
-        [Some("HelmRelease"), Some(namespace), Some(name), None] => {
-            (ComponentKind::HelmRelease, namespace, name)
+        [Some(kind), Some(namespace), Some(name), None] => {
+            (ComponentKind::from_name(kind), namespace, name)
         }
-        _ => (ComponentKind::Kustomization, "", ""),
+        _ => (None, "", ""),
     };
-    if namespace.is_empty() || name.is_empty() {
+    let Some(kind) = kind.filter(|_| !namespace.is_empty() && !name.is_empty()) else {
         let message = eco_format!("`{text}` is not a valid component name");
         return Err(Error::new(message, node.span)
             .help("use `namespace/name` for a Kustomization, or `HelmRelease/namespace/name`"));
-    }
+    };
     Ok(ComponentKey {
         kind,
         namespace: namespace.into(),

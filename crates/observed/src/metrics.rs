@@ -95,11 +95,7 @@ fn add(samples: &mut Samples, line: &Line<'_>, span: Span) {
 /// and `exported_namespace` is the component's.
 fn key(labels: &FxHashMap<&str, EcoString>) -> Option<ComponentKey> {
     let label = |name: &str| labels.get(name).filter(|text| !text.is_empty()).cloned();
-    let kind = match label("kind")?.as_str() {
-        "Kustomization" => ComponentKind::Kustomization,
-        "HelmRelease" => ComponentKind::HelmRelease,
-        _ => return None,
-    };
+    let kind = ComponentKind::from_name(&label("kind")?)?;
     Some(ComponentKey {
         kind,
         namespace: label("exported_namespace").or_else(|| label("namespace"))?,

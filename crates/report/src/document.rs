@@ -1,7 +1,7 @@
 //! Builds the JSON report of a run.
 
 use lint::{Detail, Evidence, Finding, Fix, Question, Severity};
-use model::{Component, Problem, Spec, State, World};
+use model::{Component, Problem, RenderedEntrypoint, State};
 use yaml::Sources;
 
 use crate::Run;
@@ -43,7 +43,7 @@ impl Document {
 }
 
 fn entrypoint(
-    rendered: &World,
+    rendered: &RenderedEntrypoint,
     result: &lint::EntrypointResult,
     source_map: &Sources,
 ) -> EntrypointResult {
@@ -168,13 +168,11 @@ pub(crate) fn timing(timing: &link::Timing) -> TimingResult {
     }
 }
 
-fn component(component: &Component, rendered: &World) -> ComponentResult {
+fn component(component: &Component, rendered: &RenderedEntrypoint) -> ComponentResult {
     let parent = component.parents.first();
     let parent = parent.and_then(|index| rendered.components.get(*index));
-    let (path, mode) = match &component.spec {
-        Spec::Kustomization(spec) => (Some(spec.path.to_string()), "kustomize"),
-        Spec::HelmRelease(_) => (None, "helm"),
-    };
+    let path = component.path().map(ToString::to_string);
+    let mode = component.key.kind.renderer();
     let source = component.source.as_ref();
     ComponentResult {
         component: component.key.to_string(),

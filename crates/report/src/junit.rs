@@ -4,7 +4,7 @@ use std::collections::HashSet;
 use std::fmt::Write;
 
 use lint::Finding;
-use model::{ComponentKey, State, World};
+use model::{ComponentKey, RenderedEntrypoint, State};
 use yaml::Sources;
 
 use crate::document::directory;
@@ -55,7 +55,7 @@ struct Suite {
 }
 
 fn suite(
-    rendered: &World,
+    rendered: &RenderedEntrypoint,
     result: &EntrypointResult,
     source_map: &Sources,
     fails: &dyn Fn(&Finding) -> bool,

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::fmt::Write;
 
 use lint::{Finding, Severity};
-use model::{Component, ComponentKind, State, World};
+use model::{Component, ComponentKind, RenderedEntrypoint, State};
 use yaml::Sources;
 
 use crate::document::directory;
@@ -98,7 +98,7 @@ fn hidden(out: &mut String, similar_groups: &[SimilarFindings<'_>]) {
 
 fn entrypoint(
     out: &mut String,
-    rendered: &World,
+    rendered: &RenderedEntrypoint,
     result: &EntrypointResult,
     several: bool,
     verbose: bool,
@@ -132,7 +132,12 @@ fn entrypoint(
 }
 
 /// Writes each assumption with its location.
-fn assumptions(out: &mut String, rendered: &World, source_map: &Sources, indent: &str) {
+fn assumptions(
+    out: &mut String,
+    rendered: &RenderedEntrypoint,
+    source_map: &Sources,
+    indent: &str,
+) {
     for assumed in &rendered.assumptions {
         let _ = write!(out, "{indent}assumed: {}", clean(&assumed.message));
         if let Some(at) = source_map.location(assumed.span) {
@@ -177,12 +182,11 @@ pub(crate) fn components(components: &[Component]) -> String {
         .filter(|c| matches!(c.state, State::Failed(_)))
         .count();
     let suspended = components.iter().filter(|c| c.suspended).count();
-    let kinds = [
-        (of(ComponentKind::Kustomization), "Kustomization"),
-        (of(ComponentKind::HelmRelease), "HelmRelease"),
-    ];
-    let kinds = kinds.iter().filter(|(number, _)| *number > 0);
-    let kinds: Vec<_> = kinds.map(|(number, noun)| count(*number, noun)).collect();
+    let kinds: Vec<_> = ComponentKind::ALL
+        .iter()
+        .filter(|kind| of(**kind) > 0)
+        .map(|kind| count(of(*kind), kind.name()))
+        .collect();
     let kinds = kinds.join(", ");
     let mut line = format!(
         "{kinds}: {rendered} rendered ({})",

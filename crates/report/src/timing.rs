@@ -4,7 +4,7 @@ use std::fmt::Write;
 
 use anstyle::{AnsiColor, Style};
 use link::{Contribution, Lane, Timing, Workers};
-use model::World;
+use model::RenderedEntrypoint;
 use serde::Serialize;
 use yaml::Sources;
 
@@ -15,7 +15,7 @@ use crate::json::{SCHEMA_VERSION, TimingResult};
 /// The timing of one scenario for one entrypoint.
 pub struct ScenarioTiming<'a> {
     /// The entrypoint.
-    pub world: &'a World,
+    pub world: &'a RenderedEntrypoint,
     /// The scenario in command-line syntax: `empty`, `commit=flux-system/apps`.
     pub scenario: String,
     /// The result, or `None` if nothing becomes ready.

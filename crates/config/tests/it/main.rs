@@ -1,4 +1,6 @@
 //! Integration tests.
 
+#![cfg(test)]
+
 mod docs;
 mod parse;

@@ -1,3 +1,5 @@
 //! Integration tests.
 
+#![cfg(test)]
+
 mod read;

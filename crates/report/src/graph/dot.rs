@@ -60,7 +60,7 @@ fn render_node(node: &Node) -> String {
         quote(&node_tooltip(node))
     );
     let mut style = vec!["filled"];
-    if node.kind == Some(ComponentKind::HelmRelease) {
+    if node.kind.is_some_and(ComponentKind::installs_chart) {
         style.push("rounded");
     }
     if matches!(node.state, NodeState::Suspended | NodeState::Missing) {

@@ -2,8 +2,6 @@
 
 use std::fmt::Write;
 
-use model::ComponentKind;
-
 use super::labels::{groups, label};
 use super::{Diagram, Edge, EdgeKind, Grouping, Node, NodeState};
 use crate::format::clean;
@@ -66,7 +64,7 @@ pub fn mermaid(diagrams: &[Diagram], grouping: Grouping) -> String {
 fn render_node(out: &mut String, id: &str, node: &Node) {
     let text = quote(&node.name);
     let _ = match node.kind {
-        Some(ComponentKind::HelmRelease) => write!(out, "    {id}([{text}])"),
+        Some(kind) if kind.installs_chart() => write!(out, "    {id}([{text}])"),
         _ => write!(out, "    {id}[{text}]"),
     };
     let class = match node.state {

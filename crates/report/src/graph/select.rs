@@ -87,7 +87,7 @@ fn find_nodes(diagram: &Diagram, name: &str) -> Vec<usize> {
     if !exact.is_empty() {
         return exact;
     }
-    for kind in [ComponentKind::Kustomization, ComponentKind::HelmRelease] {
+    for &kind in ComponentKind::ALL {
         let matches = of(&|node| node.kind == Some(kind) && node.name == name);
         match matches.len() {
             0 => {}

@@ -3,8 +3,6 @@
 use std::collections::HashSet;
 use std::fmt::Write;
 
-use model::ComponentKind;
-
 use super::labels::{edge_tooltip, groups, label, node_tooltip, truncate};
 use super::layout::{Input, Layout, NODE, layout};
 use super::{Diagram, Edge, EdgeKind, Grouping, Node, NodeState};
@@ -322,7 +320,7 @@ fn render_node(
         classes.push("critical");
     }
     let round = match node.kind {
-        Some(ComponentKind::HelmRelease) => NODE / 2.0,
+        Some(kind) if kind.installs_chart() => NODE / 2.0,
         _ => 3.0,
     };
     let top = middle - NODE / 2.0;

@@ -6,7 +6,8 @@ use std::time::Duration;
 use link::{Contribution, Timing, UnusedExternal};
 use lint::{Detail, Evidence, Finding, Question, Severity};
 use model::{
-    Component, ComponentKey, ComponentKind, KustomizationSpec, Repository, Spec, State, World,
+    Component, ComponentKey, ComponentKind, KustomizationSpec, RenderedEntrypoint, Repository,
+    Spec, State,
 };
 use report::{EntrypointResult, Notice, Run};
 use yaml::{Sources, Span};
@@ -59,10 +60,10 @@ pub fn component(key: ComponentKey, state: State, parents: Vec<usize>) -> Compon
     }
 }
 
-pub fn entrypoint(entrypoint: &str) -> World {
+pub fn entrypoint(entrypoint: &str) -> RenderedEntrypoint {
     let rendered = || State::Rendered(model::Rendered::default());
     let opaque = State::Opaque("charts are not rendered".into());
-    World {
+    RenderedEntrypoint {
         entrypoint: entrypoint.into(),
         components: vec![
             component(
@@ -72,7 +73,7 @@ pub fn entrypoint(entrypoint: &str) -> World {
             ),
             component(key(ComponentKind::HelmRelease, "web"), opaque, vec![0]),
         ],
-        ..World::default()
+        ..RenderedEntrypoint::default()
     }
 }
 

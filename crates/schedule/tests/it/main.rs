@@ -1,5 +1,7 @@
 //! Integration tests.
 
+#![cfg(test)]
+
 mod common;
 mod firing;
 mod pools;
