@@ -3,6 +3,7 @@
 use std::fmt;
 use std::str::FromStr;
 
+use gostd::time::Time;
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::de::{Deserialize, Deserializer, Visitor};
 
@@ -64,36 +65,8 @@ impl FromStr for Duration {
     fn from_str(text: &str) -> Result<Self, String> {
         let wrong =
             || format!("`{text}` is not a valid duration; use a value such as 90s, 5m or 1h30m");
-        let mut rest = text;
-        let mut nanos = 0.0_f64;
-        if rest.is_empty() {
-            return Err(wrong());
-        }
-        while !rest.is_empty() {
-            let digits = rest
-                .find(|c: char| !c.is_ascii_digit() && c != '.')
-                .ok_or_else(wrong)?;
-            let (number, tail) = rest.split_at(digits);
-            let unit = tail
-                .find(|c: char| c.is_ascii_digit() || c == '.')
-                .unwrap_or(tail.len());
-            let (unit, tail) = tail.split_at(unit);
-            let scale = match unit {
-                "ns" => 1.0,
-                "us" | "µs" | "μs" => 1e3,
-                "ms" => 1e6,
-                "s" => 1e9,
-                "m" => 60e9,
-                "h" => 3600e9,
-                _ => return Err(wrong()),
-            };
-            nanos += number.parse::<f64>().map_err(|_| wrong())? * scale;
-            rest = tail;
-        }
-        // The cast saturates, which is the right answer for absurd lengths.
-        Ok(Duration {
-            nanos: nanos.round() as u64,
-        })
+        let nanos = gostd::time::parse_duration_saturating(text).ok_or_else(wrong)?;
+        Ok(Duration { nanos })
     }
 }
 
@@ -111,25 +84,15 @@ pub struct Date {
 impl Date {
     /// Returns the UTC date of a Unix timestamp.
     pub fn from_unix(seconds: u64) -> Self {
-        // Days to a civil date, counting years from March so that the leap day
-        // comes last.
-        let days = seconds / 86_400 + 719_468;
-        let era = days / 146_097;
-        let of_era = days % 146_097;
-        let year_of_era = (of_era - of_era / 1_460 + of_era / 36_524 - of_era / 146_096) / 365;
-        let of_year = of_era - (365 * year_of_era + year_of_era / 4 - year_of_era / 100);
-        let shifted = (5 * of_year + 2) / 153;
-        let day = of_year - (153 * shifted + 2) / 5 + 1;
-        let month = if shifted < 10 {
-            shifted + 3
-        } else {
-            shifted - 9
-        };
-        let year = year_of_era + era * 400 + u64::from(month <= 2);
+        Date::from_time(&Time::from_unix(seconds.try_into().unwrap_or(i64::MAX), 0))
+    }
+
+    fn from_time(time: &Time) -> Self {
+        let date = time.date();
         Date {
-            year: u16::try_from(year).unwrap_or(u16::MAX),
-            month: u8::try_from(month).unwrap_or(12),
-            day: u8::try_from(day).unwrap_or(31),
+            year: u16::try_from(date.year).unwrap_or(u16::MAX),
+            month: u8::try_from(date.month).unwrap_or(12),
+            day: u8::try_from(date.day).unwrap_or(31),
         }
     }
 }
@@ -139,26 +102,8 @@ impl FromStr for Date {
 
     fn from_str(text: &str) -> Result<Self, String> {
         let wrong = || format!("`{text}` is not a valid date; use the format YYYY-MM-DD");
-        let mut parts = text.split('-');
-        let mut part = |length: usize| {
-            let part = parts.next().filter(|part| part.len() == length);
-            part.ok_or_else(wrong)
-        };
-        let year = part(4)?.parse().map_err(|_| wrong())?;
-        let month = part(2)?.parse().map_err(|_| wrong())?;
-        let day = part(2)?.parse().map_err(|_| wrong())?;
-        let leap = year % 4 == 0 && (year % 100 != 0 || year % 400 == 0);
-        let length = match month {
-            2 if leap => 29,
-            2 => 28,
-            4 | 6 | 9 | 11 => 30,
-            1..=12 => 31,
-            _ => return Err(wrong()),
-        };
-        if day == 0 || day > length || parts.next().is_some() {
-            return Err(wrong());
-        }
-        Ok(Date { year, month, day })
+        let time = Time::parse(b"2006-01-02", text.as_bytes()).map_err(|_| wrong())?;
+        Ok(Date::from_time(&time))
     }
 }
 

@@ -22,7 +22,6 @@ mod helmfile;
 pub mod ignore;
 mod instance;
 mod mirror;
-mod number;
 mod placed;
 mod release;
 mod settings;

@@ -36,7 +36,6 @@ const ROOMS: [&str; 30] = [
     "release",
     "spec",
     "placed",
-    "number",
     "lib",
 ];
 

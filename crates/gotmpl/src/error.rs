@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use crate::strconv::quote;
+use gostd::strconv::quote;
 
 /// Why a template could not be parsed or executed. Its text is Go's.
 #[derive(Clone, Debug)]

@@ -45,7 +45,6 @@ pub mod regexp;
 pub mod strconv;
 mod template;
 pub mod time;
-mod unicode;
 pub mod value;
 
 pub use error::{Error, ErrorKind, Failure, Place};

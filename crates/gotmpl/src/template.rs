@@ -2,14 +2,14 @@
 
 use std::sync::Arc;
 
+use gostd::strconv::quote;
+use gostd::unicode;
 use rustc_hash::FxHashMap;
 
 use crate::error::Error;
 use crate::exec::{Args, Context, Failure, Limits, Output, run};
 use crate::parse::ast::{Ast, Name, Span};
 use crate::parse::{Settings, parse, show_list};
-use crate::strconv::quote;
-use crate::unicode;
 use crate::value::{Type, Value};
 
 /// What a function of the host does.
@@ -74,7 +74,7 @@ impl Functions {
 
     /// The names, sorted.
     pub fn names(&self) -> Vec<String> {
-        let text = |name: &[u8]| crate::unicode::text(name).into_owned();
+        let text = |name: &[u8]| gostd::unicode::text(name).into_owned();
         let mut names: Vec<String> = self.by_name.keys().map(|name| text(name)).collect();
         names.sort();
         names
@@ -221,7 +221,7 @@ impl Templates {
 
     /// The names of all templates, sorted.
     pub fn names(&self) -> Vec<String> {
-        let text = |name: &Name| crate::unicode::text(name).into_owned();
+        let text = |name: &Name| gostd::unicode::text(name).into_owned();
         let all = self.by_name.keys().chain(self.changed.keys());
         let there = all.filter(|name| self.get(name).is_some());
         let mut names: Vec<String> = there.map(text).collect();
@@ -235,7 +235,7 @@ impl Templates {
     pub fn show(&self, name: &str, quoted: bool) -> Option<String> {
         let template = self.get(name.as_bytes())?;
         let text = show_list(&template.ast, template.list, quoted);
-        Some(crate::unicode::text(&text).into_owned())
+        Some(gostd::unicode::text(&text).into_owned())
     }
 
     /// Executes a template on a value.

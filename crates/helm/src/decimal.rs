@@ -1,7 +1,7 @@
 //! Decimal arithmetic of the float functions: exact but for division, which
 //! keeps sixteen digits behind the point.
 
-use gotmpl::strconv::{FloatForm, format_float, parse_float};
+use gostd::strconv::{FloatForm, format_float, parse_float};
 
 /// `mantissa · 10^exponent`.
 #[derive(Clone, Copy, Debug, PartialEq)]

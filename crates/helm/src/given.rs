@@ -114,7 +114,7 @@ pub fn check_name(name: &str) -> Result<(), String> {
         "release name {}: invalid release name, must match regex \
          ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$ and the length must \
          not be longer than {LONGEST}",
-        gotmpl::strconv::quote(name.as_bytes())
+        gostd::strconv::quote(name.as_bytes())
     ))
 }
 

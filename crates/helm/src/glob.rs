@@ -1,7 +1,7 @@
 //! Patterns of `.Files.Glob`: `*` and `?` stay inside a path's part, `**`
 //! does not; `[a-z]` and `{a,b}` are known.
 
-use gotmpl::regexp::Regexp;
+use gostd::regexp::Regexp;
 
 /// A pattern.
 pub(crate) struct Glob(Option<Regexp>);
@@ -61,7 +61,7 @@ fn translated(pattern: &str) -> Option<String> {
 }
 
 fn push(out: &mut String, c: char) {
-    let quoted = gotmpl::regexp::quote_meta(c.encode_utf8(&mut [0; 4]).as_bytes());
+    let quoted = gostd::regexp::quote_meta(c.encode_utf8(&mut [0; 4]).as_bytes());
     out.push_str(&String::from_utf8_lossy(&quoted));
 }
 

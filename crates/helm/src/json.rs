@@ -1,6 +1,6 @@
 //! JSON as Go's `encoding/json` reads and writes it.
 
-use gotmpl::strconv::{FloatForm, format_float, parse_float};
+use gostd::strconv::{FloatForm, format_float, format_json_float, parse_float};
 use gotmpl::time::Time;
 use gotmpl::value::Object;
 use gotmpl::value::types::{ANY_MAP, ANY_SLICE};
@@ -155,18 +155,11 @@ impl Writer {
     }
 
     fn float(&mut self, number: f64, single: bool) -> Result<(), Failure> {
-        if !number.is_finite() {
+        let Some(text) = format_json_float(number, single) else {
             let text = format_float(number, FloatForm::General, None, single);
             return Err(format!("json: unsupported value: {text}").into());
-        }
-        let size = number.abs();
-        let form = match size != 0.0 && !(1e-6..1e21).contains(&size) {
-            true => FloatForm::Exponent,
-            false => FloatForm::Fixed,
         };
-        let text = format_float(number, form, None, single);
-        // Exponents of one digit have no zero before it.
-        self.out.push_str(&text.replace("e-0", "e-"));
+        self.out.push_str(&text);
         Ok(())
     }
 
@@ -242,7 +235,7 @@ impl Reader<'_> {
             b'\'' => "'\\''".to_owned(),
             b'"' => "'\"'".to_owned(),
             _ => {
-                let quoted = gotmpl::strconv::quote(&[byte]);
+                let quoted = gostd::strconv::quote(&[byte]);
                 format!("'{}'", quoted.trim_matches('"'))
             }
         };

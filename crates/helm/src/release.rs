@@ -116,7 +116,7 @@ impl Capabilities {
         let end = version.find(|c| !is_number(c)).unwrap_or(version.len());
         let numbers = version.get(..end).unwrap_or_default().trim_end_matches('.');
         let parts: Vec<&str> = numbers.split('.').collect();
-        let quoted = gotmpl::strconv::quote(text.as_bytes());
+        let quoted = gostd::strconv::quote(text.as_bytes());
         if numbers.is_empty() || parts.iter().any(|part| part.is_empty()) {
             return Err(format!("could not parse {quoted} as version"));
         }
@@ -125,7 +125,7 @@ impl Capabilities {
             return Err(format!("illegal version string {quoted}"));
         }
         if first.len() > 1 && first.starts_with('0') {
-            let part = gotmpl::strconv::quote(first.as_bytes());
+            let part = gostd::strconv::quote(first.as_bytes());
             let message = format!("illegal zero-prefixed version component {part} in {quoted}");
             return Err(message);
         }

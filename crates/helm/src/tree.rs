@@ -1,7 +1,7 @@
 //! Between YAML's trees and values, as Go does it by way of a JSON text.
 
+use gostd::strconv::parse_float;
 use gotmpl::Value;
-use gotmpl::strconv::parse_float;
 use yaml::{FileId, Node, Tag};
 
 use crate::data::Data;

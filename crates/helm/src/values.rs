@@ -179,7 +179,7 @@ impl Layer<'_> {
                     inner.insert(key, value.into());
                 }
                 (Value::Map(_), Some(_)) => {
-                    let key = gotmpl::strconv::quote(&key);
+                    let key = gostd::strconv::quote(&key);
                     self.warn(format!(
                         "Conflict: cannot merge map onto non-map for {key}. Skipping."
                     ));

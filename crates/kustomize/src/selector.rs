@@ -1,7 +1,7 @@
 //! Which objects a patch or replacement is for.
 
 use ecow::EcoString;
-use regex::Regex;
+use gostd::regexp::Regexp;
 
 use crate::error::Error;
 use crate::id::{Gvk, ResId};
@@ -118,7 +118,7 @@ enum Pattern {
     Exact(EcoString),
     /// Or an API group, whose dots each stand for any character.
     Dotted(EcoString),
-    Regex(Regex),
+    Regex(Regexp),
 }
 
 impl Pattern {
@@ -148,7 +148,7 @@ impl Pattern {
                 };
                 dotted.chars().all(same) && rest.next().is_none()
             }
-            Pattern::Regex(regex) => regex.is_match(text),
+            Pattern::Regex(regex) => regex.is_match(text.as_bytes()),
         }
     }
 }
@@ -173,7 +173,11 @@ mod tests {
             assert!(!matches!(quick, Pattern::Regex(_)));
             let full = regexp::compile(&format!("^(?:{pattern})$")).unwrap();
             for text in texts {
-                assert_eq!(quick.matches(text), full.is_match(text), "{pattern} {text}");
+                assert_eq!(
+                    quick.matches(text),
+                    full.is_match(text.as_bytes()),
+                    "{pattern} {text}"
+                );
             }
         }
     }

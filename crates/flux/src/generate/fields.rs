@@ -3,9 +3,8 @@
 //! Unknown and empty fields are dropped, names are case-insensitive, and numbers and booleans
 //! in string fields become strings. Other type errors are left for the build to reject.
 
+use gostd::strconv::{FloatForm, format_float};
 use yaml::{Node, Tag};
-
-use crate::number;
 
 /// The Go type of a field.
 enum Shape {
@@ -325,7 +324,7 @@ fn text(value: &Node) -> Node {
         Tag::Null => "".into(),
         Tag::Bool | Tag::Int => written.clone(),
         Tag::Float => match written.parse() {
-            Ok(float) => number::general(float).into(),
+            Ok(float) => format_float(float, FloatForm::General, None, false).into(),
             Err(_) => written.clone(),
         },
         _ => return value.clone(),

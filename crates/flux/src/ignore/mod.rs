@@ -1,6 +1,5 @@
 //! Applies Flux's ignore rules to a checkout to produce a source's artifact.
 
-mod glob;
 mod pattern;
 
 use vfs::{Error, Filtered, Kind, Tree};

@@ -1,6 +1,6 @@
 //! One ignore rule.
 
-use super::glob::Glob;
+use gostd::path::Glob;
 
 /// An ignore rule and the directory it applies to. The semantics are go-git's, which differ
 /// from Git's: a rule also matches all descendants, and `**` within a segment matches nothing.
@@ -112,7 +112,7 @@ impl Pattern {
             }
             if std::mem::take(&mut skip_folders) {
                 // A malformed name ends the search as well.
-                if matches!(glob, Glob::Never) {
+                if glob.is_malformed() {
                     return false;
                 }
                 matched = names.by_ref().any(|name| glob.matches(name));

@@ -11,7 +11,6 @@ use super::respan::respan;
 use super::retyped::Search;
 use super::variables::Variables;
 use crate::envsubst::{self, Expansion, Failure};
-use crate::number;
 
 /// The label or annotation that disables substitution for an object.
 const SWITCH: &str = "kustomize.toolkit.fluxcd.io/substitute";
@@ -299,8 +298,10 @@ fn round(node: &mut Node) {
     }
     match &mut node.value {
         Value::Scalar(text) => {
-            if let Ok(value) = text.parse::<f64>() {
-                *text = number::json(value).into();
+            if let Ok(value) = text.parse::<f64>()
+                && let Some(rounded) = gostd::strconv::format_json_float(value, false)
+            {
+                *text = rounded.into();
                 let whole = !text.contains(['.', 'e']);
                 node.tag = if whole { Tag::Int } else { Tag::Float };
             }

@@ -97,7 +97,7 @@ fn equal_other(a: &Value, b: &Value) -> Result<bool, Failure> {
             .as_bytes(),
             &[a.clone(), b.clone()],
         );
-        return Err(crate::unicode::text(&text).into_owned().into());
+        return Err(gostd::unicode::text(&text).into_owned().into());
     }
     if a.is_nil() || b.is_nil() {
         return Ok(a.is_nil() == b.is_nil());
@@ -112,7 +112,7 @@ fn equal_other(a: &Value, b: &Value) -> Result<bool, Failure> {
     same.ok_or_else(|| {
         let format = format!("non-comparable type %s: {}", b.type_name());
         let text = sprintf(format.as_bytes(), std::slice::from_ref(b));
-        crate::unicode::text(&text).into_owned().into()
+        gostd::unicode::text(&text).into_owned().into()
     })
 }
 

@@ -1,6 +1,6 @@
 //! Text made safe for HTML, JavaScript and queries of URLs.
 
-use crate::unicode;
+use gostd::unicode;
 
 /// For HTML.
 pub(crate) fn html(text: &[u8]) -> Vec<u8> {

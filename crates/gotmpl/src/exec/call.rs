@@ -64,7 +64,7 @@ impl<'a> Args<'a> {
     /// The text of a `string` parameter, with U+FFFD for bytes that are no
     /// UTF-8.
     pub fn text(&self, at: usize) -> std::borrow::Cow<'_, str> {
-        crate::unicode::text(self.bytes(at))
+        gostd::unicode::text(self.bytes(at))
     }
 
     /// A `string` parameter.
@@ -179,7 +179,7 @@ impl Machine<'_> {
     fn returned(&mut self, result: Eval, name: &[u8], node: Id) -> Eval {
         result.map_err(|failure| {
             self.at = node;
-            let name = crate::unicode::text(name);
+            let name = gostd::unicode::text(name);
             failure.within(&format!("error calling {name}: "))
         })
     }
@@ -287,7 +287,7 @@ fn described(operand: &Operand) -> String {
 fn count(params: &[Type], variadic: bool, name: &[u8], given: &Given<'_>) -> Eval<()> {
     let got = given.nodes.len() + usize::from(given.last.is_some());
     let want = params.len();
-    let shown = || crate::unicode::text(name);
+    let shown = || gostd::unicode::text(name);
     if variadic {
         let least = want - 1;
         if got < least {

@@ -131,7 +131,7 @@ impl Context<'_> {
 
     /// The name of the template that calls.
     pub fn template(&self) -> String {
-        crate::unicode::text(&self.template.name).into_owned()
+        gostd::unicode::text(&self.template.name).into_owned()
     }
 
     /// Where the function is called.
@@ -188,10 +188,10 @@ pub(crate) fn error_at(template: &Template, at: Id, failure: Failure) -> Error {
     let (line, column) = ast.line_column(ast.node(at).at);
     let place = Place {
         text: ast.name.to_string(),
-        executing: Some(crate::unicode::text(&template.name).into_owned()),
+        executing: Some(gostd::unicode::text(&template.name).into_owned()),
         line,
         column,
-        node: crate::unicode::text(&show(ast, at, false)).into_owned(),
+        node: gostd::unicode::text(&show(ast, at, false)).into_owned(),
     };
     Error::execute(place, failure)
 }

@@ -108,7 +108,7 @@ impl Machine<'_> {
     }
 
     pub(super) fn shown(&self, id: Id) -> String {
-        crate::unicode::text(&show(self.ast(), id, false)).into_owned()
+        gostd::unicode::text(&show(self.ast(), id, false)).into_owned()
     }
 
     /// The dot or a constant.

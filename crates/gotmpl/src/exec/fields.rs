@@ -1,11 +1,12 @@
 //! Fields, keys and methods: `.a.b`.
 
+use gostd::strconv::quote;
+
 use super::call::Target;
 use super::eval::Given;
 use super::machine::{Eval, Machine};
 use super::operand::Operand;
 use crate::parse::ast::{Id, Name};
-use crate::strconv::quote;
 use crate::template::MissingKey;
 use crate::value::{Map, Method, Obj, Value};
 
@@ -38,7 +39,7 @@ impl Machine<'_> {
                     return self.method(&receiver.value, method, name, node, given);
                 }
                 if !given.is_empty() {
-                    let name = crate::unicode::text(name);
+                    let name = gostd::unicode::text(name);
                     return Err(format!("{name} is not a method but has arguments").into());
                 }
                 match map.get(name) {
@@ -63,7 +64,7 @@ impl Machine<'_> {
     /// an error.
     fn field_of_nil(&self, boxed: bool, name: &[u8]) -> Eval {
         if boxed {
-            let name = crate::unicode::text(name);
+            let name = gostd::unicode::text(name);
             return Err(format!("nil pointer evaluating interface {{}}.{name}").into());
         }
         match self.set.missing() {
@@ -94,7 +95,7 @@ impl Machine<'_> {
         if let Some(method) = find(object.methods(), name) {
             return self.method(&receiver.value, method, name, node, given);
         }
-        let text = crate::unicode::text(name);
+        let text = gostd::unicode::text(name);
         match object.field(&text) {
             Some(_) if !given.is_empty() => {
                 Err(format!("{text} has arguments but cannot be invoked as function").into())
@@ -122,7 +123,7 @@ fn find(methods: &'static [Method], name: &[u8]) -> Option<&'static Method> {
 }
 
 fn no_field(name: &[u8], receiver: &Operand) -> crate::error::Failure {
-    let name = crate::unicode::text(name);
+    let name = gostd::unicode::text(name);
     let ty = receiver.type_name();
     format!("can't evaluate field {name} in type {ty}").into()
 }

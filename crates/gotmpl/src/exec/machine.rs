@@ -4,6 +4,8 @@ use std::any::Any;
 use std::rc::Rc;
 use std::sync::Arc;
 
+use gostd::strconv::quote;
+
 use super::context::{Run, error_at, stack_pointer};
 use super::limits::Limits;
 use super::operand::Operand;
@@ -12,7 +14,6 @@ use super::trace::{Output, Trace};
 use crate::error::{Error, Failure};
 use crate::fmt::print_value;
 use crate::parse::ast::{Ast, Branch, Id, Kind, ROOT, Span};
-use crate::strconv::quote;
 use crate::template::{Template, Templates, no_template};
 use crate::value::Value;
 
@@ -377,7 +378,7 @@ impl<'m> Machine<'m> {
             Value::Nil => self.run.out.extend_from_slice(b"<no value>"),
             Value::Func(func) => {
                 let node = crate::parse::show(self.ast(), self.at, false);
-                let node = crate::unicode::text(&node);
+                let node = gostd::unicode::text(&node);
                 let signature = func.signature();
                 return Err(format!("can't print {node} of type {signature}").into());
             }
@@ -428,7 +429,7 @@ impl<'m> Machine<'m> {
     }
 
     fn undefined(&self, name: u32) -> Failure {
-        let name = crate::unicode::text(self.ast().variable(name)).into_owned();
+        let name = gostd::unicode::text(self.ast().variable(name)).into_owned();
         Failure::from(format!("undefined variable: {name}"))
     }
 }

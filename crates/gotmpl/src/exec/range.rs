@@ -45,7 +45,7 @@ impl Items {
         let counted = matches!(value, Value::Int(..) | Value::Uint(..));
         if counted && pairs {
             let text = sprint_one(&value);
-            let text = crate::unicode::text(&text);
+            let text = gostd::unicode::text(&text);
             return Err(format!("can't use {text} to iterate over more than one variable").into());
         }
         Ok(match value {
@@ -61,7 +61,7 @@ impl Items {
             Value::Func(ref func) => match func.iterate() {
                 Some((false, _)) if pairs => {
                     let text = sprint_one(&value);
-                    let text = crate::unicode::text(&text);
+                    let text = gostd::unicode::text(&text);
                     return Err(
                         format!("can't use {text} iterate over more than one variable").into(),
                     );
@@ -146,6 +146,6 @@ fn index(at: usize) -> Operand {
 
 fn refuse(value: &Value) -> crate::error::Failure {
     let text = sprint_one(value);
-    let text = crate::unicode::text(&text);
+    let text = gostd::unicode::text(&text);
     format!("range can't iterate over {text}").into()
 }

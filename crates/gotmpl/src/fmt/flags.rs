@@ -1,7 +1,7 @@
 //! Flags, width and precision, and how they pad text and numbers.
 
-use crate::strconv::{FloatForm, Quote, can_backquote, format_float};
-use crate::unicode;
+use gostd::strconv::{FloatForm, Quote, can_backquote, format_float};
+use gostd::unicode;
 
 /// What stands between `%` and the verb.
 #[derive(Clone, Copy, Debug, Default)]

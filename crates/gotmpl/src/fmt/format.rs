@@ -1,6 +1,7 @@
 //! Format strings: `printf`.
 
-use crate::unicode;
+use gostd::unicode;
+
 use crate::value::Value;
 
 use super::flags::Flags;

@@ -94,7 +94,7 @@ impl<'o> Printer<'o> {
     fn wrong_verb(&mut self, value: &Value, verb: char) {
         let before = std::mem::replace(&mut self.reporting, true);
         self.write("%!");
-        crate::unicode::push(self.out, verb);
+        gostd::unicode::push(self.out, verb);
         self.write("(");
         match value {
             Value::Nil => self.write("<nil>"),

@@ -144,7 +144,7 @@ impl Ast {
             let node = self.node(*id);
             match node.kind {
                 Kind::Text { end } => {
-                    let text = crate::unicode::text(self.text(node.at, end));
+                    let text = gostd::unicode::text(self.text(node.at, end));
                     text.trim().is_empty()
                 }
                 _ => false,

@@ -2,13 +2,14 @@
 
 use std::sync::Arc;
 
+use gostd::strconv::{quote, unquote};
+
 use super::ast::{Callee, Id, Kind as Node, Name};
 use super::number::Number;
 use super::parser::{Fault, Parser};
 use super::show;
 use super::token::{Kind, Token};
 use crate::builtin::Builtin;
-use crate::strconv::{quote, unquote};
 
 /// Parentheses nest no deeper. Go's own limit is 10000, which it can afford
 /// because its stack grows.
@@ -267,7 +268,7 @@ impl Parser<'_> {
 }
 
 fn number(kind: Kind, text: &[u8]) -> Result<Node, Fault> {
-    let text = crate::unicode::text(text);
+    let text = gostd::unicode::text(text);
     let number = match kind {
         Kind::CharConstant => Number::from_char(&text)?,
         Kind::Complex => Number::from_complex(&text)?,

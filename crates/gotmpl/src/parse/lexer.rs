@@ -1,10 +1,10 @@
 //! Splits a template into tokens.
 
+use gostd::strconv::quote;
+use gostd::unicode::{decode, is_digit, is_letter, is_print};
 use memchr::memmem;
 
 use super::token::{Keyword, Kind, Token};
-use crate::strconv::quote;
-use crate::unicode::{decode, is_digit, is_letter, is_print};
 
 /// A space and `-`, or `-` and a space.
 const TRIM: usize = 2;

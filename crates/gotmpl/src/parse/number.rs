@@ -1,6 +1,6 @@
 //! Number constants, which take the type of the place they stand in.
 
-use crate::strconv::{parse_float, parse_int, parse_uint, quote, unquote_char};
+use gostd::strconv::{parse_float, parse_int, parse_uint, quote, unquote_char};
 
 /// A constant, as every kind of number it can be.
 #[derive(Clone, Debug, Default, PartialEq)]

@@ -4,13 +4,14 @@
 
 use std::sync::Arc;
 
+use gostd::strconv::{quote, unquote};
+use gostd::unicode;
+
 use super::ast::{Ast, Branch, Id, Kind as Node, Name, Span};
 use super::lexer::Lexer;
 use super::token::{Keyword, Kind, Token};
 use crate::error::Error;
-use crate::strconv::{quote, unquote};
 use crate::template::Functions;
-use crate::unicode;
 
 /// What parsing depends on beside the text.
 pub(crate) struct Settings<'s> {
@@ -209,7 +210,7 @@ impl<'t> Parser<'t> {
         let text = self.text(token);
         match token.kind {
             Kind::End => "EOF".to_owned(),
-            _ if token.is_word() => format!("<{}>", crate::unicode::text(text)),
+            _ if token.is_word() => format!("<{}>", gostd::unicode::text(text)),
             _ if text.len() > 10 => {
                 let short: Vec<u8> = unicode::runes(text)
                     .take(10)

@@ -1,7 +1,8 @@
 //! Nodes as text again, as error messages quote them.
 
+use gostd::strconv::quote;
+
 use super::ast::{Ast, Branch, Id, Kind, Name, Span};
-use crate::strconv::quote;
 
 /// Lists and parentheses nest no deeper than this in a message.
 const DEEPEST: usize = 300;

@@ -1,9 +1,9 @@
 //! Methods of times and of the numbers that they give: months, weekdays,
 //! durations.
 
-use super::civil::{Civil, civil, days_from};
-use super::format::{DAYS, MONTHS};
-use super::{Time, Zone, format_duration};
+use gostd::time::{Civil, DAYS, MONTHS, days_since_epoch, format_duration};
+
+use super::{Time, Zone};
 use crate::exec::{Args, Failure};
 use crate::value::{IntKind, Method, MethodBody, Type, Value};
 
@@ -159,7 +159,7 @@ fn add_date(
     let (time, date) = (time(value)?, date(value)?);
     let months = i64::from(date.month) - 1 + given(1);
     let year = date.year + given(0) + months.div_euclid(12);
-    let first = days_from(year, months.rem_euclid(12) + 1, 1);
+    let first = days_since_epoch(year, months.rem_euclid(12) + 1, 1);
     let days = first + i64::from(date.day) - 1 + given(2);
     let of_day = (time.seconds + i64::from(time.zone.offset)).rem_euclid(86_400);
     Ok(Value::object(Time {
@@ -170,7 +170,7 @@ fn add_date(
 
 impl Time {
     fn date(&self) -> Civil {
-        civil(self.seconds.saturating_add(self.zone.offset.into()))
+        self.to_gostd().date()
     }
 
     /// As Go prints it.
@@ -180,17 +180,7 @@ impl Time {
 
     /// As Go's source has it.
     pub(super) fn go_string(&self) -> String {
-        let date = self.date();
-        let month = MONTHS.get(date.month as usize - 1).unwrap_or(&"");
-        let zone = match &self.zone {
-            zone if zone.local => "Local".to_owned(),
-            zone if *zone == Zone::utc() => "UTC".to_owned(),
-            zone => format!("Location({})", super::quote(&zone.name)),
-        };
-        format!(
-            "time.Date({}, time.{month}, {}, {}, {}, {}, {}, time.{zone})",
-            date.year, date.day, date.hour, date.minute, date.second, self.nanos
-        )
+        self.to_gostd().go_string()
     }
 }
 

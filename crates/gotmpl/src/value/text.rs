@@ -40,7 +40,7 @@ impl Str {
 
     /// The text, with U+FFFD for bytes that are no UTF-8.
     pub fn text(&self) -> Cow<'_, str> {
-        crate::unicode::text(self.bytes())
+        gostd::unicode::text(self.bytes())
     }
 }
 

@@ -1,7 +1,7 @@
 //! Values as numbers, whatever they are; what is none is 0.
 
+use gostd::strconv::{parse_float, parse_int};
 use gotmpl::Value;
-use gotmpl::strconv::{parse_float, parse_int};
 
 /// As `int64`.
 pub(super) fn int(value: &Value) -> i64 {

@@ -103,7 +103,7 @@ fn durations(all: &mut Functions) {
     });
     all.add("duration", &[ANY], |_, args| {
         let seconds = match args.get(0) {
-            Value::String(text) => gotmpl::strconv::parse_int(text, 10).unwrap_or_default(),
+            Value::String(text) => gostd::strconv::parse_int(text, 10).unwrap_or_default(),
             Value::Int(seconds, gotmpl::value::IntKind::Int64) => *seconds,
             _ => 0,
         };

@@ -1,7 +1,7 @@
 //! Numbers.
 
+use gostd::strconv::parse_int;
 use gotmpl::fmt::sprint_one;
-use gotmpl::strconv::parse_int;
 use gotmpl::value::Type;
 use gotmpl::value::types::INT_SLICE;
 use gotmpl::{Failure, Functions, Value};

@@ -35,9 +35,9 @@ fn node(value: &Value, depth: usize) -> Option<Node> {
         Value::Uint(number, _) => plain(Tag::Int, &number.to_string()),
         Value::Float(number) => float(&yaml::float_text(*number)),
         Value::Float32(number) => {
-            let text = gotmpl::strconv::format_float(
+            let text = gostd::strconv::format_float(
                 f64::from(*number),
-                gotmpl::strconv::FloatForm::General,
+                gostd::strconv::FloatForm::General,
                 None,
                 true,
             );

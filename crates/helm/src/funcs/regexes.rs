@@ -3,7 +3,7 @@
 use std::cell::RefCell;
 use std::collections::HashMap;
 
-use gotmpl::regexp::{Regexp, quote_meta};
+use gostd::regexp::{Regexp, quote_meta};
 use gotmpl::value::types::STRING_SLICE;
 use gotmpl::value::{List, Str, Type};
 use gotmpl::{Args, Context, Failure, Functions, Value};
@@ -41,7 +41,7 @@ fn both(all: &mut Functions, name: &str, params: &[Type], body: Use) {
         let pattern = args.text(0);
         let regexp = compiled(&pattern).map_err(|e| {
             let quoted = if pattern.contains('`') {
-                gotmpl::strconv::quote(pattern.as_bytes())
+                gostd::strconv::quote(pattern.as_bytes())
             } else {
                 format!("`{pattern}`")
             };

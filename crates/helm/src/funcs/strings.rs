@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use gostd::strconv::{parse_int, quote};
 use gotmpl::fmt::sprintf;
-use gotmpl::strconv::{parse_int, quote};
 use gotmpl::value::types::{STRING_MAP, STRING_SLICE};
 use gotmpl::value::{List, Map, Str, Type};
 use gotmpl::{Failure, Functions, Value};

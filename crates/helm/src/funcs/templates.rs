@@ -115,7 +115,7 @@ fn tpl(cx: &mut Context<'_>, text: &[u8], dot: Value) -> Answer {
     if memchr::memmem::find(text, b"{{").is_none() {
         return Ok(Value::String(without_no_value(text)));
     }
-    let quoted = || gotmpl::strconv::quote(text);
+    let quoted = || gostd::strconv::quote(text);
     let strict = cx.host::<Rendering>().is_some_and(|host| host.strict);
     let missing_key = match strict {
         true => MissingKey::Error,

@@ -1,7 +1,7 @@
 //! TOML as BurntSushi's library writes it: tables behind plain keys, two
 //! spaces of indentation for each table around.
 
-use gotmpl::strconv::{FloatForm, format_float};
+use gostd::strconv::{FloatForm, format_float};
 use gotmpl::time::{Time, Zone};
 use gotmpl::value::types::{ANY_MAP, ANY_SLICE, MapType, SliceType};
 use gotmpl::value::{List, Map, Str, Type};

@@ -1,6 +1,6 @@
 //! URLs, taken apart and put together.
 
-use gotmpl::strconv::quote;
+use gostd::strconv::quote;
 use gotmpl::value::types::ANY_MAP;
 use gotmpl::value::{Map, Str, Type};
 use gotmpl::{Failure, Functions, Value};

@@ -4,7 +4,7 @@ use std::fmt;
 use std::io::Read;
 
 use flate2::read::MultiGzDecoder;
-use gotmpl::strconv::quote;
+use gostd::strconv::quote;
 use tar::EntryType;
 
 use super::Loader;

@@ -1,6 +1,6 @@
 //! Charts that stand unpacked in a directory.
 
-use gotmpl::strconv::quote;
+use gostd::strconv::quote;
 use vfs::{Kind, Tree};
 
 use super::Limits;

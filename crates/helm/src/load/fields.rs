@@ -2,7 +2,7 @@
 //! case, scalars as texts where a field is one, and Go's words for what does
 //! not fit.
 
-use gotmpl::strconv::{FloatForm, format_float, parse_float};
+use gostd::strconv::{FloatForm, format_float, parse_float};
 use gotmpl::time::Time;
 use yaml::{Node, Tag};
 

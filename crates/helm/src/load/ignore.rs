@@ -4,12 +4,14 @@
 //! the first that speaks decides: one with `!` takes out all that it does not
 //! match.
 
+use gostd::path::Glob;
+
 /// The rules of a file.
 #[derive(Default)]
 pub(super) struct Rules(Vec<Rule>);
 
 struct Rule {
-    pattern: Pattern,
+    pattern: Glob,
     /// `!`
     negated: bool,
     /// It ends with a slash.
@@ -44,8 +46,9 @@ impl Rules {
         if line.contains("**") {
             return Err("double-star (**) syntax is not supported".to_owned());
         }
-        let malformed = || "syntax error in pattern".to_owned();
-        Pattern::parse(line).ok_or_else(malformed)?;
+        if Glob::new(line).is_malformed() {
+            return Err("syntax error in pattern".to_owned());
+        }
         let (negated, rest) = match line.strip_prefix('!') {
             Some(rest) => (true, rest),
             None => (false, line),
@@ -60,7 +63,7 @@ impl Rules {
         };
         // What became malformed by taking parts away matches nothing.
         self.0.push(Rule {
-            pattern: Pattern::parse(rest).unwrap_or_default(),
+            pattern: Glob::new(rest),
             negated,
             directory,
             name_only,
@@ -84,108 +87,6 @@ impl Rules {
             }
         }
         false
-    }
-}
-
-/// A pattern of Go's `filepath.Match`. Without parts it matches nothing.
-#[derive(Default)]
-struct Pattern(Option<Vec<Part>>);
-
-enum Part {
-    /// `*`: any characters but slashes.
-    Any,
-    /// `?`: one that is no slash.
-    One,
-    Char(char),
-    /// `[a-z]`, `[^a-z]`
-    Class {
-        negated: bool,
-        ranges: Vec<(char, char)>,
-    },
-}
-
-impl Pattern {
-    /// Nothing where it is malformed.
-    fn parse(text: &str) -> Option<Self> {
-        let mut parts = Vec::new();
-        let mut chars = text.chars().peekable();
-        while let Some(c) = chars.next() {
-            parts.push(match c {
-                '*' => Part::Any,
-                '?' => Part::One,
-                '\\' => Part::Char(chars.next()?),
-                '[' => {
-                    let negated = chars.next_if_eq(&'^').is_some();
-                    let mut ranges = Vec::new();
-                    while ranges.is_empty() || chars.next_if_eq(&']').is_none() {
-                        let low = member(&mut chars)?;
-                        let high = match chars.next_if_eq(&'-') {
-                            Some(_) => member(&mut chars)?,
-                            None => low,
-                        };
-                        ranges.push((low, high));
-                    }
-                    Part::Class { negated, ranges }
-                }
-                c => Part::Char(c),
-            });
-        }
-        Some(Pattern(Some(parts)))
-    }
-
-    fn matches(&self, text: &str) -> bool {
-        let Some(parts) = &self.0 else {
-            return false;
-        };
-        let text: Vec<char> = text.chars().collect();
-        let (mut part, mut at) = (0, 0);
-        // Where to go on when the last star takes one character more.
-        let mut retry: Option<(usize, usize)> = None;
-        loop {
-            match (parts.get(part), text.get(at)) {
-                (None, None) => return true,
-                (Some(Part::Any), _) => {
-                    retry = Some((part + 1, at));
-                    part += 1;
-                    continue;
-                }
-                (Some(one), Some(c)) if one.fits(*c) => {
-                    (part, at) = (part + 1, at + 1);
-                    continue;
-                }
-                _ => {}
-            }
-            match retry {
-                Some((behind, from)) if text.get(from).is_some_and(|c| *c != '/') => {
-                    retry = Some((behind, from + 1));
-                    (part, at) = (behind, from + 1);
-                }
-                _ => return false,
-            }
-        }
-    }
-}
-
-impl Part {
-    fn fits(&self, c: char) -> bool {
-        match self {
-            Part::Any => false,
-            Part::One => c != '/',
-            Part::Char(own) => *own == c,
-            Part::Class { negated, ranges } => {
-                let inside = ranges.iter().any(|(low, high)| (*low..=*high).contains(&c));
-                inside != *negated
-            }
-        }
-    }
-}
-
-/// A character of a class.
-fn member(chars: &mut std::iter::Peekable<std::str::Chars<'_>>) -> Option<char> {
-    match chars.next()? {
-        '-' | ']' => None,
-        '\\' => chars.next(),
-        c => Some(c),
     }
 }
 

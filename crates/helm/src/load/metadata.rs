@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use gotmpl::strconv::quote;
+use gostd::strconv::quote;
 
 use super::fields::{Field, Struct};
 use super::values::parse;

@@ -1,6 +1,6 @@
 //! Addresses of schemas: references, and what they are relative to.
 
-use gotmpl::strconv::quote;
+use gostd::strconv::quote;
 
 /// Splits an address at its fragment.
 pub(super) fn split(address: &str) -> (&str, &str) {

@@ -2,8 +2,8 @@
 
 use std::collections::HashMap;
 
-use gotmpl::regexp::Regexp;
-use gotmpl::strconv::{parse_float, quote};
+use gostd::regexp::Regexp;
+use gostd::strconv::{parse_float, quote};
 use yaml::{FileId, Node, Tag};
 
 use super::address::{join, scheme, split, steps, unescaped};

@@ -1,6 +1,6 @@
 //! What values are refused for, as Helm prints it.
 
-use gotmpl::strconv::{FloatForm, format_float, quote};
+use gostd::strconv::{FloatForm, format_float, quote};
 
 /// How a fault is shown.
 #[derive(Clone, Copy, Debug, PartialEq)]

@@ -3,7 +3,7 @@
 
 use std::net::Ipv6Addr;
 
-use gotmpl::regexp::Regexp;
+use gostd::regexp::Regexp;
 use gotmpl::time::Time;
 
 type Checked = Result<(), String>;
@@ -42,7 +42,7 @@ fn within(part: &str, checked: Checked) -> Checked {
 }
 
 fn shown(c: char) -> String {
-    let quoted = gotmpl::strconv::quote(c.encode_utf8(&mut [0; 4]).as_bytes());
+    let quoted = gostd::strconv::quote(c.encode_utf8(&mut [0; 4]).as_bytes());
     match c {
         '\'' => "'\\''".to_owned(),
         '"' => "'\"'".to_owned(),
@@ -163,7 +163,7 @@ fn ipv4(text: &str) -> Checked {
             return fault("leading zeros");
         }
         let digits = group.strip_prefix(['+', '-']).unwrap_or(group);
-        let quoted = gotmpl::strconv::quote(group.as_bytes());
+        let quoted = gostd::strconv::quote(group.as_bytes());
         if digits.is_empty() || !digits.bytes().all(|b| b.is_ascii_digit()) {
             return fault(format!("strconv.Atoi: parsing {quoted}: invalid syntax"));
         }
@@ -194,7 +194,7 @@ fn ipv6(text: &str) -> Checked {
         Ok(_) => Ok(()),
         Err(_) => fault(format!(
             "ParseAddr({}): unable to parse IP",
-            gotmpl::strconv::quote(text.as_bytes())
+            gostd::strconv::quote(text.as_bytes())
         )),
     }
 }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use gotmpl::regexp::Regexp;
+use gostd::regexp::Regexp;
 
 use super::fault::Fault;
 use crate::data::Data;

@@ -1,6 +1,6 @@
 //! Whether a schema is one: what the drafts' own schemas demand of keywords.
 
-use gotmpl::regexp::Regexp;
+use gostd::regexp::Regexp;
 use yaml::{Node, Tag};
 
 use super::compile::{LISTS, MAPS, ONE, ROOT, float, inside, value};

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use gostd::strconv::quote;
 use gotmpl::Value;
-use gotmpl::strconv::quote;
 use gotmpl::value::{List, Type};
 
 use super::text::Runes;

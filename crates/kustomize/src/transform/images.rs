@@ -1,7 +1,7 @@
 //! Names, tags and digests of container images.
 
 use ecow::{EcoString, EcoVec, eco_format};
-use regex::Regex;
+use gostd::regexp::Regexp;
 use yaml::{Node, Span, Value};
 
 use super::field::{concerns, each_place_of};
@@ -20,7 +20,7 @@ const TAG_AND_DIGEST: &str = "(:[a-zA-Z0-9_.{}-]*)?(@sha256:[a-zA-Z0-9_.{}-]*)?$
 #[derive(Debug)]
 pub struct ImageChange<'a> {
     image: &'a Image,
-    pattern: Result<Regex, Error>,
+    pattern: Result<Regexp, Error>,
 }
 
 /// An image, taken apart. Absent parts are empty.
@@ -93,7 +93,7 @@ impl<'a> ImageChange<'a> {
     /// Whether something happens to an image: it changes, or is refused.
     fn concerns(&self, image: &Node) -> bool {
         match (&image.value, &self.pattern) {
-            (Value::Scalar(text), Ok(pattern)) => pattern.is_match(text),
+            (Value::Scalar(text), Ok(pattern)) => pattern.is_match(text.as_bytes()),
             _ => true,
         }
     }
@@ -153,7 +153,7 @@ impl<'a> ImageChange<'a> {
             Ok(pattern) => pattern,
             Err(error) => return Err(error.clone().at(self.span())),
         };
-        if !pattern.is_match(&old) {
+        if !pattern.is_match(old.as_bytes()) {
             return Ok(());
         }
         let new = self.changed(&old);

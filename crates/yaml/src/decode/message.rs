@@ -1,7 +1,5 @@
 //! Keys and values as Go shows them in messages.
 
-use std::fmt::Write as _;
-
 use super::keys::Key;
 use super::refused::UNSUPPORTED_KEY;
 use crate::read::Dialect;
@@ -60,25 +58,5 @@ pub(super) fn go_value(node: &Node, dialect: Dialect) -> String {
 
 /// A string in Go's quotes.
 pub(super) fn go_quote(text: &str) -> String {
-    let mut quoted = String::with_capacity(text.len() + 2);
-    quoted.push('"');
-    for character in text.chars() {
-        match character {
-            '"' => quoted.push_str("\\\""),
-            '\\' => quoted.push_str("\\\\"),
-            '\x07' => quoted.push_str("\\a"),
-            '\x08' => quoted.push_str("\\b"),
-            '\x0C' => quoted.push_str("\\f"),
-            '\n' => quoted.push_str("\\n"),
-            '\r' => quoted.push_str("\\r"),
-            '\t' => quoted.push_str("\\t"),
-            '\x0B' => quoted.push_str("\\v"),
-            c if (c as u32) < 0x20 || c as u32 == 0x7F => {
-                let _ = write!(quoted, "\\x{:02x}", c as u32);
-            }
-            c => quoted.push(c),
-        }
-    }
-    quoted.push('"');
-    quoted
+    gostd::strconv::quote(text.as_bytes())
 }

@@ -106,7 +106,8 @@ pub(crate) fn canonical_scalar(resolved: Resolved, text: &str) -> Node {
 
 /// A number from its JSON text: whole numbers of 64 bits are integers.
 pub(crate) fn number_node(text: String) -> Node {
-    let whole = number::parse_int(&text, 10).is_ok() || number::parse_uint(&text, 10).is_ok();
+    let whole = gostd::strconv::parse_int(text.as_bytes(), 10).is_some()
+        || gostd::strconv::parse_uint(text.as_bytes(), 10).is_some();
     let mut node = Node::string(text);
     node.tag = if whole { Tag::Int } else { Tag::Float };
     node

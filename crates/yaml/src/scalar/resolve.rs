@@ -2,7 +2,9 @@
 
 use std::borrow::Cow;
 
-use super::number::{has_float_form, parse_float, parse_int, parse_uint};
+use gostd::strconv::{parse_int, parse_uint};
+
+use super::number::{has_float_form, parse_float};
 use super::timestamp::Timestamp;
 use crate::Tag;
 use crate::read::Dialect;
@@ -118,10 +120,10 @@ fn number(text: &str, dialect: Dialect, timestamps: bool) -> Resolved {
     } else {
         Cow::Borrowed(text)
     };
-    if let Ok(value) = parse_int(&plain, 0) {
+    if let Some(value) = parse_int(plain.as_bytes(), 0) {
         return Resolved::Int(value);
     }
-    if let Ok(value) = parse_uint(&plain, 0) {
+    if let Some(value) = parse_uint(plain.as_bytes(), 0) {
         return Resolved::Uint(value);
     }
     if has_float_form(&plain)
@@ -141,13 +143,11 @@ fn number(text: &str, dialect: Dialect, timestamps: bool) -> Resolved {
 /// A sign behind the prefix, `0b-1`, which both readers take.
 fn prefixed(plain: &str, prefix: &str, radix: u32) -> Option<Resolved> {
     if let Some(digits) = plain.strip_prefix(prefix) {
-        return match parse_int(digits, radix) {
-            Ok(value) => Some(Resolved::Int(value)),
-            Err(_) => parse_uint(digits, radix).ok().map(Resolved::Uint),
+        return match parse_int(digits.as_bytes(), radix) {
+            Some(value) => Some(Resolved::Int(value)),
+            None => parse_uint(digits.as_bytes(), radix).map(Resolved::Uint),
         };
     }
     let digits = plain.strip_prefix('-')?.strip_prefix(prefix)?;
-    parse_int(&format!("-{digits}"), radix)
-        .ok()
-        .map(Resolved::Int)
+    parse_int(format!("-{digits}").as_bytes(), radix).map(Resolved::Int)
 }

@@ -1,7 +1,6 @@
 //! `fluxlint template [NAME] CHART`: what `helm template` prints, its errors
 //! and its exit status 1.
 
-mod pattern;
 mod write;
 
 use std::io::{Read, Write};
@@ -185,7 +184,7 @@ fn locate(chart: &str) -> Result<&Path, Refused> {
         return Ok(path);
     }
     if path.is_absolute() || chart.starts_with('.') {
-        let quoted = gotmpl::strconv::quote(chart.as_bytes());
+        let quoted = gostd::strconv::quote(chart.as_bytes());
         return Err(format!("path {quoted} not found").into());
     }
     Err(Failure::new(format!("there is no chart at {chart}"))
@@ -304,9 +303,8 @@ fn only(wanted: &[String], all: &str) -> Result<String, String> {
         .collect();
     let mut out = String::new();
     for pattern in wanted {
-        let found = documents
-            .iter()
-            .filter(|(path, _)| pattern::matches(pattern, path));
+        let glob = gostd::path::Glob::new(pattern);
+        let found = documents.iter().filter(|(path, _)| glob.matches(path));
         let before = out.len();
         for (_, document) in found {
             out.push_str(&format!("---\n{document}\n"));

@@ -190,7 +190,7 @@ fn matches_of(
             "" => Some(&*item),
             key => item.get(key),
         };
-        if !compared.is_some_and(|node| regex.is_match(&printed(node))) {
+        if !compared.is_some_and(|node| regex.is_match(printed(node).as_bytes())) {
             continue;
         }
         let mut counting = |place: &mut Node, fresh: bool| {

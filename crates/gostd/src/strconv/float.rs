@@ -1,13 +1,16 @@
-//! Writing floats as Go does: shortest or with a precision, in each form.
+//! Float formatting: `strconv.FormatFloat` and the `encoding/json` variant.
 
-/// The forms of `strconv.FormatFloat`.
+use std::fmt::LowerExp;
+use std::str::FromStr;
+
+/// A format of `strconv.FormatFloat`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum FloatForm {
     /// `d.dde±dd`
     Exponent,
     /// `dd.dd`
     Fixed,
-    /// The exponent form for large and small numbers, else the fixed one.
+    /// `Exponent` for very large and very small numbers, otherwise `Fixed`.
     General,
     /// `dp±dd`, a decimal mantissa and a binary exponent.
     Binary,
@@ -15,8 +18,9 @@ pub enum FloatForm {
     Hex,
 }
 
-/// A number in a form, with `precision` digits or as many as tell it apart
-/// from all others. `single` numbers were float32.
+/// Formats a number like `strconv.FormatFloat`.
+///
+/// Without `precision`, uses the fewest digits that round-trip. `single` selects `float32`.
 pub fn format_float(
     number: f64,
     form: FloatForm,
@@ -40,6 +44,21 @@ pub fn format_float(
     }
 }
 
+/// Formats a number like `encoding/json`. Returns `None` for NaN and infinities, which JSON cannot
+/// represent. `single` selects `float32`.
+pub fn format_json_float(number: f64, single: bool) -> Option<String> {
+    if !number.is_finite() {
+        return None;
+    }
+    let digits = digits(number, None, single);
+    // Go switches to an exponent outside 1e-6..1e21, and does not pad it.
+    Some(if (-5..=21).contains(&digits.point) {
+        fixed_digits(&digits, None)
+    } else {
+        exponent(&digits, None).replace("e-0", "e-")
+    })
+}
+
 /// Decimal digits of a number: `0.d1d2d3… · 10^point`.
 struct Digits {
     negative: bool,
@@ -48,14 +67,16 @@ struct Digits {
 }
 
 /// No float has more significant digits than this.
-const MOST: usize = 800;
+const MAX_DIGITS: usize = 800;
 
-/// The shortest digits that tell the number apart, or `count` rounded ones.
+/// Returns `count` rounded digits, or the fewest digits that round-trip.
 fn digits(number: f64, count: Option<usize>, single: bool) -> Digits {
     let text = match count {
-        None if single => format!("{:e}", number as f32),
-        None => format!("{number:e}"),
-        Some(count) => format!("{number:.*e}", count.clamp(1, MOST) - 1),
+        // Go 1.26 rounds a tie up if the `float32` is a power of two.
+        None if single && parts(number, true).1 == 1 << 23 => format!("{:e}", number as f32),
+        None if single => shortest(number as f32, f32::DIGITS),
+        None => shortest(number, f64::DIGITS),
+        Some(count) => format!("{number:.*e}", count.clamp(1, MAX_DIGITS) - 1),
     };
     let (mantissa, power) = text.split_once('e').unwrap_or((&text, "0"));
     let digits: Vec<u8> = mantissa.bytes().filter(u8::is_ascii_digit).collect();
@@ -71,7 +92,25 @@ fn digits(number: f64, count: Option<usize>, single: bool) -> Digits {
     }
 }
 
-/// `precision` digits behind the point, or all there are.
+/// Returns the shortest scientific notation that round-trips.
+///
+/// When two candidates are equally close, Rust rounds up and Go picks the even one. A tie needs
+/// more than `exact_digits` digits.
+fn shortest<F: Copy + FromStr + LowerExp + PartialEq>(number: F, exact_digits: u32) -> String {
+    let text = format!("{number:e}");
+    let mantissa = text.split('e').next().unwrap_or_default();
+    let count = mantissa.bytes().filter(u8::is_ascii_digit).count();
+    if count > exact_digits as usize && mantissa.ends_with(['1', '3', '5', '7', '9']) {
+        // With an explicit precision, Rust rounds half to even.
+        let even = format!("{number:.*e}", count - 1);
+        if even != text && even.parse().ok() == Some(number) {
+            return even;
+        }
+    }
+    text
+}
+
+/// Formats as `%e` with `precision` decimal places, or with all digits.
 fn exponent(number: &Digits, precision: Option<usize>) -> String {
     let mut out = String::new();
     if number.negative {
@@ -79,10 +118,10 @@ fn exponent(number: &Digits, precision: Option<usize>) -> String {
     }
     let digit = |at: usize| char::from(number.digits.get(at).copied().unwrap_or(b'0'));
     out.push(digit(0));
-    let behind = precision.unwrap_or(number.digits.len().saturating_sub(1));
-    if behind > 0 {
+    let decimals = precision.unwrap_or(number.digits.len().saturating_sub(1));
+    if decimals > 0 {
         out.push('.');
-        out.extend((1..=behind).map(digit));
+        out.extend((1..=decimals).map(digit));
     }
     let power = if number.digits.is_empty() {
         0
@@ -98,17 +137,17 @@ fn fixed(number: f64, precision: Option<usize>, single: bool) -> String {
     match precision {
         None => fixed_digits(&digits(number, None, single), None),
         Some(precision) => {
-            let mut text = format!("{number:.*}", precision.min(MOST + 400));
-            if precision > MOST + 400 {
-                text.extend(std::iter::repeat_n('0', precision - MOST - 400));
+            let mut text = format!("{number:.*}", precision.min(MAX_DIGITS + 400));
+            if precision > MAX_DIGITS + 400 {
+                text.extend(std::iter::repeat_n('0', precision - MAX_DIGITS - 400));
             }
             text
         }
     }
 }
 
-/// The digits with a point, and `behind` of them behind it.
-fn fixed_digits(number: &Digits, behind: Option<usize>) -> String {
+/// Formats as `%f` with `decimals` decimal places, or with all digits.
+fn fixed_digits(number: &Digits, decimals: Option<usize>) -> String {
     let mut out = String::new();
     if number.negative {
         out.push('-');
@@ -128,10 +167,10 @@ fn fixed_digits(number: &Digits, behind: Option<usize>) -> String {
         out.push('0');
     }
     let all = i32::try_from(number.digits.len()).unwrap_or(i32::MAX) - point;
-    let behind = behind.map_or(all, |behind| i32::try_from(behind).unwrap_or(i32::MAX));
-    if behind > 0 {
+    let decimals = decimals.map_or(all, |decimals| i32::try_from(decimals).unwrap_or(i32::MAX));
+    if decimals > 0 {
         out.push('.');
-        out.extend((point..point.saturating_add(behind)).map(digit));
+        out.extend((point..point.saturating_add(decimals)).map(digit));
     }
     out
 }
@@ -144,19 +183,19 @@ fn general(number: f64, precision: Option<usize>, single: bool) -> String {
             digits.digits.pop();
         }
     }
-    let has = digits.digits.len();
+    let len = digits.digits.len();
     let point = digits.point;
     let mut limit = count.unwrap_or(6);
-    if count.is_some() && limit > has && has as i64 >= i64::from(point) {
-        limit = has;
+    if count.is_some() && limit > len && len as i64 >= i64::from(point) {
+        limit = len;
     }
     let power = i64::from(point) - 1;
     if power < -4 || power >= limit as i64 {
-        let behind = count.map_or(has, |count| count.min(has)).saturating_sub(1);
-        return exponent(&digits, Some(behind));
+        let decimals = count.map_or(len, |count| count.min(len)).saturating_sub(1);
+        return exponent(&digits, Some(decimals));
     }
-    let behind = usize::try_from(has as i64 - i64::from(point)).unwrap_or(0);
-    fixed_digits(&digits, Some(behind))
+    let decimals = usize::try_from(len as i64 - i64::from(point)).unwrap_or(0);
+    fixed_digits(&digits, Some(decimals))
 }
 
 /// Sign, mantissa with its hidden bit, and the exponent of its lowest bit.
@@ -188,7 +227,7 @@ fn hex(number: f64, precision: Option<usize>, single: bool) -> String {
     if mantissa == 0 {
         power = 0;
     } else {
-        // The leading 1 at bit 60, so that fifteen digits stand behind it.
+        // Move the leading 1 to bit 60, so that 15 hex digits follow it.
         let shift = i64::from(mantissa.leading_zeros()) - 3;
         mantissa <<= shift;
         power += 60 - shift;
@@ -210,7 +249,7 @@ fn hex(number: f64, precision: Option<usize>, single: bool) -> String {
     let mut out = String::from(if negative { "-0x" } else { "0x" });
     out.push(if mantissa >> 60 == 0 { '0' } else { '1' });
     let all = format!("{:015x}", mantissa & ((1 << 60) - 1));
-    let behind = match precision {
+    let decimals = match precision {
         None => all.trim_end_matches('0').to_owned(),
         Some(precision) => all
             .chars()
@@ -218,9 +257,9 @@ fn hex(number: f64, precision: Option<usize>, single: bool) -> String {
             .take(precision)
             .collect(),
     };
-    if !behind.is_empty() {
+    if !decimals.is_empty() {
         out.push('.');
-        out.push_str(&behind);
+        out.push_str(&decimals);
     }
     let sign = if power < 0 { '-' } else { '+' };
     out.push_str(&format!("p{sign}{:02}", power.unsigned_abs()));
@@ -244,6 +283,51 @@ mod tests {
         assert_eq!(general(0.00001), "1e-05");
         assert_eq!(general(-0.0), "-0");
         assert_eq!(general(3.0), "3");
+    }
+
+    #[test]
+    fn json_and_general_forms() {
+        let table = [
+            (0.0, "0", "0"),
+            (1.0, "1", "1"),
+            (-1.5, "-1.5", "-1.5"),
+            (100_000.0, "100000", "100000"),
+            (1_000_000.0, "1000000", "1e+06"),
+            (1_234_567.5, "1234567.5", "1.2345675e+06"),
+            (1e20, "100000000000000000000", "1e+20"),
+            (1e21, "1e+21", "1e+21"),
+            (1.5e300, "1.5e+300", "1.5e+300"),
+            (0.0001, "0.0001", "0.0001"),
+            (0.000_01, "0.00001", "1e-05"),
+            (1e-7, "1e-7", "1e-07"),
+            (-2.5e-10, "-2.5e-10", "-2.5e-10"),
+            (
+                9_007_199_254_740_993.0,
+                "9007199254740992",
+                "9.007199254740992e+15",
+            ),
+            (
+                12_345_678_901_234_567_890.0,
+                "12345678901234567000",
+                "1.2345678901234567e+19",
+            ),
+        ];
+        for (value, as_json, as_general) in table {
+            assert_eq!(format_json_float(value, false).unwrap(), as_json);
+            assert_eq!(general(value), as_general);
+        }
+    }
+
+    #[test]
+    fn ties_round_to_even() {
+        assert_eq!(general(9e14 + 0.25), "9.000000000000002e+14");
+        assert_eq!(general(-9e14 - 0.25), "-9.000000000000002e+14");
+        assert_eq!(general(9e14 + 0.75), "9.000000000000008e+14");
+        assert_eq!(
+            format_json_float(9e14 + 0.25, false).unwrap(),
+            "900000000000000.2"
+        );
+        assert_eq!(format_json_float(3e6 + 0.25, true).unwrap(), "3000000.2");
     }
 
     #[test]

@@ -1,7 +1,8 @@
-//! Reading numbers as Go's `strconv` does.
+//! Number parsing.
 
-/// A signed integer in a base, or, for base 0, with Go's prefixes and
-/// underscores. Nothing if it is none or does not fit.
+/// Parses a signed integer like `strconv.ParseInt`. Base 0 accepts Go's prefixes and
+/// underscores. Returns `None` on invalid syntax or overflow.
+#[inline]
 pub fn parse_int(text: &[u8], base: u32) -> Option<i64> {
     let (negative, digits) = match text {
         [b'-', rest @ ..] => (true, rest),
@@ -12,7 +13,8 @@ pub fn parse_int(text: &[u8], base: u32) -> Option<i64> {
     i64::try_from(if negative { -number } else { number }).ok()
 }
 
-/// An unsigned integer, likewise; signs are refused.
+/// Like [`parse_int`], but for unsigned integers. Rejects a sign.
+#[inline]
 pub fn parse_uint(text: &[u8], base: u32) -> Option<u64> {
     let (base, digits, prefixed) = match (base, text) {
         (0, [b'0', b'x' | b'X', rest @ ..]) if !rest.is_empty() => (16, rest, true),
@@ -36,22 +38,22 @@ pub fn parse_uint(text: &[u8], base: u32) -> Option<u64> {
             .checked_mul(u64::from(base))?
             .checked_add(u64::from(digit))?;
     }
-    underscores_fit(text).then_some(number)
+    underscores_are_valid(text).then_some(number)
 }
 
-/// So many digits a float holds exactly.
-const EXACT: usize = 15;
+/// The number of decimal digits that an `f64` always represents exactly.
+const EXACT_DIGITS: usize = 15;
 
-/// A float: decimal or hexadecimal, with underscores, or `inf`, `nan`.
-/// Nothing if it is none or too large.
+/// Parses a float like `strconv.ParseFloat`: decimal or hexadecimal, with optional underscores,
+/// or `inf` or `nan`. Returns `None` on invalid syntax or overflow.
 pub fn parse_float(text: &[u8]) -> Option<f64> {
     let (negative, body) = match text {
         [b'-', rest @ ..] => (true, rest),
         [b'+', rest @ ..] => (false, rest),
         _ => (false, text),
     };
-    // Most numbers are small and whole.
-    if (1..=EXACT).contains(&body.len()) && body.iter().all(u8::is_ascii_digit) {
+    // Fast path: most numbers are small integers.
+    if (1..=EXACT_DIGITS).contains(&body.len()) && body.iter().all(u8::is_ascii_digit) {
         let digit = |number: f64, byte: &u8| number * 10.0 + f64::from(byte - b'0');
         let magnitude = body.iter().fold(0.0, digit);
         return Some(if negative { -magnitude } else { magnitude });
@@ -60,14 +62,15 @@ pub fn parse_float(text: &[u8]) -> Option<f64> {
         b"inf" | b"infinity" => f64::INFINITY,
         b"nan" if body.len() == text.len() => f64::NAN,
         [b'0', b'x', rest @ ..] => hexadecimal(rest, text)?,
+        [b'+' | b'-', ..] => return None,
         lower => decimal(lower, text)?,
     };
     Some(if negative { -magnitude } else { magnitude })
 }
 
 fn decimal(lower: &[u8], text: &[u8]) -> Option<f64> {
-    let known = |byte: &u8| matches!(byte, b'0'..=b'9' | b'.' | b'_' | b'e' | b'+' | b'-');
-    if !lower.iter().all(known) || !underscores_fit(text) {
+    let allowed = |byte: &u8| matches!(byte, b'0'..=b'9' | b'.' | b'_' | b'e' | b'+' | b'-');
+    if !lower.iter().all(allowed) || !underscores_are_valid(text) {
         return None;
     }
     let plain: Vec<u8> = lower.iter().copied().filter(|byte| *byte != b'_').collect();
@@ -75,9 +78,9 @@ fn decimal(lower: &[u8], text: &[u8]) -> Option<f64> {
     number.is_finite().then_some(number)
 }
 
-/// `hex.hexp±d`, behind its prefix.
+/// Parses `hex.hexp±d`, the part after the `0x` prefix.
 fn hexadecimal(body: &[u8], text: &[u8]) -> Option<f64> {
-    if !underscores_fit(text) {
+    if !underscores_are_valid(text) {
         return None;
     }
     let at = body.iter().position(|byte| *byte == b'p')?;
@@ -117,12 +120,12 @@ fn hexadecimal(body: &[u8], text: &[u8]) -> Option<f64> {
     any.then(|| scale(value, sticky, power)).flatten()
 }
 
-/// `value · 2^power`, rounded half to even; nothing beyond the largest float.
+/// Returns `value · 2^power` rounded half to even, or `None` on overflow.
 fn scale(value: u128, sticky: bool, power: i64) -> Option<f64> {
     if value == 0 {
         return Some(0.0);
     }
-    // Bits that a float can hold at this size: fewer below 2^-1022.
+    // Subnormal numbers (below 2^-1022) have fewer mantissa bits.
     let top = i64::from(127 - value.leading_zeros()) + power;
     let keep = (top + 1075).clamp(0, 53);
     let drop = i64::from(128 - value.leading_zeros()) - keep;
@@ -153,9 +156,8 @@ fn scale(value: u128, sticky: bool, power: i64) -> Option<f64> {
     number.is_finite().then_some(number)
 }
 
-/// Underscores stand only between digits, or between a base prefix and a
-/// digit.
-fn underscores_fit(text: &[u8]) -> bool {
+/// Whether every underscore is between two digits, or between a base prefix and a digit.
+fn underscores_are_valid(text: &[u8]) -> bool {
     if !text.contains(&b'_') {
         return true;
     }
@@ -206,6 +208,7 @@ mod tests {
         assert_eq!(parse_float(b"0x1"), None);
         assert_eq!(parse_float(b"-inf"), Some(f64::NEG_INFINITY));
         assert_eq!(parse_float(b"."), None);
+        assert_eq!(parse_float(b"--1"), None);
         assert_eq!(parse_float(b"1e"), None);
     }
 }

@@ -1,26 +1,31 @@
-//! Days and dates of the Gregorian calendar, before its invention too.
+//! Date arithmetic in the proleptic Gregorian calendar.
 
 /// A date and the time of day.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Civil {
+#[non_exhaustive]
+pub struct Civil {
+    /// The year.
     pub year: i64,
-    /// From 1.
+    /// The month, from 1.
     pub month: u32,
-    /// From 1.
+    /// The day of the month, from 1.
     pub day: u32,
-    /// From 1.
+    /// The day of the year, from 1.
     pub day_of_year: u32,
-    /// From 0, Sunday.
+    /// The day of the week, with Sunday as 0.
     pub weekday: u32,
+    /// The hour.
     pub hour: u32,
+    /// The minute.
     pub minute: u32,
+    /// The second.
     pub second: u32,
 }
 
-/// Days of the 400 years after which the calendar repeats.
+/// Days in the calendar's 400-year cycle.
 const ERA: i64 = 146_097;
 
-/// What seconds since 1970 are in the calendar.
+/// Converts a Unix timestamp to a UTC date and time.
 pub(super) fn civil(seconds: i64) -> Civil {
     let days = seconds.div_euclid(86_400);
     let rest = small(seconds.rem_euclid(86_400));
@@ -42,7 +47,7 @@ pub(super) fn civil(seconds: i64) -> Civil {
         year,
         month: small(month),
         day: small(day),
-        day_of_year: small(days - days_from(year, 1, 1) + 1),
+        day_of_year: small(days - days_since_epoch(year, 1, 1) + 1),
         weekday: small((days + 4).rem_euclid(7)),
         hour: rest / 3600,
         minute: rest / 60 % 60,
@@ -50,8 +55,8 @@ pub(super) fn civil(seconds: i64) -> Civil {
     }
 }
 
-/// Days from 1970 to a date.
-pub(super) fn days_from(year: i64, month: i64, day: i64) -> i64 {
+/// Returns the number of days from the Unix epoch to a date.
+pub fn days_since_epoch(year: i64, month: i64, day: i64) -> i64 {
     let year = if month <= 2 { year - 1 } else { year };
     let era = year.div_euclid(400);
     let of_era = year.rem_euclid(400);
@@ -60,14 +65,14 @@ pub(super) fn days_from(year: i64, month: i64, day: i64) -> i64 {
     era * ERA + of_era * 365 + of_era / 4 - of_era / 100 + of_year - 719_468
 }
 
-/// How many days a month has.
-pub(super) fn days_in(year: i64, month: i64) -> i64 {
+/// Returns the number of days in a month.
+pub fn days_in_month(year: i64, month: i64) -> i64 {
     let next = if month == 12 {
-        days_from(year + 1, 1, 1)
+        days_since_epoch(year + 1, 1, 1)
     } else {
-        days_from(year, month + 1, 1)
+        days_since_epoch(year, month + 1, 1)
     };
-    next - days_from(year, month, 1)
+    next - days_since_epoch(year, month, 1)
 }
 
 fn small(number: i64) -> u32 {
@@ -83,11 +88,11 @@ mod tests {
         for days in (-800_000..800_000).step_by(37) {
             let date = civil(days * 86_400);
             assert_eq!(
-                days_from(date.year, date.month.into(), date.day.into()),
+                days_since_epoch(date.year, date.month.into(), date.day.into()),
                 days
             );
         }
         assert_eq!(civil(0).weekday, 4);
-        assert_eq!((days_in(2000, 2), days_in(1900, 2)), (29, 28));
+        assert_eq!((days_in_month(2000, 2), days_in_month(1900, 2)), (29, 28));
     }
 }

@@ -1,14 +1,15 @@
-//! Characters as Go sees them: runes of byte strings that need not be UTF-8,
-//! and the classes of Go's `unicode` package.
+//! Go's `unicode` and `unicode/utf8`: character classes, and runes of byte strings that may be
+//! invalid UTF-8.
 
 mod tables;
 
-/// The rune Go reads where bytes are not UTF-8.
-pub(crate) const ERROR: char = '\u{fffd}';
+/// `utf8.RuneError`, the result of decoding invalid UTF-8.
+pub const ERROR: char = '\u{fffd}';
 
-/// The first rune and its width in bytes. Bytes that are no UTF-8 read as
-/// [`ERROR`] of width 1; no bytes at all as width 0.
-pub(crate) fn decode(bytes: &[u8]) -> (char, usize) {
+/// Returns the first rune and its width in bytes. Invalid UTF-8 decodes as [`ERROR`] with width
+/// 1, and empty input with width 0.
+#[inline]
+pub fn decode(bytes: &[u8]) -> (char, usize) {
     let Some(&first) = bytes.first() else {
         return (ERROR, 0);
     };
@@ -26,19 +27,21 @@ pub(crate) fn decode(bytes: &[u8]) -> (char, usize) {
     rune.map_or((ERROR, 1), |rune| (rune, width))
 }
 
-/// The runes of a byte string, each with the bytes it stands for.
-pub(crate) fn runes(bytes: &[u8]) -> impl Iterator<Item = (char, &[u8])> {
+/// Iterates over the runes of a byte string, each with its source bytes.
+#[inline]
+pub fn runes(bytes: &[u8]) -> impl Iterator<Item = (char, &[u8])> {
     let mut rest = bytes;
     std::iter::from_fn(move || {
         let (rune, width) = decode(rest);
-        let (bytes, behind) = rest.split_at_checked(width)?;
-        rest = behind;
+        let (bytes, tail) = rest.split_at_checked(width)?;
+        rest = tail;
         (width > 0).then_some((rune, bytes))
     })
 }
 
-/// A byte string as text: U+FFFD for each byte that is no UTF-8.
-pub(crate) fn text(bytes: &[u8]) -> std::borrow::Cow<'_, str> {
+/// Converts bytes to a string, replacing each invalid byte with U+FFFD.
+#[inline]
+pub fn text(bytes: &[u8]) -> std::borrow::Cow<'_, str> {
     match std::str::from_utf8(bytes) {
         Ok(text) => text.into(),
         Err(_) => runes(bytes)
@@ -48,45 +51,51 @@ pub(crate) fn text(bytes: &[u8]) -> std::borrow::Cow<'_, str> {
     }
 }
 
-/// How many runes a byte string has.
-pub(crate) fn count(bytes: &[u8]) -> usize {
+/// Counts the runes of a byte string.
+#[inline]
+pub fn count(bytes: &[u8]) -> usize {
     if bytes.is_ascii() {
         return bytes.len();
     }
     runes(bytes).count()
 }
 
-/// A rune by number; what is none reads as [`ERROR`].
-pub(crate) fn rune(number: u64) -> char {
+/// Converts a code point to a rune, or to [`ERROR`] if it is invalid.
+#[inline]
+pub fn rune(number: u64) -> char {
     u32::try_from(number)
         .ok()
         .and_then(char::from_u32)
         .unwrap_or(ERROR)
 }
 
-/// Adds a rune to a byte string.
-pub(crate) fn push(out: &mut Vec<u8>, rune: char) {
+/// Appends a rune to a byte string.
+#[inline]
+pub fn push(out: &mut Vec<u8>, rune: char) {
     out.extend_from_slice(rune.encode_utf8(&mut [0; 4]).as_bytes());
 }
 
-/// A letter (category L).
-pub(crate) fn is_letter(rune: char) -> bool {
+/// Whether the rune is a letter (category L).
+#[inline]
+pub fn is_letter(rune: char) -> bool {
     if rune.is_ascii() {
         return rune.is_ascii_alphabetic();
     }
     within(tables::LETTER, rune)
 }
 
-/// A decimal digit (category Nd).
-pub(crate) fn is_digit(rune: char) -> bool {
+/// Whether the rune is a decimal digit (category Nd).
+#[inline]
+pub fn is_digit(rune: char) -> bool {
     if rune.is_ascii() {
         return rune.is_ascii_digit();
     }
     within(tables::DIGIT, rune)
 }
 
-/// What Go's quoted strings show as it is.
-pub(crate) fn is_print(rune: char) -> bool {
+/// Whether the rune is printable, so that `strconv.Quote` does not escape it.
+#[inline]
+pub fn is_print(rune: char) -> bool {
     if rune.is_ascii() {
         return (' '..='~').contains(&rune);
     }
@@ -113,7 +122,7 @@ mod tests {
     }
 
     #[test]
-    fn classes_are_gos() {
+    fn classes_match_go() {
         assert!(is_letter('é') && !is_letter('1') && is_letter('字'));
         assert!(is_digit('٣') && !is_digit('²'));
         assert!(is_print('é') && !is_print('\u{200b}') && !is_print('\u{a0}'));

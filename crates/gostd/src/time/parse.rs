@@ -1,12 +1,13 @@
-//! Reading times.
+//! `time.Parse`.
 
-use super::civil::{days_from, days_in};
+use std::borrow::Cow;
+
+use super::civil::{days_in_month, days_since_epoch};
 use super::format::{DAYS, MONTHS};
 use super::layout::{Element, Offset, next};
 use super::{Time, Zone, quote};
-use crate::value::Str;
 
-/// What was read so far.
+/// The fields parsed so far.
 #[derive(Default)]
 struct Parts {
     year: i64,
@@ -19,17 +20,17 @@ struct Parts {
     nanos: i64,
     afternoon: Option<bool>,
     offset: Option<i64>,
-    zone: Option<Vec<u8>>,
+    zone: Option<String>,
     utc: bool,
 }
 
-/// Why an element was not read.
-enum Fault {
-    Bad,
+/// The reason an element failed to parse.
+enum ElementError {
+    Syntax,
     Range(&'static str),
 }
 
-type Read<'t, T> = Result<(T, &'t [u8]), Fault>;
+type Read<'t, T> = Result<(T, &'t [u8]), ElementError>;
 
 pub(super) fn parse(layout: &[u8], text: &[u8]) -> Result<Time, String> {
     let mut parts = Parts::default();
@@ -39,15 +40,15 @@ pub(super) fn parse(layout: &[u8], text: &[u8]) -> Result<Time, String> {
         let (value, element) = (quote(value), quote(element));
         format!("parsing time {text} as {layout}: cannot parse {value} as {element}")
     };
-    let wrong = |what: &str| format!("parsing time {}: {what}", quote(text));
-    while let Some((before, element, word, behind)) = next(rest) {
+    let wrong = |field: &str| format!("parsing time {}: {field}", quote(text));
+    while let Some((before, element, word, tail)) = next(rest) {
         value = skip(value, before).map_err(|at| cannot(at, before))?;
-        value = match parts.read(value, element, behind) {
+        value = match parts.read(value, element, tail) {
             Ok(value) => value,
-            Err(Fault::Range(what)) => return Err(wrong(&format!("{what} out of range"))),
-            Err(Fault::Bad) => return Err(cannot(value, word)),
+            Err(ElementError::Range(field)) => return Err(wrong(&format!("{field} out of range"))),
+            Err(ElementError::Syntax) => return Err(cannot(value, word)),
         };
-        rest = behind;
+        rest = tail;
     }
     value = skip(value, rest).map_err(|at| cannot(at, rest))?;
     if !value.is_empty() {
@@ -57,10 +58,10 @@ pub(super) fn parse(layout: &[u8], text: &[u8]) -> Result<Time, String> {
     parts.finish().map_err(wrong)
 }
 
-/// Steps over a text of the layout; spaces match any number of spaces. An
-/// error is what is left where they differ.
+/// Skips literal layout text, in which a space matches any number of spaces. The error is the
+/// input from the mismatch on.
 fn skip<'t>(mut value: &'t [u8], mut text: &[u8]) -> Result<&'t [u8], &'t [u8]> {
-    while let Some((byte, behind)) = text.split_first() {
+    while let Some((byte, tail)) = text.split_first() {
         if *byte == b' ' {
             if value.first().is_some_and(|byte| *byte != b' ') {
                 return Err(value);
@@ -72,7 +73,7 @@ fn skip<'t>(mut value: &'t [u8], mut text: &[u8]) -> Result<&'t [u8], &'t [u8]> 
         value = value
             .strip_prefix(std::slice::from_ref(byte))
             .ok_or(value)?;
-        text = behind;
+        text = tail;
     }
     Ok(value)
 }
@@ -82,17 +83,17 @@ fn trim(text: &[u8]) -> &[u8] {
     text.get(spaces..).unwrap_or_default()
 }
 
-/// Exactly so many digits.
+/// Parses exactly `count` digits.
 fn fixed(value: &[u8], count: usize) -> Read<'_, i64> {
-    let (digits, rest) = value.split_at_checked(count).ok_or(Fault::Bad)?;
-    Ok((number(digits).ok_or(Fault::Bad)?, rest))
+    let (digits, rest) = value.split_at_checked(count).ok_or(ElementError::Syntax)?;
+    Ok((number(digits).ok_or(ElementError::Syntax)?, rest))
 }
 
-/// One or two digits; two if `both`.
+/// Parses one or two digits, or exactly two if `both` is set.
 fn short(value: &[u8], both: bool) -> Read<'_, i64> {
     let two = value.get(1).is_some_and(u8::is_ascii_digit);
     match (two, both) {
-        (false, true) => Err(Fault::Bad),
+        (false, true) => Err(ElementError::Syntax),
         (true, _) => fixed(value, 2),
         (false, false) => fixed(value, 1),
     }
@@ -106,7 +107,7 @@ fn number(digits: &[u8]) -> Option<i64> {
     (!digits.is_empty()).then_some(number)
 }
 
-/// A name of a table, whole or its first three letters.
+/// Matches one of `names`, in full or by its first three letters.
 fn lookup<'t>(value: &'t [u8], names: &[&str], whole: bool) -> Read<'t, i64> {
     for (at, name) in names.iter().enumerate() {
         let name = if whole {
@@ -120,13 +121,17 @@ fn lookup<'t>(value: &'t [u8], names: &[&str], whole: bool) -> Read<'t, i64> {
             return Ok((i64::try_from(at).unwrap_or_default(), rest));
         }
     }
-    Err(Fault::Bad)
+    Err(ElementError::Syntax)
 }
 
-fn within(number: i64, range: std::ops::Range<i64>, what: &'static str) -> Result<i64, Fault> {
+fn within(
+    number: i64,
+    range: std::ops::Range<i64>,
+    field: &'static str,
+) -> Result<i64, ElementError> {
     match range.contains(&number) {
         true => Ok(number),
-        false => Err(Fault::Range(what)),
+        false => Err(ElementError::Range(field)),
     }
 }
 
@@ -135,35 +140,35 @@ impl Parts {
         &mut self,
         value: &'t [u8],
         element: Element,
-        behind: &[u8],
-    ) -> Result<&'t [u8], Fault> {
+        tail: &[u8],
+    ) -> Result<&'t [u8], ElementError> {
         let rest;
         match element {
             Element::LongYear => {
                 if !value.first().is_some_and(u8::is_ascii_digit) {
-                    return Err(Fault::Bad);
+                    return Err(ElementError::Syntax);
                 }
                 (self.year, rest) = fixed(value, 4)?;
             }
             Element::Year => {
-                let (digits, behind) = value.split_at_checked(2).ok_or(Fault::Bad)?;
+                let (digits, tail) = value.split_at_checked(2).ok_or(ElementError::Syntax)?;
                 self.year = match digits {
-                    [b'-', digit] => -number(&[*digit]).ok_or(Fault::Bad)?,
-                    [b'+', digit] => number(&[*digit]).ok_or(Fault::Bad)?,
-                    digits => number(digits).ok_or(Fault::Bad)?,
+                    [b'-', digit] => -number(&[*digit]).ok_or(ElementError::Syntax)?,
+                    [b'+', digit] => number(&[*digit]).ok_or(ElementError::Syntax)?,
+                    digits => number(digits).ok_or(ElementError::Syntax)?,
                 };
-                rest = behind;
+                rest = tail;
                 self.year += if self.year >= 69 { 1900 } else { 2000 };
             }
             Element::LongMonth | Element::Month => {
-                let (at, behind) = lookup(value, &MONTHS, element == Element::LongMonth)?;
+                let (at, tail) = lookup(value, &MONTHS, element == Element::LongMonth)?;
                 self.month = Some(at + 1);
-                rest = behind;
+                rest = tail;
             }
             Element::NumMonth | Element::ZeroMonth => {
-                let (month, behind) = short(value, element == Element::ZeroMonth)?;
+                let (month, tail) = short(value, element == Element::ZeroMonth)?;
                 self.month = Some(within(month, 1..13, "month")?);
-                rest = behind;
+                rest = tail;
             }
             Element::LongWeekday | Element::Weekday => {
                 rest = lookup(value, &DAYS, element == Element::LongWeekday)?.1;
@@ -171,9 +176,9 @@ impl Parts {
             Element::Day | Element::SpaceDay | Element::ZeroDay => {
                 let space = element == Element::SpaceDay;
                 let value = value.strip_prefix(b" ").filter(|_| space).unwrap_or(value);
-                let (day, behind) = short(value, element == Element::ZeroDay)?;
+                let (day, tail) = short(value, element == Element::ZeroDay)?;
                 self.day = Some(day);
-                rest = behind;
+                rest = tail;
             }
             Element::SpaceYearDay | Element::ZeroYearDay => {
                 let spaced = element == Element::SpaceYearDay;
@@ -189,61 +194,67 @@ impl Parts {
                     .take_while(|b| b.is_ascii_digit())
                     .count();
                 if !spaced && digits != 3 {
-                    return Err(Fault::Bad);
+                    return Err(ElementError::Syntax);
                 }
-                let (day, behind) = fixed(value, digits)?;
+                let (day, tail) = fixed(value, digits)?;
                 self.day_of_year = Some(day);
-                rest = behind;
+                rest = tail;
             }
             Element::Hour => {
-                let (hour, behind) = short(value, false)?;
+                let (hour, tail) = short(value, false)?;
                 self.hour = within(hour, 0..24, "hour")?;
-                rest = behind;
+                rest = tail;
             }
             Element::Hour12 | Element::ZeroHour12 => {
-                let (hour, behind) = short(value, element == Element::ZeroHour12)?;
+                let (hour, tail) = short(value, element == Element::ZeroHour12)?;
                 self.hour = within(hour, 0..13, "hour")?;
-                rest = behind;
+                rest = tail;
             }
             Element::Minute | Element::ZeroMinute => {
-                let (minute, behind) = short(value, element == Element::ZeroMinute)?;
+                let (minute, tail) = short(value, element == Element::ZeroMinute)?;
                 self.minute = within(minute, 0..60, "minute")?;
-                rest = behind;
+                rest = tail;
             }
             Element::Second | Element::ZeroSecond => {
                 let (second, after) = short(value, element == Element::ZeroSecond)?;
                 self.second = within(second, 0..60, "second")?;
-                rest = self.free_fraction(after, behind)?;
+                rest = self.free_fraction(after, tail)?;
             }
             Element::UpperHalf | Element::LowerHalf => {
-                let (text, behind) = value.split_at_checked(2).ok_or(Fault::Bad)?;
+                let (text, tail) = value.split_at_checked(2).ok_or(ElementError::Syntax)?;
                 self.afternoon = Some(match (text, element) {
                     (b"PM", Element::UpperHalf) | (b"pm", Element::LowerHalf) => true,
                     (b"AM", Element::UpperHalf) | (b"am", Element::LowerHalf) => false,
-                    _ => return Err(Fault::Bad),
+                    _ => return Err(ElementError::Syntax),
                 });
-                rest = behind;
+                rest = tail;
             }
             Element::Offset(form) => rest = self.offset(value, form)?,
             Element::ZoneName => {
-                let len = zone_name(value).ok_or(Fault::Bad)?;
-                let (name, behind) = value.split_at_checked(len).ok_or(Fault::Bad)?;
+                let len = zone_name(value).ok_or(ElementError::Syntax)?;
+                let (name, tail) = value.split_at_checked(len).ok_or(ElementError::Syntax)?;
                 self.utc |= name == b"UTC";
-                self.zone = Some(name.to_vec());
-                rest = behind;
+                self.zone = Some(String::from_utf8_lossy(name).into_owned());
+                rest = tail;
             }
             Element::Fraction { digits, .. } => {
-                let (text, behind) = value.split_at_checked(digits + 1).ok_or(Fault::Bad)?;
+                let (text, tail) = value
+                    .split_at_checked(digits + 1)
+                    .ok_or(ElementError::Syntax)?;
                 self.nanos = nanos(text)?;
-                rest = behind;
+                rest = tail;
             }
             Element::ShortFraction { .. } => rest = self.short_fraction(value)?,
         }
         Ok(rest)
     }
 
-    /// A fraction may follow the seconds though the layout has none.
-    fn free_fraction<'t>(&mut self, value: &'t [u8], layout: &[u8]) -> Result<&'t [u8], Fault> {
+    /// Go accepts fractional seconds even if the layout has none.
+    fn free_fraction<'t>(
+        &mut self,
+        value: &'t [u8],
+        layout: &[u8],
+    ) -> Result<&'t [u8], ElementError> {
         let fraction = matches!(value, [b'.' | b',', b'0'..=b'9', ..]);
         let expected = next(layout).is_some_and(|(before, element, ..)| {
             let fraction = matches!(
@@ -258,9 +269,9 @@ impl Parts {
         }
     }
 
-    fn short_fraction<'t>(&mut self, value: &'t [u8]) -> Result<&'t [u8], Fault> {
+    fn short_fraction<'t>(&mut self, value: &'t [u8]) -> Result<&'t [u8], ElementError> {
         if !matches!(value, [b'.' | b',', b'0'..=b'9', ..]) {
-            // It may be left out.
+            // The fraction is optional.
             return Ok(value);
         }
         let digits = value
@@ -268,51 +279,53 @@ impl Parts {
             .skip(1)
             .take_while(|byte| byte.is_ascii_digit())
             .count();
-        let (text, rest) = value.split_at_checked(digits + 1).ok_or(Fault::Bad)?;
+        let (text, rest) = value
+            .split_at_checked(digits + 1)
+            .ok_or(ElementError::Syntax)?;
         self.nanos = nanos(text)?;
         Ok(rest)
     }
 
-    fn offset<'t>(&mut self, value: &'t [u8], form: Offset) -> Result<&'t [u8], Fault> {
+    fn offset<'t>(&mut self, value: &'t [u8], form: Offset) -> Result<&'t [u8], ElementError> {
         if form.z
             && let Some(rest) = value.strip_prefix(b"Z")
         {
             self.utc = true;
             return Ok(rest);
         }
-        let (sign, mut rest) = value.split_first().ok_or(Fault::Bad)?;
+        let (sign, mut rest) = value.split_first().ok_or(ElementError::Syntax)?;
         let fields = [
             (true, 3600, 25, "time zone offset hour"),
             (form.minutes, 60, 61, "time zone offset minute"),
             (form.seconds, 1, 61, "time zone offset second"),
         ];
         let mut numbers = Vec::new();
-        for (at, (present, unit, limit, what)) in fields.into_iter().enumerate() {
+        for (at, (present, unit, limit, field)) in fields.into_iter().enumerate() {
             if !present {
                 continue;
             }
             if at > 0 && form.colons {
-                rest = rest.strip_prefix(b":").ok_or(Fault::Bad)?;
+                rest = rest.strip_prefix(b":").ok_or(ElementError::Syntax)?;
             }
-            let (digits, behind) = rest.split_at_checked(2).ok_or(Fault::Bad)?;
-            numbers.push((digits, unit, limit, what));
-            rest = behind;
+            let (digits, tail) = rest.split_at_checked(2).ok_or(ElementError::Syntax)?;
+            numbers.push((digits, unit, limit, field));
+            rest = tail;
         }
         let (mut total, mut outside) = (0, None);
-        for (digits, unit, limit, what) in numbers {
-            let number = number(digits).ok_or(Fault::Bad)?;
+        for (digits, unit, limit, field) in numbers {
+            let number = number(digits).ok_or(ElementError::Syntax)?;
             total += number * unit;
             if number >= limit {
-                outside = Some(what);
+                outside = Some(field);
             }
         }
-        if let Some(what) = outside {
-            return Err(Fault::Range(what));
+        if let Some(field) = outside {
+            return Err(ElementError::Range(field));
         }
         self.offset = Some(match sign {
             b'+' => total,
             b'-' => -total,
-            _ => return Err(Fault::Bad),
+            _ => return Err(ElementError::Syntax),
         });
         Ok(rest)
     }
@@ -324,26 +337,23 @@ impl Parts {
             (_, hour) => hour,
         };
         let (month, day) = self.date()?;
-        let local = days_from(self.year, month, day) * 86_400
+        let local = days_since_epoch(self.year, month, day) * 86_400
             + hour * 3600
             + self.minute * 60
             + self.second;
         if let (false, None, Some(name)) = (self.utc, self.offset, &self.zone)
-            && name != b"UTC"
+            && name != "UTC"
         {
-            // What the abbreviation means is not known: the clock is kept.
+            // The abbreviation's offset is unknown, so keep the wall-clock time.
             return Ok(Time {
                 seconds: local,
                 nanos: u32::try_from(self.nanos).unwrap_or_default(),
-                zone: Zone::fixed(
-                    i32::try_from(gmt(name)).unwrap_or_default(),
-                    name.as_slice(),
-                ),
+                zone: Zone::fixed(i32::try_from(gmt(name)).unwrap_or_default(), name.clone()),
             });
         }
         let (offset, name) = match (self.utc, self.offset, self.zone) {
-            (true, ..) | (_, None, _) | (_, Some(0), None) => (0, Str::from_static("UTC")),
-            (_, Some(offset), name) => (offset, name.map(Str::from).unwrap_or_default()),
+            (true, ..) | (_, None, _) | (_, Some(0), None) => (0, Cow::Borrowed("UTC")),
+            (_, Some(offset), name) => (offset, name.map(Cow::Owned).unwrap_or_default()),
         };
         Ok(Time {
             seconds: local - offset,
@@ -354,13 +364,13 @@ impl Parts {
 
     fn date(&self) -> Result<(i64, i64), &'static str> {
         if let Some(of_year) = self.day_of_year {
-            let length = 337 + days_in(self.year, 2);
+            let length = 337 + days_in_month(self.year, 2);
             if !(1..=length).contains(&of_year) {
                 return Err("day-of-year out of range");
             }
             let (mut month, mut day) = (1, of_year);
-            while day > days_in(self.year, month) {
-                day -= days_in(self.year, month);
+            while day > days_in_month(self.year, month) {
+                day -= days_in_month(self.year, month);
                 month += 1;
             }
             if self.month.is_some_and(|known| known != month) {
@@ -372,24 +382,24 @@ impl Parts {
             return Ok((month, day));
         }
         let (month, day) = (self.month.unwrap_or(1), self.day.unwrap_or(1));
-        match (1..=days_in(self.year, month)).contains(&day) {
+        match (1..=days_in_month(self.year, month)).contains(&day) {
             true => Ok((month, day)),
             false => Err("day out of range"),
         }
     }
 }
 
-fn nanos(text: &[u8]) -> Result<i64, Fault> {
+fn nanos(text: &[u8]) -> Result<i64, ElementError> {
     let digits = match text {
         [b'.' | b',', digits @ ..] => digits,
-        _ => return Err(Fault::Bad),
+        _ => return Err(ElementError::Syntax),
     };
     let digits = digits.get(..9).unwrap_or(digits);
     let power = u32::try_from(9 - digits.len()).unwrap_or_default();
-    Ok(number(digits).ok_or(Fault::Bad)? * 10i64.pow(power))
+    Ok(number(digits).ok_or(ElementError::Syntax)? * 10i64.pow(power))
 }
 
-/// How long the abbreviation of a zone at the start of a text is.
+/// Returns the length of the zone abbreviation at the start of `value`.
 fn zone_name(value: &[u8]) -> Option<usize> {
     if value.starts_with(b"ChST") || value.starts_with(b"MeST") {
         return Some(4);
@@ -422,11 +432,10 @@ fn zone_name(value: &[u8]) -> Option<usize> {
     }
 }
 
-/// The offset that `GMT+3` names; other names have none that is known here.
-fn gmt(name: &[u8]) -> i64 {
-    let text = name.strip_prefix(b"GMT").unwrap_or_default();
-    let hours = std::str::from_utf8(text)
-        .ok()
-        .and_then(|text| text.parse::<i64>().ok());
+/// Returns the offset of a name such as `GMT+3`, or 0 for other names.
+fn gmt(name: &str) -> i64 {
+    let hours = name
+        .strip_prefix("GMT")
+        .and_then(|hours| hours.parse::<i64>().ok());
     hours.unwrap_or_default() * 3600
 }

@@ -1,6 +1,5 @@
-//! Go's regular expressions, on the `regex` crate's engine. Both match
-//! leftmost-first in linear time; [`syntax`] translates what differs in
-//! writing.
+//! Go's `regexp`, on top of the `regex` crate. Both match leftmost-first in linear time, so
+//! only the pattern syntax needs translating.
 
 mod syntax;
 
@@ -12,14 +11,14 @@ use crate::unicode;
 #[derive(Clone, Debug)]
 pub struct Regexp(Regex);
 
-/// Where a match is: start and end.
+/// The byte range of a match.
 type Range = std::ops::Range<usize>;
 
 impl Regexp {
     /// Compiles a pattern in Go's syntax. The error is Go's message.
     pub fn new(pattern: &str) -> Result<Self, String> {
         let translated = syntax::translate(pattern)
-            .map_err(|e| format!("error parsing regexp: {}: `{}`", e.what, e.part))?;
+            .map_err(|e| format!("error parsing regexp: {}: `{}`", e.reason, e.part))?;
         regex::bytes::RegexBuilder::new(&translated)
             .size_limit(50 << 20)
             .nest_limit(500)
@@ -32,30 +31,31 @@ impl Regexp {
             })
     }
 
-    /// There is a match anywhere.
+    /// Whether `text` contains a match.
+    #[inline]
     pub fn is_match(&self, text: &[u8]) -> bool {
         self.0.is_match(text)
     }
 
-    /// The first match.
+    /// Returns the first match.
     pub fn find(&self, text: &[u8]) -> Option<Range> {
         self.0.find(text).map(|found| found.range())
     }
 
-    /// The matches, at most `most` of them; all if that is negative.
-    pub fn find_all(&self, text: &[u8], most: i64) -> Vec<Range> {
-        let most = usize::try_from(most).unwrap_or(usize::MAX);
-        self.matches(text).take(most).collect()
+    /// Returns up to `limit` matches, or all of them if `limit` is negative.
+    pub fn find_all(&self, text: &[u8], limit: i64) -> Vec<Range> {
+        let limit = usize::try_from(limit).unwrap_or(usize::MAX);
+        self.matches(text).take(limit).collect()
     }
 
-    /// Matches between runes: the engine also finds nothing inside of one.
+    /// Iterates over matches, skipping the empty ones that the engine finds inside a rune.
     fn matches<'t>(&self, text: &'t [u8]) -> impl Iterator<Item = Range> + use<'_, 't> {
         let found = self.0.find_iter(text).map(|found| found.range());
         found.filter(|range| is_whole(text, range))
     }
 
-    /// The text with every match replaced. `$1`, `$name` and `${name}` stand
-    /// for groups, `$$` for a dollar sign.
+    /// Replaces every match. `$1`, `$name` and `${name}` expand to groups, `$$` to a dollar
+    /// sign.
     pub fn replace_all(&self, text: &[u8], replacement: &[u8]) -> Vec<u8> {
         let mut out = Vec::with_capacity(text.len());
         let mut end = 0;
@@ -71,7 +71,7 @@ impl Regexp {
         out
     }
 
-    /// The text with every match replaced by a text as it is.
+    /// Replaces every match without expanding `$`.
     pub fn replace_all_literal(&self, text: &[u8], replacement: &[u8]) -> Vec<u8> {
         let mut out = Vec::with_capacity(text.len());
         let mut end = 0;
@@ -89,17 +89,17 @@ impl Regexp {
         while let Some(at) = memchr::memchr(b'$', rest) {
             out.extend_from_slice(rest.get(..at).unwrap_or_default());
             rest = rest.get(at + 1..).unwrap_or_default();
-            if let [b'$', behind @ ..] = rest {
+            if let [b'$', tail @ ..] = rest {
                 out.push(b'$');
-                rest = behind;
+                rest = tail;
                 continue;
             }
-            let Some((name, behind)) = reference(rest) else {
-                // What is malformed stands for itself.
+            let Some((name, tail)) = reference(rest) else {
+                // A malformed reference is copied literally.
                 out.push(b'$');
                 continue;
             };
-            rest = behind;
+            rest = tail;
             let group = match name.parse::<usize>() {
                 Ok(number) if name.bytes().all(|b| b.is_ascii_digit()) => captures.get(number),
                 _ => captures.name(name),
@@ -109,20 +109,19 @@ impl Regexp {
         out.extend_from_slice(rest);
     }
 
-    /// The parts between matches, at most `most` of them; all if that is
-    /// negative.
-    pub fn split<'t>(&self, text: &'t [u8], most: i64) -> Vec<&'t [u8]> {
-        if most == 0 {
+    /// Splits at the matches into at most `limit` parts. A negative `limit` means no limit.
+    pub fn split<'t>(&self, text: &'t [u8], limit: i64) -> Vec<&'t [u8]> {
+        if limit == 0 {
             return Vec::new();
         }
         if text.is_empty() && !self.0.as_str().is_empty() {
             return vec![text];
         }
-        let most = usize::try_from(most).unwrap_or(usize::MAX);
+        let limit = usize::try_from(limit).unwrap_or(usize::MAX);
         let part = |range: Range| text.get(range).unwrap_or_default();
         let (mut parts, mut start, mut end) = (Vec::new(), 0, 0);
         for found in self.matches(text) {
-            if parts.len() + 1 >= most {
+            if parts.len() + 1 >= limit {
                 break;
             }
             end = found.start;
@@ -138,7 +137,7 @@ impl Regexp {
     }
 }
 
-/// A match is not an empty one inside a rune.
+/// Returns false for an empty match inside a rune.
 fn is_whole(text: &[u8], range: &Range) -> bool {
     !range.is_empty()
         || !text
@@ -146,7 +145,7 @@ fn is_whole(text: &[u8], range: &Range) -> bool {
             .is_some_and(|byte| matches!(byte, 0x80..=0xbf))
 }
 
-/// A group's name behind `$`, and what is behind it.
+/// Parses the group name after `$`. Returns it and the remaining input.
 fn reference(text: &[u8]) -> Option<(&str, &[u8])> {
     let (braced, body) = match text {
         [b'{', body @ ..] => (true, body),
@@ -156,16 +155,16 @@ fn reference(text: &[u8]) -> Option<(&str, &[u8])> {
     let runes = unicode::runes(body).take_while(|(rune, _)| word(*rune));
     let len: usize = runes.map(|(_, bytes)| bytes.len()).sum();
     let name = std::str::from_utf8(body.get(..len)?).ok()?;
-    let behind = body.get(len..)?;
-    match (name.is_empty(), braced, behind) {
+    let tail = body.get(len..)?;
+    match (name.is_empty(), braced, tail) {
         (true, ..) => None,
-        (_, false, _) => Some((name, behind)),
-        (_, true, [b'}', behind @ ..]) => Some((name, behind)),
+        (_, false, _) => Some((name, tail)),
+        (_, true, [b'}', tail @ ..]) => Some((name, tail)),
         _ => None,
     }
 }
 
-/// A pattern that matches a text as it is.
+/// Escapes all metacharacters, so that the result matches `text` literally.
 pub fn quote_meta(text: &[u8]) -> Vec<u8> {
     let mut out = Vec::with_capacity(text.len());
     for byte in text {
@@ -198,9 +197,9 @@ mod tests {
 
     #[test]
     fn splits_as_go_does() {
-        let split = |pattern: &str, text: &str, most| {
+        let split = |pattern: &str, text: &str, limit| {
             let regexp = Regexp::new(pattern).unwrap();
-            let parts = regexp.split(text.as_bytes(), most);
+            let parts = regexp.split(text.as_bytes(), limit);
             let text = |part: &&[u8]| String::from_utf8_lossy(part).into_owned();
             parts.iter().map(text).collect::<Vec<_>>()
         };

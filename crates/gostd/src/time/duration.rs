@@ -13,9 +13,23 @@ const UNITS: &[(&str, i64)] = &[
     ("h", 3_600_000_000_000),
 ];
 
-/// Reads a duration: its nanoseconds. The error is Go's message.
+/// Parses a duration into nanoseconds, like `time.ParseDuration`. The error is Go's message.
 pub fn parse_duration(text: &str) -> Result<i64, String> {
-    let invalid = || format!("time: invalid duration {}", quote(text.as_bytes()));
+    i64::try_from(parse(text, 1 << 63)?).map_err(|_| invalid_duration(text))
+}
+
+/// Parses a non-negative duration, allowing values beyond Go's limit of about 292 years.
+pub fn parse_duration_saturating(text: &str) -> Option<u64> {
+    let nanos = parse(text, u128::MAX).ok()?;
+    (nanos >= 0).then(|| u64::try_from(nanos).unwrap_or(u64::MAX))
+}
+
+fn invalid_duration(text: &str) -> String {
+    format!("time: invalid duration {}", quote(text.as_bytes()))
+}
+
+fn parse(text: &str, max_nanos: u128) -> Result<i128, String> {
+    let invalid = || invalid_duration(text);
     let (negative, mut rest) = match text.strip_prefix('-') {
         Some(rest) => (true, rest),
         None => (false, text.strip_prefix('+').unwrap_or(text)),
@@ -29,16 +43,16 @@ pub fn parse_duration(text: &str) -> Result<i64, String> {
     let mut total: u128 = 0;
     while !rest.is_empty() {
         let digits = |text: &str| text.bytes().take_while(u8::is_ascii_digit).count();
-        let (whole, behind) = rest.split_at(digits(rest));
-        let (fraction, behind) = match behind.strip_prefix('.') {
-            Some(behind) => behind.split_at(digits(behind)),
-            None => ("", behind),
+        let (whole, tail) = rest.split_at(digits(rest));
+        let (fraction, tail) = match tail.strip_prefix('.') {
+            Some(tail) => tail.split_at(digits(tail)),
+            None => ("", tail),
         };
         if whole.is_empty() && fraction.is_empty() {
             return Err(invalid());
         }
-        let end = behind.find(|c: char| c == '.' || c.is_ascii_digit());
-        let (unit, after) = behind.split_at(end.unwrap_or(behind.len()));
+        let end = tail.find(|c: char| c == '.' || c.is_ascii_digit());
+        let (unit, after) = tail.split_at(end.unwrap_or(tail.len()));
         if unit.is_empty() {
             return Err(format!(
                 "time: missing unit in duration {}",
@@ -62,14 +76,14 @@ pub fn parse_duration(text: &str) -> Result<i64, String> {
             .checked_mul(u128::from(size))
             .and_then(|part| total.checked_add(part))
             .ok_or_else(invalid)?;
-        total += fraction_of(fraction, size);
-        if total > 1 << 63 {
+        total = total.saturating_add(fraction_of(fraction, size));
+        if total > max_nanos {
             return Err(invalid());
         }
         rest = after;
     }
     let signed = i128::try_from(total).map_err(|_| invalid())?;
-    i64::try_from(if negative { -signed } else { signed }).map_err(|_| invalid())
+    Ok(if negative { -signed } else { signed })
 }
 
 fn fraction_of(digits: &str, size: u64) -> u128 {
@@ -89,7 +103,7 @@ fn fraction_of(digits: &str, size: u64) -> u128 {
     (number as f64 * (size as f64 / scale)) as u128
 }
 
-/// A duration of nanoseconds as text.
+/// Formats nanoseconds like `time.Duration.String`.
 pub fn format_duration(nanos: i64) -> String {
     let size = nanos.unsigned_abs();
     let sign = if nanos < 0 { "-" } else { "" };
@@ -123,6 +137,14 @@ pub fn format_duration(nanos: i64) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn overflow_fails_or_saturates() {
+        assert!(parse_duration("9999999h").is_err());
+        assert_eq!(parse_duration_saturating("9999999h"), Some(u64::MAX));
+        assert_eq!(parse_duration_saturating("0"), Some(0));
+        assert_eq!(parse_duration_saturating("-1s"), None);
+    }
 
     #[test]
     fn durations_read_and_write() {

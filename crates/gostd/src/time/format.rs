@@ -1,10 +1,11 @@
-//! Writing times.
+//! `Time.Format`.
 
 use super::Time;
-use super::civil::{Civil, civil};
+use super::civil::Civil;
 use super::layout::{Element, Offset, next};
 
-pub(super) const MONTHS: [&str; 12] = [
+/// English month names.
+pub const MONTHS: [&str; 12] = [
     "January",
     "February",
     "March",
@@ -18,7 +19,8 @@ pub(super) const MONTHS: [&str; 12] = [
     "November",
     "December",
 ];
-pub(super) const DAYS: [&str; 7] = [
+/// English weekday names, starting with Sunday.
+pub const DAYS: [&str; 7] = [
     "Sunday",
     "Monday",
     "Tuesday",
@@ -29,13 +31,13 @@ pub(super) const DAYS: [&str; 7] = [
 ];
 
 pub(super) fn format(time: &Time, layout: &[u8]) -> Vec<u8> {
-    let date = civil(time.seconds.saturating_add(i64::from(time.zone.offset)));
+    let date = time.date();
     let mut out = Vec::with_capacity(layout.len() + 10);
     let mut rest = layout;
-    while let Some((before, element, _, behind)) = next(rest) {
+    while let Some((before, element, _, tail)) = next(rest) {
         out.extend_from_slice(before);
         out.extend_from_slice(part(time, &date, element).as_bytes());
-        rest = behind;
+        rest = tail;
     }
     out.extend_from_slice(rest);
     out
@@ -87,7 +89,7 @@ fn part(time: &Time, date: &Civil, element: Element) -> String {
 /// The abbreviation, or the offset where there is none.
 fn zone_name(time: &Time) -> String {
     if !time.zone.name.is_empty() {
-        return time.zone.name.text().into_owned();
+        return time.zone.name.to_string();
     }
     let form = Offset {
         z: false,

@@ -1,22 +1,22 @@
-//! Quoted strings: `%q` and the literals of templates.
+//! Quoting and unquoting of Go string and rune literals.
 
 use crate::unicode;
 
-/// How to quote.
+/// Quoting options.
 #[derive(Clone, Copy)]
-pub(crate) struct Quote {
-    /// The quote, which is escaped inside.
+pub struct Quote {
+    /// The quote character, which is escaped inside the literal.
     pub mark: u8,
-    /// All beyond ASCII is escaped.
+    /// Whether to escape non-ASCII characters.
     pub ascii: bool,
 }
 
-/// A text between double quotes; what cannot be seen is escaped.
+/// Returns a double-quoted literal with non-printable characters escaped, like `strconv.Quote`.
 pub fn quote(bytes: &[u8]) -> String {
     lossless(Quote::DOUBLE.apply(bytes))
 }
 
-/// As [`quote`], with all beyond ASCII escaped.
+/// Like [`quote`], but also escapes non-ASCII characters.
 pub fn quote_ascii(bytes: &[u8]) -> String {
     let quote = Quote {
         ascii: true,
@@ -25,23 +25,25 @@ pub fn quote_ascii(bytes: &[u8]) -> String {
     lossless(quote.apply(bytes))
 }
 
-/// Quoted text is always UTF-8: other bytes are escaped in it.
+/// Quoted output is always valid UTF-8, because invalid bytes are escaped.
 fn lossless(bytes: Vec<u8>) -> String {
     String::from_utf8(bytes).unwrap_or_default()
 }
 
 impl Quote {
-    pub(crate) const DOUBLE: Quote = Quote {
+    /// A string literal.
+    pub const DOUBLE: Quote = Quote {
         mark: b'"',
         ascii: false,
     };
-    pub(crate) const SINGLE: Quote = Quote {
+    /// A rune literal.
+    pub const SINGLE: Quote = Quote {
         mark: b'\'',
         ascii: false,
     };
 
-    /// The text between quotes.
-    pub(crate) fn apply(self, bytes: &[u8]) -> Vec<u8> {
+    /// Quotes a string.
+    pub fn apply(self, bytes: &[u8]) -> Vec<u8> {
         let mut out = Vec::with_capacity(bytes.len() + 2);
         out.push(self.mark);
         for (rune, bytes) in unicode::runes(bytes) {
@@ -56,8 +58,8 @@ impl Quote {
         out
     }
 
-    /// One rune between quotes.
-    pub(crate) fn rune(self, rune: char) -> Vec<u8> {
+    /// Quotes a single rune.
+    pub fn rune(self, rune: char) -> Vec<u8> {
         let mut out = vec![self.mark];
         self.push(&mut out, rune);
         out.push(self.mark);
@@ -95,8 +97,8 @@ impl Quote {
     }
 }
 
-/// A text that can stand between backquotes as it is.
-pub(crate) fn can_backquote(bytes: &[u8]) -> bool {
+/// Whether the string can be written unchanged as a backquoted literal.
+pub fn can_backquote(bytes: &[u8]) -> bool {
     unicode::runes(bytes).all(|(rune, bytes)| match rune {
         unicode::ERROR => bytes.len() > 1,
         '\u{feff}' | '`' | '\x7f' => false,
@@ -105,8 +107,8 @@ pub(crate) fn can_backquote(bytes: &[u8]) -> bool {
     })
 }
 
-/// The text of a literal in double quotes, backquotes or (one rune) single
-/// quotes; nothing if it is none.
+/// Returns the value of a double-quoted, backquoted or rune literal, or `None` if it is
+/// invalid.
 pub fn unquote(literal: &[u8]) -> Option<Vec<u8>> {
     let (&mark, rest) = literal.split_first()?;
     let (&last, body) = rest.split_last()?;
@@ -135,13 +137,9 @@ pub fn unquote(literal: &[u8]) -> Option<Vec<u8>> {
     }
 }
 
-/// Reads one rune or escape of a literal in `mark` quotes: its number and
-/// what is behind it. What it stands for is added to `out`.
-pub(crate) fn unquote_char<'t>(
-    text: &'t [u8],
-    mark: u8,
-    out: &mut Vec<u8>,
-) -> Option<(u32, &'t [u8])> {
+/// Decodes one rune or escape of a literal quoted with `mark` and appends its bytes to `out`.
+/// Returns the code point and the remaining input.
+pub fn unquote_char<'t>(text: &'t [u8], mark: u8, out: &mut Vec<u8>) -> Option<(u32, &'t [u8])> {
     let (&first, rest) = text.split_first()?;
     if first == mark {
         return None;
@@ -150,7 +148,7 @@ pub(crate) fn unquote_char<'t>(
         let (rune, width) = unicode::decode(text);
         let (bytes, rest) = text.split_at_checked(width)?;
         match rune {
-            // A broken byte reads as the error rune, and is written as such.
+            // An invalid byte becomes U+FFFD.
             unicode::ERROR => unicode::push(out, rune),
             _ => out.extend_from_slice(bytes),
         }

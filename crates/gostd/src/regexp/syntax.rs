@@ -1,24 +1,23 @@
-//! Patterns of Go in the words of the `regex` crate.
+//! Translates Go's pattern syntax to that of the `regex` crate.
 //!
-//! Differences: Go's `\d`, `\s`, `\w` and `\b` are ASCII; `[a&&b]`, `[[a]]`
-//! and `[a~~b]` are plain classes; `\Q…\E`, octal escapes and braces that
-//! repeat nothing are known; repetitions do not stack.
+//! In Go, `\d`, `\s`, `\w` and `\b` are ASCII-only; `[a&&b]`, `[[a]]` and `[a~~b]` are plain
+//! classes; `\Q…\E`, octal escapes and literal braces are valid; repetitions cannot be stacked.
 
-/// What is wrong with a pattern.
+/// A syntax error in a pattern.
 #[derive(Debug, PartialEq, Eq)]
-pub(super) struct Fault {
-    pub what: &'static str,
-    /// The part of the pattern it is about.
+pub(super) struct SyntaxError {
+    pub reason: &'static str,
+    /// The offending part of the pattern.
     pub part: String,
 }
 
-/// Groups nest no deeper.
-const DEEPEST: usize = 250;
-/// Repetitions count no higher.
-const MOST: u32 = 1000;
+/// Maximum nesting depth of groups.
+const MAX_DEPTH: usize = 250;
+/// Maximum repetition count.
+const MAX_REPEAT: u32 = 1000;
 
-/// A pattern as the `regex` crate wants it.
-pub(super) fn translate(pattern: &str) -> Result<String, Fault> {
+/// Returns the equivalent pattern for the `regex` crate.
+pub(super) fn translate(pattern: &str) -> Result<String, SyntaxError> {
     let mut translator = Translator {
         pattern,
         rest: pattern,
@@ -33,7 +32,7 @@ pub(super) fn translate(pattern: &str) -> Result<String, Fault> {
     }
     match translator.open {
         0 => Ok(translator.out),
-        _ => Err(fault("missing closing )", pattern)),
+        _ => Err(syntax_error("missing closing )", pattern)),
     }
 }
 
@@ -41,23 +40,23 @@ struct Translator<'p> {
     pattern: &'p str,
     rest: &'p str,
     out: String,
-    /// Something stands before that can be repeated.
+    /// Whether the previous item can be repeated.
     operand: bool,
-    /// The repetition right before.
+    /// The input from the previous item on, if that item was a repetition operator.
     repeated: Option<&'p str>,
     open: usize,
     names: Vec<&'p str>,
 }
 
-fn fault(what: &'static str, part: impl Into<String>) -> Fault {
-    Fault {
-        what,
+fn syntax_error(reason: &'static str, part: impl Into<String>) -> SyntaxError {
+    SyntaxError {
+        reason,
         part: part.into(),
     }
 }
 
 impl<'p> Translator<'p> {
-    /// What was read since `before` was the rest.
+    /// Returns the input consumed since `self.rest` was `before`.
     fn since(&self, before: &'p str) -> &'p str {
         let len = before.len() - self.rest.len();
         before.get(..len).unwrap_or(before)
@@ -84,7 +83,7 @@ impl<'p> Translator<'p> {
         }
     }
 
-    fn step(&mut self) -> Result<(), Fault> {
+    fn step(&mut self) -> Result<(), SyntaxError> {
         let before = self.rest;
         let mut repetition = None;
         match self.bump() {
@@ -96,7 +95,7 @@ impl<'p> Translator<'p> {
             }
             Some(')') => {
                 if self.open == 0 {
-                    return Err(fault("unexpected )", self.pattern));
+                    return Err(syntax_error("unexpected )", self.pattern));
                 }
                 self.open -= 1;
                 self.out.push(')');
@@ -112,8 +111,8 @@ impl<'p> Translator<'p> {
                 repetition = Some(self.repeat(before)?);
             }
             Some('{') => match self.counts() {
-                Some((least, most)) => {
-                    self.count(before, least, most)?;
+                Some((min, max)) => {
+                    self.count(before, min, max)?;
                     repetition = Some(self.repeat(before)?);
                 }
                 None => self.literal('{'),
@@ -133,59 +132,62 @@ impl<'p> Translator<'p> {
         self.operand = true;
     }
 
-    /// Checks a repetition that was read: the text from it on.
-    fn repeat(&mut self, before: &'p str) -> Result<&'p str, Fault> {
+    /// Validates the repetition operator that starts at `before`, and returns `before`.
+    fn repeat(&mut self, before: &'p str) -> Result<&'p str, SyntaxError> {
         if self.eat("?") {
             self.out.push('?');
         }
         if let Some(last) = self.repeated {
             let len = last.len() - self.rest.len();
             let part = last.get(..len).unwrap_or(last);
-            return Err(fault("invalid nested repetition operator", part));
+            return Err(syntax_error("invalid nested repetition operator", part));
         }
         if !self.operand {
             let part = self.since(before);
-            return Err(fault("missing argument to repetition operator", part));
+            return Err(syntax_error(
+                "missing argument to repetition operator",
+                part,
+            ));
         }
         Ok(before)
     }
 
-    fn count(&mut self, before: &'p str, least: u32, most: Option<u32>) -> Result<(), Fault> {
-        let bad = least > MOST || most.is_some_and(|most| most > MOST || most < least);
+    fn count(&mut self, before: &'p str, min: u32, max: Option<u32>) -> Result<(), SyntaxError> {
+        let bad = min > MAX_REPEAT || max.is_some_and(|max| max > MAX_REPEAT || max < min);
         if bad {
-            return Err(fault("invalid repeat count", self.since(before)));
+            return Err(syntax_error("invalid repeat count", self.since(before)));
         }
         let written = self.since(before);
-        let text = match (written.contains(','), most) {
-            (false, _) => format!("{{{least}}}"),
-            (true, None) => format!("{{{least},}}"),
-            (true, Some(most)) => format!("{{{least},{most}}}"),
+        let text = match (written.contains(','), max) {
+            (false, _) => format!("{{{min}}}"),
+            (true, None) => format!("{{{min},}}"),
+            (true, Some(max)) => format!("{{{min},{max}}}"),
         };
         self.out.push_str(&text);
         Ok(())
     }
 
-    /// `n}`, `n,}` or `n,m}`: least and most, or nothing if it is none.
+    /// Parses `n}`, `n,}` or `n,m}` into a minimum and a maximum.
     fn counts(&mut self) -> Option<(u32, Option<u32>)> {
         let (body, rest) = self.rest.split_once('}')?;
         let number = |text: &str| {
             let plain = !text.is_empty() && text.bytes().all(|b| b.is_ascii_digit());
             let plain = plain && (text.len() == 1 || !text.starts_with('0'));
-            plain.then(|| text.parse().unwrap_or(MOST + 1))
+            plain.then(|| text.parse().unwrap_or(MAX_REPEAT + 1))
         };
         let counts = match body.split_once(',') {
             None => {
                 let count = number(body)?;
                 (count, Some(count))
             }
-            Some((least, "")) => (number(least)?, None),
-            Some((least, most)) => (number(least)?, Some(number(most)?)),
+            Some((min, "")) => (number(min)?, None),
+            Some((min, max)) => (number(min)?, Some(number(max)?)),
         };
         self.rest = rest;
         Some(counts)
     }
 
-    fn group(&mut self, before: &'p str) -> Result<(), Fault> {
+    fn group(&mut self, before: &'p str) -> Result<(), SyntaxError> {
         self.operand = false;
         if !self.eat("?") {
             self.out.push('(');
@@ -193,18 +195,18 @@ impl<'p> Translator<'p> {
         }
         if self.eat("P<") || self.eat("<") {
             let Some((name, rest)) = self.rest.split_once('>') else {
-                return Err(fault("invalid named capture", before));
+                return Err(syntax_error("invalid named capture", before));
             };
             self.rest = rest;
             let word = |b: u8| b == b'_' || b.is_ascii_alphanumeric();
             if name.is_empty() || !name.bytes().all(word) {
-                return Err(fault("invalid named capture", self.since(before)));
+                return Err(syntax_error("invalid named capture", self.since(before)));
             }
             if self.names.contains(&name) {
-                return Err(fault("duplicate capture group name", name));
+                return Err(syntax_error("duplicate capture group name", name));
             }
             self.names.push(name);
-            // A name that the engine would not take gets a letter before it.
+            // The `regex` crate rejects names that start with a digit.
             let numeric = name.starts_with(|c: char| c.is_ascii_digit());
             let prefix = if numeric { "_" } else { "" };
             self.out.push_str(&format!("(?P<{prefix}{name}>"));
@@ -224,9 +226,9 @@ impl<'p> Translator<'p> {
                         _ => Ok(()),
                     };
                 }
-                None => return Err(fault("missing argument to repetition operator", "?")),
+                None => return Err(syntax_error("missing argument to repetition operator", "?")),
                 _ => {
-                    return Err(fault(
+                    return Err(syntax_error(
                         "invalid or unsupported Perl syntax",
                         self.since(before),
                     ));
@@ -235,15 +237,15 @@ impl<'p> Translator<'p> {
         }
     }
 
-    fn enter(&mut self) -> Result<(), Fault> {
+    fn enter(&mut self) -> Result<(), SyntaxError> {
         self.open += 1;
-        match self.open > DEEPEST {
-            true => Err(fault("expression nests too deeply", self.pattern)),
+        match self.open > MAX_DEPTH {
+            true => Err(syntax_error("expression nests too deeply", self.pattern)),
             false => Ok(()),
         }
     }
 
-    fn escape(&mut self, before: &'p str) -> Result<(), Fault> {
+    fn escape(&mut self, before: &'p str) -> Result<(), SyntaxError> {
         self.operand = true;
         match self.peek() {
             Some('A') => self.replace("\\A"),
@@ -252,7 +254,7 @@ impl<'p> Translator<'p> {
             Some('B') => self.replace("(?-u:\\B)"),
             Some('C') => {
                 self.bump();
-                return Err(fault("invalid escape sequence", self.since(before)));
+                return Err(syntax_error("invalid escape sequence", self.since(before)));
             }
             Some('Q') => {
                 self.bump();
@@ -281,19 +283,19 @@ impl<'p> Translator<'p> {
         self.out.push_str(text);
     }
 
-    /// `\pN`, `\p{Name}` and their opposites, behind the backslash.
-    fn unicode(&mut self, before: &'p str) -> Result<String, Fault> {
+    /// Translates `\pN`, `\p{Name}` or their negations, starting after the backslash.
+    fn unicode(&mut self, before: &'p str) -> Result<String, SyntaxError> {
         let mut negated = self.bump() == Some('P');
         let name = match self.bump() {
             Some('{') => {
                 let Some((name, rest)) = self.rest.split_once('}') else {
-                    return Err(fault("invalid character class range", before));
+                    return Err(syntax_error("invalid character class range", before));
                 };
                 self.rest = rest;
                 name.to_owned()
             }
             Some(c) => c.to_string(),
-            None => return Err(fault("invalid character class range", before)),
+            None => return Err(syntax_error("invalid character class range", before)),
         };
         let name = match name.strip_prefix('^') {
             Some(name) => {
@@ -308,15 +310,18 @@ impl<'p> Translator<'p> {
         let known = !name.is_empty() && name.chars().all(word) && regex::Regex::new(&class).is_ok();
         match known {
             true => Ok(class),
-            false => Err(fault("invalid character class range", self.since(before))),
+            false => Err(syntax_error(
+                "invalid character class range",
+                self.since(before),
+            )),
         }
     }
 
-    /// An escape that stands for one character, behind the backslash.
-    fn char_escape(&mut self, before: &'p str) -> Result<char, Fault> {
-        let invalid = |this: &Self| fault("invalid escape sequence", this.since(before));
+    /// Parses a single-character escape, starting after the backslash.
+    fn char_escape(&mut self, before: &'p str) -> Result<char, SyntaxError> {
+        let invalid = |this: &Self| syntax_error("invalid escape sequence", this.since(before));
         let Some(c) = self.bump() else {
-            return Err(fault("trailing backslash at end of expression", ""));
+            return Err(syntax_error("trailing backslash at end of expression", ""));
         };
         Ok(match c {
             'a' => '\x07',
@@ -368,15 +373,15 @@ impl<'p> Translator<'p> {
         })
     }
 
-    /// A class behind its bracket.
-    fn class(&mut self, before: &'p str) -> Result<(), Fault> {
+    /// Translates a character class, starting after the opening bracket.
+    fn class(&mut self, before: &'p str) -> Result<(), SyntaxError> {
         let negated = self.eat("^");
         self.out.push_str(if negated { "[^" } else { "[" });
         let mut first = true;
         while first || self.peek() != Some(']') {
             let start = self.rest;
             if start.is_empty() {
-                return Err(fault("missing closing ]", before));
+                return Err(syntax_error("missing closing ]", before));
             }
             first = false;
             if start.starts_with("[:")
@@ -384,7 +389,7 @@ impl<'p> Translator<'p> {
             {
                 let (name, rest) = start.split_at(end + 4);
                 if !is_posix(name) {
-                    return Err(fault("invalid character class range", name));
+                    return Err(syntax_error("invalid character class range", name));
                 }
                 self.rest = rest;
                 self.out.push_str(name);
@@ -412,7 +417,7 @@ impl<'p> Translator<'p> {
     }
 
     /// One character of a class, or a range of them.
-    fn range(&mut self, class: &'p str, start: &'p str) -> Result<(), Fault> {
+    fn range(&mut self, class: &'p str, start: &'p str) -> Result<(), SyntaxError> {
         let low = self.class_char(class)?;
         let mut high = low;
         let range = self
@@ -423,7 +428,10 @@ impl<'p> Translator<'p> {
             self.rest = rest;
             high = self.class_char(class)?;
             if high < low {
-                return Err(fault("invalid character class range", self.since(start)));
+                return Err(syntax_error(
+                    "invalid character class range",
+                    self.since(start),
+                ));
             }
         }
         self.out.push_str(&format!(
@@ -434,17 +442,17 @@ impl<'p> Translator<'p> {
         Ok(())
     }
 
-    fn class_char(&mut self, class: &'p str) -> Result<char, Fault> {
+    fn class_char(&mut self, class: &'p str) -> Result<char, SyntaxError> {
         let before = self.rest;
         match self.bump() {
-            None => Err(fault("missing closing ]", class)),
+            None => Err(syntax_error("missing closing ]", class)),
             Some('\\') => self.char_escape(before),
             Some(c) => Ok(c),
         }
     }
 }
 
-/// Perl's classes: of ASCII.
+/// Returns the ASCII-only expansion of a Perl class.
 fn perl(letter: char) -> &'static str {
     match letter {
         'd' => "[0-9]",
@@ -494,7 +502,31 @@ mod tests {
     }
 
     #[test]
-    fn faults_are_gos() {
+    fn braces_that_repeat_nothing_are_literal() {
+        assert!(matches("^{a}$", "{a}"));
+        assert!(matches("^a{2}$", "aa"));
+        assert!(matches("^a{2,}b{1,2}$", "aaabb"));
+        assert!(!matches("^${VAR}/app$", "${VAR}/app"));
+        assert!(matches("^[a-z.{}-]*$", "a{b}-c"));
+    }
+
+    #[test]
+    fn classes_are_ascii_and_do_not_nest() {
+        assert!(matches(r"^\d+$", "12"));
+        assert!(!matches(r"^\d+$", "\u{661}"));
+        assert!(matches(r"^[\w.]+$", "a_1."));
+        assert!(matches("^[[a]+$", "[a["));
+        assert!(matches("^[]a]+$", "]a"));
+        assert!(matches("^[[:alpha:]&&]+$", "a&"));
+    }
+
+    #[test]
+    fn quoted_text_is_literal() {
+        assert!(matches(r"^\Qa.b\E.$", "a.bx"));
+    }
+
+    #[test]
+    fn errors_match_go() {
         let fails = |pattern: &str, message: &str| {
             let error = Regexp::new(pattern).unwrap_err();
             assert_eq!(

@@ -1,6 +1,6 @@
-//! The elements of a layout, which is a certain time written as wanted.
+//! Tokenizes layouts, which are written in terms of Go's reference time.
 
-/// An element.
+/// A layout element.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Element {
     LongMonth,
@@ -27,29 +27,29 @@ pub(super) enum Element {
     LowerHalf,
     ZoneName,
     Offset(Offset),
-    /// A fraction of so many digits.
+    /// Fractional seconds with a fixed number of digits.
     Fraction {
         digits: usize,
         comma: bool,
     },
-    /// A fraction without zeros at its end.
+    /// Fractional seconds without trailing zeros.
     ShortFraction {
         digits: usize,
         comma: bool,
     },
 }
 
-/// How a zone's offset is written.
+/// The format of a zone offset.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Offset {
-    /// `Z` stands for UTC.
+    /// Whether UTC is written as `Z`.
     pub z: bool,
     pub minutes: bool,
     pub seconds: bool,
     pub colons: bool,
 }
 
-/// Elements whose text alone tells them, the longer ones first.
+/// Elements that need no context to be recognised, longest match first.
 const FIXED: &[(&[u8], Element)] = &[
     (b"January", Element::LongMonth),
     (b"Monday", Element::LongWeekday),
@@ -95,22 +95,21 @@ const OFFSETS: &[(&[u8], Element)] = &[
     (b"Z07", offset(true, false, false, false)),
 ];
 
-/// An element of a layout: the text before it, itself, its text, and what is
-/// behind.
+/// The literal prefix, the element, its source text and the rest of the layout.
 pub(super) type Next<'l> = (&'l [u8], Element, &'l [u8], &'l [u8]);
 
-/// The next element of a layout.
+/// Finds the next element of a layout.
 pub(super) fn next(layout: &[u8]) -> Option<Next<'_>> {
     (0..layout.len()).find_map(|at| {
         let (before, rest) = layout.split_at_checked(at)?;
         let (element, len) = element(rest, before)?;
-        let (text, behind) = rest.split_at_checked(len)?;
-        Some((before, element, text, behind))
+        let (text, tail) = rest.split_at_checked(len)?;
+        Some((before, element, text, tail))
     })
 }
 
 fn element(text: &[u8], before: &[u8]) -> Option<(Element, usize)> {
-    // An abbreviation stands alone: no lower-case letter may follow.
+    // An abbreviation must not be followed by a lower-case letter.
     let alone = |len: usize| !text.get(len).is_some_and(u8::is_ascii_lowercase);
     let table = match text.first()? {
         b'-' | b'Z' => OFFSETS,
@@ -131,7 +130,7 @@ fn element(text: &[u8], before: &[u8]) -> Option<(Element, usize)> {
     }
 }
 
-/// `.000` or `.999`, and no digit behind.
+/// Matches `.000` or `.999` unless another digit follows.
 fn fraction(text: &[u8]) -> Option<(Element, usize)> {
     let (mark, rest) = text.split_first()?;
     let digit = *rest.first().filter(|digit| matches!(digit, b'0' | b'9'))?;
