@@ -1,4 +1,4 @@
-//! What the user makes of findings: levels, `ignore`, comments.
+//! Severity overrides, `ignore` entries and inline suppression comments.
 
 use config::{Config, Date};
 use flux::Settings;
@@ -34,7 +34,7 @@ fn levels(judgement: &Judgement, rule: &str) -> Vec<Severity> {
 }
 
 #[test]
-fn a_rule_counts_as_the_user_says() {
+fn config_overrides_severity() {
     let level = |config: &str| levels(&judge(MANIFEST, config, None), "FL-G004");
     assert_eq!(level("{}"), [Severity::Error]);
     assert_eq!(level("rules: {FL-G004: info}"), [Severity::Info]);
@@ -46,7 +46,7 @@ fn a_rule_counts_as_the_user_says() {
 }
 
 #[test]
-fn an_entry_of_ignore_leaves_out_what_it_means_until_its_day() {
+fn ignore_entry_suppresses_matching_findings_until_it_expires() {
     let entry = "
 ignore:
   - rule: missing-namespace
@@ -69,7 +69,7 @@ ignore:
 }
 
 #[test]
-fn a_comment_on_or_above_the_line_accepts_a_finding() {
+fn comment_on_or_above_the_line_suppresses_a_finding() {
     let above = MANIFEST.replace(
         "  namespace:",
         "  # fluxlint: ignore FL-G004 made by hand\n  namespace:",
@@ -87,7 +87,7 @@ fn a_comment_on_or_above_the_line_accepts_a_finding() {
     );
 }
 
-/// What is said about the comments of a manifest.
+/// Returns the warnings about the suppression comments in a manifest.
 fn doubts(manifest: &str, only: &[&str]) -> Vec<String> {
     let texts = Sources::new();
     let files = [("clusters/main/config.yaml", manifest.as_bytes())];
@@ -109,7 +109,7 @@ fn doubts(manifest: &str, only: &[&str]) -> Vec<String> {
 }
 
 #[test]
-fn comments_that_accept_nothing_or_give_no_reason_are_told() {
+fn unused_and_malformed_comments_are_reported() {
     let on = |comment: &str| MANIFEST.replace("nowhere", &format!("nowhere # {comment}"));
     assert_eq!(
         doubts(&on("fluxlint: ignore FL-G004 made by hand"), &[]),
@@ -123,7 +123,7 @@ fn comments_that_accept_nothing_or_give_no_reason_are_told() {
         doubts(&on("fluxlint: ignore FL-G003 shared"), &[]),
         ["this comment ignores FL-G003, and nothing of it is found here; remove it"]
     );
-    // A run of other rules says nothing about it.
+    // A comment does not count as unused if its rule did not run.
     assert_eq!(
         doubts(&on("fluxlint: ignore FL-G003 shared"), &["FL-G004"]),
         [""; 0]

@@ -1,0 +1,11 @@
+//! Integration tests of the rules. CONTRIBUTING.md describes the example format.
+
+#![cfg(test)]
+
+mod examples;
+mod fixture;
+mod imports;
+mod markdown;
+mod order;
+mod pages;
+mod suppression;

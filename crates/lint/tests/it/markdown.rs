@@ -1,0 +1,183 @@
+//! Parses the examples in `docs/rules/*.md` and `tests/cases/*.md`.
+
+use std::collections::BTreeMap;
+use std::fs;
+use std::ops::Range;
+use std::path::{Path, PathBuf};
+
+/// The content of an `expect` block without findings. An empty block means the same.
+pub const NO_FINDINGS: &str = "no findings";
+
+/// A rule page or a file of test cases.
+pub struct Document {
+    pub path: PathBuf,
+    pub rule: &'static str,
+    pub is_page: bool,
+    pub text: String,
+    pub examples: Vec<Example>,
+}
+
+/// A small repository and its expected findings.
+#[derive(Debug)]
+pub struct Example {
+    pub title: String,
+    pub files: BTreeMap<String, String>,
+    pub expected: Vec<Expected>,
+    /// The zero-based lines inside the `expect` block.
+    pub expect_lines: Range<usize>,
+}
+
+/// An expected finding.
+#[derive(Debug)]
+pub struct Expected {
+    /// A prefix of `severity RULE component file:line message`.
+    pub headline: String,
+    /// Substrings of the finding's details or help.
+    pub notes: Vec<String>,
+}
+
+/// Reads every rule page and every file of test cases.
+pub fn documents() -> Vec<Document> {
+    let pages = testkit::workspace_root().join("docs/rules");
+    let cases = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/cases");
+    let mut documents = Vec::new();
+    for (directory, is_page) in [(pages, true), (cases, false)] {
+        for entry in fs::read_dir(directory).expect("a directory") {
+            let path = entry.expect("a directory entry").path();
+            if path.extension().is_some_and(|extension| extension == "md") {
+                documents.push(read(path, is_page));
+            }
+        }
+    }
+    documents.sort_by(|a, b| a.path.cmp(&b.path));
+    documents
+}
+
+fn read(path: PathBuf, is_page: bool) -> Document {
+    let mut ids = lint::RULES.iter().map(|rule| rule.id);
+    let rule = ids.find(|id| path.file_stem().is_some_and(|stem| stem == *id));
+    let text = fs::read_to_string(&path).expect("a readable file");
+    Document {
+        rule: rule.unwrap_or_else(|| panic!("{} is not named after a rule", path.display())),
+        examples: parse(&text).unwrap_or_else(|error| panic!("{}: {error}", path.display())),
+        path,
+        is_page,
+        text,
+    }
+}
+
+/// Splits a document into examples. Each ends with an `expect` block.
+fn parse(text: &str) -> Result<Vec<Example>, String> {
+    let mut examples: Vec<Example> = Vec::new();
+    let mut files = BTreeMap::new();
+    let mut title = "";
+    let mut caption = None;
+    let mut lines = text.lines().enumerate();
+    while let Some((index, line)) = lines.next() {
+        if let Some(heading) = line.strip_prefix("## ") {
+            if !files.is_empty() {
+                break;
+            }
+            title = heading;
+        }
+        let Some(info) = line.strip_prefix("```") else {
+            caption = line
+                .strip_prefix('`')
+                .and_then(|rest| rest.strip_suffix("`:"));
+            continue;
+        };
+        let body = lines.by_ref().map(|(_, line)| line);
+        let body: Vec<&str> = body.take_while(|line| !line.starts_with("```")).collect();
+        let locate = |error: &str| format!("line {}: {error}", index + 1);
+        let path = info.split_once("file=").map(|(_, path)| path.trim());
+        match path.or(caption.take()) {
+            Some(path) if info.starts_with("diff") => {
+                if files.is_empty() {
+                    let base = examples
+                        .last()
+                        .ok_or_else(|| locate("no example to patch"))?;
+                    files.clone_from(&base.files);
+                }
+                apply_diff(files.entry(path.into()).or_default(), &body).map_err(locate)?;
+            }
+            Some(path) => {
+                files.insert(path.into(), body.join("\n") + "\n");
+            }
+            None if info != "expect" => {}
+            None if files.is_empty() => return Err(locate("the example has no files")),
+            None => examples.push(Example {
+                title: title.into(),
+                files: std::mem::take(&mut files),
+                expected: parse_expected(&body).map_err(locate)?,
+                expect_lines: index + 1..index + 1 + body.len(),
+            }),
+        }
+    }
+    if !files.is_empty() {
+        return Err(format!("\"{title}\" has no `expect` block"));
+    }
+    Ok(examples)
+}
+
+/// Applies one hunk. A hunk that only adds lines creates the file.
+fn apply_diff(contents: &mut String, hunk: &[&str]) -> Result<(), &'static str> {
+    let without = |marker: char| -> String {
+        let lines = hunk.iter().filter(|line| !line.starts_with(marker));
+        lines
+            .flat_map(|line| [line.get(1..).unwrap_or_default(), "\n"])
+            .collect()
+    };
+    let old = without('+');
+    if contents.matches(&old).count() != 1 {
+        return Err("the diff must match the previous example's file exactly once");
+    }
+    *contents = contents.replacen(&old, &without('-'), 1);
+    Ok(())
+}
+
+fn parse_expected(lines: &[&str]) -> Result<Vec<Expected>, &'static str> {
+    let mut expected: Vec<Expected> = Vec::new();
+    for line in lines
+        .iter()
+        .filter(|line| !matches!(line.trim(), "" | NO_FINDINGS))
+    {
+        if line.starts_with(' ') {
+            let finding = expected
+                .last_mut()
+                .ok_or("a note precedes the first finding")?;
+            finding.notes.push(line.trim().into());
+        } else if line.split(' ').count() < 5 {
+            return Err("expected `severity RULE component file:line message`");
+        } else {
+            expected.push(Expected {
+                headline: line.to_string(),
+                notes: Vec::new(),
+            });
+        }
+    }
+    Ok(expected)
+}
+
+#[test]
+fn diff_patches_the_previous_example() {
+    let first = "`a`:\n```yaml\nx: 1\n```\n```yaml file=b\ny: 1\n```\n```expect\n```\n";
+    let patch = |hunk| {
+        parse(&format!(
+            "{first}`a`:\n```diff\n{hunk}\n```\n```expect\n```\n"
+        ))
+    };
+    let examples = patch("-x: 1\n+x: 2").expect("two examples");
+    assert_eq!(examples[1].files["a"], "x: 2\n");
+    assert_eq!(examples[1].files["b"], "y: 1\n");
+    assert!(
+        patch("-x: 3")
+            .expect_err("a stale diff")
+            .contains("exactly once")
+    );
+}
+
+#[test]
+fn example_without_expect_block_is_rejected() {
+    let error = parse("## Last\n```yaml file=a\nx: 1\n```\n").expect_err("an incomplete example");
+    assert_eq!(error, "\"Last\" has no `expect` block");
+}
