@@ -1,44 +1,44 @@
 name: fluxlint
-description: Will this Flux repository converge? Judged from the Git tree alone, without a cluster.
+description: Check whether a Flux repository will converge, without a cluster.
 branding:
   icon: check-circle
   color: blue
 
 inputs:
   entrypoints:
-    description: The directories clusters start from, separated by white space. Default, those of .fluxlint.yaml, else those that are found.
+    description: Entrypoint directories, separated by whitespace. By default they are read from .fluxlint.yaml or discovered.
     default: ""
   repo:
-    description: The directory of the repository to judge.
+    description: Directory of the repository to check.
     default: "."
   fail-on:
-    description: The severity from which findings fail the step, error or warning.
+    description: Lowest severity that fails the step (error or warning).
     default: error
   baseline:
-    description: A file of findings that were there before; see docs/configuration.md.
+    description: Baseline file of existing findings to suppress. See docs/configuration.md.
     default: ""
   args:
-    description: More arguments for fluxlint check, separated by white space.
+    description: Extra arguments for fluxlint check, separated by whitespace.
     default: ""
   sarif:
-    description: Where a SARIF report is written. Upload it with github/codeql-action/upload-sarif.
+    description: Path of the SARIF report, or empty to disable it. Upload it with github/codeql-action/upload-sarif.
     default: fluxlint.sarif
   summary:
-    description: Whether the summary of the job gets the findings.
+    description: Whether to write the findings to the job summary.
     default: "true"
   version:
-    description: The release to download, such as v0.1.0. Default, the one the action is used at; what has no release is built.
+    description: Release tag to download. Defaults to the Action's ref. If there is no such release, the Action's source is built.
     default: ""
 
 outputs:
   sarif:
-    description: The SARIF report.
+    description: Path of the SARIF report.
     value: ${{ steps.check.outputs.sarif }}
 
 runs:
   using: composite
   steps:
-    - name: Get fluxlint
+    - name: Install fluxlint
       shell: bash
       env:
         FLUXLINT_VERSION: ${{ inputs.version || github.action_ref }}

@@ -1,6 +1,5 @@
 #!/usr/bin/env bash
-# The hook of pre-commit: the fluxlint on the PATH, else one built from the
-# source that the hook came with.
+# The pre-commit hook. Runs fluxlint from PATH, or builds it from the hook's checkout.
 set -euo pipefail
 
 if command -v fluxlint >/dev/null; then
@@ -8,7 +7,7 @@ if command -v fluxlint >/dev/null; then
 fi
 source="$(cd "$(dirname "$0")/.." && pwd)"
 command -v cargo >/dev/null || {
-  echo "error: fluxlint is not on the PATH, and there is no cargo to build it" >&2
+  echo "error: neither fluxlint nor cargo is in PATH; install one of them" >&2
   exit 2
 }
 cargo build --quiet --release --locked --package fluxlint --manifest-path "$source/Cargo.toml" >&2

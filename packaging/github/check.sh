@@ -1,14 +1,13 @@
 #!/usr/bin/env bash
-# Judges a repository in a GitHub job: annotations on the lines of a pull
-# request, a SARIF report, the summary of the job. The exit status is that of
-# fluxlint: 0 nothing found, 1 findings, 2 could not run.
+# Runs `fluxlint check` in a GitHub job and writes annotations, a SARIF report and
+# the job summary. Exits with fluxlint's status.
 set -euo pipefail
 
 args=(--repo "${INPUT_REPO:-.}" --fail-on "${INPUT_FAIL_ON:-error}")
 if [ -n "${INPUT_BASELINE:-}" ]; then
   args+=(--baseline "$INPUT_BASELINE")
 fi
-# Words, split on purpose; globs stay as they are.
+# Split on whitespace without expanding globs.
 set -f
 # shellcheck disable=SC2206
 args+=(${INPUT_ARGS:-} ${INPUT_ENTRYPOINTS:-})
@@ -26,7 +25,7 @@ fi
 
 status=0
 fluxlint check --format github "${args[@]}" || status=$?
-# What could not run has no report.
+# There are no reports if fluxlint could not run.
 [ "$status" -lt 2 ] || exit "$status"
 
 if [ -n "${INPUT_SARIF:-}" ]; then

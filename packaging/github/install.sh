@@ -1,10 +1,11 @@
 #!/usr/bin/env bash
-# Puts fluxlint on the PATH of the later steps of a job: the static binary of a
-# release where there is one, else a build of the action's own source.
+# Adds fluxlint to PATH for the later steps of a job. Downloads a release archive
+# (see archive.sh) if there is one, and otherwise builds the Action's source.
 set -euo pipefail
 
 bin="${RUNNER_TEMP:-$(mktemp -d)}/fluxlint-bin"
 mkdir -p "$bin"
+rm -f "$bin"/fluxlint-*.tar.gz*
 
 download() {
   local target
@@ -15,18 +16,25 @@ download() {
   esac
   [ -n "${FLUXLINT_VERSION:-}" ] && [ -n "${FLUXLINT_REPOSITORY:-}" ] || return 1
   command -v gh >/dev/null || return 1
+  local archive="fluxlint-$target.tar.gz"
   gh release download "$FLUXLINT_VERSION" --repo "$FLUXLINT_REPOSITORY" \
-    --pattern "fluxlint-$target.tar.gz" --output - 2>/dev/null |
-    tar xz -C "$bin" fluxlint
+    --pattern "$archive" --pattern "$archive.sha256" --dir "$bin" --clobber || return 1
+  if [ ! -f "$bin/$archive.sha256" ]; then
+    echo "::warning::release $FLUXLINT_VERSION has no checksum for $archive"
+  elif ! (cd "$bin" && sha256sum -c "$archive.sha256"); then
+    echo "::error::$archive of release $FLUXLINT_VERSION does not match its checksum"
+    exit 2
+  fi
+  tar xzf "$bin/$archive" -C "$bin" fluxlint
 }
 
 build() {
   command -v cargo >/dev/null || {
-    echo "::error::fluxlint has no release ${FLUXLINT_VERSION:-} for this machine, and there is no cargo to build it"
+    echo "::error::fluxlint has no release ${FLUXLINT_VERSION:-} for this platform; install Rust so that it can be built from source"
     exit 2
   }
-  echo "no release ${FLUXLINT_VERSION:-} for this machine; building fluxlint from source"
-  # The toolchain of the machine may be older than what fluxlint needs.
+  echo "no release ${FLUXLINT_VERSION:-} for this platform; building fluxlint from source"
+  # The runner's toolchain may be older than the minimum supported Rust version.
   if command -v rustup >/dev/null; then
     rustup toolchain install stable --profile minimal --no-self-update
     export RUSTUP_TOOLCHAIN=stable
