@@ -1,19 +1,20 @@
-# fluxlint in GitLab: findings in the widget of a merge request, and as tests.
+# Reports findings in GitLab's Code Quality widget and as test results.
 #
-# Copy it, or have it from a project of your GitLab:
+# Copy this file, or include it from your own copy of the fluxlint repository:
 #
 #   include:
 #     - project: platform/fluxlint
 #       file: docs/ci/gitlab-ci.yml
 #
-# FLUXLINT_IMAGE is an image with fluxlint in it. The Containerfile makes one
-# without a shell; a job needs a shell, so put the binary into one that has:
+# Set FLUXLINT_IMAGE to an image that you have built and pushed. GitLab needs a
+# shell, which the default image lacks, so copy the binary into another one:
 #
 #   FROM alpine
+#   RUN apk add --no-cache git openssh-client
 #   COPY --from=fluxlint /fluxlint /usr/local/bin/fluxlint
 #
-# Without an image, replace `image` with `rust:1.95` and begin the script with
-#   cargo install --locked --git https://github.com/fluxlint/fluxlint fluxlint
+# Alternatively, use the image `rust:1.95` and install from the repository's clone URL:
+#   cargo install --locked --git CLONE_URL fluxlint
 
 variables:
   FLUXLINT_IMAGE: $CI_REGISTRY/platform/fluxlint:latest

@@ -1,6 +1,6 @@
-# What fluxlint cannot read from these files.
+# Facts that fluxlint cannot derive from the manifests.
 externals:
-  # The chart of cert-manager brings its CRDs; charts are not rendered yet.
+  # The cert-manager chart installs these CRDs. Declaring them lets the check run offline.
   runtimeCRDs:
     - group: cert-manager.io
       providedBy: HelmRelease/cert-manager/cert-manager

@@ -1,4 +1,4 @@
-# Read by `substituteFrom` below. The label makes Flux reconcile the readers as
+# Used by `substituteFrom`. The label makes Flux reconcile the consumers as
 # soon as a value changes.
 apiVersion: v1
 kind: ConfigMap

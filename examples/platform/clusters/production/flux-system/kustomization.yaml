@@ -1,5 +1,5 @@
 # `flux bootstrap` also writes gotk-components.yaml, the manifests of Flux
-# itself. It is left out here: what a bootstrap installs is taken as given.
+# itself. It is omitted here because fluxlint assumes that Flux is installed.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
