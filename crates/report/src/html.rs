@@ -79,7 +79,7 @@ fn number(result: &EntrypointResult, severity: Severity) -> usize {
     findings.filter(|f| f.severity == severity).count()
 }
 
-fn render_section(out: &mut String, section: &Section) {
+fn render_section(out: &mut String, section: &Section<'_>) {
     let severity = severity_name(section.severity);
     let open = match section.severity {
         Severity::Info => "",

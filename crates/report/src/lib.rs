@@ -24,6 +24,7 @@ mod html;
 mod json;
 mod junit;
 mod markdown;
+mod notes;
 mod order;
 mod run;
 mod sarif;

@@ -8,6 +8,7 @@ use crate::Run;
 use crate::document::directory;
 use crate::escape::{code, code_block, html_in_markdown, markdown as escape};
 use crate::format::count;
+use crate::notes::cut_between_members;
 use crate::section::{self, Section};
 use crate::summary::{bootstrap, components};
 
@@ -111,7 +112,7 @@ fn entrypoints(out: &mut String, run: &Run<'_>) {
     out.push('\n');
 }
 
-fn render_section(section: &Section) -> String {
+fn render_section(section: &Section<'_>) -> String {
     let mut out = String::new();
     let severity = match section.severity {
         Severity::Error => "🔴",
@@ -141,10 +142,14 @@ fn render_section(section: &Section) -> String {
             .collect();
         let _ = writeln!(out, "* {label}: {}{}", shown.join(", "), more(names.len()));
     }
-    for reason in section.notes.iter().take(MAX_NAMES) {
-        let _ = writeln!(out, "* {}", escape(reason));
+    let cut = cut_between_members(section.finding, MAX_NAMES);
+    let shown = cut.map_or(MAX_NAMES, |cut| cut.shown_notes);
+    for note in section.notes.iter().take(shown) {
+        let _ = writeln!(out, "* {}", escape(note));
     }
-    if section.notes.len() > MAX_NAMES {
+    if let Some(cut) = cut {
+        let _ = writeln!(out, "* {} more", cut.hidden_members);
+    } else if section.notes.len() > MAX_NAMES {
         let _ = writeln!(
             out,
             "* {}",

@@ -1,7 +1,7 @@
 //! Groups of findings as unescaped strings, shared by the HTML and Markdown formats.
 
 use annotate_snippets::Renderer;
-use lint::Severity;
+use lint::{Finding, Severity};
 use yaml::Sources;
 
 use crate::Run;
@@ -12,7 +12,9 @@ use crate::order::locate_sorted;
 use crate::text::{format_location, format_note};
 
 /// A group of similar findings, with the details of the first.
-pub(crate) struct Section {
+pub(crate) struct Section<'a> {
+    /// The first finding of the group.
+    pub finding: &'a Finding,
     pub severity: Severity,
     pub rule: &'static str,
     pub name: &'static str,
@@ -31,16 +33,16 @@ pub(crate) struct Section {
 }
 
 /// Counts the findings of a severity.
-pub(crate) fn count_of(sections: &[Section], severity: Severity) -> usize {
+pub(crate) fn count_of(sections: &[Section<'_>], severity: Severity) -> usize {
     let sections = sections
         .iter()
         .filter(|section| section.severity == severity);
     sections.map(Section::len).sum()
 }
 
-impl Section {
+impl<'a> Section<'a> {
     /// Builds the sections of a run, in report order.
-    pub fn all(run: &Run<'_>) -> Vec<Section> {
+    pub fn all(run: &'a Run<'_>) -> Vec<Self> {
         let source_map = &run.repository.texts;
         let all = run.judged.iter();
         let all = all.flat_map(|result| locate_sorted(&result.findings, source_map));
@@ -54,7 +56,7 @@ impl Section {
 
     /// Builds the section for a group. Entrypoints are listed if the run has `several`.
     fn of(
-        similar: &SimilarFindings<'_>,
+        similar: &SimilarFindings<'a>,
         source_map: &Sources,
         excerpts: &mut Excerpts<'_>,
         several: bool,
@@ -64,6 +66,7 @@ impl Section {
         let location = group.first.location.as_ref();
         let details = finding.details.iter();
         Section {
+            finding,
             severity: finding.severity,
             rule: finding.rule,
             name: finding.name,

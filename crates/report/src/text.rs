@@ -4,7 +4,7 @@ use std::fmt::Write;
 
 use annotate_snippets::Renderer;
 use anstyle::{AnsiColor, Style};
-use lint::{Detail, Severity};
+use lint::{Detail, Finding, Severity};
 use yaml::{Location, Sources};
 
 use crate::Run;
@@ -12,6 +12,7 @@ use crate::document::directory;
 use crate::excerpt::Excerpts;
 use crate::format::clean;
 use crate::group::{Group, SimilarFindings, similar_groups};
+use crate::notes::cut_between_members;
 use crate::order::locate_sorted;
 use crate::summary::summary;
 
@@ -109,7 +110,7 @@ impl Printer<'_> {
             None => 2,
         };
         self.subjects(group, margin);
-        self.details(&finding.details, margin);
+        self.details(finding, margin);
         if let Some(help) = &finding.help {
             self.footer(margin, "help", &clean(help));
         }
@@ -180,7 +181,18 @@ impl Printer<'_> {
     }
 
     /// Prints a finding's notes, abbreviating a long list.
-    fn details(&mut self, details: &[Detail], margin: usize) {
+    fn details(&mut self, finding: &Finding, margin: usize) {
+        let details = finding.details.as_slice();
+        if !self.options.verbose
+            && let Some(cut) = cut_between_members(finding, MAX_NOTES)
+        {
+            for detail in details.iter().take(cut.shown_notes) {
+                self.detail(detail, margin);
+            }
+            let more = format!("{} more (-v lists them)", cut.hidden_members);
+            self.footer(margin, "note", &more);
+            return;
+        }
         let (head, tail) = match details.len() > MAX_NOTES && !self.options.verbose {
             true => details.split_at(MAX_NOTES - 1),
             false => (details, Default::default()),

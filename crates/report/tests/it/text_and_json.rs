@@ -190,3 +190,77 @@ fn published_schema_is_up_to_date() {
         "docs/check.schema.json is out of date: run the tests with FLUXLINT_BLESS=1"
     );
 }
+
+/// Renders, as text and Markdown, a finding with three notes for each of three components.
+fn render_long_finding(message: &str) -> (String, String) {
+    let mut long = finding("a", Severity::Warning, Span::NONE);
+    let component = |name: &str| Some(key(ComponentKind::Kustomization, name));
+    let notes = ["apps", "b", "c"].into_iter().flat_map(|name| {
+        [
+            (format!("`{name}` times out"), component(name)),
+            (format!("`{name}` is then retried"), None),
+            (format!("it waits for child-{name}"), component("child")),
+        ]
+    });
+    let span = long.span;
+    long.details = notes
+        .map(|(message, component)| lint::Detail {
+            message: message.into(),
+            span,
+            component,
+        })
+        .collect();
+    long.message = message.into();
+    with_run(|run| {
+        let run = Run {
+            judged: vec![EntrypointResult {
+                findings: vec![long],
+                ..EntrypointResult::default()
+            }],
+            notices: vec![],
+            ..*run
+        };
+        (
+            plain(&report::text(&run, TextOptions::default())),
+            report::markdown(&run, false),
+        )
+    })
+}
+
+#[test]
+fn merged_findings_are_cut_between_members() {
+    let (text, markdown) = render_long_finding("3 Kustomizations may time out");
+    for output in [text, markdown] {
+        assert!(
+            output.contains("child-b") && output.contains(" 1 more"),
+            "{output}"
+        );
+        assert!(
+            !output.contains("`c`") && !output.contains("child-c"),
+            "{output}"
+        );
+    }
+}
+
+#[test]
+fn other_long_findings_keep_their_last_note() {
+    let (text, _) = render_long_finding("these components wait for each other");
+    assert!(
+        text.contains("2 more (-v lists them)\n  = note: it waits for child-c"),
+        "{text}"
+    );
+}
+
+#[test]
+fn redaction_covers_the_message_and_the_key() {
+    let manifest = "kind: Secret\nstringData:\n  token: hunter2-swordfish\n";
+    let texts = Sources::new();
+    let file = texts.add("secret.yaml", manifest);
+    let start = manifest.find("hunter2").unwrap();
+    let mut leak = finding("a", Severity::Error, Span::new(file, start, start + 7));
+    leak.message = "`hunter2` is invalid".into();
+    leak.key = lint::FindingKey::new(["hunter2", "swordfish", "token"]);
+    let redacted = lint::redact_findings(vec![leak], &texts);
+    assert_eq!(redacted[0].message, "`********` is invalid");
+    assert_eq!(redacted[0].key_names(), ["********", "********", "token"]);
+}
