@@ -1,4 +1,4 @@
-//! What a CustomResourceDefinition defines.
+//! Parses CustomResourceDefinitions.
 
 use ecow::EcoString;
 use yaml::{Node, Span};
@@ -8,17 +8,17 @@ use crate::{Scope, split_api_version};
 /// One version of a CRD.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CrdVersion {
-    /// Its name, `v1beta1`.
+    /// The name, such as `v1beta1`.
     pub name: EcoString,
     /// Whether the API server serves it.
     pub served: bool,
-    /// Whether objects are stored as it.
+    /// Whether this is the storage version.
     pub storage: bool,
-    /// Where it is written.
+    /// The location of the entry.
     pub span: Span,
 }
 
-/// The parts of a CRD that say which objects it allows.
+/// The group, names, scope and versions of a CRD.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Crd {
     /// `spec.group`.
@@ -62,7 +62,7 @@ impl Crd {
         self.versions.iter().any(|v| v.served && v.name == version)
     }
 
-    /// The names of the served versions.
+    /// Returns the names of the served versions.
     pub fn served(&self) -> impl Iterator<Item = &EcoString> {
         self.versions.iter().filter(|v| v.served).map(|v| &v.name)
     }
@@ -134,7 +134,7 @@ mod tests {
     }
 
     #[test]
-    fn other_objects_are_no_crd() {
+    fn other_objects_are_not_crds() {
         assert_eq!(Crd::read(&Node::map([("kind", text("Namespace"))])), None);
     }
 }

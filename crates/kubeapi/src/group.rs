@@ -1,4 +1,4 @@
-//! API groups and namespaces that exist without anybody installing them.
+//! API groups and namespaces that a repository does not have to install.
 
 use crate::kinds;
 
@@ -26,8 +26,7 @@ pub fn is_builtin(group: &str) -> bool {
 
 /// Whether the group is one of Flux's own, which the bootstrap installs.
 ///
-/// The Flux Operator's group counts: it is what bootstraps Flux where it is
-/// used.
+/// This includes the group of the Flux Operator, which performs the bootstrap where it is used.
 pub fn is_flux(group: &str) -> bool {
     group.ends_with(".toolkit.fluxcd.io")
         || group == "source.extensions.fluxcd.io"

@@ -1,14 +1,14 @@
-//! The kinds Kubernetes serves itself, with the releases that serve them.
+//! Built-in kinds and the Kubernetes releases that serve them.
 
 use std::collections::HashMap;
 use std::sync::LazyLock;
 
-/// Whether objects of a kind live in a namespace.
+/// The scope of a kind.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Scope {
-    /// They live in a namespace.
+    /// Objects belong to a namespace.
     Namespaced,
-    /// They belong to the cluster.
+    /// Objects are cluster-scoped.
     Cluster,
 }
 
@@ -17,7 +17,7 @@ pub enum Scope {
 pub struct Release(pub u16);
 
 impl Release {
-    /// Reads `1.30`, `v1.30`, `1.30.2` and the like.
+    /// Parses a version such as `1.30`, `v1.30` or `1.30.2`.
     pub fn parse(text: &str) -> Option<Self> {
         let minor = text.trim_start_matches('v').strip_prefix("1.")?;
         let digits = minor.split(|c: char| !c.is_ascii_digit()).next()?;
@@ -31,10 +31,10 @@ impl std::fmt::Display for Release {
     }
 }
 
-/// The newest release that the tables know.
+/// The newest release that the tables cover.
 pub const NEWEST: Release = Release(36);
 
-/// Beta APIs that came with this release or later are off unless asked for.
+/// Beta APIs introduced in this release or later are disabled by default.
 const BETAS_OFF: Release = Release(24);
 
 /// One version of a kind that some release of Kubernetes serves.
@@ -60,7 +60,7 @@ pub struct Kind {
 
 struct Table {
     rows: Vec<Kind>,
-    /// Range of rows of one group and kind; rows are sorted by version within.
+    /// Row indices by group and kind, sorted by version.
     by_kind: HashMap<(&'static str, &'static str), Vec<usize>>,
     groups: Vec<&'static str>,
 }
@@ -102,12 +102,12 @@ fn row(line: &'static str) -> Option<Kind> {
     })
 }
 
-/// One version of a kind, if Kubernetes serves or served it.
+/// Looks up one version of a built-in kind, including removed ones.
 pub fn kind(group: &str, version: &str, kind: &str) -> Option<&'static Kind> {
     kinds_of(group, kind).find(|row| row.version == version)
 }
 
-/// Every version of a kind that Kubernetes serves or served.
+/// Returns all versions of a built-in kind, including removed ones.
 pub fn kinds_of<'a>(group: &'a str, kind: &'a str) -> impl Iterator<Item = &'static Kind> + 'a {
     TABLE
         .by_kind
@@ -117,7 +117,7 @@ pub fn kinds_of<'a>(group: &'a str, kind: &'a str) -> impl Iterator<Item = &'sta
         .filter_map(|at| TABLE.rows.get(*at))
 }
 
-/// The scope of a kind of Kubernetes or Flux; `None` for custom resources.
+/// Returns the scope of a Kubernetes or Flux kind, or `None` for other kinds.
 pub fn scope(group: &str, kind: &str) -> Option<Scope> {
     if crate::is_flux(group) {
         return Some(Scope::Namespaced);
@@ -126,8 +126,8 @@ pub fn scope(group: &str, kind: &str) -> Option<Scope> {
 }
 
 impl Kind {
-    /// Whether a plain cluster of a release serves it: not what is removed or
-    /// yet to come, no alpha and no newer beta API.
+    /// Whether a release serves this version by default. Alpha APIs, and beta APIs introduced
+    /// since 1.24, are disabled.
     pub fn is_served(&self, release: Release) -> bool {
         let beta = self.version.contains("beta") && self.introduced >= Some(BETAS_OFF);
         !beta
@@ -137,7 +137,7 @@ impl Kind {
     }
 }
 
-/// Everything a plain cluster of a release serves.
+/// Returns all kinds that a release serves by default.
 pub fn served(release: Release) -> impl Iterator<Item = &'static Kind> {
     let rows = TABLE.rows.iter();
     rows.filter(move |row| row.is_served(release))
@@ -152,7 +152,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn kinds_know_scope_and_life() {
+    fn kinds_have_scope_and_lifecycle() {
         assert_eq!(scope("", "Namespace"), Some(Scope::Cluster));
         assert_eq!(scope("", "ConfigMap"), Some(Scope::Namespaced));
         assert_eq!(scope("apps", "Deployment"), Some(Scope::Namespaced));
@@ -167,7 +167,7 @@ mod tests {
     }
 
     #[test]
-    fn groups_are_found_and_others_are_not() {
+    fn only_builtin_groups_are_builtin() {
         assert!(crate::is_builtin(""));
         assert!(crate::is_builtin("batch"));
         assert!(!crate::is_builtin("snapshot.storage.k8s.io"));
@@ -175,7 +175,7 @@ mod tests {
     }
 
     #[test]
-    fn releases_parse_as_people_write_them() {
+    fn releases_parse_with_optional_prefix_and_patch() {
         assert_eq!(Release::parse("v1.33.2"), Some(Release(33)));
         assert_eq!(Release::parse("1.30"), Some(Release(30)));
         assert_eq!(Release::parse("2.0"), None);

@@ -1,5 +1,4 @@
-//! What a Kubernetes object *is*: its API group, version and kind, its scope,
-//! and what a CustomResourceDefinition defines.
+//! Kubernetes API groups, built-in kinds, their scopes, and CustomResourceDefinitions.
 
 mod crd;
 mod group;

@@ -6,65 +6,59 @@ use yaml::Span;
 
 use crate::{ComponentKey, Object, Problem, Reference, SourceKey, Spec};
 
-/// One component of a world.
+/// A unit of reconciliation within an entrypoint.
 #[derive(Clone, Debug)]
 pub struct Component {
-    /// Its key.
+    /// Kind, namespace and name.
     pub key: ComponentKey,
-    /// The cluster its Flux object lives in; empty for the one the entrypoint
-    /// bootstraps.
+    /// The cluster that contains its Flux object; empty for the one the entrypoint bootstraps.
     pub home: EcoString,
-    /// The cluster its objects are applied to: `home`, or the kubeconfig's
-    /// `namespace/name` where `spec.kubeConfig` names one.
+    /// The target cluster: `home`, or the `namespace/name` in `spec.kubeConfig`.
     pub cluster: EcoString,
-    /// Components that apply its Flux object, by index in
-    /// [`crate::RenderedEntrypoint::components`], ascending, itself left out. Empty for a
-    /// root: the bootstrap applied it, whoever applies it again later.
+    /// The other components that apply its Flux object, as ascending indices into
+    /// [`crate::RenderedEntrypoint::components`]. Empty for a root, even if a component applies
+    /// it again after the bootstrap.
     pub parents: Vec<usize>,
-    /// Its Flux object, the first of them where several components apply one;
-    /// `None` for a root that no file holds.
+    /// Its Flux object, or the first if several components apply it. `None` for a root that has
+    /// no manifest.
     pub object: Option<Arc<Object>>,
-    /// What it asks for.
+    /// The parsed `spec`.
     pub spec: Spec,
-    /// The source its files come from, when the reference resolved.
+    /// Its source, if the reference resolves.
     pub source: Option<SourceKey>,
     /// `spec.suspend`.
     pub suspended: bool,
-    /// What rendering gave.
+    /// The result of rendering.
     pub state: State,
-    /// What went wrong or stayed unknown on the way.
+    /// The errors and limitations found during rendering.
     pub problems: Vec<Problem>,
-    /// ConfigMaps and Secrets that substitution read, as found, whether
-    /// optional or not.
+    /// The ConfigMaps and Secrets that substitution found and read, including optional ones.
     pub substitutes_from: Vec<Reference>,
 }
 
-/// What rendering a component gave.
+/// The result of rendering a component.
 #[derive(Clone, Debug)]
 pub enum State {
     /// All its objects are known.
     Rendered(Rendered),
-    /// Some of its objects are known; others cannot be known here, for this
-    /// reason.
+    /// Only some objects could be rendered, for this reason.
     Partial(Rendered, EcoString),
-    /// Its objects cannot be known here, for this reason.
+    /// No object could be rendered, for this reason.
     Opaque(EcoString),
-    /// Flux itself will fail to render it; [`Component::problems`] says why.
-    /// Holds the objects there would be without the failure, as far as they
-    /// are known.
+    /// Flux will fail to build it; see [`Component::problems`]. Contains the known objects that
+    /// it would otherwise apply.
     Failed(Rendered),
 }
 
 /// The objects of a rendered component.
 #[derive(Clone, Debug, Default)]
 pub struct Rendered {
-    /// In the order kustomize gives.
+    /// The objects in the renderer's output order.
     pub objects: Vec<Arc<Object>>,
 }
 
 impl Component {
-    /// Its objects as far as they are known; those of a failed component are
-    /// what there would be.
+    /// Returns the known objects, including those that a failed component would apply.
     pub fn objects(&self) -> &[Arc<Object>] {
         match &self.state {
             State::Rendered(objects) | State::Partial(objects, _) | State::Failed(objects) => {
@@ -74,7 +68,7 @@ impl Component {
         }
     }
 
-    /// Where its Flux object is written; [`Span::NONE`] when no file holds it.
+    /// Returns the span of the Flux object, or [`Span::NONE`] if it has no manifest.
     pub fn span(&self) -> Span {
         self.object.as_ref().map_or(Span::NONE, |o| o.node.span)
     }

@@ -1,4 +1,4 @@
-//! How long components took in a real cluster.
+//! Reconciliation times measured in a cluster.
 
 use std::collections::BTreeMap;
 
@@ -6,24 +6,22 @@ use ecow::EcoString;
 
 use crate::{ComponentKey, Duration};
 
-/// What was measured about one component, whoever measured it.
+/// The measured duration of one component.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Measured {
     /// The shortest time it took from its start to `Ready`, in nanoseconds.
     pub least: Duration,
-    /// The longest, never below `least`. Both are equal where only one figure
-    /// is known.
+    /// The longest time, at least `least`. Both are equal for a single measurement.
     pub most: Duration,
-    /// The figure is a mean over many reconciliations, or the last of several:
-    /// most of them had nothing to do, so a bootstrap may well take longer.
+    /// Whether this is the mean or the last of many reconciliations. Most of those change
+    /// nothing, so a bootstrap may take longer.
     pub average: bool,
-    /// Where the figure comes from, as people write it: `file:line`, or the
-    /// file's name.
+    /// The origin of the measurement, as `file:line` or a file name.
     pub origin: EcoString,
 }
 
 impl Measured {
-    /// One figure.
+    /// Creates a single measurement.
     pub fn exactly(nanos: Duration, origin: impl Into<EcoString>) -> Self {
         Measured {
             least: nanos,
@@ -33,8 +31,7 @@ impl Measured {
         }
     }
 
-    /// Both figures together. A measurement says more than a mean, which then
-    /// counts for nothing.
+    /// Merges two measurements. An exact measurement replaces an average.
     fn join(&mut self, other: Measured) {
         match (self.average, other.average) {
             (true, false) => *self = other,
@@ -50,7 +47,7 @@ impl Measured {
     }
 }
 
-/// Measured times by component. Empty where nothing was measured.
+/// Measured durations by component.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Durations {
     by_key: BTreeMap<ComponentKey, Measured>,
@@ -68,17 +65,17 @@ impl Durations {
         }
     }
 
-    /// What was measured about a component.
+    /// Returns the measurement of a component.
     pub fn get(&self, key: &ComponentKey) -> Option<&Measured> {
         self.by_key.get(key)
     }
 
-    /// All measurements, by key.
+    /// Iterates over all measurements, sorted by key.
     pub fn iter(&self) -> impl Iterator<Item = (&ComponentKey, &Measured)> {
         self.by_key.iter()
     }
 
-    /// How many components were measured.
+    /// Returns the number of measured components.
     pub fn len(&self) -> usize {
         self.by_key.len()
     }

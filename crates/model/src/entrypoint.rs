@@ -1,4 +1,4 @@
-//! All that one entrypoint brings to a cluster.
+//! Rendered entrypoints and repositories.
 
 use std::sync::Arc;
 
@@ -36,81 +36,79 @@ impl std::fmt::Display for SourceKey {
     }
 }
 
-/// What a source's content is here.
+/// The origin of a source's content.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Artifact {
     /// This repository.
     Repository,
     /// Paths of this repository, copied by an ArtifactGenerator.
     Generated,
-    /// Another tree that a mirror or override holds.
+    /// Another tree, from a source provider or an override.
     Mirror,
-    /// Not available here, for this reason.
+    /// Unavailable in this run, for this reason.
     Unavailable(EcoString),
-    /// It does not exist where the source says it is, as this tells.
+    /// Known not to exist at the source's address, with the evidence.
     Absent(EcoString),
 }
 
-/// Something taken as given, which the result rests on.
+/// An assumption that the result depends on.
 #[derive(Clone, Debug)]
 pub struct Assumption {
-    /// What.
+    /// A description of the assumption.
     pub message: EcoString,
-    /// Where it comes from.
+    /// The location that causes it.
     pub span: Span,
 }
 
-/// One entrypoint, rendered.
+/// The components and sources that one entrypoint deploys.
 #[derive(Clone, Debug, Default)]
 pub struct RenderedEntrypoint {
     /// The entrypoint's directory; empty for the repository's root.
     pub entrypoint: EcoString,
     /// All components, roots first, in a stable order.
     pub components: Vec<Component>,
-    /// Sources by key with what they are here and where they are defined.
+    /// Each source with its content, and the identity and span of the object that defines it.
     pub sources: Vec<(SourceKey, Artifact, Option<Identity>, Span)>,
-    /// Things taken as given.
+    /// The assumptions of the rendering.
     pub assumptions: Vec<Assumption>,
     /// Objects that the bootstrap installs and no component renders (Flux's
     /// own namespace, the root source and Kustomization).
     pub given: Vec<Identity>,
-    /// The Flux release the world is judged by, `major.minor` or longer.
+    /// The Flux version to check against, as `major.minor` or longer.
     pub flux_version: EcoString,
     /// Whether an undefined variable fails a component.
     pub strict_substitution: bool,
-    /// Manifests of the repository that no entrypoint leads to, told with the
-    /// entrypoint nearest to them. Empty when only some entrypoints were asked
-    /// for.
+    /// Manifests that no entrypoint reaches and that are nearest to this one. Empty if only
+    /// some entrypoints are rendered.
     pub unreached: Vec<Unreached>,
-    /// What helmfiles of the repository install.
+    /// The releases in the repository's helmfiles.
     pub helmfiles: Vec<HelmfileRelease>,
 }
 
-/// A release that something else than Flux installs, as a helmfile of the repository
-/// says: usually the bootstrap, before Flux is there.
+/// A release that a helmfile installs outside Flux, usually during the bootstrap.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct HelmfileRelease {
     /// Namespace.
     pub namespace: EcoString,
     /// Name.
     pub name: EcoString,
-    /// Where it is listed.
+    /// The location of the entry.
     pub span: Span,
 }
 
-/// Manifests that no entrypoint leads to.
+/// Manifests that no entrypoint reaches.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Unreached {
-    /// The directory that holds them; empty for the repository's root.
+    /// The directory that contains them; empty for the repository's root.
     pub directory: EcoString,
-    /// Nothing in or below the directory is reached. Otherwise the files lie
-    /// in it, beside others that are.
+    /// Whether nothing in or below the directory is reached. If false, the files are directly
+    /// in it, next to files that are reached.
     pub whole: bool,
     /// The files, by path.
     pub files: Vec<UnreachedFile>,
 }
 
-/// One file that no entrypoint leads to.
+/// A file that no entrypoint reaches.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct UnreachedFile {
     /// Its path in the repository.
@@ -124,9 +122,9 @@ pub struct UnreachedFile {
 /// A repository with all its entrypoints.
 #[derive(Clone, Debug)]
 pub struct Repository {
-    /// The texts that spans point into.
+    /// The source files that spans refer to.
     pub texts: Arc<Sources>,
-    /// One world an entrypoint.
+    /// The rendered entrypoints.
     pub worlds: Vec<RenderedEntrypoint>,
 }
 

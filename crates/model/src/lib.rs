@@ -1,5 +1,8 @@
-//! The rendered world, whoever filled it: components, their objects, and what
-//! was found out about them while rendering.
+//! The result of rendering: components, their objects and the problems found on the way.
+//!
+//! Other crates query the behaviour of a [`Component`] instead of matching on its kind. To add
+//! a kind, add variants to [`ComponentKind`] and [`Spec`], then complete `kind.rs` and
+//! `behaviour.rs`. In `link`, add the controller's flags and worker pool.
 
 mod behaviour;
 mod compat;

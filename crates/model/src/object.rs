@@ -5,7 +5,7 @@ use std::sync::Arc;
 use ecow::EcoString;
 use yaml::Node;
 
-/// What names an object within a cluster.
+/// The identity of an object within a cluster.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct Identity {
     /// API group; empty for the core group.
@@ -32,7 +32,7 @@ impl std::fmt::Display for Identity {
 }
 
 impl Identity {
-    /// The identity an object's node says; `None` without kind or name.
+    /// Reads the identity of an object. Returns `None` if it has no kind or name.
     pub fn of(node: &Node) -> Option<Identity> {
         let text = |path: &[&str]| {
             let node = node.path(path).filter(|node| !node.is_null())?;
@@ -53,32 +53,32 @@ impl Identity {
 /// A rendered object, as it reaches the API server.
 #[derive(Clone, Debug)]
 pub struct Object {
-    /// What names it.
+    /// Group, version, kind, namespace and name.
     pub identity: Identity,
-    /// Its content; spans say which file and line set each value. Of what a
-    /// chart makes, that is the release's own file.
+    /// The content. Each span refers to the line that sets the value; for objects from a chart,
+    /// that is in the HelmRelease's file.
     pub node: Arc<Node>,
-    /// The chart's file it comes from; `None` for what no chart makes.
+    /// The chart file that renders the object, if any.
     pub template: Option<Arc<Template>>,
 }
 
-/// A file of a chart that makes objects.
+/// A chart file that renders objects.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Template {
     /// The chart, as `name-version`.
     pub chart: EcoString,
-    /// The file's path, the chart's name first, as Helm says it.
+    /// The path as Helm prints it, starting with the chart name.
     pub path: EcoString,
-    /// It lies in a `crds/` directory: what it holds is applied before the
-    /// chart is rendered, and is no part of the release.
+    /// Whether the file is in `crds/`. Helm applies these before rendering the chart, and they
+    /// are not part of the release.
     pub definitions: bool,
 }
 
-/// The annotation that makes an object of a chart a hook.
+/// The annotation that marks a Helm hook.
 const HOOK: &str = "helm.sh/hook";
 
 impl Object {
-    /// The object of a node; `None` without kind or name.
+    /// Wraps a node. Returns `None` if it has no kind or name.
     pub fn new(node: Node) -> Option<Object> {
         Some(Object {
             identity: Identity::of(&node)?,
@@ -87,18 +87,18 @@ impl Object {
         })
     }
 
-    /// The events at which Helm runs it, when it is a hook of a chart.
+    /// Returns the comma-separated hook events, if the object is a Helm hook.
     pub fn hook(&self) -> Option<&str> {
         self.template.as_ref()?;
         self.annotation(HOOK)
     }
 
-    /// The value of an annotation.
+    /// Returns the value of an annotation.
     pub fn annotation(&self, name: &str) -> Option<&str> {
         self.node.str_at(&["metadata", "annotations", name])
     }
 
-    /// The value of a label.
+    /// Returns the value of a label.
     pub fn label(&self, name: &str) -> Option<&str> {
         self.node.str_at(&["metadata", "labels", name])
     }

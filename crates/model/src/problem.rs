@@ -1,18 +1,16 @@
-//! What went wrong, or stayed unknown, while a component was rendered. Rules
-//! turn these into findings; nothing here is a judgement.
+//! Errors and limitations found while rendering a component. Rules turn them into findings.
 
 use ecow::EcoString;
 use yaml::{Node, Span};
 
 use crate::{Identity, Reference};
 
-/// What kind of fault a build ended with.
+/// The category of a build failure.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Fault {
-    /// A file in a folder that Flux takes as a whole is no Kubernetes object.
+    /// A file in a directory without a kustomization file is not a Kubernetes object.
     Undecoded,
-    /// The chart that a release asks for, or a remote base, does not exist at its
-    /// place, which was asked.
+    /// A lookup confirmed that the chart or remote base does not exist.
     Absent,
     /// Anything else.
     #[default]
@@ -24,34 +22,32 @@ pub enum Fault {
 pub enum Problem {
     /// `spec.path` does not exist in the source.
     PathMissing {
-        /// The path, variables filled in.
+        /// The path after substitution.
         path: EcoString,
         /// Directories of the same name elsewhere in the source.
         candidates: Vec<EcoString>,
-        /// The repository has the path, but the source's ignore rules leave it
-        /// out: where they are written ([`Span::NONE`] for ignore files).
+        /// If the path exists but the source ignores it, the span of the rules ([`Span::NONE`]
+        /// for ignore files).
         ignored: Option<Span>,
-        /// Where the path is written.
+        /// The location of the path.
         span: Span,
     },
     /// The build failed.
     Build {
         /// The renderer's own message, outermost step first.
         message: EcoString,
-        /// The place it failed at, when a text holds it.
+        /// The location of the failure, if known.
         span: Option<Span>,
-        /// What kind of fault it is.
+        /// The category of the failure.
         fault: Fault,
-        /// Objects of Flux in files below the entry that could not be taken in:
-        /// what is missing elsewhere because of this fault.
+        /// Flux objects below the failing entry, which are missing as a result.
         lost: Vec<Identity>,
     },
-    /// The place of a release's chart was asked and did not give it: nobody
-    /// answered there, or it refused.
+    /// The chart's repository is unreachable or rejected the request.
     ChartUnavailable {
-        /// Why, as a clause.
+        /// The cause, as a clause.
         reason: EcoString,
-        /// Where the chart is asked for.
+        /// The location of the chart reference.
         span: Span,
     },
     /// A variable without a default has no definition.
@@ -60,14 +56,13 @@ pub enum Problem {
         name: EcoString,
         /// The object that uses it.
         object: Identity,
-        /// Where it is used.
+        /// The location of the use.
         span: Span,
-        /// Whether the controllers are strict: the component fails. Otherwise
-        /// the empty string goes in.
+        /// Whether substitution is strict, so that the component fails. Otherwise the variable
+        /// expands to an empty string.
         strict: bool,
     },
-    /// A source of variables, or of a release's values, that is not optional and
-    /// nothing renders.
+    /// A required `substituteFrom` or `valuesFrom` object that no component renders.
     MissingSubstituteSource {
         /// The reference.
         reference: Reference,
@@ -78,70 +73,68 @@ pub enum Problem {
         expression: EcoString,
         /// The expander's message.
         message: EcoString,
-        /// The object that holds it.
+        /// The object that contains the expression.
         object: Identity,
-        /// Where it stands.
+        /// The location of the expression.
         span: Span,
     },
-    /// A key of a substitution source that is no identifier: the component
-    /// fails.
+    /// A key of a substitution source is not a valid identifier, so the component fails.
     InvalidVariableName {
         /// The key.
         name: EcoString,
-        /// The object that brings it (`Kind/namespace/name`, or `substitute`).
+        /// The object that defines it (`Kind/namespace/name`, or `substitute`).
         provider: EcoString,
-        /// Where the key is written.
+        /// The location of the key.
         span: Span,
     },
-    /// Text that does not parse any more once variables are filled in.
+    /// An object no longer parses after substitution.
     SubstitutedTextInvalid {
         /// The parser's message.
         message: EcoString,
         /// The object.
         object: Identity,
-        /// The place of the failing line.
+        /// The location of the failing line.
         span: Option<Span>,
     },
     /// `postBuild` defines no variable, so nothing is substituted.
     NoVariables {
-        /// Where `postBuild` is written.
+        /// The location of `postBuild`.
         span: Span,
     },
-    /// The default of a variable that is not defined went into a CRD, whose
-    /// prose is seldom meant for Flux.
+    /// The default of an undefined variable was substituted into a CRD, whose descriptions are
+    /// rarely meant for Flux.
     DefaultInDefinition {
         /// The expression.
         expression: EcoString,
-        /// What went in.
+        /// The substituted text.
         text: EcoString,
         /// The CRD.
         object: Identity,
-        /// Where it is written.
+        /// The location of the expression.
         span: Span,
     },
-    /// A text that is a number, a boolean or null once variables are filled in.
+    /// A string becomes a number, a boolean or null after substitution.
     Retyped {
         /// The object.
         object: Identity,
-        /// The way to the value: keys, and `[0]` for items of lists.
+        /// The field path: keys, and `[0]` for list items.
         field: Vec<EcoString>,
-        /// The text with its expressions.
+        /// The string before substitution.
         written: EcoString,
-        /// The text before it was read again; `None` where it is long or holds
-        /// what a Secret brings.
+        /// The string after substitution. `None` if it is long or contains data from a Secret.
         text: Option<EcoString>,
-        /// What it is read as.
+        /// The value it is parsed as.
         value: Node,
-        /// It is quoted where it is written.
+        /// Whether the string is quoted in the source file.
         quoted: bool,
-        /// Where it is written.
+        /// The location of the string.
         span: Span,
     },
     /// A SOPS document in a component without decryption.
     EncryptedWithoutDecryption {
         /// The object.
         object: Identity,
-        /// Where it is written.
+        /// The location of the document.
         span: Span,
     },
     /// A remote base or file that is fetched on every reconcile.
@@ -150,32 +143,32 @@ pub enum Problem {
         url: EcoString,
         /// Whether the address names a commit or tag.
         pinned: bool,
-        /// Whether it could be had here.
+        /// Whether it was available in this run.
         available: bool,
-        /// Where it is written.
+        /// The location of the entry.
         span: Span,
     },
-    /// A release sets values that its chart reads nowhere.
+    /// A release sets values that its chart never reads.
     UnreadValues {
-        /// The keys at the top, and where they are set.
+        /// The unused top-level keys and their spans.
         keys: Vec<(EcoString, Span)>,
         /// The keys that the chart reads, sorted.
         read: Vec<EcoString>,
     },
-    /// A chart makes objects that differ each time it is rendered.
+    /// A chart renders different objects each time.
     UnstableRender {
         /// The objects.
         objects: Vec<Identity>,
-        /// The functions that answer differently, with the template.
+        /// The non-deterministic functions, each with its template.
         calls: Vec<(EcoString, EcoString)>,
-        /// Where the chart is named.
+        /// The location of the chart reference.
         span: Span,
     },
     /// A part of a spec that is not modelled.
     RenderGap {
-        /// What, in a few words.
+        /// A short description of the feature.
         what: EcoString,
-        /// Where it is written.
+        /// The location of its use.
         span: Span,
     },
 }

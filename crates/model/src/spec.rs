@@ -1,5 +1,4 @@
-//! What a component's Flux object asks for, typed, with the place of every
-//! value that a finding may have to show.
+//! The typed specs of components, with the spans that findings refer to.
 
 use ecow::EcoString;
 use yaml::Span;
@@ -7,10 +6,10 @@ use yaml::Span;
 /// A duration in nanoseconds.
 pub type Duration = u64;
 
-/// A reference to another object as written, defaults applied.
+/// A reference to another object, with defaults applied.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Reference {
-    /// `apiVersion`, if written.
+    /// `apiVersion`, if set.
     pub api_version: Option<EcoString>,
     /// Kind.
     pub kind: EcoString,
@@ -19,40 +18,40 @@ pub struct Reference {
     pub namespace: EcoString,
     /// Name.
     pub name: EcoString,
-    /// Where it is written.
+    /// The location of the reference.
     pub span: Span,
 }
 
 /// One entry of `dependsOn`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Dependency {
-    /// Namespace, the dependant's own by default.
+    /// Namespace, defaulting to that of the dependent component.
     pub namespace: EcoString,
     /// Name.
     pub name: EcoString,
     /// Whether a `readyExpr` replaces the readiness check.
     pub ready_expr: bool,
-    /// Where it is written.
+    /// The location of the entry.
     pub span: Span,
 }
 
-/// One entry of `substituteFrom`.
+/// One entry of `substituteFrom` or `valuesFrom`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SubstituteSource {
-    /// The ConfigMap or Secret, in the Kustomization's own namespace.
+    /// The ConfigMap or Secret, in the component's namespace.
     pub reference: Reference,
-    /// A missing object is tolerated.
+    /// Whether the object may be missing.
     pub optional: bool,
 }
 
-/// One entry of `healthCheckExprs`: a kind with a readiness of its own.
+/// One entry of `healthCheckExprs`: a custom health check for a kind.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct HealthExpression {
     /// `apiVersion`.
     pub api_version: EcoString,
     /// `kind`.
     pub kind: EcoString,
-    /// Where the entry is written.
+    /// The location of the entry.
     pub span: Span,
 }
 
@@ -65,7 +64,7 @@ pub struct KustomizationSpec {
     pub source: Option<Reference>,
     /// `path`, as written.
     pub path: EcoString,
-    /// Where `path` is written (the spec, when it is left out).
+    /// The span of `path`, or of the spec if it is omitted.
     pub path_span: Span,
     /// `interval`.
     pub interval: Option<Duration>,
@@ -83,15 +82,15 @@ pub struct KustomizationSpec {
     pub health_checks: Vec<Reference>,
     /// `healthCheckExprs`.
     pub health_expressions: Vec<HealthExpression>,
-    /// `deletionPolicy`; `MirrorPrune` when left out.
+    /// `deletionPolicy`; the default is `MirrorPrune`.
     pub deletion_policy: Option<EcoString>,
     /// `targetNamespace`.
     pub target_namespace: Option<EcoString>,
-    /// `postBuild` is there.
+    /// Whether `postBuild` is set.
     pub post_build: bool,
     /// `postBuild.substituteFrom`.
     pub substitute_from: Vec<SubstituteSource>,
-    /// `decryption` is there.
+    /// Whether `decryption` is set.
     pub decryption: bool,
     /// `decryption.secretRef`.
     pub decryption_secret: Option<Reference>,
@@ -101,20 +100,19 @@ pub struct KustomizationSpec {
     pub kube_config: Option<Reference>,
 }
 
-/// Half a minute: the least a health check waits, and what the controller takes
-/// off the interval for its default.
+/// The minimum timeout, and the margin between the interval and the default timeout.
 const HALF_MINUTE: Duration = 30_000_000_000;
 
 impl KustomizationSpec {
-    /// How long one health check waits: `timeout`, else `interval` less 30 s,
-    /// never under 30 s.
+    /// Returns the health check timeout: `timeout`, else `interval` minus 30 s, and at least 30
+    /// s.
     pub fn effective_timeout(&self) -> Duration {
         self.timeout
             .unwrap_or_else(|| self.interval.unwrap_or(0).saturating_sub(HALF_MINUTE))
             .max(HALF_MINUTE)
     }
 
-    /// How long a failed reconciliation waits: `retryInterval`, else `interval`.
+    /// Returns the pause after a failed reconciliation: `retryInterval`, else `interval`.
     pub fn effective_retry_interval(&self) -> Option<Duration> {
         self.retry_interval.or(self.interval)
     }
@@ -131,21 +129,21 @@ pub struct HelmReleaseSpec {
     pub chart: Option<EcoString>,
     /// `chart.spec.version`.
     pub version: Option<EcoString>,
-    /// Where `version` is written.
+    /// The span of `version`.
     pub version_span: Span,
     /// `interval`.
     pub interval: Option<Duration>,
     /// `timeout`.
     pub timeout: Option<Duration>,
-    /// `releaseName`, if written.
+    /// `releaseName`.
     pub release_name: Option<EcoString>,
-    /// `install.timeout`, if written.
+    /// `install.timeout`.
     pub install_timeout: Option<Duration>,
     /// `install.remediation.retries`; `None` when not set.
     pub install_retries: Option<i64>,
-    /// The install strategy is `RetryOnFailure`.
+    /// Whether the install strategy is `RetryOnFailure`.
     pub retry_on_failure: bool,
-    /// `install.strategy.retryInterval`, if written.
+    /// `install.strategy.retryInterval`.
     pub retry_interval: Option<Duration>,
     /// `install.disableWait`.
     pub disable_wait: bool,
@@ -167,25 +165,24 @@ pub struct HelmReleaseSpec {
     pub kube_config: Option<Reference>,
 }
 
-/// What a release waits for one Helm action when nothing is written.
+/// The default timeout of a Helm action.
 const RELEASE_TIMEOUT: Duration = 300_000_000_000;
 
 impl HelmReleaseSpec {
-    /// How long one installation may take: `install.timeout`, else `timeout`,
-    /// else 5 minutes.
+    /// Returns the installation timeout: `install.timeout`, else `timeout`, else 5 minutes.
     pub fn effective_timeout(&self) -> Duration {
         self.install_timeout
             .or(self.timeout)
             .unwrap_or(RELEASE_TIMEOUT)
     }
 
-    /// How long a failed installation waits when its strategy is
-    /// `RetryOnFailure`: 5 minutes unless written.
+    /// Returns the pause after a failed installation under `RetryOnFailure`, 5 minutes by
+    /// default.
     pub fn effective_retry_interval(&self) -> Duration {
         self.retry_interval.unwrap_or(RELEASE_TIMEOUT)
     }
 
-    /// How often a failed installation is tried again; negative without limit.
+    /// Returns the number of retries after a failed installation; negative if unlimited.
     pub fn effective_retries(&self) -> i64 {
         if self.retry_on_failure {
             return -1;
@@ -194,7 +191,7 @@ impl HelmReleaseSpec {
     }
 }
 
-/// What a component's Flux object asks for.
+/// The `spec` of a component's Flux object.
 #[derive(Clone, Debug)]
 pub enum Spec {
     /// A Kustomization.
@@ -204,7 +201,7 @@ pub enum Spec {
 }
 
 impl Spec {
-    /// `dependsOn` of either kind.
+    /// Returns `dependsOn`.
     pub fn depends_on(&self) -> &[Dependency] {
         match self {
             Spec::Kustomization(spec) => &spec.depends_on,
@@ -212,7 +209,7 @@ impl Spec {
         }
     }
 
-    /// The source of either kind.
+    /// Returns the source reference.
     pub fn source(&self) -> Option<&Reference> {
         match self {
             Spec::Kustomization(spec) => spec.source.as_ref(),
@@ -220,7 +217,7 @@ impl Spec {
         }
     }
 
-    /// `kubeConfig` of either kind.
+    /// Returns the `kubeConfig` reference.
     pub fn kube_config(&self) -> Option<&Reference> {
         match self {
             Spec::Kustomization(spec) => spec.kube_config.as_ref(),
