@@ -6,11 +6,9 @@ use std::sync::Arc;
 use ecow::EcoString;
 use model::{Object, Reference};
 use rustc_hash::FxHashMap;
-use yaml::Node;
 
 use crate::Settings;
 use crate::placed::Placed;
-use crate::spec::text;
 
 /// A ConfigMap or Secret, or an object from which a controller creates one.
 #[derive(Clone, Debug)]
@@ -82,75 +80,29 @@ impl Provider {
                 },
                 content: Provided::Object(object.clone()),
             }),
-            ("external-secrets.io", "ExternalSecret") => external_secret(object),
-            ("bitnami.com", "SealedSecret") => Some(sealed_secret(object)),
-            _ => None,
+            _ => generated(object),
         }
     }
 }
 
-fn external_secret(object: &Arc<Object>) -> Option<Provider> {
-    let spec = object.node.get("spec")?;
-    let target = spec.get("target");
-    let get = |path: &[&str]| target.and_then(|target| target.path(path));
-    if matches!(
-        get(&["creationPolicy"]).and_then(Node::as_str),
-        Some("Merge" | "None")
-    ) {
-        return None;
-    }
-    let keys = |node: Option<&Node>| -> Vec<EcoString> {
-        let entries = node.map(Node::entries).unwrap_or_default().iter();
-        entries
-            .filter_map(|entry| entry.key.text().cloned())
-            .collect()
-    };
-    let template = keys(get(&["template", "data"]));
-    let open = spec
-        .get("dataFrom")
-        .is_some_and(|from| !from.items().is_empty())
-        || get(&["template", "templateFrom"]).is_some();
-    let data = spec.get("data").map(Node::items).unwrap_or_default();
-    let listed = data
-        .iter()
-        .filter_map(|entry| text(entry.get("secretKey")))
-        .collect();
-    let known = match (template.is_empty(), open) {
-        (false, _) if get(&["template", "templateFrom"]).is_none() => Some(template),
-        (_, true) => None,
-        _ => Some(listed),
-    };
+/// Returns the ConfigMap or Secret that an operator generates for an object.
+fn generated(object: &Arc<Object>) -> Option<Provider> {
+    let identity = &object.identity;
+    let source = catalog::value_source(catalog::Resource {
+        group: &identity.group,
+        kind: &identity.kind,
+        namespace: &identity.namespace,
+        name: &identity.name,
+        node: &object.node,
+    })?;
     Some(Provider {
         target: Target {
-            kind: text(get(&["manifest", "kind"])).unwrap_or_else(|| "Secret".into()),
-            namespace: object.identity.namespace.clone(),
-            name: text(get(&["name"])).unwrap_or_else(|| object.identity.name.clone()),
+            kind: source.kind,
+            namespace: identity.namespace.clone(),
+            name: source.name,
         },
-        content: Provided::Made(object.clone(), known),
+        content: Provided::Made(object.clone(), source.keys),
     })
-}
-
-fn sealed_secret(object: &Arc<Object>) -> Provider {
-    let keys = object
-        .node
-        .path(&["spec", "encryptedData"])
-        .map(Node::entries)
-        .unwrap_or_default();
-    Provider {
-        target: Target {
-            kind: "Secret".into(),
-            namespace: object.identity.namespace.clone(),
-            name: object.identity.name.clone(),
-        },
-        content: Provided::Made(
-            object.clone(),
-            Some(
-                keys.iter()
-                    .filter_map(|entry| entry.key.text().cloned())
-                    .collect(),
-            ),
-        ),
-    }
 }
 
 /// All ConfigMaps and Secrets of an entrypoint, by cluster and name.

@@ -1,68 +1,50 @@
-//! Exports and imports of every component, each import resolved to its
-//! producers: **the graph**.
+//! The dependency graph of a rendered entrypoint.
 //!
-//! [`Linked::new`] reads one rendered world. What a component makes is an
-//! [`Export`], what it cannot do without an [`Import`]; an import is met by any
-//! of the exports of the same [`Item`] in the same cluster. From imports,
-//! dependencies and parents follow the [`Event`]s of every component (it
-//! starts, all its objects are applied, it is ready) and what each of them
-//! waits for, as a [`schedule::Graph`]: see [`Linked::graph`].
+//! [`Linked::new`] collects the resources that each component creates ([`Export`]) and requires
+//! ([`Import`]). Any export of the same [`ResourceRef`] in the same cluster satisfies an import.
+//! Imports, dependencies and parents then become edges between the [`Event`]s of the components
+//! (start, applied, ready) in [`Linked::graph`]. All rules and reports query this one graph.
 //!
-//! Rules and reports ask questions of that graph; nothing builds a second one.
+//! # Layout
+//!
+//! Each directory uses only those above it, which a test enforces:
+//!
+//! 1. `types`: plain data.
+//! 2. `build`: construction of the graph, including import resolution and deadlock detection.
+//! 3. `query`: timing, hints and other analyses. A new query is a new file here.
+//!
+//! Facts about specific operators belong in [`catalog`], and facts about a kind of component in
+//! [`model::Component`].
 
-mod access;
-mod ask;
-mod budget;
-mod chart;
-mod clock;
-mod confidence;
-mod controllers;
-mod deadlock;
-mod delay;
-mod event;
-mod events;
-mod explain;
-mod export;
-mod given;
-mod hints;
-mod holds;
-mod import;
-mod imports;
-mod item;
-mod linked;
-mod object;
-mod order;
-mod pickup;
-mod pods;
-mod producers;
-mod readers;
-mod reason;
-mod resolve;
-mod subtree;
-mod suspended;
-mod timing;
-mod unused;
-mod work;
+mod build;
+mod compat;
+mod query;
+mod types;
 
-pub use ask::{Ask, Scenario};
-pub use budget::Overrun;
-pub use chart::{is_early, is_hook};
-pub use confidence::Sought;
-pub use controllers::Controllers;
-pub use deadlock::{Break, Deadlock};
-pub use event::{Event, Phase};
-pub use export::{CrdExport, Export, Exports, How, field_span};
-pub use given::Given;
-pub use hints::{Hint, Hinted};
-pub use holds::{Keys, Port};
-pub use import::{Cause, Import, Strength};
-pub use item::{Item, Place};
-pub use linked::{Linked, Options};
-pub use object::{Handling, handling};
-pub use order::Unordered;
-pub use pickup::{Basis, Pickup};
-pub use reason::{Explained, Reason, Why};
-pub use resolve::{Supply, Target};
-pub use suspended::{Held, HeldBy};
-pub use timing::{Contribution, Inversion, Lane, Span, Timing, Window, Workers};
-pub use unused::UnusedExternal;
+pub use build::assemble::Options;
+pub use build::controllers::Controllers;
+pub use build::exports::Exports;
+pub use build::linked::Linked;
+pub use build::preexisting::Preexisting;
+pub use build::resolve::{Providers, Target};
+pub use catalog::Keys;
+pub use compat::*;
+pub use query::contents::Port;
+pub use query::retry_budget::RetriesExhausted;
+pub use query::suspended::{SuspendedWait, WaitRelation};
+pub use query::timing::Inversion;
+pub use query::unordered::Unordered;
+pub use query::unused::UnusedExternal;
+pub use types::apply_policy::{ApplyPolicy, apply_policy, is_early, is_hook};
+pub use types::deadlock::{Break, Deadlock};
+pub use types::edge::{EdgeKind, Explained, Reason};
+pub use types::event::{Event, Phase, UnrenderedKind};
+pub use types::export::{CrdExport, Export, ProducedBy};
+pub use types::fields::field_span;
+pub use types::hint::{Hint, HintTarget};
+pub use types::import::{Cause, Import, Strength};
+pub use types::resource::{ClusterResourceRef, ResourceRef};
+pub use types::timing::{
+    Contribution, FetchTrigger, Scenario, SourceLatency, TimeRange, Timeline, Timing, TimingQuery,
+    Window, Workers,
+};

@@ -1,0 +1,37 @@
+//! The behaviour of Kubernetes kinds and popular operators: the resources that an object creates
+//! and requires, the keys of its Secrets, and its readiness.
+//!
+//! Wrap an object in a [`Resource`] and call [`creates`], [`requires`] or [`keys`]. Every answer
+//! depends on that one object only. Kinds without an entry create and require nothing.
+//!
+//! # Adding an operator
+//!
+//! 1. Describe its kinds in `src/operators/NAME.rs`. This is all of `bitwarden.rs`:
+//!
+//! ```text
+#![doc = include_str!("operators/bitwarden.rs")]
+//! ```
+//!
+//! 2. Add `NAME` to the list in `src/operators/mod.rs`.
+//! 3. Add a test to `tests/it/operators.rs`.
+//!
+//! `src/entry.rs` documents everything that an entry can declare, and `cert_manager.rs` uses most
+//! of it. Declare a requirement only if the controller cannot reconcile the object without it: a
+//! wrong one can produce a false deadlock. Declare any other reference as a `Reference`.
+
+mod entry;
+mod fields;
+mod lookup;
+mod operators;
+pub mod pods;
+mod types;
+
+pub use fields::named;
+pub use lookup::{
+    creates, creates_unknown_objects, is_unhealthy_until_reconciled, keys, kind_in_list_field,
+    kind_in_name_field, kind_in_object_field, requires, value_source,
+};
+pub use operators::flux::{SOURCE_GROUP, is_fetched};
+pub use types::{
+    Created, GroupKind, Keys, Namespaces, Purpose, Requirement, Resource, ValueSource,
+};

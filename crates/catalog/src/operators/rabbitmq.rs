@@ -1,0 +1,9 @@
+//! RabbitMQ Cluster Operator.
+
+use crate::entry::{Entry, Fact, Name, SECRET};
+
+pub(super) const ENTRIES: &[Entry] = &[Entry::Kinds(
+    "rabbitmq.com",
+    &["RabbitmqCluster"],
+    &[Fact::Creates(SECRET, Name::Suffix("-default-user"))],
+)];

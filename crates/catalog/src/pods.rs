@@ -1,0 +1,195 @@
+//! Resources that pods require to start.
+
+use ecow::EcoString;
+use yaml::{Node, Span};
+
+use crate::fields::{list, named};
+use crate::types::Resource;
+
+/// An object that a pod cannot start without.
+#[non_exhaustive]
+pub struct PodReference {
+    /// API group; empty for the core group.
+    pub group: &'static str,
+    /// `Secret`, `ConfigMap`, `ServiceAccount`, `PersistentVolumeClaim` or a
+    /// class.
+    pub kind: &'static str,
+    /// Name.
+    pub name: EcoString,
+    /// The location of the reference.
+    pub span: Span,
+}
+
+impl PodReference {
+    /// Whether this is a class, and thus cluster-scoped.
+    pub fn is_class(&self) -> bool {
+        self.kind.ends_with("Class")
+    }
+}
+
+/// The pod template of a workload.
+pub struct PodTemplate<'a> {
+    /// The pod's `spec`.
+    pub spec: &'a Node,
+    /// `volumeClaimTemplates`.
+    claims: &'a [Node],
+}
+
+/// Returns the resources that a workload's pods require. Empty if the object starts no pods.
+pub fn needs(object: Resource<'_>) -> Vec<PodReference> {
+    let Some(pods) = template(object) else {
+        return Vec::new();
+    };
+    let mut needs = Vec::new();
+    if let Some((name, span)) = service_account(pods.spec).filter(|(name, _)| name != "default") {
+        add(&mut needs, "", "ServiceAccount", name, span);
+    }
+    needs.extend(admission_classes(pods.spec));
+    for claim in pods.claims {
+        class_of(claim, &mut needs);
+    }
+    for volume in list(pods.spec, "volumes") {
+        volume_needs(volume, &mut needs);
+    }
+    for containers in ["initContainers", "containers"] {
+        for container in list(pods.spec, containers) {
+            container_needs(container, &mut needs);
+        }
+    }
+    needs
+}
+
+/// Returns the classes that the API server looks up when it admits a pod. Priority classes that
+/// start with `system-` are built in.
+pub fn admission_classes(spec: &Node) -> Vec<PodReference> {
+    let mut needs = Vec::new();
+    if let Some((name, span)) = named(spec, "priorityClassName")
+        && !name.starts_with("system-")
+    {
+        add(&mut needs, "scheduling.k8s.io", "PriorityClass", name, span);
+    }
+    if let Some((name, span)) = named(spec, "runtimeClassName") {
+        add(&mut needs, "node.k8s.io", "RuntimeClass", name, span);
+    }
+    needs
+}
+
+/// Returns the ServiceAccount of a pod spec.
+pub fn service_account(spec: &Node) -> Option<(EcoString, Span)> {
+    named(spec, "serviceAccountName").or_else(|| named(spec, "serviceAccount"))
+}
+
+/// Returns the template of the pods that a workload starts when it is applied. CronJobs,
+/// suspended Jobs and workloads scaled to zero start none.
+pub fn template(object: Resource<'_>) -> Option<PodTemplate<'_>> {
+    let spec = object.node.get("spec")?;
+    let is = |field: &str, value: i64| spec.get(field).and_then(Node::as_i64) == Some(value);
+    let suspended = || spec.get("suspend").and_then(Node::as_bool) == Some(true);
+    let pod = match (object.group, object.kind) {
+        ("", "Pod") => spec,
+        ("apps", "Deployment" | "StatefulSet" | "ReplicaSet") if !is("replicas", 0) => {
+            spec.path(&["template", "spec"])?
+        }
+        ("apps", "DaemonSet") => spec.path(&["template", "spec"])?,
+        ("batch", "Job") if !suspended() => spec.path(&["template", "spec"])?,
+        _ => return None,
+    };
+    Some(PodTemplate {
+        spec: pod,
+        claims: list(spec, "volumeClaimTemplates"),
+    })
+}
+
+/// Adds the StorageClass of a claim, unless the class is empty or the claim sets `volumeName`.
+pub(crate) fn class_of(claim: &Node, needs: &mut Vec<PodReference>) {
+    let Some(spec) = claim.get("spec") else {
+        return;
+    };
+    if let Some((name, span)) = named(spec, "storageClassName")
+        && named(spec, "volumeName").is_none()
+    {
+        add(needs, "storage.k8s.io", "StorageClass", name, span);
+    }
+}
+
+fn volume_needs(volume: &Node, needs: &mut Vec<PodReference>) {
+    if let Some(secret) = volume.get("secret") {
+        push(needs, secret, "Secret", "secretName");
+    }
+    if let Some(map) = volume.get("configMap") {
+        push(needs, map, "ConfigMap", "name");
+    }
+    if let Some(claim) = volume.get("persistentVolumeClaim") {
+        push(needs, claim, "PersistentVolumeClaim", "claimName");
+    }
+    if let Some(secret) = volume.path(&["csi", "nodePublishSecretRef"]) {
+        push(needs, secret, "Secret", "name");
+    }
+    if let Some(claim) = volume.path(&["ephemeral", "volumeClaimTemplate"]) {
+        class_of(claim, needs);
+    }
+    for source in volume
+        .path(&["projected", "sources"])
+        .map_or(&[][..], Node::items)
+    {
+        if let Some(secret) = source.get("secret") {
+            push(needs, secret, "Secret", "name");
+        }
+        if let Some(map) = source.get("configMap") {
+            push(needs, map, "ConfigMap", "name");
+        }
+    }
+}
+
+fn container_needs(container: &Node, needs: &mut Vec<PodReference>) {
+    for variable in list(container, "env") {
+        env_needs(variable, needs);
+    }
+    for source in list(container, "envFrom") {
+        env_from_needs(source, needs);
+    }
+}
+
+/// Adds the resource that an `env` entry requires.
+pub fn env_needs(variable: &Node, needs: &mut Vec<PodReference>) {
+    if let Some(secret) = variable.path(&["valueFrom", "secretKeyRef"]) {
+        push(needs, secret, "Secret", "name");
+    }
+    if let Some(map) = variable.path(&["valueFrom", "configMapKeyRef"]) {
+        push(needs, map, "ConfigMap", "name");
+    }
+}
+
+/// Adds the resource that an `envFrom` entry requires.
+pub fn env_from_needs(source: &Node, needs: &mut Vec<PodReference>) {
+    if let Some(secret) = source.get("secretRef") {
+        push(needs, secret, "Secret", "name");
+    }
+    if let Some(map) = source.get("configMapRef") {
+        push(needs, map, "ConfigMap", "name");
+    }
+}
+
+fn push(needs: &mut Vec<PodReference>, reference: &Node, kind: &'static str, field: &str) {
+    if reference.get("optional").and_then(Node::as_bool) == Some(true) {
+        return;
+    }
+    if let Some((name, span)) = named(reference, field) {
+        add(needs, "", kind, name, span);
+    }
+}
+
+fn add(
+    needs: &mut Vec<PodReference>,
+    group: &'static str,
+    kind: &'static str,
+    name: EcoString,
+    span: Span,
+) {
+    needs.push(PodReference {
+        group,
+        kind,
+        name,
+        span,
+    });
+}

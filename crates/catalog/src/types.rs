@@ -1,0 +1,183 @@
+//! The input and the results of catalog lookups.
+
+use ecow::EcoString;
+use yaml::{Node, Span};
+
+/// A Kubernetes object to look up.
+#[derive(Clone, Copy, Debug)]
+pub struct Resource<'a> {
+    /// API group; empty for the core group.
+    pub group: &'a str,
+    /// Kind.
+    pub kind: &'a str,
+    /// Namespace; empty if not set.
+    pub namespace: &'a str,
+    /// Name.
+    pub name: &'a str,
+    /// The whole object.
+    pub node: &'a Node,
+}
+
+/// An API group and kind.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct GroupKind {
+    /// API group; empty for the core group.
+    pub group: &'static str,
+    /// Kind.
+    pub kind: &'static str,
+}
+
+impl GroupKind {
+    pub(crate) const fn new(group: &'static str, kind: &'static str) -> Self {
+        GroupKind { group, kind }
+    }
+}
+
+/// An object that a controller creates for another object.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Created {
+    /// API group and kind.
+    pub kind: GroupKind,
+    /// Name.
+    pub name: EcoString,
+    /// The namespaces in which it is created.
+    pub namespaces: Namespaces,
+    /// The value that causes it.
+    pub span: Span,
+}
+
+/// A set of namespaces.
+#[derive(Clone, Debug)]
+pub enum Namespaces {
+    /// A single namespace.
+    One(EcoString),
+    /// The namespaces that match any selector or are listed by name.
+    Selected {
+        /// Label selectors.
+        selectors: Vec<Node>,
+        /// Namespace names.
+        names: Vec<EcoString>,
+    },
+    /// The namespaces whose name matches any pattern, or all if there is no pattern.
+    Matching(Vec<EcoString>),
+}
+
+impl Namespaces {
+    /// Whether the set includes a namespace by name, ignoring label selectors. A pattern that may
+    /// be a regular expression is assumed to match.
+    pub fn includes(&self, namespace: &str) -> bool {
+        let is_literal = |c: char| c.is_ascii_alphanumeric() || c == '-';
+        match self {
+            Namespaces::One(name) => name == namespace,
+            Namespaces::Selected { names, .. } => names.iter().any(|name| name == namespace),
+            Namespaces::Matching(patterns) => {
+                patterns.is_empty()
+                    || patterns
+                        .iter()
+                        .any(|p| p == namespace || !p.chars().all(is_literal))
+            }
+        }
+    }
+}
+
+/// The reason for a [`Requirement`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Purpose {
+    /// Authentication or verification.
+    Credentials,
+    /// The source from which another source is built.
+    Upstream,
+    /// A secret store or generator.
+    Store,
+    /// The issuer of a certificate.
+    Issuer,
+    /// The class of a claim.
+    Class,
+}
+
+/// An object that a controller requires to reconcile another object.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Requirement {
+    /// The reason for the requirement.
+    pub purpose: Purpose,
+    /// API group; empty for the core group.
+    pub group: EcoString,
+    /// Kind.
+    pub kind: EcoString,
+    /// Namespace. Empty if cluster-scoped, and `None` if a controller flag determines it.
+    pub namespace: Option<EcoString>,
+    /// Name.
+    pub name: EcoString,
+    /// The location of the reference.
+    pub span: Span,
+}
+
+impl Requirement {
+    /// Creates a requirement. Kinds that start with `Cluster` are treated as cluster-scoped.
+    pub(crate) fn new(
+        purpose: Purpose,
+        group: &str,
+        kind: &str,
+        namespace: &str,
+        (name, span): (EcoString, Span),
+    ) -> Self {
+        let namespace = if kind.starts_with("Cluster") {
+            ""
+        } else {
+            namespace
+        };
+        Requirement {
+            purpose,
+            group: group.into(),
+            kind: kind.into(),
+            namespace: Some(namespace.into()),
+            name,
+            span,
+        }
+    }
+
+    pub(crate) fn secret(namespace: &str, name: (EcoString, Span)) -> Self {
+        Self::new(Purpose::Credentials, "", "Secret", namespace, name)
+    }
+}
+
+/// The keys of a Secret or ConfigMap.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Keys {
+    /// Exactly these keys, sorted.
+    Known(Vec<EcoString>),
+    /// The keys are determined at run time.
+    Open,
+}
+
+impl Keys {
+    pub(crate) fn known(keys: impl Iterator<Item = EcoString>) -> Keys {
+        let mut keys: Vec<EcoString> = keys.collect();
+        keys.sort();
+        keys.dedup();
+        Keys::Known(keys)
+    }
+
+    /// Whether a key may be present.
+    pub fn may_hold(&self, key: &str) -> bool {
+        match self {
+            Keys::Known(keys) => keys.iter().any(|known| known == key),
+            Keys::Open => true,
+        }
+    }
+}
+
+/// A generated Secret or ConfigMap that `substituteFrom` and `valuesFrom` resolve to during
+/// rendering. It is in the namespace of the object that generates it.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct ValueSource {
+    /// Kind.
+    pub kind: EcoString,
+    /// Name.
+    pub name: EcoString,
+    /// The keys in manifest order, or `None` if they are determined at run time.
+    pub keys: Option<Vec<EcoString>>,
+}

@@ -1,0 +1,4 @@
+//! Integration tests of the catalog.
+#![cfg(test)]
+
+mod operators;

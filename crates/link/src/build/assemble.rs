@@ -1,0 +1,123 @@
+//! Runs the steps that build a [`Linked`].
+
+use std::ops::Range;
+use std::sync::OnceLock;
+
+use config::Config;
+use model::{Durations, RenderedEntrypoint};
+use rustc_hash::FxHashMap;
+use schedule::Graph;
+
+use crate::build::controllers::Controllers;
+use crate::build::events::{self, GraphOptions};
+use crate::build::exports::Exports;
+use crate::build::imports;
+use crate::build::linked::Linked;
+use crate::build::preexisting::Preexisting;
+use crate::build::unrendered::has_unknown_objects;
+use crate::build::waits::suspended_sources;
+use crate::types::{Event, Import, Reason, object_id};
+
+/// Optional inputs in addition to the repository and its configuration.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Options<'a> {
+    /// Reconciliation times measured in a cluster.
+    pub durations: Option<&'a Durations>,
+}
+
+impl<'a> Linked<'a> {
+    /// Builds the dependency graph of an entrypoint.
+    pub fn new(world: &'a RenderedEntrypoint, config: &'a Config) -> Self {
+        Self::with(world, config, Options::default())
+    }
+
+    /// Builds the dependency graph with additional inputs.
+    pub fn with(world: &'a RenderedEntrypoint, config: &'a Config, options: Options<'a>) -> Self {
+        let components = world.components.iter().enumerate();
+        let ranked = ranked(world);
+        let exports = Exports::of(world, &ranked);
+        let imports: Vec<Import> = ranked
+            .iter()
+            .filter_map(|at| Some((*at, world.components.get(*at)?)))
+            .flat_map(|(at, component)| imports::of(at, component, &exports))
+            .collect();
+        let ranges = ranges(&imports, world.components.len());
+        let needing = imports.iter();
+        let reconciled_objects = needing
+            .filter_map(|import| Some(object_id(import.component, import.acting?)))
+            .chain(components.clone().flat_map(|(at, component)| {
+                let sources = suspended_sources(component);
+                sources.map(move |(position, _)| object_id(at, position))
+            }))
+            .collect();
+        let mut by_key: FxHashMap<_, FxHashMap<_, _>> = FxHashMap::default();
+        for (at, component) in components {
+            let cluster = by_key.entry(component.home.clone()).or_default();
+            cluster.insert(component.key.clone(), at);
+        }
+        let mut linked = Linked {
+            world,
+            config,
+            exports,
+            imports,
+            given: Preexisting::of(world, config),
+            graph: Graph::new(),
+            firing: Graph::<Event, Reason>::new().fire(),
+            deadlocks: Vec::new(),
+            controllers: Controllers::of(world, config),
+            durations: options.durations.filter(|durations| !durations.is_empty()),
+            by_key,
+            ranked,
+            reconciled_objects,
+            timing: OnceLock::new(),
+            hints: OnceLock::new(),
+            untriggered: OnceLock::new(),
+            children: children(world),
+            ranges,
+            is_incomplete: world.components.iter().map(has_unknown_objects).collect(),
+        };
+        linked.graph = events::graph(&linked, GraphOptions::NECESSARY);
+        linked.firing = linked.graph.fire();
+        linked.deadlocks = linked.find_deadlocks();
+        linked
+    }
+}
+
+/// Returns the component indices sorted by key, roots first.
+fn ranked(world: &RenderedEntrypoint) -> Vec<usize> {
+    let mut ranked: Vec<usize> = (0..world.components.len()).collect();
+    ranked.sort_by_key(|at| {
+        let component = world.components.get(*at);
+        component.map(|c| (!c.parents.is_empty(), &c.home, &c.key))
+    });
+    ranked
+}
+
+/// Returns the range of each component in `imports`, which must be grouped by component.
+fn ranges(imports: &[Import], components: usize) -> Vec<Range<usize>> {
+    let mut ranges = vec![0..0; components];
+    for (at, import) in imports.iter().enumerate() {
+        if let Some(range) = ranges.get_mut(import.component) {
+            let start = if range.start == range.end {
+                at
+            } else {
+                range.start
+            };
+            *range = start..at + 1;
+        }
+    }
+    ranges
+}
+
+/// Returns the children of every component.
+fn children(world: &model::RenderedEntrypoint) -> Vec<Vec<usize>> {
+    let mut children = vec![Vec::new(); world.components.len()];
+    for (at, component) in world.components.iter().enumerate() {
+        for parent in &component.parents {
+            if let Some(slot) = children.get_mut(*parent) {
+                slot.push(at);
+            }
+        }
+    }
+    children
+}

@@ -1,0 +1,422 @@
+//! Collects and indexes the resources that components create.
+
+use catalog::Namespaces;
+use ecow::EcoString;
+use kubeapi::{Crd, Scope};
+use model::{Component, Object, ObjectId, RenderedEntrypoint};
+use rustc_hash::{FxHashMap, FxHashSet};
+
+use crate::build::namespaces::NamespaceLabels;
+use crate::build::rbac::Permissions;
+use crate::types::{
+    ClusterResourceRef, CrdExport, Export, KindKey, NameKey, Phase, ProducedBy, ResourceRef,
+    apply_policy, by_identity, field_span, health_targets, is_early, object_id, object_span,
+    resource,
+};
+
+/// A copy in every namespace that a pattern allows.
+#[derive(Clone, Debug)]
+struct Copies {
+    kind: &'static str,
+    namespaces: Namespaces,
+    export: Export,
+}
+
+/// The index of all resources that the components of an entrypoint create.
+#[derive(Clone, Debug, Default)]
+pub struct Exports {
+    by_resource: FxHashMap<ClusterResourceRef, Vec<Export>>,
+    crds: FxHashMap<KindKey, Vec<CrdExport>>,
+    /// Secrets and ConfigMaps that are copied between namespaces, by name.
+    copies: FxHashMap<NameKey, Vec<Copies>>,
+    /// The namespace and name of every rendered object.
+    names: FxHashMap<KindKey, Vec<(EcoString, EcoString)>>,
+    /// The namespaces of Secrets, by cluster and name.
+    secrets: FxHashMap<NameKey, Vec<EcoString>>,
+    /// The storage classes of statically provisioned volumes.
+    volumes: FxHashSet<NameKey>,
+    /// The workloads that run the controller of each kind.
+    controllers: FxHashMap<KindKey, Vec<Export>>,
+    /// All workloads in `controllers`.
+    controlling: FxHashSet<ObjectId>,
+    /// The objects in the `healthChecks` of another component.
+    checked: FxHashSet<ObjectId>,
+    pub(crate) permissions: Permissions,
+}
+
+impl Exports {
+    /// Collects the exports of all components in `ranked` order.
+    pub(crate) fn of(world: &RenderedEntrypoint, ranked: &[usize]) -> Exports {
+        let mut exports = Exports::default();
+        let namespaces = NamespaceLabels::of(world);
+        for at in ranked {
+            if let Some(component) = world.components.get(*at) {
+                exports.add_component(*at, component, &namespaces);
+            }
+        }
+        exports.permissions = Permissions::of(world, ranked);
+        exports.find_controllers(world);
+        exports.find_checked(world);
+        exports
+    }
+
+    /// Records the objects in the `healthChecks` of other components.
+    fn find_checked(&mut self, world: &RenderedEntrypoint) {
+        for (at, component) in world.components.iter().enumerate() {
+            for resource_ref in health_targets(component) {
+                let found = self.producers(&resource_ref).into_iter();
+                let others = found.filter(|export| export.component != at);
+                let objects: Vec<_> = others
+                    .filter_map(|export| Some(object_id(export.component, export.object?)))
+                    .collect();
+                self.checked.extend(objects);
+            }
+        }
+    }
+
+    /// Records the controller workloads of the kinds that create other resources.
+    fn find_controllers(&mut self, world: &RenderedEntrypoint) {
+        for component in &world.components {
+            for object in component.objects() {
+                let identity = &object.identity;
+                let key = KindKey::new(&component.cluster, &identity.group, &identity.kind);
+                if !self.controllers.contains_key(&key) && creates_objects(object) {
+                    let found = self.controllers_of(&key);
+                    let at = found
+                        .iter()
+                        .filter_map(|e| Some(object_id(e.component, e.object?)));
+                    self.controlling.extend(at);
+                    self.controllers.insert(key, found);
+                }
+            }
+        }
+    }
+
+    fn controllers_of(
+        &self,
+        KindKey {
+            cluster,
+            group,
+            kind,
+        }: &KindKey,
+    ) -> Vec<Export> {
+        let crds = self.crds(cluster, group, kind);
+        let plural = match crds.first() {
+            Some(crd) => crd.crd.plural.clone(),
+            // Without a rendered CRD, assume the conventional plural.
+            None => ecow::eco_format!("{}s", kind.to_lowercase()),
+        };
+        let workloads = self.permissions.controllers(cluster, group, &plural);
+        let exports = workloads.into_iter().map(|workload| Export {
+            component: workload.component,
+            phase: Phase::Applied,
+            how: ProducedBy::Manifest,
+            object: Some(workload.object),
+            span: workload.span,
+        });
+        exports.collect()
+    }
+
+    /// Returns the workloads that run the controller of a kind, inferred from RBAC.
+    pub(crate) fn controllers(&self, cluster: &str, group: &str, kind: &str) -> &[Export] {
+        let key = KindKey::new(cluster, group, kind);
+        self.controllers.get(&key).map_or(&[], Vec::as_slice)
+    }
+
+    /// Whether the object is a workload that runs a controller.
+    pub(crate) fn runs_controller(&self, component: usize, object: usize) -> bool {
+        self.controlling.contains(&object_id(component, object))
+    }
+
+    /// Whether another component checks the object's health.
+    pub(crate) fn is_checked(&self, component: usize, object: usize) -> bool {
+        self.checked.contains(&object_id(component, object))
+    }
+
+    /// Whether a statically provisioned volume has this storage class.
+    pub(crate) fn has_volume_of(&self, cluster: &str, class: &str) -> bool {
+        self.volumes.contains(&NameKey::new(cluster, class))
+    }
+
+    /// Returns the namespace of a Secret, if exactly one namespace has a Secret of this name.
+    pub(crate) fn unique_secret_namespace(&self, cluster: &str, name: &str) -> Option<EcoString> {
+        let mut found = self.secrets.get(&NameKey::new(cluster, name))?.iter();
+        let first = found.next()?;
+        found.all(|other| other == first).then(|| first.clone())
+    }
+
+    fn add_component(&mut self, at: usize, component: &Component, namespaces: &NamespaceLabels) {
+        for (position, object) in by_identity(component) {
+            if apply_policy(object).applied {
+                self.add_object(at, component, position, object, namespaces);
+            }
+        }
+        if component.creates_namespace()
+            && let Some(namespace) = component.target_namespace()
+        {
+            let span = field_span(component, &["spec", "install", "createNamespace"]);
+            let export = Export {
+                component: at,
+                phase: Phase::Start,
+                how: ProducedBy::CreateNamespace,
+                object: None,
+                span,
+            };
+            self.add(
+                &component.cluster,
+                ResourceRef::Namespace(namespace.clone()),
+                export,
+            );
+        }
+    }
+
+    fn add_object(
+        &mut self,
+        at: usize,
+        component: &Component,
+        position: usize,
+        object: &Object,
+        namespaces: &NamespaceLabels,
+    ) {
+        let cluster = &component.cluster;
+        let identity = &object.identity;
+        let item = ResourceRef::of(identity);
+        let crd = Crd::read(&object.node);
+        // kustomize-controller applies CRDs and namespaces, then classes, in separate stages.
+        // Helm applies all templates in one step, after `crds/` and pre-install hooks.
+        let is_class = identity.kind.ends_with("Class") && kubeapi::is_builtin(&identity.group);
+        let staged = match component.key.kind.applies_in_stages() {
+            true => crd.is_some() || is_class || matches!(item, ResourceRef::Namespace(_)),
+            false => is_early(object),
+        };
+        let export = |how, phase, span| Export {
+            component: at,
+            phase,
+            how,
+            object: Some(position),
+            span,
+        };
+        let phase = if staged { Phase::Start } else { Phase::Applied };
+        let own = export(
+            ProducedBy::Manifest,
+            phase,
+            object_span(object, &["metadata", "name"]),
+        );
+        if identity.kind == "PersistentVolume"
+            && let Some(class) = object.node.str_at(&["spec", "storageClassName"])
+        {
+            self.volumes.insert(NameKey::new(cluster, class));
+        }
+        if let Some(crd) = crd {
+            let key = KindKey::new(cluster, &crd.group, &crd.kind);
+            self.crds.entry(key).or_default().push(CrdExport {
+                crd,
+                export: own.clone(),
+            });
+        }
+        for created in catalog::creates(resource(object)) {
+            let derived = export(
+                ProducedBy::Derived(identity.kind.clone()),
+                Phase::Applied,
+                created.span,
+            );
+            self.add_created(cluster, created, namespaces, derived);
+        }
+        let key = KindKey::new(cluster, &identity.group, &identity.kind);
+        let name = (identity.namespace.clone(), identity.name.clone());
+        self.names.entry(key).or_default().push(name);
+        self.add(cluster, item, own);
+    }
+
+    fn add_created(
+        &mut self,
+        cluster: &EcoString,
+        created: catalog::Created,
+        namespaces: &NamespaceLabels,
+        export: Export,
+    ) {
+        let item = |namespace: &EcoString| ResourceRef::Object {
+            group: created.kind.group.into(),
+            kind: created.kind.kind.into(),
+            namespace: namespace.clone(),
+            name: created.name.clone(),
+        };
+        match &created.namespaces {
+            Namespaces::One(namespace) => self.add(cluster, item(namespace), export),
+            Namespaces::Selected { selectors, names } => {
+                for namespace in namespaces.selected(cluster, selectors, names) {
+                    self.add(cluster, item(&namespace), export.clone());
+                }
+            }
+            Namespaces::Matching(_) => {
+                let key = NameKey::new(cluster, &created.name);
+                let copies = Copies {
+                    kind: created.kind.kind,
+                    namespaces: created.namespaces.clone(),
+                    export,
+                };
+                self.copies.entry(key).or_default().push(copies);
+            }
+        }
+    }
+
+    fn add(&mut self, cluster: &EcoString, item: ResourceRef, export: Export) {
+        if let ResourceRef::Object {
+            group,
+            kind,
+            namespace,
+            name,
+        } = &item
+            && group.is_empty()
+            && kind == "Secret"
+        {
+            let key = NameKey::new(cluster, name);
+            self.secrets.entry(key).or_default().push(namespace.clone());
+        }
+        let resource_ref = ClusterResourceRef {
+            cluster: cluster.clone(),
+            item,
+        };
+        self.by_resource
+            .entry(resource_ref)
+            .or_default()
+            .push(export);
+    }
+
+    /// Returns all producers of a resource.
+    pub fn producers(&self, resource_ref: &ClusterResourceRef) -> Vec<&Export> {
+        match &resource_ref.item {
+            ResourceRef::Crd { group, kind } => self
+                .crds(&resource_ref.cluster, group, kind)
+                .iter()
+                .map(|crd| &crd.export)
+                .collect(),
+            ResourceRef::Object {
+                group,
+                kind,
+                namespace,
+                name,
+            } if group.is_empty() && (kind == "Secret" || kind == "ConfigMap") => {
+                let key = NameKey::new(&resource_ref.cluster, name);
+                let copies = self.copies.get(&key).into_iter().flatten();
+                let copies = copies
+                    .filter(|copies| kind == copies.kind && copies.namespaces.includes(namespace))
+                    .map(|copies| &copies.export);
+                self.direct(resource_ref).iter().chain(copies).collect()
+            }
+            _ => self.direct(resource_ref).iter().collect(),
+        }
+    }
+
+    /// Returns the producers of a possibly cluster-scoped object, ignoring a namespace that
+    /// only one side sets. Empty for kinds known to be namespaced.
+    pub(crate) fn producers_ignoring_namespace(
+        &self,
+        resource_ref: &ClusterResourceRef,
+    ) -> Vec<&Export> {
+        let ResourceRef::Object {
+            group,
+            kind,
+            namespace,
+            name,
+        } = &resource_ref.item
+        else {
+            return Vec::new();
+        };
+        if self.scope(&resource_ref.cluster, group, kind) == Some(Scope::Namespaced) {
+            return Vec::new();
+        }
+        self.names(&resource_ref.cluster, group, kind)
+            .iter()
+            .filter(|(other, known)| known == name && (other.is_empty() || namespace.is_empty()))
+            .flat_map(|(other, _)| {
+                let item = ResourceRef::Object {
+                    group: group.clone(),
+                    kind: kind.clone(),
+                    namespace: other.clone(),
+                    name: name.clone(),
+                };
+                self.direct(&ClusterResourceRef {
+                    cluster: resource_ref.cluster.clone(),
+                    item,
+                })
+            })
+            .collect()
+    }
+
+    /// Returns the scope of a built-in kind or of a kind with a rendered CRD.
+    pub fn scope(&self, cluster: &str, group: &str, kind: &str) -> Option<Scope> {
+        kubeapi::scope(group, kind)
+            .or_else(|| self.crds(cluster, group, kind).first().map(|c| c.crd.scope))
+    }
+
+    fn direct(&self, resource_ref: &ClusterResourceRef) -> &[Export] {
+        self.by_resource
+            .get(resource_ref)
+            .map_or(&[], Vec::as_slice)
+    }
+
+    /// Returns the rendered CRDs that define a kind in a cluster.
+    pub fn crds(&self, cluster: &str, group: &str, kind: &str) -> &[CrdExport] {
+        let key = KindKey::new(cluster, group, kind);
+        self.crds.get(&key).map_or(&[], Vec::as_slice)
+    }
+
+    /// Returns the kinds of a group that have a rendered CRD in a cluster, sorted.
+    pub fn kinds_of_group(&self, cluster: &str, group: &str) -> Vec<&EcoString> {
+        let mut kinds: Vec<&EcoString> = self
+            .crds
+            .keys()
+            .filter(|key| key.cluster == cluster && key.group == group)
+            .map(|key| &key.kind)
+            .collect();
+        kinds.sort();
+        kinds
+    }
+
+    /// Returns the components that install CRDs of a group in a cluster.
+    pub(crate) fn crd_installers(&self, cluster: &str, group: &str) -> Vec<usize> {
+        let mut producers: Vec<usize> = self
+            .crds
+            .iter()
+            .filter(|(key, _)| key.cluster == cluster && key.group == group)
+            .flat_map(|(_, crds)| crds.iter().map(|crd| crd.export.component))
+            .collect();
+        producers.sort_unstable();
+        producers.dedup();
+        producers
+    }
+
+    /// Iterates over all resources and their producers, in arbitrary order.
+    pub fn iter(&self) -> impl Iterator<Item = (&ClusterResourceRef, &[Export])> {
+        self.by_resource
+            .iter()
+            .map(|(resource_ref, exports)| (resource_ref, exports.as_slice()))
+    }
+
+    /// Returns the namespace and name of every rendered object of a kind in a cluster.
+    pub fn names(&self, cluster: &str, group: &str, kind: &str) -> &[(EcoString, EcoString)] {
+        let key = KindKey::new(cluster, group, kind);
+        self.names.get(&key).map_or(&[], Vec::as_slice)
+    }
+
+    /// Returns the namespaces created in a cluster, sorted.
+    pub fn namespaces(&self, cluster: &str) -> Vec<&EcoString> {
+        let mut names: Vec<&EcoString> = self
+            .by_resource
+            .keys()
+            .filter(|resource_ref| resource_ref.cluster == cluster)
+            .filter_map(|resource_ref| match &resource_ref.item {
+                ResourceRef::Namespace(name) => Some(name),
+                _ => None,
+            })
+            .collect();
+        names.sort();
+        names
+    }
+}
+
+/// Whether the controller of an object's kind creates other objects for it.
+pub(crate) fn creates_objects(object: &Object) -> bool {
+    !object.identity.group.is_empty() && !catalog::creates(resource(object)).is_empty()
+}

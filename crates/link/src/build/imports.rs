@@ -1,0 +1,327 @@
+//! Reads the imports of a component.
+
+use catalog::{SOURCE_GROUP, named, pods};
+use ecow::EcoString;
+use kubeapi::Scope;
+use model::{Component, ComponentKey, Object, Reference, SubstituteSource};
+use rustc_hash::FxHashMap;
+use yaml::Span;
+
+use crate::build::exports::Exports;
+use crate::build::prerequisites::prerequisites;
+use crate::types::{
+    Cause, ClusterResourceRef, Import, Phase, ResourceRef, apply_policy, by_identity, core_object,
+    field_span, health_item, is_custom, is_late, object_span, resource, waits_for,
+};
+
+/// Collects the imports of a component, starting with those of its Flux object.
+pub(crate) fn of(at: usize, component: &Component, exports: &Exports) -> Vec<Import> {
+    let mut imports = Imports {
+        at,
+        component,
+        exports,
+        list: Vec::new(),
+        seen: FxHashMap::default(),
+    };
+    imports.depends_on();
+    imports.flux_object();
+    for (position, object) in by_identity(component) {
+        if apply_policy(object).applied {
+            imports.object(position, object);
+            imports.object_prerequisites(position, object);
+        }
+    }
+    imports.list
+}
+
+struct Imports<'a> {
+    at: usize,
+    component: &'a Component,
+    exports: &'a Exports,
+    list: Vec<Import>,
+    /// Indices into `list`, so that objects with the same requirement share one import.
+    seen: FxHashMap<(Cause, Phase, ResourceRef), usize>,
+}
+
+impl Imports<'_> {
+    fn depends_on(&mut self) {
+        for dependency in self.component.spec.depends_on() {
+            let key = ComponentKey {
+                kind: self.component.key.kind,
+                namespace: dependency.namespace.clone(),
+                name: dependency.name.clone(),
+            };
+            let cause = Cause::DependsOn {
+                ready_expr: dependency.ready_expr,
+            };
+            self.require_to_start(cause, ResourceRef::component(&key), dependency.span);
+        }
+    }
+
+    fn flux_object(&mut self) {
+        if let Some(source) = self.component.spec.source() {
+            self.reference(Cause::Source, SOURCE_GROUP, source);
+        }
+        if let Some(config) = self.component.spec.kube_config() {
+            self.reference(Cause::KubeConfig, "", config);
+        }
+        for source in self.component.variable_sources() {
+            self.optional(Cause::Substitute, source);
+        }
+        for source in self.component.value_sources() {
+            self.optional(Cause::Values, source);
+        }
+        if let Some(secret) = self.component.decryption_secret() {
+            self.reference(Cause::Decryption, "", secret);
+        }
+        if let Some(account) = self.component.service_account() {
+            self.account(account);
+        }
+        for target in self.component.health_checks() {
+            self.health_check(target);
+        }
+        if self.component.key.kind.installs_chart() {
+            self.release_namespaces();
+            self.chart_key();
+        }
+    }
+
+    /// Imports the target and storage namespaces of a release.
+    fn release_namespaces(&mut self) {
+        if let Some(namespace) = self.component.target_namespace()
+            && !self.component.creates_namespace()
+        {
+            let span = field_span(self.component, &["spec", "targetNamespace"]);
+            self.release_namespace(namespace.clone(), span);
+        }
+        let storage = self
+            .component
+            .field(&["spec"])
+            .and_then(|spec| named(spec, "storageNamespace"));
+        if let Some((namespace, span)) = storage
+            && self.component.target_namespace() != Some(&namespace)
+            && self.component.key.namespace != namespace
+        {
+            self.release_namespace(namespace, span);
+        }
+    }
+
+    fn release_namespace(&mut self, namespace: EcoString, span: Span) {
+        let resource_ref = self.in_target_cluster(ResourceRef::Namespace(namespace));
+        let import = self.import(Cause::TargetNamespace, resource_ref, Phase::Applied, span);
+        self.push(import);
+    }
+
+    /// Imports the Secret that verifies the chart's signature, from the source's namespace.
+    fn chart_key(&mut self) {
+        let (Some(object), Some(source)) = (&self.component.object, self.component.spec.source())
+        else {
+            return;
+        };
+        let path = ["spec", "chart", "spec", "verify", "secretRef"];
+        let reference = object.node.path(&path);
+        if let Some((name, span)) = reference.and_then(|reference| named(reference, "name")) {
+            let item = core_object("Secret", &source.namespace, name);
+            self.require_to_start(Cause::Credentials, item, span);
+        }
+    }
+
+    /// Imports the impersonated ServiceAccount from the target cluster.
+    fn account(&mut self, account: &Reference) {
+        self.reference(Cause::ServiceAccount, "", account);
+        let cluster = self.component.cluster.clone();
+        if let Some(import) = self.list.last_mut() {
+            import.place.cluster = cluster;
+        }
+    }
+
+    /// Creates an import of the Flux object.
+    fn import(
+        &self,
+        cause: Cause,
+        resource_ref: ClusterResourceRef,
+        phase: Phase,
+        span: Span,
+    ) -> Import {
+        Import {
+            component: self.at,
+            cause,
+            place: resource_ref,
+            phase,
+            optional: false,
+            span,
+            objects: Vec::new(),
+            acting: None,
+            reference: None,
+        }
+    }
+
+    /// Imports a resource that is required to start, from the cluster of the Flux object.
+    fn require_to_start(&mut self, cause: Cause, item: ResourceRef, span: Span) {
+        let resource_ref = ClusterResourceRef {
+            cluster: self.component.home.clone(),
+            item,
+        };
+        let import = self.import(cause, resource_ref, Phase::Start, span);
+        self.push(import);
+    }
+
+    fn reference(&mut self, cause: Cause, group: &str, reference: &Reference) {
+        self.require_to_start(
+            cause,
+            ResourceRef::referenced(group, reference),
+            reference.span,
+        );
+        if let Some(import) = self.list.last_mut() {
+            import.reference = Some(reference.clone());
+        }
+    }
+
+    fn optional(&mut self, cause: Cause, source: &SubstituteSource) {
+        self.reference(cause, "", &source.reference);
+        if let Some(import) = self.list.last_mut() {
+            import.optional = source.optional;
+        }
+    }
+
+    fn health_check(&mut self, target: &Reference) {
+        let group = target
+            .api_version
+            .as_deref()
+            .map_or("", |version| kubeapi::split_api_version(version).0);
+        let resource_ref = self.in_target_cluster(health_item(group, target));
+        let mut import = self.import(Cause::HealthCheck, resource_ref, Phase::Ready, target.span);
+        import.reference = Some(target.clone());
+        self.push(import);
+    }
+
+    fn object(&mut self, position: usize, object: &Object) {
+        let identity = &object.identity;
+        let applied = match is_late(object) {
+            true => Phase::Ready,
+            false => Phase::Applied,
+        };
+        let scope = self
+            .exports
+            .scope(&self.component.cluster, &identity.group, &identity.kind);
+        // The namespace of a cluster-scoped object is ignored, and an unknown scope is not
+        // guessed.
+        if !identity.namespace.is_empty() && scope == Some(Scope::Namespaced) {
+            let item = ResourceRef::Namespace(identity.namespace.clone());
+            let span = object_span(object, &["metadata", "namespace"]);
+            self.require(position, Cause::Namespace, applied, item, span);
+        }
+        if is_custom(&identity.group) {
+            let item = ResourceRef::Crd {
+                group: identity.group.clone(),
+                kind: identity.kind.clone(),
+            };
+            let span = object_span(object, &["kind"]);
+            self.require(position, Cause::CustomResource, applied, item, span);
+        }
+        if let ("", "Pod", Some(spec)) = (
+            identity.group.as_str(),
+            identity.kind.as_str(),
+            object.node.get("spec"),
+        ) {
+            for need in pods::admission_classes(spec) {
+                let item = ResourceRef::from_pod(&need, &identity.namespace);
+                self.require(position, Cause::Class, Phase::Applied, item, need.span);
+            }
+            let name = pods::service_account(spec);
+            if let Some((name, span)) = name.filter(|(name, _)| name != "default") {
+                let item = core_object("ServiceAccount", &identity.namespace, name);
+                self.require(position, Cause::PodAccount, Phase::Applied, item, span);
+            }
+        }
+        if waits_for(self.component, object) {
+            if catalog::is_unhealthy_until_reconciled(resource(object)) {
+                for need in prerequisites(object, &self.component.cluster, self.exports) {
+                    self.require(position, need.cause, Phase::Ready, need.item, need.span);
+                }
+            }
+            for (cause, item, span) in self.pod_needs(object) {
+                self.require(position, cause, Phase::Ready, item, span);
+            }
+        }
+    }
+
+    fn pod_needs(&self, object: &Object) -> Vec<(Cause, ResourceRef, Span)> {
+        let mut needs = Vec::new();
+        for need in pods::needs(resource(object)) {
+            let cause = match need.is_class() {
+                // The class of a statically provisioned volume does not have to exist.
+                true if need.kind == "StorageClass"
+                    && self
+                        .exports
+                        .has_volume_of(&self.component.cluster, &need.name) =>
+                {
+                    continue;
+                }
+                true => Cause::Class,
+                false => Cause::Pod,
+            };
+            needs.push((
+                cause,
+                ResourceRef::from_pod(&need, &object.identity.namespace),
+                need.span,
+            ));
+        }
+        needs
+    }
+
+    /// Imports the resources that the object's controller requires to reconcile it.
+    fn object_prerequisites(&mut self, position: usize, object: &Object) {
+        for need in prerequisites(object, &self.component.cluster, self.exports) {
+            self.acting(position, need.cause, need.item, need.span);
+        }
+        let exports = self.exports;
+        if exports.runs_controller(self.at, position) || exports.is_checked(self.at, position) {
+            for (cause, item, span) in self.pod_needs(object) {
+                self.acting(position, cause, item, span);
+            }
+        }
+    }
+
+    fn acting(&mut self, position: usize, cause: Cause, item: ResourceRef, span: Span) {
+        let resource_ref = self.in_target_cluster(item);
+        let mut import = self.import(cause, resource_ref, Phase::Applied, span);
+        import.objects.push(position);
+        import.acting = Some(position);
+        self.push(import);
+    }
+
+    fn require(
+        &mut self,
+        position: usize,
+        cause: Cause,
+        phase: Phase,
+        item: ResourceRef,
+        span: Span,
+    ) {
+        let key = (cause, phase, item);
+        if let Some(known) = self.seen.get(&key) {
+            if let Some(import) = self.list.get_mut(*known) {
+                import.objects.push(position);
+            }
+            return;
+        }
+        let resource_ref = self.in_target_cluster(key.2.clone());
+        self.seen.insert(key, self.list.len());
+        let mut import = self.import(cause, resource_ref, phase, span);
+        import.objects.push(position);
+        self.push(import);
+    }
+
+    /// Qualifies a resource with the component's target cluster.
+    fn in_target_cluster(&self, item: ResourceRef) -> ClusterResourceRef {
+        ClusterResourceRef {
+            cluster: self.component.cluster.clone(),
+            item,
+        }
+    }
+
+    fn push(&mut self, import: Import) {
+        self.list.push(import);
+    }
+}

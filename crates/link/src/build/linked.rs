@@ -1,0 +1,119 @@
+//! The dependency graph of one entrypoint and its basic accessors.
+
+use std::sync::OnceLock;
+
+use config::Config;
+use ecow::EcoString;
+use model::{Component, ComponentKey, Durations, Object, ObjectId, RenderedEntrypoint};
+use rustc_hash::{FxHashMap, FxHashSet};
+use schedule::{Firing, Graph};
+
+use crate::build::controllers::Controllers;
+use crate::build::exports::Exports;
+use crate::build::preexisting::Preexisting;
+use crate::types::{Deadlock, Event, Hint, Import, Phase, Reason, Timing, object_id};
+
+/// The dependency graph of a rendered entrypoint, with every import resolved.
+pub struct Linked<'a> {
+    /// The rendered entrypoint.
+    pub world: &'a RenderedEntrypoint,
+    /// The user's configuration.
+    pub config: &'a Config,
+    /// Resources that each component creates, indexed for import resolution.
+    pub exports: Exports,
+    /// Resources that components require, grouped by component in [`Linked::ranked`] order.
+    pub imports: Vec<Import>,
+    /// Resources that exist before Flux applies anything.
+    pub given: Preexisting<'a>,
+    /// The events and their prerequisites.
+    pub graph: Graph<Event, Reason>,
+    /// The events that can fire when starting from an empty cluster.
+    pub firing: Firing,
+    /// Dependency cycles that block the bootstrap.
+    pub deadlocks: Vec<Deadlock>,
+    /// The flags of the Flux controllers.
+    pub controllers: Controllers,
+    pub(crate) durations: Option<&'a Durations>,
+    /// Component indices by the cluster of the Flux object, then by key.
+    pub(crate) by_key: FxHashMap<EcoString, FxHashMap<ComponentKey, usize>>,
+    /// Component indices sorted by key, roots first. The graph is built in this order, so
+    /// results do not depend on the order of files.
+    pub ranked: Vec<usize>,
+    /// The objects that have an [`Event::Working`] event.
+    pub(crate) reconciled_objects: FxHashSet<ObjectId>,
+    pub(crate) timing: OnceLock<Option<Timing>>,
+    pub(crate) hints: OnceLock<Vec<Hint>>,
+    pub(crate) untriggered: OnceLock<Vec<bool>>,
+    pub(crate) children: Vec<Vec<usize>>,
+    /// The range of each component in `imports`.
+    pub(crate) ranges: Vec<std::ops::Range<usize>>,
+    /// Per component, whether it may create objects that are not rendered.
+    pub(crate) is_incomplete: Vec<bool>,
+}
+
+impl<'a> Linked<'a> {
+    /// Looks up a component by index.
+    pub fn component(&self, at: usize) -> Option<&'a Component> {
+        self.world.components.get(at)
+    }
+
+    /// Looks up a component by its key and the cluster that contains its Flux object.
+    pub fn find(&self, cluster: &str, key: &ComponentKey) -> Option<usize> {
+        self.by_key.get(cluster)?.get(key).copied()
+    }
+
+    /// Returns the display name of a component, or an empty string for an invalid index.
+    pub fn name(&self, at: usize) -> EcoString {
+        self.component(at)
+            .map_or_else(EcoString::new, |c| ecow::eco_format!("{}", c.key))
+    }
+
+    /// Iterates over the objects that require an import.
+    pub fn objects<'b>(&self, import: &'b Import) -> impl Iterator<Item = &'a Object> + 'b
+    where
+        'a: 'b,
+    {
+        let objects = self
+            .component(import.component)
+            .map_or(&[][..], Component::objects);
+        import
+            .objects
+            .iter()
+            .filter_map(move |at| objects.get(*at).map(AsRef::as_ref))
+    }
+
+    /// Whether a component ever reaches a phase.
+    pub fn reaches(&self, component: usize, phase: Phase) -> bool {
+        self.graph
+            .find(&Event::Component(component, phase))
+            .is_some_and(|event| self.firing.fired(event))
+    }
+
+    /// Whether an object has an [`Event::Working`] event.
+    pub(crate) fn has_reconcile_event(&self, component: usize, object: usize) -> bool {
+        self.reconciled_objects
+            .contains(&object_id(component, object))
+    }
+
+    /// Whether the bootstrap creates the component, so that it has no parent.
+    pub fn is_root(&self, at: usize) -> bool {
+        self.component(at).is_some_and(|c| c.parents.is_empty())
+    }
+
+    /// Whether two components have the same source.
+    pub fn share_source(&self, one: usize, other: usize) -> bool {
+        let of = |at| self.component(at).and_then(|c| c.source.as_ref());
+        of(one).is_some() && of(one) == of(other)
+    }
+
+    /// Whether Flux has at least this version. An unknown version counts as the newest.
+    pub fn is_flux_since(&self, major: u32, minor: u32) -> bool {
+        let mut release = self.world.flux_version.trim_start_matches('v').split('.');
+        let mut number = || release.next().and_then(|n| n.parse::<u32>().ok());
+        match (number(), number()) {
+            (Some(is), Some(at)) if is == major => at >= minor,
+            (Some(is), _) => is > major,
+            (None, _) => true,
+        }
+    }
+}

@@ -1,0 +1,148 @@
+//! Resources that exist before Flux applies anything.
+
+use catalog::SOURCE_GROUP;
+use config::Config;
+use ecow::EcoString;
+use model::{Artifact, Component, RenderedEntrypoint};
+use rustc_hash::FxHashSet;
+
+use crate::types::{ClusterResourceRef, ResourceRef, core_object, is_custom};
+
+/// The controllers that a bootstrap installs. Each has a ServiceAccount of the same name.
+const CONTROLLERS: [&str; 7] = [
+    "source-controller",
+    "kustomize-controller",
+    "helm-controller",
+    "notification-controller",
+    "image-reflector-controller",
+    "image-automation-controller",
+    "source-watcher",
+];
+
+/// Pre-existing resources: built into Kubernetes, installed by the bootstrap or declared
+/// external.
+pub struct Preexisting<'a> {
+    config: &'a Config,
+    /// Resources that the bootstrap installs in its own cluster.
+    bootstrap: FxHashSet<ResourceRef>,
+}
+
+impl<'a> Preexisting<'a> {
+    pub(crate) fn of(world: &RenderedEntrypoint, config: &'a Config) -> Self {
+        let mut bootstrap: FxHashSet<ResourceRef> =
+            world.given.iter().map(ResourceRef::of).collect();
+        // A source that serves this repository but has no manifest comes from the bootstrap.
+        for (key, artifact, identity, _) in &world.sources {
+            if identity.is_none() && *artifact == Artifact::Repository {
+                bootstrap.insert(ResourceRef::Object {
+                    group: SOURCE_GROUP.into(),
+                    kind: key.kind.clone(),
+                    namespace: key.namespace.clone(),
+                    name: key.name.clone(),
+                });
+            }
+        }
+        // The bootstrap applies the first root and its source, even if they are also in Git.
+        if let Some(root) = world.components.first() {
+            bootstrap.insert(ResourceRef::Namespace(root.key.namespace.clone()));
+            bootstrap.insert(ResourceRef::component(&root.key));
+            bootstrap.extend(CONTROLLERS.map(|name| ResourceRef::Object {
+                group: EcoString::new(),
+                kind: "ServiceAccount".into(),
+                namespace: root.key.namespace.clone(),
+                name: name.into(),
+            }));
+            if let Some(source) = root.spec.source() {
+                let source = ResourceRef::referenced(SOURCE_GROUP, source);
+                bootstrap.extend(root_source_secrets(world, &source));
+                bootstrap.insert(source);
+            }
+        }
+        Preexisting { config, bootstrap }
+    }
+
+    /// Whether a resource exists before Flux applies anything.
+    pub fn has(&self, resource_ref: &ClusterResourceRef) -> bool {
+        self.has_bootstrap(resource_ref) || self.is_declared(resource_ref)
+    }
+
+    /// Whether a resource is built in or installed by the bootstrap.
+    pub fn has_bootstrap(&self, resource_ref: &ClusterResourceRef) -> bool {
+        match &resource_ref.item {
+            ResourceRef::Namespace(name)
+                if kubeapi::BUILTIN_NAMESPACES.contains(&name.as_str()) =>
+            {
+                true
+            }
+            ResourceRef::Crd { group, .. } if !is_custom(group) => true,
+            // Kubernetes creates it in every namespace.
+            ResourceRef::Object {
+                group, kind, name, ..
+            } if group.is_empty() && kind == "ServiceAccount" && name == "default" => true,
+            item => resource_ref.cluster.is_empty() && self.bootstrap.contains(item),
+        }
+    }
+
+    /// Whether `externals` declares a resource.
+    pub fn is_declared(&self, resource_ref: &ClusterResourceRef) -> bool {
+        let externals = &self.config.externals;
+        if let Some(group) = resource_ref.item.defined_group() {
+            return externals.crd_groups.iter().any(|p| p.matches(group));
+        }
+        match &resource_ref.item {
+            ResourceRef::Namespace(name) => externals.namespaces.iter().any(|p| p.matches(name)),
+            ResourceRef::Crd { .. } => false,
+            ResourceRef::Object {
+                group,
+                kind,
+                namespace,
+                name,
+            } => {
+                group.is_empty()
+                    && (externals.substitutions.iter().any(|entry| {
+                        entry.kind.as_str() == kind
+                            && entry.name == *name
+                            && entry.namespace == *namespace
+                    }) || (kind == "Secret"
+                        && externals
+                            .secrets
+                            .iter()
+                            .any(|entry| entry.name == *name && entry.namespace == *namespace)))
+            }
+        }
+    }
+
+    /// Returns the keys of the components declared to create CRDs of a group at run time.
+    pub fn runtime_crds(&self, group: &str) -> impl Iterator<Item = EcoString> {
+        self.config
+            .externals
+            .runtime_crds
+            .iter()
+            .filter(move |entry| entry.group == group)
+            .map(|entry| entry.provided_by.as_str().into())
+    }
+}
+
+/// Returns the Secrets of the root source. They must exist before the repository can be
+/// fetched.
+fn root_source_secrets(world: &RenderedEntrypoint, source: &ResourceRef) -> Vec<ResourceRef> {
+    let components = world.components.iter().filter(|c| c.cluster.is_empty());
+    let objects = components.flat_map(Component::objects);
+    let mut secrets = Vec::new();
+    for object in objects {
+        let identity = &object.identity;
+        let fields: &[&[&str]] = match identity.kind.as_str() {
+            "FluxInstance" => &[&["spec", "sync", "pullSecret"]],
+            _ if ResourceRef::of(identity) == *source => &[
+                &["spec", "secretRef", "name"],
+                &["spec", "certSecretRef", "name"],
+                &["spec", "proxySecretRef", "name"],
+                &["spec", "verify", "secretRef", "name"],
+            ],
+            _ => continue,
+        };
+        let names = fields.iter().filter_map(|field| object.node.str_at(field));
+        secrets.extend(names.map(|name| core_object("Secret", &identity.namespace, name.into())));
+    }
+    secrets
+}

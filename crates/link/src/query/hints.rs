@@ -1,0 +1,280 @@
+//! References that suggest a dependency without requiring it. They can justify a `dependsOn`.
+
+use catalog::{GroupKind, named};
+use ecow::EcoString;
+use model::{Component, Object};
+use yaml::{Node, Span};
+
+use crate::build::linked::Linked;
+use crate::build::resolve::Providers;
+use crate::types::{Cause, ClusterResourceRef, Hint, HintTarget, ResourceRef, apply_policy};
+
+/// Maximum depth of the search for references.
+const MAX_DEPTH: usize = 32;
+
+impl Linked<'_> {
+    /// Returns the hints of a component. They include an entry of [`Linked::imports`] only if
+    /// its producer is inferred from a name.
+    pub fn hints(&self, component: usize) -> impl Iterator<Item = &Hint> {
+        let hints = self.hints.get_or_init(|| self.find_hints());
+        // They are sorted by component.
+        let from = hints.partition_point(|hint| hint.component < component);
+        let own = hints.iter().skip(from);
+        own.take_while(move |hint| hint.component == component)
+    }
+
+    fn find_hints(&self) -> Vec<Hint> {
+        let mut found = Vec::new();
+        for (at, component) in self.world.components.iter().enumerate() {
+            let mut reader = Reader {
+                linked: self,
+                at,
+                component,
+                namespace: EcoString::new(),
+                found: Vec::new(),
+            };
+            reader.read();
+            found.append(&mut reader.found);
+        }
+        for import in &self.imports {
+            let by_name = matches!(import.cause, Cause::CustomResource | Cause::Controller);
+            if by_name && matches!(self.providers_of(import), Providers::Nothing) {
+                let producers = self.likely_installers(import);
+                if !producers.is_empty() {
+                    found.push(Hint {
+                        component: import.component,
+                        what: HintTarget::Item(import.place.item.clone()),
+                        span: import.span,
+                        makers: producers,
+                    });
+                }
+            }
+        }
+        found.sort_by_key(|hint| hint.component);
+        found
+    }
+}
+
+struct Reader<'a, 'b> {
+    linked: &'b Linked<'a>,
+    at: usize,
+    component: &'b Component,
+    /// The namespace of references that do not specify one.
+    namespace: EcoString,
+    found: Vec<Hint>,
+}
+
+impl Reader<'_, '_> {
+    fn read(&mut self) {
+        let grants: Vec<(EcoString, Span)> = self
+            .linked
+            .exports
+            .permissions
+            .grants(self.component, self.at)
+            .filter(|grant| !kubeapi::is_builtin(&grant.group))
+            .map(|grant| (grant.group.clone(), grant.span))
+            .collect();
+        for (group, span) in grants {
+            let cluster = &self.component.cluster;
+            let producers = self.linked.exports.crd_installers(cluster, &group);
+            self.push(HintTarget::Group(group), span, producers);
+        }
+        for object in self.component.objects() {
+            if apply_policy(object).applied {
+                self.object(object);
+            }
+        }
+        if let (Some(values), Some(namespace)) = (
+            self.component.field(&["spec", "values"]),
+            self.component.default_namespace(),
+        ) {
+            self.namespace = namespace.clone();
+            self.fields(values, MAX_DEPTH);
+        }
+    }
+
+    fn object(&mut self, object: &Object) {
+        self.namespace = object.identity.namespace.clone();
+        for entry in object.node.entries() {
+            if entry.key.as_str() != Some("status") {
+                self.field(
+                    entry.key.as_str().unwrap_or_default(),
+                    &entry.value,
+                    MAX_DEPTH,
+                );
+            }
+        }
+    }
+
+    fn fields(&mut self, node: &Node, depth: usize) {
+        let Some(depth) = depth.checked_sub(1) else {
+            return;
+        };
+        for item in node.items() {
+            self.fields(item, depth);
+        }
+        for entry in node.entries() {
+            self.field(entry.key.as_str().unwrap_or_default(), &entry.value, depth);
+        }
+        if let Some(text) = node.as_str() {
+            self.address(text, node.span);
+        }
+    }
+
+    fn field(&mut self, key: &str, value: &Node, depth: usize) {
+        match value.text() {
+            Some(text) if !text.is_empty() && !value.is_null() => {
+                if let Some(GroupKind { group, kind }) = catalog::kind_in_name_field(key) {
+                    self.name(group, kind, text.clone(), None, value.span);
+                }
+            }
+            _ if value.is_map() => self.reference(key, value),
+            _ => self.list(key, value),
+        }
+        self.fields(value, depth);
+    }
+
+    /// Reads a mapping that may refer to an object.
+    fn reference(&mut self, key: &str, value: &Node) {
+        let Some((name, span)) = named(value, "name") else {
+            return;
+        };
+        let namespace = named(value, "namespace").map(|(namespace, _)| namespace);
+        let version = value.str_at(&["apiVersion"]).unwrap_or_default();
+        let group = value
+            .str_at(&["apiGroup"])
+            .or_else(|| value.str_at(&["group"]))
+            .unwrap_or(kubeapi::split_api_version(version).0);
+
+        match (value.str_at(&["kind"]), catalog::kind_in_object_field(key)) {
+            (Some(kind), Some(default)) if group.is_empty() => {
+                self.name(default.group, kind, name, namespace, span);
+            }
+            (Some(kind), _) => self.name(group, kind, name, namespace, span),
+            (None, Some(GroupKind { group, kind })) => {
+                self.name(group, kind, name, namespace, span)
+            }
+            (None, None) => {}
+        }
+    }
+
+    /// Reads a list of references that have a default kind.
+    fn list(&mut self, key: &str, value: &Node) {
+        let Some(GroupKind { group, kind }) = catalog::kind_in_list_field(key) else {
+            return;
+        };
+        for item in value.items() {
+            let found = match item.text() {
+                Some(text) => Some((text.clone(), item.span)),
+                None => named(item, "name"),
+            };
+            let Some((name, span)) = found else { continue };
+            let namespace = named(item, "namespace").map(|(namespace, _)| namespace);
+            let group = item.str_at(&["group"]).unwrap_or(group);
+            let kind = item.str_at(&["kind"]).unwrap_or(kind);
+            self.name(group, kind, name, namespace, span);
+        }
+    }
+
+    /// Searches a string for in-cluster addresses of the form `name.namespace.svc`.
+    fn address(&mut self, text: &str, span: Span) {
+        for (at, _) in text.match_indices(".svc") {
+            let is_label = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
+            let before = text.get(..at).unwrap_or_default();
+            let start = before
+                .rfind(|c| !is_label(c) && c != '.')
+                .map_or(0, |at| at + 1);
+            let mut labels = before.get(start..).unwrap_or_default().rsplit('.');
+            let (Some(namespace), Some(name)) = (labels.next(), labels.next()) else {
+                continue;
+            };
+            if !name.is_empty() && !namespace.is_empty() {
+                self.name("", "Service", name.into(), Some(namespace.into()), span);
+            }
+        }
+    }
+
+    fn name(
+        &mut self,
+        group: &str,
+        kind: &str,
+        name: EcoString,
+        namespace: Option<EcoString>,
+        span: Span,
+    ) {
+        let cluster = &self.component.cluster;
+        let cluster_wide = match self.linked.exports.scope(cluster, group, kind) {
+            Some(scope) => scope == kubeapi::Scope::Cluster,
+            None => kind.starts_with("Cluster") || kind.ends_with("Class"),
+        };
+        let namespace = match cluster_wide {
+            true => EcoString::new(),
+            false => namespace.unwrap_or_else(|| self.namespace.clone()),
+        };
+        let item = match (group, kind) {
+            ("", "Namespace") => ResourceRef::Namespace(name),
+            _ => ResourceRef::Object {
+                group: group.into(),
+                kind: kind.into(),
+                namespace,
+                name,
+            },
+        };
+        let resource_ref = ClusterResourceRef {
+            cluster: cluster.clone(),
+            item,
+        };
+        let exports = self.linked.exports.producers(&resource_ref).into_iter();
+        let mut producers: Vec<usize> = exports.map(|export| export.component).collect();
+        if producers.is_empty() {
+            producers = self.linked.likely_service(&resource_ref);
+        }
+        self.push(HintTarget::Item(resource_ref.item), span, producers);
+    }
+
+    fn push(&mut self, what: HintTarget, span: Span, mut producers: Vec<usize>) {
+        producers.sort_unstable();
+        producers.dedup();
+        producers.retain(|producer| *producer != self.at);
+        let is_known = || self.found.iter().any(|hint| hint.what == what);
+        if !producers.is_empty() && !is_known() {
+            self.found.push(Hint {
+                component: self.at,
+                what,
+                span,
+                makers: producers,
+            });
+        }
+    }
+}
+
+impl Linked<'_> {
+    /// Returns the unrendered releases whose name and namespace suggest that they create a
+    /// Service.
+    fn likely_service(&self, resource_ref: &ClusterResourceRef) -> Vec<usize> {
+        let ResourceRef::Object {
+            kind,
+            namespace,
+            name,
+            ..
+        } = &resource_ref.item
+        else {
+            return Vec::new();
+        };
+        if kind != "Service" {
+            return Vec::new();
+        }
+        let components = self.world.components.iter().enumerate();
+        components
+            .filter(|(at, component)| {
+                let release = component.key.name.as_str();
+                component.cluster == resource_ref.cluster
+                    && self.is_incomplete.get(*at) == Some(&true)
+                    && component.default_namespace() == Some(namespace)
+                    && (name.strip_prefix(release))
+                        .is_some_and(|rest| rest.is_empty() || rest.starts_with('-'))
+            })
+            .map(|(at, _)| at)
+            .collect()
+    }
+}

@@ -1,0 +1,12 @@
+//! Queries on a finished graph.
+
+pub(crate) mod contents;
+pub(crate) mod hints;
+pub(crate) mod latency;
+pub(crate) mod relations;
+pub(crate) mod retry_budget;
+pub(crate) mod solve;
+pub(crate) mod suspended;
+pub(crate) mod timing;
+pub(crate) mod unordered;
+pub(crate) mod unused;

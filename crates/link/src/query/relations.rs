@@ -1,0 +1,94 @@
+//! Navigation between parents, children, dependencies and producers.
+
+use crate::build::linked::Linked;
+use crate::build::resolve::{Providers, Target};
+use crate::types::{Cause, Import};
+
+impl Linked<'_> {
+    /// Returns, per component, whether it is `root` or one of its descendants.
+    pub fn subtree(&self, root: usize) -> Vec<bool> {
+        let mut below = vec![false; self.world.components.len()];
+        let mut stack = vec![root];
+        while let Some(at) = stack.pop() {
+            match below.get_mut(at) {
+                Some(slot) if !*slot => *slot = true,
+                _ => continue,
+            }
+            stack.extend(self.children(at));
+        }
+        below
+    }
+
+    /// Returns the other components whose Flux objects a component applies.
+    pub fn children(&self, of: usize) -> impl Iterator<Item = usize> {
+        self.children
+            .get(of)
+            .map_or(&[][..], Vec::as_slice)
+            .iter()
+            .copied()
+    }
+
+    /// Returns the imports of a component with their indices in [`Linked::imports`].
+    pub fn imports_of(&self, component: usize) -> impl Iterator<Item = (usize, &Import)> {
+        let range = self.ranges.get(component).cloned().unwrap_or_default();
+        range.filter_map(|at| Some((at, self.imports.get(at)?)))
+    }
+
+    /// Returns a component and its ancestors, nearest first, following the first parent of
+    /// each.
+    pub fn lineage(&self, of: usize) -> Vec<usize> {
+        let mut line = vec![of];
+        let mut next = of;
+        while let Some(parent) = self.component(next).and_then(|c| c.parents.first())
+            && !line.contains(parent)
+        {
+            line.push(*parent);
+            next = *parent;
+        }
+        line
+    }
+
+    /// Returns the components that provide an import, or else the unrendered ones that may.
+    pub fn producers_of(&self, import: &Import) -> Vec<usize> {
+        match self.providers_of(import) {
+            Providers::Given => Vec::new(),
+            Providers::Component(component) => vec![component],
+            Providers::Made(exports) => exports.iter().map(|export| export.component).collect(),
+            Providers::Runtime(components) => components,
+            Providers::Nothing => self.possible_producers_of(import),
+        }
+    }
+
+    /// Returns the `dependsOn` entries of `of` that refer to `on`, as indices into
+    /// [`Linked::imports`].
+    pub fn dependencies(&self, of: usize, on: usize) -> Vec<usize> {
+        let imports = self.imports_of(of);
+        imports
+            .filter(|(_, import)| {
+                matches!(import.cause, Cause::DependsOn { .. })
+                    && self.target(import) == Target::Component(on)
+            })
+            .map(|(at, _)| at)
+            .collect()
+    }
+
+    /// Returns the unrendered components that may satisfy an import in time, and those that are
+    /// themselves blocked by it.
+    pub fn partition_possible_producers(&self, import: usize) -> (Vec<usize>, Vec<usize>) {
+        let Some(found) = self.imports.get(import) else {
+            return (Vec::new(), Vec::new());
+        };
+        let candidates = self.possible_producers_of(found);
+        // A producer that is too late for one import of a resource is too late for all.
+        let too_late = self
+            .deadlocks
+            .iter()
+            .flat_map(|deadlock| &deadlock.too_late)
+            .filter_map(|late| self.imports.get(*late))
+            .any(|late| late.place == found.place);
+        match too_late {
+            true => (Vec::new(), candidates),
+            false => (candidates, Vec::new()),
+        }
+    }
+}

@@ -1,0 +1,271 @@
+//! Finds releases that may exhaust their retries before a required resource exists.
+//!
+//! Once Helm has stored a release, every failed attempt uses one retry. After the last one the
+//! release stalls permanently, so its pods' requirements must be created before then.
+
+use catalog::pods;
+use catalog::pods::PodReference;
+use model::Component;
+use rustc_hash::FxHashSet;
+use schedule::{Delay, End, Event as Node, Graph, Producer};
+use yaml::Span;
+
+use crate::build::linked::Linked;
+use crate::build::resolve::Providers;
+use crate::types::{Cause, ClusterResourceRef, Event, Phase, ResourceRef};
+
+/// A resource that may be created only after a release has exhausted its retries.
+#[derive(Clone, Debug)]
+pub struct RetriesExhausted {
+    /// The release.
+    pub release: usize,
+    /// The required resource.
+    pub item: ResourceRef,
+    /// The location of the reference.
+    pub span: Span,
+    /// The components that create the resource.
+    pub makers: Vec<usize>,
+    /// The total duration of all attempts, in nanoseconds.
+    pub patience: u64,
+    /// The minimum time from the start of the release until the resource exists, if known.
+    pub best: Option<u64>,
+    /// The maximum of that time, or `None` if unbounded.
+    pub worst: Option<u64>,
+    /// Whether the requirement is inferred from values because the chart is not rendered.
+    pub by_values: bool,
+}
+
+/// Maximum depth of the search in values.
+const MAX_DEPTH: usize = 32;
+
+/// A resource that the pods of a release require.
+struct PodRequirement {
+    item: ResourceRef,
+    span: Span,
+    events: Vec<(usize, Node)>,
+    by_values: bool,
+}
+
+impl Linked<'_> {
+    /// Returns the resources that may be created too late for a release, sorted by release.
+    pub fn exhausted_retries(&self) -> Vec<RetriesExhausted> {
+        let components = self.world.components.iter().enumerate();
+        components
+            .filter_map(|(at, component)| Some((at, retry_budget(component)?)))
+            .flat_map(|(at, budget)| self.late_requirements(at, budget))
+            .collect()
+    }
+
+    fn late_requirements(&self, release: usize, budget: u64) -> Vec<RetriesExhausted> {
+        let Some(start) = self.graph.find(&Event::Component(release, Phase::Start)) else {
+            return Vec::new();
+        };
+        if !self.firing.fired(start) {
+            return Vec::new();
+        }
+        let before = self.ancestors(start);
+        let mut required = self.required(release);
+        // A resource that precedes the start of the release is never late.
+        required.retain(|required| {
+            let mut events = required.events.iter();
+            !events.any(|(_, event)| before.contains(event) || !self.firing.fired(*event))
+        });
+        if required.is_empty() {
+            return Vec::new();
+        }
+        let late = self.lagging(&before, |delay| Delay::between(delay.best, delay.best));
+        let late = late.times(End::Worst);
+        let soon = self.lagging(&before, |delay| match delay.worst {
+            Some(worst) => Delay::between(worst, worst),
+            None => delay,
+        });
+        let limited = before.iter().all(|event| self.is_limited(*event));
+        let soon = limited.then(|| soon.times(End::Best));
+        let mut found = Vec::new();
+        for required in required {
+            let after = |times: &schedule::Times| {
+                let from = times.at(start).known()?;
+                let events = required.events.iter();
+                let first = events
+                    .filter_map(|(_, event)| times.at(*event).known())
+                    .min()?;
+                Some(first.saturating_sub(from))
+            };
+            let worst = after(&late);
+            if worst.is_none_or(|worst| worst > budget) {
+                let mut producers: Vec<usize> = required.events.iter().map(|(at, _)| *at).collect();
+                producers.dedup();
+                found.push(RetriesExhausted {
+                    release,
+                    item: required.item,
+                    span: required.span,
+                    makers: producers,
+                    patience: budget,
+                    best: soon.as_ref().and_then(after),
+                    worst,
+                    by_values: required.by_values,
+                });
+            }
+        }
+        found
+    }
+
+    /// Returns the requirements of a release's pods with the events that satisfy them.
+    fn required(&self, release: usize) -> Vec<PodRequirement> {
+        let mut required = Vec::new();
+        for import in &self.imports {
+            let is_own = import.component == release && import.acting.is_none();
+            if is_own
+                && matches!(import.cause, Cause::Pod | Cause::Class)
+                && let Providers::Made(exports) = self.providers_of(import)
+                && !exports.iter().any(|e| self.is_met_by_itself(import, e))
+            {
+                let events = exports.iter().filter_map(|export| {
+                    let event = self.graph.find(&self.event_of(import, export))?;
+                    Some((export.component, event))
+                });
+                required.push(PodRequirement {
+                    item: import.place.item.clone(),
+                    span: import.span,
+                    events: events.collect(),
+                    by_values: false,
+                });
+            }
+        }
+        required.extend(self.required_by_values(release));
+        required.retain(|required: &PodRequirement| !required.events.is_empty());
+        required
+    }
+
+    fn required_by_values(&self, release: usize) -> Vec<PodRequirement> {
+        let Some(component) = self.component(release).filter(|c| !c.is_rendered()) else {
+            return Vec::new();
+        };
+        let (Some(values), Some(namespace)) = (
+            component.field(&["spec", "values"]),
+            component.default_namespace(),
+        ) else {
+            return Vec::new();
+        };
+        let mut needs = Vec::new();
+        pod_fields(values, MAX_DEPTH, &mut needs);
+        let mut seen = FxHashSet::default();
+        let needs = needs
+            .into_iter()
+            .map(|need| (ResourceRef::from_pod(&need, namespace), need.span))
+            .filter(|(item, _)| seen.insert(item.clone()));
+        needs
+            .map(|(item, span)| {
+                let resource_ref = ClusterResourceRef {
+                    cluster: component.cluster.clone(),
+                    item,
+                };
+                let exists = resource_ref.item.is_undecided() || self.given.has(&resource_ref);
+                let exports = self.exports.producers(&resource_ref);
+                let events = exports.iter().filter(|_| !exists).filter_map(|export| {
+                    let event = self.graph.find(&self.creation_event(export))?;
+                    Some((export.component, event))
+                });
+                PodRequirement {
+                    events: events.collect(),
+                    item: resource_ref.item,
+                    span,
+                    by_values: true,
+                }
+            })
+            .collect()
+    }
+
+    /// Returns an event and all its transitive prerequisites.
+    fn ancestors(&self, event: Node) -> FxHashSet<Node> {
+        let mut seen = FxHashSet::default();
+        let mut stack = vec![event];
+        while let Some(event) = stack.pop() {
+            if seen.insert(event) {
+                for need in self.graph.needs_of(event) {
+                    let producers = self.graph.get(*need).map(|n| n.producers.as_slice());
+                    stack.extend(producers.unwrap_or_default().iter().map(|p| p.event));
+                }
+            }
+        }
+        seen
+    }
+
+    fn is_limited(&self, event: Node) -> bool {
+        let needs = self.graph.needs_of(event).iter();
+        needs
+            .filter_map(|need| self.graph.get(*need))
+            .flat_map(|need| &need.producers)
+            .all(|producer| producer.delay.worst.is_some())
+    }
+
+    /// Copies the graph with adjusted delays for the events in `before`. A delay that precedes
+    /// both a release and its requirement does not affect the time between them.
+    fn lagging(&self, before: &FxHashSet<Node>, delay: impl Fn(Delay) -> Delay) -> Graph<Node, ()> {
+        let mut graph = Graph::new();
+        for event in self.graph.events() {
+            graph.event(event);
+        }
+        for (_, need) in self.graph.needs() {
+            let is_before = before.contains(&need.event);
+            let producers: Vec<Producer<()>> = need
+                .producers
+                .iter()
+                .map(|producer| Producer {
+                    event: producer.event,
+                    delay: match is_before {
+                        true => delay(producer.delay),
+                        false => producer.delay,
+                    },
+                    reason: (),
+                })
+                .collect();
+            graph.need(need.event, (), producers);
+        }
+        graph
+    }
+}
+
+/// Returns the total duration of all attempts. `None` if the component is suspended, does not
+/// wait or retries indefinitely.
+fn retry_budget(component: &Component) -> Option<u64> {
+    if component.suspended || !component.waits_for_all() {
+        return None;
+    }
+    let attempts = component.retry_limit()?.saturating_add(1);
+    Some(component.timeout().saturating_mul(attempts))
+}
+
+/// Collects `env` and `envFrom` entries recursively. Any chart can only pass these to pods.
+fn pod_fields(node: &yaml::Node, depth: usize, needs: &mut Vec<PodReference>) {
+    let Some(depth) = depth.checked_sub(1) else {
+        return;
+    };
+    if is_scheduled(node) {
+        return;
+    }
+    pods::env_needs(node, needs);
+    for item in node.items() {
+        pod_fields(item, depth, needs);
+    }
+    for entry in node.entries() {
+        match entry.key.as_str() {
+            Some("envFrom") => {
+                for source in entry.value.items() {
+                    pods::env_from_needs(source, needs);
+                }
+            }
+            // Handled by `env_needs`.
+            Some("valueFrom") => {}
+            _ => pod_fields(&entry.value, depth, needs),
+        }
+    }
+}
+
+/// Whether values describe scheduled pods, which an installation does not wait for.
+fn is_scheduled(values: &yaml::Node) -> bool {
+    let is_cron = values
+        .str_at(&["type"])
+        .is_some_and(|kind| kind.eq_ignore_ascii_case("cronjob"));
+    is_cron || values.str_at(&["schedule"]).is_some()
+}

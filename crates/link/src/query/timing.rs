@@ -1,0 +1,293 @@
+//! Computes the time until all components are ready.
+
+use ecow::EcoString;
+use schedule::{Event as Node, Graph, Time, Times};
+
+use crate::build::delay::{self, Attempts};
+use crate::build::linked::Linked;
+use crate::query::solve::{POOLS, SolvedGraph};
+use crate::types::{
+    Contribution, EdgeKind, Event, Phase, Reason, Scenario, TimeRange, Timeline, Timing,
+    TimingQuery, Window, Workers,
+};
+
+/// A Kustomization that can time out while an object it waits for is still progressing.
+#[derive(Clone, Debug)]
+pub struct Inversion {
+    /// The Kustomization, by index.
+    pub parent: usize,
+    /// Its timeout.
+    pub timeout: u64,
+    /// The name of the slowest event it waits for.
+    pub on: EcoString,
+    /// The component of that event, by index.
+    pub component: Option<usize>,
+    /// The maximum wait for that event if all releases succeed on the first attempt.
+    pub takes: u64,
+}
+
+impl Linked<'_> {
+    /// Answers a timing query. Returns `None` if nothing becomes ready.
+    pub fn timing_of(&self, query: &TimingQuery) -> Option<Timing> {
+        let budget = self.solve(query, Attempts::All);
+        let unlimited = self.unlimited(&budget);
+        let one_try = match unlimited.is_empty() {
+            true => None,
+            false => Some(self.solve(query, Attempts::Bounded)),
+        };
+        let solved = one_try.as_ref().unwrap_or(&budget);
+        let last = last_ready(&solved.worst, solved)?;
+        let critical = solved.worst.at(last).known().unwrap_or(0);
+        let best_end = last_ready(&solved.best, solved)?;
+        let chain = self.chain(query, solved, last);
+        let workers = self.workers(solved);
+        let rendered = |(at, affected): (usize, &bool)| {
+            !affected
+                || self
+                    .component(at)
+                    .is_some_and(model::Component::is_rendered)
+        };
+        let complete = workers.iter().all(|pool| pool.wait.is_some())
+            && solved.affected.iter().enumerate().all(rendered);
+        let one_try_bound = match solved.wait() {
+            Some(wait) if complete => critical.saturating_add(wait),
+            _ => critical,
+        };
+        Some(Timing {
+            complete,
+            bound: unlimited.is_empty().then_some(one_try_bound),
+            one_try: one_try_bound,
+            critical,
+            best: solved.best.at(best_end).known().unwrap_or(0),
+            lanes: self.lanes(solved, critical, &chain),
+            events: self.windows(solved, critical),
+            never: self.never(solved).len(),
+            blocked: self.blocked(query, solved),
+            pickup: match query.scenario {
+                Scenario::Commit(changed) => Some(self.source_latency(changed)),
+                _ => None,
+            },
+            measured: self.count_measured(solved),
+            unlimited,
+            chain,
+            workers,
+        })
+    }
+
+    /// Returns the worst-case time of each event in a bootstrap, with all retries and unlimited
+    /// workers.
+    pub fn latest(&self) -> Times {
+        self.solve(&TimingQuery::default(), Attempts::All).worst
+    }
+
+    /// Returns the length of the critical path in nanoseconds, with unlimited workers. Returns
+    /// `None` if nothing becomes ready.
+    pub fn critical_of(&self, query: &TimingQuery) -> Option<u64> {
+        let budget = self.solve_with(query, Attempts::All, false);
+        let solved = match self.unlimited(&budget).is_empty() {
+            true => budget,
+            false => self.solve_with(query, Attempts::Bounded, false),
+        };
+        let last = last_ready(&solved.worst, &solved)?;
+        solved.worst.at(last).known()
+    }
+
+    /// Returns the Kustomizations that can time out even if every release succeeds on the first
+    /// attempt.
+    pub fn inversions(&self) -> Vec<Inversion> {
+        let solved = self.solve_with(&TimingQuery::default(), Attempts::First, false);
+        let mut found = Vec::new();
+        for (at, component) in self.world.components.iter().enumerate() {
+            if component.retry_period().is_none() {
+                continue;
+            }
+            let waits = self.waits_of(&solved.graph, at);
+            let longest = waits
+                .into_iter()
+                .filter_map(|(event, lag, _)| Some((lag.known()?, event)))
+                .max_by_key(|(lag, event)| (*lag, std::cmp::Reverse(*event)));
+            if let Some((takes, event)) = longest
+                && takes > component.timeout()
+                && let Some(key) = solved.graph.key(event)
+            {
+                found.push(Inversion {
+                    parent: at,
+                    timeout: component.timeout(),
+                    on: self.event_name(key),
+                    component: key.component().map(|(at, _)| at),
+                    takes,
+                });
+            }
+        }
+        found
+    }
+
+    fn unlimited(&self, solved: &SolvedGraph) -> Vec<usize> {
+        let components = self.world.components.iter().enumerate();
+        components
+            .filter(|(at, component)| {
+                let ready = solved.graph.find(&Event::Component(*at, Phase::Ready));
+                solved.affected.get(*at) == Some(&true)
+                    && delay::health(component, Attempts::All, None)
+                        .worst
+                        .is_none()
+                    && ready.is_some_and(|ready| solved.worst.at(ready) == Time::Unlimited)
+            })
+            .map(|(at, _)| at)
+            .collect()
+    }
+
+    fn never(&self, solved: &SolvedGraph) -> Vec<usize> {
+        let components = 0..self.world.components.len();
+        components
+            .filter(|at| {
+                let ready = solved.graph.find(&Event::Component(*at, Phase::Ready));
+                ready.is_none_or(|ready| solved.worst.at(ready) == Time::Never)
+            })
+            .collect()
+    }
+
+    fn blocked(&self, query: &TimingQuery, solved: &SolvedGraph) -> Vec<usize> {
+        let Scenario::Failure(_) = query.scenario else {
+            return Vec::new();
+        };
+        let mut never = self.never(solved);
+        never.retain(|at| self.reaches(*at, Phase::Ready));
+        never
+    }
+
+    fn workers(&self, solved: &SolvedGraph) -> Vec<Workers> {
+        let pools = POOLS.into_iter().zip(&solved.pools);
+        pools
+            .map(|(kind, pool)| Workers {
+                controller: kind.controller(),
+                kind,
+                workers: self.controllers.workers(kind),
+                enough: pool.enough,
+                held: pool.held,
+                wait: pool.wait,
+            })
+            .collect()
+    }
+
+    fn count_measured(&self, solved: &SolvedGraph) -> (usize, usize) {
+        let affected = solved.affected.iter().enumerate();
+        let measured: Vec<_> = affected
+            .filter(|(_, affected)| **affected)
+            .filter_map(|(at, _)| self.measured(at))
+            .collect();
+        let means = measured.iter().filter(|measured| measured.average).count();
+        (measured.len(), means)
+    }
+
+    fn chain(&self, query: &TimingQuery, solved: &SolvedGraph, last: Node) -> Vec<Contribution> {
+        let graph = &solved.graph;
+        let steps = solved.worst.path(graph, last);
+        steps
+            .into_iter()
+            .filter_map(|step| {
+                let explained = step.link.and_then(|link| self.explain_in(graph, link));
+                let event = graph.key(step.event)?;
+                let added = step.added?;
+                let reason = match (&explained, query.scenario) {
+                    (Some(explained), _) if needs_retry(solved, step.event, step.link) => {
+                        ecow::eco_format!(
+                            "{}; it times out first and succeeds on the next retry",
+                            explained.message
+                        )
+                    }
+                    (Some(explained), _) => explained.message.clone(),
+                    (None, Scenario::Commit(changed)) if added > 0 => {
+                        ecow::eco_format!("{}", self.source_latency(changed))
+                    }
+                    (None, _) => "it has no prerequisites".into(),
+                };
+                Some(Contribution {
+                    event: self.event_name(event),
+                    at: step.at.known()?,
+                    added,
+                    reason,
+                    span: explained.as_ref().and_then(|e| e.span),
+                    component: event.component().map(|(at, _)| at),
+                })
+            })
+            .collect()
+    }
+
+    fn windows(&self, solved: &SolvedGraph, horizon: u64) -> Vec<Window> {
+        let graph = &solved.graph;
+        let latest = solved.worst.latest(graph, horizon);
+        graph
+            .events()
+            .filter_map(|event| {
+                let key = graph.key(event)?;
+                let (component, _) = key.component()?;
+                let span = span(solved, event)?;
+                let limit = latest.get(event.index()).copied().flatten();
+                (solved.affected.get(component) == Some(&true)).then(|| Window {
+                    event: self.event_name(key),
+                    earliest: span.earliest,
+                    latest: Some(span.latest),
+                    slack: limit.map(|limit| limit.saturating_sub(span.latest)),
+                })
+            })
+            .collect()
+    }
+
+    fn lanes(&self, solved: &SolvedGraph, horizon: u64, chain: &[Contribution]) -> Vec<Timeline> {
+        let latest = solved.worst.latest(&solved.graph, horizon);
+        let lane = |component: usize| {
+            let event = |phase| solved.graph.find(&Event::Component(component, phase));
+            let ready = event(Phase::Ready)?;
+            let limit = latest.get(ready.index()).copied().flatten()?;
+            let span_of = |phase| span(solved, event(phase)?);
+            let ready = span_of(Phase::Ready)?;
+            Some(Timeline {
+                component,
+                start: span_of(Phase::Start)?,
+                applied: span_of(Phase::Applied)?,
+                ready,
+                slack: limit.saturating_sub(ready.latest),
+                critical: chain.iter().any(|step| step.component == Some(component)),
+            })
+        };
+        let affected = solved.affected.iter().enumerate();
+        affected
+            .filter(|(_, affected)| **affected)
+            .filter_map(|(component, _)| lane(component))
+            .collect()
+    }
+
+    /// Returns the cached timing of a bootstrap, or `None` if nothing becomes ready.
+    pub fn timing(&self) -> Option<&Timing> {
+        let timing = || self.timing_of(&TimingQuery::default());
+        self.timing.get_or_init(timing).as_ref()
+    }
+}
+
+/// Whether the component times out and notices the event only on a retry.
+fn needs_retry(solved: &SolvedGraph, event: Node, link: Option<schedule::Link>) -> bool {
+    let why = link.and_then(|link| Some(solved.graph.get(link.need)?.reason.why));
+    match solved.graph.key(event).and_then(Event::component) {
+        Some((at, Phase::Ready)) if why != Some(EdgeKind::Own) => {
+            solved.late.get(at).copied().flatten().is_some()
+        }
+        _ => false,
+    }
+}
+
+fn span(solved: &SolvedGraph, event: Node) -> Option<TimeRange> {
+    match (solved.best.at(event), solved.worst.at(event)) {
+        (Time::At(earliest), Time::At(latest)) => Some(TimeRange { earliest, latest }),
+        _ => None,
+    }
+}
+
+fn last_ready(times: &Times, solved: &SolvedGraph) -> Option<Node> {
+    let graph: &Graph<Event, Reason> = &solved.graph;
+    let ready = graph.events().filter(|event| {
+        matches!(graph.key(*event), Some(Event::Component(at, Phase::Ready))
+            if solved.affected.get(*at) == Some(&true))
+    });
+    times.last_of(ready)
+}

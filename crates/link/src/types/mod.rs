@@ -1,0 +1,25 @@
+//! Data types of the graph, and helpers that read a single object or component.
+
+pub(crate) mod apply_policy;
+pub(crate) mod deadlock;
+pub(crate) mod edge;
+pub(crate) mod event;
+pub(crate) mod export;
+pub(crate) mod fields;
+pub(crate) mod hint;
+pub(crate) mod import;
+pub(crate) mod keys;
+pub(crate) mod resource;
+pub(crate) mod timing;
+
+pub(crate) use apply_policy::*;
+pub(crate) use deadlock::*;
+pub(crate) use edge::*;
+pub(crate) use event::*;
+pub(crate) use export::*;
+pub(crate) use fields::*;
+pub(crate) use hint::*;
+pub(crate) use import::*;
+pub(crate) use keys::*;
+pub(crate) use resource::*;
+pub(crate) use timing::*;

@@ -1,0 +1,197 @@
+//! References to the resources that components create and require.
+
+use catalog::pods::PodReference;
+use ecow::EcoString;
+use model::{Component, ComponentKey, ComponentKind, Identity, Reference};
+
+/// A resource that one component creates and another requires.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
+pub enum ResourceRef {
+    /// A namespace.
+    Namespace(EcoString),
+    /// The CRD that defines a kind.
+    Crd {
+        /// API group.
+        group: EcoString,
+        /// Kind.
+        kind: EcoString,
+    },
+    /// Any other object, regardless of its API version.
+    Object {
+        /// API group; empty for the core group.
+        group: EcoString,
+        /// Kind.
+        kind: EcoString,
+        /// Namespace; empty for cluster-scoped objects.
+        namespace: EcoString,
+        /// Name.
+        name: EcoString,
+    },
+}
+
+impl ResourceRef {
+    /// Returns the reference to an object. For a CRD this is the object, not the kind it
+    /// defines.
+    pub fn of(identity: &Identity) -> ResourceRef {
+        // Another group may have a kind of this name too.
+        if identity.group.is_empty() && identity.kind == "Namespace" {
+            return ResourceRef::Namespace(identity.name.clone());
+        }
+        ResourceRef::Object {
+            group: identity.group.clone(),
+            kind: identity.kind.clone(),
+            namespace: identity.namespace.clone(),
+            name: identity.name.clone(),
+        }
+    }
+
+    /// Returns the reference to a component's Flux object.
+    pub fn component(key: &ComponentKey) -> ResourceRef {
+        ResourceRef::Object {
+            group: key.kind.group().into(),
+            kind: key.kind.name().into(),
+            namespace: key.namespace.clone(),
+            name: key.name.clone(),
+        }
+    }
+
+    /// Converts a reference from a pod in `namespace`.
+    pub(crate) fn from_pod(reference: &PodReference, namespace: &EcoString) -> ResourceRef {
+        ResourceRef::Object {
+            group: reference.group.into(),
+            kind: reference.kind.into(),
+            namespace: match reference.is_class() {
+                true => EcoString::new(),
+                false => namespace.clone(),
+            },
+            name: reference.name.clone(),
+        }
+    }
+
+    /// Converts a reference to an object in `group`.
+    pub(crate) fn referenced(group: &str, reference: &Reference) -> ResourceRef {
+        ResourceRef::Object {
+            group: group.into(),
+            kind: reference.kind.clone(),
+            namespace: reference.namespace.clone(),
+            name: reference.name.clone(),
+        }
+    }
+
+    /// Returns the API group that this resource defines, if it is a CRD in either
+    /// representation.
+    pub(crate) fn defined_group(&self) -> Option<&str> {
+        match self {
+            ResourceRef::Crd { group, .. } => Some(group),
+            ResourceRef::Object {
+                group, kind, name, ..
+            } if group == "apiextensions.k8s.io" && kind == "CustomResourceDefinition" => {
+                name.split_once('.').map(|(_, group)| group)
+            }
+            _ => None,
+        }
+    }
+
+    /// Whether this is a Flux object, such as a component or a source.
+    pub fn is_flux(&self) -> bool {
+        matches!(self, ResourceRef::Object { group, .. } if group.ends_with(".toolkit.fluxcd.io"))
+    }
+
+    /// Whether the reference contains an unknown value or an unsubstituted variable. Such
+    /// references are not checked.
+    pub fn is_undecided(&self) -> bool {
+        let open = |text: &EcoString| yaml::unknown::contains(text) || text.contains("${");
+        match self {
+            ResourceRef::Namespace(name) => open(name),
+            ResourceRef::Crd { group, kind } => open(group) || open(kind),
+            ResourceRef::Object {
+                kind,
+                namespace,
+                name,
+                ..
+            } => open(kind) || open(namespace) || open(name),
+        }
+    }
+}
+
+/// Prints as ``namespace `x` ``, ``the CRD of `Kind` (group)`` or
+/// `` Kind `namespace/name` ``.
+impl std::fmt::Display for ResourceRef {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        match self {
+            ResourceRef::Namespace(name) => write!(f, "namespace `{name}`"),
+            ResourceRef::Crd { group, kind } => write!(f, "the CRD of `{kind}` ({group})"),
+            ResourceRef::Object {
+                kind,
+                namespace,
+                name,
+                ..
+            } if namespace.is_empty() => write!(f, "{kind} `{name}`"),
+            ResourceRef::Object {
+                kind,
+                namespace,
+                name,
+                ..
+            } => write!(f, "{kind} `{namespace}/{name}`"),
+        }
+    }
+}
+
+/// A resource in a specific cluster.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
+pub struct ClusterResourceRef {
+    /// The cluster; empty for the one the entrypoint bootstraps.
+    pub cluster: EcoString,
+    /// The resource.
+    pub item: ResourceRef,
+}
+
+/// Whether objects of a group require a CRD that the bootstrap does not install.
+pub(crate) fn is_custom(group: &str) -> bool {
+    !kubeapi::is_builtin(group) && !kubeapi::is_flux(group) && !kubeapi::is_aggregated(group)
+}
+
+/// Returns the objects in a component's `healthChecks`.
+pub(crate) fn health_targets(component: &Component) -> impl Iterator<Item = ClusterResourceRef> {
+    component.health_checks().iter().map(|target| {
+        let version = target.api_version.as_deref().unwrap_or_default();
+        ClusterResourceRef {
+            cluster: component.cluster.clone(),
+            item: health_item(kubeapi::split_api_version(version).0, target),
+        }
+    })
+}
+
+pub(crate) fn health_item(group: &str, target: &Reference) -> ResourceRef {
+    if group.is_empty() && target.kind == "Namespace" {
+        return ResourceRef::Namespace(target.name.clone());
+    }
+    ResourceRef::referenced(group, target)
+}
+
+/// Returns the component key of a resource, if its kind defines components.
+pub(crate) fn component_key(item: &ResourceRef) -> Option<ComponentKey> {
+    let ResourceRef::Object {
+        group,
+        kind,
+        namespace,
+        name,
+    } = item
+    else {
+        return None;
+    };
+    Some(ComponentKey {
+        kind: ComponentKind::from_group_kind(group, kind)?,
+        namespace: namespace.clone(),
+        name: name.clone(),
+    })
+}
+
+pub(crate) fn core_object(kind: &str, namespace: &EcoString, name: EcoString) -> ResourceRef {
+    ResourceRef::Object {
+        group: EcoString::new(),
+        kind: kind.into(),
+        namespace: namespace.clone(),
+        name,
+    }
+}

@@ -1,0 +1,5 @@
+//! Integration tests of the dependency graph.
+#![cfg(test)]
+
+mod layers;
+mod linking;
