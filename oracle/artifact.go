@@ -10,9 +10,9 @@ import (
 	"github.com/fluxcd/pkg/sourceignore"
 )
 
-// artifactFiles lists what source-controller packs of a directory: regular
-// files and folders that the ignore rules leave. With Dest they are also
-// copied, which gives the tree that kustomize-controller would build from.
+// artifactFiles lists the regular files and directories that source-controller packs after
+// applying the ignore rules. With Dest it also copies them, producing the tree that
+// kustomize-controller builds from.
 func artifactFiles(r *request) (answer, error) {
 	if r.Root == "" {
 		return withFilesOnDisk(r, artifactFiles)
@@ -86,9 +86,8 @@ func (l *artifactList) copy(root, dest string) error {
 	return nil
 }
 
-// ignoreFilter says what an artifact leaves out. The built-in patterns beyond
-// those for version control hold only while neither a .sourceignore file nor
-// the source's own field says anything.
+// ignoreFilter returns the filter for an artifact. The default patterns, except those for
+// version control, apply only if neither .sourceignore nor spec.ignore has any.
 func ignoreFilter(root string, ignore *string) (func(string, fs.FileInfo) bool, error) {
 	domain := strings.Split(root, string(filepath.Separator))
 	patterns, err := sourceignore.LoadIgnorePatterns(root, domain)

@@ -18,7 +18,7 @@ type dataObject struct {
 	Data      map[string]string `json:"data"`
 }
 
-// dataClient answers the one question that substitution asks of a cluster.
+// dataClient implements the only client call that substitution uses.
 type dataClient struct {
 	client.Client
 	objects []dataObject

@@ -50,8 +50,8 @@ func fluxBuild(r *request) (answer, error) {
 	return a, err
 }
 
-// generateAndBuild merges the Kustomization into the kustomization file of its
-// path, or into one made for the path, and builds the result.
+// generateAndBuild merges the Kustomization into the existing or generated kustomization file
+// at its path and builds the result.
 func generateAndBuild(root string, kustomization *kustomizev1.Kustomization) (resmap.ResMap, string, error) {
 	root, err := filepath.EvalSymlinks(root)
 	if err != nil {
@@ -94,7 +94,7 @@ func generateAndBuild(root string, kustomization *kustomizev1.Kustomization) (re
 	return built, string(manifest), nil
 }
 
-// substitution says where the variables of a Kustomization come from.
+// substitution specifies the variables of a Kustomization.
 type substitution struct {
 	Strict   bool              `json:"strict"`
 	Strategy string            `json:"strategy,omitempty"`
@@ -102,9 +102,8 @@ type substitution struct {
 	From     []dataObject      `json:"from,omitempty"`
 }
 
-// substitute expands variables in every resource, when the Kustomization has a
-// postBuild field. Without From the objects of substituteFrom are not looked
-// up: Vars stands for what they hold. The Kustomization's own variables win.
+// substitute expands variables in every resource if the Kustomization has a postBuild field.
+// Without From, Vars replaces the substituteFrom lookups. Inline variables take precedence.
 func substitute(built resmap.ResMap, kustomization *kustomizev1.Kustomization, s *substitution) error {
 	if kustomization.Spec.PostBuild == nil || s == nil {
 		return nil
@@ -141,10 +140,9 @@ func substitute(built resmap.ResMap, kustomization *kustomizev1.Kustomization, s
 	return nil
 }
 
-// readBack is what happens to the built text before it is applied. "read":
-// kustomize's own objects and nameless ones dropped, lists flattened.
-// "metadata": also the common metadata. "apply": also, before that, the owner
-// labels and the typed normalisation.
+// readBack post-processes the build output as the controller does. "read" drops kustomize's own
+// and nameless objects and flattens lists. "metadata" also adds the common metadata. "apply"
+// also adds owner labels and typed normalisation before that.
 func readBack(text string, kustomization *kustomizev1.Kustomization, after string) ([]json.RawMessage, error) {
 	objects, err := ssautil.ReadObjects(bytes.NewReader([]byte(text)))
 	if err != nil {

@@ -31,9 +31,8 @@ func kustomizeBuild(r *request) (answer, error) {
 	if err != nil {
 		return answer{}, err
 	}
-	// The schema is a global that one build may change for the next; the
-	// command line program starts with a fresh one. Reading it takes longer than
-	// most builds, so others keep it.
+	// The schema is global state that a build can change, whereas the CLI starts fresh. Reloading
+	// it is slower than most builds, so do it only when needed.
 	if mayChangeSchema(r) {
 		openapi.ResetOpenAPI()
 		defer openapi.ResetOpenAPI()
@@ -45,7 +44,7 @@ func kustomizeBuild(r *request) (answer, error) {
 	return resources(built)
 }
 
-// mayChangeSchema tells whether a file of the tree may name a schema.
+// mayChangeSchema reports whether any file may specify a schema.
 func mayChangeSchema(r *request) bool {
 	for _, text := range r.Files {
 		if strings.Contains(strings.ToLower(text), "openapi") {
@@ -79,7 +78,7 @@ func tree(r *request) (filesys.FileSystem, string, error) {
 	return fs, path.Join("/", r.Path), nil
 }
 
-// resources is a build's result as text and as one JSON object a resource.
+// resources returns a build's result as YAML and as one JSON object per resource.
 func resources(built resmap.ResMap) (answer, error) {
 	text, err := built.AsYaml()
 	if err != nil {

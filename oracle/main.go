@@ -1,7 +1,6 @@
-// Command oracle answers questions about YAML, kustomize and Flux with the
-// upstream Go libraries, so that tests can compare the native renderers with
-// them. It reads one JSON request a line on stdin and writes one JSON answer a
-// line on stdout; README.md describes both.
+// Command oracle exposes the upstream YAML, kustomize and Flux libraries, for comparison with
+// the native renderers. It reads one JSON request per line from stdin and writes one JSON
+// response per line to stdout. See README.md.
 package main
 
 import (

@@ -5,7 +5,7 @@ import (
 	"sigs.k8s.io/kustomize/kyaml/yaml/merge2"
 )
 
-// merge lays a patch over an object, as strategic-merge patches are applied.
+// merge applies a strategic merge patch.
 func merge(r *request) (answer, error) {
 	options := yaml.MergeOptions{ListIncreaseDirection: yaml.MergeOptionsListAppend}
 	if r.Prepend {

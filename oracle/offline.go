@@ -6,7 +6,7 @@ import (
 	"os"
 )
 
-// errOffline is what every attempt to reach another machine ends with.
+// errOffline is returned for every network access.
 var errOffline = errors.New("remote access is disabled in the oracle")
 
 type refuse struct{}

@@ -62,8 +62,8 @@ func writeFixture(t *testing.T) string {
 	return root
 }
 
-// The controller writes the generated file into its copy of the artifact; here
-// it lies over an untouched root. Both must build the same.
+// The controller writes the generated file into its copy of the artifact, while the oracle uses
+// an overlay. Both must build the same output.
 func TestOverlayBuildsLikeTheDisk(t *testing.T) {
 	for _, path := range []string{"app", "./plain", "shared"} {
 		var k kustomizev1.Kustomization

@@ -12,7 +12,7 @@ import (
 	"sigs.k8s.io/kustomize/kyaml/yaml/merge3"
 )
 
-// request is one line of input. Which fields count depends on op.
+// request is one line of input. The relevant fields depend on op.
 type request struct {
 	ID json.RawMessage `json:"id,omitempty"`
 	Op string          `json:"op"`
@@ -41,7 +41,7 @@ type request struct {
 	Patch   string `json:"patch,omitempty"`
 	Infer   bool   `json:"infer,omitempty"`
 	Prepend bool   `json:"prepend,omitempty"`
-	// merge3; the text is the copy that was changed on its own.
+	// merge3; Text is the locally modified copy.
 	Origin string `json:"origin,omitempty"`
 	Update string `json:"update,omitempty"`
 
@@ -75,7 +75,7 @@ type answer struct {
 	Crash    bool              `json:"crash,omitempty"`
 }
 
-// stageError says at which step of a build an error happened.
+// stageError records the build step at which an error occurred.
 type stageError struct {
 	stage string
 	err   error
@@ -97,7 +97,7 @@ func failure(err error) answer {
 	return a
 }
 
-// guard runs one question and turns a panic of the libraries into an answer.
+// guard runs an operation and converts a panic into a response.
 func guard(question func() (answer, error)) (a answer) {
 	defer func() {
 		if r := recover(); r != nil {
@@ -111,7 +111,7 @@ func guard(question func() (answer, error)) (a answer) {
 	return a
 }
 
-// batch answers each text on its own, so that one bad text spoils no other.
+// batch processes each input separately, so that one failure does not affect the others.
 func batch(n int, question func(i int) (answer, error)) answer {
 	answers := make([]answer, n)
 	for i := range answers {
@@ -190,7 +190,7 @@ func write(out *bufio.Writer, a answer) error {
 	encoder.SetEscapeHTML(false)
 	if err := encoder.Encode(a); err != nil {
 		text.Reset()
-		if err := encoder.Encode(answer{ID: a.ID, Error: "answer cannot be written: " + err.Error()}); err != nil {
+		if err := encoder.Encode(answer{ID: a.ID, Error: "cannot write the response: " + err.Error()}); err != nil {
 			return err
 		}
 	}

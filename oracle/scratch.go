@@ -7,9 +7,8 @@ import (
 	"strings"
 )
 
-// withFilesOnDisk answers a request whose tree is in the request, for an
-// operation that needs a directory. Messages name the files as if the tree
-// stood at "/".
+// withFilesOnDisk writes a request's inline files to a temporary directory for an operation
+// that needs one. Messages show that directory as "/".
 func withFilesOnDisk(r *request, question func(*request) (answer, error)) (answer, error) {
 	dir, err := os.MkdirTemp("", "oracle-")
 	if err != nil {

@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// defaultTimeout bounds one request that does not name its own bound.
+// defaultTimeout applies to requests that set no timeout.
 const defaultTimeout = 60 * time.Second
 
 // child is a worker process. What a panic handler cannot catch (a stack
@@ -64,8 +64,8 @@ func (c *child) stop() {
 	_ = c.cmd.Wait()
 }
 
-// ask sends one request and waits for its answer. alive is false when the
-// worker had to be given up.
+// ask sends a request and waits for the response. alive is false if the worker died or timed
+// out.
 func (c *child) ask(line []byte, timeout time.Duration) (reply []byte, a answer, alive bool) {
 	sent := make(chan struct{})
 	go func() {

@@ -21,14 +21,14 @@ type templateCase struct {
 	Templates  [][2]string `json:"templates"`
 	Data       typed       `json:"data"`
 	MissingKey string      `json:"missingKey"`
-	// Only parse, and show what was understood, or whether there is anything.
+	// Only parse, and return the parse tree or whether it is empty.
 	Show  bool `json:"show"`
 	Empty bool `json:"empty"`
-	// What actions stand between.
+	// The action delimiters.
 	Delims [2]string `json:"delims"`
 }
 
-// typed is a value with its Go type: a name and what JSON has for it.
+// typed is a Go type name and a JSON value.
 type typed struct {
 	Type  string          `json:"t"`
 	Value json.RawMessage `json:"v"`
@@ -68,7 +68,7 @@ func (c *templateCase) run() (answer, error) {
 	return answer{Output: printable(out.Bytes())}, nil
 }
 
-// limited refuses to hold more than so many bytes.
+// limited is a buffer with a maximum size.
 type limited struct {
 	*bytes.Buffer
 	room int
@@ -81,7 +81,7 @@ func (l *limited) Write(p []byte) (int, error) {
 	return l.Buffer.Write(p)
 }
 
-// printable is a text as JSON can hold it.
+// printable converts bytes to a string that JSON can represent.
 func printable(text []byte) string {
 	if utf8.Valid(text) {
 		return string(text)

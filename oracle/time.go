@@ -19,8 +19,8 @@ type target struct {
 	Path string `json:"path"`
 }
 
-// measure does the same work several times in this process and answers how many
-// nanoseconds each round took. The libraries are warm after the first.
+// measure repeats an operation in this process and returns the nanoseconds per round. The first
+// round warms up the libraries.
 func measure(r *request) (answer, error) {
 	work, err := workload(r)
 	if err != nil {
@@ -61,8 +61,7 @@ func workload(r *request) (func() error, error) {
 	return nil, fmt.Errorf("unknown how %q", r.How)
 }
 
-// buildAll builds every directory to its text. One that fails costs what it
-// costs: the native side is measured with it, too.
+// buildAll builds every directory. Failing builds are timed too, as on the native side.
 func buildAll(targets []target) error {
 	options := krusty.MakeDefaultOptions()
 	options.LoadRestrictions = types.LoadRestrictionsNone

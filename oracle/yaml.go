@@ -13,8 +13,7 @@ import (
 	sigs "sigs.k8s.io/yaml"
 )
 
-// yamlText reads or writes a text by one of the routes that Kubernetes tools
-// take.
+// yamlText parses or prints YAML in one of the modes that Kubernetes tools use.
 func yamlText(how, text string) (answer, error) {
 	switch how {
 	case "sigs-to-json":
@@ -76,7 +75,7 @@ func rawJSON(node *kyaml.RNode) (any, error) {
 	return string(data), err
 }
 
-// each collects what a question answers for every node.
+// each applies a function to every node and collects the results.
 func each[N any](nodes []N, question func(N) (any, error)) (answer, error) {
 	results := make([]any, 0, len(nodes))
 	for _, node := range nodes {

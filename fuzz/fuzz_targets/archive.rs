@@ -1,4 +1,4 @@
-//! Archives of any bytes: limits hold, no path leaves the tree.
+//! Unpacks arbitrary bytes: limits are enforced and no path escapes the tree.
 #![no_main]
 
 use libfuzzer_sys::fuzz_target;

@@ -1,4 +1,4 @@
-//! Any bytes as a chart's archive, compressed and not, and as the files of a
+//! Loads arbitrary bytes as a chart: as a compressed archive, an uncompressed one, and a
 //! directory.
 #![no_main]
 
@@ -14,7 +14,7 @@ fuzz_target!(|bytes: &[u8]| {
         ..load::Limits::default()
     };
     let _ = load::archive_within(bytes, limits);
-    // Most bytes are no gzip: the tar archive below is to be met, too.
+    // Most inputs are not valid gzip, so compress them to reach the tar reader.
     let mut packed = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::fast());
     if packed.write_all(bytes).is_ok()
         && let Ok(packed) = packed.finish()

@@ -1,4 +1,4 @@
-//! `.fluxlint.yaml` of any text.
+//! Parses arbitrary input as `.fluxlint.yaml`.
 #![no_main]
 
 use libfuzzer_sys::fuzz_target;

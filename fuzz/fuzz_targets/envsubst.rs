@@ -1,4 +1,4 @@
-//! Expansion of any text.
+//! Expands variables in arbitrary input.
 #![no_main]
 
 use flux::envsubst::{Value, expand};

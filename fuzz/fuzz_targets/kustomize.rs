@@ -1,4 +1,4 @@
-//! Builds of any tree.
+//! Builds an arbitrary tree.
 #![no_main]
 
 use kustomize::{Documents, LoadRestrictions, Options, build};

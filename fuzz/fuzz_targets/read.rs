@@ -1,4 +1,4 @@
-//! Every way to read YAML, on any bytes.
+//! Runs every YAML reader on arbitrary bytes.
 #![no_main]
 
 use libfuzzer_sys::fuzz_target;

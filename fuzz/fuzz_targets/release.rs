@@ -1,4 +1,4 @@
-//! Releases of any chart: whatever its templates do ends within its limits.
+//! Renders an arbitrary chart, which must terminate within its limits.
 #![no_main]
 
 use helm::{Capabilities, Data, Options, Package, Release, Request, load};

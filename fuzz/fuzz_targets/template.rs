@@ -1,5 +1,4 @@
-//! Any text as a template: it is parsed, with the names of all functions of
-//! charts, and printed errors hold together.
+//! Parses arbitrary input as a template with Helm's function names, and formats any error.
 #![no_main]
 
 use std::collections::BTreeMap;

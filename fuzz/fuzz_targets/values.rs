@@ -1,5 +1,5 @@
-//! Values of any chart and user: `user.yaml` among the chart's files holds the
-//! user's, `set` lines of `--set`.
+//! Merges arbitrary values. The file `user.yaml` contains the user's values, and `set` contains
+//! `--set` lines.
 #![no_main]
 
 use helm::strvals::{Form, assign};

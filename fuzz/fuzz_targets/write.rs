@@ -1,4 +1,4 @@
-//! What is written is read back as the same value.
+//! Emitted YAML parses back to the same value.
 #![no_main]
 
 use libfuzzer_sys::fuzz_target;
@@ -17,14 +17,14 @@ fuzz_target!(|text: &str| {
         let written = yaml::emit_v2(&node);
         let read = match yaml::sigs_to_json(&written, FileId(0), true) {
             Ok(read) => read,
-            Err(error) => panic!("{error} in what was written:\n{written}"),
+            Err(error) => panic!("{error} in the emitted YAML:\n{written}"),
         };
         assert!(same(&node, &read), "{node:?}\n{read:?}\n{written}");
     }
 });
 
-/// Equal as values. Numbers lose digits beyond those of a double on the way, and
-/// zero its sign, as they do in Go.
+/// Compares values. As in Go, a round trip reduces numbers to double precision and drops the
+/// sign of zero.
 fn same(a: &Node, b: &Node) -> bool {
     if a.is_map() || b.is_map() {
         let entries = a.entries().iter().zip(b.entries());

@@ -1,10 +1,10 @@
-//! What the targets share.
+//! Helpers shared by the fuzz targets.
 
 use helm::chart::File;
 use vfs::{Memory, Tree};
 
-/// Files from one text: a line `=== path` starts each; what stands before the
-/// first is a file of the given name.
+/// Splits input into files at `=== path` lines. Text before the first such line goes into the
+/// file `first`.
 fn files(text: &str, first: &str) -> Vec<(String, String)> {
     let mut files: Vec<(String, String)> = Vec::new();
     for line in text.split_inclusive('\n') {
@@ -17,14 +17,14 @@ fn files(text: &str, first: &str) -> Vec<(String, String)> {
     files
 }
 
-/// A tree of files from one text. `None` when a path is none of a tree.
+/// Splits input into a tree. Returns `None` if a path is invalid.
 pub fn tree(text: &str) -> Option<Tree> {
     let files = files(text, "kustomization.yaml").into_iter();
     let files = files.map(|(path, content)| (path, content.into_bytes()));
     Memory::new(files).ok().map(Tree::new)
 }
 
-/// The files of a chart from one text. `Chart.yaml` need not be among them.
+/// Splits input into chart files. `Chart.yaml` is optional.
 pub fn chart(text: &str) -> Vec<File> {
     let mut files = files(text, "templates/first.yaml");
     if !files.iter().any(|(name, _)| name == "Chart.yaml") {
@@ -38,7 +38,7 @@ pub fn chart(text: &str) -> Vec<File> {
     files.into_iter().map(file).collect()
 }
 
-/// Limits of a small machine for templates.
+/// Returns tight template limits.
 pub fn template_limits() -> gotmpl::Limits {
     gotmpl::Limits {
         steps: 100_000,
@@ -49,7 +49,7 @@ pub fn template_limits() -> gotmpl::Limits {
     }
 }
 
-/// Limits of a small machine: what grows beyond them is a finding.
+/// Returns tight YAML limits. Growth beyond them is a bug.
 pub fn limits() -> yaml::Limits {
     yaml::Limits {
         bytes: 1 << 20,

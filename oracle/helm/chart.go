@@ -67,8 +67,8 @@ type setting struct {
 	Text string `json:"text"`
 }
 
-// given merges the values of a request as Helm's command line does.
-func (r *request) given() (map[string]any, error) {
+// userValues merges the values of a request as the Helm CLI does.
+func (r *request) userValues() (map[string]any, error) {
 	base := map[string]any{}
 	for _, text := range r.Values {
 		values, err := loader.LoadValues(strings.NewReader(text))
@@ -98,9 +98,9 @@ func (r *request) given() (map[string]any, error) {
 	return base, nil
 }
 
-// values is the merged map, numbers with their Go type.
+// values returns the merged values, with the Go type of each number.
 func values(r *request) (answer, error) {
-	given, err := r.given()
+	given, err := r.userValues()
 	if err != nil {
 		return answer{}, err
 	}
@@ -141,7 +141,7 @@ type capabilities struct {
 	HelmVersion string   `json:"helmVersion"`
 }
 
-// cluster is what the request says of the cluster, else Helm's defaults.
+// cluster returns the request's capabilities, or Helm's defaults.
 func (r *request) cluster() (*common.Capabilities, error) {
 	caps := common.DefaultCapabilities.Copy()
 	if r.Capabilities.KubeVersion != "" {
@@ -154,7 +154,7 @@ func (r *request) cluster() (*common.Capabilities, error) {
 	if r.Capabilities.APIVersions != nil {
 		caps.APIVersions = r.Capabilities.APIVersions
 	}
-	// What is built into it depends on the machine.
+	// The real value depends on the toolchain.
 	caps.HelmVersion.GoVersion = "go1.26"
 	if r.Capabilities.HelmVersion != "" {
 		caps.HelmVersion.Version = r.Capabilities.HelmVersion

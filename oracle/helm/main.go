@@ -1,7 +1,6 @@
-// Command helmoracle answers questions about charts and HelmReleases with
-// Helm's and helm-controller's own code, so that tests can compare the native
-// renderer with them. It reads one JSON request a line on stdin and writes one
-// JSON answer a line on stdout, in the same order; ../README.md describes both.
+// Command helmoracle renders charts and HelmReleases with Helm and helm-controller, for
+// comparison with the native renderer. It reads one JSON request per line from stdin and writes
+// the responses to stdout in order. See ../README.md.
 package main
 
 import (
@@ -16,7 +15,7 @@ import (
 )
 
 func main() {
-	// What templates print must not depend on the machine.
+	// Template output must not depend on the local time zone.
 	time.Local = time.UTC
 	log.SetOutput(io.Discard)
 	slog.SetDefault(slog.New(slog.DiscardHandler))

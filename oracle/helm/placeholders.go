@@ -13,7 +13,7 @@ import (
 	"github.com/Masterminds/sprig/v3"
 )
 
-// instant is when all renders happen.
+// instant is the fixed time of all renders.
 var instant = time.Unix(1_735_689_600, 0).UTC()
 
 // pair is a certificate with its key, as sprig has it.
@@ -22,8 +22,8 @@ type pair struct {
 	Key  string
 }
 
-// placeholders replaces the functions whose answer is not the same in each
-// run. What the request does not say is given by the function itself.
+// placeholders replaces non-deterministic functions. Those that the request omits keep their
+// real implementation.
 func (r *request) placeholders() gotemplate.FuncMap {
 	funcs := gotemplate.FuncMap{
 		"keys":   keys,
@@ -55,7 +55,7 @@ func (r *request) placeholders() gotemplate.FuncMap {
 
 var sprigFuncs = sprig.TxtFuncMap()
 
-// fixed is a function that gives always the same.
+// fixed returns a constant function.
 func fixed(name string, raw json.RawMessage) any {
 	var text string
 	_ = json.Unmarshal(raw, &text)
@@ -93,7 +93,7 @@ func fixed(name string, raw json.RawMessage) any {
 	return nil
 }
 
-// start is the beginning of a long text.
+// start returns a prefix of text.
 func start(text string, count int) (string, error) {
 	if count > len(text) {
 		return "", errors.New("no placeholder of length " + strconv.Itoa(count))
@@ -101,7 +101,7 @@ func start(text string, count int) (string, error) {
 	return text[:max(count, 0)], nil
 }
 
-// dates makes what is no date the instant of the render.
+// dates makes the date functions fall back to instant for arguments that are not dates.
 func dates(funcs gotemplate.FuncMap) {
 	usual := func(v any) any {
 		switch v.(type) {

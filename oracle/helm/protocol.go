@@ -15,7 +15,7 @@ import (
 	"helm.sh/helm/v4/pkg/chart/common"
 )
 
-// request is one line of input. Which fields count depends on op.
+// request is one line of input. The relevant fields depend on op.
 type request struct {
 	ID        json.RawMessage `json:"id,omitempty"`
 	Op        string          `json:"op"`
@@ -26,8 +26,7 @@ type request struct {
 	Files       map[string]string `json:"files,omitempty"`
 	FilesBase64 map[string][]byte `json:"filesBase64,omitempty"`
 
-	// Values as YAML texts, later over earlier, and settings of the command
-	// line over them.
+	// YAML values in increasing precedence, followed by command-line settings.
 	Values []string  `json:"values,omitempty"`
 	Sets   []setting `json:"sets,omitempty"`
 
@@ -35,9 +34,9 @@ type request struct {
 	Capabilities capabilities   `json:"capabilities"`
 	SkipSchema   bool           `json:"skipSchema,omitempty"`
 	IncludeCRDs  bool           `json:"includeCrds,omitempty"`
-	// Only the texts of templates, or only what comes of them.
+	// Restricts the response to the template output or to the resulting release.
 	Only string `json:"only,omitempty"`
-	// What functions give whose answer is not the same in each run.
+	// Results for non-deterministic functions.
 	Placeholders map[string]json.RawMessage `json:"placeholders,omitempty"`
 
 	// release
@@ -75,7 +74,7 @@ type file struct {
 	Text string `json:"text"`
 }
 
-// staged says at which step an error happened.
+// staged records the step at which an error occurred.
 type staged struct {
 	stage string
 	err   error
@@ -91,7 +90,7 @@ func at(stage string, err error) error {
 	return &staged{stage, err}
 }
 
-// guard runs one question and turns a panic of the libraries into an answer.
+// guard runs an operation and converts a panic into a response.
 func guard(question func() (answer, error)) (a answer) {
 	defer func() {
 		if r := recover(); r != nil {
@@ -131,10 +130,10 @@ func dispatch(r *request) (answer, error) {
 	return answer{}, fmt.Errorf("unknown op %q", r.Op)
 }
 
-// defaultTimeout bounds one request that does not name its own bound.
+// defaultTimeout applies to requests that set no timeout.
 const defaultTimeout = 60 * time.Second
 
-// reply answers one line. A question that takes too long is left behind.
+// reply handles one line. An operation that times out is abandoned.
 func reply(line []byte) answer {
 	var r request
 	if err := json.Unmarshal(line, &r); err != nil {
@@ -191,7 +190,7 @@ func (refuse) RoundTrip(*http.Request) (*http.Response, error) {
 	return nil, errors.New("remote access is disabled in the oracle")
 }
 
-// stayOffline makes whatever reaches for another machine fail at once.
+// stayOffline makes network access fail immediately.
 func stayOffline() {
 	http.DefaultTransport = refuse{}
 	_ = os.Setenv("PATH", "")

@@ -28,9 +28,8 @@ import (
 	"github.com/fluxcd/pkg/chartutil"
 )
 
-// composition is what helm-controller makes of a HelmRelease on an empty
-// cluster: values from their sources, an install with its options, and its
-// post-renderers.
+// composition renders a HelmRelease as helm-controller does on an empty cluster: it resolves
+// values, installs and runs the post-renderers.
 func composition(r *request) (answer, error) {
 	obj := &v2.HelmRelease{}
 	if err := json.Unmarshal(r.HelmRelease, obj); err != nil {
@@ -82,8 +81,8 @@ func composition(r *request) (answer, error) {
 	return a, at("manifest", err)
 }
 
-// applied is what comes to the cluster: definitions, what the release
-// installs, and its hooks of installation and upgrade.
+// applied returns the objects that reach the cluster: CRDs, the release manifest, and install
+// and upgrade hooks.
 func applied(obj *v2.HelmRelease, chrt *chart.Chart, rel *helmrelease.Release) ([]json.RawMessage, error) {
 	all, err := definitions(obj, chrt)
 	if err != nil {
@@ -170,8 +169,8 @@ func (r *request) stamp(version *string) error {
 	return nil
 }
 
-// documents reads a manifest as the client of a cluster would: one object a
-// document, lists opened.
+// documents parses a manifest as a Kubernetes client does: one object per document, with lists
+// flattened.
 func documents(manifest string) ([]json.RawMessage, error) {
 	var all []json.RawMessage
 	decoder := yaml.NewYAMLOrJSONDecoder(bytes.NewBufferString(manifest), 4096)
@@ -206,7 +205,7 @@ func documents(manifest string) ([]json.RawMessage, error) {
 	}
 }
 
-// sources answers for the ConfigMaps and Secrets of a request.
+// sources serves the ConfigMaps and Secrets of a request.
 type sources struct {
 	client.Client
 	objects map[client.ObjectKey]map[string]client.Object
@@ -229,7 +228,7 @@ func readSources(raw []json.RawMessage) (*sources, error) {
 			return nil, err
 		}
 		if secret, ok := object.(*corev1.Secret); ok {
-			// The API server's doing.
+			// The API server merges stringData into data.
 			for key, value := range secret.StringData {
 				if secret.Data == nil {
 					secret.Data = map[string][]byte{}

@@ -18,7 +18,7 @@ import (
 	"helm.sh/helm/v4/pkg/storage/driver"
 )
 
-// hook is a hook of a release, as far as it is the chart's.
+// hook contains the fields of a release hook that the chart determines.
 type hook struct {
 	Path           string                         `json:"path"`
 	Name           string                         `json:"name"`
@@ -29,8 +29,8 @@ type hook struct {
 	Manifest       string                         `json:"manifest"`
 }
 
-// template renders a chart twice: each template's text by the engine, and what
-// an install makes of them.
+// template renders a chart twice: with the engine for each template's output, and as an
+// install.
 func template(r *request) (answer, error) {
 	src, err := r.source()
 	if err != nil {
@@ -44,20 +44,20 @@ func template(r *request) (answer, error) {
 	if r.Only == "texts" {
 		return a, failed
 	}
-	// An install has the words that people see.
+	// The install produces the error messages that users see.
 	if err := r.install(src, &a); err != nil {
 		return a, err
 	}
 	return a, failed
 }
 
-// prepared is a chart with its dependencies chosen, and what it is rendered on.
+// prepared returns the chart with its dependencies processed, and its render values.
 func (r *request) prepared(src *source) (*chart.Chart, common.Values, error) {
 	chrt, err := src.load()
 	if err != nil {
 		return nil, nil, at("load", err)
 	}
-	given, err := r.given()
+	given, err := r.userValues()
 	if err != nil {
 		return nil, nil, at("values", err)
 	}
@@ -93,7 +93,7 @@ func (r *request) texts(src *source) (map[string]string, error) {
 	return texts, at("render", err)
 }
 
-// configuration is that of a cluster which is empty and takes everything.
+// configuration simulates an empty cluster that accepts every object.
 func (r *request) configuration(client kube.Interface) (*action.Configuration, error) {
 	caps, err := r.cluster()
 	if err != nil {
@@ -114,7 +114,7 @@ func (r *request) install(src *source, a *answer) error {
 	if err != nil {
 		return at("load", err)
 	}
-	given, err := r.given()
+	given, err := r.userValues()
 	if err != nil {
 		return at("values", err)
 	}
@@ -128,7 +128,7 @@ func (r *request) install(src *source, a *answer) error {
 	install.IsUpgrade = r.Release.IsUpgrade
 	install.SkipSchemaValidation = r.SkipSchema
 	install.IncludeCRDs = r.IncludeCRDs
-	// The kind of dry run that takes the capabilities as they are given.
+	// This dry-run strategy keeps the supplied capabilities.
 	install.DryRunStrategy = action.DryRunServer
 	made, err := install.RunWithContext(context.Background(), chrt, given)
 	if err != nil {

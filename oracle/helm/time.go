@@ -8,9 +8,8 @@ import (
 	"helm.sh/helm/v4/pkg/engine"
 )
 
-// measure times the rendering of one chart on one processor, so many rounds
-// after one to warm up: `cold` reads the archive each time, `warm` renders a
-// chart that is loaded and whose dependencies are chosen.
+// measure times rendering a chart on one processor, after a warm-up round. `cold` reads the
+// archive each time; `warm` reuses the loaded chart with its dependencies processed.
 func measure(r *request) (answer, error) {
 	runtime.GOMAXPROCS(1)
 	src, err := r.source()
@@ -34,7 +33,7 @@ func measure(r *request) (answer, error) {
 		}
 	case "warm":
 		once = func() error {
-			given, err := r.given()
+			given, err := r.userValues()
 			if err != nil {
 				return err
 			}
@@ -46,7 +45,7 @@ func measure(r *request) (answer, error) {
 			return err
 		}
 	default:
-		return answer{}, fmt.Errorf("nothing to measure called %q", r.What)
+		return answer{}, fmt.Errorf("unknown measurement %q", r.What)
 	}
 	times := make([]int64, 0, r.Rounds)
 	for i := 0; i <= r.Rounds; i++ {

@@ -1,6 +1,5 @@
-// Command unicode lists the ranges of code points of classes as Go's packages
-// know them: a class, its first and its last code point in hexadecimal a line.
-// The first line holds the version of Unicode.
+// Command unicode prints Go's Unicode version, then one line per range: the class and its first
+// and last code point in hexadecimal.
 package main
 
 import (

@@ -1,0 +1,28 @@
+//! `cargo xtask bench`: benchmarks against established programs and libraries.
+
+mod check;
+mod flate;
+mod helm;
+mod kustomize;
+mod peers;
+mod repositories;
+mod sources;
+
+use harness::args::Args;
+
+fn main() -> std::process::ExitCode {
+    harness::dispatch(&[("bench", command)])
+}
+
+/// Runs the benchmark that the first argument names, by default `check`.
+fn command(mut args: Args) -> Result<(), String> {
+    match args
+        .word(&["check", "helm", "kustomize", "sources"])
+        .as_deref()
+    {
+        Some("kustomize") => kustomize::command(args),
+        Some("sources") => sources::command(args),
+        Some("helm") => helm::command(args),
+        _ => check::command(args),
+    }
+}

@@ -1,0 +1,7 @@
+//! Runs fluxlint on a corpus of real repositories.
+
+pub mod check;
+pub mod compare;
+pub mod defects;
+pub mod list;
+pub mod sources;

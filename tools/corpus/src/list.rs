@@ -1,0 +1,97 @@
+//! The repositories listed in `corpus/repos.yaml`.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use harness::{checkout, paths};
+use serde_json::json;
+use yaml::{FileId, Limits, Node};
+
+/// The provider of charts and other remote sources.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum RemoteSources {
+    /// Remote sources are unavailable.
+    Nothing,
+    /// The corpus mirror.
+    Mirror,
+}
+
+/// One packed repository.
+pub struct Repository {
+    /// `owner/name`.
+    pub name: String,
+    /// The first twelve digits of the commit it was packed at.
+    pub commit: String,
+    /// Directories to start from.
+    pub entrypoints: Vec<String>,
+    /// The approximate number of Kustomizations reachable from the entrypoints.
+    pub kustomizations: u64,
+    /// The approximate number of reachable HelmReleases.
+    pub releases: u64,
+}
+
+/// Returns all packed repositories, in the list's order.
+pub fn repositories() -> Result<Vec<Repository>, String> {
+    let path = paths::shared()?.join("corpus/repos.yaml");
+    let text = fs::read_to_string(&path).map_err(|e| format!("{}: {e}", path.display()))?;
+    let documents =
+        yaml::parse(&text, FileId::NONE, &Limits::default()).map_err(|e| e.to_string())?;
+    let list = documents.first().map(Node::items).unwrap_or_default();
+    list.iter()
+        .map(|item| read(item).ok_or_else(|| "repos.yaml: an entry lacks a field".into()))
+        .collect()
+}
+
+fn read(item: &Node) -> Option<Repository> {
+    let entrypoints = item.get("entrypoints").map(Node::items).unwrap_or_default();
+    let sum = |key: &str| {
+        entrypoints
+            .iter()
+            .filter_map(|e| e.get(key)?.as_i64())
+            .map(|n| u64::try_from(n).unwrap_or(0))
+            .sum()
+    };
+    Some(Repository {
+        name: item.str_at(&["name"])?.to_owned(),
+        commit: item.get("commit")?.text()?.chars().take(12).collect(),
+        kustomizations: sum("kustomizations"),
+        releases: sum("releases"),
+        entrypoints: entrypoints
+            .iter()
+            .filter_map(|e| Some(e.get("path")?.text()?.to_string()))
+            .collect(),
+    })
+}
+
+impl Repository {
+    /// Returns the directory that holds the unpacked tree; unpacked on first use.
+    pub fn unpack(&self) -> Result<PathBuf, String> {
+        checkout::packed(&self.name, &self.commit)
+    }
+
+    /// Returns a `fluxlint check --offline --format json` command for all entrypoints, with an
+    /// empty cache.
+    pub fn check(&self, program: &Path, remote_sources: RemoteSources) -> Result<Command, String> {
+        let dir = paths::target().join("corpus-check");
+        let name = self.name.replace('/', "__");
+        let mut command = Command::new(program);
+        command
+            .args(["check", "--offline", "--format", "json", "--cache-dir"])
+            .arg(dir.join("no-cache"))
+            .arg("--repo")
+            .arg(self.unpack()?);
+        if remote_sources == RemoteSources::Mirror {
+            let mirror = paths::shared()?.join("corpus/mirror");
+            let mirror = mirror.canonicalize().map_err(|e| e.to_string())?;
+            let config = json!({"sources": {"mirrors": [{"path": mirror}]}});
+            let path = dir.join(format!("{name}.fluxlint.yaml"));
+            let written =
+                fs::create_dir_all(&dir).and_then(|()| fs::write(&path, config.to_string()));
+            written.map_err(|e| format!("{}: {e}", path.display()))?;
+            command.arg("--config").arg(path);
+        }
+        command.args(&self.entrypoints);
+        Ok(command)
+    }
+}
