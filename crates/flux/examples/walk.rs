@@ -9,17 +9,15 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use flux::{IndexMirror, Settings};
-use model::{ComponentKind, Problem, State, World};
+use model::{ComponentKind, Problem, RenderedEntrypoint, State};
 use vfs::{ArchiveLimits, Disk, Tree, unpack_tar_gz};
 use yaml::Node;
 
-type Failure = Box<dyn std::error::Error>;
+type Error = Box<dyn std::error::Error>;
 
-fn main() -> Result<(), Failure> {
+fn main() -> Result<(), Error> {
     let mut arguments = std::env::args().skip(1);
-    let shared = arguments
-        .next()
-        .ok_or("which directory holds corpus/repos.yaml?")?;
+    let shared = arguments.next().ok_or("usage: walk SHARED [NAME]...")?;
     let only: Vec<String> = arguments.collect();
     let corpus = Path::new(&shared).join("corpus");
     let text = std::fs::read_to_string(corpus.join("repos.yaml"))?;
@@ -29,7 +27,7 @@ fn main() -> Result<(), Failure> {
     let mirror: Arc<dyn flux::Mirror> = Arc::new(mirror);
     for repo in repos.items() {
         let name = repo.str_at(&["name"]).unwrap_or_default();
-        if only.is_empty() || only.iter().any(|wanted| name.contains(wanted.as_str())) {
+        if only.is_empty() || only.iter().any(|filter| name.contains(filter.as_str())) {
             walk(&corpus, repo, name, &mirror, !only.is_empty())?;
         }
     }
@@ -42,7 +40,7 @@ fn walk(
     name: &str,
     mirror: &Arc<dyn flux::Mirror>,
     verbose: bool,
-) -> Result<(), Failure> {
+) -> Result<(), Error> {
     let bytes = std::fs::read(corpus.join(repo.str_at(&["archive"]).unwrap_or_default()))?;
     let tree = Tree::new(unpack_tar_gz(&bytes, ArchiveLimits::default())?);
     let entries: Vec<&Node> = repo
@@ -66,7 +64,7 @@ fn walk(
         mirrors: vec![mirror.clone()],
         ..Settings::default()
     };
-    let texts = yaml::Sources::new();
+    let source_map = yaml::Sources::new();
     let start = Instant::now();
     let builds = std::sync::atomic::AtomicUsize::new(0);
     let count = |progress: flux::Progress<'_>| {
@@ -74,7 +72,7 @@ fn walk(
             builds.fetch_add(1, std::sync::atomic::Ordering::Relaxed);
         }
     };
-    let repository = flux::render(tree, texts.clone(), &settings, &count);
+    let repository = flux::render(tree, source_map.clone(), &settings, &count);
     let elapsed = start.elapsed().as_secs_f64() * 1e3;
     println!("{name}: {elapsed:.1} ms, {} builds", builds.into_inner());
     let found: Vec<_> = found
@@ -84,12 +82,12 @@ fn walk(
         .collect();
     println!("  discovered: {found:?}");
     for (world, entry) in repository.worlds.iter().zip(&entries) {
-        report(world, entry, &texts, verbose);
+        report(world, entry, &source_map, verbose);
     }
     Ok(())
 }
 
-fn report(world: &World, entry: &Node, texts: &yaml::Sources, verbose: bool) {
+fn report(world: &RenderedEntrypoint, entry: &Node, source_map: &yaml::Sources, verbose: bool) {
     let number = |key: &str| entry.get(key).and_then(Node::as_i64).unwrap_or(0);
     let count = |kind: ComponentKind| {
         world
@@ -115,7 +113,7 @@ fn report(world: &World, entry: &Node, texts: &yaml::Sources, verbose: bool) {
         for problem in &component.problems {
             *problems.entry(kind(problem)).or_default() += 1;
             if verbose {
-                println!("      {}: {}", component.key, show(problem, texts));
+                println!("      {}: {}", component.key, show(problem, source_map));
             }
         }
     }
@@ -138,7 +136,7 @@ fn report(world: &World, entry: &Node, texts: &yaml::Sources, verbose: bool) {
             println!("    assumed: {}", assumption.message);
         }
         println!(
-            "    given: {:?}",
+            "    pre-existing: {:?}",
             world
                 .given
                 .iter()
@@ -153,9 +151,9 @@ fn kind(problem: &Problem) -> String {
     text.split([' ', '{']).next().unwrap_or_default().to_owned()
 }
 
-fn show(problem: &Problem, texts: &yaml::Sources) -> String {
+fn show(problem: &Problem, source_map: &yaml::Sources) -> String {
     let at = |span: yaml::Span| {
-        texts
+        source_map
             .location(span)
             .map_or("?".to_owned(), |l| format!("{}:{}", l.file, l.line))
     };
@@ -233,7 +231,7 @@ fn show(problem: &Problem, texts: &yaml::Sources) -> String {
         ),
         Problem::UnreadValues { keys, .. } => {
             let keys: Vec<&str> = keys.iter().map(|(key, _)| key.as_str()).collect();
-            format!("values that nothing reads: {}", keys.join(", "))
+            format!("unused values: {}", keys.join(", "))
         }
         Problem::UnstableRender { objects, span, .. } => {
             format!("{} renders {objects:?} differently each time", at(*span))

@@ -12,53 +12,53 @@ use rustc_hash::FxHashMap;
 use crate::Settings;
 
 /// The Helm version embedded in helm-controller.
-const HELM: &str = "v4.2.1";
+const HELM_VERSION: &str = "v4.2.1";
 
 /// The APIs of each cluster: the built-in ones and those that any component registers,
 /// regardless of apply order.
 pub(crate) struct Apis {
-    kubernetes: EcoString,
-    own: Vec<String>,
-    brought: FxHashMap<EcoString, BTreeSet<String>>,
+    kube_version: EcoString,
+    built_in: Vec<String>,
+    registered: FxHashMap<EcoString, BTreeSet<String>>,
 }
 
 impl Apis {
     /// Starts with the built-in APIs of the entrypoint's Kubernetes version.
     pub fn new(settings: &Settings, entrypoint: &str) -> Self {
-        let told = |path: &str| {
+        let configured = |path: &str| {
             let mut versions = settings.kube_versions.iter();
             let found = versions.find(|(known, _)| known == path);
             found.map(|(_, version)| version.clone())
         };
-        let told = told(entrypoint).or_else(|| told(""));
-        let release = told
+        let configured = configured(entrypoint).or_else(|| configured(""));
+        let release = configured
             .as_deref()
             .and_then(Release::parse)
             .unwrap_or(kubeapi::NEWEST);
-        let kubernetes = match told {
+        let kube_version = match configured {
             Some(version) if version.split('.').count() > 2 => eco_format!("v{version}"),
             _ => eco_format!("v{release}.0"),
         };
-        let mut own = BTreeSet::new();
+        let mut built_in = BTreeSet::new();
         for kind in kubeapi::served(release) {
-            own.extend(entries(kind.group, kind.version, Some(kind.kind)));
+            built_in.extend(entries(kind.group, kind.version, Some(kind.kind)));
         }
         Apis {
-            kubernetes,
-            own: own.into_iter().collect(),
-            brought: FxHashMap::default(),
+            kube_version,
+            built_in: built_in.into_iter().collect(),
+            registered: FxHashMap::default(),
         }
     }
 
     /// Registers additional APIs in a cluster.
-    pub fn add(&mut self, cluster: &EcoString, brought: &[String]) {
-        if brought.is_empty() {
+    pub fn add(&mut self, cluster: &EcoString, registered: &[String]) {
+        if registered.is_empty() {
             return;
         }
-        self.brought
+        self.registered
             .entry(cluster.clone())
             .or_default()
-            .extend(brought.iter().cloned());
+            .extend(registered.iter().cloned());
     }
 
     /// Returns the cluster's capabilities, reusing `before` if they are unchanged.
@@ -67,72 +67,73 @@ impl Apis {
         cluster: &EcoString,
         before: Option<&Arc<helm::Capabilities>>,
     ) -> Arc<helm::Capabilities> {
-        let brought = self.brought.get(cluster).into_iter().flatten();
-        let own = self.own.iter();
-        let versions: BTreeSet<&String> = own.chain(brought).collect();
+        let registered = self.registered.get(cluster).into_iter().flatten();
+        let built_in = self.built_in.iter();
+        let versions: BTreeSet<&String> = built_in.chain(registered).collect();
         if let Some(before) = before
             && before.api_versions.iter().eq(versions.iter().copied())
         {
             return before.clone();
         }
         Arc::new(helm::Capabilities {
-            kube_version: self.kubernetes.to_string(),
+            kube_version: self.kube_version.to_string(),
             api_versions: versions.into_iter().cloned().collect(),
-            helm_version: HELM.into(),
+            helm_version: HELM_VERSION.into(),
         })
     }
 }
 
 /// A chart's queries to `.Capabilities.APIVersions` during a render.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) enum Asked {
+pub(crate) enum ApiQueries {
     /// No queries.
     #[default]
-    Nothing,
+    None,
     /// The chart tested for these APIs.
-    Single(BTreeSet<String>),
+    Specific(BTreeSet<String>),
     /// The chart may have read the whole list.
     All,
 }
 
-impl Asked {
+impl ApiQueries {
     /// Returns the queried APIs that belong to `groups`. The configuration declares only
     /// groups, so any version and kind in them is assumed to exist.
     pub fn declared(&self, groups: &[Pattern]) -> Vec<String> {
-        let Asked::Single(apis) = self else {
+        let ApiQueries::Specific(apis) = self else {
             return Vec::new();
         };
-        let is_of = |api: &&String| {
+        let in_groups = |api: &&String| {
             let group = api.split_once('/').map(|(group, _)| group);
             group.is_some_and(|group| groups.iter().any(|known| known.matches(group)))
         };
-        apis.iter().filter(is_of).cloned().collect()
+        apis.iter().filter(in_groups).cloned().collect()
     }
 
     /// Whether the queries have the same results in `a` and `b`.
-    pub fn is_answered_alike(&self, a: &helm::Capabilities, b: &helm::Capabilities) -> bool {
-        let has =
-            |of: &helm::Capabilities, api: &String| of.api_versions.binary_search(api).is_ok();
+    pub fn same_results(&self, a: &helm::Capabilities, b: &helm::Capabilities) -> bool {
+        let has = |capabilities: &helm::Capabilities, api: &String| {
+            capabilities.api_versions.binary_search(api).is_ok()
+        };
         match self {
             _ if a.kube_version != b.kube_version => false,
-            Asked::Nothing => true,
-            Asked::Single(apis) => apis.iter().all(|api| has(a, api) == has(b, api)),
-            Asked::All => a.api_versions == b.api_versions,
+            ApiQueries::None => true,
+            ApiQueries::Specific(apis) => apis.iter().all(|api| has(a, api) == has(b, api)),
+            ApiQueries::All => a.api_versions == b.api_versions,
         }
     }
 }
 
 /// Returns the APIs that a CRD or APIService registers.
-pub(crate) fn brought(object: &Object) -> Vec<String> {
+pub(crate) fn registered_by(object: &Object) -> Vec<String> {
     let identity = &object.identity;
     match (identity.group.as_str(), identity.kind.as_str()) {
         ("apiextensions.k8s.io", "CustomResourceDefinition") => {
-            let Some(definition) = kubeapi::Crd::read(&object.node) else {
+            let Some(crd) = kubeapi::Crd::read(&object.node) else {
                 return Vec::new();
             };
-            let served = definition.served();
+            let served = crd.served();
             served
-                .flat_map(|version| entries(&definition.group, version, Some(&definition.kind)))
+                .flat_map(|version| entries(&crd.group, version, Some(&crd.kind)))
                 .collect()
         }
         ("apiregistration.k8s.io", "APIService") => {

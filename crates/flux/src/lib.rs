@@ -10,40 +10,45 @@
 mod apis;
 mod artifact_generator;
 pub mod build;
+mod build_inputs;
 mod chart;
+mod compat;
 mod compose;
 mod content;
 mod engine;
 mod entrypoint;
 pub mod envsubst;
 mod extract;
+mod flux_version;
 mod generate;
 mod helmfile;
 pub mod ignore;
+mod in_cluster;
 mod instance;
 mod mirror;
-mod placed;
-mod release;
 mod settings;
 mod sops;
 mod source;
 mod spec;
 mod substitute;
-mod taken;
 mod unreached;
 mod values;
-mod version;
+mod version_range;
 mod walk;
 mod workspace;
 
+#[allow(deprecated)]
+pub use compat::{Absence, Asked, Grounds, HeldSecret, Introduction, Name, Provided};
 pub use engine::{ChartRender, ComposedRelease, Engine, KustomizeBuild};
-pub use mirror::introduction::{HeldSecret, Introduction};
+pub use mirror::auth::{SecretData, SourceAuth};
 pub use mirror::{
-    Absence, AddressMirror, Asked, BucketAddress, ChartContent, Checkout, Choose, Grounds,
-    IndexMirror, Mirror, Name, absent_entry,
+    AddressMirror, BucketAddress, Certainty, ChartContent, Checkout, Choose, IndexMirror,
+    LookupFailure, Mirror, RequestKey, SourceRequest, absent_entry,
 };
 pub use model::duration;
 pub use settings::{ExternalSecret, ExternalSubstitution, Progress, Settings, SourceOverride};
-pub use substitute::{Provided, Variable};
-pub use version::{of_artifact as artifact_tag, of_repository as chart_version};
+pub use substitute::{ProvidedVariables, Variable};
+pub use version_range::{
+    select_artifact_tag as artifact_tag, select_chart_version as chart_version,
+};
 pub use walk::render;

@@ -69,13 +69,14 @@ impl Settings {
                 keys.map(|key| key.as_str().into()).collect()
             }),
         });
-        let of_entrypoints = config.entrypoints.iter().filter_map(|entrypoint| {
+        let per_entrypoint = config.entrypoints.iter().filter_map(|entrypoint| {
             let version = entrypoint.kube_version.as_ref()?;
             let path = vfs::normalize(&entrypoint.path).ok()?;
             Some((path, eco_format!("{}", version.value)))
         });
-        let of_all = config.kube_version.iter();
-        let of_all = of_all.map(|version| (EcoString::new(), eco_format!("{}", version.value)));
+        let default_version = config.kube_version.iter();
+        let default_version =
+            default_version.map(|version| (EcoString::new(), eco_format!("{}", version.value)));
         Settings {
             entrypoints: config
                 .entrypoints
@@ -91,7 +92,7 @@ impl Settings {
                 .iter()
                 .map(|group| group.value.clone())
                 .collect(),
-            kube_versions: of_entrypoints.chain(of_all).collect(),
+            kube_versions: per_entrypoint.chain(default_version).collect(),
             strict_substitution: config
                 .controllers
                 .strict_substitution

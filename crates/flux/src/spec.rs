@@ -33,7 +33,7 @@ pub(crate) fn component_key(object: &Object) -> Option<ComponentKey> {
 
 /// Parses the spec of a component.
 pub(crate) fn read(key: &ComponentKey, object: &Node) -> Spec {
-    let spec = Reader {
+    let spec = SpecParser {
         spec: object.get("spec").unwrap_or(object),
         namespace: &key.namespace,
     };
@@ -64,12 +64,12 @@ pub(crate) fn items(node: Option<&Node>) -> impl Iterator<Item = &Node> {
 }
 
 /// A parser for a spec, with the default namespace for its references.
-struct Reader<'a> {
+struct SpecParser<'a> {
     spec: &'a Node,
     namespace: &'a EcoString,
 }
 
-impl Reader<'_> {
+impl SpecParser<'_> {
     fn kustomization(&self) -> KustomizationSpec {
         let spec = self.spec;
         let path = spec.get("path");

@@ -6,20 +6,20 @@ use std::sync::Arc;
 use ecow::EcoString;
 use kustomize::Documents;
 use memchr::memmem;
-use model::{Unreached, UnreachedFile, World};
+use model::{RenderedEntrypoint, Unreached, UnreachedFile};
 use rayon::prelude::*;
 use rustc_hash::FxHashSet;
 use vfs::Kind;
 use yaml::{Node, Span};
 
+use crate::build_inputs::{BuildInputs, is_yaml};
 use crate::generate::FILE_NAMES;
-use crate::taken::{Taken, is_yaml};
 
 /// Size in bytes above which a file is not scanned for manifests.
-const MAX_FILE: usize = 1 << 20;
+const MAX_FILE_SIZE: usize = 1 << 20;
 
 /// Names of directories whose manifests are not meant to be applied by Flux.
-const APART: [&str; 16] = [
+const EXCLUDED_DIRECTORIES: [&str; 16] = [
     "archive",
     "archived",
     "bootstrap",
@@ -39,7 +39,7 @@ const APART: [&str; 16] = [
 ];
 
 /// API groups of configuration files that are not applied to a cluster.
-const TOOLS: [&str; 24] = [
+const TOOL_CONFIG_GROUPS: [&str; 24] = [
     "apiserver.config.k8s.io",
     "apiserver.k8s.io",
     "audit.k8s.io",
@@ -67,33 +67,46 @@ const TOOLS: [&str; 24] = [
 ];
 
 /// Finds the manifests that no build reads and records them in the nearest entrypoint.
-pub(crate) fn tell(documents: &Arc<Documents>, taken: &[Taken], worlds: &mut [World]) {
-    let reached: FxHashSet<EcoString> = taken.iter().flat_map(Taken::origins).collect();
-    let visible = |path: &EcoString| taken.iter().any(|taken| taken.holds(path));
+pub(crate) fn record(
+    documents: &Arc<Documents>,
+    build_inputs: &[BuildInputs],
+    entrypoints: &mut [RenderedEntrypoint],
+) {
+    let reached: FxHashSet<EcoString> =
+        build_inputs.iter().flat_map(BuildInputs::origins).collect();
+    let visible = |path: &EcoString| {
+        build_inputs
+            .iter()
+            .any(|build_inputs| build_inputs.artifact_contains(path))
+    };
     let mut found: Vec<UnreachedFile> = candidates(documents)
         .into_iter()
         .filter(|path| !reached.contains(path) && visible(path))
         .collect::<Vec<_>>()
         .par_iter()
         .with_max_len(1)
-        .filter_map(|path| look(documents, path))
+        .filter_map(|path| inspect(documents, path))
         .collect();
     found.sort_by(|a, b| a.path.cmp(&b.path));
-    let above: FxHashSet<&str> = reached.iter().flat_map(|path| directories(path)).collect();
+    let reached_dirs: FxHashSet<&str> = reached.iter().flat_map(|path| ancestors(path)).collect();
     let mut groups: BTreeMap<EcoString, Vec<UnreachedFile>> = BTreeMap::new();
     for file in found {
-        let group = topmost(&file.path, &above);
+        let group = outermost_unreached(&file.path, &reached_dirs);
         groups.entry(group).or_default().push(file);
     }
     for (directory, files) in groups {
-        let whole = !directory.is_empty() && !above.contains(directory.as_str());
-        let directory = if whole { shared(&files) } else { directory };
-        let nearest = worlds
+        let whole = !directory.is_empty() && !reached_dirs.contains(directory.as_str());
+        let directory = if whole {
+            common_ancestor(&files)
+        } else {
+            directory
+        };
+        let nearest = entrypoints
             .iter_mut()
             .rev()
-            .max_by_key(|world| common(&world.entrypoint, &directory));
-        if let Some(world) = nearest {
-            world.unreached.push(Unreached {
+            .max_by_key(|rendered| common_prefix_len(&rendered.entrypoint, &directory));
+        if let Some(rendered) = nearest {
+            rendered.unreached.push(Unreached {
                 directory,
                 whole,
                 files,
@@ -115,7 +128,7 @@ fn candidates(documents: &Documents) -> Vec<EcoString> {
             Kind::Directory => {
                 let chart = vfs::join(path, "Chart.yaml").ok();
                 return !name.starts_with('.')
-                    && !APART.contains(&name)
+                    && !EXCLUDED_DIRECTORIES.contains(&name)
                     && chart.is_none_or(|chart| tree.probe(&chart).is_none());
             }
         }
@@ -125,7 +138,7 @@ fn candidates(documents: &Documents) -> Vec<EcoString> {
 }
 
 /// Describes a file, if it contains or lists resources to apply.
-fn look(documents: &Documents, path: &EcoString) -> Option<UnreachedFile> {
+fn inspect(documents: &Documents, path: &EcoString) -> Option<UnreachedFile> {
     let name = path.rsplit('/').next().unwrap_or(path);
     if FILE_NAMES.contains(&name) {
         let kustomization = documents.kustomization(path).ok()?;
@@ -141,7 +154,7 @@ fn look(documents: &Documents, path: &EcoString) -> Option<UnreachedFile> {
     }
     let bytes = documents.bytes(path).ok()?;
     let has = |text: &str| memmem::find(&bytes, text.as_bytes()).is_some();
-    if bytes.len() > MAX_FILE || !has("apiVersion") || !has("kind") {
+    if bytes.len() > MAX_FILE_SIZE || !has("apiVersion") || !has("kind") {
         return None;
     }
     let objects = documents.objects(path).ok()?;
@@ -163,7 +176,7 @@ fn applied_kind(node: &Node) -> Option<EcoString> {
         None if node.str_at(&["apiVersion"]) == Some("v1") && kind != "Config" => "",
         None => return None,
     };
-    (!TOOLS.contains(&group)).then(|| kind.into())
+    (!TOOL_CONFIG_GROUPS.contains(&group)).then(|| kind.into())
 }
 
 /// Returns the parent directory, or `None` at the top level.
@@ -172,19 +185,19 @@ fn parent(path: &str) -> Option<&str> {
 }
 
 /// Returns the ancestors of a path, nearest first and excluding the root.
-fn directories(path: &str) -> impl Iterator<Item = &str> {
+fn ancestors(path: &str) -> impl Iterator<Item = &str> {
     std::iter::successors(parent(path), |dir| parent(dir))
 }
 
 /// Returns a file's outermost ancestor without reached files, or else its parent.
-fn topmost(path: &str, above: &FxHashSet<&str>) -> EcoString {
-    let own = parent(path).unwrap_or_default();
-    let apart = directories(path).take_while(|dir| !above.contains(dir));
-    apart.last().unwrap_or(own).into()
+fn outermost_unreached(path: &str, reached_dirs: &FxHashSet<&str>) -> EcoString {
+    let directory = parent(path).unwrap_or_default();
+    let unreached = ancestors(path).take_while(|dir| !reached_dirs.contains(dir));
+    unreached.last().unwrap_or(directory).into()
 }
 
 /// Returns the deepest common ancestor of the files.
-fn shared(files: &[UnreachedFile]) -> EcoString {
+fn common_ancestor(files: &[UnreachedFile]) -> EcoString {
     let mut paths = files.iter().map(|file| file.path.as_str());
     let mut shared = paths.next().and_then(parent).unwrap_or_default();
     for path in paths {
@@ -201,7 +214,7 @@ fn is_below(path: &str, dir: &str) -> bool {
 }
 
 /// Counts the leading segments that two paths share.
-fn common(a: &str, b: &str) -> usize {
+fn common_prefix_len(a: &str, b: &str) -> usize {
     let pairs = a.split('/').zip(b.split('/'));
     pairs.take_while(|(a, b)| a == b).count()
 }

@@ -8,7 +8,7 @@ use model::{Object, Reference};
 use rustc_hash::FxHashMap;
 
 use crate::Settings;
-use crate::placed::Placed;
+use crate::in_cluster::InCluster;
 
 /// A ConfigMap or Secret, or an object from which a controller creates one.
 #[derive(Clone, Debug)]
@@ -16,7 +16,7 @@ pub(crate) struct Provider {
     /// The resulting ConfigMap or Secret.
     pub target: Target,
     /// Its content, as far as it is known.
-    pub content: Provided,
+    pub content: ValuesSource,
 }
 
 /// The identity of a ConfigMap or Secret.
@@ -32,36 +32,35 @@ pub(crate) struct Target {
 
 /// The result of looking up a ConfigMap or Secret.
 #[derive(Clone, Debug)]
-pub(crate) enum Provided {
+pub(crate) enum ValuesSource {
     /// A rendered object.
     Object(Arc<Object>),
     /// Created at run time from this object, with these keys (`None` if unknown).
-    Made(Arc<Object>, Option<Vec<EcoString>>),
+    Runtime(Arc<Object>, Option<Vec<EcoString>>),
     /// The entry of [`Settings::substitutions`] at this index.
     External(usize),
     /// A Secret that is declared external, with these keys (`None` if unknown).
     Declared(Option<Vec<EcoString>>),
     /// The reference contains an unknown value and cannot be resolved.
-    Undecided,
+    UnknownName,
     /// Nothing provides it.
     Missing,
 }
 
 /// Compares only the content that affects substitution.
-impl PartialEq for Provided {
+impl PartialEq for ValuesSource {
     fn eq(&self, other: &Self) -> bool {
         match (self, other) {
-            (Provided::Object(a), Provided::Object(b)) => {
+            (ValuesSource::Object(a), ValuesSource::Object(b)) => {
                 Arc::ptr_eq(a, b)
                     || (a.node.get("data") == b.node.get("data")
                         && a.node.get("stringData") == b.node.get("stringData"))
             }
-            (Provided::Made(_, a), Provided::Made(_, b)) => a == b,
-            (Provided::External(a), Provided::External(b)) => a == b,
-            (Provided::Declared(a), Provided::Declared(b)) => a == b,
-            (Provided::Undecided, Provided::Undecided) | (Provided::Missing, Provided::Missing) => {
-                true
-            }
+            (ValuesSource::Runtime(_, a), ValuesSource::Runtime(_, b)) => a == b,
+            (ValuesSource::External(a), ValuesSource::External(b)) => a == b,
+            (ValuesSource::Declared(a), ValuesSource::Declared(b)) => a == b,
+            (ValuesSource::UnknownName, ValuesSource::UnknownName)
+            | (ValuesSource::Missing, ValuesSource::Missing) => true,
             _ => false,
         }
     }
@@ -78,7 +77,7 @@ impl Provider {
                     namespace: identity.namespace.clone(),
                     name: identity.name.clone(),
                 },
-                content: Provided::Object(object.clone()),
+                content: ValuesSource::Object(object.clone()),
             }),
             _ => generated(object),
         }
@@ -101,14 +100,14 @@ fn generated(object: &Arc<Object>) -> Option<Provider> {
             namespace: identity.namespace.clone(),
             name: source.name,
         },
-        content: Provided::Made(object.clone(), source.keys),
+        content: ValuesSource::Runtime(object.clone(), source.keys),
     })
 }
 
 /// All ConfigMaps and Secrets of an entrypoint, by cluster and name.
 pub(crate) struct Values<'a> {
     settings: &'a Settings,
-    known: FxHashMap<Placed<Target>, Provided>,
+    known: FxHashMap<InCluster<Target>, ValuesSource>,
 }
 
 impl<'a> Values<'a> {
@@ -122,26 +121,26 @@ impl<'a> Values<'a> {
     /// Adds a provider. A rendered object takes precedence over one created at run time.
     /// Otherwise the first provider wins.
     pub fn add(&mut self, cluster: &EcoString, provider: &Provider) {
-        let at = (cluster.clone(), provider.target.clone());
-        let old = self.known.get(&at);
-        let better = matches!(
+        let id = InCluster::new(cluster.clone(), provider.target.clone());
+        let old = self.known.get(&id);
+        let takes_precedence = matches!(
             (old, &provider.content),
-            (None, _) | (Some(Provided::Made(..)), Provided::Object(_))
+            (None, _) | (Some(ValuesSource::Runtime(..)), ValuesSource::Object(_))
         );
-        if better {
-            self.known.insert(at, provider.content.clone());
+        if takes_precedence {
+            self.known.insert(id, provider.content.clone());
         }
     }
 
     /// Resolves a `substituteFrom` entry in `cluster`.
-    pub fn look_up(&self, cluster: &EcoString, reference: &Reference) -> Provided {
+    pub fn look_up(&self, cluster: &EcoString, reference: &Reference) -> ValuesSource {
         let target = Target {
             kind: reference.kind.clone(),
             namespace: reference.namespace.clone(),
             name: reference.name.clone(),
         };
         if yaml::unknown::contains(&target.name) || yaml::unknown::contains(&target.namespace) {
-            return Provided::Undecided;
+            return ValuesSource::UnknownName;
         }
         let external = || {
             let entries = &self.settings.substitutions;
@@ -150,24 +149,27 @@ impl<'a> Values<'a> {
                     && entry.name == target.name
                     && (entry.namespace.is_empty() || entry.namespace == target.namespace)
             });
-            found.map_or(Provided::Missing, Provided::External)
+            found.map_or(ValuesSource::Missing, ValuesSource::External)
         };
-        match self.known.get(&(cluster.clone(), target.clone())) {
+        match self
+            .known
+            .get(&InCluster::new(cluster.clone(), target.clone()))
+        {
             Some(provided) => provided.clone(),
             None => external(),
         }
     }
 
     /// Resolves a `valuesFrom` entry in `cluster`, falling back to `externals.secrets`.
-    pub fn look_up_values(&self, cluster: &EcoString, reference: &Reference) -> Provided {
+    pub fn look_up_values(&self, cluster: &EcoString, reference: &Reference) -> ValuesSource {
         let found = self.look_up(cluster, reference);
-        if found != Provided::Missing || reference.kind != "Secret" {
+        if found != ValuesSource::Missing || reference.kind != "Secret" {
             return found;
         }
         let mut declared = self.settings.secrets.iter();
         let secret = declared.find(|secret| {
             secret.name == reference.name && secret.namespace == reference.namespace
         });
-        secret.map_or(found, |secret| Provided::Declared(secret.keys.clone()))
+        secret.map_or(found, |secret| ValuesSource::Declared(secret.keys.clone()))
     }
 }

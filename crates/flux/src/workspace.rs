@@ -9,10 +9,10 @@ use rustc_hash::FxHashMap;
 use vfs::{Backend, DirEntry, Error, Filtered, Kind, Subtree, Tree};
 use yaml::Sources;
 
-use crate::chart::{self, Loaded, NotLoaded, Wanted};
+use crate::chart::{self, ChartRequest, LoadError, LoadedChart};
 use crate::mirror::url::canonical_url;
-use crate::mirror::{Asked, BucketAddress, Checkout, Mirror, absence};
-use crate::source::definition::{Rules, Selection};
+use crate::mirror::{BucketAddress, Checkout, Mirror, SourceRequest, lookup_failure};
+use crate::source::definition::{FileFilter, IgnoreRules};
 use crate::{Settings, SourceOverride, ignore};
 
 /// The origin of a source's files.
@@ -21,7 +21,7 @@ pub(crate) enum Origin {
     /// The repository itself.
     Repository,
     /// A directory of the repository.
-    Part(EcoString),
+    Subdirectory(EcoString),
     /// An entry of [`Settings::overrides`].
     Override(usize),
     /// A Git repository at a reference.
@@ -35,71 +35,71 @@ pub(crate) enum Origin {
     /// A bucket.
     Bucket(BucketAddress),
     /// A URL that mirrors do not support.
-    Nowhere(EcoString),
+    Unsupported(EcoString),
 }
 
-type Opened = Result<Arc<Documents>, Unopened>;
+type OpenResult = Result<Arc<Documents>, OpenError>;
 
 /// An error opening an artifact.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Unopened {
+pub(crate) struct OpenError {
     pub reason: EcoString,
     /// Whether the server confirmed that the artifact does not exist.
     pub certain: bool,
 }
 
-impl From<EcoString> for Unopened {
+impl From<EcoString> for OpenError {
     fn from(reason: EcoString) -> Self {
         let certain = false;
-        Unopened { reason, certain }
+        OpenError { reason, certain }
     }
 }
 
 /// Artifacts by origin and file filter. Each is opened outside the map's lock.
-type Artifacts = FxHashMap<(Origin, Selection), Arc<OnceLock<Opened>>>;
+type Artifacts = FxHashMap<(Origin, FileFilter), Arc<OnceLock<OpenResult>>>;
 
 /// The result of loading a chart.
-pub(crate) type Chart = Result<Arc<Loaded>, NotLoaded>;
+pub(crate) type ChartResult = Result<Arc<LoadedChart>, LoadError>;
 
 /// Charts by request. Each is loaded outside the map's lock.
-type Charts = FxHashMap<Wanted, Arc<OnceLock<Chart>>>;
+type Charts = FxHashMap<ChartRequest, Arc<OnceLock<ChartResult>>>;
 
 /// State shared by all entrypoints of a run.
 pub(crate) struct Workspace<'a> {
     pub settings: &'a Settings,
-    pub texts: Arc<Sources>,
+    pub source_map: Arc<Sources>,
     repository: Tree,
-    opened: Mutex<Artifacts>,
+    artifacts: Mutex<Artifacts>,
     charts: Mutex<Charts>,
-    stand_ins: Mutex<FxHashMap<usize, Arc<Documents>>>,
+    overrides: Mutex<FxHashMap<usize, Arc<Documents>>>,
 }
 
 impl<'a> Workspace<'a> {
-    pub fn new(repository: Tree, texts: Arc<Sources>, settings: &'a Settings) -> Self {
+    pub fn new(repository: Tree, source_map: Arc<Sources>, settings: &'a Settings) -> Self {
         Workspace {
             settings,
-            texts,
+            source_map,
             repository,
-            opened: Mutex::default(),
+            artifacts: Mutex::default(),
             charts: Mutex::default(),
-            stand_ins: Mutex::default(),
+            overrides: Mutex::default(),
         }
     }
 
     /// Frees the caches on a background thread, because they are large.
-    pub fn give_back(self) {
+    pub fn drop_in_background(self) {
         let Workspace {
-            opened,
+            artifacts,
             charts,
-            stand_ins,
+            overrides,
             ..
         } = self;
-        rayon::spawn(move || drop((opened, charts, stand_ins)));
+        rayon::spawn(move || drop((artifacts, charts, overrides)));
     }
 
     /// Returns the repository as an artifact without `spec.ignore`.
-    pub fn repository(&self) -> Opened {
-        self.documents(Origin::Repository, &Selection::default())
+    pub fn repository(&self) -> OpenResult {
+        self.documents(Origin::Repository, &FileFilter::default())
     }
 
     /// Whether the repository itself has a directory, ignored or not.
@@ -113,15 +113,15 @@ impl<'a> Workspace<'a> {
     }
 
     /// Opens and caches the artifact for an origin and file filter.
-    pub fn documents(&self, origin: Origin, selection: &Selection) -> Opened {
+    pub fn documents(&self, origin: Origin, filter: &FileFilter) -> OpenResult {
         let slot = {
-            lock(&self.opened)
-                .entry((origin.clone(), selection.clone()))
+            lock(&self.artifacts)
+                .entry((origin.clone(), filter.clone()))
                 .or_default()
                 .clone()
         };
         slot.get_or_init(|| {
-            let tree = select(&self.tree(&origin)?, selection)?;
+            let tree = select(&self.tree(&origin)?, filter)?;
             Ok(self.open(tree))
         })
         .clone()
@@ -129,94 +129,96 @@ impl<'a> Workspace<'a> {
 
     /// Wraps a tree in a document cache.
     pub fn open(&self, tree: Tree) -> Arc<Documents> {
-        Arc::new(Documents::new(tree, self.texts.clone()))
+        Arc::new(Documents::new(tree, self.source_map.clone()))
     }
 
-    fn tree(&self, origin: &Origin) -> Result<Tree, Unopened> {
+    fn tree(&self, origin: &Origin) -> Result<Tree, OpenError> {
         match origin {
             Origin::Repository => Ok(self.repository.clone()),
-            Origin::Part(directory) => {
+            Origin::Subdirectory(directory) => {
                 let part = Subtree::new(self.repository.clone(), directory);
                 part.map(Tree::new)
                     .map_err(|error| eco_format!("{error}").into())
             }
             Origin::Override(index) => match self.settings.overrides.get(*index) {
                 Some(found) => Ok(found.tree.clone()),
-                None => Err(EcoString::from("the override is gone").into()),
+                None => Err(EcoString::from("internal error: source override not found").into()),
             },
-            Origin::Git(url, reference) => {
-                self.held((url, reference), &Asked::Git(url, reference), |mirror| {
-                    mirror.git(url, reference)
-                })
-            }
-            Origin::Submodules(url, reference) => self.held(
+            Origin::Git(url, reference) => self.fetch(
                 (url, reference),
-                &Asked::Checkout(url, reference, Checkout::Submodules),
+                &SourceRequest::Git(url, reference),
+                |mirror| mirror.git(url, reference),
+            ),
+            Origin::Submodules(url, reference) => self.fetch(
+                (url, reference),
+                &SourceRequest::Checkout(url, reference, Checkout::Submodules),
                 |mirror| mirror.checkout(url, reference, Checkout::Submodules),
             ),
-            Origin::Oci(url, tag) => self.held((url, tag), &Asked::Oci(url, tag), |mirror| {
-                mirror.oci(url, tag)
-            }),
-            Origin::Layer(url, tag, kind) => {
-                self.held((url, tag), &Asked::Layer(url, tag, kind), |mirror| {
-                    mirror.oci_layer(url, tag, kind)
+            Origin::Oci(url, tag) => {
+                self.fetch((url, tag), &SourceRequest::Oci(url, tag), |mirror| {
+                    mirror.oci(url, tag)
                 })
             }
-            Origin::Bucket(bucket) => self.held(
+            Origin::Layer(url, tag, kind) => self.fetch(
+                (url, tag),
+                &SourceRequest::Layer(url, tag, kind),
+                |mirror| mirror.oci_layer(url, tag, kind),
+            ),
+            Origin::Bucket(bucket) => self.fetch(
                 (&bucket.address(), &bucket.prefix),
-                &Asked::Bucket(bucket),
+                &SourceRequest::Bucket(bucket),
                 |mirror| mirror.bucket(bucket),
             ),
-            Origin::Nowhere(url) => Err(unavailable(url, "").into()),
+            Origin::Unsupported(url) => Err(unavailable(url, "").into()),
         }
     }
 
     /// Returns the tree from the first mirror that has it, labelled with its URL and reference.
-    fn held(
+    fn fetch(
         &self,
         (url, reference): (&str, &str),
-        asked: &Asked<'_>,
-        look: impl Fn(&dyn Mirror) -> Option<Tree>,
-    ) -> Result<Tree, Unopened> {
+        request: &SourceRequest<'_>,
+        lookup: impl Fn(&dyn Mirror) -> Option<Tree>,
+    ) -> Result<Tree, OpenError> {
         let mut mirrors = self.settings.mirrors.iter();
         mirrors
-            .find_map(|mirror| look(mirror.as_ref()))
+            .find_map(|mirror| lookup(mirror.as_ref()))
             .map(|tree| Labelled::tree(tree, url, reference))
-            .ok_or_else(|| self.absent(asked, url, reference))
+            .ok_or_else(|| self.open_error(request, url, reference))
     }
 
     /// Returns the error for content that no mirror has.
-    fn absent(&self, asked: &Asked<'_>, url: &str, reference: &str) -> Unopened {
-        match absence(&self.settings.mirrors, asked) {
-            Some(absence) => Unopened {
-                certain: absence.is_certain(),
-                reason: absence.reason,
+    fn open_error(&self, request: &SourceRequest<'_>, url: &str, reference: &str) -> OpenError {
+        match lookup_failure(&self.settings.mirrors, request) {
+            Some(failure) => OpenError {
+                certain: failure.is_certain(),
+                reason: failure.reason,
             },
             None => unavailable(url, reference).into(),
         }
     }
 
     /// Loads and caches a chart.
-    pub fn chart(&self, wanted: &Wanted) -> Chart {
+    pub fn chart(&self, request: &ChartRequest) -> ChartResult {
         let slot = lock(&self.charts)
-            .entry(wanted.clone())
+            .entry(request.clone())
             .or_default()
             .clone();
-        slot.get_or_init(|| chart::load(self.settings, wanted).map(Arc::new))
+        slot.get_or_init(|| chart::load(self.settings, request).map(Arc::new))
             .clone()
     }
 
     /// Returns the unfiltered files of a source override.
-    pub fn stand_in(&self, index: usize, held: &SourceOverride) -> Arc<Documents> {
-        let mut known = lock(&self.stand_ins);
+    pub fn override_files(&self, index: usize, source_override: &SourceOverride) -> Arc<Documents> {
+        let mut known = lock(&self.overrides);
         known
             .entry(index)
-            .or_insert_with(|| self.open(held.tree.clone()))
+            .or_insert_with(|| self.open(source_override.tree.clone()))
             .clone()
     }
 
     /// Returns the index of a source's override.
-    pub fn override_of(&self, key: &SourceKey) -> Option<usize> {
+    pub fn override_index(&self, key: &SourceKey) -> Option<usize> {
         self.settings.overrides.iter().position(|entry| {
             let source = &entry.source;
             source.kind == key.kind
@@ -228,8 +230,8 @@ impl<'a> Workspace<'a> {
     /// Whether a source is configured as pointing to this repository.
     pub fn is_repo_source(&self, key: &SourceKey, url: Option<&str>) -> bool {
         self.settings.repo_source.iter().any(|source| match source {
-            config::RepoSource::Url(asked) => {
-                url.is_some_and(|url| canonical_url(asked) == canonical_url(url))
+            config::RepoSource::Url(configured) => {
+                url.is_some_and(|url| canonical_url(configured) == canonical_url(url))
             }
             named => named.matches(&key.kind, &key.namespace, &key.name, url),
         })
@@ -261,31 +263,31 @@ fn unavailable(url: &str, reference: &str) -> EcoString {
 }
 
 /// Applies a source's sparse checkout and ignore rules.
-fn select(tree: &Tree, selection: &Selection) -> Result<Tree, EcoString> {
+fn select(tree: &Tree, filter: &FileFilter) -> Result<Tree, EcoString> {
     let failed = |error: vfs::Error| eco_format!("{error}");
-    let tree = match selection.sparse.as_slice() {
+    let tree = match filter.sparse.as_slice() {
         [] => tree.clone(),
         dirs => {
             // Like the controller's Git library, match directories by string prefix.
             let keep = |path: &str, kind: Kind| {
                 let dir = path.rsplit_once('/').map_or("", |(dir, _)| dir);
-                kind == Kind::File && dirs.iter().any(|kept| dir.starts_with(kept.as_str()))
+                kind == Kind::File && dirs.iter().any(|prefix| dir.starts_with(prefix.as_str()))
             };
             Tree::new(Filtered::new(tree.clone(), keep).map_err(failed)?)
         }
     };
-    ignored(&tree, selection)
+    apply_ignore_rules(&tree, filter)
 }
 
 /// Applies ignore files and `spec.ignore` to a tree.
-pub(crate) fn ignored(tree: &Tree, selection: &Selection) -> Result<Tree, EcoString> {
-    let own = selection.ignore.as_deref();
-    let left = match selection.rules {
-        Rules::All => ignore::artifact(tree, own),
-        Rules::Top => ignore::bucket(tree, own),
-        Rules::None => return Ok(tree.clone()),
+pub(crate) fn apply_ignore_rules(tree: &Tree, filter: &FileFilter) -> Result<Tree, EcoString> {
+    let spec_ignore = filter.ignore.as_deref();
+    let filtered = match filter.rules {
+        IgnoreRules::All => ignore::artifact(tree, spec_ignore),
+        IgnoreRules::RootOnly => ignore::bucket(tree, spec_ignore),
+        IgnoreRules::None => return Ok(tree.clone()),
     };
-    left.map_err(|error| eco_format!("{error}"))
+    filtered.map_err(|error| eco_format!("{error}"))
 }
 
 /// A tree whose files are reported with their source's URL as a prefix.

@@ -7,11 +7,11 @@
 use ecow::{EcoString, eco_format};
 use vfs::{Kind, Mapped, Tree};
 
-use crate::artifact_generator::glob::{is_pattern, part_matches, path_matches};
+use crate::artifact_generator::glob::{is_pattern, path_matches, segment_matches};
 
 /// One copy operation.
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) struct Copy {
+pub(crate) struct CopyOperation {
     /// Alias of the source.
     pub alias: EcoString,
     /// Path or pattern in the source.
@@ -24,11 +24,11 @@ pub(crate) struct Copy {
     pub optional: bool,
 }
 
-impl Copy {
+impl CopyOperation {
     /// Copies from a source's tree. Errors use the controller's messages.
-    pub fn apply(&self, tree: &Tree, made: &mut Mapped) -> Result<(), EcoString> {
+    pub fn apply(&self, tree: &Tree, artifact: &mut Mapped) -> Result<(), EcoString> {
         if is_pattern(&self.from) {
-            return self.apply_pattern(tree, made);
+            return self.apply_pattern(tree, artifact);
         }
         let from = vfs::normalize(&self.from).map_err(|error| eco_format!("{error}"))?;
         match tree.probe(&from) {
@@ -37,21 +37,21 @@ impl Copy {
             Some(Kind::File) if self.excludes("", &from) => Ok(()),
             Some(Kind::File) => {
                 let to = match self.to.as_str() {
-                    "" => last_part(&from).into(),
-                    to if to.ends_with('/') => join(to, last_part(&from)),
+                    "" => file_name(&from).into(),
+                    to if to.ends_with('/') => join(to, file_name(&from)),
                     to => to.into(),
                 };
-                put(made, tree, &from, &to)
+                copy_file(artifact, tree, &from, &to)
             }
             // A directory is copied under its own name, which is empty for the root.
             Some(Kind::Directory) => {
-                let to = join(&self.to, last_part(&from));
-                self.copy_directory(tree, made, &from, &from, &to)
+                let to = join(&self.to, file_name(&from));
+                self.copy_directory(tree, artifact, &from, &from, &to)
             }
         }
     }
 
-    fn apply_pattern(&self, tree: &Tree, made: &mut Mapped) -> Result<(), EcoString> {
+    fn apply_pattern(&self, tree: &Tree, artifact: &mut Mapped) -> Result<(), EcoString> {
         let matches = expand(tree, &self.from)
             .ok_or_else(|| eco_format!("invalid glob pattern '{}'", self.from))?;
         if matches.is_empty() && !self.optional {
@@ -69,14 +69,14 @@ impl Copy {
             if self.excludes(base, &path) {
                 continue;
             }
-            let kept = stripped
+            let relative = stripped
                 .as_deref()
                 .and_then(|dir| path.strip_prefix(dir))
                 .unwrap_or(&path);
-            let to = join(&self.to, kept);
+            let to = join(&self.to, relative);
             match kind {
-                Kind::File => put(made, tree, &path, &to)?,
-                Kind::Directory => self.copy_directory(tree, made, base, &path, &to)?,
+                Kind::File => copy_file(artifact, tree, &path, &to)?,
+                Kind::Directory => self.copy_directory(tree, artifact, base, &path, &to)?,
             }
         }
         Ok(())
@@ -85,18 +85,18 @@ impl Copy {
     fn copy_directory(
         &self,
         tree: &Tree,
-        made: &mut Mapped,
+        artifact: &mut Mapped,
         base: &str,
         dir: &str,
         to: &str,
     ) -> Result<(), EcoString> {
         let mut files = Vec::new();
         tree.walk(dir, &mut |path, kind| {
-            let kept = !self.excludes(base, path);
-            if kept && kind == Kind::File {
+            let included = !self.excludes(base, path);
+            if included && kind == Kind::File {
                 files.push(EcoString::from(path));
             }
-            kept
+            included
         })
         .map_err(|error| eco_format!("{error}"))?;
         for path in files {
@@ -104,7 +104,7 @@ impl Copy {
                 .strip_prefix(dir)
                 .unwrap_or(&path)
                 .trim_start_matches('/');
-            put(made, tree, &path, &join(to, rest))?;
+            copy_file(artifact, tree, &path, &join(to, rest))?;
         }
         Ok(())
     }
@@ -119,42 +119,43 @@ impl Copy {
                 .and_then(|rest| rest.strip_prefix('/')),
         };
         self.exclude.iter().any(|pattern| {
-            let meets = |path: &str| {
+            let is_match = |path: &str| {
                 path_matches(pattern, path)
-                    || (!pattern.contains('/') && path_matches(pattern, last_part(path)))
+                    || (!pattern.contains('/') && path_matches(pattern, file_name(path)))
             };
-            meets(path) || rest.is_some_and(meets)
+            is_match(path) || rest.is_some_and(is_match)
         })
     }
 }
 
-fn put(made: &mut Mapped, tree: &Tree, from: &str, to: &str) -> Result<(), EcoString> {
-    made.copy(tree, from, to)
+fn copy_file(artifact: &mut Mapped, tree: &Tree, from: &str, to: &str) -> Result<(), EcoString> {
+    artifact
+        .copy(tree, from, to)
         .map_err(|error| eco_format!("{error}"))
 }
 
 /// Expands a pattern one path segment at a time. Returns `None` if it is malformed.
 fn expand(tree: &Tree, pattern: &str) -> Option<Vec<(EcoString, Kind)>> {
-    let parts: Vec<&str> = pattern
+    let segments: Vec<&str> = pattern
         .split('/')
-        .filter(|part| !matches!(*part, "" | "."))
+        .filter(|segment| !matches!(*segment, "" | "."))
         .collect();
     let mut found = vec![(EcoString::new(), Kind::Directory)];
-    for part in parts {
+    for segment in segments {
         // Validate the pattern even if there is nothing to match.
-        part_matches(part, "")?;
+        segment_matches(segment, "")?;
         let mut next = Vec::new();
         for (dir, kind) in found {
             if kind == Kind::File {
                 continue;
             }
-            if !is_pattern(part) {
-                let path = join(&dir, part);
+            if !is_pattern(segment) {
+                let path = join(&dir, segment);
                 next.extend(tree.probe(&path).map(|kind| (path, kind)));
                 continue;
             }
             for entry in tree.list(&dir).unwrap_or_default() {
-                if part_matches(part, &entry.name)? {
+                if segment_matches(segment, &entry.name)? {
                     let kind = if entry.directory {
                         Kind::Directory
                     } else {
@@ -173,16 +174,16 @@ fn expand(tree: &Tree, pattern: &str) -> Option<Vec<(EcoString, Kind)>> {
 /// Returns the directories before the first segment with a wildcard.
 fn literal_base(pattern: &str) -> &str {
     let mut end = 0;
-    for part in pattern.split('/') {
-        if is_pattern(part) {
+    for segment in pattern.split('/') {
+        if is_pattern(segment) {
             break;
         }
-        end += part.len() + 1;
+        end += segment.len() + 1;
     }
     pattern.get(..end.saturating_sub(1)).unwrap_or("")
 }
 
-fn last_part(path: &str) -> &str {
+fn file_name(path: &str) -> &str {
     path.rsplit_once('/').map_or(path, |(_, name)| name)
 }
 
@@ -200,7 +201,7 @@ mod tests {
     use vfs::Memory;
 
     /// Returns the files in the artifact after one copy.
-    fn copied(from: &str, to: &str, exclude: &[&str]) -> Result<Vec<EcoString>, EcoString> {
+    fn run_copy(from: &str, to: &str, exclude: &[&str]) -> Result<Vec<EcoString>, EcoString> {
         let files = [
             "config.yaml",
             "configs/a.yaml",
@@ -209,7 +210,7 @@ mod tests {
         ];
         let tree =
             Tree::new(Memory::new(files.map(|file| (file, file.as_bytes().to_vec()))).unwrap());
-        let copy = Copy {
+        let copy = CopyOperation {
             alias: "source".into(),
             from: from.into(),
             to: to.into(),
@@ -219,22 +220,23 @@ mod tests {
                 .collect(),
             optional: false,
         };
-        let mut made = Mapped::new();
-        copy.apply(&tree, &mut made)?;
+        let mut artifact = Mapped::new();
+        copy.apply(&tree, &mut artifact)?;
         let mut paths = Vec::new();
-        let made = made.into_tree();
-        made.walk("", &mut |path, kind| {
-            if kind == Kind::File {
-                paths.push(path.into());
-            }
-            true
-        })
-        .unwrap();
+        let artifact = artifact.into_tree();
+        artifact
+            .walk("", &mut |path, kind| {
+                if kind == Kind::File {
+                    paths.push(path.into());
+                }
+                true
+            })
+            .unwrap();
         Ok(paths)
     }
 
     #[test]
-    fn paths_land_as_the_controller_puts_them() {
+    fn destination_paths_match_the_controller() {
         let all = ["apps/a.yaml", "apps/b.md", "apps/sub/c.yaml"];
         for (from, to, exclude, expected) in [
             (
@@ -270,24 +272,28 @@ mod tests {
             ("**", "", &["configs"], &["config.yaml"]),
             ("configs/**/*.yaml", "", &[], &["configs/sub/c.yaml"]),
         ] {
-            let paths = copied(from, to, exclude).unwrap();
+            let paths = run_copy(from, to, exclude).unwrap();
             assert_eq!(paths, expected, "{from} -> {to}");
         }
     }
 
     #[test]
-    fn nothing_to_copy_fails() {
+    fn missing_or_invalid_source_path_fails() {
         assert!(
-            copied("nope.yaml", "", &[])
+            run_copy("nope.yaml", "", &[])
                 .unwrap_err()
                 .contains("does not exist")
         );
         assert!(
-            copied("nope/**", "", &[])
+            run_copy("nope/**", "", &[])
                 .unwrap_err()
                 .contains("no files match")
         );
-        assert!(copied("[a", "", &[]).unwrap_err().contains("invalid glob"));
-        assert!(copied("../x", "", &[]).is_err());
+        assert!(
+            run_copy("[a", "", &[])
+                .unwrap_err()
+                .contains("invalid glob")
+        );
+        assert!(run_copy("../x", "", &[]).is_err());
     }
 }

@@ -5,15 +5,15 @@
 const MAX_ALTERNATIVES: usize = 256;
 
 /// Whether a path segment contains wildcards.
-pub(crate) fn is_pattern(part: &str) -> bool {
-    part.contains(['*', '?', '[', ']'])
+pub(crate) fn is_pattern(segment: &str) -> bool {
+    segment.contains(['*', '?', '[', ']'])
 }
 
 /// Matches a path segment against a pattern with `*`, `?`, `[a-z]` and `\x`. Returns `None` if
 /// the pattern is malformed.
-pub(crate) fn part_matches(pattern: &str, part: &str) -> Option<bool> {
+pub(crate) fn segment_matches(pattern: &str, segment: &str) -> Option<bool> {
     let pattern = tokens(pattern)?;
-    let text: Vec<char> = part.chars().collect();
+    let text: Vec<char> = segment.chars().collect();
     let (mut p, mut t) = (0, 0);
     // The backtracking position of the last star.
     let mut star: Option<(usize, usize)> = None;
@@ -23,17 +23,17 @@ pub(crate) fn part_matches(pattern: &str, part: &str) -> Option<bool> {
                 star = Some((p + 1, t));
                 p += 1;
             }
-            Some(token) if text.get(t).is_some_and(|c| token.takes(*c)) => {
+            Some(token) if text.get(t).is_some_and(|c| token.matches(*c)) => {
                 p += 1;
                 t += 1;
             }
             _ => {
-                let Some((after, taken)) = star else {
+                let Some((after, position)) = star else {
                     return Some(false);
                 };
-                star = Some((after, taken + 1));
+                star = Some((after, position + 1));
                 p = after;
-                t = taken + 1;
+                t = position + 1;
             }
         }
     }
@@ -47,26 +47,29 @@ pub(crate) fn part_matches(pattern: &str, part: &str) -> Option<bool> {
 /// Whether a whole path matches. `**` matches any number of directories and `{a,b}` either
 /// alternative. A malformed pattern matches nothing.
 pub(crate) fn path_matches(pattern: &str, path: &str) -> bool {
-    let parts: Vec<&str> = path.split('/').collect();
+    let segments: Vec<&str> = path.split('/').collect();
     alternatives(pattern).iter().any(|pattern| {
         let pattern: Vec<&str> = pattern.split('/').collect();
-        parts_match(&pattern, &parts)
+        segments_match(&pattern, &segments)
     })
 }
 
 /// Matches segments by tracking the reachable positions after each pattern segment, which
 /// avoids exponential backtracking.
-fn parts_match(pattern: &[&str], parts: &[&str]) -> bool {
-    let mut reached = vec![false; parts.len() + 1];
+fn segments_match(pattern: &[&str], segments: &[&str]) -> bool {
+    let mut reached = vec![false; segments.len() + 1];
     reached[0] = true;
-    for part in pattern {
-        let mut next = vec![false; parts.len() + 1];
-        if *part == "**" {
-            let first = reached.iter().position(|at| *at).unwrap_or(next.len());
+    for segment in pattern {
+        let mut next = vec![false; segments.len() + 1];
+        if *segment == "**" {
+            let first = reached
+                .iter()
+                .position(|index| *index)
+                .unwrap_or(next.len());
             next[first..].fill(true);
         } else {
-            for (at, text) in parts.iter().enumerate() {
-                next[at + 1] = reached[at] && part_matches(part, text) == Some(true);
+            for (index, text) in segments.iter().enumerate() {
+                next[index + 1] = reached[index] && segment_matches(segment, text) == Some(true);
             }
         }
         reached = next;
@@ -77,11 +80,11 @@ fn parts_match(pattern: &[&str], parts: &[&str]) -> bool {
 /// Expands `{a,b}` groups.
 fn alternatives(pattern: &str) -> Vec<String> {
     let mut done = Vec::new();
-    let mut open = vec![pattern.to_owned()];
-    while let Some(pattern) = open.pop() {
+    let mut pending = vec![pattern.to_owned()];
+    while let Some(pattern) = pending.pop() {
         match group(&pattern) {
-            Some((before, choices, after)) if open.len() + done.len() < MAX_ALTERNATIVES => {
-                open.extend(
+            Some((before, choices, after)) if pending.len() + done.len() < MAX_ALTERNATIVES => {
+                pending.extend(
                     choices
                         .iter()
                         .rev()
@@ -100,16 +103,16 @@ fn group(pattern: &str) -> Option<(&str, Vec<&str>, &str)> {
     let inner = pattern.get(start + 1..)?;
     let (mut depth, mut from) = (0usize, 0);
     let mut choices = Vec::new();
-    for (at, c) in inner.char_indices() {
+    for (index, c) in inner.char_indices() {
         match c {
             '{' => depth += 1,
             ',' if depth == 0 => {
-                choices.push(&inner[from..at]);
-                from = at + 1;
+                choices.push(&inner[from..index]);
+                from = index + 1;
             }
             '}' if depth == 0 => {
-                choices.push(&inner[from..at]);
-                return Some((&pattern[..start], choices, &inner[at + 1..]));
+                choices.push(&inner[from..index]);
+                return Some((&pattern[..start], choices, &inner[index + 1..]));
             }
             '}' => depth -= 1,
             _ => {}
@@ -129,7 +132,7 @@ enum Token {
 }
 
 impl Token {
-    fn takes(&self, c: char) -> bool {
+    fn matches(&self, c: char) -> bool {
         match self {
             Token::Star => false,
             Token::Any => true,
@@ -182,8 +185,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn parts() {
-        for (pattern, part, expected) in [
+    fn segments() {
+        for (pattern, segment, expected) in [
             ("*.yaml", "a.yaml", Some(true)),
             ("*.yaml", "a.yml", Some(false)),
             ("**", "anything", Some(true)),
@@ -196,7 +199,11 @@ mod tests {
             ("", "", Some(true)),
             ("*", "", Some(true)),
         ] {
-            assert_eq!(part_matches(pattern, part), expected, "{pattern} {part}");
+            assert_eq!(
+                segment_matches(pattern, segment),
+                expected,
+                "{pattern} {segment}"
+            );
         }
     }
 

@@ -9,7 +9,7 @@ use model::{Object, SourceKey};
 use vfs::{Mapped, Tree};
 use yaml::{Node, Span};
 
-use crate::artifact_generator::copy::Copy;
+use crate::artifact_generator::copy::CopyOperation;
 use crate::spec::{items, text};
 
 /// The API group of ArtifactGenerators.
@@ -17,21 +17,21 @@ const GROUP: &str = "source.extensions.fluxcd.io";
 
 /// An ExternalArtifact that a generator creates.
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) struct Output {
+pub(crate) struct GeneratedArtifact {
     /// The key of the ExternalArtifact.
     pub key: SourceKey,
     /// Sources by alias.
     pub sources: Vec<(EcoString, SourceKey)>,
     /// The copy operations, in order.
-    pub copies: Vec<Copy>,
+    pub copies: Vec<CopyOperation>,
     /// An unsupported feature that leaves the content unknown.
-    pub gap: Option<(EcoString, Span)>,
+    pub unsupported: Option<(EcoString, Span)>,
     /// The location of its entry in the generator.
     pub span: Span,
 }
 
 /// Returns the artifacts of an ArtifactGenerator, or `None` for any other kind.
-pub(crate) fn outputs(object: &Object) -> Option<Vec<Output>> {
+pub(crate) fn outputs(object: &Object) -> Option<Vec<GeneratedArtifact>> {
     let identity = &object.identity;
     if identity.group != GROUP || identity.kind != "ArtifactGenerator" {
         return None;
@@ -53,7 +53,7 @@ pub(crate) fn outputs(object: &Object) -> Option<Vec<Output>> {
         .filter(|node| text(Some(node)).is_some())
         .map(|node| ("pathPattern of an ArtifactGenerator".into(), node.span));
     let outputs = items(spec.get("artifacts")).map(|artifact| {
-        let mut output = Output {
+        let mut output = GeneratedArtifact {
             key: SourceKey {
                 kind: "ExternalArtifact".into(),
                 namespace: text(artifact.get("namespace")).unwrap_or_else(|| namespace.clone()),
@@ -61,14 +61,14 @@ pub(crate) fn outputs(object: &Object) -> Option<Vec<Output>> {
             },
             sources: sources.clone(),
             copies: Vec::new(),
-            gap: pattern.clone(),
+            unsupported: pattern.clone(),
             span: artifact.get("name").unwrap_or(artifact).span,
         };
         for copy in items(artifact.get("copy")) {
             match read_copy(copy) {
                 Ok(copy) => output.copies.push(copy),
-                Err(what) => {
-                    output.gap.get_or_insert((what, copy.span));
+                Err(feature) => {
+                    output.unsupported.get_or_insert((feature, copy.span));
                 }
             }
         }
@@ -77,7 +77,7 @@ pub(crate) fn outputs(object: &Object) -> Option<Vec<Output>> {
     Some(outputs.collect())
 }
 
-fn read_copy(node: &Node) -> Result<Copy, EcoString> {
+fn read_copy(node: &Node) -> Result<CopyOperation, EcoString> {
     match node.get("strategy").and_then(Node::as_str) {
         None | Some("Overwrite" | "") => {}
         Some(other) => return Err(eco_format!("copy strategy {other} of an ArtifactGenerator")),
@@ -90,7 +90,7 @@ fn read_copy(node: &Node) -> Result<Copy, EcoString> {
             "copy from {from:?} to {to:?} of an ArtifactGenerator"
         ));
     };
-    Ok(Copy {
+    Ok(CopyOperation {
         alias: alias.into(),
         from: path.into(),
         to: target.into(),
@@ -104,20 +104,20 @@ fn read_copy(node: &Node) -> Result<Copy, EcoString> {
     })
 }
 
-impl Output {
+impl GeneratedArtifact {
     /// Assembles the artifact from its sources. Errors use the controller's messages.
     pub fn assemble(
         &self,
         mut content: impl FnMut(&SourceKey) -> Result<Tree, EcoString>,
     ) -> Result<Tree, EcoString> {
-        let mut made = Mapped::new();
+        let mut artifact = Mapped::new();
         for copy in &self.copies {
             let source = self.sources.iter().find(|(alias, _)| *alias == copy.alias);
             let Some((_, key)) = source else {
                 return Err(eco_format!("source alias '{}' not found", copy.alias));
             };
-            copy.apply(&content(key)?, &mut made)?;
+            copy.apply(&content(key)?, &mut artifact)?;
         }
-        Ok(made.into_tree())
+        Ok(artifact.into_tree())
     }
 }

@@ -8,9 +8,9 @@
 //! `commonMetadata` is applied. Owner labels, normalisation through typed schemas and
 //! server-side apply are out of scope.
 
-mod lost;
+mod decode;
+mod missing_objects;
 mod path;
-mod read_back;
 mod run;
 
 use std::sync::Arc;
@@ -23,17 +23,17 @@ use yaml::Node;
 pub use run::build;
 
 use crate::engine::Engine;
-use crate::mirror::Absence;
-use crate::substitute::Provided;
+use crate::mirror::LookupFailure;
+use crate::substitute::ProvidedVariables;
 
 /// The cluster state that a build reads.
 pub trait Env {
     /// Returns the variables of a `substituteFrom` entry, or `None` if the ConfigMap or Secret
     /// does not exist. Called at most once per entry, in order.
-    fn variables(&self, reference: &Reference) -> Option<Provided>;
+    fn variables(&self, reference: &Reference) -> Option<ProvidedVariables>;
     /// Returns the reason why a remote base or file is unavailable, if known. The URL is passed
     /// as written in the kustomization file.
-    fn absence(&self, _address: &str) -> Option<Absence> {
+    fn absence(&self, _address: &str) -> Option<LookupFailure> {
         None
     }
 }

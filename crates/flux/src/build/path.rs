@@ -32,17 +32,17 @@ pub(super) fn candidates(documents: &Documents, missing: &str) -> Vec<EcoString>
     // A tree that cannot be walked has no candidates.
     let _ = documents.tree().walk("", &mut |path, kind| {
         if kind == Kind::Directory && path.rsplit('/').next() == Some(name) {
-            found.push((common_end(path, missing), path.into()));
+            found.push((common_suffix_len(path, missing), path.into()));
         }
         true
     });
-    let most = found.iter().map(|(common, _)| *common).max();
-    found.retain(|(common, _)| Some(*common) == most);
+    let longest = found.iter().map(|(common, _)| *common).max();
+    found.retain(|(common, _)| Some(*common) == longest);
     found.truncate(MAX_CANDIDATES);
     found.into_iter().map(|(_, path)| path).collect()
 }
 
-fn common_end(a: &str, b: &str) -> usize {
+fn common_suffix_len(a: &str, b: &str) -> usize {
     a.rsplit('/')
         .zip(b.rsplit('/'))
         .take_while(|(a, b)| a == b)

@@ -9,7 +9,7 @@ use rustc_hash::FxHashMap;
 use vfs::Kind;
 use yaml::{Node, Span};
 
-use super::{Built, Env, Outcome, Request, lost, path, read_back};
+use super::{Built, Env, Outcome, Request, decode, missing_objects, path};
 use crate::engine::KustomizeBuild;
 use crate::generate;
 use crate::sops::{self, Encrypted};
@@ -17,45 +17,45 @@ use crate::substitute::{Provider, Substitution, Variables};
 
 /// Builds one Kustomization. A failed build always reports at least one problem.
 pub fn build(request: &Request<'_>, env: &dyn Env) -> Built {
-    let mut run = Run {
+    let mut run = Builder {
         request,
         env,
         problems: Vec::new(),
         failed: false,
-        left_out: None,
+        partial_reason: None,
     };
     let outcome = run.build();
-    let (outcome, objects) = match (outcome, run.left_out) {
+    let (outcome, objects) = match (outcome, run.partial_reason) {
         (Ok(nodes), _) if run.failed => (Outcome::Failed, nodes),
         (Ok(nodes), Some(reason)) => (Outcome::Partial(reason), nodes),
         (Ok(nodes), None) => (Outcome::Rendered, nodes),
-        (Err(stopped), _) => (stopped, Vec::new()),
+        (Err(status), _) => (status, Vec::new()),
     };
     Built {
         outcome,
-        objects: read_back::objects(objects),
+        objects: decode::objects(objects),
         problems: run.problems,
     }
 }
 
 /// A remote base or file that could not be loaded.
-struct NotHere {
+struct UnavailableRemote {
     reason: EcoString,
     /// Whether it is known not to exist, so that Flux also fails.
     certain: bool,
 }
 
-struct Run<'a> {
+struct Builder<'a> {
     request: &'a Request<'a>,
     env: &'a dyn Env,
     problems: Vec<Problem>,
     /// Whether Flux fails. The build continues in order to collect the remaining objects.
     failed: bool,
     /// The reason why some objects are unknown.
-    left_out: Option<EcoString>,
+    partial_reason: Option<EcoString>,
 }
 
-impl Run<'_> {
+impl Builder<'_> {
     fn build(&mut self) -> Result<Vec<Node>, Outcome> {
         let documents = self.request.documents;
         let dir = self.directory()?;
@@ -64,7 +64,7 @@ impl Run<'_> {
             generated.map_err(|error| self.fail(error.message, error.span))?;
         for fault in faults {
             self.failed = true;
-            let lost = self.lost(fault.span);
+            let lost = self.missing_objects(fault.span);
             self.problems.push(Problem::Build {
                 message: fault.message,
                 span: fault.span.filter(|span| !span.is_none()),
@@ -75,26 +75,26 @@ impl Run<'_> {
         let resources = self.kustomize(&dir, kustomization)?;
         let mut nodes = Vec::with_capacity(resources.len());
         for resource in resources {
-            nodes.push(self.decrypted(resource.into_node())?);
+            nodes.push(self.decrypt(resource.into_node())?);
         }
         if self.request.spec.post_build {
             self.substitute(&mut nodes, self.env)?;
         }
-        let mut read = Vec::with_capacity(nodes.len());
+        let mut decoded = Vec::with_capacity(nodes.len());
         for node in nodes {
-            read_back::read(node, &mut read)
+            decode::read(node, &mut decoded)
                 .map_err(|(message, span)| self.fail(message, Some(span)))?;
         }
         if let Some(spec) = self.request.object.get("spec") {
-            for node in &mut read {
-                read_back::add_common_metadata(node, spec);
+            for node in &mut decoded {
+                decode::add_common_metadata(node, spec);
             }
         }
-        Ok(read)
+        Ok(decoded)
     }
 
     fn fail(&mut self, message: impl Into<EcoString>, span: Option<Span>) -> Outcome {
-        let lost = self.lost(span);
+        let lost = self.missing_objects(span);
         self.problems.push(Problem::Build {
             message: message.into(),
             span: span.filter(|span| !span.is_none()),
@@ -105,8 +105,10 @@ impl Run<'_> {
     }
 
     /// Returns the Flux objects that are missing because of the error at `span`.
-    fn lost(&self, span: Option<Span>) -> Vec<Identity> {
-        span.map_or_else(Vec::new, |span| lost::below(self.request.documents, span))
+    fn missing_objects(&self, span: Option<Span>) -> Vec<Identity> {
+        span.map_or_else(Vec::new, |span| {
+            missing_objects::under_entry(self.request.documents, span)
+        })
     }
 
     /// Resolves the directory to build.
@@ -148,22 +150,22 @@ impl Run<'_> {
             remote: self.request.remote.clone(),
             ..Options::default()
         };
-        let built = self.built(documents, dir, &kustomization, &options);
+        let built = self.run_kustomize(documents, dir, &kustomization, &options);
         let output = match built {
             Ok(output) => output,
             // Retry leniently, so that the remaining objects can still be checked.
             Err(error) => {
                 options.leave_out_unavailable = !self.request.no_remote_bases;
                 options.keep_going = true;
-                let part = kustomize::build_root(documents, dir, kustomization, &options);
-                self.besides(&error, part.ok())?
+                let partial = kustomize::build_root(documents, dir, kustomization, &options);
+                self.recover(&error, partial.ok())?
             }
         };
-        self.remotes(&output.remotes)?;
+        self.report_remotes(&output.remotes)?;
         let mut resources = output.resources;
         if decrypted.is_some() || options.leave_out_unavailable {
             for resource in &mut resources {
-                let name = self.name_of(resource.node());
+                let name = self.marker_seed(resource.node());
                 let hashed = resource.record.needs_hash;
                 sops::mark_generated(resource.node_mut(), hashed, &name);
             }
@@ -171,7 +173,7 @@ impl Run<'_> {
         Ok(resources)
     }
 
-    fn built(
+    fn run_kustomize(
         &self,
         documents: &Documents,
         dir: &str,
@@ -193,13 +195,13 @@ impl Run<'_> {
     }
 
     /// Describes an unavailable remote base or file.
-    fn not_here(&self, url: &str) -> NotHere {
+    fn unavailable_remote(&self, url: &str) -> UnavailableRemote {
         match self.env.absence(url) {
-            Some(absence) => NotHere {
-                certain: absence.is_certain(),
-                reason: eco_format!("its remote base {url} is not available: {}", absence.reason),
+            Some(failure) => UnavailableRemote {
+                certain: failure.is_certain(),
+                reason: eco_format!("its remote base {url} is not available: {}", failure.reason),
             },
-            None => NotHere {
+            None => UnavailableRemote {
                 reason: eco_format!("its remote base {url} is not available offline"),
                 certain: false,
             },
@@ -210,7 +212,7 @@ impl Run<'_> {
     ///
     /// An unavailable remote base may cause further errors, so in that case only errors in
     /// local files are reported.
-    fn besides(&mut self, first: &Error, part: Option<Output>) -> Result<Output, Outcome> {
+    fn recover(&mut self, first: &Error, partial: Option<Output>) -> Result<Output, Outcome> {
         if first.cause == Cause::Unmodelled {
             self.problems.push(Problem::RenderGap {
                 what: first.message.clone(),
@@ -218,36 +220,39 @@ impl Run<'_> {
             });
             return Err(Outcome::Opaque(first.message.clone()));
         }
-        let not_here = first.remote.as_deref().map(|url| self.not_here(url));
-        if not_here.is_none() || part.is_none() || self.request.no_remote_bases {
-            let stopped = self.not_built(first);
-            if not_here.is_some() {
-                return Err(stopped);
+        let unavailable = first
+            .remote
+            .as_deref()
+            .map(|url| self.unavailable_remote(url));
+        if unavailable.is_none() || partial.is_none() || self.request.no_remote_bases {
+            let status = self.report_error(first);
+            if unavailable.is_some() {
+                return Err(status);
             }
             self.failed = true;
-        } else if let Some(NotHere {
+        } else if let Some(UnavailableRemote {
             reason,
             certain: true,
-        }) = &not_here
+        }) = &unavailable
         {
             self.failed = true;
-            self.absent(reason.clone(), first.span);
+            self.report_missing_remote(reason.clone(), first.span);
         }
-        let part = part.ok_or(Outcome::Failed)?;
-        let further = part.faults.iter().filter(|fault| {
+        let partial = partial.ok_or(Outcome::Failed)?;
+        let further = partial.faults.iter().filter(|fault| {
             (&fault.message, fault.span) != (&first.message, first.span)
-                && (not_here.is_none() || fault.is_of_files())
+                && (unavailable.is_none() || fault.is_of_files())
         });
         for fault in further {
             self.failed = true;
             self.fail(eco_format!("kustomize build failed: {fault}"), fault.span);
         }
-        self.left_out = not_here.map(|not_here| not_here.reason);
-        Ok(part)
+        self.partial_reason = unavailable.map(|unavailable| unavailable.reason);
+        Ok(partial)
     }
 
     /// Reports a remote base that does not exist.
-    fn absent(&mut self, reason: EcoString, span: Option<Span>) {
+    fn report_missing_remote(&mut self, reason: EcoString, span: Option<Span>) {
         self.problems.push(Problem::Build {
             message: reason,
             span: span.filter(|span| !span.is_none()),
@@ -265,12 +270,12 @@ impl Run<'_> {
         sops::decrypt_inputs(self.request.documents, dir, &kustomization)
     }
 
-    fn not_built(&mut self, error: &kustomize::Error) -> Outcome {
+    fn report_error(&mut self, error: &kustomize::Error) -> Outcome {
         let Some(url) = &error.remote else {
             return self.fail(eco_format!("kustomize build failed: {error}"), error.span);
         };
         if self.request.no_remote_bases {
-            return self.refused_remote(url, error.span);
+            return self.reject_remote(url, error.span);
         }
         self.problems.push(Problem::RemoteBase {
             url: url.clone(),
@@ -278,18 +283,18 @@ impl Run<'_> {
             available: false,
             span: error.span.unwrap_or(Span::NONE),
         });
-        let not_here = self.not_here(url);
-        if not_here.certain {
-            self.absent(not_here.reason, error.span);
+        let unavailable = self.unavailable_remote(url);
+        if unavailable.certain {
+            self.report_missing_remote(unavailable.reason, error.span);
             return Outcome::Failed;
         }
-        Outcome::Opaque(not_here.reason)
+        Outcome::Opaque(unavailable.reason)
     }
 
-    fn remotes(&mut self, remotes: &[RemoteUse]) -> Result<(), Outcome> {
+    fn report_remotes(&mut self, remotes: &[RemoteUse]) -> Result<(), Outcome> {
         for remote in remotes {
             if self.request.no_remote_bases {
-                return Err(self.refused_remote(&remote.url, remote.span));
+                return Err(self.reject_remote(&remote.url, remote.span));
             }
             self.problems.push(Problem::RemoteBase {
                 url: remote.url.clone(),
@@ -301,22 +306,22 @@ impl Run<'_> {
         Ok(())
     }
 
-    fn refused_remote(&mut self, url: &str, span: Option<Span>) -> Outcome {
+    fn reject_remote(&mut self, url: &str, span: Option<Span>) -> Outcome {
         let message = eco_format!(
-            "kustomize build failed: remote base {url} is refused: the controller runs with --no-remote-bases"
+            "kustomize build failed: remote base {url} is not allowed: the controller runs with --no-remote-bases"
         );
         self.fail(message, span)
     }
 
     /// Returns a name that is unique in the run, to derive the object's markers from.
-    fn name_of(&self, node: &Node) -> String {
-        format!("{}#{}", self.request.key, read_back::identity(node))
+    fn marker_seed(&self, node: &Node) -> String {
+        format!("{}#{}", self.request.key, decode::identity(node))
     }
 
     /// Simulates decryption of an object, or reports that it would remain encrypted.
-    fn decrypted(&mut self, mut node: Node) -> Result<Node, Outcome> {
-        let identity = read_back::identity(&node);
-        if !read_back::says_what_it_is(&node) {
+    fn decrypt(&mut self, mut node: Node) -> Result<Node, Outcome> {
+        let identity = decode::identity(&node);
+        if !decode::has_identity(&node) {
             let message = eco_format!(
                 "failed to decode Kubernetes apiVersion, kind and name from: {}",
                 yaml::to_json(&node)
@@ -324,7 +329,7 @@ impl Run<'_> {
             return Err(self.fail(message, Some(node.span)));
         }
         if self.decrypts() {
-            let name = self.name_of(&node);
+            let name = self.marker_seed(&node);
             sops::decrypt(&mut node, &name);
         } else if let Some(encrypted) = sops::encrypted(&node)
             && !sops::is_disabled(&node)
@@ -348,7 +353,7 @@ impl Run<'_> {
             return Ok(());
         }
         let post_build = self.request.object.path(&["spec", "postBuild"]);
-        let mut variables = self.sources(env);
+        let mut variables = self.collect_variables(env);
         if let Some(inline) = post_build.and_then(|p| p.get("substitute")) {
             variables.add(&Provider::Inline(inline));
         }
@@ -372,16 +377,16 @@ impl Run<'_> {
             sources: request.documents.sources(),
         };
         self.check_ids(nodes, |run, node| {
-            let identity = read_back::identity(node);
-            let done = substitution.apply(node, &identity);
-            run.problems.extend(done.problems);
-            run.failed |= done.failed;
-            *node = done.node;
+            let identity = decode::identity(node);
+            let result = substitution.apply(node, &identity);
+            run.problems.extend(result.problems);
+            run.failed |= result.failed;
+            *node = result.node;
         })
     }
 
     /// Collects the variables of `substituteFrom`.
-    fn sources(&mut self, env: &dyn Env) -> Variables {
+    fn collect_variables(&mut self, env: &dyn Env) -> Variables {
         let mut variables = Variables::default();
         for SubstituteSource {
             reference,
@@ -423,7 +428,7 @@ impl Run<'_> {
         let mut ids: Vec<ResId> = nodes.iter().map(ResId::of).collect();
         let mut count: FxHashMap<ResId, usize> = FxHashMap::default();
         for id in &ids {
-            *count.entry(effective(id)).or_default() += 1;
+            *count.entry(normalize_id(id)).or_default() += 1;
         }
         for (node, id) in nodes.iter_mut().zip(&mut ids) {
             if Substitution::is_disabled(node) {
@@ -432,13 +437,13 @@ impl Run<'_> {
             change(self, node);
             let new = ResId::of(node);
             if new != *id {
-                *count.entry(effective(id)).or_default() -= 1;
-                *count.entry(effective(&new)).or_default() += 1;
+                *count.entry(normalize_id(id)).or_default() -= 1;
+                *count.entry(normalize_id(&new)).or_default() += 1;
                 *id = new;
             }
-            let same = count.get(&effective(id)).copied().unwrap_or(0);
-            if same > 1 {
-                let message = eco_format!("in Replace: id matched {same} resources ({id})");
+            let matches = count.get(&normalize_id(id)).copied().unwrap_or(0);
+            if matches > 1 {
+                let message = eco_format!("in Replace: id matched {matches} resources ({id})");
                 return Err(self.fail(message, Some(node.span)));
             }
         }
@@ -447,7 +452,7 @@ impl Run<'_> {
 }
 
 /// Normalises an ID for comparison.
-fn effective(id: &ResId) -> ResId {
+fn normalize_id(id: &ResId) -> ResId {
     let mut id = id.clone();
     id.namespace = id.effective_namespace().into();
     id

@@ -12,7 +12,7 @@ use crate::spec;
 struct Cluster(Vec<Object>);
 
 impl Env for Cluster {
-    fn variables(&self, reference: &Reference) -> Option<Provided> {
+    fn variables(&self, reference: &Reference) -> Option<ProvidedVariables> {
         self.0
             .iter()
             .find(|object| {
@@ -21,21 +21,21 @@ impl Env for Cluster {
                     && identity.namespace == reference.namespace
                     && identity.name == reference.name
             })
-            .map(Provided::of)
+            .map(ProvidedVariables::of)
     }
 }
 
 impl Cluster {
-    fn of(texts: &[&str]) -> Self {
+    fn of(manifests: &[&str]) -> Self {
         let object = |text: &&str| {
             let node = yaml::sigs_to_json(text, FileId::NONE, false).unwrap();
             Object {
-                identity: read_back::identity(&node),
+                identity: decode::identity(&node),
                 node: Arc::new(node),
                 template: None,
             }
         };
-        Cluster(texts.iter().map(object).collect())
+        Cluster(manifests.iter().map(object).collect())
     }
 }
 
@@ -165,7 +165,7 @@ fn objects_in_order_with_common_metadata() {
 }
 
 #[test]
-fn common_metadata_makes_a_map_of_texts_of_what_was_there() {
+fn common_metadata_converts_labels_to_a_string_map() {
     let labels = |own: &str, common: &str| {
         let object =
             format!("apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: a\n  labels: {own}\n");
@@ -182,7 +182,7 @@ fn common_metadata_makes_a_map_of_texts_of_what_was_there() {
 }
 
 #[test]
-fn a_name_that_is_no_text_is_dropped_and_fails_nothing() {
+fn object_with_non_string_name_is_dropped() {
     let patch = "patchesJson6902:\n- target: {name: a}\n  patch: '[{\"op\": \"replace\", \"path\": \"/metadata/name\", \"value\": true}]'\n";
     let file = format!("resources: [a.yaml, b.yaml]\n{patch}");
     let case = case(
@@ -199,7 +199,7 @@ fn a_name_that_is_no_text_is_dropped_and_fails_nothing() {
 }
 
 #[test]
-fn an_empty_directory_gives_nothing() {
+fn empty_directory_renders_no_objects() {
     let case = case(&[("apps/README.md", "")], "  path: apps\n");
     let built = case.build();
     assert_eq!(built.outcome, Outcome::Rendered);
@@ -207,7 +207,7 @@ fn an_empty_directory_gives_nothing() {
 }
 
 #[test]
-fn a_missing_path_offers_others() {
+fn missing_path_suggests_candidates() {
     // A Kustomization's variables are not substituted in its own path.
     let a = config_map("a", "{}");
     let files = [
@@ -230,7 +230,7 @@ fn a_missing_path_offers_others() {
 }
 
 #[test]
-fn a_failed_build_says_what_the_controller_says() {
+fn failed_build_reports_the_controller_error() {
     let file = "resources:\n- missing.yaml\n";
     let case = case(&[("kustomization.yaml", file)], "  path: ./\n");
     let built = case.build();
@@ -244,7 +244,7 @@ fn a_failed_build_says_what_the_controller_says() {
 }
 
 #[test]
-fn helm_charts_are_refused() {
+fn helm_charts_are_rejected() {
     let file = "helmCharts:\n- name: x\n  repo: https://example.org\n";
     let case = case(&[("kustomization.yaml", file)], "  path: ./\n");
     let built = case.build();
@@ -253,7 +253,7 @@ fn helm_charts_are_refused() {
 }
 
 #[test]
-fn own_components_take_part_before_own_patches() {
+fn spec_components_are_applied_before_patches() {
     let cluster = "apiVersion: example.org/v1\nkind: Cluster\nmetadata:\n  name: ${APP}-postgres\n";
     let files = [
         (
@@ -290,7 +290,7 @@ fn an_inline_patch_loses_its_last_line_break() {
 }
 
 #[test]
-fn what_lies_outside_is_no_base_and_what_is_remote_is_unknown() {
+fn base_outside_artifact_fails_and_remote_base_is_partial() {
     let a = config_map("a", "{}");
     let files = [
         (
@@ -323,7 +323,7 @@ fn what_lies_outside_is_no_base_and_what_is_remote_is_unknown() {
 }
 
 #[test]
-fn what_stands_beside_a_remote_base_is_known() {
+fn local_resources_render_without_the_remote_base() {
     let files = [
         (
             "x/kustomization.yaml",
@@ -364,7 +364,7 @@ fn what_stands_beside_a_remote_base_is_known() {
 }
 
 #[test]
-fn a_flux_kustomization_is_no_kustomization_file() {
+fn flux_kustomization_is_rejected_as_kustomization_file() {
     let file = "apiVersion: kustomize.toolkit.fluxcd.io/v1\nkind: Kustomization\nmetadata: {name: x}\nspec: {path: y}\n";
     let case = case(&[("kustomization.yaml", file)], "  path: ./\n");
     let built = case.build();
@@ -377,7 +377,7 @@ fn a_flux_kustomization_is_no_kustomization_file() {
 }
 
 #[test]
-fn no_post_build_no_substitution() {
+fn substitution_requires_variables_or_always_strategy() {
     let text = config_map("a", "{k: \"${X:=d} $$ ${a.b}\"}");
     let files = [("a.yaml", text.as_str())];
     for spec in [
@@ -402,17 +402,17 @@ fn no_post_build_no_substitution() {
 }
 
 #[test]
-fn sources_are_looked_up_in_the_own_namespace() {
+fn substitute_from_ignores_target_namespace() {
     let text = config_map("a", "{k: \"${X}\"}");
     let files = [("a.yaml", text.as_str())];
     let spec = "  path: ./\n  targetNamespace: network\n  postBuild:\n    substituteFrom:\n    - {kind: Secret, name: s}\n";
-    let there = "apiVersion: v1\nkind: Secret\nmetadata: {name: s, namespace: network}\nstringData: {X: v}\n";
-    let here = "apiVersion: v1\nkind: Secret\nmetadata: {name: s, namespace: flux-system}\nstringData: {X: v}\n";
+    let other_namespace = "apiVersion: v1\nkind: Secret\nmetadata: {name: s, namespace: network}\nstringData: {X: v}\n";
+    let same_namespace = "apiVersion: v1\nkind: Secret\nmetadata: {name: s, namespace: flux-system}\nstringData: {X: v}\n";
     let wrong = case(&files, spec);
-    let built = wrong.build_in(&Cluster::of(&[there]));
+    let built = wrong.build_in(&Cluster::of(&[other_namespace]));
     assert_eq!(built.outcome, Outcome::Failed);
     assert_eq!(wrong.problems(&built), ["missing s flux.yaml:11"]);
-    let built = wrong.build_in(&Cluster::of(&[there, here]));
+    let built = wrong.build_in(&Cluster::of(&[other_namespace, same_namespace]));
     assert_eq!(built.objects[0].node.str_at(&["data", "k"]), Some("v"));
 
     let optional = case(&files, &spec.replace("name: s", "name: s, optional: true"));
@@ -431,7 +431,7 @@ fn sources_are_looked_up_in_the_own_namespace() {
 }
 
 #[test]
-fn one_bad_key_fails_all() {
+fn invalid_variable_name_fails_the_build() {
     let text = config_map("a", "{k: plain}");
     let vars = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: v, namespace: flux-system}\ndata: {cluster.name: x, REGION: y}\n";
     let case = case(
@@ -447,7 +447,7 @@ fn one_bad_key_fails_all() {
 }
 
 #[test]
-fn disabled_objects_stay_as_they_are() {
+fn annotation_disables_substitution() {
     let crd = |annotations: &str| {
         format!(
             "apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: a\n  annotations: {annotations}\ndata:\n  description: use ${{name}}\n"
@@ -475,7 +475,7 @@ fn disabled_objects_stay_as_they_are() {
 }
 
 #[test]
-fn generated_dashboards_are_found_in_their_file() {
+fn undefined_variable_points_into_generator_input() {
     let files = [
         (
             "kustomization.yaml",
@@ -492,7 +492,7 @@ fn generated_dashboards_are_found_in_their_file() {
 }
 
 #[test]
-fn names_that_become_equal_are_refused() {
+fn duplicate_names_after_substitution_fail() {
     let text = format!(
         "{}---\n{}",
         config_map("a-${X}", "{}"),
@@ -508,7 +508,7 @@ fn names_that_become_equal_are_refused() {
 }
 
 #[test]
-fn what_has_no_name_after_substitution_is_dropped() {
+fn object_with_numeric_name_after_substitution_is_dropped() {
     let text = format!("{}---\n{}", config_map("${X}", "{}"), config_map("b", "{}"));
     let spec = "  path: ./\n  postBuild: {substitute: {X: '004'}}\n";
     let built = case(&[("a.yaml", &text)], spec).build();
@@ -517,7 +517,7 @@ fn what_has_no_name_after_substitution_is_dropped() {
 }
 
 #[test]
-fn an_api_version_that_is_none_is_no_kind() {
+fn malformed_api_version_reports_missing_kind() {
     let patch = "patches:\n- target: {kind: ConfigMap}\n  patch: '[{\"op\": \"replace\", \"path\": \"/apiVersion\", \"value\": \"a/v1/b\"}]'\n";
     let kustomization = format!("resources: [a.yaml]\n{patch}");
     let files = [
@@ -632,6 +632,6 @@ fn identities_split_the_api_version() {
         false,
     )
     .unwrap();
-    let Identity { group, version, .. } = read_back::identity(&node);
+    let Identity { group, version, .. } = decode::identity(&node);
     assert_eq!((group.as_str(), version.as_str()), ("apps", "v1"));
 }

@@ -8,27 +8,27 @@ use helm::Data;
 use yaml::{FileId, Node, Tag, Value};
 
 /// Maximum nesting depth of values.
-const DEEPEST: usize = 500;
+const MAX_DEPTH: usize = 500;
 
 /// Converts a node to values. All numbers become floats, as in Go's `encoding/json`.
-pub(crate) fn of_node(node: &Node) -> Data {
-    at(node, 0)
+pub(crate) fn from_node(node: &Node) -> Data {
+    convert(node, 0)
 }
 
-fn at(node: &Node, depth: usize) -> Data {
-    if depth > DEEPEST {
+fn convert(node: &Node, depth: usize) -> Data {
+    if depth > MAX_DEPTH {
         return Data::Null;
     }
     match &node.value {
         Value::Mapping(entries) => {
             let entry = |entry: &yaml::Entry| {
                 let key = entry.key.text().map_or("", |text| text.as_str());
-                (Arc::from(key.as_bytes()), at(&entry.value, depth + 1))
+                (Arc::from(key.as_bytes()), convert(&entry.value, depth + 1))
             };
             Data::Map(entries.iter().map(entry).collect())
         }
         Value::Sequence(items) => {
-            Data::List(items.iter().map(|item| at(item, depth + 1)).collect())
+            Data::List(items.iter().map(|item| convert(item, depth + 1)).collect())
         }
         Value::Scalar(text) => match node.tag {
             Tag::Null => Data::Null,
@@ -44,10 +44,10 @@ fn at(node: &Node, depth: usize) -> Data {
 
 /// Parses a values file. An empty file is an empty map. Any other non-map fails with the
 /// `encoding/json` error.
-pub(crate) fn of_text(text: &str) -> Result<Data, EcoString> {
+pub(crate) fn from_yaml(text: &str) -> Result<Data, EcoString> {
     let node = yaml::sigs_to_json(text, FileId::NONE, false)
         .map_err(|error| eco_format!("error converting YAML to JSON: {error}"))?;
-    match of_node(&node) {
+    match from_node(&node) {
         Data::Null => Ok(Data::map()),
         map @ Data::Map(_) => Ok(map),
         other => Err(eco_format!(
@@ -70,19 +70,19 @@ fn kind(data: &Data) -> &'static str {
 }
 
 /// Merges `overlay` into `base`. Maps merge recursively and other values are replaced.
-pub(crate) fn lay_over(below: &mut Data, above: &Data) {
-    match (below, above) {
-        (Data::Map(below), Data::Map(above)) => merge(below, above),
-        (below, above) => *below = above.clone(),
+pub(crate) fn merge(base: &mut Data, overlay: &Data) {
+    match (base, overlay) {
+        (Data::Map(base), Data::Map(overlay)) => merge_maps(base, overlay),
+        (base, overlay) => *base = overlay.clone(),
     }
 }
 
-fn merge(below: &mut BTreeMap<Arc<[u8]>, Data>, above: &BTreeMap<Arc<[u8]>, Data>) {
-    for (key, value) in above {
-        match (below.get_mut(key), value) {
-            (Some(Data::Map(known)), Data::Map(value)) => merge(known, value),
+fn merge_maps(base: &mut BTreeMap<Arc<[u8]>, Data>, overlay: &BTreeMap<Arc<[u8]>, Data>) {
+    for (key, value) in overlay {
+        match (base.get_mut(key), value) {
+            (Some(Data::Map(existing)), Data::Map(value)) => merge_maps(existing, value),
             _ => {
-                below.insert(key.clone(), value.clone());
+                base.insert(key.clone(), value.clone());
             }
         }
     }

@@ -6,7 +6,7 @@ use helm::semver::{Constraint, Version};
 use helm::{Chart, Data};
 use vfs::Tree;
 
-use super::load::{NotLoaded, held, read_content};
+use super::load::{LoadError, from_repository, read_content};
 use crate::Settings;
 
 /// A dependency from the lock file or, without one, from the chart metadata.
@@ -18,7 +18,7 @@ struct Dependency {
 }
 
 impl Dependency {
-    fn known_as(&self) -> &EcoString {
+    fn effective_name(&self) -> &EcoString {
         match self.alias.is_empty() {
             true => &self.name,
             false => &self.alias,
@@ -27,26 +27,31 @@ impl Dependency {
 }
 
 /// Adds the dependencies that are not vendored in the chart at `path`.
-pub(super) fn complete(
+pub(super) fn add_missing(
     chart: &mut Chart,
     tree: &Tree,
     path: &str,
     settings: &Settings,
-) -> Result<(), NotLoaded> {
+) -> Result<(), LoadError> {
     let listed = match &chart.lock {
-        Data::Null => listed(&chart.metadata),
-        lock => listed(lock),
+        Data::Null => read_dependencies(&chart.metadata),
+        lock => read_dependencies(lock),
     };
     if listed.len() == chart.dependencies.len() {
         return Ok(());
     }
     for dependency in &listed {
-        let name = dependency.known_as();
-        if chart.dependencies.iter().any(|one| one.name() == *name) {
+        let name = dependency.effective_name();
+        if chart
+            .dependencies
+            .iter()
+            .any(|subchart| subchart.name() == *name)
+        {
             continue;
         }
         let mut found = match is_local(&dependency.repository) {
-            true => local(tree, path, dependency).map_err(|e| refused("local", dependency, e))?,
+            true => local(tree, path, dependency)
+                .map_err(|e| dependency_error("local", dependency, e))?,
             false => remote(settings, dependency)?,
         };
         if !dependency.alias.is_empty() {
@@ -57,14 +62,14 @@ pub(super) fn complete(
     Ok(())
 }
 
-fn refused(how: &str, dependency: &Dependency, error: EcoString) -> NotLoaded {
-    NotLoaded::Refused(eco_format!(
-        "dependency build error: failed to add {how} dependency '{}': {error}",
-        dependency.known_as()
+fn dependency_error(kind: &str, dependency: &Dependency, error: EcoString) -> LoadError {
+    LoadError::Rejected(eco_format!(
+        "dependency build error: failed to add {kind} dependency '{}': {error}",
+        dependency.effective_name()
     ))
 }
 
-fn listed(owner: &Data) -> Vec<Dependency> {
+fn read_dependencies(owner: &Data) -> Vec<Dependency> {
     let listed = owner.items_at("Dependencies").iter();
     let read = |item: &Data| Dependency {
         name: item.text_at("Name").into(),
@@ -85,14 +90,14 @@ fn is_local(repository: &str) -> bool {
 
 fn local(tree: &Tree, path: &str, dependency: &Dependency) -> Result<Chart, EcoString> {
     let repository = dependency.repository.as_str();
-    let below = match repository.strip_prefix("file://").unwrap_or(repository) {
+    let relative = match repository.strip_prefix("file://").unwrap_or(repository) {
         "" => eco_format!("charts/{}", dependency.name),
-        below => below.into(),
+        relative => relative.into(),
     };
-    let at = vfs::join(path, &below).map_err(|error| eco_format!("{error}"))?;
-    if tree.probe(&at).is_none() {
+    let directory = vfs::join(path, &relative).map_err(|error| eco_format!("{error}"))?;
+    if tree.probe(&directory).is_none() {
         return Err(eco_format!(
-            "no chart found at '/{at}' (reference '{repository}')"
+            "no chart found at '/{directory}' (reference '{repository}')"
         ));
     }
     let range = Constraint::parse(&dependency.version).map_err(|error| {
@@ -101,8 +106,8 @@ fn local(tree: &Tree, path: &str, dependency: &Dependency) -> Result<Chart, EcoS
             dependency.version
         )
     })?;
-    let chart = helm::load::directory(tree, &at).map_err(|error| {
-        eco_format!("failed to load chart from '/{at}' (reference '{repository}'): {error}")
+    let chart = helm::load::directory(tree, &directory).map_err(|error| {
+        eco_format!("failed to load chart from '/{directory}' (reference '{repository}'): {error}")
     })?;
     let version = chart.metadata.text_at("Version");
     let version = Version::parse(&version).map_err(EcoString::from)?;
@@ -115,20 +120,20 @@ fn local(tree: &Tree, path: &str, dependency: &Dependency) -> Result<Chart, EcoS
     }
 }
 
-fn remote(settings: &Settings, dependency: &Dependency) -> Result<Chart, NotLoaded> {
+fn remote(settings: &Settings, dependency: &Dependency) -> Result<Chart, LoadError> {
     let (url, name) = (&dependency.repository, &dependency.name);
     let (content, _) =
-        held(settings, url, name, &dependency.version).map_err(|error| match error {
-            NotLoaded::Unavailable(reason) => NotLoaded::Unavailable(eco_format!(
-                "it depends on a chart that is not here: {reason}"
-            )),
-            NotLoaded::Failed(reason) => NotLoaded::Failed(eco_format!(
-                "it depends on a chart that is not here: {reason}"
-            )),
-            NotLoaded::Absent(reason) => NotLoaded::Absent(eco_format!(
-                "it depends on a chart that does not exist: {reason}"
-            )),
-            refused => refused,
+        from_repository(settings, url, name, &dependency.version).map_err(|error| match error {
+            LoadError::Unavailable(reason) => {
+                LoadError::Unavailable(eco_format!("a chart dependency is not available: {reason}"))
+            }
+            LoadError::Failed(reason) => {
+                LoadError::Failed(eco_format!("a chart dependency is not available: {reason}"))
+            }
+            LoadError::Absent(reason) => {
+                LoadError::Absent(eco_format!("a chart dependency does not exist: {reason}"))
+            }
+            other => other,
         })?;
-    read_content(&content).map_err(|error| refused("remote", dependency, error))
+    read_content(&content).map_err(|error| dependency_error("remote", dependency, error))
 }

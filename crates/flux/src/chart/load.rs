@@ -10,15 +10,20 @@ use rustc_hash::FxHashMap;
 use vfs::{Kind, Tree};
 use yaml::{FileId, Limits, Node};
 
-use super::{From, Metadata, Revision, UNKNOWN_DIGITS, Wanted, dependencies, registry_reference};
+use super::{
+    BuildMetadata, ChartLocation, ChartRequest, Revision, UNKNOWN_HASH, dependencies,
+    registry_reference,
+};
 use crate::Settings;
 use crate::chart::data;
-use crate::chart::reads::Reads;
-use crate::mirror::{Asked, ChartContent, ChartDirectory, Grounds, absence};
-use crate::version::{is_full, of_artifact, of_registry, of_repository};
+use crate::chart::used_values::UsedValues;
+use crate::mirror::{Certainty, ChartContent, ChartDirectory, SourceRequest, lookup_failure};
+use crate::version_range::{
+    is_exact, select_artifact_tag, select_chart_version, select_registry_version,
+};
 
 /// A loaded chart, shared between releases.
-pub(crate) struct Loaded {
+pub(crate) struct LoadedChart {
     pub package: Package,
     /// The chart name.
     pub name: EcoString,
@@ -27,56 +32,57 @@ pub(crate) struct Loaded {
     /// Whether the templates use `.Capabilities.APIVersions` other than through `Has`.
     pub lists_apis: bool,
     /// The parsed files of `crds/`, by file name.
-    definitions: Mutex<FxHashMap<String, Definitions>>,
+    crds: Mutex<FxHashMap<String, ParsedCrds>>,
     /// The values that the chart uses, computed on demand.
-    reads: OnceLock<Reads>,
+    used_values: OnceLock<UsedValues>,
 }
 
-type Definitions = Result<Arc<[Node]>, EcoString>;
+type ParsedCrds = Result<Arc<[Node]>, EcoString>;
 
-impl Loaded {
+impl LoadedChart {
     /// Returns the values that the chart uses.
-    pub fn reads(&self) -> &Reads {
-        self.reads.get_or_init(|| Reads::of(self.package.chart()))
+    pub fn used_values(&self) -> &UsedValues {
+        self.used_values
+            .get_or_init(|| UsedValues::from_chart(self.package.chart()))
     }
 
     /// Parses and caches the CRDs in a file of `crds/`. Other kinds are ignored.
-    pub fn definitions(&self, file: &helm::chart::File) -> Definitions {
-        let known =
-            |map: MutexGuard<'_, FxHashMap<String, Definitions>>| map.get(&file.name).cloned();
-        let lock = || match self.definitions.lock() {
+    pub fn crds(&self, file: &helm::chart::File) -> ParsedCrds {
+        let cached =
+            |map: MutexGuard<'_, FxHashMap<String, ParsedCrds>>| map.get(&file.name).cloned();
+        let lock = || match self.crds.lock() {
             Ok(map) => map,
             Err(poisoned) => poisoned.into_inner(),
         };
-        if let Some(read) = known(lock()) {
-            return read;
+        if let Some(parsed) = cached(lock()) {
+            return parsed;
         }
         // Parse outside the lock: CRDs are large, and duplicate work is harmless.
-        let read = definitions(&file.data).map_err(|error| {
+        let parsed = parse_crds(&file.data).map_err(|error| {
             eco_format!(
                 "failed to parse CustomResourceDefinitions from {}: {error}",
                 file.name
             )
         });
-        lock().insert(file.name.clone(), read.clone());
-        read
+        lock().insert(file.name.clone(), parsed.clone());
+        parsed
     }
 }
 
-fn definitions(text: &[u8]) -> Definitions {
+fn parse_crds(text: &[u8]) -> ParsedCrds {
     let failed = |error: yaml::Error| eco_format!("{error}");
     let text = String::from_utf8_lossy(text);
     let documents = yaml::parse(&text, FileId::NONE, &Limits::default()).map_err(failed)?;
-    let definitions = documents
+    let crds = documents
         .iter()
         .filter(|node| kubeapi::Crd::read(node).is_some())
         .map(|node| yaml::canonical(node).map_err(failed));
-    definitions.collect()
+    crds.collect()
 }
 
 /// An error loading a chart.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum NotLoaded {
+pub(crate) enum LoadError {
     /// The chart is not available locally and was not requested from its source.
     Unavailable(EcoString),
     /// The request to its source failed.
@@ -84,43 +90,43 @@ pub(crate) enum NotLoaded {
     /// The source confirmed that the chart does not exist.
     Absent(EcoString),
     /// Flux also rejects the chart, with this message.
-    Refused(EcoString),
+    Rejected(EcoString),
 }
 
 /// Loads a chart.
-pub(crate) fn load(settings: &Settings, wanted: &Wanted) -> Result<Loaded, NotLoaded> {
-    let mut found = find(settings, &wanted.from)?;
-    if let Some(merged) = default_values(&found, wanted)? {
+pub(crate) fn load(settings: &Settings, request: &ChartRequest) -> Result<LoadedChart, LoadError> {
+    let mut found = find(settings, &request.location)?;
+    if let Some(merged) = default_values(&found, request)? {
         found.chart.values = merged;
     }
-    let digits = match &wanted.metadata {
-        Metadata::None => None,
-        Metadata::Packaged(metadata) => Some(metadata.clone()),
-        Metadata::Digest => Some(digest_digits(settings, &found, &wanted.from)?),
+    let metadata_suffix = match &request.metadata {
+        BuildMetadata::None => None,
+        BuildMetadata::Packaged(metadata) => Some(metadata.clone()),
+        BuildMetadata::Digest => Some(digest_prefix(settings, &found, &request.location)?),
     };
-    if let Some(digits) = digits {
-        let written = found.chart.metadata.text_at("Version");
-        let mut version = Version::parse(&written).map_err(|error| {
-            NotLoaded::Refused(eco_format!(
+    if let Some(metadata_suffix) = metadata_suffix {
+        let original = found.chart.metadata.text_at("Version");
+        let mut version = Version::parse(&original).map_err(|error| {
+            LoadError::Rejected(eco_format!(
                 "failed to parse version from chart metadata as SemVer: {error}"
             ))
         })?;
-        version.metadata = digits.into();
+        version.metadata = metadata_suffix.into();
         let version = version.to_string();
         found.chart.metadata.set("Version", Data::text(&version));
     }
-    Ok(Loaded {
+    Ok(LoadedChart {
         name: found.chart.name().into(),
         version: found.chart.metadata.text_at("Version").into(),
         lists_apis: lists_apis(&found.chart),
-        definitions: Mutex::default(),
-        reads: OnceLock::new(),
+        crds: Mutex::default(),
+        used_values: OnceLock::new(),
         package: Package::new(found.chart),
     })
 }
 
 /// A chart and its origin.
-struct Found {
+struct LocatedChart {
     chart: Chart,
     /// The source's files, if the chart is at a path in them.
     files: Option<Tree>,
@@ -128,22 +134,22 @@ struct Found {
     tag: Option<EcoString>,
 }
 
-fn find(settings: &Settings, from: &From) -> Result<Found, NotLoaded> {
-    let plain = |chart| Found {
+fn find(settings: &Settings, location: &ChartLocation) -> Result<LocatedChart, LoadError> {
+    let plain = |chart| LocatedChart {
         chart,
         files: None,
         tag: None,
     };
-    match from {
-        From::Repository {
+    match location {
+        ChartLocation::Repository {
             url,
             chart,
             version,
         } => {
-            let (content, _) = held(settings, url, chart, version)?;
+            let (content, _) = from_repository(settings, url, chart, version)?;
             Ok(plain(read(&content)?))
         }
-        From::Stand {
+        ChartLocation::Override {
             tree,
             chart,
             version,
@@ -152,85 +158,85 @@ fn find(settings: &Settings, from: &From) -> Result<Found, NotLoaded> {
                 tree: tree.tree(),
                 path: "",
             };
-            let content = of_repository(&charts.versions(chart), version)
+            let content = select_chart_version(&charts.versions(chart), version)
                 .and_then(|version| charts.chart(chart, &version));
             let content = content.ok_or_else(|| {
-                NotLoaded::Unavailable(eco_format!(
-                    "the directory that stands for its source holds no chart {chart} {version}"
+                LoadError::Unavailable(eco_format!(
+                    "the override directory for its source does not contain chart {chart} {version}"
                 ))
             })?;
             Ok(plain(read(&content)?))
         }
-        From::Artifact { url, revision } => artifact(settings, url, revision),
-        From::Files { files, path } => of_files(settings, files.tree(), path),
-        From::Only(files) => Ok(plain(only(files.tree())?)),
+        ChartLocation::Artifact { url, revision } => artifact(settings, url, revision),
+        ChartLocation::Files { files, path } => from_path(settings, files.tree(), path),
+        ChartLocation::Single(files) => Ok(plain(single_chart(files.tree())?)),
     }
 }
 
 /// Returns a Helm repository's chart and its version, from the first mirror with a matching
 /// version.
-pub(super) fn held(
+pub(super) fn from_repository(
     settings: &Settings,
     url: &str,
     chart: &str,
     version: &str,
-) -> Result<(ChartContent, EcoString), NotLoaded> {
+) -> Result<(ChartContent, EcoString), LoadError> {
     let mirrors = &settings.mirrors;
     if url.starts_with("oci://") {
         let url = eco_format!("{}/{chart}", url.trim_end_matches('/'));
         let found = mirrors.iter().find_map(|mirror| {
-            let version = match is_full(version) {
+            let version = match is_exact(version) {
                 true => version.into(),
-                false => mirror.choose_tag(&url, &|tags| of_registry(tags, version))?,
+                false => mirror.choose_tag(&url, &|tags| select_registry_version(tags, version))?,
             };
             // OCI tags cannot contain `+`.
             let tag = version.replace("+", "_");
             Some((mirror.oci_chart(&url, &tag)?, version))
         });
         let tag = registry_reference(version);
-        return found.ok_or_else(|| not_here(settings, &Asked::Oci(&url, &tag)));
+        return found.ok_or_else(|| lookup_error(settings, &SourceRequest::Oci(&url, &tag)));
     }
     let found = mirrors.iter().find_map(|mirror| {
-        let choose = |versions: &[EcoString]| of_repository(versions, version);
+        let choose = |versions: &[EcoString]| select_chart_version(versions, version);
         let version = mirror.choose_version(url, chart, &choose)?;
         Some((mirror.chart(url, chart, &version)?, version))
     });
-    found.ok_or_else(|| not_here(settings, &Asked::Chart(url, chart, version)))
+    found.ok_or_else(|| lookup_error(settings, &SourceRequest::Chart(url, chart, version)))
 }
 
 /// Returns the error for a chart that no mirror has.
-fn not_here(settings: &Settings, asked: &Asked<'_>) -> NotLoaded {
-    if let Some(absence) = absence(&settings.mirrors, asked) {
-        let reason = absence.reason;
-        return match absence.grounds {
-            Grounds::Missing => NotLoaded::Absent(reason),
-            Grounds::Nothing | Grounds::Failed => NotLoaded::Failed(reason),
-            Grounds::NotAsked => NotLoaded::Unavailable(reason),
+fn lookup_error(settings: &Settings, request: &SourceRequest<'_>) -> LoadError {
+    if let Some(failure) = lookup_failure(&settings.mirrors, request) {
+        let reason = failure.reason;
+        return match failure.grounds {
+            Certainty::Missing => LoadError::Absent(reason),
+            Certainty::Nothing | Certainty::Failed => LoadError::Failed(reason),
+            Certainty::NotAsked => LoadError::Unavailable(reason),
         };
     }
-    let (chart, url) = match asked {
-        Asked::Chart(url, chart, version) => {
+    let (chart, url) = match request {
+        SourceRequest::Chart(url, chart, version) => {
             (eco_format!("{chart} {version}"), EcoString::from(*url))
         }
-        Asked::Oci(url, reference) | Asked::Layer(url, reference, _) => {
+        SourceRequest::Oci(url, reference) | SourceRequest::Layer(url, reference, _) => {
             let reference = reference.strip_prefix("semver:").unwrap_or(reference);
             (reference.into(), EcoString::from(*url))
         }
-        Asked::Git(url, _) | Asked::Checkout(url, ..) | Asked::File(url) => {
-            (EcoString::new(), EcoString::from(*url))
-        }
-        Asked::Bucket(bucket) => (EcoString::new(), bucket.address()),
+        SourceRequest::Git(url, _)
+        | SourceRequest::Checkout(url, ..)
+        | SourceRequest::File(url) => (EcoString::new(), EcoString::from(*url)),
+        SourceRequest::Bucket(bucket) => (EcoString::new(), bucket.address()),
     };
-    NotLoaded::Unavailable(eco_format!(
-        "chart {} of {url} is not available offline: name a directory that holds it in \
+    LoadError::Unavailable(eco_format!(
+        "chart {} of {url} is not available offline: add a directory that contains it to \
          `sources.mirrors`",
         chart.trim()
     ))
 }
 
-fn read(content: &ChartContent) -> Result<Chart, NotLoaded> {
+fn read(content: &ChartContent) -> Result<Chart, LoadError> {
     read_content(content)
-        .map_err(|error| NotLoaded::Refused(eco_format!("Could not load chart: {error}")))
+        .map_err(|error| LoadError::Rejected(eco_format!("Could not load chart: {error}")))
 }
 
 pub(super) fn read_content(content: &ChartContent) -> Result<Chart, EcoString> {
@@ -241,7 +247,11 @@ pub(super) fn read_content(content: &ChartContent) -> Result<Chart, EcoString> {
     .map_err(|error| eco_format!("{error}"))
 }
 
-fn artifact(settings: &Settings, url: &str, revision: &Revision) -> Result<Found, NotLoaded> {
+fn artifact(
+    settings: &Settings,
+    url: &str,
+    revision: &Revision,
+) -> Result<LocatedChart, LoadError> {
     let mirrors = settings.mirrors.iter();
     let ranged = revision
         .range
@@ -250,7 +260,7 @@ fn artifact(settings: &Settings, url: &str, revision: &Revision) -> Result<Found
     let tag = match ranged {
         Some(range) => mirrors
             .clone()
-            .find_map(|mirror| mirror.choose_tag(url, &|tags| of_artifact(tags, range))),
+            .find_map(|mirror| mirror.choose_tag(url, &|tags| select_artifact_tag(tags, range))),
         None => Some(revision.tag.clone().unwrap_or_else(|| "latest".into())),
     };
     // If both a digest and a tag are set, assume that they refer to the same artifact.
@@ -258,12 +268,12 @@ fn artifact(settings: &Settings, url: &str, revision: &Revision) -> Result<Found
     let chart = references
         .into_iter()
         .flatten()
-        .find_map(|reference| in_layer(settings, url, reference, revision));
+        .find_map(|reference| from_layer(settings, url, reference, revision));
     let Some(chart) = chart else {
-        let asked = revision.reference();
-        return Err(not_here(settings, &revision.asked(url, &asked)));
+        let reference = revision.reference();
+        return Err(lookup_error(settings, &revision.request(url, &reference)));
     };
-    Ok(Found {
+    Ok(LocatedChart {
         chart: chart?,
         files: None,
         tag: tag.filter(|_| revision.digest.is_none()),
@@ -271,17 +281,17 @@ fn artifact(settings: &Settings, url: &str, revision: &Revision) -> Result<Found
 }
 
 /// Loads the chart from the selected layer, if a mirror has it.
-fn in_layer(
+fn from_layer(
     settings: &Settings,
     url: &str,
     reference: &str,
     revision: &Revision,
-) -> Option<Result<Chart, NotLoaded>> {
+) -> Option<Result<Chart, LoadError>> {
     let mut mirrors = settings.mirrors.iter();
     match revision.other_layer() {
         Some(layer) => mirrors
             .find_map(|mirror| mirror.oci_layer(url, reference, layer))
-            .map(|tree| only(&tree)),
+            .map(|tree| single_chart(&tree)),
         None => mirrors
             .find_map(|mirror| mirror.oci_chart(url, reference))
             .map(|content| read(&content)),
@@ -290,58 +300,65 @@ fn in_layer(
 
 /// Returns the digest prefix that helm-controller appends to the version of an OCI chart. Fails
 /// if the tag is a version that differs from the chart's.
-fn digest_digits(settings: &Settings, found: &Found, from: &From) -> Result<EcoString, NotLoaded> {
-    let From::Artifact { url, revision } = from else {
-        return Ok(UNKNOWN_DIGITS.into());
+fn digest_prefix(
+    settings: &Settings,
+    found: &LocatedChart,
+    location: &ChartLocation,
+) -> Result<EcoString, LoadError> {
+    let ChartLocation::Artifact { url, revision } = location else {
+        return Ok(UNKNOWN_HASH.into());
     };
-    let known = |digest: &str| {
+    let prefix = |digest: &str| {
         let hex = digest.split_once(':').map_or(digest, |(_, hex)| hex);
         hex.get(..12).map(EcoString::from)
     };
     if let Some(digest) = &revision.digest {
-        return Ok(known(digest).unwrap_or_else(|| UNKNOWN_DIGITS.into()));
+        return Ok(prefix(digest).unwrap_or_else(|| UNKNOWN_HASH.into()));
     }
     let tag = found.tag.clone().unwrap_or_default();
-    let own = found.chart.metadata.text_at("Version");
-    let versions = (Version::parse(&tag.replace("_", "+")), Version::parse(&own));
-    if let (Ok(named), Ok(own_version)) = versions
-        && named.compare(&own_version).is_ne()
+    let chart_version = found.chart.metadata.text_at("Version");
+    let versions = (
+        Version::parse(&tag.replace("_", "+")),
+        Version::parse(&chart_version),
+    );
+    if let (Ok(tag_version), Ok(parsed_version)) = versions
+        && tag_version.compare(&parsed_version).is_ne()
     {
-        return Err(NotLoaded::Refused(eco_format!(
-            "artifact revision {tag} does not match chart version {own}"
+        return Err(LoadError::Rejected(eco_format!(
+            "artifact revision {tag} does not match chart version {chart_version}"
         )));
     }
     let mut mirrors = settings.mirrors.iter();
     let digest = mirrors.find_map(|mirror| mirror.digest(url, &tag));
     Ok(digest
-        .and_then(|digest| known(&digest))
-        .unwrap_or_else(|| UNKNOWN_DIGITS.into()))
+        .and_then(|digest| prefix(&digest))
+        .unwrap_or_else(|| UNKNOWN_HASH.into()))
 }
 
 /// Loads the chart directory or archive at `path`.
-fn of_files(settings: &Settings, tree: &Tree, path: &str) -> Result<Found, NotLoaded> {
-    let refused = |error: EcoString| NotLoaded::Refused(error);
+fn from_path(settings: &Settings, tree: &Tree, path: &str) -> Result<LocatedChart, LoadError> {
+    let rejected = |error: EcoString| LoadError::Rejected(error);
     let path = vfs::normalize(path.trim_start_matches('/'))
-        .map_err(|error| refused(eco_format!("chart reference '{path}': {error}")))?;
+        .map_err(|error| rejected(eco_format!("chart reference '{path}': {error}")))?;
     let chart = match tree.probe(&path) {
         Some(Kind::File) => {
             let bytes = tree.read(&path);
-            let bytes = bytes.map_err(|error| refused(eco_format!("{error}")))?;
+            let bytes = bytes.map_err(|error| rejected(eco_format!("{error}")))?;
             read(&ChartContent::Archive(bytes))?
         }
         Some(Kind::Directory) => {
             let mut chart = helm::load::directory(tree, &path)
-                .map_err(|error| refused(eco_format!("Could not load chart: {error}")))?;
-            dependencies::complete(&mut chart, tree, &path, settings)?;
+                .map_err(|error| rejected(eco_format!("Could not load chart: {error}")))?;
+            dependencies::add_missing(&mut chart, tree, &path, settings)?;
             chart
         }
         None => {
-            return Err(refused(eco_format!(
+            return Err(rejected(eco_format!(
                 "chart metadata load error: /{path}: no such file or directory"
             )));
         }
     };
-    Ok(Found {
+    Ok(LocatedChart {
         chart,
         files: Some(tree.clone()),
         tag: None,
@@ -349,17 +366,21 @@ fn of_files(settings: &Settings, tree: &Tree, path: &str) -> Result<Found, NotLo
 }
 
 /// Loads the chart at the root of `tree`, or else from its first chart directory or archive.
-fn only(tree: &Tree) -> Result<Chart, NotLoaded> {
+fn single_chart(tree: &Tree) -> Result<Chart, LoadError> {
     let listed = tree.list("").unwrap_or_default();
     let is_chart = |path: &str| {
         let file = vfs::join(path, "Chart.yaml").ok();
         file.is_some_and(|file| tree.probe(&file) == Some(Kind::File))
     };
-    let below = listed
+    let subdirectories = listed
         .iter()
         .filter(|entry| entry.directory && is_chart(&entry.name))
         .map(|entry| entry.name.as_str());
-    let path = is_chart("").then_some("").into_iter().chain(below).next();
+    let path = is_chart("")
+        .then_some("")
+        .into_iter()
+        .chain(subdirectories)
+        .next();
     let archive = listed
         .iter()
         .find(|entry| !entry.directory && entry.name.ends_with(".tgz"));
@@ -371,43 +392,43 @@ fn only(tree: &Tree) -> Result<Chart, NotLoaded> {
         },
         (None, None) => Err("Chart.yaml file is missing".into()),
     };
-    loaded.map_err(|error| NotLoaded::Refused(eco_format!("Could not load chart: {error}")))
+    loaded.map_err(|error| LoadError::Rejected(eco_format!("Could not load chart: {error}")))
 }
 
 /// Merges `valuesFiles` into new default values. Paths are relative to the source, or to the
 /// chart if it comes from a Helm repository.
-fn default_values(found: &Found, wanted: &Wanted) -> Result<Option<Data>, NotLoaded> {
-    if wanted.values_files.is_empty() {
+fn default_values(found: &LocatedChart, request: &ChartRequest) -> Result<Option<Data>, LoadError> {
+    if request.values_files.is_empty() {
         return Ok(None);
     }
-    let refused =
-        |error: EcoString| NotLoaded::Refused(eco_format!("values files merge error: {error}"));
+    let rejected =
+        |error: EcoString| LoadError::Rejected(eco_format!("values files merge error: {error}"));
     let mut merged = Data::map();
-    for path in &wanted.values_files {
-        let clean = vfs::normalize(path).map_err(|error| refused(eco_format!("{error}")))?;
+    for path in &request.values_files {
+        let clean = vfs::normalize(path).map_err(|error| rejected(eco_format!("{error}")))?;
         if found.files.is_none() && clean == "values.yaml" {
-            data::lay_over(&mut merged, &found.chart.values);
+            data::merge(&mut merged, &found.chart.values);
             continue;
         }
         let Some(bytes) = file(found, &clean) else {
-            if wanted.ignore_missing {
+            if request.ignore_missing {
                 continue;
             }
-            return Err(refused(eco_format!(
+            return Err(rejected(eco_format!(
                 "no values file found at path '{path}'"
             )));
         };
-        let values = data::of_text(&String::from_utf8_lossy(&bytes)).map_err(|error| {
-            refused(eco_format!(
+        let values = data::from_yaml(&String::from_utf8_lossy(&bytes)).map_err(|error| {
+            rejected(eco_format!(
                 "unmarshaling values from '{path}' failed: {error}"
             ))
         })?;
-        data::lay_over(&mut merged, &values);
+        data::merge(&mut merged, &values);
     }
     Ok(Some(merged))
 }
 
-fn file(found: &Found, path: &str) -> Option<Arc<[u8]>> {
+fn file(found: &LocatedChart, path: &str) -> Option<Arc<[u8]>> {
     if let Some(tree) = &found.files {
         return tree.read(path).ok();
     }
@@ -423,10 +444,10 @@ fn lists_apis(chart: &Chart) -> bool {
     let lists = |chart: &Chart| {
         let mut templates = chart.templates.iter();
         templates.any(|template| {
-            let mut places = finder.find_iter(&template.data);
-            places.any(|at| {
-                let behind = template.data.get(at + LIST.len()..);
-                !behind.is_some_and(|behind| behind.starts_with(b".Has"))
+            let mut offsets = finder.find_iter(&template.data);
+            offsets.any(|position| {
+                let rest = template.data.get(position + LIST.len()..);
+                !rest.is_some_and(|rest| rest.starts_with(b".Has"))
             })
         })
     };

@@ -4,7 +4,7 @@
 pub(crate) mod data;
 mod dependencies;
 mod load;
-pub(crate) mod reads;
+pub(crate) mod used_values;
 
 use std::hash::{Hash, Hasher};
 use std::sync::Arc;
@@ -13,33 +13,33 @@ use ecow::{EcoString, eco_format};
 use kustomize::Documents;
 use vfs::Tree;
 
-pub(crate) use load::{Loaded, NotLoaded, load};
+pub(crate) use load::{LoadError, LoadedChart, load};
 
-use crate::mirror::{Asked, Mirror, expect};
-use crate::version;
+use crate::mirror::{Mirror, SourceRequest, prefetch};
+use crate::version_range;
 
 /// Placeholder for an unknown digest or commit prefix in a chart version. It has the same
 /// length (12) and is valid in the same contexts.
-pub(crate) const UNKNOWN_DIGITS: &str = "unknown-hash";
+pub(crate) const UNKNOWN_HASH: &str = "unknown-hash";
 
 /// A request for a chart. Equal requests share one loaded chart.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub(crate) struct Wanted {
+pub(crate) struct ChartRequest {
     /// The location of the chart.
-    pub from: From,
+    pub location: ChartLocation,
     /// Files that are merged in order and replace the default values.
     pub values_files: Vec<EcoString>,
     /// Whether missing values files are skipped.
     pub ignore_missing: bool,
     /// The build metadata to set in the chart version.
-    pub metadata: Metadata,
+    pub metadata: BuildMetadata,
 }
 
-impl Wanted {
+impl ChartRequest {
     /// Lets the mirrors start fetching the chart.
-    pub fn expect(&self, mirrors: &[Arc<dyn Mirror>]) {
-        match &self.from {
-            From::Repository {
+    pub fn prefetch(&self, mirrors: &[Arc<dyn Mirror>]) {
+        match &self.location {
+            ChartLocation::Repository {
                 url,
                 chart,
                 version,
@@ -47,21 +47,23 @@ impl Wanted {
                 true => {
                     let url = eco_format!("{}/{chart}", url.trim_end_matches('/'));
                     let reference = registry_reference(version);
-                    expect(mirrors, &Asked::Oci(&url, &reference));
+                    prefetch(mirrors, &SourceRequest::Oci(&url, &reference));
                 }
-                false => expect(mirrors, &Asked::Chart(url, chart, version)),
+                false => prefetch(mirrors, &SourceRequest::Chart(url, chart, version)),
             },
-            From::Artifact { url, revision } => {
-                expect(mirrors, &revision.asked(url, &revision.reference()));
+            ChartLocation::Artifact { url, revision } => {
+                prefetch(mirrors, &revision.request(url, &revision.reference()));
             }
-            From::Stand { .. } | From::Files { .. } | From::Only(_) => {}
+            ChartLocation::Override { .. }
+            | ChartLocation::Files { .. }
+            | ChartLocation::Single(_) => {}
         }
     }
 }
 
 /// Converts a chart version or range to an OCI reference.
 fn registry_reference(version: &str) -> EcoString {
-    match version::is_full(version) {
+    match version_range::is_exact(version) {
         // OCI tags cannot contain `+`.
         true => version.replace('+', "_").into(),
         false if version.is_empty() => "semver:*".into(),
@@ -71,7 +73,7 @@ fn registry_reference(version: &str) -> EcoString {
 
 /// The location of a chart.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub(crate) enum From {
+pub(crate) enum ChartLocation {
     /// A chart in an HTTP or OCI Helm repository. `version` may be a range, or empty for the
     /// latest.
     Repository {
@@ -80,17 +82,17 @@ pub(crate) enum From {
         version: EcoString,
     },
     /// A local directory that overrides a Helm repository.
-    Stand {
-        tree: SameTree,
+    Override {
+        tree: SharedTree,
         chart: EcoString,
         version: EcoString,
     },
     /// An OCI artifact that is a chart.
     Artifact { url: EcoString, revision: Revision },
     /// A chart directory or archive in a source's artifact.
-    Files { files: SameTree, path: EcoString },
+    Files { files: SharedTree, path: EcoString },
     /// A source whose artifact contains a single chart.
-    Only(SameTree),
+    Single(SharedTree),
 }
 
 /// The revision of an OCI artifact. `digest` takes precedence over `range`, and `range` over
@@ -111,10 +113,10 @@ impl Revision {
         self.layer.as_ref().filter(|layer| *layer != CHART)
     }
 
-    fn asked<'a>(&'a self, url: &'a str, reference: &'a str) -> Asked<'a> {
+    fn request<'a>(&'a self, url: &'a str, reference: &'a str) -> SourceRequest<'a> {
         match self.other_layer() {
-            Some(layer) => Asked::Layer(url, reference, layer),
-            None => Asked::Oci(url, reference),
+            Some(layer) => SourceRequest::Layer(url, reference, layer),
+            None => SourceRequest::Oci(url, reference),
         }
     }
 
@@ -131,7 +133,7 @@ impl Revision {
 
 /// Build metadata of a chart's version.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub(crate) enum Metadata {
+pub(crate) enum BuildMetadata {
     /// Unchanged.
     #[default]
     None,
@@ -144,29 +146,29 @@ pub(crate) enum Metadata {
 
 /// A tree that is compared and hashed by pointer identity.
 #[derive(Clone)]
-pub(crate) struct SameTree(pub Arc<Documents>);
+pub(crate) struct SharedTree(pub Arc<Documents>);
 
-impl SameTree {
+impl SharedTree {
     pub fn tree(&self) -> &Tree {
         self.0.tree()
     }
 }
 
-impl std::fmt::Debug for SameTree {
+impl std::fmt::Debug for SharedTree {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.write_str("SameTree")
     }
 }
 
-impl PartialEq for SameTree {
+impl PartialEq for SharedTree {
     fn eq(&self, other: &Self) -> bool {
         Arc::ptr_eq(&self.0, &other.0)
     }
 }
 
-impl Eq for SameTree {}
+impl Eq for SharedTree {}
 
-impl Hash for SameTree {
+impl Hash for SharedTree {
     fn hash<H: Hasher>(&self, state: &mut H) {
         Arc::as_ptr(&self.0).hash(state);
     }

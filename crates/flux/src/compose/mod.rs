@@ -8,8 +8,8 @@
 mod objects;
 mod post_render;
 mod unknown;
-pub(crate) mod unread;
 mod unstable;
+pub(crate) mod unused_values;
 mod values;
 
 use std::sync::Arc;
@@ -21,15 +21,15 @@ use sha2::{Digest, Sha256};
 use yaml::{Node, Sources, Span};
 
 use crate::Settings;
-use crate::apis::Asked;
+use crate::apis::ApiQueries;
 use crate::build::Outcome;
-use crate::chart::Loaded;
+use crate::chart::LoadedChart;
 use crate::engine::ChartRender;
-use crate::values::Provided;
-use values::Composed;
+use crate::values::ValuesSource;
+use values::MergedValues;
 
 /// Identifies the chart renderer's errors for unsupported functions.
-const NOT_MODELLED: &str = "is not modelled";
+const UNSUPPORTED_ERROR: &str = "is not modelled";
 
 /// The inputs for rendering a release.
 pub(crate) struct Request<'a> {
@@ -38,14 +38,14 @@ pub(crate) struct Request<'a> {
     pub object: &'a Node,
     /// The parsed spec of `object`.
     pub spec: &'a HelmReleaseSpec,
-    pub loaded: &'a Loaded,
+    pub loaded: &'a LoadedChart,
     /// The lookup result for each entry of `valuesFrom`.
-    pub provided: &'a [Provided],
+    pub provided: &'a [ValuesSource],
     pub capabilities: &'a Capabilities,
     /// Whether the controller uses Helm 3 defaults, where hooks bypass the post-renderers.
     pub helm3: bool,
     pub settings: &'a Settings,
-    pub texts: &'a Arc<Sources>,
+    pub source_map: &'a Arc<Sources>,
 }
 
 /// The result of rendering a release.
@@ -54,13 +54,13 @@ pub(crate) struct Release {
     pub objects: Vec<Arc<Object>>,
     pub problems: Vec<Problem>,
     /// The chart's API queries.
-    pub asked: Asked,
+    pub api_queries: ApiQueries,
 }
 
 /// An error that prevents a release from rendering.
-pub(crate) enum Stop {
+pub(crate) enum RenderError {
     /// Flux also fails, with this message.
-    Refused(EcoString, Span),
+    Rejected(EcoString, Span),
     /// The chart referenced at the span does not exist.
     Absent(EcoString, Span),
     /// The chart referenced at the span could not be fetched.
@@ -71,25 +71,27 @@ pub(crate) enum Stop {
 
 /// Renders a release. A failed release always reports at least one problem.
 pub(crate) fn compose(request: &Request<'_>) -> Release {
-    let mut composed = match values::compose(request) {
-        Ok(composed) => composed,
-        Err(values::Fault { message, span }) => return stopped(Stop::Refused(message, span)),
+    let mut merged = match values::merge(request) {
+        Ok(merged) => merged,
+        Err(values::Error { message, span }) => {
+            return from_error(RenderError::Rejected(message, span));
+        }
     };
-    let mut problems = std::mem::take(&mut composed.missing);
+    let mut problems = std::mem::take(&mut merged.missing);
     let missing = !problems.is_empty();
-    let (result, asked) = run(request, &composed, &mut problems);
+    let (result, api_queries) = run(request, &merged, &mut problems);
     let (outcome, objects) = match result {
         Ok(objects) if missing => (Outcome::Failed, objects),
         // The missing values may be the cause of the error.
         Err(_) if missing => (Outcome::Failed, Vec::new()),
-        Ok(objects) => match composed.open {
+        Ok(objects) => match merged.incomplete {
             Some(reason) => (Outcome::Partial(reason), objects),
             None => (Outcome::Rendered, objects),
         },
-        Err(stop) => {
+        Err(error) => {
             return Release {
-                asked,
-                ..stopped(stop)
+                api_queries,
+                ..from_error(error)
             };
         }
     };
@@ -97,12 +99,12 @@ pub(crate) fn compose(request: &Request<'_>) -> Release {
         outcome,
         objects,
         problems,
-        asked,
+        api_queries,
     }
 }
 
 /// Converts an error to a release without objects.
-pub(crate) fn stopped(stop: Stop) -> Release {
+pub(crate) fn from_error(error: RenderError) -> Release {
     let failed = |message, span: Span, fault| {
         let problem = Problem::Build {
             message,
@@ -112,51 +114,51 @@ pub(crate) fn stopped(stop: Stop) -> Release {
         };
         (Outcome::Failed, vec![problem])
     };
-    let (outcome, problems) = match stop {
-        Stop::Refused(message, span) => failed(message, span, Fault::Other),
-        Stop::Absent(message, span) => failed(message, span, Fault::Absent),
-        Stop::Failed(reason, span) => {
+    let (outcome, problems) = match error {
+        RenderError::Rejected(message, span) => failed(message, span, Fault::Other),
+        RenderError::Absent(message, span) => failed(message, span, Fault::Absent),
+        RenderError::Failed(reason, span) => {
             let problem = Problem::ChartUnavailable {
                 reason: reason.clone(),
                 span,
             };
             (Outcome::Opaque(reason), vec![problem])
         }
-        Stop::Unknown(reason) => (Outcome::Opaque(reason), Vec::new()),
+        RenderError::Unknown(reason) => (Outcome::Opaque(reason), Vec::new()),
     };
     Release {
         outcome,
         objects: Vec::new(),
         problems,
-        asked: Asked::Nothing,
+        api_queries: ApiQueries::None,
     }
 }
 
-type Objects = Result<Vec<Arc<Object>>, Stop>;
+type Objects = Result<Vec<Arc<Object>>, RenderError>;
 
 /// Returns the objects and the chart's API queries. A chart that fails to render is assumed to
 /// have queried all APIs.
 fn run(
     request: &Request<'_>,
-    composed: &Composed,
+    merged: &MergedValues,
     problems: &mut Vec<Problem>,
-) -> (Objects, Asked) {
+) -> (Objects, ApiQueries) {
     let release = helm::Release {
-        name: shortened(&release_name(request.key, request.spec)).into(),
+        name: shorten_name(&release_name(request.key, request.spec)).into(),
         namespace: namespace(request.key, request.spec).into(),
         revision: 1,
         is_upgrade: false,
     };
-    let values = &composed.values;
-    let markers = unknown::in_data(values);
-    let mut asked = Asked::All;
-    let skip_schema = install(request, "disableSchemaValidation");
+    let values = &merged.values;
+    let has_markers = unknown::contains_marker(values);
+    let mut api_queries = ApiQueries::All;
+    let skip_schema = install_flag(request, "disableSchemaValidation");
     let mut first = render(request, &release, values, skip_schema);
     // Markers are strings, but the schema may require another type.
-    if markers
+    if has_markers
         && first
             .as_ref()
-            .is_err_and(|error| error.to_string().starts_with(SCHEMA))
+            .is_err_and(|error| error.to_string().starts_with(SCHEMA_ERROR_PREFIX))
     {
         first = render(request, &release, values, true);
     }
@@ -164,8 +166,8 @@ fn run(
     let first = first.map_err(|error| eco_format!("{error}"));
     let mut calls = Vec::new();
     if let Ok(output) = &first {
-        asked = Asked::Single(output.apis.clone());
-        problems.extend(unjudged(request, output));
+        api_queries = ApiQueries::Specific(output.apis.clone());
+        problems.extend(unvalidated_schemas(request, output));
         // A render hook produces its own random values, so renders are not comparable.
         if request.settings.engine.is_none() {
             calls = unstable::calls(output);
@@ -176,26 +178,32 @@ fn run(
         .and_then(|output| objects::objects(request, &release, output));
     let result = match first {
         Ok(mut objects) => {
-            let unstable = unstable::unstable(request, &release, values, calls, &objects);
-            problems.extend(unread::unread(request).into_iter().chain(unstable));
-            if markers {
+            let unstable = unstable::detect(request, &release, values, calls, &objects);
+            problems.extend(unused_values::detect(request).into_iter().chain(unstable));
+            if has_markers {
                 objects.iter_mut().for_each(unknown::mark);
             }
             Ok(objects)
         }
-        Err(message) if looked_up => Err(Stop::Unknown(eco_format!(
-            "whether it renders depends on what its chart finds in the cluster: {message}"
+        Err(message) if looked_up => Err(RenderError::Unknown(eco_format!(
+            "rendering depends on a lookup in the cluster: {message}"
         ))),
-        Err(message) => Err(refusal(request, &release, composed, markers, message)),
+        Err(message) => Err(classify_error(
+            request,
+            &release,
+            merged,
+            has_markers,
+            message,
+        )),
     };
-    (result, asked)
+    (result, api_queries)
 }
 
 /// The prefix of Helm's schema validation error.
-const SCHEMA: &str = "values don't meet the specifications of the schema";
+const SCHEMA_ERROR_PREFIX: &str = "values don't meet the specifications of the schema";
 
 /// Reports schemas that were not validated and could therefore still reject the values.
-fn unjudged(request: &Request<'_>, output: &Output) -> impl Iterator<Item = Problem> {
+fn unvalidated_schemas(request: &Request<'_>, output: &Output) -> impl Iterator<Item = Problem> {
     let span = chart_span(request.object);
     output.unjudged.iter().map(move |what| Problem::RenderGap {
         what: what.as_str().into(),
@@ -205,39 +213,41 @@ fn unjudged(request: &Request<'_>, output: &Output) -> impl Iterator<Item = Prob
 
 /// Decides whether a render error also occurs in Flux, or may be caused by unknown values or an
 /// incomplete chart.
-fn refusal(
+fn classify_error(
     request: &Request<'_>,
     release: &helm::Release,
-    composed: &Composed,
-    markers: bool,
+    merged: &MergedValues,
+    has_markers: bool,
     message: EcoString,
-) -> Stop {
-    if message.contains(NOT_MODELLED) {
-        return Stop::Unknown(message);
+) -> RenderError {
+    if message.contains(UNSUPPORTED_ERROR) {
+        return RenderError::Unknown(message);
     }
-    if let Some(reason) = &composed.open {
-        return Stop::Unknown(eco_format!("{reason}; without them: {message}"));
+    if let Some(reason) = &merged.incomplete {
+        return RenderError::Unknown(eco_format!(
+            "{reason}; rendering without them failed: {message}"
+        ));
     }
     // Helm only packages a chart with all its dependencies, so an incomplete copy differs from
     // the published chart.
-    let lacking = helm::dependencies::lacking(request.loaded.package.chart(), &composed.values);
-    if !lacking.is_empty() {
-        return Stop::Unknown(eco_format!(
-            "chart {} {} is not complete here, it lacks {}; without: {message}",
+    let missing = helm::dependencies::lacking(request.loaded.package.chart(), &merged.values);
+    if !missing.is_empty() {
+        return RenderError::Unknown(eco_format!(
+            "chart {} {} is missing dependencies ({}); rendering without them failed: {message}",
             request.loaded.name,
             request.loaded.version,
-            lacking.join(", ")
+            missing.join(", ")
         ));
     }
-    let passes = |stand_in: &&str| {
-        let values = unknown::replaced(&composed.values, stand_in);
+    let passes = |sample: &&str| {
+        let values = unknown::replace_markers(&merged.values, sample);
         let output = render(request, release, &values, true);
         let output = output.map(|output| without_hooks(request, output));
         output.is_ok_and(|output| objects::objects(request, release, output).is_ok())
     };
-    if markers && unknown::STAND_INS.iter().any(passes) {
-        return Stop::Unknown(eco_format!(
-            "whether it renders depends on a value that no file tells: {message}"
+    if has_markers && unknown::SAMPLE_VALUES.iter().any(passes) {
+        return RenderError::Unknown(eco_format!(
+            "rendering depends on an unknown value: {message}"
         ));
     }
     let loaded = request.loaded;
@@ -248,7 +258,7 @@ fn refusal(
         loaded.name,
         loaded.version
     );
-    Stop::Refused(message, chart_span(request.object))
+    RenderError::Rejected(message, chart_span(request.object))
 }
 
 fn render(
@@ -287,14 +297,14 @@ fn render_with(
     options: &Options,
     skip_schema: bool,
 ) -> Result<Output, helm::Error> {
-    let asked = helm::Request {
+    let helm_request = helm::Request {
         values,
         release,
         capabilities: request.capabilities,
         options,
         skip_schema,
     };
-    request.loaded.package.render(&asked)
+    request.loaded.package.render(&helm_request)
 }
 
 /// Passes the native result through the render hook, if there is one.
@@ -313,34 +323,34 @@ fn with_engine(
         values,
         release,
         capabilities: request.capabilities,
-        skip_schema: install(request, "disableSchemaValidation"),
+        skip_schema: install_flag(request, "disableSchemaValidation"),
     };
     engine.helm(&render, native)
 }
 
 fn without_hooks(request: &Request<'_>, mut output: Output) -> Output {
-    if install(request, "disableHooks") {
+    if install_flag(request, "disableHooks") {
         output.hooks.clear();
     }
     output
 }
 
 /// Whether a flag in `spec.install` is set.
-fn install(request: &Request<'_>, field: &str) -> bool {
+fn install_flag(request: &Request<'_>, field: &str) -> bool {
     let node = request.object.path(&["spec", "install", field]);
     node.and_then(Node::as_bool) == Some(true)
 }
 
 /// Returns the span of the chart reference.
 pub(crate) fn chart_span(object: &Node) -> Span {
-    const PLACES: [&[&str]; 4] = [
+    const PATHS: [&[&str]; 4] = [
         &["spec", "chart", "spec", "chart"],
         &["spec", "chart"],
         &["spec", "chartRef", "name"],
         &["spec", "chartRef"],
     ];
-    let place = PLACES.iter().find_map(|path| object.path(path));
-    place
+    let field = PATHS.iter().find_map(|path| object.path(path));
+    field
         .map(|node| node.span)
         .filter(|span| !span.is_none())
         .unwrap_or(object.span)
@@ -370,15 +380,15 @@ fn namespace(key: &ComponentKey, spec: &HelmReleaseSpec) -> EcoString {
 }
 
 /// Maximum length of a Helm release name, in bytes.
-const LONGEST_NAME: usize = 53;
-const NAME_DIGITS: usize = 12;
+const MAX_NAME_LEN: usize = 53;
+const NAME_HASH_LEN: usize = 12;
 
 /// Truncates a name that is too long for Helm and appends a prefix of its SHA-256 digest.
-fn shortened(name: &EcoString) -> EcoString {
-    if name.len() <= LONGEST_NAME {
+fn shorten_name(name: &EcoString) -> EcoString {
+    if name.len() <= MAX_NAME_LEN {
         return name.clone();
     }
-    let mut end = LONGEST_NAME - NAME_DIGITS - 1;
+    let mut end = MAX_NAME_LEN - NAME_HASH_LEN - 1;
     while !name.is_char_boundary(end) {
         end -= 1;
     }
@@ -387,7 +397,7 @@ fn shortened(name: &EcoString) -> EcoString {
     eco_format!(
         "{}-{}",
         name.get(..end).unwrap_or_default(),
-        digits.get(..NAME_DIGITS).unwrap_or_default()
+        digits.get(..NAME_HASH_LEN).unwrap_or_default()
     )
 }
 
@@ -396,11 +406,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn long_names_end_with_digits() {
+    fn long_names_get_a_hash_suffix() {
         let name = EcoString::from("some-front-appended-namespace-release-with-a-very-long-name");
-        let short = shortened(&name);
-        assert_eq!(short.len(), LONGEST_NAME);
+        let short = shorten_name(&name);
+        assert_eq!(short.len(), MAX_NAME_LEN);
         assert!(short.starts_with("some-front-appended-namespace-release-wi-"));
-        assert_eq!(shortened(&"short".into()), "short");
+        assert_eq!(shorten_name(&"short".into()), "short");
     }
 }

@@ -12,10 +12,10 @@ use yaml::{FileId, Node};
 
 use super::post_render::{Document, PostRender, Strategy};
 use super::{Request, chart_span};
-use crate::chart::Loaded;
+use crate::chart::LoadedChart;
 
 /// The labels that identify an object's HelmRelease.
-const ORIGIN: [&str; 2] = [
+const ORIGIN_LABELS: [&str; 2] = [
     "helm.toolkit.fluxcd.io/name",
     "helm.toolkit.fluxcd.io/namespace",
 ];
@@ -28,7 +28,7 @@ pub(super) fn objects(
     output: Output,
 ) -> Result<Vec<Arc<Object>>, EcoString> {
     let span = chart_span(request.object);
-    let mut nodes = definitions(request, &output)?;
+    let mut nodes = crds(request, &output)?;
     let loaded = request.loaded;
     let read = |path: &str, text: &str, tree: Option<Vec<Node>>| {
         let objects = match tree {
@@ -45,36 +45,36 @@ pub(super) fn objects(
         Ok::<_, EcoString>(documents)
     };
     let post = PostRender::new(request);
-    let joined = Joined::of(&output, post.strategy()?);
+    let trimmed = TrimmedDocuments::new(&output, post.strategy()?);
     let mut manifests = Vec::with_capacity(output.manifests.len());
-    for (manifest, cut) in output.manifests.into_iter().zip(joined.manifests) {
-        let (text, tree) = ended(&manifest.text, manifest.tree, cut);
+    for (manifest, cut) in output.manifests.into_iter().zip(trimmed.manifests) {
+        let (text, tree) = trim_document(&manifest.text, manifest.tree, cut);
         manifests.extend(read(&manifest.path, text, tree)?);
     }
     let mut hooks = Vec::new();
-    for (hook, cut) in output.hooks.into_iter().zip(joined.hooks) {
-        let runs = hook.events.iter().any(runs_here);
+    for (hook, cut) in output.hooks.into_iter().zip(trimmed.hooks) {
+        let runs = hook.events.iter().any(runs_on_deploy);
         if runs {
-            let (text, tree) = ended(&hook.text, hook.tree, cut);
+            let (text, tree) = trim_document(&hook.text, hook.tree, cut);
             hooks.extend(read(&hook.path, text, tree)?);
         }
     }
     nodes.extend(post.run(manifests, hooks)?);
-    let made = nodes.into_iter().filter_map(|document| {
+    let results = nodes.into_iter().filter_map(|document| {
         let mut node = document.node;
-        node.each_span(&mut |at| {
-            if at.is_none() || post.is_rendered(*at) {
-                *at = span;
+        node.each_span(&mut |node_span| {
+            if node_span.is_none() || post.is_rendered(*node_span) {
+                *node_span = span;
             }
         });
-        settle(&mut node, &release.namespace);
+        default_namespace(&mut node, &release.namespace);
         Some(Arc::new(Object {
             identity: Identity::of(&node)?,
             node: Arc::new(node),
             template: Some(document.template),
         }))
     });
-    Ok(made.collect())
+    Ok(results.collect())
 }
 
 /// The documents that lose their trailing whitespace.
@@ -82,17 +82,17 @@ pub(super) fn objects(
 /// Unless hooks are post-rendered with the manifests, Helm rejoins each file's documents in
 /// install order and splits them again. That trims all but the last document, which changes a
 /// trailing block scalar.
-struct Joined {
+struct TrimmedDocuments {
     /// Whether each manifest is trimmed.
     manifests: Vec<bool>,
     /// Whether each hook is trimmed.
     hooks: Vec<bool>,
 }
 
-impl Joined {
-    fn of(output: &Output, strategy: Strategy) -> Self {
+impl TrimmedDocuments {
+    fn new(output: &Output, strategy: Strategy) -> Self {
         if strategy == Strategy::Combined {
-            return Joined {
+            return TrimmedDocuments {
                 manifests: vec![false; output.manifests.len()],
                 hooks: vec![false; output.hooks.len()],
             };
@@ -100,50 +100,50 @@ impl Joined {
         let manifests: Vec<&str> = output.manifests.iter().map(|m| m.path.as_str()).collect();
         let hooks: Vec<&str> = output.hooks.iter().map(|hook| hook.path.as_str()).collect();
         // With `nohooks`, a file's manifests follow its hooks.
-        let behind: FxHashSet<&str> = match strategy {
+        let followed: FxHashSet<&str> = match strategy {
             Strategy::NoHooks => manifests.iter().copied().collect(),
             _ => FxHashSet::default(),
         };
-        let of_hooks = not_last(&hooks);
-        let of_hooks = hooks.iter().zip(of_hooks);
-        Joined {
-            manifests: not_last(&manifests),
-            hooks: of_hooks
-                .map(|(path, cut)| cut || behind.contains(path))
+        let hooks_trimmed = repeats_later(&hooks);
+        let hooks_trimmed = hooks.iter().zip(hooks_trimmed);
+        TrimmedDocuments {
+            manifests: repeats_later(&manifests),
+            hooks: hooks_trimmed
+                .map(|(path, cut)| cut || followed.contains(path))
                 .collect(),
         }
     }
 }
 
 /// Returns, for each path, whether it occurs again later.
-fn not_last(paths: &[&str]) -> Vec<bool> {
+fn repeats_later(paths: &[&str]) -> Vec<bool> {
     let last: FxHashMap<&str, usize> = paths
         .iter()
         .enumerate()
-        .map(|(at, path)| (*path, at))
+        .map(|(index, path)| (*path, index))
         .collect();
     let paths = paths.iter().enumerate();
     paths
-        .map(|(at, path)| last.get(path) != Some(&at))
+        .map(|(index, path)| last.get(path) != Some(&index))
         .collect()
 }
 
 /// Trims a document if `cut` is set. The parsed tree is dropped if the text changes.
-fn ended(text: &str, tree: Option<Vec<Node>>, cut: bool) -> (&str, Option<Vec<Node>>) {
+fn trim_document(text: &str, tree: Option<Vec<Node>>, cut: bool) -> (&str, Option<Vec<Node>>) {
     if !cut {
         return (text, tree);
     }
-    let left = text.trim_end_matches(['\t', '\n', '\u{c}', '\r', ' ']);
-    (left, tree.filter(|_| left.len() == text.len()))
+    let trimmed = text.trim_end_matches(['\t', '\n', '\u{c}', '\r', ' ']);
+    (trimmed, tree.filter(|_| trimmed.len() == text.len()))
 }
 
 /// Whether a hook runs on install or upgrade.
-fn runs_here(event: &helm::HookEvent) -> bool {
+fn runs_on_deploy(event: &helm::HookEvent) -> bool {
     use helm::HookEvent::{PostInstall, PostUpgrade, PreInstall, PreUpgrade};
     matches!(event, PreInstall | PostInstall | PreUpgrade | PostUpgrade)
 }
 
-fn template(loaded: &Loaded, path: &str, definitions: bool) -> Arc<Template> {
+fn template(loaded: &LoadedChart, path: &str, definitions: bool) -> Arc<Template> {
     Arc::new(Template {
         chart: eco_format!("{}-{}", loaded.name, loaded.version),
         path: path.into(),
@@ -153,7 +153,7 @@ fn template(loaded: &Loaded, path: &str, definitions: bool) -> Arc<Template> {
 
 /// Returns the CRDs in the chart's `crds/`, unless the policy is `Skip`. Other kinds are
 /// ignored.
-fn definitions(request: &Request<'_>, output: &Output) -> Result<Vec<Document>, EcoString> {
+fn crds(request: &Request<'_>, output: &Output) -> Result<Vec<Document>, EcoString> {
     let policy = request.object.str_at(&["spec", "install", "crds"]);
     match policy.unwrap_or_default() {
         "" | "Create" | "CreateReplace" => {}
@@ -168,10 +168,10 @@ fn definitions(request: &Request<'_>, output: &Output) -> Result<Vec<Document>, 
     let mut documents = Vec::new();
     for file in &output.crds {
         let template = template(request.loaded, &file.name, true);
-        for node in request.loaded.definitions(file)?.iter() {
+        for node in request.loaded.crds(file)?.iter() {
             let mut node = node.clone();
             let key = request.key;
-            set_labels(&mut node, &origin(&key.namespace, &key.name));
+            set_labels(&mut node, &origin_labels(&key.namespace, &key.name));
             documents.push(Document {
                 node,
                 template: template.clone(),
@@ -181,9 +181,9 @@ fn definitions(request: &Request<'_>, output: &Output) -> Result<Vec<Document>, 
     Ok(documents)
 }
 
-/// Returns the [`ORIGIN`] labels of a release.
-pub(super) fn origin(namespace: &EcoString, name: &EcoString) -> Vec<(EcoString, Node)> {
-    let [name_label, namespace_label] = ORIGIN;
+/// Returns the [`ORIGIN_LABELS`] labels of a release.
+pub(super) fn origin_labels(namespace: &EcoString, name: &EcoString) -> Vec<(EcoString, Node)> {
+    let [name_label, namespace_label] = ORIGIN_LABELS;
     vec![
         (name_label.into(), Node::string(name.clone())),
         (namespace_label.into(), Node::string(namespace.clone())),
@@ -218,13 +218,13 @@ pub(super) fn set(node: &mut Node, field: &str, entries: &[(EcoString, Node)]) {
 /// Defaults the namespace of a namespaced object to the release namespace. The scope of a
 /// custom kind is inferred from its name. The namespace is removed at the end of the walk if a
 /// CRD shows the kind to be cluster-scoped.
-fn settle(node: &mut Node, namespace: &str) {
+fn default_namespace(node: &mut Node, namespace: &str) {
     let Some(identity) = Identity::of(node) else {
         return;
     };
     let namespaced = match kubeapi::scope(&identity.group, &identity.kind) {
         Some(scope) => scope == Scope::Namespaced,
-        None => !is_of_cluster(&identity.kind),
+        None => !looks_cluster_scoped(&identity.kind),
     };
     if identity.namespace.is_empty() && namespaced {
         let span = node.span;
@@ -235,7 +235,7 @@ fn settle(node: &mut Node, namespace: &str) {
 }
 
 /// Whether the name of a custom kind suggests that it is cluster-scoped.
-fn is_of_cluster(kind: &str) -> bool {
+fn looks_cluster_scoped(kind: &str) -> bool {
     kind.starts_with("Cluster") || kind.ends_with("Class")
 }
 

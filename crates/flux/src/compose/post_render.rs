@@ -11,7 +11,7 @@ use vfs::{Memory, Tree};
 use yaml::{FileId, Node, Span};
 
 use super::Request;
-use super::objects::{check_identities, origin, set};
+use super::objects::{check_identities, origin_labels, set};
 use crate::spec::items;
 
 /// The name of kustomize's input file.
@@ -64,16 +64,16 @@ impl<'a> PostRender<'a> {
         Ok(match self.strategy()? {
             Strategy::Combined => {
                 manifests.extend(hooks);
-                self.through(manifests, "files")?
+                self.run_renderers(manifests, "files")?
             }
             Strategy::Separate => {
-                let hooks = self.through(hooks, "hooks")?;
-                let mut rendered = self.through(manifests, "manifests")?;
+                let hooks = self.run_renderers(hooks, "hooks")?;
+                let mut rendered = self.run_renderers(manifests, "manifests")?;
                 rendered.extend(hooks);
                 rendered
             }
             Strategy::NoHooks => {
-                let mut rendered = self.through(manifests, "manifests")?;
+                let mut rendered = self.run_renderers(manifests, "manifests")?;
                 for mut hook in hooks {
                     hook.node = canonical(hook.node)?;
                     rendered.push(hook);
@@ -95,16 +95,16 @@ impl<'a> PostRender<'a> {
         }
     }
 
-    fn through(
+    fn run_renderers(
         &self,
         mut documents: Vec<Document>,
-        what: &str,
+        stage: &str,
     ) -> Result<Vec<Document>, EcoString> {
         if documents.is_empty() {
             return Ok(documents);
         }
         let failed =
-            |error: EcoString| eco_format!("error while running post render on {what}: {error}");
+            |error: EcoString| eco_format!("error while running post render on {stage}: {error}");
         let renderers = items(self.request.object.path(&["spec", "postRenderers"]));
         for renderer in renderers {
             if let Some(spec) = renderer.get("kustomize").filter(|spec| !spec.is_null()) {
@@ -122,7 +122,7 @@ impl<'a> PostRender<'a> {
         };
         let key = self.request.key;
         let mut labels = common("labels");
-        labels.extend(origin(&key.namespace, &key.name));
+        labels.extend(origin_labels(&key.namespace, &key.name));
         let annotations = common("annotations");
         for document in &mut documents {
             set(&mut document.node, "labels", &labels);
@@ -152,35 +152,35 @@ impl<'a> PostRender<'a> {
         }
         let memory = Memory::new([(INPUT, text.into_bytes())]);
         let tree = memory.map_err(|error| eco_format!("{error}"))?;
-        let input = Documents::new(Tree::new(tree), self.request.texts.clone());
+        let input = Documents::new(Tree::new(tree), self.request.source_map.clone());
         let built = kustomize::build_root(&input, "", kustomization(spec), &Options::default());
         let output = built.map_err(|error| eco_format!("{error}"))?;
         if let Ok((file, _)) = input.text(INPUT) {
             self.rendered.borrow_mut().push(file);
         }
-        let any = templates.values().next().cloned();
-        let made = output.resources.into_iter().filter_map(|resource| {
-            let known = resource
+        let fallback = templates.values().next().cloned();
+        let results = output.resources.into_iter().filter_map(|resource| {
+            let original = resource
                 .former_ids()
                 .chain([resource.id().clone()])
                 .find_map(|id| templates.get(&id).cloned());
             Some(Document {
-                template: known.or_else(|| any.clone())?,
+                template: original.or_else(|| fallback.clone())?,
                 node: resource.into_node(),
             })
         });
-        Ok(made.collect())
+        Ok(results.collect())
     }
 }
 
 /// Builds a kustomization from the post-renderer fields that the controller supports.
 fn kustomization(spec: &Node) -> Node {
-    let picked = |node: &Node, fields: &[&'static str]| {
+    let pick = |node: &Node, fields: &[&'static str]| {
         let entry = |field: &&'static str| Some((*field, node.get(field)?.clone()));
         Node::map(fields.iter().filter_map(entry)).at(node.span)
     };
-    let listed = |field: &str, fields: &[&'static str]| {
-        Node::seq(items(spec.get(field)).map(|node| picked(node, fields)))
+    let pick_each = |field: &str, fields: &[&'static str]| {
+        Node::seq(items(spec.get(field)).map(|node| pick(node, fields)))
     };
     Node::map([
         (
@@ -189,10 +189,10 @@ fn kustomization(spec: &Node) -> Node {
         ),
         ("kind", Node::string("Kustomization")),
         ("resources", Node::seq([Node::string(INPUT)])),
-        ("patches", listed("patches", &["patch", "target"])),
+        ("patches", pick_each("patches", &["patch", "target"])),
         (
             "images",
-            listed("images", &["name", "newName", "newTag", "digest"]),
+            pick_each("images", &["name", "newName", "newTag", "digest"]),
         ),
     ])
 }

@@ -10,7 +10,7 @@ use yaml::{Node, Value};
 
 /// Substitutes for an unknown value, used to test whether a chart fails regardless of it: a
 /// word, a number, a boolean, base64, a URL, a version and the empty string.
-pub(super) const STAND_INS: [&str; 7] = [
+pub(super) const SAMPLE_VALUES: [&str; 7] = [
     "x",
     "1",
     "true",
@@ -21,36 +21,39 @@ pub(super) const STAND_INS: [&str; 7] = [
 ];
 
 /// Minimum length of a base64-encoded marker.
-const ENCODED: usize = 32;
+const MIN_ENCODED_LEN: usize = 32;
 
 /// Whether any key or value contains a marker.
-pub(super) fn in_data(data: &Data) -> bool {
+pub(super) fn contains_marker(data: &Data) -> bool {
     match data {
         Data::String(text) => std::str::from_utf8(text).is_ok_and(yaml::unknown::contains),
-        Data::List(items) => items.iter().any(in_data),
+        Data::List(items) => items.iter().any(contains_marker),
         Data::Map(entries) => entries.iter().any(|(key, value)| {
-            in_data(value) || std::str::from_utf8(key).is_ok_and(yaml::unknown::contains)
+            contains_marker(value) || std::str::from_utf8(key).is_ok_and(yaml::unknown::contains)
         }),
         _ => false,
     }
 }
 
 /// Returns a copy of the values with each marker replaced.
-pub(super) fn replaced(data: &Data, stand_in: &str) -> Data {
+pub(super) fn replace_markers(data: &Data, sample: &str) -> Data {
     match data {
         Data::String(text) => match std::str::from_utf8(text) {
             Ok(text) if yaml::unknown::contains(text) => {
-                Data::text(&yaml::unknown::replace(text, stand_in))
+                Data::text(&yaml::unknown::replace(text, sample))
             }
             _ => data.clone(),
         },
-        Data::List(items) => {
-            Data::List(items.iter().map(|item| replaced(item, stand_in)).collect())
-        }
+        Data::List(items) => Data::List(
+            items
+                .iter()
+                .map(|item| replace_markers(item, sample))
+                .collect(),
+        ),
         Data::Map(entries) => Data::Map(
             entries
                 .iter()
-                .map(|(key, value)| (key.clone(), replaced(value, stand_in)))
+                .map(|(key, value)| (key.clone(), replace_markers(value, sample)))
                 .collect(),
         ),
         _ => data.clone(),
@@ -60,15 +63,15 @@ pub(super) fn replaced(data: &Data, stand_in: &str) -> Data {
 /// Flags the scalars that contain a plain or base64-encoded marker as unknown.
 pub(super) fn mark(object: &mut Arc<Object>) {
     // Most objects have no markers and need not be cloned.
-    if !holds(&object.node) {
+    if !has_unknown(&object.node) {
         return;
     }
     let mut node = object.node.clone();
-    below(Arc::make_mut(&mut node));
+    mark_node(Arc::make_mut(&mut node));
     if let Some(identity) = Identity::of(&node) {
-        let known = Arc::make_mut(object);
-        known.identity = identity;
-        known.node = node;
+        let target = Arc::make_mut(object);
+        target.identity = identity;
+        target.node = node;
     }
 }
 
@@ -76,31 +79,31 @@ fn is_unknown(text: &str) -> bool {
     yaml::unknown::contains_part(text) || is_encoded(text)
 }
 
-fn holds(node: &Node) -> bool {
+fn has_unknown(node: &Node) -> bool {
     match &node.value {
         Value::Scalar(text) => is_unknown(text),
-        Value::Sequence(items) => items.iter().any(holds),
+        Value::Sequence(items) => items.iter().any(has_unknown),
         Value::Mapping(entries) => entries
             .iter()
-            .any(|entry| holds(&entry.key) || holds(&entry.value)),
+            .any(|entry| has_unknown(&entry.key) || has_unknown(&entry.value)),
     }
 }
 
-fn below(node: &mut Node) {
+fn mark_node(node: &mut Node) {
     match &mut node.value {
         Value::Scalar(text) => node.unknown |= is_unknown(text),
-        Value::Sequence(items) => items.make_mut().iter_mut().for_each(below),
+        Value::Sequence(items) => items.make_mut().iter_mut().for_each(mark_node),
         Value::Mapping(entries) => {
             for entry in entries.make_mut() {
-                below(&mut entry.key);
-                below(&mut entry.value);
+                mark_node(&mut entry.key);
+                mark_node(&mut entry.value);
             }
         }
     }
 }
 
 fn is_encoded(text: &str) -> bool {
-    if text.len() < ENCODED || !text.bytes().all(is_base64) {
+    if text.len() < MIN_ENCODED_LEN || !text.bytes().all(is_base64) {
         return false;
     }
     let joined: String = text.split_ascii_whitespace().collect();

@@ -26,7 +26,7 @@ pub(super) fn calls(output: &Output) -> Vec<(EcoString, EcoString)> {
 }
 
 /// Renders a second time and reports the objects that differ.
-pub(super) fn unstable(
+pub(super) fn detect(
     request: &Request<'_>,
     release: &helm::Release,
     values: &Data,

@@ -11,19 +11,19 @@ use super::Request;
 use crate::Settings;
 use crate::chart::data;
 use crate::spec::{items, text};
-use crate::values::Provided;
+use crate::values::ValuesSource;
 
 /// The merged values of a release.
-pub(super) struct Composed {
+pub(super) struct MergedValues {
     pub values: Data,
     /// The reason why the values may be incomplete.
-    pub open: Option<EcoString>,
+    pub incomplete: Option<EcoString>,
     /// Required references whose object does not exist.
     pub missing: Vec<Problem>,
 }
 
 /// An error that the controller reports when resolving values.
-pub(super) struct Fault {
+pub(super) struct Error {
     pub message: EcoString,
     pub span: Span,
 }
@@ -40,12 +40,12 @@ struct Entry<'a> {
 }
 
 /// The value that an entry resolves to.
-enum Brought {
+enum EntryValue {
     Text(EcoString),
     /// The value exists but is unknown. Contains its marker, if it already has one.
     Unreadable(Option<Text>),
     /// An optional object or key is missing.
-    Nothing,
+    Skipped,
     /// A required object is missing.
     Missing,
 }
@@ -55,51 +55,57 @@ enum Brought {
 /// The controller merges the inline values before setting each `targetPath`, and again at the
 /// end. A `targetPath` therefore overrides an inline value only if the two share a Go map. See
 /// [`Layers`].
-pub(super) fn compose(request: &Request<'_>) -> Result<Composed, Fault> {
+pub(super) fn merge(request: &Request<'_>) -> Result<MergedValues, Error> {
     let object = request.object;
-    let own = object.path(&["spec", "values"]).map(data::of_node);
-    let mut layers = Layers::new(own.filter(|own| matches!(own, Data::Map(_))));
-    let mut composed = Composed {
+    let inline = object.path(&["spec", "values"]).map(data::from_node);
+    let mut layers = Layers::new(inline.filter(|inline| matches!(inline, Data::Map(_))));
+    let mut merged = MergedValues {
         values: Data::map(),
-        open: None,
+        incomplete: None,
         missing: Vec::new(),
     };
     let entries = items(object.path(&["spec", "valuesFrom"]));
-    for (at, node) in entries.enumerate() {
+    for (index, node) in entries.enumerate() {
         let entry = Entry::read(node, &request.key.namespace);
-        let provided = request.provided.get(at).unwrap_or(&Provided::Missing);
-        let fault = |message: EcoString| Fault {
+        let provided = request
+            .provided
+            .get(index)
+            .unwrap_or(&ValuesSource::Missing);
+        let to_error = |message: EcoString| Error {
             message,
             span: node.span,
         };
-        match entry.brought(provided, request.settings).map_err(fault)? {
-            Brought::Nothing => {}
-            Brought::Missing => {
-                let entry = request.spec.values_from.get(at);
+        match entry
+            .resolve(provided, request.settings)
+            .map_err(to_error)?
+        {
+            EntryValue::Skipped => {}
+            EntryValue::Missing => {
+                let entry = request.spec.values_from.get(index);
                 let missing = entry.map(|entry| Problem::MissingSubstituteSource {
                     reference: entry.reference.clone(),
                 });
-                composed.missing.extend(missing);
+                merged.missing.extend(missing);
             }
-            Brought::Text(text) if entry.target.is_empty() => {
+            EntryValue::Text(text) if entry.target.is_empty() => {
                 let values =
-                    data::of_text(&text).map_err(|error| fault(entry.unresolved(&error)))?;
-                layers.lay_over(&values);
+                    data::from_yaml(&text).map_err(|error| to_error(entry.unresolved(&error)))?;
+                layers.merge(&values);
             }
-            Brought::Unreadable(_) if entry.target.is_empty() => {
-                composed.open.get_or_insert_with(|| {
+            EntryValue::Unreadable(_) if entry.target.is_empty() => {
+                merged.incomplete.get_or_insert_with(|| {
                     eco_format!(
-                        "values of {} {}/{} are not readable here",
+                        "values of {} {}/{} cannot be read from the repository",
                         entry.kind,
                         entry.namespace,
                         entry.name
                     )
                 });
             }
-            Brought::Text(text) => layers
+            EntryValue::Text(text) => layers
                 .set(&entry.target, &text, entry.literal)
-                .map_err(|error| fault(entry.unresolved(&error)))?,
-            Brought::Unreadable(marker) => {
+                .map_err(|error| to_error(entry.unresolved(&error)))?,
+            EntryValue::Unreadable(marker) => {
                 let marker = marker.unwrap_or_else(|| {
                     yaml::unknown::marker(&eco_format!(
                         "{}/{}/{}#{}",
@@ -111,24 +117,24 @@ pub(super) fn compose(request: &Request<'_>) -> Result<Composed, Fault> {
                 });
                 layers
                     .set(&entry.target, &marker, true)
-                    .map_err(|error| fault(entry.unresolved(&error)))?;
+                    .map_err(|error| to_error(entry.unresolved(&error)))?;
             }
         }
     }
-    composed.values = layers.finish();
-    Ok(composed)
+    merged.values = layers.finish();
+    Ok(merged)
 }
 
 impl<'a> Entry<'a> {
     fn read(node: &'a Node, namespace: &'a str) -> Self {
-        let at = |field: &str| text(node.get(field));
+        let string = |field: &str| text(node.get(field));
         let flag = |field: &str| node.get(field).and_then(Node::as_bool) == Some(true);
         Entry {
             namespace,
-            kind: at("kind").unwrap_or_default(),
-            name: at("name").unwrap_or_default(),
-            key: at("valuesKey").unwrap_or_else(|| "values.yaml".into()),
-            target: at("targetPath").unwrap_or_default(),
+            kind: string("kind").unwrap_or_default(),
+            name: string("name").unwrap_or_default(),
+            key: string("valuesKey").unwrap_or_else(|| "values.yaml".into()),
+            target: string("targetPath").unwrap_or_default(),
             literal: flag("literal"),
             optional: flag("optional"),
         }
@@ -146,42 +152,46 @@ impl<'a> Entry<'a> {
         )
     }
 
-    fn brought(&self, provided: &Provided, settings: &Settings) -> Result<Brought, EcoString> {
+    fn resolve(
+        &self,
+        provided: &ValuesSource,
+        settings: &Settings,
+    ) -> Result<EntryValue, EcoString> {
         if !matches!(self.kind.as_str(), "ConfigMap" | "Secret") {
             return Err(self.unresolved("unsupported values reference kind"));
         }
-        let absent = |keys: &[EcoString]| match self.optional {
-            true => Ok(Brought::Nothing),
+        let key_not_found = |keys: &[EcoString]| match self.optional {
+            true => Ok(EntryValue::Skipped),
             false => {
                 let keys = match keys {
-                    [] => EcoString::from("it has no keys"),
-                    keys => eco_format!("it has {}", keys.join(", ")),
+                    [] => EcoString::from("the object has no keys"),
+                    keys => eco_format!("available keys: {}", keys.join(", ")),
                 };
                 Err(eco_format!("{} ({keys})", self.unresolved("key not found")))
             }
         };
         Ok(match provided {
-            Provided::Missing if self.optional => Brought::Nothing,
-            Provided::Missing => Brought::Missing,
-            Provided::Undecided | Provided::Made(..) | Provided::Declared(_) => {
-                Brought::Unreadable(None)
+            ValuesSource::Missing if self.optional => EntryValue::Skipped,
+            ValuesSource::Missing => EntryValue::Missing,
+            ValuesSource::UnknownName | ValuesSource::Runtime(..) | ValuesSource::Declared(_) => {
+                EntryValue::Unreadable(None)
             }
-            Provided::Object(object) => match self.of_object(&object.node) {
-                Some(brought) => brought,
-                None => return absent(&keys(&object.node)),
+            ValuesSource::Object(object) => match self.read_key(&object.node) {
+                Some(value) => value,
+                None => return key_not_found(&keys(&object.node)),
             },
-            Provided::External(index) => {
+            ValuesSource::External(index) => {
                 let external = settings.substitutions.get(*index);
                 let variables = external.map(|e| e.variables.as_slice()).unwrap_or_default();
                 match variables.iter().find(|(name, _)| *name == self.key) {
-                    Some((_, Some(value))) => Brought::Text(value.clone()),
-                    Some((_, None)) => Brought::Unreadable(None),
+                    Some((_, Some(value))) => EntryValue::Text(value.clone()),
+                    Some((_, None)) => EntryValue::Unreadable(None),
                     // A declaration without variables may have any key.
-                    None if variables.is_empty() => Brought::Unreadable(None),
+                    None if variables.is_empty() => EntryValue::Unreadable(None),
                     None => {
                         let names: Vec<_> =
                             variables.iter().map(|(name, _)| name.clone()).collect();
-                        return absent(&names);
+                        return key_not_found(&names);
                     }
                 }
             }
@@ -189,19 +199,19 @@ impl<'a> Entry<'a> {
     }
 
     /// Reads the entry's key from a rendered ConfigMap or Secret.
-    fn of_object(&self, object: &Node) -> Option<Brought> {
+    fn read_key(&self, object: &Node) -> Option<EntryValue> {
         let secret = self.kind == "Secret";
         let plain = object.path(&["stringData", &self.key]);
         if let Some(value) = plain.filter(|_| secret) {
-            return Some(readable(value));
+            return Some(plain_value(value));
         }
         let data = object.get("data");
         match data.and_then(|data| data.get(&self.key)) {
-            Some(value) if secret && !is_unknown(value) => Some(decoded(value)),
-            Some(value) => Some(readable(value)),
+            Some(value) if secret && !is_unknown(value) => Some(base64_value(value)),
+            Some(value) => Some(plain_value(value)),
             None => data
                 .is_some_and(|data| data.unknown)
-                .then_some(Brought::Unreadable(None)),
+                .then_some(EntryValue::Unreadable(None)),
         }
     }
 }
@@ -223,20 +233,20 @@ fn is_unknown(value: &Node) -> bool {
     })
 }
 
-fn readable(value: &Node) -> Brought {
+fn plain_value(value: &Node) -> EntryValue {
     match value.text() {
-        Some(text) if !is_unknown(value) => Brought::Text(text.clone()),
-        text => Brought::Unreadable(text.and_then(|text| own_marker(text))),
+        Some(text) if !is_unknown(value) => EntryValue::Text(text.clone()),
+        text => EntryValue::Unreadable(text.and_then(|text| as_marker(text))),
     }
 }
 
 /// Returns the marker if `text` consists of exactly one.
-fn own_marker(text: &str) -> Option<Text> {
+fn as_marker(text: &str) -> Option<Text> {
     let text = text.trim();
     yaml::unknown::is_marker(text).then(|| text.into())
 }
 
-fn decoded(value: &Node) -> Brought {
+fn base64_value(value: &Node) -> EntryValue {
     use base64::Engine as _;
     let engine = base64::engine::general_purpose::STANDARD;
     let joined: String = value
@@ -248,8 +258,8 @@ fn decoded(value: &Node) -> Brought {
         .ok()
         .and_then(|bytes| String::from_utf8(bytes).ok());
     match text {
-        Some(text) if !yaml::unknown::is_marker(text.trim()) => Brought::Text(text.into()),
-        text => Brought::Unreadable(text.as_deref().and_then(own_marker)),
+        Some(text) if !yaml::unknown::is_marker(text.trim()) => EntryValue::Text(text.into()),
+        text => EntryValue::Unreadable(text.as_deref().and_then(as_marker)),
     }
 }
 
@@ -262,44 +272,47 @@ type Key = Arc<[u8]>;
 /// map also changes the inline values, so it survives the final merge.
 struct Layers {
     result: Data,
-    own: Option<Data>,
+    inline: Option<Data>,
     /// Paths of the collections that `result` shares with the inline values.
     shared: Vec<Vec<Key>>,
 }
 
 impl Layers {
-    fn new(own: Option<Data>) -> Self {
+    fn new(inline: Option<Data>) -> Self {
         Layers {
             result: Data::map(),
-            own,
+            inline,
             shared: Vec::new(),
         }
     }
 
-    fn lay_over(&mut self, values: &Data) {
-        data::lay_over(&mut self.result, values);
+    fn merge(&mut self, values: &Data) {
+        data::merge(&mut self.result, values);
     }
 
     fn set(&mut self, path: &str, value: &str, literal: bool) -> Result<(), EcoString> {
         self.shared.clear();
-        if let Some(own) = &self.own {
-            share(&self.result, own, &mut Vec::new(), &mut self.shared);
-            data::lay_over(&mut self.result, own);
+        if let Some(inline) = &self.inline {
+            collect_shared(&self.result, inline, &mut Vec::new(), &mut self.shared);
+            data::merge(&mut self.result, inline);
         }
         let set = match literal {
             true => self.result.set_text_at_path(path, value.as_bytes()),
             false => self.result.set_at_path(path, value.as_bytes()),
         };
         set.map_err(EcoString::from)?;
-        for way in &self.shared {
-            let changed = at(&self.result, way);
-            let kept = self.own.as_mut().and_then(|own| at_mut(own, way));
-            if let (Some(changed), Some(kept)) = (changed, kept) {
-                match (&*kept, changed) {
+        for key_path in &self.shared {
+            let changed = get_path(&self.result, key_path);
+            let aliased = self
+                .inline
+                .as_mut()
+                .and_then(|inline| get_path_mut(inline, key_path));
+            if let (Some(changed), Some(aliased)) = (changed, aliased) {
+                match (&*aliased, changed) {
                     // Growing a Go slice breaks the aliasing.
                     (Data::List(old), Data::List(new)) if old.len() != new.len() => {}
                     (Data::List(_), Data::List(_)) | (Data::Map(_), Data::Map(_)) => {
-                        *kept = changed.clone();
+                        *aliased = changed.clone();
                     }
                     _ => {}
                 }
@@ -309,42 +322,49 @@ impl Layers {
     }
 
     fn finish(mut self) -> Data {
-        if let Some(own) = &self.own {
-            data::lay_over(&mut self.result, own);
+        if let Some(inline) = &self.inline {
+            data::merge(&mut self.result, inline);
         }
         self.result
     }
 }
 
 /// Collects the paths that become shared when the inline values are merged into `result`.
-fn share(result: &Data, own: &Data, way: &mut Vec<Key>, shared: &mut Vec<Vec<Key>>) {
-    let Data::Map(entries) = own else {
+fn collect_shared(
+    result: &Data,
+    inline: &Data,
+    key_path: &mut Vec<Key>,
+    shared: &mut Vec<Vec<Key>>,
+) {
+    let Data::Map(entries) = inline else {
         return;
     };
     for (key, value) in entries {
-        let below = match result {
-            Data::Map(known) => known.get(key),
+        let base = match result {
+            Data::Map(existing) => existing.get(key),
             _ => None,
         };
-        way.push(key.clone());
-        match (value, below) {
-            (Data::Map(_), Some(known @ Data::Map(_))) => share(known, value, way, shared),
-            (Data::Map(_) | Data::List(_), _) => shared.push(way.clone()),
+        key_path.push(key.clone());
+        match (value, base) {
+            (Data::Map(_), Some(existing @ Data::Map(_))) => {
+                collect_shared(existing, value, key_path, shared)
+            }
+            (Data::Map(_) | Data::List(_), _) => shared.push(key_path.clone()),
             _ => {}
         }
-        way.pop();
+        key_path.pop();
     }
 }
 
-fn at<'d>(data: &'d Data, way: &[Key]) -> Option<&'d Data> {
-    way.iter().try_fold(data, |data, key| match data {
+fn get_path<'d>(data: &'d Data, key_path: &[Key]) -> Option<&'d Data> {
+    key_path.iter().try_fold(data, |data, key| match data {
         Data::Map(entries) => entries.get(key),
         _ => None,
     })
 }
 
-fn at_mut<'d>(data: &'d mut Data, way: &[Key]) -> Option<&'d mut Data> {
-    way.iter().try_fold(data, |data, key| match data {
+fn get_path_mut<'d>(data: &'d mut Data, key_path: &[Key]) -> Option<&'d mut Data> {
+    key_path.iter().try_fold(data, |data, key| match data {
         Data::Map(entries) => entries.get_mut(key),
         _ => None,
     })

@@ -4,23 +4,25 @@ use ecow::{EcoString, eco_format};
 use model::{Reference, SourceKey};
 use yaml::Node;
 
-use crate::chart::{From, Metadata, Revision, SameTree, UNKNOWN_DIGITS, Wanted};
+use crate::chart::{
+    BuildMetadata, ChartLocation, ChartRequest, Revision, SharedTree, UNKNOWN_HASH,
+};
 use crate::content::{Content, SourceTable};
-use crate::placed::Placed;
-use crate::source::definition::Details;
-use crate::source::unsettled;
+use crate::in_cluster::InCluster;
+use crate::source::definition::SourceOptions;
+use crate::source::unresolved_part;
 use crate::spec::{items, text};
 
 /// The result of resolving a chart reference.
-pub(crate) enum Resolved {
+pub(crate) enum ResolvedChart {
     /// The chart to load.
-    Chart(Box<Wanted>),
+    Chart(Box<ChartRequest>),
     /// The chart is unavailable, for this reason.
     Unavailable(EcoString),
     /// The source is not defined.
     Missing(EcoString),
     /// Flux rejects the release with this message.
-    Refused(EcoString),
+    Rejected(EcoString),
 }
 
 /// The spec of a HelmChart, or `spec.chart.spec` of a HelmRelease.
@@ -37,12 +39,12 @@ impl SourceTable<'_> {
         cluster: &EcoString,
         object: &Node,
         source: Option<&Reference>,
-    ) -> Resolved {
+    ) -> ResolvedChart {
         let set = |path: &[&str]| object.path(path).filter(|node| !node.is_null());
         let template = set(&["spec", "chart"]);
         let reference = set(&["spec", "chartRef"]);
         let (Some(source), false) = (source, template.is_some() == reference.is_some()) else {
-            return Resolved::Refused(
+            return ResolvedChart::Rejected(
                 "invalid Chart reference: exactly one of spec.chart or spec.chartRef must be set"
                     .into(),
             );
@@ -51,24 +53,28 @@ impl SourceTable<'_> {
         match template.and_then(|template| template.get("spec")) {
             Some(spec) => {
                 let namespace = source.namespace.clone();
-                self.templated(cluster, &Template { spec, namespace })
+                self.resolve_template(cluster, &Template { spec, namespace })
             }
-            None => self.referenced(cluster, &key),
+            None => self.resolve_chart_ref(cluster, &key),
         }
     }
 
     /// Resolves a `chartRef`.
-    fn referenced(&mut self, cluster: &EcoString, key: &SourceKey) -> Resolved {
-        if let Some(index) = self.workspace.override_of(key) {
-            let held = self.workspace.settings.overrides.get(index);
-            let Some(held) = held else {
+    fn resolve_chart_ref(&mut self, cluster: &EcoString, key: &SourceKey) -> ResolvedChart {
+        if let Some(index) = self.workspace.override_index(key) {
+            let entry = self.workspace.settings.overrides.get(index);
+            let Some(entry) = entry else {
                 return missing(key);
             };
-            return chart(From::Only(SameTree(self.workspace.stand_in(index, held))));
+            return chart(ChartLocation::Single(SharedTree(
+                self.workspace.override_files(index, entry),
+            )));
         }
         match key.kind.as_str() {
             "HelmChart" => {
-                let Some(definition) = self.definition(&(cluster.clone(), key.clone())) else {
+                let Some(definition) =
+                    self.definition(&InCluster::new(cluster.clone(), key.clone()))
+                else {
                     return missing(key);
                 };
                 let object = definition.object;
@@ -76,63 +82,68 @@ impl SourceTable<'_> {
                     return missing(key);
                 };
                 let namespace = key.namespace.clone();
-                self.templated(cluster, &Template { spec, namespace })
+                self.resolve_template(cluster, &Template { spec, namespace })
             }
             "OCIRepository" => {
-                let Some(definition) = self.definition(&(cluster.clone(), key.clone())) else {
+                let Some(definition) =
+                    self.definition(&InCluster::new(cluster.clone(), key.clone()))
+                else {
                     return missing(key);
                 };
                 let Some(url) = definition.url else {
-                    return Resolved::Unavailable(eco_format!("{key} has no address"));
+                    return ResolvedChart::Unavailable(eco_format!("{key} has no URL"));
                 };
-                let at = |field: &str| {
+                let ref_field = |field: &str| {
                     let path = ["spec", "ref", field];
                     text(definition.object.node.path(&path))
                 };
                 let revision = Revision {
-                    digest: at("digest"),
-                    range: at("semver"),
-                    tag: at("tag"),
-                    layer: match definition.details {
-                        Details::Layer(layer) => Some(layer),
+                    digest: ref_field("digest"),
+                    range: ref_field("semver"),
+                    tag: ref_field("tag"),
+                    layer: match definition.options {
+                        SourceOptions::Layer(layer) => Some(layer),
                         _ => None,
                     },
                 };
                 let parts = [&revision.digest, &revision.range, &revision.tag];
-                if let Some(what) = unsettled(parts.into_iter().flatten().chain([&url])) {
-                    return Resolved::Unavailable(eco_format!(
-                        "the address of its source {key} holds {what}"
+                if let Some(unresolved) = unresolved_part(parts.into_iter().flatten().chain([&url]))
+                {
+                    return ResolvedChart::Unavailable(eco_format!(
+                        "the URL or revision of its source {key} contains {unresolved}"
                     ));
                 }
-                Resolved::Chart(Box::new(Wanted {
-                    metadata: Metadata::Digest,
-                    ..wanted(From::Artifact { url, revision })
+                ResolvedChart::Chart(Box::new(ChartRequest {
+                    metadata: BuildMetadata::Digest,
+                    ..default_request(ChartLocation::Artifact { url, revision })
                 }))
             }
             "ExternalArtifact" => match self.content(cluster, key) {
-                Content::Tree(documents, _) => chart(From::Only(SameTree(documents))),
+                Content::Tree(documents, _) => chart(ChartLocation::Single(SharedTree(documents))),
                 Content::Unavailable(reason) | Content::Absent(reason) => unavailable(key, &reason),
                 Content::Missing => missing(key),
             },
-            kind => Resolved::Refused(eco_format!(
+            kind => ResolvedChart::Rejected(eco_format!(
                 "spec.chartRef.kind: Unsupported value: {kind:?}: supported values: \
                  \"OCIRepository\", \"HelmChart\", \"ExternalArtifact\""
             )),
         }
     }
 
-    fn templated(&mut self, cluster: &EcoString, template: &Template<'_>) -> Resolved {
+    fn resolve_template(&mut self, cluster: &EcoString, template: &Template<'_>) -> ResolvedChart {
         let spec = template.spec;
-        let asked = |path: &[&str]| text(spec.path(path)).unwrap_or_default();
+        let field = |path: &[&str]| text(spec.path(path)).unwrap_or_default();
         let key = SourceKey {
             kind: text(spec.path(&["sourceRef", "kind"]))
                 .unwrap_or_else(|| "HelmRepository".into()),
             namespace: template.namespace.clone(),
-            name: asked(&["sourceRef", "name"]),
+            name: field(&["sourceRef", "name"]),
         };
-        let (name, version) = (asked(&["chart"]), asked(&["version"]));
-        if let Some(what) = unsettled([&name, &version, &key.name]) {
-            return Resolved::Unavailable(eco_format!("what says which chart it is holds {what}"));
+        let (name, version) = (field(&["chart"]), field(&["version"]));
+        if let Some(unresolved) = unresolved_part([&name, &version, &key.name]) {
+            return ResolvedChart::Unavailable(eco_format!(
+                "its chart reference contains {unresolved}"
+            ));
         }
         let values_files: Vec<EcoString> = items(spec.get("valuesFiles"))
             .filter_map(|file| text(Some(file)))
@@ -142,43 +153,43 @@ impl SourceTable<'_> {
             [one] if vfs::normalize(one).is_ok_and(|one| one == "values.yaml") => Vec::new(),
             _ => values_files,
         };
-        let from = match self.origin(cluster, &key, name, version) {
-            Ok(from) => from,
+        let location = match self.chart_location(cluster, &key, name, version) {
+            Ok(location) => location,
             Err(resolved) => return resolved,
         };
         let by_revision = spec.str_at(&["reconcileStrategy"]) == Some("Revision")
-            && matches!(from, From::Files { .. });
+            && matches!(location, ChartLocation::Files { .. });
         let mut metadata = Vec::new();
         if by_revision {
-            metadata.push(UNKNOWN_DIGITS);
+            metadata.push(UNKNOWN_HASH);
         }
         if !values_files.is_empty() {
             // The HelmChart's generation, which is 1 in a new cluster.
             metadata.push("1");
         }
-        Resolved::Chart(Box::new(Wanted {
-            from,
+        ResolvedChart::Chart(Box::new(ChartRequest {
+            location,
             values_files,
             ignore_missing: spec.get("ignoreMissingValuesFiles").and_then(Node::as_bool)
                 == Some(true),
             metadata: match metadata.is_empty() {
-                true => Metadata::None,
-                false => Metadata::Packaged(metadata.join(".").into()),
+                true => BuildMetadata::None,
+                false => BuildMetadata::Packaged(metadata.join(".").into()),
             },
         }))
     }
 
-    fn origin(
+    fn chart_location(
         &mut self,
         cluster: &EcoString,
         key: &SourceKey,
         chart: EcoString,
         version: EcoString,
-    ) -> Result<From, Resolved> {
+    ) -> Result<ChartLocation, ResolvedChart> {
         if key.kind != "HelmRepository" {
             return match self.content(cluster, key) {
-                Content::Tree(documents, _) => Ok(From::Files {
-                    files: SameTree(documents),
+                Content::Tree(documents, _) => Ok(ChartLocation::Files {
+                    files: SharedTree(documents),
                     path: chart,
                 }),
                 Content::Unavailable(reason) | Content::Absent(reason) => {
@@ -187,29 +198,29 @@ impl SourceTable<'_> {
                 Content::Missing => Err(missing(key)),
             };
         }
-        if let Some(index) = self.workspace.override_of(key)
-            && let Some(held) = self.workspace.settings.overrides.get(index)
+        if let Some(index) = self.workspace.override_index(key)
+            && let Some(entry) = self.workspace.settings.overrides.get(index)
         {
-            return Ok(From::Stand {
-                tree: SameTree(self.workspace.stand_in(index, held)),
+            return Ok(ChartLocation::Override {
+                tree: SharedTree(self.workspace.override_files(index, entry)),
                 chart,
                 version,
             });
         }
-        let placed: Placed<SourceKey> = (cluster.clone(), key.clone());
-        let Some(definition) = self.definition(&placed) else {
+        let id = InCluster::new(cluster.clone(), key.clone());
+        let Some(definition) = self.definition(&id) else {
             return Err(missing(key));
         };
         let Some(url) = definition.url else {
-            return Err(Resolved::Unavailable(eco_format!(
-                "its source {key} has no address"
+            return Err(ResolvedChart::Unavailable(eco_format!(
+                "its source {key} has no URL"
             )));
         };
-        match unsettled([&url]) {
-            Some(what) => Err(Resolved::Unavailable(eco_format!(
-                "the address of its source {key} holds {what}"
+        match unresolved_part([&url]) {
+            Some(unresolved) => Err(ResolvedChart::Unavailable(eco_format!(
+                "the URL or revision of its source {key} contains {unresolved}"
             ))),
-            None => Ok(From::Repository {
+            None => Ok(ChartLocation::Repository {
                 url,
                 chart,
                 version,
@@ -218,26 +229,26 @@ impl SourceTable<'_> {
     }
 }
 
-fn wanted(from: From) -> Wanted {
-    Wanted {
-        from,
+fn default_request(location: ChartLocation) -> ChartRequest {
+    ChartRequest {
+        location,
         values_files: Vec::new(),
         ignore_missing: false,
-        metadata: Metadata::None,
+        metadata: BuildMetadata::None,
     }
 }
 
-fn chart(from: From) -> Resolved {
-    Resolved::Chart(Box::new(wanted(from)))
+fn chart(location: ChartLocation) -> ResolvedChart {
+    ResolvedChart::Chart(Box::new(default_request(location)))
 }
 
-fn missing(key: &SourceKey) -> Resolved {
-    Resolved::Missing(match yaml::unknown::contains(&key.name) {
-        true => "its source's name holds a value that no file tells".into(),
-        false => "nothing defines its source".into(),
+fn missing(key: &SourceKey) -> ResolvedChart {
+    ResolvedChart::Missing(match yaml::unknown::contains(&key.name) {
+        true => "its source name contains an unknown value".into(),
+        false => "its source is not defined".into(),
     })
 }
 
-fn unavailable(key: &SourceKey, reason: &str) -> Resolved {
-    Resolved::Unavailable(eco_format!("its source {key} is not available: {reason}"))
+fn unavailable(key: &SourceKey, reason: &str) -> ResolvedChart {
+    ResolvedChart::Unavailable(eco_format!("its source {key} is not available: {reason}"))
 }

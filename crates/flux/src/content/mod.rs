@@ -1,7 +1,7 @@
 //! Resolves source objects to files: this repository, parts of it, or a tree from a mirror.
 
 mod chart;
-mod parts;
+mod composite;
 
 use std::sync::Arc;
 
@@ -11,18 +11,18 @@ use model::{Artifact, Problem, SourceKey};
 use rustc_hash::FxHashMap;
 use yaml::Span;
 
-pub(crate) use chart::Resolved;
-pub(crate) use parts::Composed;
+pub(crate) use chart::ResolvedChart;
+pub(crate) use composite::CompositeArtifact;
 
-use crate::artifact_generator::Output;
+use crate::artifact_generator::GeneratedArtifact;
 use crate::entrypoint::RootSource;
-use crate::extract::Extract;
+use crate::extract::Definitions;
+use crate::in_cluster::InCluster;
 use crate::mirror::url::canonical_url;
-use crate::mirror::{Asked, Checkout, expect};
-use crate::placed::Placed;
-use crate::source::definition::{Definition, Details, Selection};
-use crate::source::introduction::introduce;
-use crate::source::unsettled;
+use crate::mirror::{Checkout, SourceRequest, prefetch};
+use crate::source::auth::register_auth;
+use crate::source::definition::{FileFilter, SourceDefinition, SourceOptions};
+use crate::source::unresolved_part;
 use crate::values::Values;
 use crate::workspace::{Origin, Workspace};
 
@@ -62,7 +62,7 @@ impl Content {
             Content::Tree(_, artifact) => artifact.clone(),
             Content::Unavailable(reason) => Artifact::Unavailable(reason.clone()),
             Content::Absent(reason) => Artifact::Absent(reason.clone()),
-            Content::Missing => Artifact::Unavailable("nothing defines it".into()),
+            Content::Missing => Artifact::Unavailable("the source is not defined".into()),
         }
     }
 }
@@ -72,83 +72,85 @@ pub(crate) struct SourceTable<'a> {
     pub workspace: &'a Workspace<'a>,
     pub root: &'a RootSource,
     /// Source objects by cluster and key.
-    pub definitions: FxHashMap<Placed<SourceKey>, Definition>,
+    pub definitions: FxHashMap<InCluster<SourceKey>, SourceDefinition>,
     /// The outputs of ArtifactGenerators, by cluster and key.
-    pub outputs: FxHashMap<Placed<SourceKey>, Output>,
+    pub outputs: FxHashMap<InCluster<SourceKey>, GeneratedArtifact>,
     /// Composite artifacts from earlier rounds, cached so that equal inputs yield the same
     /// tree.
-    pub composed: &'a mut Vec<Composed>,
-    known: FxHashMap<Placed<SourceKey>, Content>,
+    pub composites: &'a mut Vec<CompositeArtifact>,
+    cache: FxHashMap<InCluster<SourceKey>, Content>,
 }
 
 impl<'a> SourceTable<'a> {
     pub fn new(
         workspace: &'a Workspace<'a>,
         root: &'a RootSource,
-        composed: &'a mut Vec<Composed>,
+        composites: &'a mut Vec<CompositeArtifact>,
     ) -> Self {
         SourceTable {
             workspace,
             root,
             definitions: FxHashMap::default(),
             outputs: FxHashMap::default(),
-            composed,
-            known: FxHashMap::default(),
+            composites,
+            cache: FxHashMap::default(),
         }
     }
 
     /// Adds the sources that a component applies to a cluster. The first definition of a key
     /// wins.
-    pub fn add(&mut self, cluster: &EcoString, extract: &Extract) {
+    pub fn add(&mut self, cluster: &EcoString, extract: &Definitions) {
         for definition in &extract.sources {
-            let at = (cluster.clone(), definition.key.clone());
+            let id = InCluster::new(cluster.clone(), definition.key.clone());
             self.definitions
-                .entry(at)
+                .entry(id)
                 .or_insert_with(|| definition.clone());
         }
         for output in &extract.outputs {
-            let at = (cluster.clone(), output.key.clone());
-            self.outputs.entry(at).or_insert_with(|| output.clone());
+            let id = InCluster::new(cluster.clone(), output.key.clone());
+            self.outputs.entry(id).or_insert_with(|| output.clone());
         }
     }
 
     /// Registers the credentials and connection settings of all sources with the mirrors.
-    pub fn introduce(&self, values: &Values<'_>) {
+    pub fn register_auth(&self, values: &Values<'_>) {
         let mirrors = &self.workspace.settings.mirrors;
         if mirrors.is_empty() {
             return;
         }
-        for ((cluster, _), definition) in &self.definitions {
-            introduce(mirrors, definition, |reference| {
+        for (InCluster { cluster, .. }, definition) in &self.definitions {
+            register_auth(mirrors, definition, |reference| {
                 values.look_up(cluster, reference)
             });
         }
     }
 
     /// Lets the mirrors start fetching a source's content.
-    pub fn expect(&self, cluster: &EcoString, key: &SourceKey) {
-        let definition = self.definition(&(cluster.clone(), key.clone()));
+    pub fn prefetch(&self, cluster: &EcoString, key: &SourceKey) {
+        let definition = self.definition(&InCluster::new(cluster.clone(), key.clone()));
         if self.is_repository(cluster, key, definition.as_ref())
-            || self.workspace.override_of(key).is_some()
+            || self.workspace.override_index(key).is_some()
         {
             return;
         }
         let Some(definition) = definition else { return };
         let Some(url) = &definition.url else { return };
         let reference = reference(&definition);
-        if unsettled([url, &reference]).is_some() {
+        if unresolved_part([url, &reference]).is_some() {
             return;
         }
         let mirrors = &self.workspace.settings.mirrors;
         match &origin(&definition, url, &reference) {
-            Origin::Git(url, reference) => expect(mirrors, &Asked::Git(url, reference)),
+            Origin::Git(url, reference) => prefetch(mirrors, &SourceRequest::Git(url, reference)),
             Origin::Submodules(url, reference) => {
-                let asked = Asked::Checkout(url, reference, Checkout::Submodules);
-                expect(mirrors, &asked);
+                let request = SourceRequest::Checkout(url, reference, Checkout::Submodules);
+                prefetch(mirrors, &request);
             }
-            Origin::Oci(url, tag) => expect(mirrors, &Asked::Oci(url, tag)),
-            Origin::Layer(url, tag, kind) => expect(mirrors, &Asked::Layer(url, tag, kind)),
-            Origin::Bucket(bucket) => expect(mirrors, &Asked::Bucket(bucket)),
+            Origin::Oci(url, tag) => prefetch(mirrors, &SourceRequest::Oci(url, tag)),
+            Origin::Layer(url, tag, kind) => {
+                prefetch(mirrors, &SourceRequest::Layer(url, tag, kind))
+            }
+            Origin::Bucket(bucket) => prefetch(mirrors, &SourceRequest::Bucket(bucket)),
             _ => {}
         }
     }
@@ -160,26 +162,26 @@ impl<'a> SourceTable<'a> {
 
     /// Whether a source is defined, generated, overridden or created by the bootstrap.
     pub fn is_known(&self, cluster: &EcoString, key: &SourceKey) -> bool {
-        let placed = (cluster.clone(), key.clone());
-        self.definitions.contains_key(&placed)
-            || self.outputs.contains_key(&placed)
+        let id = InCluster::new(cluster.clone(), key.clone());
+        self.definitions.contains_key(&id)
+            || self.outputs.contains_key(&id)
             || (cluster.is_empty() && *key == self.root.key)
-            || self.workspace.override_of(key).is_some()
+            || self.workspace.override_index(key).is_some()
     }
 
     /// Classifies a source's artifact without loading it.
     pub fn artifact(&self, cluster: &EcoString, key: &SourceKey) -> Artifact {
-        let placed = (cluster.clone(), key.clone());
-        if let Some(content) = self.known.get(&placed) {
+        let id = InCluster::new(cluster.clone(), key.clone());
+        if let Some(content) = self.cache.get(&id) {
             return content.artifact();
         }
-        let definition = self.definition(&placed);
+        let definition = self.definition(&id);
         if self.is_repository(cluster, key, definition.as_ref()) {
             Artifact::Repository
-        } else if self.outputs.contains_key(&placed) {
+        } else if self.outputs.contains_key(&id) {
             Artifact::Generated
         } else {
-            Artifact::Unavailable("no Kustomization reads it".into())
+            Artifact::Unavailable("no Kustomization uses the source".into())
         }
     }
 
@@ -187,8 +189,8 @@ impl<'a> SourceTable<'a> {
     /// in this repository. Returns [`Span::NONE`] if only ignore files exclude it.
     pub fn ignores(&mut self, cluster: &EcoString, key: &SourceKey, path: &str) -> Option<Span> {
         let content = self.content(cluster, key);
-        let definition = self.definition(&(cluster.clone(), key.clone()))?;
-        let directory = self.held_directory(cluster, key, Some(&definition));
+        let definition = self.definition(&InCluster::new(cluster.clone(), key.clone()))?;
+        let directory = self.artifact_root(cluster, key, Some(&definition));
         let path = vfs::join(directory, path).ok()?;
         if content.artifact() != Artifact::Repository || !self.workspace.has_directory(&path) {
             return None;
@@ -198,41 +200,43 @@ impl<'a> SourceTable<'a> {
     }
 
     fn content_at(&mut self, cluster: &EcoString, key: &SourceKey, depth: usize) -> Content {
-        let placed = (cluster.clone(), key.clone());
-        if let Some(known) = self.known.get(&placed) {
-            return known.clone();
+        let id = InCluster::new(cluster.clone(), key.clone());
+        if let Some(cached) = self.cache.get(&id) {
+            return cached.clone();
         }
         if depth > MAX_DEPTH {
-            return Content::Unavailable("too many sources are made of one another".into());
+            return Content::Unavailable(
+                "included or generated sources are nested too deeply".into(),
+            );
         }
         // A recursive lookup finds this entry, which breaks the cycle.
-        let looped = Content::Unavailable("it is made of itself".into());
-        self.known.insert(placed.clone(), looped);
-        let content = self.resolve(&placed, depth);
-        self.known.insert(placed, content.clone());
+        let cycle = Content::Unavailable("the source depends on its own artifact".into());
+        self.cache.insert(id.clone(), cycle);
+        let content = self.resolve(&id, depth);
+        self.cache.insert(id, content.clone());
         content
     }
 
-    fn resolve(&mut self, placed: &Placed<SourceKey>, depth: usize) -> Content {
-        let (cluster, key) = placed;
-        let definition = self.definition(placed);
-        let selection = definition
+    fn resolve(&mut self, id: &InCluster<SourceKey>, depth: usize) -> Content {
+        let InCluster { cluster, key } = id;
+        let definition = self.definition(id);
+        let filter = definition
             .as_ref()
-            .map(|d| d.selection.clone())
+            .map(|d| d.filter.clone())
             .unwrap_or_default();
-        if let Some(index) = self.workspace.override_of(key) {
-            return self.tree(Origin::Override(index), &selection);
+        if let Some(index) = self.workspace.override_index(key) {
+            return self.tree(Origin::Override(index), &filter);
         }
-        let content = match (&definition, self.outputs.get(placed)) {
+        let content = match (&definition, self.outputs.get(id)) {
             _ if self.is_repository(cluster, key, definition.as_ref()) => {
-                let directory = self.held_directory(cluster, key, definition.as_ref());
-                self.tree(repository_at(directory), &selection)
+                let directory = self.artifact_root(cluster, key, definition.as_ref());
+                self.tree(repository_at(directory), &filter)
             }
             (_, Some(output)) => {
                 let output = output.clone();
                 return self.generated(cluster, &output, depth);
             }
-            (Some(definition), None) => self.elsewhere(definition),
+            (Some(definition), None) => self.external(definition),
             (None, None) => return Content::Missing,
         };
         match definition {
@@ -245,37 +249,37 @@ impl<'a> SourceTable<'a> {
 
     /// Reports sources of this repository that set `recurseSubmodules`, because the checkout
     /// does not include submodule files.
-    pub fn submodules_left_out(&self) -> Vec<Problem> {
+    pub fn unsupported_submodules(&self) -> Vec<Problem> {
         if self.workspace.repository_file(".gitmodules").is_none() {
             return Vec::new();
         }
-        let mut found: Vec<(&Placed<SourceKey>, Span)> = self
+        let mut found: Vec<(&InCluster<SourceKey>, Span)> = self
             .definitions
             .iter()
-            .filter(|((cluster, key), definition)| {
-                definition.details == Details::Submodules
+            .filter(|(InCluster { cluster, key }, definition)| {
+                definition.options == SourceOptions::Submodules
                     && self.is_repository(cluster, key, Some(definition))
             })
-            .filter_map(|(placed, definition)| {
+            .filter_map(|(id, definition)| {
                 let field = definition.object.node.path(&["spec", "recurseSubmodules"]);
-                Some((placed, field?.span))
+                Some((id, field?.span))
             })
             .collect();
         found.sort();
         let gap = |span| Problem::RenderGap {
-            what: "files of Git submodules".into(),
+            what: "files in Git submodules".into(),
             span,
         };
         found.into_iter().map(|(_, span)| gap(span)).collect()
     }
 
-    pub fn definition(&self, placed: &Placed<SourceKey>) -> Option<Definition> {
-        let (cluster, key) = placed;
-        let of_root = || {
+    pub fn definition(&self, id: &InCluster<SourceKey>) -> Option<SourceDefinition> {
+        let InCluster { cluster, key } = id;
+        let from_root = || {
             let root = cluster.is_empty() && *key == self.root.key;
             self.root.definition.clone().filter(|_| root)
         };
-        self.definitions.get(placed).cloned().or_else(of_root)
+        self.definitions.get(id).cloned().or_else(from_root)
     }
 
     /// Whether a source points to this repository: it is the bootstrap source, is configured as
@@ -284,7 +288,7 @@ impl<'a> SourceTable<'a> {
         &self,
         cluster: &str,
         key: &SourceKey,
-        definition: Option<&Definition>,
+        definition: Option<&SourceDefinition>,
     ) -> bool {
         if cluster.is_empty() && *key == self.root.key {
             return true;
@@ -304,11 +308,11 @@ impl<'a> SourceTable<'a> {
 
     /// Returns the repository directory at the root of a source's artifact. It is empty unless
     /// the source has the same artifact as the root source.
-    fn held_directory(
+    fn artifact_root(
         &self,
         cluster: &str,
         key: &SourceKey,
-        definition: Option<&Definition>,
+        definition: Option<&SourceDefinition>,
     ) -> &str {
         let is_root = cluster.is_empty() && *key == self.root.key;
         let same = || {
@@ -323,8 +327,8 @@ impl<'a> SourceTable<'a> {
     }
 
     /// Whether a source has the root source's URL and, if both specify one, its revision.
-    fn same_as_root(&self, definition: &Definition, url: &str) -> bool {
-        let root = (EcoString::new(), self.root.key.clone());
+    fn same_as_root(&self, definition: &SourceDefinition, url: &str) -> bool {
+        let root = InCluster::local(self.root.key.clone());
         let Some(root) = self.definition(&root) else {
             return false;
         };
@@ -339,42 +343,46 @@ impl<'a> SourceTable<'a> {
         same_address && same_revision
     }
 
-    fn tree(&self, origin: Origin, selection: &Selection) -> Content {
+    fn tree(&self, origin: Origin, filter: &FileFilter) -> Content {
         let artifact = match origin {
-            Origin::Repository | Origin::Part(_) => Artifact::Repository,
+            Origin::Repository | Origin::Subdirectory(_) => Artifact::Repository,
             _ => Artifact::Mirror,
         };
-        match self.workspace.documents(origin, selection) {
+        match self.workspace.documents(origin, filter) {
             Ok(documents) => Content::Tree(documents, artifact),
-            Err(unopened) if unopened.certain => Content::Absent(unopened.reason),
-            Err(unopened) => Content::Unavailable(unopened.reason),
+            Err(error) if error.certain => Content::Absent(error.reason),
+            Err(error) => Content::Unavailable(error.reason),
         }
     }
 
     /// Resolves a source that does not point to this repository.
-    fn elsewhere(&self, definition: &Definition) -> Content {
+    fn external(&self, definition: &SourceDefinition) -> Content {
         let kind = definition.key.kind.as_str();
         let Some(url) = &definition.url else {
             return Content::Unavailable(match kind {
-                "HelmChart" => "it holds a chart".into(),
-                "ExternalArtifact" => "no ArtifactGenerator of this repository makes it".into(),
-                _ => "it has no address".into(),
+                "HelmChart" => "a HelmChart provides a chart, not manifests".into(),
+                "ExternalArtifact" => {
+                    "no ArtifactGenerator in this repository creates the artifact".into()
+                }
+                _ => "the source has no URL".into(),
             });
         };
-        if kind == "Bucket" && definition.details == Details::None {
+        if kind == "Bucket" && definition.options == SourceOptions::None {
             return Content::Unavailable(
-                "only buckets of the providers `generic` and `aws` are fetched".into(),
+                "only the bucket providers `generic` and `aws` are supported".into(),
             );
         }
         let reference = reference(definition);
-        if let Some(what) = unsettled([url, &reference]) {
-            return Content::Unavailable(eco_format!("its address holds {what}"));
+        if let Some(unresolved) = unresolved_part([url, &reference]) {
+            return Content::Unavailable(eco_format!(
+                "the source's URL or revision contains {unresolved}"
+            ));
         }
         if kind == "HelmRepository" {
-            return Content::Unavailable("it holds charts".into());
+            return Content::Unavailable("a HelmRepository provides charts, not manifests".into());
         }
         let origin = origin(definition, url, &reference);
-        match self.tree(origin, &definition.selection) {
+        match self.tree(origin, &definition.filter) {
             Content::Unavailable(_) if self.is_other_revision(definition, url) => {
                 Content::Unavailable(eco_format!(
                     "{reference} is another revision of this repository"
@@ -384,12 +392,12 @@ impl<'a> SourceTable<'a> {
         }
     }
 
-    fn is_other_revision(&self, definition: &Definition, url: &str) -> bool {
-        let without = Definition {
+    fn is_other_revision(&self, definition: &SourceDefinition, url: &str) -> bool {
+        let any_revision = SourceDefinition {
             reference: None,
             ..definition.clone()
         };
-        self.same_as_root(&without, url)
+        self.same_as_root(&any_revision, url)
     }
 }
 
@@ -397,29 +405,31 @@ impl<'a> SourceTable<'a> {
 fn repository_at(directory: &str) -> Origin {
     match directory {
         "" => Origin::Repository,
-        directory => Origin::Part(directory.into()),
+        directory => Origin::Subdirectory(directory.into()),
     }
 }
 
 /// Returns the origin of an external source.
-fn origin(definition: &Definition, url: &EcoString, reference: &EcoString) -> Origin {
+fn origin(definition: &SourceDefinition, url: &EcoString, reference: &EcoString) -> Origin {
     let (url, reference) = (url.clone(), reference.clone());
-    match (definition.key.kind.as_str(), &definition.details) {
-        ("GitRepository", Details::Submodules) => Origin::Submodules(url, reference),
+    match (definition.key.kind.as_str(), &definition.options) {
+        ("GitRepository", SourceOptions::Submodules) => Origin::Submodules(url, reference),
         ("GitRepository", _) => Origin::Git(url, reference),
-        ("OCIRepository", Details::Layer(kind)) => Origin::Layer(url, reference, kind.clone()),
+        ("OCIRepository", SourceOptions::Layer(kind)) => {
+            Origin::Layer(url, reference, kind.clone())
+        }
         ("OCIRepository", _) => Origin::Oci(url, reference),
-        (_, Details::Bucket(bucket)) => Origin::Bucket(bucket.clone()),
-        _ => Origin::Nowhere(url),
+        (_, SourceOptions::Bucket(bucket)) => Origin::Bucket(bucket.clone()),
+        _ => Origin::Unsupported(url),
     }
 }
 
 /// Returns the revision of a source. A GitRepository defaults to `master`.
-fn reference(definition: &Definition) -> EcoString {
+fn reference(definition: &SourceDefinition) -> EcoString {
     let default = match definition.key.kind.as_str() {
         "GitRepository" => "refs/heads/master",
         _ => "",
     };
-    let asked = definition.reference.clone();
-    asked.unwrap_or_else(|| default.into())
+    let request = definition.reference.clone();
+    request.unwrap_or_else(|| default.into())
 }

@@ -1,14 +1,14 @@
 //! Entrypoints: the directories that root Kustomizations apply. They are configured or
 //! discovered.
 
-mod home;
+mod artifact_root;
 mod namespace;
 pub(crate) mod overlays;
+mod own_repository;
 mod patched;
-mod pushed;
 pub(crate) mod roots;
-pub(crate) mod survey;
-mod twins;
+pub(crate) mod scan;
+mod sibling_clusters;
 
 use std::sync::Arc;
 
@@ -17,8 +17,8 @@ use kustomize::Documents;
 use model::{Object, SourceKey};
 use yaml::Node;
 
-use crate::entrypoint::survey::{Survey, Sync};
-use crate::source::definition::Definition;
+use crate::entrypoint::scan::{Scan, SyncConfig};
+use crate::source::definition::SourceDefinition;
 use crate::spec::{KUSTOMIZE_GROUP, flux_object, text};
 
 /// The root directory of a cluster, with its bootstrap.
@@ -43,7 +43,7 @@ impl Entrypoint {
 #[derive(Clone, Debug)]
 pub(crate) struct Bootstrap {
     /// The origin of this information.
-    pub how: How,
+    pub origin: BootstrapOrigin,
     /// The root Kustomization.
     pub kustomization: Arc<Object>,
     /// Its source.
@@ -51,7 +51,7 @@ pub(crate) struct Bootstrap {
     /// The installed Flux version, if specified.
     pub version: Option<EcoString>,
     /// The location of unapplied patches that may change the bootstrap objects.
-    pub unpatched: Option<yaml::Span>,
+    pub unapplied_patches: Option<yaml::Span>,
 }
 
 /// The source that the bootstrap creates for this repository.
@@ -60,14 +60,14 @@ pub(crate) struct RootSource {
     /// Its key.
     pub key: SourceKey,
     /// Its definition, when it is known.
-    pub definition: Option<Definition>,
+    pub definition: Option<SourceDefinition>,
     /// The repository directory at the root of its artifact; empty for the whole repository.
     pub directory: EcoString,
 }
 
 /// The kind of manifest that defines a bootstrap.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum How {
+pub(crate) enum BootstrapOrigin {
     /// A `gotk-sync.yaml`.
     GotkSync,
     /// A FluxInstance, or values for the flux-instance chart.
@@ -79,41 +79,42 @@ pub(crate) enum How {
 }
 
 /// Returns the configured entrypoints, or discovers them if there are none.
-pub(crate) fn entrypoints(documents: &Documents, named: &[EcoString]) -> Vec<Entrypoint> {
-    let survey = Survey::of(documents);
-    let roots = || roots::find(documents, &survey);
-    let told = |root: &Entrypoint| root.bootstrap.how == How::SelfApplied;
-    if !named.is_empty() {
-        let paths = named.iter().map(|path| canonical(path));
-        let mut named: Vec<_> = paths.map(|path| at(&survey, path)).collect();
-        let implied = |entrypoint: &Entrypoint| entrypoint.bootstrap.how == How::Implied;
+pub(crate) fn entrypoints(documents: &Documents, configured: &[EcoString]) -> Vec<Entrypoint> {
+    let scan = Scan::new(documents);
+    let roots = || roots::find(documents, &scan);
+    let is_self_applied = |root: &Entrypoint| root.bootstrap.origin == BootstrapOrigin::SelfApplied;
+    if !configured.is_empty() {
+        let paths = configured.iter().map(|path| canonical(path));
+        let mut configured: Vec<_> = paths.map(|path| entrypoint_at(&scan, path)).collect();
+        let implied =
+            |entrypoint: &Entrypoint| entrypoint.bootstrap.origin == BootstrapOrigin::Implied;
         // A configured directory gets the same bootstrap as if it had been discovered.
-        if named.iter().any(implied) {
+        if configured.iter().any(implied) {
             let mut roots = roots();
-            roots.retain(told);
-            for entrypoint in named.iter_mut().filter(|e| implied(e)) {
+            roots.retain(is_self_applied);
+            for entrypoint in configured.iter_mut().filter(|e| implied(e)) {
                 if let Some(root) = roots.iter().find(|root| root.path == entrypoint.path) {
                     *entrypoint = root.clone();
                 }
             }
         }
-        return named;
+        return configured;
     }
-    let there = |path: &EcoString| documents.tree().probe(path) == Some(vfs::Kind::Directory);
-    let mut found: Vec<Entrypoint> = survey
+    let exists = |path: &EcoString| documents.tree().probe(path) == Some(vfs::Kind::Directory);
+    let mut found: Vec<Entrypoint> = scan
         .paths()
         .into_iter()
-        .filter(there)
-        .map(|path| at(&survey, path))
+        .filter(exists)
+        .map(|path| entrypoint_at(&scan, path))
         .collect();
-    let (told, mut implied): (Vec<_>, Vec<_>) = roots().into_iter().partition(told);
-    for root in told {
+    let (explicit, mut implied): (Vec<_>, Vec<_>) = roots().into_iter().partition(is_self_applied);
+    for root in explicit {
         if found.iter().all(|known| known.path != root.path) {
             found.push(root);
         }
     }
     if !found.is_empty() {
-        twins::keep(&mut implied, &found, &survey.kustomizations);
+        sibling_clusters::retain(&mut implied, &found, &scan.kustomizations);
     }
     found.extend(implied);
     found.sort_by(|a, b| a.path.cmp(&b.path));
@@ -126,34 +127,37 @@ fn canonical(path: &str) -> EcoString {
     vfs::normalize(path).unwrap_or_else(|_| path.into())
 }
 
-fn at(survey: &Survey, path: EcoString) -> Entrypoint {
+fn entrypoint_at(scan: &Scan, path: EcoString) -> Entrypoint {
     // Prefer a bootstrap that is defined inside the directory.
-    let below = |sync: &&Sync| {
+    let is_inside = |sync: &&SyncConfig| {
         path.is_empty()
             || sync
                 .file
                 .strip_prefix(path.as_str())
                 .is_some_and(|rest| rest.starts_with('/'))
     };
-    let same = |sync: &&Sync| sync.place().is_some_and(|place| place == path);
-    let found = survey
+    let has_path = |sync: &&SyncConfig| {
+        sync.repository_path()
+            .is_some_and(|repository_path| repository_path == path)
+    };
+    let found = scan
         .syncs
         .iter()
-        .filter(same)
-        .find(below)
-        .or_else(|| survey.syncs.iter().find(same));
-    let bootstrap = found.map_or_else(|| implied(&path), Sync::bootstrap);
+        .filter(has_path)
+        .find(is_inside)
+        .or_else(|| scan.syncs.iter().find(has_path));
+    let bootstrap = found.map_or_else(|| implied(&path), SyncConfig::bootstrap);
     Entrypoint { path, bootstrap }
 }
 
 /// Returns the bootstrap that `flux bootstrap --path` creates.
 pub(crate) fn implied(path: &EcoString) -> Bootstrap {
-    let usual = SourceKey {
+    let primary = SourceKey {
         kind: "GitRepository".into(),
         namespace: "flux-system".into(),
         name: "flux-system".into(),
     };
-    implied_from(path, usual)
+    implied_from(path, primary)
 }
 
 /// Like [`implied`], but with a different source.
@@ -177,7 +181,7 @@ pub(crate) fn implied_from(path: &EcoString, source: SourceKey) -> Bootstrap {
         name: "flux-system".into(),
     };
     Bootstrap {
-        how: How::Implied,
+        origin: BootstrapOrigin::Implied,
         kustomization: Arc::new(flux_object(identity, spec)),
         source: RootSource {
             key: source,
@@ -185,14 +189,14 @@ pub(crate) fn implied_from(path: &EcoString, source: SourceKey) -> Bootstrap {
             directory: EcoString::new(),
         },
         version: None,
-        unpatched: None,
+        unapplied_patches: None,
     }
 }
 
 /// Returns the bootstrap for a Kustomization that applies its own directory. Its source is
 /// looked up in `sources`.
 pub(crate) fn self_applied(kustomization: &Arc<Object>, sources: &[Arc<Object>]) -> Bootstrap {
-    pair(How::SelfApplied, kustomization, sources)
+    pair(BootstrapOrigin::SelfApplied, kustomization, sources)
 }
 
 /// Returns the key of a Kustomization's `sourceRef`.
@@ -208,14 +212,18 @@ pub(crate) fn source_of(kustomization: &Object) -> SourceKey {
 }
 
 /// Pairs a root Kustomization with the definition of its source in `sources`.
-pub(crate) fn pair(how: How, kustomization: &Arc<Object>, sources: &[Arc<Object>]) -> Bootstrap {
+pub(crate) fn pair(
+    origin: BootstrapOrigin,
+    kustomization: &Arc<Object>,
+    sources: &[Arc<Object>],
+) -> Bootstrap {
     let key = source_of(kustomization);
     let definition = sources
         .iter()
-        .filter_map(Definition::read)
+        .filter_map(SourceDefinition::read)
         .find(|definition| definition.key == key);
     Bootstrap {
-        how,
+        origin,
         kustomization: kustomization.clone(),
         source: RootSource {
             key,
@@ -223,6 +231,6 @@ pub(crate) fn pair(how: How, kustomization: &Arc<Object>, sources: &[Arc<Object>
             directory: EcoString::new(),
         },
         version: None,
-        unpatched: None,
+        unapplied_patches: None,
     }
 }

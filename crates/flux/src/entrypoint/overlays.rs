@@ -9,13 +9,13 @@ use kustomize::kustomization::Kustomization;
 use model::Object;
 use vfs::Kind;
 
-use crate::entrypoint::survey::{Sync, gotk_sync};
+use crate::entrypoint::scan::{SyncConfig, gotk_sync};
 
 /// Returns a bootstrap for each overlay that includes `base` and sets its path.
-pub(crate) fn find(documents: &Documents, base: &Sync) -> Vec<Sync> {
+pub(crate) fn find(documents: &Documents, base: &SyncConfig) -> Vec<SyncConfig> {
     directories(documents)
         .iter()
-        .filter(|dir| lists(documents, dir, &base.file))
+        .filter(|dir| includes(documents, dir, &base.file))
         .filter_map(|dir| overlay(documents, dir, base))
         .collect()
 }
@@ -45,9 +45,9 @@ pub(super) fn kustomization(documents: &Documents, dir: &str) -> Option<Arc<Kust
 }
 
 /// Whether a directory's `resources` include the file `base` or its directory.
-fn lists(documents: &Documents, dir: &str, base: &str) -> bool {
-    let (home, _) = base.rsplit_once('/').unwrap_or(("", base));
-    if dir == home {
+fn includes(documents: &Documents, dir: &str, base: &str) -> bool {
+    let (base_dir, _) = base.rsplit_once('/').unwrap_or(("", base));
+    if dir == base_dir {
         return false;
     }
     kustomization(documents, dir).is_some_and(|kustomization| {
@@ -55,12 +55,12 @@ fn lists(documents: &Documents, dir: &str, base: &str) -> bool {
             .resources
             .iter()
             .filter_map(|item| vfs::join(dir, &item.text).ok())
-            .any(|path| path == home || path == base)
+            .any(|path| path == base_dir || path == base)
     })
 }
 
 /// Builds an overlay and returns its bootstrap, if it sets a path.
-fn overlay(documents: &Documents, dir: &EcoString, base: &Sync) -> Option<Sync> {
+fn overlay(documents: &Documents, dir: &EcoString, base: &SyncConfig) -> Option<SyncConfig> {
     let built = kustomize::build(documents, dir, &kustomize::Options::default()).ok()?;
     let objects: Vec<Arc<Object>> = built
         .resources
@@ -68,6 +68,6 @@ fn overlay(documents: &Documents, dir: &EcoString, base: &Sync) -> Option<Sync> 
         .filter_map(|resource| Object::new(resource.into_node()))
         .map(Arc::new)
         .collect();
-    let made = gotk_sync(&base.file, &objects)?;
-    (made.key() == base.key() && !made.path.is_empty()).then_some(made)
+    let sync = gotk_sync(&base.file, &objects)?;
+    (sync.key() == base.key() && !sync.path.is_empty()).then_some(sync)
 }

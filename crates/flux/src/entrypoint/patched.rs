@@ -9,22 +9,28 @@ use model::Object;
 use rustc_hash::{FxHashMap, FxHashSet};
 use vfs::Kind;
 
-use crate::entrypoint::home::path_of;
 use crate::entrypoint::namespace::is_within;
 use crate::entrypoint::overlays;
-use crate::entrypoint::survey::{Held, is_kustomization, sources_among};
+use crate::entrypoint::own_repository::path_of;
+use crate::entrypoint::scan::{Manifest, is_kustomization, sources_among};
 use crate::entrypoint::{Entrypoint, self_applied};
 
 /// Removes the manifests that are only kustomize patches. Returns the remaining Kustomizations
 /// and the entrypoints that the patches define.
-pub(crate) fn split(documents: &Documents, held: &[Held]) -> (Vec<Held>, Vec<Entrypoint>) {
-    let incomplete = |held: &Held| held.object.node.path(&["spec", "sourceRef"]).is_none();
-    if !held.iter().any(incomplete) {
-        return (held.to_vec(), Vec::new());
+pub(crate) fn split(
+    documents: &Documents,
+    manifests: &[Manifest],
+) -> (Vec<Manifest>, Vec<Entrypoint>) {
+    let incomplete =
+        |manifest: &Manifest| manifest.object.node.path(&["spec", "sourceRef"]).is_none();
+    if !manifests.iter().any(incomplete) {
+        return (manifests.to_vec(), Vec::new());
     }
-    let users = users(documents);
-    let is_patch = |held: &&Held| incomplete(held) && users.contains_key(&held.file);
-    let (patches, kept): (Vec<&Held>, Vec<&Held>) = held.iter().partition(is_patch);
+    let users = patch_users(documents);
+    let is_patch =
+        |manifest: &&Manifest| incomplete(manifest) && users.contains_key(&manifest.file);
+    let (patches, retained): (Vec<&Manifest>, Vec<&Manifest>) =
+        manifests.iter().partition(is_patch);
     let mut seen = FxHashSet::default();
     let mut roots = Vec::new();
     for patch in patches {
@@ -37,11 +43,11 @@ pub(crate) fn split(documents: &Documents, held: &[Held]) -> (Vec<Held>, Vec<Ent
             roots.extend(root(documents, patch, path));
         }
     }
-    (kept.into_iter().cloned().collect(), roots)
+    (retained.into_iter().cloned().collect(), roots)
 }
 
 /// Maps each patch file to the directories that use it.
-fn users(documents: &Documents) -> FxHashMap<EcoString, Vec<EcoString>> {
+fn patch_users(documents: &Documents) -> FxHashMap<EcoString, Vec<EcoString>> {
     let mut users: FxHashMap<EcoString, Vec<EcoString>> = FxHashMap::default();
     for dir in overlays::directories(documents) {
         let Some(file) = overlays::kustomization(documents, &dir) else {
@@ -61,7 +67,7 @@ fn users(documents: &Documents) -> FxHashMap<EcoString, Vec<EcoString>> {
 
 /// Builds `path` and returns it as an entrypoint if the patched Kustomization applies that same
 /// directory.
-fn root(documents: &Documents, patch: &Held, path: EcoString) -> Option<Entrypoint> {
+fn root(documents: &Documents, patch: &Manifest, path: EcoString) -> Option<Entrypoint> {
     let built = kustomize::build(documents, &path, &kustomize::Options::default()).ok()?;
     let objects = built.resources.into_iter();
     let objects: Vec<Arc<Object>> = objects
@@ -70,18 +76,18 @@ fn root(documents: &Documents, patch: &Held, path: EcoString) -> Option<Entrypoi
         .collect();
     let patched = &patch.object.identity;
     let object = objects.iter().find(|object| {
-        let made = &object.identity;
+        let identity = &object.identity;
         is_kustomization(object)
-            && made.name == patched.name
-            && (patched.namespace.is_empty() || made.namespace == patched.namespace)
+            && identity.name == patched.name
+            && (patched.namespace.is_empty() || identity.namespace == patched.namespace)
     })?;
-    let made = Held {
+    let manifest = Manifest {
         file: patch.file.clone(),
         object: object.clone(),
         sources: sources_among(&objects),
     };
-    (path_of(&made)? == path).then(|| Entrypoint {
-        bootstrap: self_applied(&made.object, &made.sources),
+    (path_of(&manifest)? == path).then(|| Entrypoint {
+        bootstrap: self_applied(&manifest.object, &manifest.sources),
         path,
     })
 }

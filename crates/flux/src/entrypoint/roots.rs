@@ -8,36 +8,36 @@ use kustomize::Documents;
 use rustc_hash::{FxHashMap, FxHashSet};
 use vfs::Kind;
 
-use crate::entrypoint::home::{Home, path_of};
-use crate::entrypoint::survey::{Held, Survey};
-use crate::entrypoint::{Entrypoint, How, implied, patched, self_applied};
+use crate::entrypoint::own_repository::{OwnRepository, path_of};
+use crate::entrypoint::scan::{Manifest, Scan};
+use crate::entrypoint::{BootstrapOrigin, Entrypoint, implied, patched, self_applied};
 use crate::generate::FILE_NAMES;
 
 /// Maximum nesting depth of kustomization files.
 const MAX_DEPTH: usize = 64;
 
 /// Infers entrypoints from the scanned Flux Kustomizations.
-pub(crate) fn find(documents: &Documents, survey: &Survey) -> Vec<Entrypoint> {
-    let mut reach = Reach {
+pub(crate) fn find(documents: &Documents, scan: &Scan) -> Vec<Entrypoint> {
+    let mut included = IncludedFiles {
         documents,
-        known: FxHashMap::default(),
+        cache: FxHashMap::default(),
     };
-    let (whole, patched) = patched::split(documents, &survey.kustomizations);
-    let kustomizations = &without_copies(&whole, &mut reach)[..];
-    let home = Home::of(documents, survey, kustomizations);
+    let (complete, patched) = patched::split(documents, &scan.kustomizations);
+    let kustomizations = &without_copies(&complete, &mut included)[..];
+    let own_repository = OwnRepository::new(documents, scan, kustomizations);
     let applied: Vec<Option<(EcoString, Arc<Files>)>> = kustomizations
         .iter()
-        .map(|held| {
-            let path = path_of(held)?;
-            if home.is_elsewhere(held, &path) {
+        .map(|manifest| {
+            let path = path_of(manifest)?;
+            if own_repository.is_external(manifest, &path) {
                 return None;
             }
-            let files = reach.directory(&path, 0);
+            let files = included.directory(&path, 0);
             Some((path, files))
         })
         .collect();
     let applies = |from: usize, to: usize| {
-        let file = kustomizations.get(to).map(|held| &held.file);
+        let file = kustomizations.get(to).map(|manifest| &manifest.file);
         let reached = applied.get(from).and_then(Option::as_ref);
         reached
             .zip(file)
@@ -45,59 +45,66 @@ pub(crate) fn find(documents: &Documents, survey: &Survey) -> Vec<Entrypoint> {
     };
     let mut found: Vec<Entrypoint> = patched;
     for root in roots(kustomizations.len(), applies) {
-        let (Some(held), path) = (kustomizations.get(root), applied.get(root)) else {
+        let (Some(manifest), path) = (kustomizations.get(root), applied.get(root)) else {
             continue;
         };
         match path {
             Some(Some((path, _))) if applies(root, root) => found.push(Entrypoint {
                 path: path.clone(),
-                bootstrap: self_applied(&held.object, &held.sources),
+                bootstrap: self_applied(&manifest.object, &manifest.sources),
             }),
             _ => {
-                let path = reach.folder(&held.file);
+                let path = included.enclosing_directory(&manifest.file);
                 let bootstrap = implied(&path);
                 found.push(Entrypoint { path, bootstrap });
             }
         }
     }
-    let mut found = outermost(found, &mut reach);
+    let mut found = outermost(found, &mut included);
     drop_unlisted(&mut found, kustomizations);
     found
 }
 
 /// Removes copies of a self-applying Kustomization, such as a template or a manifest for manual
 /// bootstrapping. They are the same object in the cluster.
-fn without_copies(kustomizations: &[Held], reach: &mut Reach<'_>) -> Vec<Held> {
-    let mut own: Vec<(&Held, EcoString, Arc<Files>)> = Vec::new();
-    for held in kustomizations {
-        if let Some(path) = path_of(held) {
-            let files = reach.directory(&path, 0);
-            if files.contains(&held.file) {
-                own.push((held, path, files));
+fn without_copies(kustomizations: &[Manifest], included: &mut IncludedFiles<'_>) -> Vec<Manifest> {
+    let mut self_applying: Vec<(&Manifest, EcoString, Arc<Files>)> = Vec::new();
+    for manifest in kustomizations {
+        if let Some(path) = path_of(manifest) {
+            let files = included.directory(&path, 0);
+            if files.contains(&manifest.file) {
+                self_applying.push((manifest, path, files));
             }
         }
     }
-    let is_copy = |held: &Held| {
-        let path = path_of(held);
-        own.iter().any(|(original, of, files)| {
-            path.as_ref() == Some(of)
-                && original.object.identity == held.object.identity
-                && !files.contains(&held.file)
-        })
+    let is_copy = |manifest: &Manifest| {
+        let path = path_of(manifest);
+        self_applying
+            .iter()
+            .any(|(original, original_path, files)| {
+                path.as_ref() == Some(original_path)
+                    && original.object.identity == manifest.object.identity
+                    && !files.contains(&manifest.file)
+            })
     };
-    let kept = kustomizations.iter().filter(|held| !is_copy(held));
-    kept.cloned().collect()
+    let retained = kustomizations.iter().filter(|manifest| !is_copy(manifest));
+    retained.cloned().collect()
 }
 
 /// Removes implied entrypoints inside a directory that is applied from outside, since they are
 /// merely not listed there. Does nothing if no entrypoint would remain.
-fn drop_unlisted(found: &mut Vec<Entrypoint>, kustomizations: &[Held]) {
+fn drop_unlisted(found: &mut Vec<Entrypoint>, kustomizations: &[Manifest]) {
     let applied: Vec<(EcoString, &EcoString)> = kustomizations
         .iter()
-        .filter_map(|held| Some((path_of(held).filter(|path| !path.is_empty())?, &held.file)))
+        .filter_map(|manifest| {
+            Some((
+                path_of(manifest).filter(|path| !path.is_empty())?,
+                &manifest.file,
+            ))
+        })
         .collect();
     let is_unlisted = |entrypoint: &Entrypoint| {
-        entrypoint.bootstrap.how == How::Implied
+        entrypoint.bootstrap.origin == BootstrapOrigin::Implied
             && applied
                 .iter()
                 .any(|(path, file)| is_below(&entrypoint.path, path) && !is_below(file, path))
@@ -121,43 +128,47 @@ fn roots(count: usize, applies: impl Fn(usize, usize) -> bool) -> Vec<usize> {
     let reachable: Vec<FxHashSet<usize>> = (0..count)
         .map(|start| {
             let mut seen = FxHashSet::default();
-            let mut open = vec![start];
-            while let Some(from) = open.pop() {
+            let mut pending = vec![start];
+            while let Some(from) = pending.pop() {
                 let next = next.get(from).into_iter().flatten();
-                open.extend(next.filter(|to| seen.insert(**to)));
+                pending.extend(next.filter(|to| seen.insert(**to)));
             }
             seen
         })
         .collect();
     let reaches = |from: usize, to: usize| reachable.get(from).is_some_and(|set| set.contains(&to));
-    let is_root =
-        |at: usize| (0..count).all(|from| from == at || !reaches(from, at) || reaches(at, from));
+    let is_root = |index: usize| {
+        (0..count).all(|from| from == index || !reaches(from, index) || reaches(index, from))
+    };
     let mut found = Vec::new();
-    let mut taken = FxHashSet::default();
-    for at in (0..count).filter(|at| is_root(*at)) {
-        if !taken.insert(at) {
+    let mut visited = FxHashSet::default();
+    for index in (0..count).filter(|index| is_root(*index)) {
+        if !visited.insert(index) {
             continue;
         }
-        let group: Vec<usize> = (at..count)
-            .filter(|other| *other == at || (reaches(at, *other) && reaches(*other, at)))
+        let group: Vec<usize> = (index..count)
+            .filter(|other| *other == index || (reaches(index, *other) && reaches(*other, index)))
             .collect();
-        taken.extend(&group);
+        visited.extend(&group);
         found.extend(
             group
                 .iter()
                 .copied()
                 .find(|member| applies(*member, *member))
-                .or(Some(at)),
+                .or(Some(index)),
         );
     }
     found
 }
 
 /// Removes entrypoints whose files are all included by another entrypoint.
-fn outermost(mut found: Vec<Entrypoint>, reach: &mut Reach<'_>) -> Vec<Entrypoint> {
+fn outermost(mut found: Vec<Entrypoint>, included: &mut IncludedFiles<'_>) -> Vec<Entrypoint> {
     found.sort_by(|a, b| a.path.cmp(&b.path));
     found.dedup_by(|a, b| a.path == b.path);
-    let files: Vec<Arc<Files>> = found.iter().map(|e| reach.directory(&e.path, 0)).collect();
+    let files: Vec<Arc<Files>> = found
+        .iter()
+        .map(|e| included.directory(&e.path, 0))
+        .collect();
     let within = |inner: usize, outer: usize| {
         inner != outer
             && files
@@ -167,35 +178,35 @@ fn outermost(mut found: Vec<Entrypoint>, reach: &mut Reach<'_>) -> Vec<Entrypoin
                     !inner.is_empty() && inner.len() < outer.len() && inner.is_subset(outer)
                 })
     };
-    let kept: Vec<bool> = (0..found.len())
+    let retained: Vec<bool> = (0..found.len())
         .map(|inner| !(0..found.len()).any(|outer| within(inner, outer)))
         .collect();
-    let mut kept = kept.into_iter();
-    found.retain(|_| kept.next().unwrap_or(true));
+    let mut retained = retained.into_iter();
+    found.retain(|_| retained.next().unwrap_or(true));
     found
 }
 
 type Files = FxHashSet<EcoString>;
 
 /// The files that each directory's build includes, determined without building.
-struct Reach<'a> {
+struct IncludedFiles<'a> {
     documents: &'a Documents,
-    known: FxHashMap<EcoString, Arc<Files>>,
+    cache: FxHashMap<EcoString, Arc<Files>>,
 }
 
-impl Reach<'_> {
+impl IncludedFiles<'_> {
     fn directory(&mut self, dir: &EcoString, depth: usize) -> Arc<Files> {
-        if let Some(known) = self.known.get(dir) {
-            return known.clone();
+        if let Some(cached) = self.cache.get(dir) {
+            return cached.clone();
         }
         // A placeholder that terminates cycles.
-        self.known.insert(dir.clone(), Arc::default());
+        self.cache.insert(dir.clone(), Arc::default());
         let files = Arc::new(match self.kustomization(dir) {
             _ if depth > MAX_DEPTH => Files::default(),
             Some(file) => self.listed(dir, file, depth),
             None => self.generated(dir, depth),
         });
-        self.known.insert(dir.clone(), files.clone());
+        self.cache.insert(dir.clone(), files.clone());
         files
     }
 
@@ -250,11 +261,11 @@ impl Reach<'_> {
                     false
                 }
                 Kind::Directory => {
-                    let own = self.kustomization(path).is_some();
-                    if own {
+                    let has_kustomization = self.kustomization(path).is_some();
+                    if has_kustomization {
                         inner.push(EcoString::from(path));
                     }
-                    !own
+                    !has_kustomization
                 }
             });
         for dir in inner {
@@ -265,10 +276,10 @@ impl Reach<'_> {
 
     /// Returns the outermost ancestor whose kustomization includes `file`, or else the file's
     /// directory.
-    fn folder(&mut self, file: &EcoString) -> EcoString {
-        let own = file.rsplit_once('/').map_or("", |(dir, _)| dir);
-        let mut best = EcoString::from(own);
-        let mut dir = own;
+    fn enclosing_directory(&mut self, file: &EcoString) -> EcoString {
+        let parent = file.rsplit_once('/').map_or("", |(dir, _)| dir);
+        let mut best = EcoString::from(parent);
+        let mut dir = parent;
         loop {
             let path = EcoString::from(dir);
             if self.kustomization(dir).is_some() && self.directory(&path, 0).contains(file) {

@@ -6,25 +6,29 @@
 //! Upstream only detects a syntax error when matching reaches it, and then leaves the value
 //! unchanged. Patterns are therefore interpreted rather than compiled.
 
-use super::ops::{Failure, Work};
+use super::ops::{Budget, Error};
 
 /// An error during matching.
 #[derive(Debug, PartialEq, Eq)]
-pub(super) enum Stop {
+pub(super) enum MatchError {
     /// The pattern is malformed.
     BadPattern,
     /// The step budget is exhausted.
-    TooMuch,
+    BudgetExceeded,
 }
 
-impl From<Failure> for Stop {
-    fn from(_: Failure) -> Self {
-        Stop::TooMuch
+impl From<Error> for MatchError {
+    fn from(_: Error) -> Self {
+        MatchError::BudgetExceeded
     }
 }
 
 /// Whether the pattern matches the whole name.
-pub(super) fn matches(mut pattern: &[u8], name: &[u8], work: &mut Work) -> Result<bool, Stop> {
+pub(super) fn matches(
+    mut pattern: &[u8],
+    name: &[u8],
+    budget: &mut Budget,
+) -> Result<bool, MatchError> {
     let mut name = name;
     while !pattern.is_empty() {
         let (star, chunk, after) = next_chunk(pattern);
@@ -34,12 +38,12 @@ pub(super) fn matches(mut pattern: &[u8], name: &[u8], work: &mut Work) -> Resul
             return Ok(true);
         }
         // Without a star, the chunk must match at offset 0. The last chunk must reach the end.
-        let places = if star { name.len() } else { 0 };
+        let max_offset = if star { name.len() } else { 0 };
         let mut found = None;
-        for place in 0..=places {
-            work.spend(1 + chunk.len())?;
-            let here = name.get(place..).unwrap_or_default();
-            if let Some(rest) = match_chunk(chunk, here)?
+        for offset in 0..=max_offset {
+            budget.spend(1 + chunk.len())?;
+            let candidate = name.get(offset..).unwrap_or_default();
+            if let Some(rest) = match_chunk(chunk, candidate)?
                 && (!last || rest.is_empty())
             {
                 found = Some(rest);
@@ -59,25 +63,25 @@ fn next_chunk(pattern: &[u8]) -> (bool, &[u8], &[u8]) {
     let stars = pattern.iter().take_while(|byte| **byte == b'*').count();
     let pattern = pattern.get(stars..).unwrap_or_default();
     let mut in_class = false;
-    let mut at = 0;
-    while let Some(byte) = pattern.get(at) {
+    let mut position = 0;
+    while let Some(byte) = pattern.get(position) {
         match byte {
-            b'\\' if at + 1 < pattern.len() => at += 1,
+            b'\\' if position + 1 < pattern.len() => position += 1,
             b'[' => in_class = true,
             b']' => in_class = false,
             b'*' if !in_class => break,
             _ => {}
         }
-        at += 1;
+        position += 1;
     }
-    let (chunk, rest) = pattern.split_at(at.min(pattern.len()));
+    let (chunk, rest) = pattern.split_at(position.min(pattern.len()));
     (stars > 0, chunk, rest)
 }
 
 /// Matches a chunk at the start of `name` and returns the remainder.
-fn match_chunk<'n>(mut chunk: &[u8], mut name: &'n [u8]) -> Result<Option<&'n [u8]>, Stop> {
+fn match_chunk<'n>(mut chunk: &[u8], mut name: &'n [u8]) -> Result<Option<&'n [u8]>, MatchError> {
     while let Some((first, rest)) = chunk.split_first() {
-        let Some(have) = name.first() else {
+        let Some(actual) = name.first() else {
             return Ok(None);
         };
         match first {
@@ -99,10 +103,10 @@ fn match_chunk<'n>(mut chunk: &[u8], mut name: &'n [u8]) -> Result<Option<&'n [u
             b'\\' => chunk = rest,
             _ => {}
         }
-        let Some((wanted, rest)) = chunk.split_first() else {
-            return Err(Stop::BadPattern);
+        let Some((expected, rest)) = chunk.split_first() else {
+            return Err(MatchError::BadPattern);
         };
-        if wanted != have {
+        if expected != actual {
             return Ok(None);
         }
         chunk = rest;
@@ -112,7 +116,7 @@ fn match_chunk<'n>(mut chunk: &[u8], mut name: &'n [u8]) -> Result<Option<&'n [u
 }
 
 /// Returns whether the character class contains `c`, and the rest of the pattern.
-fn match_class(mut class: &[u8], c: u32) -> Result<(bool, &[u8]), Stop> {
+fn match_class(mut class: &[u8], c: u32) -> Result<(bool, &[u8]), MatchError> {
     let negated = class.first() == Some(&b'^');
     if negated {
         class = class.get(1..).unwrap_or_default();
@@ -135,16 +139,16 @@ fn match_class(mut class: &[u8], c: u32) -> Result<(bool, &[u8]), Stop> {
 }
 
 /// Parses one character of a class. Fails if the pattern ends after it.
-fn class_char(class: &[u8]) -> Result<(u32, &[u8]), Stop> {
+fn class_char(class: &[u8]) -> Result<(u32, &[u8]), MatchError> {
     let class = match class.split_first() {
-        None | Some((b'-' | b']', _)) => return Err(Stop::BadPattern),
+        None | Some((b'-' | b']', _)) => return Err(MatchError::BadPattern),
         Some((b'\\', rest)) => rest,
         Some(_) => class,
     };
     let (c, width) = decode(class);
     let after = class.get(width..).unwrap_or_default();
     if after.is_empty() || (c == u32::from(char::REPLACEMENT_CHARACTER) && width == 1) {
-        return Err(Stop::BadPattern);
+        return Err(MatchError::BadPattern);
     }
     Ok((c, after))
 }

@@ -116,10 +116,10 @@ const MAX_OUTPUT: usize = 64 << 20;
 /// Expands `text` with the variables from `lookup`.
 pub fn expand(text: &str, lookup: &Lookup<'_, '_>) -> Result<Expansion, Failure> {
     let parts = parse::parse(text).map_err(Failure::Parse)?;
-    let mut run = Run {
+    let mut evaluator = Evaluator {
         lookup,
         undefined: Vec::new(),
-        work: ops::Work::default(),
+        budget: ops::Budget::default(),
     };
     let mut output: Vec<u8> = Vec::with_capacity(text.len());
     let mut pieces = Vec::new();
@@ -131,9 +131,9 @@ pub fn expand(text: &str, lookup: &Lookup<'_, '_>) -> Result<Expansion, Failure>
                 (range.clone(), false)
             }
             Part::Expression(expression) => {
-                let made = run.expression(expression)?;
-                output.extend_from_slice(&made.bytes);
-                (expression.range.clone(), made.unknown)
+                let evaluated = evaluator.expression(expression)?;
+                output.extend_from_slice(&evaluated.bytes);
+                (expression.range.clone(), evaluated.unknown)
             }
         };
         if output.len() > MAX_OUTPUT {
@@ -150,7 +150,7 @@ pub fn expand(text: &str, lookup: &Lookup<'_, '_>) -> Result<Expansion, Failure>
         Ok(text) => Ok(Expansion {
             text,
             pieces,
-            undefined: run.undefined,
+            undefined: evaluator.undefined,
         }),
         Err(error) => {
             let at = error.utf8_error().valid_up_to();
@@ -187,20 +187,20 @@ pub fn is_plain(text: &str) -> bool {
         && memchr::memchr(0, bytes).is_none()
 }
 
-struct Run<'a, 'v> {
+struct Evaluator<'a, 'v> {
     lookup: &'a Lookup<'a, 'v>,
     undefined: Vec<Undefined>,
-    work: ops::Work,
+    budget: ops::Budget,
 }
 
 /// The value of an expression or argument.
-struct Made {
+struct Evaluated {
     bytes: Vec<u8>,
     unknown: bool,
 }
 
-impl Run<'_, '_> {
-    fn expression(&mut self, expression: &Expression<'_>) -> Result<Made, Failure> {
+impl Evaluator<'_, '_> {
+    fn expression(&mut self, expression: &Expression<'_>) -> Result<Evaluated, Failure> {
         // Arguments are evaluated eagerly, so an undefined variable is reported even in an
         // unused default.
         let mut arguments = Vec::with_capacity(expression.arguments.len());
@@ -219,12 +219,12 @@ impl Run<'_, '_> {
         // Operators cannot be applied to a marker. The real value may or may not be empty, so
         // the result is unknown even with a default.
         if value.unknown {
-            return Ok(Made {
+            return Ok(Evaluated {
                 bytes: value.text.as_bytes().to_vec(),
                 unknown: true,
             });
         }
-        if !defaults && let Some(at) = arguments.iter().position(|made| made.unknown) {
+        if !defaults && let Some(at) = arguments.iter().position(|evaluated| evaluated.unknown) {
             return Ok(arguments.swap_remove(at));
         }
         self.apply(expression, &value.text, &arguments)
@@ -234,25 +234,28 @@ impl Run<'_, '_> {
         &mut self,
         expression: &Expression<'_>,
         value: &str,
-        arguments: &[Made],
-    ) -> Result<Made, Failure> {
-        let texts: Vec<&[u8]> = arguments.iter().map(|made| made.bytes.as_slice()).collect();
+        arguments: &[Evaluated],
+    ) -> Result<Evaluated, Failure> {
+        let operands: Vec<&[u8]> = arguments
+            .iter()
+            .map(|evaluated| evaluated.bytes.as_slice())
+            .collect();
         let range = || expression.range.clone();
-        let bytes = match ops::apply(expression.operator, value, &texts, &mut self.work) {
+        let bytes = match ops::apply(expression.operator, value, &operands, &mut self.budget) {
             Ok(bytes) if bytes.len() <= MAX_OUTPUT => bytes,
-            Ok(_) | Err(ops::Failure::TooMuch) => return Err(Failure::TooLarge(range())),
-            Err(ops::Failure::Panic(message)) => return Err(Failure::Panic(message, range())),
+            Ok(_) | Err(ops::Error::BudgetExceeded) => return Err(Failure::TooLarge(range())),
+            Err(ops::Error::Panic(message)) => return Err(Failure::Panic(message, range())),
         };
         // At this point the result is only unknown if an unknown default was used.
-        Ok(Made {
+        Ok(Evaluated {
             bytes,
-            unknown: value.is_empty() && arguments.iter().any(|made| made.unknown),
+            unknown: value.is_empty() && arguments.iter().any(|evaluated| evaluated.unknown),
         })
     }
 
-    fn argument(&mut self, argument: &parse::Argument<'_>) -> Result<Made, Failure> {
+    fn argument(&mut self, argument: &parse::Argument<'_>) -> Result<Evaluated, Failure> {
         match argument {
-            parse::Argument::Text(text) => Ok(Made {
+            parse::Argument::Text(text) => Ok(Evaluated {
                 bytes: text.as_bytes().to_vec(),
                 unknown: false,
             }),

@@ -4,31 +4,31 @@ use super::glob;
 
 /// An error applying an operator.
 #[derive(Debug, PartialEq, Eq)]
-pub(super) enum Failure {
+pub(super) enum Error {
     /// Upstream panics with this message.
     Panic(String),
     /// The step budget is exhausted.
-    TooMuch,
+    BudgetExceeded,
 }
 
 /// The remaining steps of one expansion. Pattern matching is quadratic in the length of the
 /// value, so untrusted input needs a limit.
-pub(super) struct Work(u64);
+pub(super) struct Budget(u64);
 
-impl Default for Work {
+impl Default for Budget {
     fn default() -> Self {
-        Work(5_000_000)
+        Budget(5_000_000)
     }
 }
 
-impl Work {
-    pub(super) fn spend(&mut self, steps: usize) -> Result<(), Failure> {
+impl Budget {
+    pub(super) fn spend(&mut self, steps: usize) -> Result<(), Error> {
         match self.0.checked_sub(steps as u64) {
             Some(left) => {
                 self.0 = left;
                 Ok(())
             }
-            None => Err(Failure::TooMuch),
+            None => Err(Error::BudgetExceeded),
         }
     }
 }
@@ -43,8 +43,8 @@ pub(super) fn apply(
     operator: &str,
     value: &str,
     arguments: &[&[u8]],
-    work: &mut Work,
-) -> Result<Vec<u8>, Failure> {
+    budget: &mut Budget,
+) -> Result<Vec<u8>, Error> {
     let bytes = value.as_bytes();
     let first = arguments.first().copied().unwrap_or_default();
     Ok(match operator {
@@ -54,11 +54,11 @@ pub(super) fn apply(
         "^" => first_char(value, upper),
         "^^" => value.chars().map(upper).collect::<String>().into_bytes(),
         ":" => slice(value, arguments)?,
-        "#" => trim(bytes, first, Pick::Shortest, work)?,
-        "##" => trim(bytes, first, Pick::Longest, work)?,
-        "%" => trim_end(value, first, Pick::Shortest, work)?,
-        "%%" => trim_end(value, first, Pick::Longest, work)?,
-        "/" | "//" | "/#" | "/%" => replace(operator, bytes, arguments, work)?,
+        "#" => trim(bytes, first, MatchLength::Shortest, budget)?,
+        "##" => trim(bytes, first, MatchLength::Longest, budget)?,
+        "%" => trim_end(value, first, MatchLength::Shortest, budget)?,
+        "%%" => trim_end(value, first, MatchLength::Longest, budget)?,
+        "/" | "//" | "/#" | "/%" => replace(operator, bytes, arguments, budget)?,
         // No operator, or a default. Upstream never assigns, and treats `:+` and `:?` like
         // `:-`.
         _ if value.is_empty() => arguments.concat(),
@@ -99,7 +99,7 @@ fn lower(c: char) -> char {
     c.to_lowercase().next().unwrap_or(c)
 }
 
-fn slice(value: &str, arguments: &[&[u8]]) -> Result<Vec<u8>, Failure> {
+fn slice(value: &str, arguments: &[&[u8]]) -> Result<Vec<u8>, Error> {
     let bytes = value.as_bytes();
     let size = i64::try_from(bytes.len()).unwrap_or(i64::MAX);
     let mut numbers = arguments.iter().map(|text| integer(text));
@@ -132,8 +132,8 @@ fn slice(value: &str, arguments: &[&[u8]]) -> Result<Vec<u8>, Failure> {
     }
 }
 
-fn out_of_range(bounds: &str) -> Failure {
-    Failure::Panic(format!(
+fn out_of_range(bounds: &str) -> Error {
+    Error::Panic(format!(
         "runtime error: slice bounds out of range [{bounds}]"
     ))
 }
@@ -147,8 +147,8 @@ fn replace(
     operator: &str,
     value: &[u8],
     arguments: &[&[u8]],
-    work: &mut Work,
-) -> Result<Vec<u8>, Failure> {
+    budget: &mut Budget,
+) -> Result<Vec<u8>, Error> {
     let old = arguments.first().copied().unwrap_or_default();
     let new = arguments.get(1).copied();
     Ok(match (operator, new) {
@@ -163,8 +163,8 @@ fn replace(
             None => value.to_vec(),
         },
         _ => {
-            let most = if operator == "/" { 1 } else { usize::MAX };
-            replace_up_to(value, old, new.unwrap_or_default(), most, work)?
+            let max = if operator == "/" { 1 } else { usize::MAX };
+            replace_up_to(value, old, new.unwrap_or_default(), max, budget)?
         }
     })
 }
@@ -175,13 +175,13 @@ fn replace_up_to(
     value: &[u8],
     old: &[u8],
     new: &[u8],
-    most: usize,
-    work: &mut Work,
-) -> Result<Vec<u8>, Failure> {
+    max: usize,
+    budget: &mut Budget,
+) -> Result<Vec<u8>, Error> {
     let mut result = Vec::with_capacity(value.len());
     let mut rest = value;
-    for _ in 0..most {
-        work.spend(1 + new.len())?;
+    for _ in 0..max {
+        budget.spend(1 + new.len())?;
         if old.is_empty() {
             result.extend_from_slice(new);
             let Some(chunk) = rest.utf8_chunks().next() else {
@@ -192,12 +192,12 @@ fn replace_up_to(
             result.extend_from_slice(head);
             rest = tail;
         } else {
-            let Some(at) = memchr::memmem::find(rest, old) else {
+            let Some(position) = memchr::memmem::find(rest, old) else {
                 break;
             };
-            result.extend_from_slice(rest.get(..at).unwrap_or_default());
+            result.extend_from_slice(rest.get(..position).unwrap_or_default());
             result.extend_from_slice(new);
-            rest = rest.get(at + old.len()..).unwrap_or_default();
+            rest = rest.get(position + old.len()..).unwrap_or_default();
         }
     }
     result.extend_from_slice(rest);
@@ -205,41 +205,51 @@ fn replace_up_to(
 }
 
 #[derive(Clone, Copy)]
-enum Pick {
+enum MatchLength {
     Shortest,
     Longest,
 }
 
 /// Removes the shortest or longest non-empty matching prefix. A malformed pattern leaves the
 /// value unchanged.
-fn trim(value: &[u8], pattern: &[u8], pick: Pick, work: &mut Work) -> Result<Vec<u8>, Failure> {
+fn trim(
+    value: &[u8],
+    pattern: &[u8],
+    mode: MatchLength,
+    budget: &mut Budget,
+) -> Result<Vec<u8>, Error> {
     let mut cut = 0;
     // Always start with the longest prefix, which may expose a syntax error in the pattern.
     for length in (1..=value.len()).rev() {
         let prefix = value.get(..length).unwrap_or_default();
-        match glob::matches(pattern, prefix, work) {
+        match glob::matches(pattern, prefix, budget) {
             Ok(true) => {
                 cut = length;
-                if matches!(pick, Pick::Longest) {
+                if matches!(mode, MatchLength::Longest) {
                     break;
                 }
             }
             Ok(false) => {}
-            Err(glob::Stop::BadPattern) => {
+            Err(glob::MatchError::BadPattern) => {
                 cut = 0;
                 break;
             }
-            Err(glob::Stop::TooMuch) => return Err(Failure::TooMuch),
+            Err(glob::MatchError::BudgetExceeded) => return Err(Error::BudgetExceeded),
         }
     }
     Ok(value.get(cut..).unwrap_or_default().to_vec())
 }
 
 /// Removes a suffix by reversing both the value and the pattern.
-fn trim_end(value: &str, pattern: &[u8], pick: Pick, work: &mut Work) -> Result<Vec<u8>, Failure> {
+fn trim_end(
+    value: &str,
+    pattern: &[u8],
+    mode: MatchLength,
+    budget: &mut Budget,
+) -> Result<Vec<u8>, Error> {
     let backwards = reversed(value);
     let pattern = reversed(&String::from_utf8_lossy(pattern));
-    let rest = trim(backwards.as_bytes(), pattern.as_bytes(), pick, work)?;
+    let rest = trim(backwards.as_bytes(), pattern.as_bytes(), mode, budget)?;
     Ok(reversed(&String::from_utf8_lossy(&rest)).into_bytes())
 }
 

@@ -81,7 +81,7 @@ const MAX_DEPTH: usize = 200;
 pub fn parse(text: &str) -> Result<Vec<Part<'_>>, ParseError> {
     let end = memchr::memchr(0, text.as_bytes()).unwrap_or(text.len());
     let text = text.get(..end).unwrap_or_default();
-    let mut reader = Reader { text, at: 0 };
+    let mut parser = Parser { text, at: 0 };
     let mut parts = Vec::new();
     let mut plain = 0;
     let mut seek = 0;
@@ -98,16 +98,16 @@ pub fn parse(text: &str) -> Result<Vec<Part<'_>>, ParseError> {
             }
             Some(b'{') => {
                 push_text(&mut parts, plain..dollar);
-                reader.at = dollar + 2;
-                match reader.expression(dollar, 0) {
+                parser.at = dollar + 2;
+                match parser.expression(dollar, 0) {
                     Ok(expression) => parts.push(Part::Expression(expression)),
                     Err(problem) => {
-                        let range = dollar..reader.at;
+                        let range = dollar..parser.at;
                         return Err(ParseError { problem, range });
                     }
                 }
-                plain = reader.at;
-                seek = reader.at;
+                plain = parser.at;
+                seek = parser.at;
             }
             _ => seek = dollar + 1,
         }
@@ -122,12 +122,12 @@ fn push_text(parts: &mut Vec<Part<'_>>, range: Range<usize>) {
     }
 }
 
-struct Reader<'a> {
+struct Parser<'a> {
     text: &'a str,
     at: usize,
 }
 
-impl<'a> Reader<'a> {
+impl<'a> Parser<'a> {
     fn rest(&self) -> &'a str {
         self.text.get(self.at..).unwrap_or_default()
     }
@@ -137,11 +137,11 @@ impl<'a> Reader<'a> {
     }
 
     /// Consumes up to `max` characters that satisfy `accept`.
-    fn take(&mut self, most: usize, accept: impl Fn(char) -> bool) -> &'a str {
+    fn take(&mut self, max: usize, accept: impl Fn(char) -> bool) -> &'a str {
         let rest = self.rest();
         let length = rest
             .chars()
-            .take(most)
+            .take(max)
             .take_while(|c| accept(*c))
             .map(char::len_utf8)
             .sum();
@@ -285,7 +285,7 @@ impl<'a> Reader<'a> {
             let nested = self.expression(start, depth + 1)?;
             return Ok(Argument::Expression(nested));
         }
-        let mut undone = String::new();
+        let mut unescaped = String::new();
         let mut copied = start;
         while let Some(c) = self.peek() {
             let rest = self.rest();
@@ -293,7 +293,7 @@ impl<'a> Reader<'a> {
                 break;
             }
             if escapes && ["$$", "\\/", "\\\\"].iter().any(|e| rest.starts_with(e)) {
-                undone.push_str(self.text.get(copied..self.at).unwrap_or_default());
+                unescaped.push_str(self.text.get(copied..self.at).unwrap_or_default());
                 copied = self.at + 1;
                 self.at += 2;
             } else if ends(c) {
@@ -309,8 +309,8 @@ impl<'a> Reader<'a> {
         Ok(Argument::Text(if copied == start {
             Cow::Borrowed(last)
         } else {
-            undone.push_str(last);
-            Cow::Owned(undone)
+            unescaped.push_str(last);
+            Cow::Owned(unescaped)
         }))
     }
 }

@@ -31,7 +31,7 @@ fn lax(text: &str) -> String {
 }
 
 #[test]
-fn dollars_that_are_text() {
+fn literal_and_escaped_dollar_signs() {
     for text in ["$VAR", "$(cmd)", "$((1+1))", "100$", "a$ b", "\\$ x"] {
         assert_eq!(lax(text), text);
         assert!(is_plain(text));
@@ -45,7 +45,7 @@ fn dollars_that_are_text() {
 }
 
 #[test]
-fn every_undefined_variable_is_reported_where_it_stands() {
+fn undefined_variables_are_reported_with_ranges() {
     let text = "a ${X} ${Y:-${Z}} ${APP:=${W}} ${V^^} é${U}";
     let expansion = expanded(text);
     assert_eq!(expansion.text, "a   app  é");
@@ -165,7 +165,7 @@ fn slices() {
 }
 
 #[test]
-fn a_cut_character_is_no_text() {
+fn split_character_is_invalid_utf8() {
     let lookup = |_: &str, _| Some(Value::known("äö"));
     let cut = |text| expand(text, &lookup).map_err(|failure| failure.to_string());
     let message = |what: &str| Err(format!("YAMLToJSON: yaml: {what}"));
@@ -248,7 +248,7 @@ fn removals() {
 }
 
 #[test]
-fn nothing_takes_for_ever() {
+fn size_and_depth_limits_are_enforced() {
     let long = "a".repeat(100_000);
     let lookup = |_: &str, _| Some(Value::known(&long));
     let slow = expand("${V##*b*b*b*c}", &lookup);
@@ -257,13 +257,13 @@ fn nothing_takes_for_ever() {
     assert!(matches!(large, Err(Failure::TooLarge(_))));
     let nested = "${A:-".repeat(100_000) + &"}".repeat(100_000);
     let Err(Failure::Parse(error)) = expand(&nested, &lookup) else {
-        panic!("deep nesting was taken");
+        panic!("deep nesting was accepted");
     };
     assert_eq!(error.problem, Problem::TooDeep);
 }
 
 #[test]
-fn reading_ends_at_a_zero_byte() {
+fn parsing_stops_at_nul() {
     assert_eq!(lax("a ${APP}\0 ${APP}"), "a app");
     assert!(!is_plain("a\0b"));
 }
@@ -285,16 +285,10 @@ fn no_input_panics() {
         "$", "{", "}", "${", "A", "APP", "X", ":", "-", "=", "?", "+", "#", "%", "/", "\\", "^",
         ",", "*", "[", "]", "é", "1", " ", "\n", "STAR", "NUM", "!", "@",
     ];
-    let mut state = 0x2545_f491_4f6c_dd1d_u64;
-    let mut next = |below: usize| {
-        state ^= state << 13;
-        state ^= state >> 7;
-        state ^= state << 17;
-        (state % below as u64) as usize
-    };
+    let mut random = testkit::Random::new(0x2545_f491_4f6c_dd1d);
     for _ in 0..50_000 {
-        let text: String = (0..next(14) + 1)
-            .map(|_| alphabet[next(alphabet.len())])
+        let text: String = (0..random.below(14) + 1)
+            .map(|_| random.pick(&alphabet))
             .collect();
         if let Ok(expansion) = expand(&text, &lookup) {
             assert_eq!(
@@ -310,14 +304,7 @@ fn no_input_panics() {
 
 /// Reads a JSON Lines file from the shared test data, if available.
 fn shared_lines(file: &str) -> Option<Vec<serde_json::Value>> {
-    let shared = std::env::var_os("FLUXLINT_SHARED").map_or_else(
-        || std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../shared"),
-        std::path::PathBuf::from,
-    );
-    let Ok(text) = std::fs::read_to_string(shared.join(file)) else {
-        println!("skipped: no corpus");
-        return None;
-    };
+    let text = std::fs::read_to_string(testkit::shared_data(file)?).unwrap();
     let lines = text.lines().map(|line| serde_json::from_str(line).unwrap());
     Some(lines.collect())
 }

@@ -4,11 +4,11 @@ use ecow::EcoString;
 use model::Object;
 use yaml::Node;
 
-use crate::release::FluxHints;
-use crate::source::definition::Definition;
+use crate::flux_version::FluxHints;
+use crate::source::definition::SourceDefinition;
 
 /// Reads the version from the tag of a source of Flux's install manifests.
-pub(super) fn of_source(definition: &Definition) -> FluxHints {
+pub(super) fn from_source(definition: &SourceDefinition) -> FluxHints {
     let url = definition.url.as_deref().unwrap_or_default();
     let url = url.trim_end_matches('/').trim_end_matches(".git");
     let tag = definition.reference.as_deref().unwrap_or_default();
@@ -26,7 +26,7 @@ pub(super) fn of_source(definition: &Definition) -> FluxHints {
 }
 
 /// Reads the labels and flags in Flux's install manifests.
-pub(super) fn of_object(object: &Object) -> FluxHints {
+pub(super) fn from_object(object: &Object) -> FluxHints {
     if object.label("app.kubernetes.io/part-of") != Some("flux") {
         return FluxHints::default();
     }
@@ -37,18 +37,22 @@ pub(super) fn of_object(object: &Object) -> FluxHints {
         version: version
             .filter(|version| version.starts_with("v2.") || version.starts_with("v0."))
             .map(EcoString::from),
-        strict: if controller { gate(&object.node) } else { None },
+        strict: if controller {
+            strict_gate(&object.node)
+        } else {
+            None
+        },
     }
 }
 
 /// Searches `node` for the strict substitution feature gate, in a controller argument or in a
 /// patch that adds one.
-pub(super) fn gate(node: &Node) -> Option<bool> {
+pub(super) fn strict_gate(node: &Node) -> Option<bool> {
     const GATE: &str = "StrictPostBuildSubstitutions=";
     if let Some(text) = node.text() {
         let value = text.split_once(GATE)?.1;
         return Some(value.starts_with("true"));
     }
     let entries = node.entries().iter().map(|entry| &entry.value);
-    entries.chain(node.items()).find_map(gate)
+    entries.chain(node.items()).find_map(strict_gate)
 }

@@ -1,29 +1,29 @@
 //! Extracts the components, sources, values and APIs that a component's objects define.
 
-mod gaps;
 mod hints;
+mod unsupported;
 
 use std::sync::Arc;
 
 use ecow::EcoString;
 use model::{ComponentKey, Object, Problem};
 
-use crate::artifact_generator::{Output, outputs};
+use crate::artifact_generator::{GeneratedArtifact, outputs};
+use crate::flux_version::FluxHints;
 use crate::instance::Instance;
-use crate::release::FluxHints;
-use crate::source::definition::Definition;
+use crate::source::definition::SourceDefinition;
 use crate::spec::component_key;
 use crate::values::Provider;
 
 /// The definitions in a component's objects that affect the rest of the walk.
 #[derive(Default)]
-pub(crate) struct Extract {
+pub(crate) struct Definitions {
     /// Components, in the objects' order.
     pub components: Vec<(ComponentKey, Arc<Object>)>,
     /// Sources.
-    pub sources: Vec<Definition>,
+    pub sources: Vec<SourceDefinition>,
     /// ExternalArtifacts of generators.
-    pub outputs: Vec<Output>,
+    pub outputs: Vec<GeneratedArtifact>,
     /// ConfigMaps and Secrets.
     pub values: Vec<Provider>,
     /// Registered APIs, as `group/version` and `group/version/Kind`.
@@ -31,34 +31,34 @@ pub(crate) struct Extract {
     /// The Flux version and feature gates.
     pub flux: FluxHints,
     /// Unsupported features.
-    pub gaps: Vec<Problem>,
+    pub unsupported: Vec<Problem>,
 }
 
 /// Collects the definitions in `objects`, in order.
-pub(crate) fn extract(objects: &[Arc<Object>]) -> Extract {
-    let mut extract = Extract::default();
+pub(crate) fn extract(objects: &[Arc<Object>]) -> Definitions {
+    let mut definitions = Definitions::default();
     for object in objects {
-        extract.add(object);
+        definitions.add(object);
     }
-    extract
+    definitions
 }
 
-impl Extract {
+impl Definitions {
     fn add(&mut self, object: &Arc<Object>) {
         if let Some(key) = component_key(object) {
             self.components.push((key, object.clone()));
         }
-        if let Some(definition) = Definition::read(object) {
-            self.flux.or(&hints::of_source(&definition));
+        if let Some(definition) = SourceDefinition::read(object) {
+            self.flux.or(&hints::from_source(&definition));
             self.sources.push(definition);
         }
-        self.apis.extend(crate::apis::brought(object));
+        self.apis.extend(crate::apis::registered_by(object));
         if let Some(provider) = Provider::of(object) {
             self.values.push(provider);
         }
         for output in outputs(object).into_iter().flatten() {
-            if let Some((what, span)) = &output.gap {
-                self.gaps.push(Problem::RenderGap {
+            if let Some((what, span)) = &output.unsupported {
+                self.unsupported.push(Problem::RenderGap {
                     what: what.clone(),
                     span: *span,
                 });
@@ -68,22 +68,22 @@ impl Extract {
         if let Some(instance) = instance(object) {
             self.add_instance(object, instance);
         }
-        self.flux.or(&hints::of_object(object));
-        self.gaps.extend(gaps::gap(object));
+        self.flux.or(&hints::from_object(object));
+        self.unsupported.extend(unsupported::check(object));
     }
 
     /// Adds the source and Kustomization that a FluxInstance creates.
     fn add_instance(&mut self, object: &Object, instance: Instance) {
         self.flux.or(&FluxHints {
             version: instance.version,
-            strict: hints::gate(&object.node),
+            strict: hints::strict_gate(&object.node),
         });
         let Some(sync) = instance.sync else {
             return;
         };
-        if let Some(span) = sync.unpatched {
-            self.gaps.push(Problem::RenderGap {
-                what: "patches of a FluxInstance that may change what its sync makes".into(),
+        if let Some(span) = sync.unapplied_patches {
+            self.unsupported.push(Problem::RenderGap {
+                what: "FluxInstance patches that may change its source or Kustomization".into(),
                 span,
             });
         }
@@ -92,19 +92,19 @@ impl Extract {
             self.components.push((key, kustomization));
         }
         self.sources
-            .extend(Definition::read(&Arc::new(sync.source)));
+            .extend(SourceDefinition::read(&Arc::new(sync.source)));
     }
 }
 
 fn instance(object: &Object) -> Option<Instance> {
-    let own = match object.identity.namespace.as_str() {
+    let default_namespace = match object.identity.namespace.as_str() {
         "" => "flux-system".into(),
         namespace => EcoString::from(namespace),
     };
-    Instance::of_object(object, &own).or_else(|| {
+    Instance::from_object(object, &default_namespace).or_else(|| {
         component_key(object)?;
         let values = object.node.path(&["spec", "values"])?;
         let target = object.node.str_at(&["spec", "targetNamespace"]);
-        Instance::of_values(values, &target.map_or(own, EcoString::from))
+        Instance::from_values(values, &target.map_or(default_namespace, EcoString::from))
     })
 }

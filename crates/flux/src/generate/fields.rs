@@ -7,101 +7,101 @@ use gostd::strconv::{FloatForm, format_float};
 use yaml::{Node, Tag};
 
 /// The Go type of a field.
-enum Shape {
-    Text,
+enum FieldType {
+    Str,
     /// `*string`, which preserves the empty string.
-    OptionalText,
+    OptionalStr,
     Bool,
     Int,
     /// An integer that is written even when it is zero.
     Count,
-    Texts,
-    Pairs,
-    Anything,
+    StrList,
+    StrMap,
+    Any,
     Object(&'static [Field]),
     Objects(&'static [Field]),
 }
 
-type Field = (&'static str, Shape);
+type Field = (&'static str, FieldType);
 
-use Shape::{Anything, Bool, Count, Int, Object, Objects, OptionalText, Pairs, Text, Texts};
+use FieldType::{Any, Bool, Count, Int, Object, Objects, OptionalStr, Str, StrList, StrMap};
 
 const KUSTOMIZATION: &[Field] = &[
-    ("kind", Text),
-    ("apiVersion", Text),
+    ("kind", Str),
+    ("apiVersion", Str),
     ("metadata", Object(METADATA)),
-    ("openapi", Pairs),
-    ("namePrefix", Text),
-    ("nameSuffix", Text),
-    ("namespace", Text),
-    ("commonLabels", Pairs),
+    ("openapi", StrMap),
+    ("namePrefix", Str),
+    ("nameSuffix", Str),
+    ("namespace", Str),
+    ("commonLabels", StrMap),
     ("labels", Objects(LABEL)),
-    ("commonAnnotations", Pairs),
-    ("patchesStrategicMerge", Texts),
+    ("commonAnnotations", StrMap),
+    ("patchesStrategicMerge", StrList),
     ("patchesJson6902", Objects(PATCH)),
     ("patches", Objects(PATCH)),
     ("images", Objects(IMAGE)),
     ("imageTags", Objects(IMAGE)),
     ("replacements", Objects(REPLACEMENT)),
-    ("replicas", Objects(&[("name", Text), ("count", Count)])),
+    ("replicas", Objects(&[("name", Str), ("count", Count)])),
     ("vars", Objects(VAR)),
     ("sortOptions", Object(SORT_OPTIONS)),
-    ("resources", Texts),
-    ("components", Texts),
-    ("crds", Texts),
-    ("bases", Texts),
+    ("resources", StrList),
+    ("components", StrList),
+    ("crds", StrList),
+    ("bases", StrList),
     ("configMapGenerator", Objects(GENERATOR)),
     ("secretGenerator", Objects(SECRET_GENERATOR)),
     (
         "helmGlobals",
-        Object(&[("chartHome", Text), ("configHome", Text)]),
+        Object(&[("chartHome", Str), ("configHome", Str)]),
     ),
     ("helmCharts", Objects(HELM_CHART)),
     ("helmChartInflationGenerator", Objects(OLD_HELM_CHART)),
     ("generatorOptions", Object(GENERATOR_OPTIONS)),
-    ("configurations", Texts),
-    ("generators", Texts),
-    ("transformers", Texts),
-    ("validators", Texts),
-    ("buildMetadata", Texts),
+    ("configurations", StrList),
+    ("generators", StrList),
+    ("transformers", StrList),
+    ("validators", StrList),
+    ("buildMetadata", StrList),
 ];
 
 const METADATA: &[Field] = &[
-    ("name", Text),
-    ("namespace", Text),
-    ("labels", Pairs),
-    ("annotations", Pairs),
+    ("name", Str),
+    ("namespace", Str),
+    ("labels", StrMap),
+    ("annotations", StrMap),
 ];
 
 const LABEL: &[Field] = &[
-    ("pairs", Pairs),
+    ("pairs", StrMap),
     ("includeSelectors", Bool),
     ("includeTemplates", Bool),
     (
         "fields",
         Objects(&[
-            ("group", Text),
-            ("version", Text),
-            ("kind", Text),
-            ("path", Text),
+            ("group", Str),
+            ("version", Str),
+            ("kind", Str),
+            ("path", Str),
             ("create", Bool),
         ]),
     ),
 ];
 
 const SELECTOR: &[Field] = &[
-    ("group", Text),
-    ("version", Text),
-    ("kind", Text),
-    ("name", Text),
-    ("namespace", Text),
-    ("annotationSelector", Text),
-    ("labelSelector", Text),
+    ("group", Str),
+    ("version", Str),
+    ("kind", Str),
+    ("name", Str),
+    ("namespace", Str),
+    ("annotationSelector", Str),
+    ("labelSelector", Str),
 ];
 
 const PATCH: &[Field] = &[
-    ("path", Text),
-    ("patch", Text),
+    ("path", Str),
+    ("patch", Str),
     ("target", Object(SELECTOR)),
     (
         "options",
@@ -110,143 +110,143 @@ const PATCH: &[Field] = &[
 ];
 
 const IMAGE: &[Field] = &[
-    ("name", Text),
-    ("newName", Text),
-    ("tagSuffix", Text),
-    ("newTag", Text),
-    ("digest", Text),
+    ("name", Str),
+    ("newName", Str),
+    ("tagSuffix", Str),
+    ("newTag", Str),
+    ("digest", Str),
 ];
 
 const FIELD_OPTIONS: &[Field] = &[
-    ("delimiter", Text),
+    ("delimiter", Str),
     ("index", Int),
-    ("encoding", Text),
+    ("encoding", Str),
     ("create", Bool),
 ];
 
 const REPLACEMENT: &[Field] = &[
-    ("path", Text),
+    ("path", Str),
     (
         "source",
         Object(&[
-            ("group", Text),
-            ("version", Text),
-            ("kind", Text),
-            ("name", Text),
-            ("namespace", Text),
-            ("fieldPath", Text),
+            ("group", Str),
+            ("version", Str),
+            ("kind", Str),
+            ("name", Str),
+            ("namespace", Str),
+            ("fieldPath", Str),
             ("options", Object(FIELD_OPTIONS)),
         ]),
     ),
-    ("sourceValue", OptionalText),
+    ("sourceValue", OptionalStr),
     (
         "targets",
         Objects(&[
             ("select", Object(SELECTOR)),
             ("reject", Objects(SELECTOR)),
-            ("fieldPaths", Texts),
+            ("fieldPaths", StrList),
             ("options", Object(FIELD_OPTIONS)),
         ]),
     ),
 ];
 
 const VAR: &[Field] = &[
-    ("name", Text),
+    ("name", Str),
     (
         "objref",
         Object(&[
-            ("apiVersion", Text),
-            ("group", Text),
-            ("version", Text),
-            ("kind", Text),
-            ("name", Text),
-            ("namespace", Text),
+            ("apiVersion", Str),
+            ("group", Str),
+            ("version", Str),
+            ("kind", Str),
+            ("name", Str),
+            ("namespace", Str),
         ]),
     ),
-    ("fieldref", Object(&[("fieldPath", Text)])),
+    ("fieldref", Object(&[("fieldPath", Str)])),
 ];
 
 const SORT_OPTIONS: &[Field] = &[
-    ("order", Text),
+    ("order", Str),
     (
         "legacySortOptions",
-        Object(&[("orderFirst", Texts), ("orderLast", Texts)]),
+        Object(&[("orderFirst", StrList), ("orderLast", StrList)]),
     ),
 ];
 
 const GENERATOR_OPTIONS: &[Field] = &[
-    ("labels", Pairs),
-    ("annotations", Pairs),
+    ("labels", StrMap),
+    ("annotations", StrMap),
     ("disableNameSuffixHash", Bool),
     ("immutable", Bool),
 ];
 
 const GENERATOR: &[Field] = &[
-    ("namespace", Text),
-    ("name", Text),
-    ("behavior", Text),
-    ("literals", Texts),
-    ("files", Texts),
-    ("envs", Texts),
-    ("env", Text),
+    ("namespace", Str),
+    ("name", Str),
+    ("behavior", Str),
+    ("literals", StrList),
+    ("files", StrList),
+    ("envs", StrList),
+    ("env", Str),
     ("options", Object(GENERATOR_OPTIONS)),
 ];
 
 const SECRET_GENERATOR: &[Field] = &[
-    ("namespace", Text),
-    ("name", Text),
-    ("behavior", Text),
-    ("literals", Texts),
-    ("files", Texts),
-    ("envs", Texts),
-    ("env", Text),
+    ("namespace", Str),
+    ("name", Str),
+    ("behavior", Str),
+    ("literals", StrList),
+    ("files", StrList),
+    ("envs", StrList),
+    ("env", Str),
     ("options", Object(GENERATOR_OPTIONS)),
-    ("type", Text),
+    ("type", Str),
 ];
 
 const HELM_CHART: &[Field] = &[
-    ("name", Text),
-    ("version", Text),
-    ("repo", Text),
-    ("releaseName", Text),
-    ("namespace", Text),
-    ("additionalValuesFiles", Texts),
-    ("valuesFile", Text),
-    ("valuesInline", Anything),
-    ("valuesMerge", Text),
+    ("name", Str),
+    ("version", Str),
+    ("repo", Str),
+    ("releaseName", Str),
+    ("namespace", Str),
+    ("additionalValuesFiles", StrList),
+    ("valuesFile", Str),
+    ("valuesInline", Any),
+    ("valuesMerge", Str),
     ("includeCRDs", Bool),
     ("skipHooks", Bool),
-    ("apiVersions", Texts),
-    ("kubeVersion", Text),
-    ("nameTemplate", Text),
+    ("apiVersions", StrList),
+    ("kubeVersion", Str),
+    ("nameTemplate", Str),
     ("skipTests", Bool),
     ("debug", Bool),
     ("devel", Bool),
 ];
 
 const OLD_HELM_CHART: &[Field] = &[
-    ("chartName", Text),
-    ("chartVersion", Text),
-    ("chartRepoUrl", Text),
-    ("chartHome", Text),
-    ("chartRepoName", Text),
-    ("helmBin", Text),
-    ("helmHome", Text),
-    ("values", Text),
-    ("valuesLocal", Anything),
-    ("valuesMerge", Text),
-    ("releaseName", Text),
-    ("releaseNamespace", Text),
-    ("extraArgs", Texts),
+    ("chartName", Str),
+    ("chartVersion", Str),
+    ("chartRepoUrl", Str),
+    ("chartHome", Str),
+    ("chartRepoName", Str),
+    ("helmBin", Str),
+    ("helmHome", Str),
+    ("values", Str),
+    ("valuesLocal", Any),
+    ("valuesMerge", Str),
+    ("releaseName", Str),
+    ("releaseNamespace", Str),
+    ("extraArgs", StrList),
 ];
 
 /// Copies the known kustomization fields to `into`.
-pub(super) fn take(read: &Node, into: &mut Node) {
-    take_fields(read, KUSTOMIZATION, into);
+pub(super) fn copy_known(input: &Node, into: &mut Node) {
+    copy_fields(input, KUSTOMIZATION, into);
 }
 
-fn take_fields(read: &Node, known: &[Field], into: &mut Node) {
-    for entry in read.entries() {
+fn copy_fields(input: &Node, known: &[Field], into: &mut Node) {
+    for entry in input.entries() {
         let Some(name) = entry.key.text() else {
             continue;
         };
@@ -254,14 +254,14 @@ fn take_fields(read: &Node, known: &[Field], into: &mut Node) {
             .iter()
             .find(|(field, _)| field == name)
             .or_else(|| known.iter().find(|(f, _)| f.eq_ignore_ascii_case(name)));
-        let Some((field, shape)) = field else {
+        let Some((field, field_type)) = field else {
             continue;
         };
         // Null leaves a field unchanged.
         if entry.value.is_null() {
             continue;
         }
-        match shape.read(&entry.value) {
+        match field_type.read(&entry.value) {
             Some(value) => into.insert(field, value),
             None => {
                 into.remove(field);
@@ -270,23 +270,23 @@ fn take_fields(read: &Node, known: &[Field], into: &mut Node) {
     }
 }
 
-impl Shape {
+impl FieldType {
     /// Returns the re-encoded form of a non-null value, or `None` if it is omitted as empty.
     fn read(&self, value: &Node) -> Option<Node> {
         match self {
-            Text => Some(text(value)).filter(|text| text.as_str() != Some("")),
-            OptionalText => Some(text(value)),
+            Str => Some(text(value)).filter(|text| text.as_str() != Some("")),
+            OptionalStr => Some(text(value)),
             Bool => Some(value.clone()).filter(|value| value.as_bool() != Some(false)),
             Int => Some(value.clone()).filter(|value| value.as_i64() != Some(0)),
-            Count | Anything => Some(value.clone()),
-            Texts | Objects(_) => {
+            Count | Any => Some(value.clone()),
+            StrList | Objects(_) => {
                 let mut list = value.clone();
                 for item in list.items_mut()?.make_mut() {
                     *item = self.item(item);
                 }
                 (!list.items().is_empty()).then_some(list)
             }
-            Pairs => {
+            StrMap => {
                 let mut pairs = value.clone();
                 for entry in pairs.entries_mut()?.make_mut() {
                     entry.value = text(&entry.value);
@@ -311,21 +311,21 @@ fn object(value: &Node, fields: &[Field]) -> Node {
         return value.clone();
     }
     let mut object = Node::map::<&str>([]).at(value.span);
-    take_fields(value, fields, &mut object);
+    copy_fields(value, fields, &mut object);
     object
 }
 
 /// Coerces a scalar to a string, as the Go decoder does.
 fn text(value: &Node) -> Node {
-    let Some(written) = value.text() else {
+    let Some(raw) = value.text() else {
         return value.clone();
     };
     let text = match value.tag {
         Tag::Null => "".into(),
-        Tag::Bool | Tag::Int => written.clone(),
-        Tag::Float => match written.parse() {
+        Tag::Bool | Tag::Int => raw.clone(),
+        Tag::Float => match raw.parse() {
             Ok(float) => format_float(float, FloatForm::General, None, false).into(),
-            Err(_) => written.clone(),
+            Err(_) => raw.clone(),
         },
         _ => return value.clone(),
     };

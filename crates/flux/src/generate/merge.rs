@@ -21,7 +21,7 @@ pub(super) fn merge(
         ("namePrefix", "namePrefix"),
         ("nameSuffix", "nameSuffix"),
     ] {
-        if let Some(value) = spec.get(from).filter(|value| is_filled(value)) {
+        if let Some(value) = spec.get(from).filter(|value| is_set(value)) {
             kustomization.insert(to, value.clone());
         }
     }
@@ -30,7 +30,7 @@ pub(super) fn merge(
     }
     components(kustomization, documents, dir, spec)?;
     if is_beta(object) {
-        old_patches(kustomization, spec);
+        legacy_patches(kustomization, spec);
     }
     for image in items(spec, "images") {
         merge_image(kustomization, image);
@@ -41,7 +41,7 @@ pub(super) fn merge(
     Ok(())
 }
 
-fn is_filled(value: &Node) -> bool {
+fn is_set(value: &Node) -> bool {
     value
         .text()
         .is_some_and(|text| !value.is_null() && !text.is_empty())
@@ -64,7 +64,7 @@ fn append(kustomization: &mut Node, field: &str, value: Node) {
 /// Builds a patch entry from the patch text and its target.
 fn entry(from: &Node, patch: Option<&Node>) -> Node {
     let mut entry = Node::map::<&str>([]).at(from.span);
-    if let Some(patch) = patch.filter(|patch| is_filled(patch)) {
+    if let Some(patch) = patch.filter(|patch| is_set(patch)) {
         entry.insert("patch", patch.clone());
     }
     if let Some(target) = from.get("target").filter(|target| !target.is_null()) {
@@ -78,7 +78,7 @@ fn entry(from: &Node, patch: Option<&Node>) -> Node {
             "annotationSelector",
             "labelSelector",
         ] {
-            if let Some(value) = target.get(field).filter(|value| is_filled(value)) {
+            if let Some(value) = target.get(field).filter(|value| is_set(value)) {
                 selector.insert(field, value.clone());
             }
         }
@@ -103,8 +103,8 @@ fn components(
             let message = eco_format!("component path '{path}' must be local and relative");
             return Err(Error::new(message, component.span));
         }
-        let there = vfs::join(dir, path).is_ok_and(|p| documents.tree().probe(&p).is_some());
-        if there || !ignore_missing {
+        let exists = vfs::join(dir, path).is_ok_and(|p| documents.tree().probe(&p).is_some());
+        if exists || !ignore_missing {
             append(kustomization, "components", component.clone());
         }
     }
@@ -139,7 +139,7 @@ fn is_beta(object: &Node) -> bool {
         .is_some_and(|version| version.ends_with("/v1beta1") || version.ends_with("/v1beta2"))
 }
 
-fn old_patches(kustomization: &mut Node, spec: &Node) {
+fn legacy_patches(kustomization: &mut Node, spec: &Node) {
     for patch in items(spec, "patchesStrategicMerge") {
         let text = Node::string(yaml::to_json(patch)).at(patch.span);
         append(kustomization, "patchesStrategicMerge", text);
@@ -159,20 +159,20 @@ fn old_patches(kustomization: &mut Node, spec: &Node) {
 /// Merges an image into the entry of the same name, field by field; tag and
 /// digest count as one field.
 fn merge_image(kustomization: &mut Node, image: &Node) {
-    let field = |name: &str| image.get(name).filter(|value| is_filled(value));
+    let field = |name: &str| image.get(name).filter(|value| is_set(value));
     let name: EcoString = field("name")
         .and_then(|name| name.text().cloned())
         .unwrap_or_default();
-    let known = kustomization
+    let existing = kustomization
         .get_mut("images")
         .and_then(Node::items_mut)
         .and_then(|images| {
             images
                 .make_mut()
                 .iter_mut()
-                .find(|known| known.str_at(&["name"]).unwrap_or_default() == name)
+                .find(|existing| existing.str_at(&["name"]).unwrap_or_default() == name)
         });
-    let Some(known) = known else {
+    let Some(existing) = existing else {
         let mut new = Node::map::<&str>([]).at(image.span);
         for part in ["name", "newName", "newTag", "digest"] {
             if let Some(value) = field(part) {
@@ -183,14 +183,14 @@ fn merge_image(kustomization: &mut Node, image: &Node) {
         return;
     };
     if let Some(new_name) = field("newName") {
-        known.insert("newName", new_name.clone());
+        existing.insert("newName", new_name.clone());
     }
     if field("newTag").is_some() || field("digest").is_some() {
         for part in ["newTag", "digest"] {
             match field(part) {
-                Some(value) => known.insert(part, value.clone()),
+                Some(value) => existing.insert(part, value.clone()),
                 None => {
-                    known.remove(part);
+                    existing.remove(part);
                 }
             }
         }

@@ -51,12 +51,12 @@ pub(crate) fn generate(
     dir: &str,
     object: &Node,
 ) -> Result<(Node, Vec<Error>), Error> {
-    let (mut kustomization, faults) = match find(documents, dir)? {
+    let (mut kustomization, errors) = match find(documents, dir)? {
         Some(path) => (from_file(documents, &path)?, Vec::new()),
         None => scan::kustomization(documents, dir)?,
     };
     merge::merge(&mut kustomization, documents, dir, object)?;
-    Ok((kustomization, faults))
+    Ok((kustomization, errors))
 }
 
 /// Finds the kustomization file in a directory. Fails if there are several.
@@ -81,24 +81,24 @@ fn find(documents: &Documents, dir: &str) -> Result<Option<EcoString>, Error> {
 /// numbers are accepted as strings.
 fn from_file(documents: &Documents, path: &str) -> Result<Node, Error> {
     let (file, text) = documents.text(path)?;
-    let read = yaml::sigs_to_json(&text, file, false).map_err(|error| {
+    let parsed = yaml::sigs_to_json(&text, file, false).map_err(|error| {
         let message = eco_format!("error converting YAML to JSON: {error}");
         Error::new(message, error.span)
     })?;
-    let mut kustomization = base();
-    fields::take(&read, &mut kustomization);
+    let mut kustomization = empty();
+    fields::copy_known(&parsed, &mut kustomization);
     // Upstream sets this to prevent the "empty kustomization" error, overwriting the file's own
     // `buildMetadata`.
     if kustomization.get("resources").is_none() {
-        let origin = Node::string("originAnnotations").at(read.span);
-        kustomization.insert("buildMetadata", Node::seq([origin]).at(read.span));
+        let origin = Node::string("originAnnotations").at(parsed.span);
+        kustomization.insert("buildMetadata", Node::seq([origin]).at(parsed.span));
     }
-    kustomization.span = read.span;
+    kustomization.span = parsed.span;
     Ok(kustomization)
 }
 
 /// Returns an empty kustomization.
-fn base() -> Node {
+fn empty() -> Node {
     Node::map([
         (
             "apiVersion",

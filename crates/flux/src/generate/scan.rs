@@ -5,23 +5,23 @@ use kustomize::Documents;
 use vfs::Kind;
 use yaml::{Node, Span};
 
-use super::{Error, FILE_NAMES, base};
+use super::{Error, FILE_NAMES, empty};
 
 /// Maximum number of errors reported. The controller stops at the first.
-const MOST_FAULTS: usize = 20;
+const MAX_ERRORS: usize = 20;
 
 /// Generates a kustomization that lists the YAML files and kustomization directories under
 /// `dir`. Files that are not Kubernetes manifests are skipped and returned as errors.
 pub(super) fn kustomization(documents: &Documents, dir: &str) -> Result<(Node, Vec<Error>), Error> {
-    let (resources, faults) = resources(documents, dir)?;
-    let mut kustomization = base();
+    let (resources, errors) = resources(documents, dir)?;
+    let mut kustomization = empty();
     if resources.is_empty() {
         // kustomize rejects an empty kustomization.
         kustomization.insert("namespace", Node::string("_placeholder"));
     } else {
         kustomization.insert("resources", Node::seq(resources));
     }
-    Ok((kustomization, faults))
+    Ok((kustomization, errors))
 }
 
 fn resources(documents: &Documents, dir: &str) -> Result<(Vec<Node>, Vec<Error>), Error> {
@@ -29,13 +29,13 @@ fn resources(documents: &Documents, dir: &str) -> Result<(Vec<Node>, Vec<Error>)
     let mut found: Vec<EcoString> = Vec::new();
     tree.walk(dir, &mut |path, kind| match kind {
         Kind::Directory => {
-            let own = FILE_NAMES
+            let has_kustomization = FILE_NAMES
                 .iter()
                 .any(|name| tree.probe(&eco_format!("{path}/{name}")) == Some(Kind::File));
-            if own {
+            if has_kustomization {
                 found.push(path.into());
             }
-            !own
+            !has_kustomization
         }
         Kind::File => {
             if path.ends_with(".yaml") || path.ends_with(".yml") {
@@ -51,20 +51,20 @@ fn resources(documents: &Documents, dir: &str) -> Result<(Vec<Node>, Vec<Error>)
         eco_format!("{dir}/")
     };
     let mut resources = Vec::with_capacity(found.len());
-    let mut faults = Vec::new();
+    let mut errors = Vec::new();
     for path in found {
         if tree.probe(&path) == Some(Kind::File)
-            && let Err(fault) = check(documents, &path)
+            && let Err(error) = check(documents, &path)
         {
-            if faults.len() < MOST_FAULTS {
-                faults.push(fault);
+            if errors.len() < MAX_ERRORS {
+                errors.push(error);
             }
             continue;
         }
-        let below = path.strip_prefix(prefix.as_str()).unwrap_or(&path);
-        resources.push(Node::string(eco_format!("./{below}")));
+        let relative = path.strip_prefix(prefix.as_str()).unwrap_or(&path);
+        resources.push(Node::string(eco_format!("./{relative}")));
     }
-    Ok((resources, faults))
+    Ok((resources, errors))
 }
 
 fn check(documents: &Documents, path: &str) -> Result<(), Error> {

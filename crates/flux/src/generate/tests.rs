@@ -16,9 +16,9 @@ fn flux(spec: &str) -> Node {
 }
 
 /// Returns the kustomization for `dir` as YAML without `apiVersion` and `kind`, or the error.
-fn made(files: &[(&str, &str)], dir: &str, spec: &str) -> String {
+fn generated_yaml(files: &[(&str, &str)], dir: &str, spec: &str) -> String {
     match generate(&documents(files), dir, &flux(spec)) {
-        Ok((_, faults)) if !faults.is_empty() => format!("error: {}", faults[0].message),
+        Ok((_, errors)) if !errors.is_empty() => format!("error: {}", errors[0].message),
         Ok((mut node, _)) => {
             node.remove("apiVersion");
             node.remove("kind");
@@ -31,7 +31,7 @@ fn made(files: &[(&str, &str)], dir: &str, spec: &str) -> String {
 const OBJECT: &str = "apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: x\n";
 
 #[test]
-fn a_missing_file_is_made_from_what_is_there() {
+fn missing_kustomization_file_is_generated() {
     let files = [
         ("apps/b.yaml", OBJECT),
         ("apps/a/x.yml", OBJECT),
@@ -43,21 +43,21 @@ fn a_missing_file_is_made_from_what_is_there() {
         ("other.yaml", "a: 1\n"),
     ];
     assert_eq!(
-        made(&files, "apps", "  path: apps\n"),
+        generated_yaml(&files, "apps", "  path: apps\n"),
         "resources:\n- ./a/x.yml\n- ./b.yaml\n- ./k\n"
     );
     assert_eq!(
-        made(&[("empty/README.md", "")], "empty", "  prune: true\n"),
+        generated_yaml(&[("empty/README.md", "")], "empty", "  prune: true\n"),
         "namespace: _placeholder\n"
     );
-    let error = made(&files, "", "  path: ''\n");
+    let error = generated_yaml(&files, "", "  path: ''\n");
     assert!(error.starts_with(
         "error: failed to decode Kubernetes YAML from other.yaml: missing Resource metadata"
     ));
 }
 
 #[test]
-fn unknown_fields_are_lost_and_numbers_become_text() {
+fn unknown_fields_are_dropped_and_numbers_become_strings() {
     let file = "\
 Resources: [a.yaml]
 unknown: {a: 1}
@@ -78,7 +78,7 @@ configMapGenerator: []
 openapi:
 ";
     assert_eq!(
-        made(&[("kustomization.yaml", file)], "", "  path: ./\n"),
+        generated_yaml(&[("kustomization.yaml", file)], "", "  path: ./\n"),
         "\
 commonLabels:
   app: \"1\"
@@ -101,14 +101,14 @@ resources:
 }
 
 #[test]
-fn without_resources_origins_are_asked_for() {
+fn missing_resources_enables_origin_annotations() {
     let file = "components: [c]\nbuildMetadata: [managedByLabel]\n";
     assert_eq!(
-        made(&[("kustomization.yaml", file)], "", "  path: ./\n"),
+        generated_yaml(&[("kustomization.yaml", file)], "", "  path: ./\n"),
         "buildMetadata:\n- originAnnotations\ncomponents:\n- c\n"
     );
     assert_eq!(
-        made(
+        generated_yaml(
             &[("Kustomization", "")],
             "",
             "  buildMetadata: [transformerAnnotations]\n"
@@ -146,7 +146,7 @@ components: [own]
 ";
     let files = [("k/kustomization.yaml", file), ("c/kustomization.yaml", "")];
     assert_eq!(
-        made(&files, "k", spec),
+        generated_yaml(&files, "k", spec),
         "\
 components:
 - own
@@ -192,13 +192,13 @@ fn components_are_local_and_relative() {
         assert_eq!(merge::is_local_relative(path), local, "{path}");
     }
     assert_eq!(
-        made(&[("kustomization.yaml", "")], "", "  components: [/abs]\n"),
+        generated_yaml(&[("kustomization.yaml", "")], "", "  components: [/abs]\n"),
         "error: component path '/abs' must be local and relative"
     );
 }
 
 #[test]
-fn old_patch_fields_count_in_old_versions_only() {
+fn legacy_patch_fields_apply_only_in_beta_versions() {
     let spec = "
   patchesStrategicMerge: [{kind: Deployment, metadata: {name: x}}]
   patchesJson6902:
@@ -206,7 +206,7 @@ fn old_patch_fields_count_in_old_versions_only() {
     target: {kind: Service, name: s}
 ";
     let files = [("kustomization.yaml", "resources: [a]\n")];
-    assert_eq!(made(&files, "", spec), "resources:\n- a\n");
+    assert_eq!(generated_yaml(&files, "", spec), "resources:\n- a\n");
     let mut object = flux(spec);
     object.insert(
         "apiVersion",
@@ -229,7 +229,10 @@ fn old_patch_fields_count_in_old_versions_only() {
 #[test]
 fn two_files_and_broken_files_are_errors() {
     let two = [("kustomization.yaml", ""), ("Kustomization", "")];
-    assert!(made(&two, "", "  path: ./\n").contains("multiple kustomization files"));
+    assert!(generated_yaml(&two, "", "  path: ./\n").contains("multiple kustomization files"));
     let broken = [("kustomization.yaml", "a: [\n")];
-    assert!(made(&broken, "", "  path: ./\n").starts_with("error: error converting YAML to JSON"));
+    assert!(
+        generated_yaml(&broken, "", "  path: ./\n")
+            .starts_with("error: error converting YAML to JSON")
+    );
 }

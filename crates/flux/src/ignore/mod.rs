@@ -44,7 +44,7 @@ const DEFAULTS: &[&str] = &[
 /// an ignored directory can be re-included. Any user-defined rule disables the other default
 /// exclusions.
 pub fn artifact(tree: &Tree, spec_ignore: Option<&str>) -> Result<Tree, Error> {
-    let rules = Rules::of(tree, spec_ignore)?;
+    let rules = Rules::load(tree, spec_ignore)?;
     let filtered = Filtered::new(tree.clone(), |path, kind| {
         !rules.exclude(path, kind == Kind::Directory)
     })?;
@@ -71,18 +71,18 @@ struct Rules {
 }
 
 impl Rules {
-    fn of(tree: &Tree, spec_ignore: Option<&str>) -> Result<Self, Error> {
+    fn load(tree: &Tree, spec_ignore: Option<&str>) -> Result<Self, Error> {
         let built_in = |list: &[&str]| -> Vec<Pattern> {
             list.iter().map(|text| Pattern::new(text, "")).collect()
         };
         let mut patterns = built_in(VERSION_CONTROL);
-        let mut own = Vec::new();
-        load(tree, "", &mut own)?;
-        own.extend(spec_ignore.into_iter().flat_map(|text| read(text, "")));
-        if own.is_empty() {
-            own = built_in(DEFAULTS);
+        let mut user_rules = Vec::new();
+        load(tree, "", &mut user_rules)?;
+        user_rules.extend(spec_ignore.into_iter().flat_map(|text| read(text, "")));
+        if user_rules.is_empty() {
+            user_rules = built_in(DEFAULTS);
         }
-        patterns.append(&mut own);
+        patterns.append(&mut user_rules);
         Ok(Rules { patterns })
     }
 

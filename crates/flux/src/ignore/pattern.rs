@@ -17,15 +17,15 @@ enum Names {
     /// A name anywhere below the domain.
     Anywhere(Glob),
     /// A path relative to the domain.
-    Path(Vec<Step>),
+    Path(Vec<Segment>),
 }
 
 #[derive(Clone, Debug)]
-enum Step {
+enum Segment {
     /// An empty segment.
     Empty,
     /// `**`
-    AnyFolders,
+    AnyDirectories,
     /// A segment that contains `**` and other characters.
     Never,
     Name(Glob),
@@ -48,7 +48,7 @@ impl Pattern {
             include,
             only_directories: directory.is_some(),
             names: if text.contains('/') {
-                Names::Path(text.split('/').map(Step::new).collect())
+                Names::Path(text.split('/').map(Segment::new).collect())
             } else {
                 Names::Anywhere(Glob::new(text))
             },
@@ -62,23 +62,23 @@ impl Pattern {
 
     /// Whether the rule matches `path`.
     pub(super) fn matches(&self, path: &str, directory: bool) -> bool {
-        let below = if self.domain.is_empty() {
+        let relative = if self.domain.is_empty() {
             Some(path).filter(|path| !path.is_empty())
         } else {
             path.strip_prefix(self.domain.as_str())
                 .and_then(|rest| rest.strip_prefix('/'))
         };
-        let Some(below) = below else {
+        let Some(relative) = relative else {
             return false;
         };
         match &self.names {
-            Names::Anywhere(glob) => self.matches_anywhere(glob, below, directory),
-            Names::Path(steps) => self.matches_path(steps, below, directory),
+            Names::Anywhere(glob) => self.matches_anywhere(glob, relative, directory),
+            Names::Path(segments) => self.matches_path(segments, relative, directory),
         }
     }
 
-    fn matches_anywhere(&self, glob: &Glob, below: &str, directory: bool) -> bool {
-        let mut names = below.split('/').peekable();
+    fn matches_anywhere(&self, glob: &Glob, relative: &str, directory: bool) -> bool {
+        let mut names = relative.split('/').peekable();
         while let Some(name) = names.next() {
             if glob.matches(name) {
                 let last = names.peek().is_none();
@@ -88,29 +88,29 @@ impl Pattern {
         false
     }
 
-    fn matches_path(&self, steps: &[Step], below: &str, directory: bool) -> bool {
-        let mut names = below.split('/').peekable();
+    fn matches_path(&self, segments: &[Segment], relative: &str, directory: bool) -> bool {
+        let mut names = relative.split('/').peekable();
         let mut matched = false;
-        let mut skip_folders = false;
-        let last = steps.len().saturating_sub(1);
-        for (at, step) in steps.iter().enumerate() {
-            let glob = match step {
-                Step::Empty => {
-                    skip_folders = false;
+        let mut skip_directories = false;
+        let last = segments.len().saturating_sub(1);
+        for (index, segment) in segments.iter().enumerate() {
+            let glob = match segment {
+                Segment::Empty => {
+                    skip_directories = false;
                     continue;
                 }
-                Step::AnyFolders if at == last => break,
-                Step::AnyFolders => {
-                    skip_folders = true;
+                Segment::AnyDirectories if index == last => break,
+                Segment::AnyDirectories => {
+                    skip_directories = true;
                     continue;
                 }
-                Step::Never => return false,
-                Step::Name(glob) => glob,
+                Segment::Never => return false,
+                Segment::Name(glob) => glob,
             };
             if names.peek().is_none() {
                 return false;
             }
-            if std::mem::take(&mut skip_folders) {
+            if std::mem::take(&mut skip_directories) {
                 // A malformed name ends the search as well.
                 if glob.is_malformed() {
                     return false;
@@ -123,18 +123,18 @@ impl Pattern {
                 }
             }
         }
-        let nothing_below = names.peek().is_none();
-        matched && !(self.only_directories && !directory && nothing_below)
+        let is_last = names.peek().is_none();
+        matched && !(self.only_directories && !directory && is_last)
     }
 }
 
-impl Step {
+impl Segment {
     fn new(text: &str) -> Self {
         match text {
-            "" => Step::Empty,
-            "**" => Step::AnyFolders,
-            text if text.contains("**") => Step::Never,
-            text => Step::Name(Glob::new(text)),
+            "" => Segment::Empty,
+            "**" => Segment::AnyDirectories,
+            text if text.contains("**") => Segment::Never,
+            text => Segment::Name(Glob::new(text)),
         }
     }
 }

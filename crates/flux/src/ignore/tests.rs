@@ -6,29 +6,29 @@ fn tree(files: &[(&str, &str)]) -> Tree {
     Tree::new(Memory::new(files.iter().map(|(p, t)| (*p, t.as_bytes().to_vec()))).unwrap())
 }
 
-fn kept(files: &[(&str, &str)], spec_ignore: Option<&str>) -> Vec<String> {
+fn included(files: &[(&str, &str)], spec_ignore: Option<&str>) -> Vec<String> {
     files_of(&artifact(&tree(files), spec_ignore).unwrap())
 }
 
 fn files_of(artifact: &Tree) -> Vec<String> {
-    let mut kept = Vec::new();
+    let mut included = Vec::new();
     let mut visit = |path: &str, kind| {
         if kind == Kind::File {
-            kept.push(path.to_owned());
+            included.push(path.to_owned());
         }
         true
     };
     artifact.walk("", &mut visit).unwrap();
-    kept
+    included
 }
 
-fn of(paths: &'static [&'static str]) -> Vec<(&'static str, &'static str)> {
+fn empty_files(paths: &'static [&'static str]) -> Vec<(&'static str, &'static str)> {
     paths.iter().map(|path| (*path, "")).collect()
 }
 
 #[test]
 fn built_in_exclusions() {
-    let files = of(&[
+    let files = empty_files(&[
         ".gitignore",
         ".github/x.yaml",
         "a/.github/x.yaml",
@@ -42,42 +42,42 @@ fn built_in_exclusions() {
         ".hidden.yaml",
     ]);
     assert_eq!(
-        kept(&files, None),
+        included(&files, None),
         [".hidden.yaml", "a/app.yaml", "a/photo.PNG"]
     );
 }
 
 #[test]
-fn own_rules_replace_all_but_version_control() {
-    let mut files = of(&[".gitignore", "x.zip", ".github/x.yaml", "docs/a.md"]);
-    assert_eq!(kept(&files, Some("docs/")), [".github/x.yaml", "x.zip"]);
+fn user_rules_replace_defaults_except_version_control() {
+    let mut files = empty_files(&[".gitignore", "x.zip", ".github/x.yaml", "docs/a.md"]);
+    assert_eq!(included(&files, Some("docs/")), [".github/x.yaml", "x.zip"]);
     // Comments alone do not disable the defaults.
-    assert_eq!(kept(&files, Some("\n# nothing\n")), ["docs/a.md"]);
+    assert_eq!(included(&files, Some("\n# nothing\n")), ["docs/a.md"]);
     files.push((".sourceignore", "docs/\n"));
     assert_eq!(
-        kept(&files, None),
+        included(&files, None),
         [".github/x.yaml", ".sourceignore", "x.zip"]
     );
 }
 
 #[test]
-fn the_last_match_wins_and_files_come_back_below_ignored_folders() {
-    let files = of(&[
+fn last_match_wins_even_in_ignored_directories() {
+    let files = empty_files(&[
         "apps/a.yaml",
         "apps/b/c.yaml",
         "clusters/x/y.yaml",
         "z.yaml",
     ]);
     let only_clusters = "# all\n/*\n!/clusters/\n";
-    assert_eq!(kept(&files, Some(only_clusters)), ["clusters/x/y.yaml"]);
+    assert_eq!(included(&files, Some(only_clusters)), ["clusters/x/y.yaml"]);
     assert_eq!(
-        kept(&files, Some("apps/\n!c.yaml")),
+        included(&files, Some("apps/\n!c.yaml")),
         ["apps/b/c.yaml", "clusters/x/y.yaml", "z.yaml"]
     );
 }
 
 #[test]
-fn an_ignore_file_holds_below_its_folder() {
+fn ignore_file_is_scoped_to_its_directory() {
     let files = [
         ("a/.sourceignore", "x.yaml\n/y.yaml\n"),
         ("a/x.yaml", ""),
@@ -88,11 +88,11 @@ fn an_ignore_file_holds_below_its_folder() {
         ("ab/x.yaml", ""),
     ];
     assert_eq!(
-        kept(&files, None),
+        included(&files, None),
         ["a/.sourceignore", "a/b/y.yaml", "ab/x.yaml", "x.yaml"]
     );
     // The source's own rules come last.
-    assert_eq!(kept(&files, Some("!a/b/x.yaml")).len(), 5);
+    assert_eq!(included(&files, Some("!a/b/x.yaml")).len(), 5);
 }
 
 /// Each row has a pattern, a path, whether it is a directory, and the expected result.
@@ -145,14 +145,10 @@ fn patterns() {
 /// Runs upstream's test tables, except rows that need Go values.
 #[test]
 fn upstream_vectors() {
-    let shared = std::env::var_os("FLUXLINT_SHARED").map_or_else(
-        || std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../shared"),
-        std::path::PathBuf::from,
-    );
-    let Ok(packed) = std::fs::read(shared.join("conformance/misc_tables.jsonl.gz")) else {
-        println!("skipped: no corpus");
+    let Some(path) = testkit::shared_data("conformance/misc_tables.jsonl.gz") else {
         return;
     };
+    let packed = std::fs::read(path).unwrap();
     let mut text = String::new();
     std::io::Read::read_to_string(&mut flate2::read::GzDecoder::new(&*packed), &mut text).unwrap();
     let mut seen = 0;
@@ -190,7 +186,7 @@ fn strings(value: &serde_json::Value) -> Vec<&str> {
 }
 
 #[test]
-fn of_buckets_only_the_file_at_the_top_counts() {
+fn buckets_use_only_the_root_ignore_file() {
     let files = [
         (".sourceignore", "no.yaml\ndir/\n"),
         (".gitignore", ""),

@@ -1,8 +1,8 @@
 //! The Flux Operator's FluxInstance, which installs Flux and creates the bootstrap source and
 //! Kustomization. Based on the operator's public documentation.
 
+pub(crate) mod flux_version;
 pub(crate) mod patches;
-pub(crate) mod release;
 
 use ecow::EcoString;
 use model::{Identity, Object};
@@ -17,12 +17,12 @@ pub(crate) struct Instance {
     /// The Flux version to install, possibly a range.
     pub version: Option<EcoString>,
     /// The objects created for `spec.sync`, if it is set.
-    pub sync: Option<Sync>,
+    pub sync: Option<SyncObjects>,
 }
 
 /// The objects that the operator creates for `spec.sync`.
 #[derive(Clone, Debug)]
-pub(crate) struct Sync {
+pub(crate) struct SyncObjects {
     /// The source object.
     pub source: Object,
     /// The Kustomization.
@@ -30,37 +30,37 @@ pub(crate) struct Sync {
     /// Its path as written.
     pub path: EcoString,
     /// The location of unapplied patches that may change these objects.
-    pub unpatched: Option<Span>,
+    pub unapplied_patches: Option<Span>,
 }
 
 impl Instance {
     /// Reads a FluxInstance. The namespace is passed separately because a kustomization may set
     /// it.
-    pub fn of_object(object: &Object, namespace: &EcoString) -> Option<Instance> {
+    pub fn from_object(object: &Object, namespace: &EcoString) -> Option<Instance> {
         let identity = &object.identity;
         if identity.group != "fluxcd.controlplane.io" || identity.kind != "FluxInstance" {
             return None;
         }
         let spec = object.node.get("spec")?;
-        Some(Instance::of_spec(spec, namespace))
+        Some(Instance::from_spec(spec, namespace))
     }
 
     /// Reads values for the flux-instance chart, installed in `namespace`.
-    pub fn of_values(values: &Node, namespace: &EcoString) -> Option<Instance> {
+    pub fn from_values(values: &Node, namespace: &EcoString) -> Option<Instance> {
         let spec = values.get("instance")?;
         spec.get("sync").filter(|sync| sync.is_map())?;
-        Some(Instance::of_spec(spec, namespace))
+        Some(Instance::from_spec(spec, namespace))
     }
 
-    fn of_spec(spec: &Node, namespace: &EcoString) -> Instance {
+    fn from_spec(spec: &Node, namespace: &EcoString) -> Instance {
         Instance {
-            version: release::version(spec),
+            version: flux_version::version(spec),
             sync: sync(spec, namespace),
         }
     }
 }
 
-fn sync(spec: &Node, namespace: &EcoString) -> Option<Sync> {
+fn sync(spec: &Node, namespace: &EcoString) -> Option<SyncObjects> {
     let sync = spec.get("sync").filter(|sync| sync.is_map())?;
     let kind = text(sync.get("kind"))?;
     let name = text(sync.get("name")).unwrap_or_else(|| namespace.clone());
@@ -75,12 +75,12 @@ fn sync(spec: &Node, namespace: &EcoString) -> Option<Sync> {
     let kustomization = identity(KUSTOMIZE_GROUP, &"Kustomization".into());
     let mut source = flux_object(source, source_spec(sync, &kind));
     let mut kustomization = flux_object(kustomization, kustomization_spec(sync, &kind, &name));
-    let unpatched = patches::apply(spec, &mut [&mut source, &mut kustomization]).err();
-    Some(Sync {
+    let unapplied_patches = patches::apply(spec, &mut [&mut source, &mut kustomization]).err();
+    Some(SyncObjects {
         path: text(kustomization.node.path(&["spec", "path"])).unwrap_or_default(),
         source,
         kustomization,
-        unpatched,
+        unapplied_patches,
     })
 }
 

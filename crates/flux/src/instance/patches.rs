@@ -17,13 +17,13 @@ pub(crate) fn apply(spec: &Node, objects: &mut [&mut Object]) -> Result<(), Span
     let Some(list) = spec.path(&["kustomize", "patches"]) else {
         return Ok(());
     };
-    let (with_target, without): (Vec<&Node>, Vec<&Node>) = list
+    let (with_target, without_target): (Vec<&Node>, Vec<&Node>) = list
         .items()
         .iter()
         .partition(|patch| patch.get("target").is_some_and(Node::is_map));
     // A patch without a target identifies an existing object in its body. Unless it mentions
     // one of these kinds, it is for a controller.
-    let named = |patch: &&&Node| {
+    let mentions_kind = |patch: &&&Node| {
         let text = patch.get("patch").and_then(Node::text);
         text.is_some_and(|text| {
             objects
@@ -31,7 +31,7 @@ pub(crate) fn apply(spec: &Node, objects: &mut [&mut Object]) -> Result<(), Span
                 .any(|o| text.contains(o.identity.kind.as_str()))
         })
     };
-    if let Some(patch) = without.iter().find(named) {
+    if let Some(patch) = without_target.iter().find(mentions_kind) {
         return Err(patch.span);
     }
     if with_target.is_empty() {
@@ -47,7 +47,7 @@ pub(crate) fn apply(spec: &Node, objects: &mut [&mut Object]) -> Result<(), Span
         let span = object.node.span;
         let mut node = (*found.node).clone();
         // Spans must not point into the temporary input file.
-        place(&mut node, span);
+        set_spans(&mut node, span);
         object.identity = found.identity.clone();
         object.node = Arc::new(node);
     }
@@ -83,18 +83,18 @@ fn build(objects: &[&mut Object], patches: &[&Node]) -> Option<Vec<Object>> {
 }
 
 /// Sets the span of a node and all its descendants.
-fn place(node: &mut Node, span: Span) {
+fn set_spans(node: &mut Node, span: Span) {
     node.span = span;
     match &mut node.value {
         Value::Scalar(_) => {}
         Value::Sequence(items) => items
             .make_mut()
             .iter_mut()
-            .for_each(|item| place(item, span)),
+            .for_each(|item| set_spans(item, span)),
         Value::Mapping(entries) => {
             for entry in entries.make_mut() {
-                place(&mut entry.key, span);
-                place(&mut entry.value, span);
+                set_spans(&mut entry.key, span);
+                set_spans(&mut entry.value, span);
             }
         }
     }

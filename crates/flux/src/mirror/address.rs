@@ -27,7 +27,7 @@ impl AddressMirror {
     }
 
     /// Returns the path of `url` relative to the mirrored prefix.
-    fn below(&self, url: &str) -> Option<EcoString> {
+    fn relative_path(&self, url: &str) -> Option<EcoString> {
         let url = canonical_url(url);
         let rest = url.strip_prefix(self.address.as_str())?;
         match rest.strip_prefix('/') {
@@ -36,17 +36,17 @@ impl AddressMirror {
         }
     }
 
-    fn charts<T>(&self, url: &str, look: impl FnOnce(ChartDirectory<'_>) -> T) -> Option<T> {
-        let path = self.below(url)?;
-        Some(look(ChartDirectory {
+    fn charts<T>(&self, url: &str, lookup: impl FnOnce(ChartDirectory<'_>) -> T) -> Option<T> {
+        let path = self.relative_path(url)?;
+        Some(lookup(ChartDirectory {
             tree: &self.tree,
             path: &path,
         }))
     }
 
     fn directory(&self, url: &str) -> Option<Tree> {
-        let below = self.below(url)?;
-        Subtree::new(self.tree.clone(), &below).ok().map(Tree::new)
+        let path = self.relative_path(url)?;
+        Subtree::new(self.tree.clone(), &path).ok().map(Tree::new)
     }
 }
 
@@ -64,7 +64,7 @@ impl Mirror for AddressMirror {
     }
 
     fn file(&self, url: &str) -> Option<Arc<[u8]>> {
-        self.tree.read(&self.below(url)?).ok()
+        self.tree.read(&self.relative_path(url)?).ok()
     }
 
     fn chart_versions(&self, url: &str, chart: &str) -> Vec<EcoString> {
@@ -77,24 +77,24 @@ impl Mirror for AddressMirror {
     }
 
     fn tags(&self, url: &str) -> Vec<EcoString> {
-        let own = self.charts(url, |charts| charts.tags()).unwrap_or_default();
-        match (own.is_empty(), chart_of(url)) {
+        let direct = self.charts(url, |charts| charts.tags()).unwrap_or_default();
+        match (direct.is_empty(), split_chart_url(url)) {
             (true, Some((url, chart))) => self.chart_versions(url, chart),
-            _ => own,
+            _ => direct,
         }
     }
 
     fn oci_chart(&self, url: &str, reference: &str) -> Option<ChartContent> {
-        let own = self.charts(url, |charts| charts.at_tag(reference))?;
-        own.or_else(|| {
-            let (url, chart) = chart_of(url)?;
+        let direct = self.charts(url, |charts| charts.at_tag(reference))?;
+        direct.or_else(|| {
+            let (url, chart) = split_chart_url(url)?;
             self.chart(url, chart, reference)
         })
     }
 }
 
 /// Splits an OCI URL into repository and chart name.
-fn chart_of(url: &str) -> Option<(&str, &str)> {
+fn split_chart_url(url: &str) -> Option<(&str, &str)> {
     url.trim_end_matches('/').rsplit_once('/')
 }
 
@@ -104,7 +104,7 @@ mod tests {
     use vfs::Memory;
 
     #[test]
-    fn addresses_lie_below_a_mirrored_one() {
+    fn urls_resolve_under_the_mirrored_prefix() {
         let files = [("fleet/a.yaml", b"a: 1\n".to_vec())];
         let mirror = AddressMirror::new(
             "https://git.example.com/team",

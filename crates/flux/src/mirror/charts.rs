@@ -67,7 +67,7 @@ impl ChartDirectory<'_> {
     pub fn chart(&self, chart: &str, version: &str) -> Option<ChartContent> {
         let indexed = self.index(chart).into_iter().flatten();
         let urls = indexed
-            .filter(|(known, _)| known == version)
+            .filter(|(candidate, _)| candidate == version)
             .flat_map(|(_, urls)| urls);
         let base = |url: EcoString| EcoString::from(url.rsplit('/').next().unwrap_or_default());
         let relative = |url: &EcoString| !url.contains("://");
@@ -75,14 +75,14 @@ impl ChartDirectory<'_> {
             let whole = relative(&url).then(|| url.clone());
             whole.into_iter().chain([base(url)])
         });
-        let usual = eco_format!("{chart}-{version}.tgz");
-        let found = paths.chain([usual]).find_map(|path| {
+        let default_name = eco_format!("{chart}-{version}.tgz");
+        let found = paths.chain([default_name]).find_map(|path| {
             let bytes = self.tree.read(&self.join(&path)?).ok()?;
             Some(ChartContent::Archive(bytes))
         });
         found.or_else(|| {
-            let held = self.version_of_directory(chart)?;
-            (held == version).then(|| self.directory(chart)).flatten()
+            let actual = self.version_of_directory(chart)?;
+            (actual == version).then(|| self.directory(chart)).flatten()
         })
     }
 
@@ -113,8 +113,8 @@ impl ChartDirectory<'_> {
             let file = vfs::join(path, "Chart.yaml").ok();
             file.is_some_and(|file| self.tree.probe(&file) == Some(Kind::File))
         };
-        let below = self.join(tag);
-        let path = [below.as_deref(), Some(self.path)]
+        let subdirectory = self.join(tag);
+        let path = [subdirectory.as_deref(), Some(self.path)]
             .into_iter()
             .flatten()
             .find(|path| has_chart(path))?;

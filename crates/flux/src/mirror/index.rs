@@ -6,8 +6,10 @@ use ecow::{EcoString, eco_format};
 use rustc_hash::FxHashMap;
 use vfs::{ArchiveLimits, Tree, unpack_tar_gz};
 
-use crate::mirror::url::{canonical_url, without_user};
-use crate::mirror::{Absence, Absences, Asked, BucketAddress, ChartContent, Mirror};
+use crate::mirror::url::{canonical_url, without_userinfo};
+use crate::mirror::{
+    BucketAddress, ChartContent, LookupFailure, LookupFailures, Mirror, SourceRequest,
+};
 
 /// A directory of archives, with an `index.json` that maps URLs and references to them:
 ///
@@ -29,18 +31,18 @@ use crate::mirror::{Absence, Absences, Asked, BucketAddress, ChartContent, Mirro
 /// had other content of that kind.
 pub struct IndexMirror {
     tree: Tree,
-    git: FxHashMap<EcoString, Vec<Held>>,
-    oci: FxHashMap<EcoString, Vec<Held>>,
-    bucket: FxHashMap<EcoString, Vec<Held>>,
+    git: FxHashMap<EcoString, Vec<IndexEntry>>,
+    oci: FxHashMap<EcoString, Vec<IndexEntry>>,
+    bucket: FxHashMap<EcoString, Vec<IndexEntry>>,
     /// By repository and chart.
-    helm: FxHashMap<(EcoString, EcoString), Vec<Held>>,
+    helm: FxHashMap<(EcoString, EcoString), Vec<IndexEntry>>,
     http: FxHashMap<EcoString, EcoString>,
-    absent: Absences,
+    absent: LookupFailures,
     unpacked: Mutex<FxHashMap<EcoString, Option<Tree>>>,
 }
 
 /// The index entry for one reference of a URL.
-struct Held {
+struct IndexEntry {
     reference: EcoString,
     /// The commit or digest.
     commit: EcoString,
@@ -60,28 +62,32 @@ impl IndexMirror {
             .map_err(|error| eco_format!("{error}"))?;
         let index: serde_json::Value =
             serde_json::from_slice(&bytes).map_err(|error| eco_format!("index.json: {error}"))?;
-        let held = |kind: &str| {
+        let section = |kind: &str| {
             let urls = index
                 .get(kind)
                 .and_then(|urls| urls.as_object())
                 .into_iter()
                 .flatten();
-            let mut found: FxHashMap<EcoString, Vec<Held>> = FxHashMap::default();
+            let mut found: FxHashMap<EcoString, Vec<IndexEntry>> = FxHashMap::default();
             for (url, references) in urls {
                 let references = references.as_object().into_iter().flatten();
                 let entries = found.entry(canonical_url(url)).or_default();
-                entries.extend(references.filter_map(|(reference, at)| Held::read(reference, at)));
+                entries.extend(
+                    references.filter_map(|(reference, value)| IndexEntry::read(reference, value)),
+                );
             }
             found
         };
         let repositories = index.get("helm").and_then(|urls| urls.as_object());
-        let mut helm: FxHashMap<_, Vec<Held>> = FxHashMap::default();
+        let mut helm: FxHashMap<_, Vec<IndexEntry>> = FxHashMap::default();
         for (url, charts) in repositories.into_iter().flatten() {
             for (chart, versions) in charts.as_object().into_iter().flatten() {
                 let versions = versions.as_object().into_iter().flatten();
                 helm.entry((canonical_url(url), chart.into()))
                     .or_default()
-                    .extend(versions.filter_map(|(version, at)| Held::read(version, at)));
+                    .extend(
+                        versions.filter_map(|(version, value)| IndexEntry::read(version, value)),
+                    );
             }
         }
         let http = index
@@ -90,11 +96,11 @@ impl IndexMirror {
             .into_iter()
             .flatten();
         Ok(IndexMirror {
-            git: held("git"),
-            oci: held("oci"),
-            bucket: held("bucket"),
+            git: section("git"),
+            oci: section("oci"),
+            bucket: section("bucket"),
             helm,
-            absent: Absences::read(index.get("absent")),
+            absent: LookupFailures::read(index.get("absent")),
             http: http
                 .filter_map(|(url, file)| Some((url.into(), file.as_str()?.into())))
                 .collect(),
@@ -105,11 +111,11 @@ impl IndexMirror {
 
     fn lookup(
         &self,
-        held: &FxHashMap<EcoString, Vec<Held>>,
+        index: &FxHashMap<EcoString, Vec<IndexEntry>>,
         url: &str,
         reference: &str,
     ) -> Option<Tree> {
-        self.archive(&find(held, url, reference)?.file)
+        self.archive(&find(index, url, reference)?.file)
     }
 
     /// Unpacks an archive and caches the result.
@@ -125,7 +131,7 @@ impl IndexMirror {
         self.lock().entry(file.clone()).or_insert(tree).clone()
     }
 
-    fn artifact(&self, url: &str, reference: &str) -> Option<&Held> {
+    fn artifact(&self, url: &str, reference: &str) -> Option<&IndexEntry> {
         find(&self.oci, url, reference)
     }
 
@@ -146,31 +152,31 @@ impl IndexMirror {
 
 /// Finds the entry for a reference, preferring its full name over its short name.
 fn find<'a>(
-    held: &'a FxHashMap<EcoString, Vec<Held>>,
+    index: &'a FxHashMap<EcoString, Vec<IndexEntry>>,
     url: &str,
     reference: &str,
-) -> Option<&'a Held> {
-    let held = held.get(&canonical_url(url))?;
-    let exact = held.iter().find(|held| held.reference == reference);
-    exact.or_else(|| held.iter().find(|held| held.is(reference)))
+) -> Option<&'a IndexEntry> {
+    let entries = index.get(&canonical_url(url))?;
+    let exact = entries.iter().find(|entry| entry.reference == reference);
+    exact.or_else(|| entries.iter().find(|entry| entry.matches(reference)))
 }
 
-impl Held {
-    fn read(reference: &str, at: &serde_json::Value) -> Option<Held> {
-        let text = |key: &str| at.get(key).and_then(|text| text.as_str());
-        Some(Held {
+impl IndexEntry {
+    fn read(reference: &str, value: &serde_json::Value) -> Option<IndexEntry> {
+        let text = |key: &str| value.get(key).and_then(|text| text.as_str());
+        Some(IndexEntry {
             reference: reference.into(),
             commit: text("commit")
                 .or_else(|| text("digest"))
                 .unwrap_or_default()
                 .into(),
-            file: at.as_str().or_else(|| text("file"))?.into(),
+            file: value.as_str().or_else(|| text("file"))?.into(),
         })
     }
 
     /// Whether `reference` matches by short name or commit. The default branch only matches if
     /// the index lists it explicitly.
-    fn is(&self, reference: &str) -> bool {
+    fn matches(&self, reference: &str) -> bool {
         // A resolved range is indexed as written.
         let short = ["refs/heads/", "refs/tags/", "semver:"]
             .iter()
@@ -199,30 +205,30 @@ impl Mirror for IndexMirror {
     }
 
     fn file(&self, url: &str) -> Option<Arc<[u8]>> {
-        let bare = || self.http.get(&*without_user(url));
+        let bare = || self.http.get(&*without_userinfo(url));
         self.read(self.http.get(url).or_else(bare)?)
     }
 
     fn chart_versions(&self, url: &str, chart: &str) -> Vec<EcoString> {
-        let held = self.helm.get(&(canonical_url(url), chart.into()));
-        let held = held.into_iter().flatten();
-        held.map(|held| held.reference.clone()).collect()
+        let entries = self.helm.get(&(canonical_url(url), chart.into()));
+        let entries = entries.into_iter().flatten();
+        entries.map(|entry| entry.reference.clone()).collect()
     }
 
     fn chart(&self, url: &str, chart: &str, version: &str) -> Option<ChartContent> {
-        let mut held = self.helm.get(&(canonical_url(url), chart.into()))?.iter();
-        let held = held.find(|held| held.reference == version)?;
-        self.read(&held.file).map(ChartContent::Archive)
+        let mut entries = self.helm.get(&(canonical_url(url), chart.into()))?.iter();
+        let entry = entries.find(|entry| entry.reference == version)?;
+        self.read(&entry.file).map(ChartContent::Archive)
     }
 
     fn tags(&self, url: &str) -> Vec<EcoString> {
-        let held = self.oci.get(&canonical_url(url)).into_iter().flatten();
-        held.map(|held| held.reference.clone()).collect()
+        let entries = self.oci.get(&canonical_url(url)).into_iter().flatten();
+        entries.map(|entry| entry.reference.clone()).collect()
     }
 
     fn oci_chart(&self, url: &str, reference: &str) -> Option<ChartContent> {
-        let held = self.artifact(url, reference)?;
-        self.read(&held.file).map(ChartContent::Archive)
+        let entry = self.artifact(url, reference)?;
+        self.read(&entry.file).map(ChartContent::Archive)
     }
 
     fn commit(&self, url: &str, reference: &str) -> Option<EcoString> {
@@ -235,8 +241,8 @@ impl Mirror for IndexMirror {
         (!digest.is_empty()).then(|| digest.clone())
     }
 
-    fn absence(&self, asked: &Asked<'_>) -> Option<Absence> {
-        self.absent.of(asked).cloned()
+    fn absence(&self, request: &SourceRequest<'_>) -> Option<LookupFailure> {
+        self.absent.get(request).cloned()
     }
 }
 
@@ -246,7 +252,7 @@ mod tests {
     use vfs::Memory;
 
     #[test]
-    fn an_index_is_asked_by_address_and_reference() {
+    fn looks_up_by_url_and_reference() {
         let index = r#"{"git": {"https://git.example.com/a/b": {"v1": {"file": "mirror/x.yaml", "commit": "0123"}}},
                         "http": {"https://example.com/f.yaml": "mirror/x.yaml"}}"#;
         let files = [
@@ -258,12 +264,12 @@ mod tests {
         assert!(mirror.file("https://example.com/g.yaml").is_none());
         // The entry exists, but its file is not an archive.
         assert!(mirror.git("https://git.example.com/a/b", "v1").is_none());
-        let held = mirror.git.get("git.example.com/a/b").unwrap();
+        let entries = mirror.git.get("git.example.com/a/b").unwrap();
         assert!(
-            held[0].is("refs/tags/v1")
-                && held[0].is("0123")
-                && !held[0].is("v2")
-                && !held[0].is("")
+            entries[0].matches("refs/tags/v1")
+                && entries[0].matches("0123")
+                && !entries[0].matches("v2")
+                && !entries[0].matches("")
         );
     }
 }

@@ -1,11 +1,11 @@
 //! The [`Mirror`] trait for resolving external sources, and its directory-based
 //! implementations.
 
-mod absence;
 mod address;
+pub(crate) mod auth;
 mod charts;
+mod failure;
 mod index;
-pub(crate) mod introduction;
 pub(crate) mod url;
 
 use std::sync::Arc;
@@ -13,15 +13,15 @@ use std::sync::Arc;
 use ecow::{EcoString, eco_format};
 use vfs::Tree;
 
-pub(crate) use absence::Absences;
-pub use absence::{Absence, Grounds, Name, absent_entry};
 pub use address::AddressMirror;
 pub use charts::ChartContent;
 pub(crate) use charts::ChartDirectory;
+pub(crate) use failure::LookupFailures;
+pub use failure::{Certainty, LookupFailure, RequestKey, absent_entry};
 pub use index::IndexMirror;
 
-use crate::mirror::introduction::Introduction;
-use crate::version;
+use crate::mirror::auth::SourceAuth;
+use crate::version_range;
 
 /// An S3-compatible bucket and key prefix.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -116,36 +116,39 @@ pub trait Mirror: Send + Sync {
         None
     }
     /// Returns the reason why an earlier lookup failed, if known.
-    fn absence(&self, _asked: &Asked<'_>) -> Option<Absence> {
+    fn absence(&self, _request: &SourceRequest<'_>) -> Option<LookupFailure> {
         None
     }
     /// Announces a lookup so that the mirror can prefetch it. Returns whether the mirror has
     /// the content or will try to fetch it.
-    fn expect(&self, asked: &Asked<'_>) -> bool {
-        match asked {
-            Asked::Git(url, reference) => self.git(url, reference).is_some(),
-            Asked::Oci(url, reference) => {
+    fn expect(&self, request: &SourceRequest<'_>) -> bool {
+        match request {
+            SourceRequest::Git(url, reference) => self.git(url, reference).is_some(),
+            SourceRequest::Oci(url, reference) => {
                 !self.tags(url).is_empty() || self.oci(url, reference).is_some()
             }
-            Asked::Checkout(url, reference, checkout) => {
+            SourceRequest::Checkout(url, reference, checkout) => {
                 self.checkout(url, reference, *checkout).is_some()
             }
-            Asked::Layer(url, reference, kind) => self.oci_layer(url, reference, kind).is_some(),
-            Asked::Bucket(bucket) => self.bucket(bucket).is_some(),
-            Asked::File(url) => self.file(url).is_some(),
-            Asked::Chart(url, chart, version) => {
-                version::of_repository(&self.chart_versions(url, chart), version).is_some()
+            SourceRequest::Layer(url, reference, kind) => {
+                self.oci_layer(url, reference, kind).is_some()
+            }
+            SourceRequest::Bucket(bucket) => self.bucket(bucket).is_some(),
+            SourceRequest::File(url) => self.file(url).is_some(),
+            SourceRequest::Chart(url, chart, version) => {
+                version_range::select_chart_version(&self.chart_versions(url, chart), version)
+                    .is_some()
             }
         }
     }
     /// Registers a source's credentials before its content is requested. The first registration
     /// of a URL wins.
-    fn introduce(&self, _source: &Introduction<'_>) {}
+    fn introduce(&self, _source: &SourceAuth<'_>) {}
 }
 
 /// A request for content from a mirror.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Asked<'a> {
+pub enum SourceRequest<'a> {
     /// The tree of a Git repository at a reference.
     Git(&'a str, &'a str),
     /// An OCI artifact at a tag, digest or range (`semver:…`).
@@ -162,27 +165,30 @@ pub enum Asked<'a> {
     Chart(&'a str, &'a str, &'a str),
 }
 
-impl Asked<'_> {
+impl SourceRequest<'_> {
     /// Returns the URL or bucket address.
     pub fn address(&self) -> EcoString {
         match self {
-            Asked::Git(url, _) | Asked::Checkout(url, ..) => (*url).into(),
-            Asked::Oci(url, _) | Asked::Layer(url, ..) => (*url).into(),
-            Asked::File(url) | Asked::Chart(url, ..) => (*url).into(),
-            Asked::Bucket(bucket) => bucket.address(),
+            SourceRequest::Git(url, _) | SourceRequest::Checkout(url, ..) => (*url).into(),
+            SourceRequest::Oci(url, _) | SourceRequest::Layer(url, ..) => (*url).into(),
+            SourceRequest::File(url) | SourceRequest::Chart(url, ..) => (*url).into(),
+            SourceRequest::Bucket(bucket) => bucket.address(),
         }
     }
 }
 
 /// Announces a request to each mirror in order, until one accepts it.
-pub(crate) fn expect(mirrors: &[Arc<dyn Mirror>], asked: &Asked<'_>) {
+pub(crate) fn prefetch(mirrors: &[Arc<dyn Mirror>], request: &SourceRequest<'_>) {
     let mut mirrors = mirrors.iter();
-    let _ = mirrors.any(|mirror| mirror.expect(asked));
+    let _ = mirrors.any(|mirror| mirror.expect(request));
 }
 
 /// Returns the most certain failure of any mirror. Ties go to the last mirror, which is the
 /// network.
-pub(crate) fn absence(mirrors: &[Arc<dyn Mirror>], asked: &Asked<'_>) -> Option<Absence> {
-    let said = mirrors.iter().filter_map(|mirror| mirror.absence(asked));
-    said.max_by_key(|absence| absence.grounds)
+pub(crate) fn lookup_failure(
+    mirrors: &[Arc<dyn Mirror>],
+    request: &SourceRequest<'_>,
+) -> Option<LookupFailure> {
+    let failures = mirrors.iter().filter_map(|mirror| mirror.absence(request));
+    failures.max_by_key(|failure| failure.grounds)
 }

@@ -24,7 +24,7 @@ pub(crate) fn canonical_url(url: &str) -> EcoString {
 }
 
 /// Removes the user name and password from a URL.
-pub(crate) fn without_user(url: &str) -> EcoString {
+pub(crate) fn without_userinfo(url: &str) -> EcoString {
     let parts = url.split_once("://").and_then(|(scheme, rest)| {
         let authority = rest.split('/').next()?;
         let (user, _) = authority.rsplit_once('@')?;
@@ -55,7 +55,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn spellings_of_one_repository_are_equal() {
+    fn equivalent_urls_have_one_canonical_form() {
         let expected = "git.example.com/Team/fleet";
         for url in [
             "https://git.example.com/Team/fleet",

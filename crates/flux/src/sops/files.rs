@@ -24,16 +24,16 @@ pub(crate) fn decrypt_inputs(
     dir: &str,
     root: &Kustomization,
 ) -> Option<Documents> {
-    let mut search = Search {
+    let mut decryptor = Decryptor {
         documents,
         seen: FxHashSet::default(),
         decrypted: FxHashMap::default(),
     };
-    search.directory(dir, root);
-    if search.decrypted.is_empty() {
+    decryptor.directory(dir, root);
+    if decryptor.decrypted.is_empty() {
         return None;
     }
-    let files = search
+    let files = decryptor
         .decrypted
         .into_iter()
         .map(|(p, t)| (p, t.into_bytes()));
@@ -42,24 +42,24 @@ pub(crate) fn decrypt_inputs(
     Some(Documents::new(tree, documents.sources().clone()))
 }
 
-struct Search<'a> {
+struct Decryptor<'a> {
     documents: &'a Documents,
     seen: FxHashSet<EcoString>,
     decrypted: FxHashMap<EcoString, String>,
 }
 
-impl Search<'_> {
+impl Decryptor<'_> {
     fn directory(&mut self, dir: &str, root: &Kustomization) {
         self.seen.insert(dir.into());
-        let mut open = Vec::new();
-        self.visit(dir, root, &mut open);
-        while let Some(dir) = open.pop() {
+        let mut pending = Vec::new();
+        self.visit(dir, root, &mut pending);
+        while let Some(dir) = pending.pop() {
             if self.seen.len() >= MAX_DIRECTORIES || !self.seen.insert(dir.clone()) {
                 continue;
             }
             // Load errors are reported by the build.
             if let Some(kustomization) = self.load(&dir) {
-                self.visit(&dir, &kustomization, &mut open);
+                self.visit(&dir, &kustomization, &mut pending);
             }
         }
     }
@@ -72,17 +72,17 @@ impl Search<'_> {
         self.documents.kustomization(&path).ok()
     }
 
-    fn visit(&mut self, dir: &str, kustomization: &Kustomization, open: &mut Vec<EcoString>) {
+    fn visit(&mut self, dir: &str, kustomization: &Kustomization, pending: &mut Vec<EcoString>) {
         for generator in &kustomization.secrets {
             for file in &generator.files {
                 let (key, path) = match file.text.split_once('=') {
                     Some((key, path)) => (key, path),
                     None => (file.text.as_str(), file.text.as_str()),
                 };
-                self.file(dir, path, Format::of_path(key));
+                self.file(dir, path, Format::from_path(key));
             }
             for file in &generator.envs {
-                let format = match Format::of_path(&file.text) {
+                let format = match Format::from_path(&file.text) {
                     Format::Binary => Format::Dotenv,
                     format => format,
                 };
@@ -91,18 +91,18 @@ impl Search<'_> {
         }
         for patch in &kustomization.patches {
             if let Some(path) = &patch.path {
-                self.file(dir, &path.text, Format::of_path(&path.text));
+                self.file(dir, &path.text, Format::from_path(&path.text));
             }
         }
-        let below = kustomization
+        let children = kustomization
             .resources
             .iter()
             .chain(&kustomization.components);
-        open.extend(below.filter_map(|item| self.below(dir, item)));
+        pending.extend(children.filter_map(|item| self.subdirectory(dir, item)));
     }
 
     /// Resolves a kustomization entry, if it is a directory.
-    fn below(&self, dir: &str, item: &Item) -> Option<EcoString> {
+    fn subdirectory(&self, dir: &str, item: &Item) -> Option<EcoString> {
         let path = vfs::join(dir, &item.text).ok()?;
         (self.documents.tree().probe(&path) == Some(Kind::Directory)).then_some(path)
     }

@@ -17,7 +17,7 @@ const VALUE: &str = "ENC[";
 
 impl Format {
     /// Infers the format from the extension of a path or Secret key.
-    pub(super) fn of_path(path: &str) -> Self {
+    pub(super) fn from_path(path: &str) -> Self {
         let ends = |suffix: &str| path.ends_with(suffix);
         if ends(".yaml") || ends(".yml") {
             Format::Yaml
@@ -96,21 +96,21 @@ fn with_markers(text: &str, name: &str) -> String {
 /// Removes a top-level key and its value from YAML text, preserving the preceding line numbers.
 fn without_block(text: &str, key: &str) -> String {
     let mut skipping = false;
-    let kept = text.split_inclusive('\n').filter(|line| {
+    let lines = text.split_inclusive('\n').filter(|line| {
         let nested = line.starts_with([' ', '\t', '\n', '\r']) || line.starts_with("- ");
         skipping = line.starts_with(key) || (skipping && nested);
         !skipping
     });
-    kept.collect()
+    lines.collect()
 }
 
 /// Simulates decryption of a dotenv file, dropping encrypted comments.
 fn dotenv(text: &str, name: &str) -> String {
-    let kept = text.split_inclusive('\n').filter(|line| {
+    let lines = text.split_inclusive('\n').filter(|line| {
         !line.starts_with("sops_") && !line.trim_start_matches('#').starts_with(VALUE)
     });
     let mut result = String::with_capacity(text.len());
-    for line in kept {
+    for line in lines {
         let (key, value) = line.split_once('=').unwrap_or((line, ""));
         if is_value(value.trim_end()) {
             let marker = yaml::unknown::marker(&format!("{name}#{key}"));

@@ -7,7 +7,7 @@ use yaml::{Node, Span};
 use super::format::{Format, mark_values};
 
 /// The annotation that disables decryption of an object.
-const SWITCH: &str = "kustomize.toolkit.fluxcd.io/decrypt";
+const DECRYPT_ANNOTATION: &str = "kustomize.toolkit.fluxcd.io/decrypt";
 
 /// The encrypted part of an object.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -48,7 +48,7 @@ fn is_encrypted_text(text: &str) -> bool {
 /// Whether an annotation disables decryption of the object.
 pub(crate) fn is_disabled(object: &Node) -> bool {
     object
-        .str_at(&["metadata", "annotations", SWITCH])
+        .str_at(&["metadata", "annotations", DECRYPT_ANNOTATION])
         .is_some_and(|value| value.eq_ignore_ascii_case("disabled"))
 }
 
@@ -68,14 +68,14 @@ pub(crate) fn decrypt(object: &mut Node, name: &str) {
             for entry in data.into_iter().flat_map(|data| data.make_mut()) {
                 if is_encrypted_file(&entry.value) {
                     let key = entry.key.text().map_or("", |text| text);
-                    hide(&mut entry.value, &format!("{name}/data/{key}"));
+                    replace_with_marker(&mut entry.value, &format!("{name}/data/{key}"));
                 }
             }
         }
     }
 }
 
-fn hide(value: &mut Node, name: &str) {
+fn replace_with_marker(value: &mut Node, name: &str) {
     let span = value.span;
     *value = Node::string(yaml::unknown::marker(name)).at(span);
     value.unknown = true;
@@ -104,7 +104,7 @@ pub(crate) fn mark_generated(object: &mut Node, hashed: bool, name: &str) {
         let text = decoded(&entry.value).and_then(|bytes| String::from_utf8(bytes).ok());
         if text.is_some_and(|text| yaml::unknown::contains(&text)) {
             let key = entry.key.text().map_or("", |text| text);
-            hide(&mut entry.value, &format!("{name}/data/{key}"));
+            replace_with_marker(&mut entry.value, &format!("{name}/data/{key}"));
             found = true;
         }
     }

@@ -13,7 +13,7 @@ fn node(text: &str) -> Node {
 const VALUE: &str = "ENC[AES256_GCM,data:x,iv:y,tag:z,type:str]";
 
 #[test]
-fn an_encrypted_object_keeps_what_is_readable() {
+fn decryption_preserves_plaintext() {
     let text = format!(
         "apiVersion: v1\nkind: Secret\nmetadata:\n  name: s\nstringData:\n  a: {VALUE}\n  b: plain\n  list: ['{VALUE}']\nsops:\n  mac: {VALUE}\n"
     );
@@ -34,7 +34,7 @@ fn an_encrypted_object_keeps_what_is_readable() {
 }
 
 #[test]
-fn the_switch_keeps_an_object_encrypted() {
+fn annotation_disables_decryption() {
     let mut object = node(&format!(
         "kind: Secret\nmetadata:\n  annotations:\n    kustomize.toolkit.fluxcd.io/decrypt: Disabled\ndata: {{a: '{VALUE}'}}\nsops: {{mac: m}}\n"
     ));
@@ -80,7 +80,7 @@ fn formats_by_path() {
         ("a.ini", Format::Ini),
         ("a.txt", Format::Binary),
     ] {
-        assert_eq!(Format::of_path(path), format, "{path}");
+        assert_eq!(Format::from_path(path), format, "{path}");
     }
 }
 

@@ -11,7 +11,7 @@ use crate::spec::{SOURCE_GROUP, items, text};
 
 /// A parsed source object.
 #[derive(Clone, Debug)]
-pub(crate) struct Definition {
+pub(crate) struct SourceDefinition {
     /// Its key.
     pub key: SourceKey,
     /// The object.
@@ -22,16 +22,16 @@ pub(crate) struct Definition {
     /// digest or `semver:RANGE`. `None` for the default.
     pub reference: Option<EcoString>,
     /// The filter for the artifact's files.
-    pub selection: Selection,
+    pub filter: FileFilter,
     /// Other sources included in the artifact.
     pub includes: Vec<Include>,
     /// Kind-specific options.
-    pub details: Details,
+    pub options: SourceOptions,
 }
 
 /// Kind-specific options that affect a source's content.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub(crate) enum Details {
+pub(crate) enum SourceOptions {
     /// The URL and revision determine the content.
     #[default]
     None,
@@ -45,23 +45,23 @@ pub(crate) enum Details {
 
 /// The settings that select which files are in an artifact.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub(crate) struct Selection {
+pub(crate) struct FileFilter {
     /// `spec.ignore`.
     pub ignore: Option<EcoString>,
     /// `spec.sparseCheckout`: the directories to check out.
     pub sparse: Vec<EcoString>,
     /// The ignore rules that apply to this kind of source.
-    pub rules: Rules,
+    pub rules: IgnoreRules,
 }
 
 /// The ignore rules that apply to an artifact.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
-pub(crate) enum Rules {
+pub(crate) enum IgnoreRules {
     /// The defaults and every `.sourceignore`.
     #[default]
     All,
     /// Only the root `.sourceignore`, for buckets.
-    Top,
+    RootOnly,
     /// No rules, for an OCI layer with `operation: copy`.
     None,
 }
@@ -77,9 +77,9 @@ pub(crate) struct Include {
     pub to: EcoString,
 }
 
-impl Definition {
+impl SourceDefinition {
     /// Parses an object. Returns `None` if it is not a source.
-    pub fn read(object: &Arc<Object>) -> Option<Definition> {
+    pub fn read(object: &Arc<Object>) -> Option<SourceDefinition> {
         let identity = &object.identity;
         let spec = object.node.get("spec")?;
         if identity.group != SOURCE_GROUP {
@@ -93,7 +93,7 @@ impl Definition {
             "HelmChart" | "ExternalArtifact" => (None, None),
             _ => return None,
         };
-        Some(Definition {
+        Some(SourceDefinition {
             key: SourceKey {
                 kind: identity.kind.clone(),
                 namespace: identity.namespace.clone(),
@@ -102,14 +102,14 @@ impl Definition {
             object: object.clone(),
             url,
             reference,
-            selection: Selection {
+            filter: FileFilter {
                 ignore: text(spec.get("ignore")),
                 sparse: items(spec.get("sparseCheckout"))
                     .filter_map(|dir| vfs::normalize(&text(Some(dir))?).ok())
                     .collect(),
                 rules: rules(&identity.kind, spec),
             },
-            details: details(&identity.kind, spec),
+            options: options(&identity.kind, spec),
             includes: items(spec.get("include"))
                 .filter_map(|node| include(node, &identity.namespace))
                 .collect(),
@@ -117,35 +117,35 @@ impl Definition {
     }
 }
 
-fn rules(kind: &str, spec: &Node) -> Rules {
+fn rules(kind: &str, spec: &Node) -> IgnoreRules {
     let copied = spec.str_at(&["layerSelector", "operation"]) == Some("copy");
     match kind {
-        "Bucket" => Rules::Top,
-        "OCIRepository" if copied => Rules::None,
-        _ => Rules::All,
+        "Bucket" => IgnoreRules::RootOnly,
+        "OCIRepository" if copied => IgnoreRules::None,
+        _ => IgnoreRules::All,
     }
 }
 
-fn details(kind: &str, spec: &Node) -> Details {
+fn options(kind: &str, spec: &Node) -> SourceOptions {
     let get = |field: &str| text(spec.get(field)).unwrap_or_default();
-    let is = |field: &str| spec.get(field).and_then(Node::as_bool) == Some(true);
+    let flag = |field: &str| spec.get(field).and_then(Node::as_bool) == Some(true);
     match kind {
-        "GitRepository" if is("recurseSubmodules") => Details::Submodules,
+        "GitRepository" if flag("recurseSubmodules") => SourceOptions::Submodules,
         "OCIRepository" => match text(spec.path(&["layerSelector", "mediaType"])) {
-            Some(media_type) if !media_type.is_empty() => Details::Layer(media_type),
-            _ => Details::None,
+            Some(media_type) if !media_type.is_empty() => SourceOptions::Layer(media_type),
+            _ => SourceOptions::None,
         },
         // The other providers do not use the S3 protocol.
         "Bucket" if matches!(get("provider").as_str(), "" | "generic" | "aws") => {
-            Details::Bucket(BucketAddress {
+            SourceOptions::Bucket(BucketAddress {
                 endpoint: get("endpoint"),
                 name: get("bucketName"),
                 prefix: get("prefix"),
                 region: get("region"),
-                insecure: is("insecure"),
+                insecure: flag("insecure"),
             })
         }
-        _ => Details::None,
+        _ => SourceOptions::None,
     }
 }
 
@@ -194,16 +194,16 @@ fn include(node: &Node, namespace: &EcoString) -> Option<Include> {
 mod tests {
     use super::*;
 
-    fn definition(kind: &str, spec: &str) -> Definition {
+    fn definition(kind: &str, spec: &str) -> SourceDefinition {
         let text = format!(
             "apiVersion: source.toolkit.fluxcd.io/v1\nkind: {kind}\nmetadata: {{name: a, namespace: b}}\nspec: {spec}\n"
         );
         let node = yaml::sigs_to_json(&text, yaml::FileId::NONE, false).unwrap();
-        Definition::read(&Arc::new(Object::new(node).unwrap())).unwrap()
+        SourceDefinition::read(&Arc::new(Object::new(node).unwrap())).unwrap()
     }
 
     #[test]
-    fn the_most_exact_reference_counts() {
+    fn most_specific_reference_wins() {
         for (kind, reference, expected) in [
             ("GitRepository", "{branch: main}", Some("refs/heads/main")),
             (
@@ -241,24 +241,24 @@ mod tests {
     }
 
     #[test]
-    fn what_is_asked_for_besides_is_read() {
+    fn parses_kind_specific_options() {
         let layer = "{url: x, layerSelector: {mediaType: a/b, operation: copy}}";
         let read = definition("OCIRepository", layer);
-        assert_eq!(read.details, Details::Layer("a/b".into()));
-        assert_eq!(read.selection.rules, Rules::None);
+        assert_eq!(read.options, SourceOptions::Layer("a/b".into()));
+        assert_eq!(read.filter.rules, IgnoreRules::None);
         let read = definition(
             "OCIRepository",
             "{url: x, layerSelector: {operation: extract}}",
         );
-        assert_eq!(read.details, Details::None);
-        assert_eq!(read.selection.rules, Rules::All);
+        assert_eq!(read.options, SourceOptions::None);
+        assert_eq!(read.filter.rules, IgnoreRules::All);
         let read = definition("GitRepository", "{url: x, recurseSubmodules: true}");
-        assert_eq!(read.details, Details::Submodules);
+        assert_eq!(read.options, SourceOptions::Submodules);
         let bucket = "{endpoint: 'h:9000', bucketName: b, prefix: p, insecure: true}";
         let read = definition("Bucket", bucket);
         assert_eq!(
-            read.details,
-            Details::Bucket(BucketAddress {
+            read.options,
+            SourceOptions::Bucket(BucketAddress {
                 endpoint: "h:9000".into(),
                 name: "b".into(),
                 prefix: "p".into(),
@@ -267,7 +267,7 @@ mod tests {
             })
         );
         let azure = "{endpoint: h, bucketName: b, provider: azure}";
-        assert_eq!(definition("Bucket", azure).details, Details::None);
+        assert_eq!(definition("Bucket", azure).options, SourceOptions::None);
     }
 
     #[test]
@@ -276,7 +276,7 @@ mod tests {
             "GitRepository",
             "{url: x, sparseCheckout: [./deploy/, '../out'], include: [{repository: {name: other}, fromPath: ./a/}]}",
         );
-        assert_eq!(read.selection.sparse, ["deploy"]);
+        assert_eq!(read.filter.sparse, ["deploy"]);
         assert_eq!(read.includes.len(), 1);
         assert_eq!(
             (read.includes[0].from.as_str(), read.includes[0].to.as_str()),

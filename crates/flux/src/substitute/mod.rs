@@ -5,13 +5,13 @@
 //! in the object pass through `float64`.
 
 mod object;
-mod place;
 mod respan;
 mod retyped;
+mod span_map;
 mod variables;
 
 pub(crate) use object::Substitution;
-pub use variables::{Provided, Variable};
+pub use variables::{ProvidedVariables, Variable};
 pub(crate) use variables::{Provider, Variables};
 
 #[cfg(test)]

@@ -6,17 +6,17 @@ use ecow::{EcoString, eco_format};
 use model::{Identity, Problem};
 use yaml::{FileId, Limits, Node, Sources, Tag, Value};
 
-use super::place::Printed;
 use super::respan::respan;
-use super::retyped::Search;
+use super::retyped::TypeChanges;
+use super::span_map::SpanMap;
 use super::variables::Variables;
 use crate::envsubst::{self, Expansion, Failure};
 
 /// The label or annotation that disables substitution for an object.
-const SWITCH: &str = "kustomize.toolkit.fluxcd.io/substitute";
+const SUBSTITUTE_KEY: &str = "kustomize.toolkit.fluxcd.io/substitute";
 
 /// Maximum number of characters of an expression in a message.
-const MAX_SHOWN: usize = 60;
+const MAX_EXCERPT_LEN: usize = 60;
 
 /// The substitution settings of one Kustomization.
 pub(crate) struct Substitution<'a> {
@@ -41,31 +41,31 @@ impl Substitution<'_> {
     pub(crate) fn is_disabled(node: &Node) -> bool {
         ["labels", "annotations"]
             .iter()
-            .any(|kind| node.str_at(&["metadata", kind, SWITCH]) == Some("disabled"))
+            .any(|kind| node.str_at(&["metadata", kind, SUBSTITUTE_KEY]) == Some("disabled"))
     }
 
     /// Substitutes variables in a canonical object.
     pub(crate) fn apply(&self, node: &Node, identity: &Identity) -> Substituted {
-        if needs_text(node) {
-            return self.by_text(node, identity);
+        if needs_round_trip(node) {
+            return self.round_trip(node, identity);
         }
         Substituted {
-            node: through_float(node),
+            node: round_to_float64(node),
             problems: Vec::new(),
             failed: false,
         }
     }
 
     /// Serialises, expands and parses the object, as upstream always does.
-    pub(super) fn by_text(&self, node: &Node, identity: &Identity) -> Substituted {
+    pub(super) fn round_trip(&self, node: &Node, identity: &Identity) -> Substituted {
         let text = yaml::emit_v2(node);
         let lookup = |name: &str, has_default: bool| self.variables.look_up(name, has_default);
         let expansion = match envsubst::expand(&text, &lookup) {
             Ok(expansion) => expansion,
             Err(failure) => {
-                let printed = Printed::new(node, &text, self.sources);
+                let spans = SpanMap::new(node, &text, self.sources);
                 return Substituted {
-                    problems: vec![refused(&failure, &printed, &text, identity)],
+                    problems: vec![expansion_problem(&failure, &spans, &text, identity)],
                     node: node.clone(),
                     failed: true,
                 };
@@ -73,19 +73,19 @@ impl Substitution<'_> {
         };
         let mut problems = self.undefined(&expansion, node, &text, identity);
         let mut failed = self.strict && !problems.is_empty();
-        problems.extend(self.defaults_in_prose(&expansion, node, &text, identity));
-        let read = match read(&expansion.text) {
-            Ok(mut read) => {
-                respan(node, &mut read);
-                yaml::unknown::mark(&mut read);
-                let search = Search::new(self.variables, self.sources, identity);
-                problems.extend(search.run(node, &read));
-                read
+        problems.extend(self.defaults_in_crd(&expansion, node, &text, identity));
+        let parsed = match parse_expanded(&expansion.text) {
+            Ok(mut parsed) => {
+                respan(node, &mut parsed);
+                yaml::unknown::mark(&mut parsed);
+                let type_changes = TypeChanges::new(self.variables, self.sources, identity);
+                problems.extend(type_changes.run(node, &parsed));
+                parsed
             }
             Err((message, offset)) => {
                 failed = true;
-                let printed = Printed::new(node, &text, self.sources);
-                let span = printed.offset(source_offset(&expansion, offset));
+                let spans = SpanMap::new(node, &text, self.sources);
+                let span = spans.offset(source_offset(&expansion, offset));
                 problems.push(Problem::SubstitutedTextInvalid {
                     message,
                     object: identity.clone(),
@@ -95,7 +95,7 @@ impl Substitution<'_> {
             }
         };
         Substituted {
-            node: read,
+            node: parsed,
             problems,
             failed,
         }
@@ -103,7 +103,7 @@ impl Substitution<'_> {
 
     /// Reports defaults that were substituted in a CRD, whose text is usually third-party and
     /// not meant for Flux.
-    fn defaults_in_prose(
+    fn defaults_in_crd(
         &self,
         expansion: &Expansion,
         node: &Node,
@@ -113,7 +113,7 @@ impl Substitution<'_> {
         if identity.kind != "CustomResourceDefinition" {
             return Vec::new();
         }
-        let printed = Printed::new(node, text, self.sources);
+        let spans = SpanMap::new(node, text, self.sources);
         let expanded = expansion.pieces.iter().filter(|piece| piece.expanded);
         expanded
             .filter_map(|piece| {
@@ -131,7 +131,7 @@ impl Substitution<'_> {
                         .unwrap_or("")
                         .into(),
                     object: identity.clone(),
-                    span: printed.expression(&piece.input),
+                    span: spans.expression(&piece.input),
                 })
             })
             .collect()
@@ -147,18 +147,23 @@ impl Substitution<'_> {
         if expansion.undefined.is_empty() {
             return Vec::new();
         }
-        let printed = Printed::new(node, text, self.sources);
+        let spans = SpanMap::new(node, text, self.sources);
         let problem = |used: &envsubst::Undefined| Problem::UndefinedVariable {
             name: used.name.as_str().into(),
             object: identity.clone(),
-            span: printed.expression(&used.input),
+            span: spans.expression(&used.input),
             strict: self.strict,
         };
         expansion.undefined.iter().map(problem).collect()
     }
 }
 
-fn refused(failure: &Failure, printed: &Printed<'_>, text: &str, object: &Identity) -> Problem {
+fn expansion_problem(
+    failure: &Failure,
+    spans: &SpanMap<'_>,
+    text: &str,
+    object: &Identity,
+) -> Problem {
     let range = match failure {
         Failure::Parse(error) => error.range.clone(),
         Failure::Panic(_, range) | Failure::TooLarge(range) => range.clone(),
@@ -166,20 +171,20 @@ fn refused(failure: &Failure, printed: &Printed<'_>, text: &str, object: &Identi
             return Problem::SubstitutedTextInvalid {
                 message: eco_format!("{failure}"),
                 object: object.clone(),
-                span: Some(printed.expression(range)).filter(|span| !span.is_none()),
+                span: Some(spans.expression(range)).filter(|span| !span.is_none()),
             };
         }
     };
     Problem::UnsupportedExpression {
-        expression: shown(text, &range),
+        expression: excerpt(text, &range),
         message: eco_format!("{failure}"),
         object: object.clone(),
-        span: printed.expression(&range),
+        span: spans.expression(&range),
     }
 }
 
 /// Returns a one-line excerpt of an expression.
-fn shown(text: &str, range: &Range<usize>) -> EcoString {
+fn excerpt(text: &str, range: &Range<usize>) -> EcoString {
     let whole = text.get(range.start..).unwrap_or_default();
     let end = range.end.saturating_sub(range.start);
     // The range ends at the offending character. Include the rest of the expression.
@@ -193,14 +198,14 @@ fn shown(text: &str, range: &Range<usize>) -> EcoString {
     let end = end + usize::from(is_double);
     let whole = whole.get(..end).unwrap_or(whole).trim_end();
     let line = whole.lines().next().unwrap_or_default();
-    match line.char_indices().nth(MAX_SHOWN) {
+    match line.char_indices().nth(MAX_EXCERPT_LEN) {
         Some((cut, _)) => eco_format!("{}…", line.get(..cut).unwrap_or_default()),
         None => line.into(),
     }
 }
 
 /// Parses expanded text. An error includes its byte offset.
-fn read(text: &str) -> Result<Node, (EcoString, usize)> {
+fn parse_expanded(text: &str) -> Result<Node, (EcoString, usize)> {
     let node = yaml::sigs_to_json(text, FileId::NONE, false).map_err(|error| {
         (
             eco_format!("YAMLToJSON: {error}"),
@@ -219,15 +224,15 @@ fn read(text: &str) -> Result<Node, (EcoString, usize)> {
         );
         return Err((message, 0));
     }
-    if has_unreadable(&node) {
-        take_over(&node)?;
+    if any_breaks_kyaml(&node) {
+        check_kyaml_round_trip(&node)?;
     }
-    Ok(through_float(&node))
+    Ok(round_to_float64(&node))
 }
 
 /// Checks that the node survives the kyaml round trip with which upstream stores the result in
 /// the resource.
-fn take_over(node: &Node) -> Result<(), (EcoString, usize)> {
+fn check_kyaml_round_trip(node: &Node) -> Result<(), (EcoString, usize)> {
     let text = yaml::emit_v3(node);
     match yaml::parse(&text, FileId::NONE, &Limits::default()) {
         Ok(_) => Ok(()),
@@ -241,25 +246,25 @@ fn take_over(node: &Node) -> Result<(), (EcoString, usize)> {
 
 /// Whether kyaml emits a string as a block scalar that it cannot parse: a multi-line string
 /// that starts with a tab.
-fn is_unreadable(text: &str) -> bool {
+fn breaks_kyaml(text: &str) -> bool {
     text.starts_with('\t') && text.contains("\n")
 }
 
-fn has_unreadable(node: &Node) -> bool {
+fn any_breaks_kyaml(node: &Node) -> bool {
     match &node.value {
-        Value::Scalar(text) => is_unreadable(text),
-        Value::Sequence(items) => items.iter().any(has_unreadable),
+        Value::Scalar(text) => breaks_kyaml(text),
+        Value::Sequence(items) => items.iter().any(any_breaks_kyaml),
         Value::Mapping(entries) => entries
             .iter()
-            .any(|entry| has_unreadable(&entry.key) || has_unreadable(&entry.value)),
+            .any(|entry| any_breaks_kyaml(&entry.key) || any_breaks_kyaml(&entry.value)),
     }
 }
 
 /// Maps an offset in the expanded text to the original text.
 fn source_offset(expansion: &Expansion, offset: usize) -> usize {
     let pieces = &expansion.pieces;
-    let at = pieces.partition_point(|piece| piece.output.start <= offset);
-    match at.checked_sub(1).and_then(|at| pieces.get(at)) {
+    let index = pieces.partition_point(|piece| piece.output.start <= offset);
+    match index.checked_sub(1).and_then(|index| pieces.get(index)) {
         Some(piece) if piece.expanded => piece.input.start,
         Some(piece) => piece.input.start + (offset - piece.output.start),
         None => 0,
@@ -271,22 +276,22 @@ fn source_offset(expansion: &Expansion, offset: usize) -> usize {
 /// That is the case if a string is affected by expansion (serialising neither creates nor
 /// splits expressions), a key is `<<` (which is emitted unquoted), or kyaml cannot reparse a
 /// string.
-pub(super) fn needs_text(node: &Node) -> bool {
+pub(super) fn needs_round_trip(node: &Node) -> bool {
     match &node.value {
-        Value::Scalar(text) => !envsubst::is_plain(text) || is_unreadable(text),
-        Value::Sequence(items) => items.iter().any(needs_text),
+        Value::Scalar(text) => !envsubst::is_plain(text) || breaks_kyaml(text),
+        Value::Sequence(items) => items.iter().any(needs_round_trip),
         Value::Mapping(entries) => entries.iter().any(|entry| {
             let merge = entry.key.text().is_some_and(|text| text == "<<");
-            merge || needs_text(&entry.key) || needs_text(&entry.value)
+            merge || needs_round_trip(&entry.key) || needs_round_trip(&entry.value)
         }),
     }
 }
 
 /// The limit up to which `float64` represents all integers exactly.
-const EXACT: u64 = 1 << 53;
+const MAX_EXACT_INTEGER: u64 = 1 << 53;
 
 /// Returns a copy with every number rounded to `float64`.
-fn through_float(node: &Node) -> Node {
+fn round_to_float64(node: &Node) -> Node {
     let mut node = node.clone();
     round(&mut node);
     node
@@ -320,7 +325,9 @@ fn has_large_number(node: &Node) -> bool {
         Value::Scalar(text) => match node.tag {
             Tag::Int => {
                 let digits = text.strip_prefix('-').unwrap_or(text);
-                digits.parse::<u64>().map_or(true, |size| size > EXACT)
+                digits
+                    .parse::<u64>()
+                    .map_or(true, |size| size > MAX_EXACT_INTEGER)
             }
             Tag::Float => true,
             _ => false,

@@ -8,36 +8,36 @@ pub(super) fn respan(old: &Node, new: &mut Node) {
     new.span = old.span;
     match (&old.value, &mut new.value) {
         (Value::Mapping(old_entries), Value::Mapping(new_entries)) => {
-            let mut olds = old_entries.iter().peekable();
+            let mut old_items = old_entries.iter().peekable();
             for new in new_entries.make_mut() {
                 let key = new.key.text();
-                while olds.peek().is_some_and(|old| old.key.text() < key) {
-                    olds.next();
+                while old_items.peek().is_some_and(|old| old.key.text() < key) {
+                    old_items.next();
                 }
-                match olds.peek().filter(|old| old.key.text() == key) {
+                match old_items.peek().filter(|old| old.key.text() == key) {
                     Some(old) => {
                         new.key.span = old.key.span;
                         respan(&old.value, &mut new.value);
                     }
                     None => {
-                        let place = renamed(old, new.key.text().map_or("", |text| text));
-                        cover(place, &mut new.key);
-                        cover(place, &mut new.value);
+                        let span = renamed(old, new.key.text().map_or("", |text| text));
+                        set_spans(span, &mut new.key);
+                        set_spans(span, &mut new.value);
                     }
                 }
             }
         }
-        (Value::Sequence(olds), Value::Sequence(news)) => {
-            for (at, new) in news.make_mut().iter_mut().enumerate() {
-                match olds.get(at) {
+        (Value::Sequence(old_items), Value::Sequence(new_items)) => {
+            for (index, new) in new_items.make_mut().iter_mut().enumerate() {
+                match old_items.get(index) {
                     Some(old) => respan(old, new),
-                    None => cover(old.span, new),
+                    None => set_spans(old.span, new),
                 }
             }
         }
         (Value::Scalar(_), Value::Scalar(_)) => new.unknown |= old.unknown,
         // The node changed type, for example from a scalar to a collection.
-        _ => cover(old.span, new),
+        _ => set_spans(old.span, new),
     }
 }
 
@@ -54,17 +54,17 @@ fn renamed(old: &Node, key: &str) -> Span {
 }
 
 /// Sets the span of a node and all its descendants.
-fn cover(place: Span, node: &mut Node) {
-    node.span = place;
+fn set_spans(span: Span, node: &mut Node) {
+    node.span = span;
     match &mut node.value {
         Value::Scalar(_) => {}
         Value::Sequence(items) => items
             .make_mut()
             .iter_mut()
-            .for_each(|item| cover(place, item)),
+            .for_each(|item| set_spans(span, item)),
         Value::Mapping(entries) => entries.make_mut().iter_mut().for_each(|entry| {
-            cover(place, &mut entry.key);
-            cover(place, &mut entry.value);
+            set_spans(span, &mut entry.key);
+            set_spans(span, &mut entry.value);
         }),
     }
 }

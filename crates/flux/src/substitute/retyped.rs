@@ -10,66 +10,69 @@ use super::variables::Variables;
 use crate::envsubst;
 
 /// Maximum length of a value that is included in a problem.
-const MAX_SHOWN: usize = 60;
+const MAX_EXCERPT_LEN: usize = 60;
 
 /// Compares an object before and after substitution. Both must have sorted keys. Strings that
 /// become collections are assumed to be intentional.
-pub(super) struct Search<'a> {
+pub(super) struct TypeChanges<'a> {
     pub(super) variables: &'a Variables,
     pub(super) sources: &'a Sources,
     pub(super) object: &'a Identity,
-    found: Vec<Problem>,
+    problems: Vec<Problem>,
     path: Vec<EcoString>,
 }
 
-impl<'a> Search<'a> {
+impl<'a> TypeChanges<'a> {
     pub(super) fn new(
         variables: &'a Variables,
         sources: &'a Sources,
         object: &'a Identity,
     ) -> Self {
-        Search {
+        TypeChanges {
             variables,
             sources,
             object,
-            found: Vec::new(),
+            problems: Vec::new(),
             path: Vec::new(),
         }
     }
 
     pub(super) fn run(mut self, old: &Node, new: &Node) -> Vec<Problem> {
         self.compare(old, new);
-        self.found
+        self.problems
     }
 
     fn compare(&mut self, old: &Node, new: &Node) {
         match (&old.value, &new.value) {
-            (Value::Mapping(olds), Value::Mapping(news)) => {
-                let mut news = news.iter().peekable();
-                for old in olds {
+            (Value::Mapping(old_items), Value::Mapping(new_items)) => {
+                let mut new_items = new_items.iter().peekable();
+                for old in old_items {
                     let Some(key) = old.key.text() else { continue };
-                    while news.next_if(|new| new.key.text() < Some(key)).is_some() {}
-                    if let Some(new) = news.next_if(|new| new.key.text() == Some(key)) {
-                        self.below(key.clone(), &old.value, &new.value);
+                    while new_items
+                        .next_if(|new| new.key.text() < Some(key))
+                        .is_some()
+                    {}
+                    if let Some(new) = new_items.next_if(|new| new.key.text() == Some(key)) {
+                        self.compare_child(key.clone(), &old.value, &new.value);
                     }
                 }
             }
-            (Value::Sequence(olds), Value::Sequence(news)) => {
-                for (at, (old, new)) in olds.iter().zip(news).enumerate() {
-                    self.below(eco_format!("[{at}]"), old, new);
+            (Value::Sequence(old_items), Value::Sequence(new_items)) => {
+                for (index, (old, new)) in old_items.iter().zip(new_items).enumerate() {
+                    self.compare_child(eco_format!("[{index}]"), old, new);
                 }
             }
             (Value::Scalar(text), Value::Scalar(_)) => {
                 let typed = matches!(new.tag, Tag::Null | Tag::Bool | Tag::Int | Tag::Float);
                 if typed && old.tag == Tag::Str && !envsubst::is_plain(text) {
-                    self.note(old, text, new);
+                    self.report(old, text, new);
                 }
             }
             _ => {}
         }
     }
 
-    fn below(&mut self, step: EcoString, old: &Node, new: &Node) {
+    fn compare_child(&mut self, step: EcoString, old: &Node, new: &Node) {
         // Most scalars have no expression and cannot have changed.
         if let Value::Scalar(text) = &old.value
             && envsubst::is_plain(text)
@@ -81,11 +84,11 @@ impl<'a> Search<'a> {
         self.path.pop();
     }
 
-    fn note(&mut self, old: &Node, written: &EcoString, new: &Node) {
+    fn report(&mut self, old: &Node, written: &EcoString, new: &Node) {
         let Some(text) = self.text(written) else {
             return;
         };
-        self.found.push(Problem::Retyped {
+        self.problems.push(Problem::Retyped {
             object: self.object.clone(),
             field: self.path.clone(),
             written: written.clone(),
@@ -108,13 +111,13 @@ impl<'a> Search<'a> {
         if !expansion.undefined.is_empty() {
             return None;
         }
-        let shown = !is_secret.get() && expansion.text.len() <= MAX_SHOWN;
-        Some(shown.then(|| expansion.text.as_str().into()))
+        let printable = !is_secret.get() && expansion.text.len() <= MAX_EXCERPT_LEN;
+        Some(printable.then(|| expansion.text.as_str().into()))
     }
 
     fn is_quoted(&self, node: &Node) -> bool {
-        let place = self.sources.resolve(node.span);
-        place
+        let resolved = self.sources.resolve(node.span);
+        resolved
             .and_then(|span| Some((self.sources.get(span.file)?, span)))
             .and_then(|(file, span)| file.text.get(span.start as usize..)?.chars().next())
             .is_some_and(|first| matches!(first, '"' | '\''))

@@ -63,11 +63,11 @@ impl Case {
     }
 
     /// Returns the resulting YAML, or the first problem with its location.
-    fn shown(&self) -> String {
-        let done = self.run();
-        match done.problems.iter().find(|problem| !is_retyped(problem)) {
-            None => yaml::emit_v2(&done.node),
-            Some(problem) => format!("{} failed={}", self.problem(problem), done.failed),
+    fn summary(&self) -> String {
+        let result = self.run();
+        match result.problems.iter().find(|problem| !is_retyped(problem)) {
+            None => yaml::emit_v2(&result.node),
+            Some(problem) => format!("{} failed={}", self.problem(problem), result.failed),
         }
     }
 
@@ -110,12 +110,12 @@ fn data(lines: &str, substitute: &str) -> Case {
 /// Returns the substituted `data.k` as JSON.
 fn value(written: &str, substitute: &str) -> String {
     let case = data(&format!("  k: {written}\n"), substitute);
-    let done = case.run();
-    match done.node.path(&["data", "k"]) {
-        Some(node) if done.problems.iter().all(is_retyped) => {
+    let result = case.run();
+    match result.node.path(&["data", "k"]) {
+        Some(node) if result.problems.iter().all(is_retyped) => {
             yaml::to_json(node).trim_end().to_owned()
         }
-        _ => case.shown(),
+        _ => case.summary(),
     }
 }
 
@@ -138,28 +138,28 @@ fn the_value_decides_the_type() {
 }
 
 #[test]
-fn lines_that_begin_with_a_tab_cannot_be_taken_over() {
+fn multiline_string_with_leading_tab_fails() {
     let case = data("  k: \"\\tall:\\n\\techo\\n\"\n", "A: b");
-    assert!(case.shown().starts_with(
+    assert!(case.summary().starts_with(
         "UnmarshalJSON: yaml: line 3: found a tab character where an indentation space is expected"
     ));
     assert_eq!(value("\"\\tone line\"", "A: b"), "\"\\tone line\"");
 }
 
 #[test]
-fn line_breaks_are_cut_from_values() {
+fn line_breaks_are_stripped_from_values() {
     assert_eq!(value("${X}", "X: \"a\\nb\\n\""), "\"ab\"");
     assert_eq!(value("${X}", "X: |\n  red\n"), "\"red\"");
 }
 
 #[test]
-fn an_alias_is_no_value() {
+fn leading_asterisk_is_parsed_as_an_alias() {
     let case = data(
         "  k: x\n  list: |-\n    ${DOMAIN}\n",
         "DOMAIN: '*.example.org'",
     );
     assert_eq!(
-        case.shown(),
+        case.summary(),
         "YAMLToJSON: yaml: line 4: did not find expected alphabetic or numeric character \
          object.yaml:7:9 failed=true"
     );
@@ -176,12 +176,12 @@ fn defaults_in_plain_scalars_are_fine() {
 }
 
 #[test]
-fn undefined_variables_are_found_where_they_stand() {
+fn undefined_variables_have_source_locations() {
     let script = "  run.sh: |\n    for f in ${FILES}; do echo $f $(date); done\n    # ${FILES}\n";
     let strict = data(script, "OTHER: x");
-    let done = strict.run();
-    assert!(done.failed);
-    let found: Vec<String> = done.problems.iter().map(|p| strict.problem(p)).collect();
+    let result = strict.run();
+    assert!(result.failed);
+    let found: Vec<String> = result.problems.iter().map(|p| strict.problem(p)).collect();
     assert_eq!(
         found,
         [
@@ -190,21 +190,21 @@ fn undefined_variables_are_found_where_they_stand() {
         ]
     );
     let lax = data(script, "OTHER: x").lax();
-    let done = lax.run();
-    assert!(!done.failed);
-    assert_eq!(done.problems.len(), 2);
-    let text = done.node.str_at(&["data", "run.sh"]).unwrap();
+    let result = lax.run();
+    assert!(!result.failed);
+    assert_eq!(result.problems.len(), 2);
+    let text = result.node.str_at(&["data", "run.sh"]).unwrap();
     assert_eq!(text, "for f in ; do echo $f $(date); done\n# \n");
 }
 
 #[test]
-fn an_escaped_expression_is_text() {
+fn escaped_expression_is_literal() {
     assert_eq!(value("$${FILES} $HOME", "A: b"), "\"${FILES} $HOME\"");
     assert_eq!(value("a $$ b", "A: b"), "\"a $ b\"");
 }
 
 #[test]
-fn expressions_that_are_none_fail_in_both_modes() {
+fn malformed_expressions_fail_in_both_modes() {
     for (written, message) in [
         ("${my-var-name}", "${my-var-name}: missing closing brace"),
         ("${A[@]}", "${A[@]}: missing closing brace"),
@@ -212,19 +212,19 @@ fn expressions_that_are_none_fail_in_both_modes() {
         ("\"${{ x }}\"", "${{ x }}: unable to parse variable name"),
     ] {
         let case = data(&format!("  a: b\n  k: {written}\n"), "A: b").lax();
-        let shown = case.shown();
+        let summary = case.summary();
         let column = if written.starts_with('"') { 7 } else { 6 };
         assert_eq!(
-            shown,
+            summary,
             format!("{message} object.yaml:7:{column} failed=true")
         );
     }
     let case = data("  k: ${STAR:3:-1}\n", "STAR: abcdef");
-    assert!(case.shown().contains("slice bounds out of range"));
+    assert!(case.summary().contains("slice bounds out of range"));
 }
 
 #[test]
-fn the_switch_works_as_label_and_annotation() {
+fn label_or_annotation_disables_substitution() {
     for kind in ["labels", "annotations"] {
         let text =
             format!("{HEAD}  {kind}:\n    kustomize.toolkit.fluxcd.io/substitute: disabled\n");
@@ -257,9 +257,10 @@ fn numbers_pass_through_float64() {
             "  a: 9007199254740993\n  b: 12345678901234567890\n  c: 1.50\n  d: 42\n  e: \"${V:-q}\"\n",
             substitute,
         );
-        let done = case.run();
+        let result = case.run();
         let text = |key: &str| {
-            done.node
+            result
+                .node
                 .path(&["data", key])
                 .unwrap()
                 .text()
@@ -297,12 +298,12 @@ fn sources_come_in_order_and_inline_values_win() {
         template: None,
     };
     let mut variables = Variables::default();
-    variables.add(&Provider::Source(&Provided::of(&object(
+    variables.add(&Provider::Source(&ProvidedVariables::of(&object(
         first,
         "ConfigMap",
         "a",
     ))));
-    variables.add(&Provider::Source(&Provided::of(&object(
+    variables.add(&Provider::Source(&ProvidedVariables::of(&object(
         second, "Secret", "b",
     ))));
     variables.add(&Provider::Inline(&parse(
@@ -320,12 +321,12 @@ fn sources_come_in_order_and_inline_values_win() {
 }
 
 #[test]
-fn unknown_values_are_marked_and_open_sources_decide_nothing() {
+fn unknown_values_and_keys_become_markers() {
     let mut case = data(
         "  k: https://${HOST}/${MORE:-x}\n  j: plain\n  ${HOST}: 1\n",
         "{}",
     );
-    let provided = Provided {
+    let provided = ProvidedVariables {
         provider: "Secret/n/s".into(),
         variables: vec![Variable {
             name: "HOST".into(),
@@ -335,48 +336,48 @@ fn unknown_values_are_marked_and_open_sources_decide_nothing() {
         open: true,
     };
     case.variables.add(&Provider::Source(&provided));
-    let done = case.run();
-    assert!(done.problems.is_empty() && !done.failed);
-    let node = done.node.path(&["data", "k"]).unwrap();
+    let result = case.run();
+    assert!(result.problems.is_empty() && !result.failed);
+    let node = result.node.path(&["data", "k"]).unwrap();
     let host = yaml::unknown::marker("Secret/n/s#HOST");
     let more = yaml::unknown::marker("Secret/n/s#MORE");
     assert_eq!(node.as_str().unwrap(), format!("https://{host}/{more}"));
     assert!(node.unknown);
-    assert!(!done.node.path(&["data", "j"]).unwrap().unknown);
-    let entry = done.node.get("data").unwrap().entry(&host).unwrap();
+    assert!(!result.node.path(&["data", "j"]).unwrap().unknown);
+    let entry = result.node.get("data").unwrap().entry(&host).unwrap();
     assert!(entry.key.unknown);
     assert_eq!(case.line(entry.key.span), "object.yaml:8:3");
 }
 
 #[test]
-fn what_a_missing_source_leaves_undefined_is_no_finding() {
+fn missing_source_suppresses_undefined_variables() {
     let mut case = data("  k: ${A} ${B:-d}\n", "{}");
     case.variables.add(&Provider::Missing("ConfigMap/n/nope"));
-    let done = case.run();
-    assert!(done.problems.is_empty());
-    let text = done.node.str_at(&["data", "k"]).unwrap();
+    let result = case.run();
+    assert!(result.problems.is_empty());
+    let text = result.node.str_at(&["data", "k"]).unwrap();
     assert!(yaml::unknown::contains(text) && text.ends_with(" d"));
 }
 
 #[test]
-fn results_keep_their_places() {
+fn spans_are_preserved() {
     let case = data(
         "  a: ${A}\n  b:\n    - one\n    - ${A}\n  c: '{x: 1}'\n  d: ${M}\n",
         "{A: v, M: '{x: [1]}'}",
     );
-    let done = case.run();
-    let at = |path: &[&str]| case.line(done.node.path(path).unwrap().span);
+    let result = case.run();
+    let at = |path: &[&str]| case.line(result.node.path(path).unwrap().span);
     assert_eq!(at(&["data", "a"]), "object.yaml:6:6");
     assert_eq!(at(&["data", "b"]), "object.yaml:8:5");
-    let items = done.node.path(&["data", "b"]).unwrap().items();
+    let items = result.node.path(&["data", "b"]).unwrap().items();
     assert_eq!(case.line(items[1].span), "object.yaml:9:7");
     assert_eq!(at(&["data", "d", "x"]), "object.yaml:11:6");
-    assert_eq!(case.line(done.node.span), "object.yaml:1:1");
+    assert_eq!(case.line(result.node.span), "object.yaml:1:1");
 }
 
 /// Objects without expressions skip the text round trip, which must not affect the result.
 #[test]
-fn both_ways_agree() {
+fn fast_path_matches_round_trip() {
     let pieces = [
         "a",
         "b: c",
@@ -434,18 +435,12 @@ fn both_ways_agree() {
         "---",
         "...",
     ];
-    let mut state = 0x2545_f491_4f6c_dd1d_u64;
-    let mut next = |below: usize| {
-        state ^= state << 13;
-        state ^= state >> 7;
-        state ^= state << 17;
-        (state % below as u64) as usize
-    };
+    let mut random = testkit::Random::new(0x2545_f491_4f6c_dd1d);
     let case = data("  k: v\n", "A: b");
     for _ in 0..20_000 {
         let mut text = || -> String {
-            let count = next(6);
-            (0..count).map(|_| pieces[next(pieces.len())]).collect()
+            let count = random.below(6);
+            (0..count).map(|_| random.pick(&pieces)).collect()
         };
         let list = Node::seq([Node::string(text()), Node::seq([]), Node::null()]);
         let key = text();
@@ -463,24 +458,24 @@ fn both_ways_agree() {
         );
         fields.sort_by_key(|(field, _)| *field);
         let node = Node::map(fields);
-        if object::needs_text(&node) {
+        if object::needs_round_trip(&node) {
             continue;
         }
         let substitution = case.substitution();
-        let short = substitution.apply(&node, &identity());
-        let long = substitution.by_text(&node, &identity());
+        let fast = substitution.apply(&node, &identity());
+        let long = substitution.round_trip(&node, &identity());
         assert!(long.problems.is_empty(), "{node:?} {:?}", long.problems);
-        assert_eq!(short.node, long.node, "{}", yaml::emit_v2(&node));
+        assert_eq!(fast.node, long.node, "{}", yaml::emit_v2(&node));
     }
 }
 
 #[test]
-fn texts_that_become_something_else_are_told_apart() {
+fn type_changes_are_reported() {
     let mut case = case(
         "metadata: {annotations: {id: \"${ID}\"}}\ndata:\n  - ${ID}\n  - x${ID}\n  - ${NONE}\n  - ${LIST}\n  - 4\n",
         "{ID: \"004\", LIST: \"[1]\"}",
     );
-    case.variables.add(&Provider::Source(&Provided {
+    case.variables.add(&Provider::Source(&ProvidedVariables {
         provider: "Secret/a/b".into(),
         variables: vec![Variable {
             name: "PIN".into(),
@@ -490,8 +485,8 @@ fn texts_that_become_something_else_are_told_apart() {
         open: false,
     }));
     case.node.insert("pin", Node::string("${PIN}"));
-    let done = case.lax().run();
-    let told: Vec<String> = done
+    let result = case.lax().run();
+    let reported: Vec<String> = result
         .problems
         .iter()
         .filter_map(|problem| match problem {
@@ -511,7 +506,7 @@ fn texts_that_become_something_else_are_told_apart() {
         .collect();
     // Undefined variables are reported separately, and lists are intentional.
     assert_eq!(
-        told,
+        reported,
         [
             "data/[0] Some(\"004\") 4 quoted=false",
             "metadata/annotations/id Some(\"004\") 4 quoted=true",

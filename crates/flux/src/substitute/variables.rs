@@ -11,7 +11,7 @@ use crate::envsubst::Value;
 
 /// The substitution variables from one ConfigMap or Secret.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Provided {
+pub struct ProvidedVariables {
     /// The providing object, as `Kind/namespace/name`.
     pub provider: EcoString,
     /// The variables.
@@ -31,7 +31,7 @@ pub struct Variable {
     pub span: Span,
 }
 
-impl Provided {
+impl ProvidedVariables {
     /// Reads the variables of a rendered ConfigMap or Secret.
     pub fn of(object: &Object) -> Self {
         let node = &*object.node;
@@ -43,7 +43,7 @@ impl Provided {
         if secret {
             variables.extend(entries(node, "stringData").map(|(n, v)| variable(n, v, false)));
         }
-        Provided {
+        ProvidedVariables {
             provider: eco_format!("{}", object.identity),
             variables,
             open: node.get("data").is_some_and(|data| data.unknown),
@@ -88,7 +88,7 @@ fn decode(text: &str) -> Option<EcoString> {
 
 /// The value and origin of a variable.
 #[derive(Clone, Debug)]
-struct Known {
+struct Binding {
     text: EcoString,
     unknown: bool,
     provider: EcoString,
@@ -98,7 +98,7 @@ struct Known {
 /// The variables of one Kustomization. Later definitions override earlier ones.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Variables {
-    known: FxHashMap<EcoString, Known>,
+    bindings: FxHashMap<EcoString, Binding>,
     /// The first provider with unknown keys, which may define any variable.
     open: Option<EcoString>,
     /// The first missing provider. If set, undefined variables are not reported separately.
@@ -108,7 +108,7 @@ pub(crate) struct Variables {
 /// A provider of variables.
 pub(crate) enum Provider<'a> {
     /// An entry of `substituteFrom`.
-    Source(&'a Provided),
+    Source(&'a ProvidedVariables),
     /// An entry of `substituteFrom` whose object is missing.
     Missing(&'a str),
     /// `postBuild.substitute`, a mapping.
@@ -145,26 +145,26 @@ impl Variables {
             Some(text) => text.replace("\n", ""),
             None => marker(provider, &variable.name),
         };
-        let known = Known {
+        let binding = Binding {
             text,
             unknown: variable.value.is_none(),
             provider: provider.clone(),
             span: variable.span,
         };
-        self.known.insert(variable.name.clone(), known);
+        self.bindings.insert(variable.name.clone(), binding);
     }
 
     /// Whether there are definitely no variables.
     pub(crate) fn is_empty(&self) -> bool {
-        self.known.is_empty() && self.open.is_none() && self.incomplete.is_none()
+        self.bindings.is_empty() && self.open.is_none() && self.incomplete.is_none()
     }
 
     /// Looks up a variable. `has_default` is whether the expression has a default.
     pub(crate) fn look_up(&self, name: &str, has_default: bool) -> Option<Value<'_>> {
-        if let Some(known) = self.known.get(name) {
+        if let Some(binding) = self.bindings.get(name) {
             return Some(Value {
-                text: known.text.as_str().into(),
-                unknown: known.unknown,
+                text: binding.text.as_str().into(),
+                unknown: binding.unknown,
             });
         }
         let open = match (&self.open, &self.incomplete) {
@@ -180,22 +180,22 @@ impl Variables {
 
     /// Whether a variable comes from a Secret.
     pub(crate) fn is_secret(&self, name: &str) -> bool {
-        let known = self.known.get(name);
-        known.is_some_and(|known| known.provider.starts_with("Secret/"))
+        let binding = self.bindings.get(name);
+        binding.is_some_and(|binding| binding.provider.starts_with("Secret/"))
     }
 
     /// Reports invalid variable names, sorted. Any one of them fails the build.
     pub(crate) fn invalid_names(&self) -> Vec<Problem> {
         let mut invalid: Vec<_> = self
-            .known
+            .bindings
             .iter()
             .filter(|(name, _)| !is_identifier(name))
             .collect();
         invalid.sort_by_key(|(name, _)| *name);
-        let problem = |(name, known): (&EcoString, &Known)| Problem::InvalidVariableName {
+        let problem = |(name, binding): (&EcoString, &Binding)| Problem::InvalidVariableName {
             name: name.clone(),
-            provider: known.provider.clone(),
-            span: known.span,
+            provider: binding.provider.clone(),
+            span: binding.span,
         };
         invalid.into_iter().map(problem).collect()
     }

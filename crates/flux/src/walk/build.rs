@@ -11,11 +11,11 @@ use yaml::Node;
 
 use crate::apis;
 use crate::build::{self, Env, Outcome, Request};
-use crate::extract::{Extract, extract};
-use crate::mirror::{Absence, Asked, Checkout, Mirror, absence};
-use crate::values::Provided;
-use crate::walk::decision::{Given, Inputs};
-use crate::walk::release;
+use crate::extract::{Definitions, extract};
+use crate::mirror::{Checkout, LookupFailure, Mirror, SourceRequest, lookup_failure};
+use crate::values::ValuesSource;
+use crate::walk::helm_release;
+use crate::walk::plan::{ComponentInputs, KustomizationInputs};
 use crate::workspace::Workspace;
 use crate::{Settings, Variable};
 
@@ -24,52 +24,52 @@ pub(crate) struct Job {
     pub key: ComponentKey,
     pub node: Arc<Node>,
     pub spec: Spec,
-    pub given: Given,
+    pub inputs: ComponentInputs,
 }
 
 /// A pending build of a Kustomization.
-struct Work<'a> {
+struct KustomizationJob<'a> {
     key: &'a ComponentKey,
     node: &'a Node,
     spec: &'a KustomizationSpec,
-    inputs: &'a Inputs,
+    inputs: &'a KustomizationInputs,
 }
 
 /// The result of a job.
-pub(crate) struct Result {
+pub(crate) struct JobResult {
     pub state: State,
     pub problems: Vec<Problem>,
-    pub extract: Extract,
+    pub definitions: Definitions,
     /// The chart's API queries.
-    pub asked: apis::Asked,
+    pub api_queries: apis::ApiQueries,
 }
 
 /// Builds a component. The objects of a failed build are still followed, so that they can be
 /// checked too.
-pub(crate) fn build(workspace: &Workspace<'_>, job: &Job) -> Result {
-    match (&job.spec, &job.given) {
-        (Spec::Kustomization(spec), Given::Kustomization(inputs)) => kustomization(
+pub(crate) fn build(workspace: &Workspace<'_>, job: &Job) -> JobResult {
+    match (&job.spec, &job.inputs) {
+        (Spec::Kustomization(spec), ComponentInputs::Kustomization(inputs)) => kustomization(
             workspace,
-            &Work {
+            &KustomizationJob {
                 key: &job.key,
                 node: &job.node,
                 spec,
                 inputs,
             },
         ),
-        (Spec::HelmRelease(spec), Given::Release(inputs)) => {
-            release::build(workspace, &job.key, &job.node, spec, inputs)
+        (Spec::HelmRelease(spec), ComponentInputs::Release(inputs)) => {
+            helm_release::build(workspace, &job.key, &job.node, spec, inputs)
         }
-        _ => Result {
-            state: State::Opaque("it is given what another kind needs".into()),
+        _ => JobResult {
+            state: State::Opaque("internal error: inputs do not match the kind".into()),
             problems: Vec::new(),
-            extract: Extract::default(),
-            asked: apis::Asked::Nothing,
+            definitions: Definitions::default(),
+            api_queries: apis::ApiQueries::None,
         },
     }
 }
 
-fn kustomization(workspace: &Workspace<'_>, job: &Work<'_>) -> Result {
+fn kustomization(workspace: &Workspace<'_>, job: &KustomizationJob<'_>) -> JobResult {
     let settings = workspace.settings;
     let request = Request {
         documents: &job.inputs.documents,
@@ -81,24 +81,24 @@ fn kustomization(workspace: &Workspace<'_>, job: &Work<'_>) -> Result {
         remote: remote(settings),
         engine: settings.engine.as_deref(),
     };
-    let lookup = Lookup { job, settings };
-    let mut built = build::build(&request, &lookup);
-    if let Some(documents) = unignored(workspace, job, &built.problems) {
-        let besides = build::build(
+    let env = BuildEnv { job, settings };
+    let mut built = build::build(&request, &env);
+    if let Some(documents) = unfiltered_repository(workspace, job, &built.problems) {
+        let unfiltered = build::build(
             &Request {
                 documents: &documents,
                 ..request
             },
-            &lookup,
+            &env,
         );
-        built.objects = besides.objects;
-        built.problems.extend(besides.problems);
+        built.objects = unfiltered.objects;
+        built.problems.extend(unfiltered.problems);
     }
-    Result {
-        extract: extract(&built.objects),
+    JobResult {
+        definitions: extract(&built.objects),
         state: state(built.outcome, built.objects),
         problems: built.problems,
-        asked: apis::Asked::Nothing,
+        api_queries: apis::ApiQueries::None,
     }
 }
 
@@ -115,9 +115,9 @@ pub(crate) fn state(outcome: Outcome, objects: Vec<Arc<Object>>) -> State {
 
 /// Returns the repository without `spec.ignore` if that excludes the component's path, so that
 /// the excluded manifests can still be checked.
-fn unignored(
+fn unfiltered_repository(
     workspace: &Workspace<'_>,
-    job: &Work<'_>,
+    job: &KustomizationJob<'_>,
     problems: &[Problem],
 ) -> Option<Arc<Documents>> {
     let path = problems.iter().find_map(|problem| match problem {
@@ -131,36 +131,39 @@ fn unignored(
 }
 
 /// The build environment, backed by the lookups done before the build.
-struct Lookup<'a> {
-    job: &'a Work<'a>,
+struct BuildEnv<'a> {
+    job: &'a KustomizationJob<'a>,
     settings: &'a Settings,
 }
 
-impl Env for Lookup<'_> {
-    fn absence(&self, address: &str) -> Option<Absence> {
-        asked_for(address, |asked| absence(&self.settings.mirrors, asked))
+impl Env for BuildEnv<'_> {
+    fn absence(&self, address: &str) -> Option<LookupFailure> {
+        with_request(address, |request| {
+            lookup_failure(&self.settings.mirrors, request)
+        })
     }
 
-    fn variables(&self, reference: &Reference) -> Option<crate::Provided> {
-        let Work { spec, inputs, .. } = self.job;
-        let at = spec
+    fn variables(&self, reference: &Reference) -> Option<crate::ProvidedVariables> {
+        let KustomizationJob { spec, inputs, .. } = self.job;
+        let index = spec
             .substitute_from
             .iter()
             .position(|entry| entry.reference == *reference)?;
-        let unreadable = |provider, names: Option<&[ecow::EcoString]>, span| crate::Provided {
-            provider,
-            variables: names
-                .unwrap_or_default()
-                .iter()
-                .map(|name| Variable {
-                    name: name.clone(),
-                    value: None,
-                    span,
-                })
-                .collect(),
-            open: names.is_none(),
-        };
-        let named = || {
+        let unreadable =
+            |provider, names: Option<&[ecow::EcoString]>, span| crate::ProvidedVariables {
+                provider,
+                variables: names
+                    .unwrap_or_default()
+                    .iter()
+                    .map(|name| Variable {
+                        name: name.clone(),
+                        value: None,
+                        span,
+                    })
+                    .collect(),
+                open: names.is_none(),
+            };
+        let provider_name = || {
             eco_format!(
                 "{}/{}/{}",
                 reference.kind,
@@ -168,19 +171,21 @@ impl Env for Lookup<'_> {
                 reference.name
             )
         };
-        Some(match inputs.values.get(at)? {
-            Provided::Object(object) => crate::Provided::of(object),
-            Provided::Made(object, keys) => unreadable(
+        Some(match inputs.values.get(index)? {
+            ValuesSource::Object(object) => crate::ProvidedVariables::of(object),
+            ValuesSource::Runtime(object, keys) => unreadable(
                 eco_format!("{}", object.identity),
                 keys.as_deref(),
                 object.node.span,
             ),
-            Provided::Undecided => unreadable(named(), None, reference.span),
-            Provided::Declared(keys) => unreadable(named(), keys.as_deref(), reference.span),
-            Provided::External(index) => {
+            ValuesSource::UnknownName => unreadable(provider_name(), None, reference.span),
+            ValuesSource::Declared(keys) => {
+                unreadable(provider_name(), keys.as_deref(), reference.span)
+            }
+            ValuesSource::External(index) => {
                 let external = self.settings.substitutions.get(*index)?;
-                crate::Provided {
-                    provider: named(),
+                crate::ProvidedVariables {
+                    provider: provider_name(),
                     variables: external
                         .variables
                         .iter()
@@ -194,20 +199,20 @@ impl Env for Lookup<'_> {
                     open: external.variables.is_empty(),
                 }
             }
-            Provided::Missing => return None,
+            ValuesSource::Missing => return None,
         })
     }
 }
 
 /// Calls `f` with the mirror request for a remote URL in a kustomization file.
-fn asked_for<T>(address: &str, ask: impl FnOnce(&Asked<'_>) -> T) -> T {
+fn with_request<T>(address: &str, f: impl FnOnce(&SourceRequest<'_>) -> T) -> T {
     match GitUrl::parse(address) {
-        Some(url) => ask(&Asked::Checkout(
+        Some(url) => f(&SourceRequest::Checkout(
             &url.clone_url(),
             &url.reference,
             Checkout::Clone,
         )),
-        None => ask(&Asked::File(address)),
+        None => f(&SourceRequest::File(address)),
     }
 }
 

@@ -7,13 +7,13 @@ use kustomize::Documents;
 use model::{ComponentKey, HelmReleaseSpec, KustomizationSpec, Object, Problem, Spec, State};
 use yaml::Node;
 
-use crate::content::{Content, Resolved, SourceTable};
-use crate::extract::Extract;
-use crate::values::{Provided, Values};
+use crate::content::{Content, ResolvedChart, SourceTable};
+use crate::extract::Definitions;
+use crate::values::{Values, ValuesSource};
 use crate::walk::build::{self, Job};
-use crate::walk::decision::{Decision, Given, Inputs};
-use crate::walk::release;
-use crate::walk::world::ROOT;
+use crate::walk::fixpoint::ROOT;
+use crate::walk::helm_release;
+use crate::walk::plan::{ComponentInputs, KustomizationInputs, Plan};
 use crate::{apis, spec};
 
 /// Maximum number of builds before a component is considered not to converge. Each link in a
@@ -26,9 +26,9 @@ const MAX_DEPTH: usize = 64;
 pub(crate) struct Slot {
     pub key: ComponentKey,
     /// The cluster that contains its Flux object.
-    pub home: EcoString,
+    pub flux_cluster: EcoString,
     /// The cluster its objects are applied to.
-    pub cluster: EcoString,
+    pub target_cluster: EcoString,
     /// Its Flux object, unless it is an implied root.
     pub object: Option<Arc<Object>>,
     /// The effective Flux object for the build.
@@ -39,14 +39,14 @@ pub(crate) struct Slot {
     pub parents: Vec<usize>,
     pub depth: usize,
     /// Whether it is reachable from the root in this round.
-    pub alive: bool,
-    decision: Option<Decision>,
+    pub reachable: bool,
+    plan: Option<Plan>,
     builds: usize,
     /// The API queries of the last build.
-    pub apis: apis::Asked,
+    pub api_queries: apis::ApiQueries,
     pub state: State,
     pub problems: Vec<Problem>,
-    pub extract: Arc<Extract>,
+    pub definitions: Arc<Definitions>,
 }
 
 /// The cluster properties that affect a HelmRelease.
@@ -57,68 +57,68 @@ pub(crate) struct Cluster {
 
 impl Slot {
     /// Creates a component with an empty spec.
-    pub fn new(home: EcoString, key: ComponentKey, depth: usize) -> Self {
+    pub fn new(flux_cluster: EcoString, key: ComponentKey, depth: usize) -> Self {
         let node = Arc::new(Node::map::<EcoString>([]));
         Slot {
             spec: spec::read(&key, &node),
             key,
-            cluster: home.clone(),
-            home,
+            target_cluster: flux_cluster.clone(),
+            flux_cluster,
             object: None,
             node,
             suspended: false,
             parents: Vec::new(),
             depth,
-            alive: false,
-            decision: None,
+            reachable: false,
+            plan: None,
             builds: 0,
-            apis: apis::Asked::Nothing,
-            state: State::Opaque("not looked at".into()),
+            api_queries: apis::ApiQueries::None,
+            state: State::Opaque("not built yet".into()),
             problems: Vec::new(),
-            extract: Arc::default(),
+            definitions: Arc::default(),
         }
     }
 
     /// Sets the component's Flux object.
     pub fn define(&mut self, object: &Arc<Object>) {
-        self.define_as(object.node.clone());
+        self.set_effective_object(object.node.clone());
         self.object = Some(object.clone());
     }
 
     /// Sets the effective Flux object without recording a manifest for it.
-    pub fn define_as(&mut self, node: Arc<Node>) {
+    pub fn set_effective_object(&mut self, node: Arc<Node>) {
         self.spec = spec::read(&self.key, &node);
         self.suspended = spec::is_suspended(&node);
-        self.cluster = match self.spec.kube_config() {
+        self.target_cluster = match self.spec.kube_config() {
             Some(config) => eco_format!("{}/{}", config.namespace, config.name),
-            None => self.home.clone(),
+            None => self.flux_cluster.clone(),
         };
         self.node = node;
     }
 
     /// Resolves a Kustomization's current inputs. Also returns whether a referenced object is
     /// missing.
-    pub fn decide(
+    pub fn plan_kustomization(
         &self,
-        at: usize,
+        index: usize,
         spec: &KustomizationSpec,
         sources: &mut SourceTable<'_>,
         values: &Values<'_>,
         strict: bool,
-    ) -> (Decision, bool) {
-        let refused = |reason: EcoString| (self.decided(Err(reason)), false);
-        if at != ROOT
-            && let Some(reason) = self.not_applied()
+    ) -> (Plan, bool) {
+        let skip = |reason: EcoString| (self.plan_with(Err(reason)), false);
+        if index != ROOT
+            && let Some(reason) = self.skip_reason()
         {
-            return refused(reason);
+            return skip(reason);
         }
         if yaml::unknown::contains(&spec.path) {
-            return refused("its path holds a value that no file tells".into());
+            return skip("its path contains an unknown value".into());
         }
-        let content = match (&spec.source, at) {
-            (_, ROOT) => sources.content(&self.home, &sources.root.key.clone()),
-            (Some(reference), _) => sources.content(&self.home, &reference.into()),
-            (None, _) => return refused("it names no source".into()),
+        let content = match (&spec.source, index) {
+            (_, ROOT) => sources.content(&self.flux_cluster, &sources.root.key.clone()),
+            (Some(reference), _) => sources.content(&self.flux_cluster, &reference.into()),
+            (None, _) => return skip("it has no sourceRef".into()),
         };
         let documents = match content {
             Content::Tree(documents, _) => documents,
@@ -126,81 +126,87 @@ impl Slot {
                 let source = spec.source.as_ref();
                 let name = source.map(|s| eco_format!("{}/{}/{}", s.kind, s.namespace, s.name));
                 let name = name.unwrap_or_default();
-                return refused(eco_format!("its source {name} is not available: {reason}"));
+                return skip(eco_format!("its source {name} is not available: {reason}"));
             }
             Content::Missing => {
                 let name = spec.source.as_ref().map(|source| source.name.as_str());
                 let reason = match name.filter(|name| yaml::unknown::contains(name)) {
-                    Some(_) => "its source's name holds a value that no file tells",
-                    None => "nothing defines its source",
+                    Some(_) => "its source name contains an unknown value",
+                    None => "its source is not defined",
                 };
-                return (self.decided(Err(reason.into())), true);
+                return (self.plan_with(Err(reason.into())), true);
             }
         };
-        let provided: Vec<Provided> = spec
+        let provided: Vec<ValuesSource> = spec
             .substitute_from
             .iter()
-            .map(|entry| values.look_up(&self.home, &entry.reference))
+            .map(|entry| values.look_up(&self.flux_cluster, &entry.reference))
             .collect();
-        let missing = provided.contains(&Provided::Missing);
-        let given = Inputs {
+        let missing = provided.contains(&ValuesSource::Missing);
+        let inputs = KustomizationInputs {
             documents,
             values: provided,
             // Strictness only affects substitution.
             strict: strict && spec.post_build,
         };
-        (self.decided(Ok(Given::Kustomization(given))), missing)
+        (
+            self.plan_with(Ok(ComponentInputs::Kustomization(inputs))),
+            missing,
+        )
     }
 
     /// Resolves a HelmRelease's current inputs. Also returns whether a referenced object is
     /// missing.
-    pub fn decide_release(
+    pub fn plan_release(
         &self,
         spec: &HelmReleaseSpec,
         sources: &mut SourceTable<'_>,
         values: &Values<'_>,
         cluster: Cluster,
-    ) -> (Decision, bool) {
-        let refused = |reason: EcoString| (self.decided(Err(reason)), false);
-        if let Some(reason) = self.not_applied() {
-            return refused(reason);
+    ) -> (Plan, bool) {
+        let skip = |reason: EcoString| (self.plan_with(Err(reason)), false);
+        if let Some(reason) = self.skip_reason() {
+            return skip(reason);
         }
-        let chart = match sources.chart(&self.home, &self.node, spec.source.as_ref()) {
-            Resolved::Chart(wanted) => {
-                wanted.expect(&sources.workspace.settings.mirrors);
-                Ok(Arc::new(*wanted))
+        let chart = match sources.chart(&self.flux_cluster, &self.node, spec.source.as_ref()) {
+            ResolvedChart::Chart(request) => {
+                request.prefetch(&sources.workspace.settings.mirrors);
+                Ok(Arc::new(*request))
             }
-            Resolved::Refused(message) => Err(message),
-            Resolved::Unavailable(reason) => return refused(reason),
-            Resolved::Missing(reason) => return (self.decided(Err(reason)), true),
+            ResolvedChart::Rejected(message) => Err(message),
+            ResolvedChart::Unavailable(reason) => return skip(reason),
+            ResolvedChart::Missing(reason) => return (self.plan_with(Err(reason)), true),
         };
-        let provided: Vec<Provided> = spec
+        let provided: Vec<ValuesSource> = spec
             .values_from
             .iter()
-            .map(|entry| values.look_up_values(&self.home, &entry.reference))
+            .map(|entry| values.look_up_values(&self.flux_cluster, &entry.reference))
             .collect();
-        let missing = provided.contains(&Provided::Missing);
-        let given = release::Inputs {
+        let missing = provided.contains(&ValuesSource::Missing);
+        let inputs = helm_release::ReleaseInputs {
             chart,
             values: provided,
             capabilities: cluster.capabilities,
             helm3: cluster.helm3,
         };
-        (self.decided(Ok(Given::Release(given))), missing)
+        (
+            self.plan_with(Ok(ComponentInputs::Release(inputs))),
+            missing,
+        )
     }
 
-    fn decided(&self, given: Result<Given, EcoString>) -> Decision {
-        Decision {
+    fn plan_with(&self, inputs: Result<ComponentInputs, EcoString>) -> Plan {
+        Plan {
             node: self.node.clone(),
-            given,
+            inputs,
         }
     }
 
     /// Returns the reason why the component is not built, if any.
-    fn not_applied(&self) -> Option<EcoString> {
+    fn skip_reason(&self) -> Option<EcoString> {
         if self.depth > MAX_DEPTH {
             return Some(eco_format!(
-                "more than {MAX_DEPTH} components apply one another"
+                "components are nested more than {MAX_DEPTH} levels deep"
             ));
         }
         if self.suspended {
@@ -210,74 +216,74 @@ impl Slot {
         let disabled = annotation("kustomize.toolkit.fluxcd.io/reconcile") == Some("disabled")
             || annotation("kustomize.toolkit.fluxcd.io/ssa")
                 .is_some_and(|mode| mode.eq_ignore_ascii_case("ignore"));
-        disabled.then(|| "an annotation keeps Flux from applying its Flux object".into())
+        disabled.then(|| "an annotation prevents Flux from applying it".into())
     }
 
     /// Whether the latest result is still valid for `plan`.
-    pub fn is_decided_by(&self, decision: &Decision) -> bool {
+    pub fn is_up_to_date(&self, plan: &Plan) -> bool {
         let undefined = self
             .problems
             .iter()
             .any(|problem| matches!(problem, Problem::UndefinedVariable { .. }));
-        let before = self.decision.as_ref();
-        before.is_some_and(|before| before.is_same(decision, undefined, &self.apis))
+        let before = self.plan.as_ref();
+        before.is_some_and(|before| before.is_same(plan, undefined, &self.api_queries))
     }
 
     /// Records a new plan. Returns the job to run, or marks the component as opaque if it
     /// cannot be built.
-    pub fn take(&mut self, decision: Decision) -> Option<Job> {
-        let given = decision.given.clone();
-        self.decision = Some(decision);
-        match given {
+    pub fn schedule(&mut self, plan: Plan) -> Option<Job> {
+        let inputs = plan.inputs.clone();
+        self.plan = Some(plan);
+        match inputs {
             Ok(_) if self.builds >= MAX_BUILDS => {
                 self.problems = vec![Problem::RenderGap {
-                    what:
-                        "substitution values that depend on the component itself and never settle"
-                            .into(),
+                    what: "substitution values that depend on themselves and do not converge"
+                        .into(),
                     span: self.node.span,
                 }];
-                self.state =
-                    State::Opaque("what it substitutes depends on itself and never settles".into());
+                self.state = State::Opaque(
+                    "its substitution values depend on themselves and do not converge".into(),
+                );
                 None
             }
-            Ok(given) => {
+            Ok(inputs) => {
                 self.builds += 1;
                 Some(Job {
                     key: self.key.clone(),
                     node: self.node.clone(),
                     spec: self.spec.clone(),
-                    given,
+                    inputs,
                 })
             }
             Err(reason) => {
                 self.state = State::Opaque(reason);
                 self.problems = Vec::new();
-                self.extract = Arc::default();
+                self.definitions = Arc::default();
                 None
             }
         }
     }
 
     /// Stores the result of a build.
-    pub fn keep(&mut self, built: build::Result) {
+    pub fn set_result(&mut self, built: build::JobResult) {
         self.state = built.state;
         self.problems = built.problems;
-        self.apis = built.asked;
-        self.extract = Arc::new(built.extract);
+        self.api_queries = built.api_queries;
+        self.definitions = Arc::new(built.definitions);
     }
 
     /// Returns the artifact of the last build.
     pub fn documents(&self) -> Option<&Arc<Documents>> {
-        match &self.decision.as_ref()?.given {
-            Ok(Given::Kustomization(inputs)) => Some(&inputs.documents),
+        match &self.plan.as_ref()?.inputs {
+            Ok(ComponentInputs::Kustomization(inputs)) => Some(&inputs.documents),
             _ => None,
         }
     }
 
     /// Returns the lookup result for each `substituteFrom` entry in the last build.
-    pub fn provided(&self) -> &[Provided] {
-        match self.decision.as_ref().map(|decision| &decision.given) {
-            Some(Ok(Given::Kustomization(inputs))) => &inputs.values,
+    pub fn provided(&self) -> &[ValuesSource] {
+        match self.plan.as_ref().map(|plan| &plan.inputs) {
+            Some(Ok(ComponentInputs::Kustomization(inputs))) => &inputs.values,
             _ => &[],
         }
     }

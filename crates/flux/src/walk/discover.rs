@@ -6,9 +6,10 @@ use std::sync::Arc;
 use ecow::EcoString;
 use model::{ComponentKey, Object};
 
-use crate::release::FluxHints;
+use crate::flux_version::FluxHints;
+use crate::in_cluster::InCluster;
 use crate::walk::component::Slot;
-use crate::walk::world::{ROOT, Walk};
+use crate::walk::fixpoint::{ROOT, Walk};
 
 /// Maximum number of components per entrypoint.
 const MAX_COMPONENTS: usize = 50_000;
@@ -18,29 +19,29 @@ impl Walk<'_> {
     /// parents.
     pub(super) fn find_components(&mut self) {
         for slot in &mut self.slots {
-            slot.alive = false;
+            slot.reachable = false;
             slot.parents.clear();
         }
         self.hints = FluxHints {
             version: self.workspace.settings.flux_version.clone(),
             strict: self.workspace.settings.strict_substitution,
         };
-        let mut open = VecDeque::from([ROOT]);
-        self.set_alive(ROOT);
-        while let Some(at) = open.pop_front() {
-            let Some(slot) = self.slots.get(at) else {
+        let mut queue = VecDeque::from([ROOT]);
+        self.mark_reachable(ROOT);
+        while let Some(index) = queue.pop_front() {
+            let Some(slot) = self.slots.get(index) else {
                 continue;
             };
-            self.hints.or(&slot.extract.flux);
-            let cluster = slot.cluster.clone();
+            self.hints.or(&slot.definitions.flux);
+            let cluster = slot.target_cluster.clone();
             let depth = slot.depth + 1;
-            let extract = slot.extract.clone();
-            if at == ROOT && !self.inferred && !extract.components.is_empty() {
-                self.infer(&extract.components);
+            let definitions = slot.definitions.clone();
+            if index == ROOT && !self.inferred && !definitions.components.is_empty() {
+                self.infer(&definitions.components);
             }
-            for (key, object) in &extract.components {
-                if let Some(new) = self.meet(at, &cluster, depth, key, object) {
-                    open.push_back(new);
+            for (key, object) in &definitions.components {
+                if let Some(new) = self.visit(index, &cluster, depth, key, object) {
+                    queue.push_back(new);
                 }
             }
         }
@@ -48,57 +49,66 @@ impl Walk<'_> {
             version: self.entrypoint.bootstrap.version.clone(),
             strict: None,
         });
-        self.keep_root_source();
+        self.record_root_source();
     }
 
     /// Records that `parent` applies a Flux object. Returns its slot on the first visit in this
     /// round.
-    fn meet(
+    fn visit(
         &mut self,
-        by: usize,
+        parent: usize,
         cluster: &EcoString,
         depth: usize,
         key: &ComponentKey,
         object: &Arc<Object>,
     ) -> Option<usize> {
-        let known = self.index.get(&(cluster.clone(), key.clone())).copied();
-        if known == Some(ROOT) {
+        let existing = self
+            .index
+            .get(&InCluster::new(cluster.clone(), key.clone()))
+            .copied();
+        if existing == Some(ROOT) {
             // The root may apply itself, changed by patches.
-            if by == ROOT {
+            if parent == ROOT {
                 self.define_root(object);
             }
             return None;
         }
-        let at = match known {
-            Some(at) => at,
+        let index = match existing {
+            Some(index) => index,
             None if self.slots.len() >= MAX_COMPONENTS => {
-                self.left_out.get_or_insert(object.node.span);
+                self.over_limit.get_or_insert(object.node.span);
                 return None;
             }
             None => self.add(cluster.clone(), key.clone(), depth),
         };
-        let slot = self.slots.get_mut(at)?;
-        let first = !slot.alive;
+        let slot = self.slots.get_mut(index)?;
+        let first = !slot.reachable;
         if first {
-            slot.alive = true;
+            slot.reachable = true;
             slot.define(object);
         }
-        if by != at && !slot.parents.contains(&by) {
-            slot.parents.push(by);
+        if parent != index && !slot.parents.contains(&parent) {
+            slot.parents.push(parent);
         }
-        first.then_some(at)
+        first.then_some(index)
     }
 
-    pub(super) fn add(&mut self, home: EcoString, key: ComponentKey, depth: usize) -> usize {
-        let at = self.slots.len();
-        self.index.insert((home.clone(), key.clone()), at);
-        self.slots.push(Slot::new(home, key, depth));
-        at
+    pub(super) fn add(
+        &mut self,
+        flux_cluster: EcoString,
+        key: ComponentKey,
+        depth: usize,
+    ) -> usize {
+        let index = self.slots.len();
+        self.index
+            .insert(InCluster::new(flux_cluster.clone(), key.clone()), index);
+        self.slots.push(Slot::new(flux_cluster, key, depth));
+        index
     }
 
-    fn set_alive(&mut self, at: usize) {
-        if let Some(slot) = self.slots.get_mut(at) {
-            slot.alive = true;
+    fn mark_reachable(&mut self, index: usize) {
+        if let Some(slot) = self.slots.get_mut(index) {
+            slot.reachable = true;
         }
     }
 }

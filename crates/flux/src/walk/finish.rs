@@ -5,69 +5,73 @@ use std::sync::Arc;
 use ecow::{EcoString, eco_format};
 use kubeapi::Crd;
 use model::{
-    Artifact, Assumption, Component, Identity, Problem, Reference, SourceKey, Spec, State, World,
+    Artifact, Assumption, Component, Identity, Problem, Reference, RenderedEntrypoint, SourceKey,
+    Spec, State,
 };
 use rustc_hash::{FxHashMap, FxHashSet};
 use yaml::Span;
 
 use crate::content::SourceTable;
-use crate::entrypoint::How;
-use crate::placed::Placed;
-use crate::release;
-use crate::values::Provided;
+use crate::entrypoint::BootstrapOrigin;
+use crate::flux_version;
+use crate::in_cluster::InCluster;
+use crate::values::ValuesSource;
 use crate::walk::component::Slot;
-use crate::walk::world::{ROOT, Walk, alive, sources};
+use crate::walk::fixpoint::{ROOT, Walk, reachable, sources};
 
 impl Walk<'_> {
     /// Returns the rendered entrypoint. The root component is first, and the others are sorted
     /// by cluster and key.
-    pub(crate) fn finish(mut self) -> World {
-        let mut composed = std::mem::take(&mut self.composed);
+    pub(crate) fn finish(mut self) -> RenderedEntrypoint {
+        let mut composites = std::mem::take(&mut self.composites);
         let root = &self.entrypoint.bootstrap.source;
-        let mut sources = sources(self.workspace, root, &self.slots, &mut composed);
+        let mut sources = sources(self.workspace, root, &self.slots, &mut composites);
         // Sources that only releases read are not opened.
-        for slot in alive(&self.slots) {
+        for slot in reachable(&self.slots) {
             if let Spec::Kustomization(spec) = &slot.spec
                 && let Some(reference) = &spec.source
             {
-                sources.content(&slot.home, &reference.into());
+                sources.content(&slot.flux_cluster, &reference.into());
             }
         }
         let mut order: Vec<usize> = (0..self.slots.len())
-            .filter(|at| self.is_alive(*at))
+            .filter(|index| self.is_reachable(*index))
             .collect();
-        order.sort_by_key(|at| {
-            let slot = self.slots.get(*at);
-            (*at != ROOT, slot.map(|slot| (&slot.home, &slot.key)))
+        order.sort_by_key(|index| {
+            let slot = self.slots.get(*index);
+            (
+                *index != ROOT,
+                slot.map(|slot| (&slot.flux_cluster, &slot.key)),
+            )
         });
-        let mut place = vec![None; self.slots.len()];
+        let mut new_index = vec![None; self.slots.len()];
         for (new, old) in order.iter().enumerate() {
-            if let Some(place) = place.get_mut(*old) {
-                *place = Some(new);
+            if let Some(new_index) = new_index.get_mut(*old) {
+                *new_index = Some(new);
             }
         }
         let mut components: Vec<Component> = order
             .iter()
-            .filter_map(|at| self.slots.get(*at))
-            .map(|slot| component(slot, &place, &mut sources))
+            .filter_map(|index| self.slots.get(*index))
+            .map(|slot| component(slot, &new_index, &mut sources))
             .collect();
-        leave_cluster_kinds(&mut components);
-        if let (Some(span), Some(root)) = (self.left_out, components.first_mut()) {
+        clear_cluster_scoped_namespaces(&mut components);
+        if let (Some(span), Some(root)) = (self.over_limit, components.first_mut()) {
             root.problems.push(Problem::RenderGap {
-                what: "more components than one entrypoint may have".into(),
+                what: "components beyond the limit per entrypoint".into(),
                 span,
             });
         }
         if let Some(root) = components.first_mut() {
-            root.problems.extend(sources.submodules_left_out());
+            root.problems.extend(sources.unsupported_submodules());
         }
-        World {
+        RenderedEntrypoint {
             entrypoint: self.entrypoint.path.clone(),
-            given: self.given(&components),
+            given: self.preexisting(&components),
             sources: all_sources(&sources, &self.charts()),
             assumptions: self.assumptions(),
-            flux_version: release::shown(&self.hints),
-            strict_substitution: release::is_strict(&self.hints),
+            flux_version: flux_version::display_version(&self.hints),
+            strict_substitution: flux_version::is_strict(&self.hints),
             components,
             unreached: Vec::new(),
             helmfiles: Vec::new(),
@@ -75,9 +79,9 @@ impl Walk<'_> {
     }
 
     /// Classifies the sources of HelmReleases by whether any of their releases could be built.
-    fn charts(&self) -> FxHashMap<Placed<SourceKey>, Artifact> {
-        let mut found: FxHashMap<Placed<SourceKey>, Artifact> = FxHashMap::default();
-        for slot in alive(&self.slots) {
+    fn charts(&self) -> FxHashMap<InCluster<SourceKey>, Artifact> {
+        let mut found: FxHashMap<InCluster<SourceKey>, Artifact> = FxHashMap::default();
+        for slot in reachable(&self.slots) {
             let Spec::HelmRelease(spec) = &slot.spec else {
                 continue;
             };
@@ -88,32 +92,32 @@ impl Walk<'_> {
                 State::Opaque(reason) => Artifact::Unavailable(reason.clone()),
                 _ => Artifact::Mirror,
             };
-            let key = (slot.home.clone(), SourceKey::from(reference));
-            let known = found.entry(key).or_insert_with(|| artifact.clone());
+            let key = InCluster::new(slot.flux_cluster.clone(), SourceKey::from(reference));
+            let existing = found.entry(key).or_insert_with(|| artifact.clone());
             if artifact == Artifact::Mirror {
-                *known = artifact;
+                *existing = artifact;
             }
         }
         found
     }
 
-    fn is_alive(&self, at: usize) -> bool {
-        self.slots.get(at).is_some_and(|slot| slot.alive)
+    fn is_reachable(&self, index: usize) -> bool {
+        self.slots.get(index).is_some_and(|slot| slot.reachable)
     }
 
     /// Returns the objects that the bootstrap creates and no component renders.
-    fn given(&self, components: &[Component]) -> Vec<Identity> {
+    fn preexisting(&self, components: &[Component]) -> Vec<Identity> {
         let bootstrap = &self.entrypoint.bootstrap;
         let root = bootstrap.kustomization.identity.clone();
         let source = &bootstrap.source;
-        let mut given = vec![Identity {
+        let mut preexisting = vec![Identity {
             group: EcoString::new(),
             version: "v1".into(),
             kind: "Namespace".into(),
             namespace: EcoString::new(),
             name: root.namespace.clone(),
         }];
-        given.push(Identity {
+        preexisting.push(Identity {
             group: crate::spec::SOURCE_GROUP.into(),
             version: "v1".into(),
             kind: source.key.kind.clone(),
@@ -123,16 +127,16 @@ impl Walk<'_> {
         let secret = source.definition.as_ref().and_then(|definition| {
             crate::spec::text(definition.object.node.path(&["spec", "secretRef", "name"]))
         });
-        given.extend(secret.map(|name| Identity {
+        preexisting.extend(secret.map(|name| Identity {
             group: EcoString::new(),
             version: "v1".into(),
             kind: "Secret".into(),
             namespace: source.key.namespace.clone(),
             name,
         }));
-        given.push(root);
-        given.retain(|identity| !is_rendered(components, identity));
-        given
+        preexisting.push(root);
+        preexisting.retain(|identity| !is_rendered(components, identity));
+        preexisting
     }
 
     fn assumptions(&self) -> Vec<Assumption> {
@@ -143,20 +147,20 @@ impl Walk<'_> {
         };
         let root = &bootstrap.kustomization.identity;
         let source = &bootstrap.source.key;
-        let how = match bootstrap.how {
-            How::GotkSync => None,
-            How::Instance => Some(eco_format!(
-                "a FluxInstance makes Kustomization {}/{} and {source}, which deliver {path}",
+        let origin = match bootstrap.origin {
+            BootstrapOrigin::GotkSync => None,
+            BootstrapOrigin::Instance => Some(eco_format!(
+                "a FluxInstance creates Kustomization {}/{} and {source} to sync {path}",
                 root.namespace,
                 root.name
             )),
-            How::SelfApplied => Some(eco_format!(
-                "Kustomization {}/{} is what bootstraps {path}, and {source} delivers this repository",
+            BootstrapOrigin::SelfApplied => Some(eco_format!(
+                "Kustomization {}/{} bootstraps {path}, and {source} points to this repository",
                 root.namespace,
                 root.name
             )),
-            How::Implied => Some(eco_format!(
-                "no file says what bootstraps {path}: a Kustomization {}/{} is taken for granted, and {source} to deliver this repository",
+            BootstrapOrigin::Implied => Some(eco_format!(
+                "Kustomization {}/{} bootstraps {path} (no bootstrap manifest found), and {source} points to this repository",
                 root.namespace,
                 root.name
             )),
@@ -165,21 +169,22 @@ impl Walk<'_> {
         let directory = &bootstrap.source.directory;
         let pushed = (!directory.is_empty()).then(|| Assumption {
             message: eco_format!(
-                "{source} is taken to hold the directory {directory} of this repository: from there its paths lead to directories"
+                "{source} contains the directory {directory} of this repository, because its paths resolve from there"
             ),
             span,
         });
-        let patched = bootstrap.unpatched.map(|span| Assumption {
-            message: "patches of the FluxInstance that may change what its sync makes are left out"
+        let patched = bootstrap.unapplied_patches.map(|span| Assumption {
+            message: "FluxInstance patches that may change its source or Kustomization are ignored"
                 .into(),
             span,
         });
-        how.map(|message| Assumption { message, span })
+        origin
+            .map(|message| Assumption { message, span })
             .into_iter()
             .chain(pushed)
             .chain(patched)
             .chain([Assumption {
-                message: release::reason(&self.hints),
+                message: flux_version::reason(&self.hints),
                 span: Span::NONE,
             }])
             .collect()
@@ -187,7 +192,7 @@ impl Walk<'_> {
 }
 
 /// Removes the namespace from chart objects whose CRD is cluster-scoped.
-fn leave_cluster_kinds(components: &mut [Component]) {
+fn clear_cluster_scoped_namespaces(components: &mut [Component]) {
     let mut kinds: FxHashSet<(EcoString, EcoString, EcoString)> = FxHashSet::default();
     for component in components.iter() {
         let definitions = component.objects().iter().filter(|object| {
@@ -210,12 +215,12 @@ fn leave_cluster_kinds(components: &mut [Component]) {
         };
         for object in &mut objects.objects {
             let identity = &object.identity;
-            let made = object.template.is_some() && !identity.namespace.is_empty();
+            let namespaced_by_chart = object.template.is_some() && !identity.namespace.is_empty();
             let kind = || {
                 let (group, kind) = (identity.group.clone(), identity.kind.clone());
                 (cluster.clone(), group, kind)
             };
-            if !made || !kinds.contains(&kind()) {
+            if !namespaced_by_chart || !kinds.contains(&kind()) {
                 continue;
             }
             let object = Arc::make_mut(object);
@@ -240,29 +245,29 @@ fn is_rendered(components: &[Component], identity: &Identity) -> bool {
         })
 }
 
-fn component(slot: &Slot, place: &[Option<usize>], sources: &mut SourceTable<'_>) -> Component {
+fn component(slot: &Slot, new_index: &[Option<usize>], sources: &mut SourceTable<'_>) -> Component {
     let mut parents: Vec<usize> = slot
         .parents
         .iter()
-        .filter_map(|parent| place.get(*parent).copied().flatten())
+        .filter_map(|parent| new_index.get(*parent).copied().flatten())
         .collect();
     parents.sort_unstable();
     let mut problems = slot.problems.clone();
-    problems.extend(slot.extract.gaps.iter().cloned());
+    problems.extend(slot.definitions.unsupported.iter().cloned());
     let source = slot.spec.source().map(SourceKey::from);
     for problem in &mut problems {
         if let (Problem::PathMissing { path, ignored, .. }, Some(key)) = (problem, &source) {
-            *ignored = sources.ignores(&slot.home, key, path);
+            *ignored = sources.ignores(&slot.flux_cluster, key, path);
         }
     }
     Component {
         key: slot.key.clone(),
-        home: slot.home.clone(),
-        cluster: slot.cluster.clone(),
+        home: slot.flux_cluster.clone(),
+        cluster: slot.target_cluster.clone(),
         parents,
         object: slot.object.clone(),
         spec: slot.spec.clone(),
-        source: source.filter(|key| sources.is_known(&slot.home, key)),
+        source: source.filter(|key| sources.is_known(&slot.flux_cluster, key)),
         suspended: slot.suspended,
         state: slot.state.clone(),
         problems,
@@ -277,7 +282,7 @@ fn substituted_from(slot: &Slot) -> Vec<Reference> {
     };
     let entries = spec.substitute_from.iter().zip(slot.provided());
     entries
-        .filter(|(_, provided)| **provided != Provided::Missing)
+        .filter(|(_, provided)| **provided != ValuesSource::Missing)
         .map(|(entry, _)| entry.reference.clone())
         .collect()
 }
@@ -285,36 +290,28 @@ fn substituted_from(slot: &Slot) -> Vec<Reference> {
 /// Returns all sources of the entrypoint, sorted by cluster and key.
 fn all_sources(
     sources: &SourceTable<'_>,
-    charts: &FxHashMap<Placed<SourceKey>, Artifact>,
+    charts: &FxHashMap<InCluster<SourceKey>, Artifact>,
 ) -> Vec<(SourceKey, Artifact, Option<Identity>, Span)> {
-    let defined = sources.definitions.iter().map(|(placed, definition)| {
+    let defined = sources.definitions.iter().map(|(id, definition)| {
         let object = &definition.object;
-        (
-            placed.clone(),
-            Some(object.identity.clone()),
-            object.node.span,
-        )
+        (id.clone(), Some(object.identity.clone()), object.node.span)
     });
-    let made = sources
+    let generated = sources
         .outputs
         .iter()
-        .map(|(placed, output)| (placed.clone(), None, output.span));
-    let root = (
-        (EcoString::new(), sources.root.key.clone()),
-        None,
-        Span::NONE,
-    );
-    let mut all: Vec<_> = defined.chain(made).chain([root]).collect();
+        .map(|(id, output)| (id.clone(), None, output.span));
+    let root = (InCluster::local(sources.root.key.clone()), None, Span::NONE);
+    let mut all: Vec<_> = defined.chain(generated).chain([root]).collect();
     // A source object takes precedence over a generated one with the same key.
     all.sort_by(|a, b| (&a.0, a.1.is_none()).cmp(&(&b.0, b.1.is_none())));
     all.dedup_by(|a, b| a.0 == b.0);
-    let entries = all.into_iter().map(|(placed, identity, span)| {
-        let artifact = sources.artifact(&placed.0, &placed.1);
-        let artifact = match (artifact, charts.get(&placed)) {
+    let entries = all.into_iter().map(|(id, identity, span)| {
+        let artifact = sources.artifact(&id.cluster, &id.key);
+        let artifact = match (artifact, charts.get(&id)) {
             (Artifact::Unavailable(_), Some(chart)) => chart.clone(),
             (artifact, _) => artifact,
         };
-        (placed.1, artifact, identity, span)
+        (id.key, artifact, identity, span)
     });
     entries.collect()
 }

@@ -1,25 +1,25 @@
 //! Walks from each entrypoint to every object that Flux would apply.
 
 mod build;
+mod build_inputs;
 mod component;
-mod decision;
 mod discover;
 mod finish;
-mod release;
+mod fixpoint;
+mod helm_release;
+mod plan;
 mod root;
-mod taken;
-mod world;
 
 use std::sync::Arc;
 
-use model::{Repository, World};
+use model::{RenderedEntrypoint, Repository};
 use rayon::prelude::*;
 use vfs::Tree;
 use yaml::Sources;
 
+use crate::build_inputs::BuildInputs;
 use crate::entrypoint::entrypoints;
-use crate::taken::Taken;
-use crate::walk::world::Walk;
+use crate::walk::fixpoint::Walk;
 use crate::workspace::Workspace;
 use crate::{Progress, Settings};
 use crate::{helmfile, unreached};
@@ -31,32 +31,36 @@ use crate::{helmfile, unreached};
 /// `source_map`.
 pub fn render(
     tree: Tree,
-    texts: Arc<Sources>,
+    source_map: Arc<Sources>,
     settings: &Settings,
     progress: &(dyn Fn(Progress<'_>) + Sync),
 ) -> Repository {
-    let workspace = Workspace::new(tree, texts.clone(), settings);
-    let (mut worlds, taken): (Vec<World>, Vec<Vec<Taken>>) = match workspace.repository() {
-        Ok(documents) => entrypoints(&documents, &settings.entrypoints)
-            .into_par_iter()
-            .map(|entrypoint| {
-                progress(Progress::Entrypoint(&entrypoint.path));
-                Walk::new(&workspace, entrypoint).run(progress)
-            })
-            .unzip(),
-        // An unreadable tree has no entrypoints.
-        Err(_) => Default::default(),
-    };
+    let workspace = Workspace::new(tree, source_map.clone(), settings);
+    let (mut worlds, build_inputs): (Vec<RenderedEntrypoint>, Vec<Vec<BuildInputs>>) =
+        match workspace.repository() {
+            Ok(documents) => entrypoints(&documents, &settings.entrypoints)
+                .into_par_iter()
+                .map(|entrypoint| {
+                    progress(Progress::Entrypoint(&entrypoint.path));
+                    Walk::new(&workspace, entrypoint).run(progress)
+                })
+                .unzip(),
+            // An unreadable tree has no entrypoints.
+            Err(_) => Default::default(),
+        };
     if let (Ok(documents), false) = (workspace.repository(), settings.partial) {
-        let taken: Vec<Taken> = taken.into_iter().flatten().collect();
-        unreached::tell(&documents, &taken, &mut worlds);
+        let build_inputs: Vec<BuildInputs> = build_inputs.into_iter().flatten().collect();
+        unreached::record(&documents, &build_inputs, &mut worlds);
     }
     if let Ok(documents) = workspace.repository() {
         let releases = helmfile::releases(&documents);
-        for world in &mut worlds {
-            world.helmfiles.clone_from(&releases);
+        for entrypoint in &mut worlds {
+            entrypoint.helmfiles.clone_from(&releases);
         }
     }
-    workspace.give_back();
-    Repository { texts, worlds }
+    workspace.drop_in_background();
+    Repository {
+        texts: source_map,
+        worlds,
+    }
 }

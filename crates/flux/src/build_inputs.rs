@@ -1,0 +1,214 @@
+//! Determines the input files of builds from their kustomization files, so that failed builds
+//! are covered too.
+
+use std::sync::Arc;
+
+use ecow::EcoString;
+use kustomize::Documents;
+use kustomize::kustomization::{Generator, Kustomization, ReplacementSource};
+use memchr::memmem;
+use rustc_hash::FxHashSet;
+use vfs::Kind;
+use yaml::Node;
+
+use crate::generate::FILE_NAMES;
+use crate::spec::{KUSTOMIZE_GROUP, text};
+
+/// Maximum number of directories visited per artifact.
+const MAX_DIRECTORIES: usize = 100_000;
+
+/// The files of one artifact that builds read.
+pub(crate) struct BuildInputs {
+    documents: Arc<Documents>,
+    directories: FxHashSet<EcoString>,
+    files: FxHashSet<EcoString>,
+}
+
+impl BuildInputs {
+    /// Creates an empty set.
+    pub fn new(documents: Arc<Documents>) -> Self {
+        BuildInputs {
+            documents,
+            directories: FxHashSet::default(),
+            files: FxHashSet::default(),
+        }
+    }
+
+    /// Whether this set belongs to the artifact `documents`.
+    pub fn belongs_to(&self, documents: &Arc<Documents>) -> bool {
+        Arc::ptr_eq(&self.documents, documents)
+    }
+
+    /// Whether the artifact has a file.
+    pub fn artifact_contains(&self, path: &str) -> bool {
+        self.documents.probe(path) == Some(Kind::File)
+    }
+
+    /// Returns the original paths of the files, as shown to users.
+    pub fn origins(&self) -> impl Iterator<Item = EcoString> {
+        let tree = self.documents.tree();
+        self.files.iter().map(|path| tree.origin(path))
+    }
+
+    /// Adds the inputs of a Flux Kustomization. If its path contains a variable, adds all files
+    /// under the literal prefix.
+    pub fn add_kustomization(&mut self, object: &Node) {
+        let path = text(object.path(&["spec", "path"])).unwrap_or_default();
+        if let Some((prefix, _)) = path.split_once("${") {
+            return self.add_all_under(prefix.rsplit_once('/').map_or("", |(dir, _)| dir));
+        }
+        let Ok(dir) = vfs::normalize(&path) else {
+            return;
+        };
+        self.add_directory(&dir);
+        let components = object.path(&["spec", "components"]);
+        for component in components.map(Node::items).unwrap_or_default() {
+            let component = text(Some(component)).unwrap_or_default();
+            if let Ok(component) = vfs::join(&dir, &component) {
+                self.add_directory(&component);
+            }
+        }
+    }
+
+    /// Adds the inputs of Flux Kustomizations defined in the collected files. They would be
+    /// applied if their parent's build succeeded.
+    pub fn add_nested(&mut self) {
+        let mut seen = FxHashSet::default();
+        loop {
+            let new: Vec<_> = self.files.difference(&seen).cloned().collect();
+            if new.is_empty() {
+                return;
+            }
+            for file in new {
+                for object in flux_kustomizations(&self.documents, &file) {
+                    self.add_kustomization(&object);
+                }
+                seen.insert(file);
+            }
+        }
+    }
+
+    /// Adds the inputs of a directory's build.
+    pub fn add_directory(&mut self, dir: &str) {
+        let mut pending = vec![EcoString::from(dir)];
+        while let Some(dir) = pending.pop() {
+            if self.directories.len() >= MAX_DIRECTORIES || !self.directories.insert(dir.clone()) {
+                continue;
+            }
+            match self.kustomization_file(&dir) {
+                Some(file) => {
+                    if let Ok(kustomization) = self.documents.kustomization(&file) {
+                        self.add_listed(&dir, &kustomization, &mut pending);
+                    }
+                    self.files.insert(file);
+                }
+                None => self.add_generated(&dir, &mut pending),
+            }
+        }
+    }
+
+    fn add_all_under(&mut self, dir: &str) {
+        let files = &mut self.files;
+        let _ = self.documents.tree().walk(dir, &mut |path, kind| {
+            if kind == Kind::File {
+                files.insert(path.into());
+            }
+            true
+        });
+    }
+
+    fn kustomization_file(&self, dir: &str) -> Option<EcoString> {
+        FILE_NAMES.iter().find_map(|name| {
+            let path = vfs::join(dir, name).ok()?;
+            (self.documents.probe(&path) == Some(Kind::File)).then_some(path)
+        })
+    }
+
+    /// Adds the paths that a kustomization file references.
+    fn add_listed(&mut self, dir: &str, file: &Kustomization, pending: &mut Vec<EcoString>) {
+        let patches = file.patches.iter().chain(&file.patches_json6902);
+        let replacements = file.replacements.iter().filter_map(|source| match source {
+            ReplacementSource::Path(item) => Some(item),
+            ReplacementSource::Inline(_) => None,
+        });
+        let generators = file.config_maps.iter().chain(&file.secrets);
+        let referenced = (file.resources.iter())
+            .chain(&file.components)
+            .chain(&file.patches_strategic_merge)
+            .chain(&file.crds)
+            .chain(&file.configurations)
+            .chain(&file.generators)
+            .chain(&file.transformers)
+            .chain(&file.validators)
+            .chain(patches.filter_map(|patch| patch.path.as_ref()))
+            .chain(replacements)
+            .map(|item| item.text.as_str())
+            .chain(generators.flat_map(generator_inputs));
+        for name in referenced {
+            let Ok(path) = vfs::join(dir, name) else {
+                continue;
+            };
+            match self.documents.probe(&path) {
+                Some(Kind::Directory) => pending.push(path),
+                Some(Kind::File) => {
+                    self.files.insert(path);
+                }
+                None => {}
+            }
+        }
+    }
+
+    /// Adds the paths that Flux includes for a directory without a kustomization file.
+    fn add_generated(&mut self, dir: &str, pending: &mut Vec<EcoString>) {
+        let tree = self.documents.tree().clone();
+        // An unreadable directory is treated as empty.
+        let _ = tree.walk(dir, &mut |path, kind| match kind {
+            Kind::File => {
+                if is_yaml(path) {
+                    self.files.insert(path.into());
+                }
+                false
+            }
+            Kind::Directory => {
+                let has_kustomization = self.kustomization_file(path).is_some();
+                if has_kustomization {
+                    pending.push(path.into());
+                }
+                !has_kustomization
+            }
+        });
+    }
+}
+
+/// Returns the input files of a ConfigMap or Secret generator.
+fn generator_inputs(generator: &Generator) -> impl Iterator<Item = &str> {
+    let files = generator.files.iter().map(|item| {
+        let text = item.text.as_str();
+        text.split_once('=').map_or(text, |(_, path)| path)
+    });
+    files.chain(generator.envs.iter().map(|item| item.text.as_str()))
+}
+
+/// Whether a path has a YAML extension.
+pub(crate) fn is_yaml(path: &str) -> bool {
+    path.ends_with(".yaml") || path.ends_with(".yml")
+}
+
+/// Returns the Flux Kustomizations in a file.
+fn flux_kustomizations(documents: &Documents, file: &str) -> Vec<Node> {
+    if !is_yaml(file) {
+        return Vec::new();
+    }
+    let mentions_flux = documents
+        .bytes(file)
+        .is_ok_and(|bytes| memmem::find(&bytes, KUSTOMIZE_GROUP.as_bytes()).is_some());
+    let objects = match mentions_flux.then(|| documents.objects(file)) {
+        Some(Ok(objects)) => objects,
+        _ => return Vec::new(),
+    };
+    let is_kustomization = |node: &&Node| {
+        node.str_at(&["kind"]) == Some("Kustomization")
+            && (node.str_at(&["apiVersion"]).unwrap_or_default()).starts_with(KUSTOMIZE_GROUP)
+    };
+    objects.iter().filter(is_kustomization).cloned().collect()
+}

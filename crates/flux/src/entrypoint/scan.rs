@@ -1,0 +1,327 @@
+//! Scans the repository for bootstrap manifests before rendering.
+
+use std::sync::Arc;
+
+use ecow::EcoString;
+use kustomize::Documents;
+use memchr::memmem;
+use model::Object;
+use rayon::prelude::*;
+use vfs::Kind;
+use yaml::Node;
+
+use crate::entrypoint::{Bootstrap, BootstrapOrigin, RootSource, artifact_root, namespace, pair};
+use crate::instance::Instance;
+use crate::source::definition::SourceDefinition;
+use crate::spec::{KUSTOMIZE_GROUP, text};
+
+/// The scan results, ordered by file name.
+#[derive(Default)]
+pub(crate) struct Scan {
+    /// Bootstraps defined in the repository.
+    pub syncs: Vec<SyncConfig>,
+    /// Directories with a placeholder `gotk-sync.yaml` that `flux bootstrap` will overwrite.
+    pub placeholders: Vec<EcoString>,
+    /// Flux Kustomizations.
+    pub kustomizations: Vec<Manifest>,
+    /// Possible FluxInstances, with their files.
+    instances: Vec<(EcoString, InstanceCandidate)>,
+}
+
+/// A document that may configure a Flux Operator bootstrap.
+enum InstanceCandidate {
+    /// A FluxInstance, or a HelmRelease of its chart with inline values.
+    Object(Arc<Object>),
+    /// A values file of the chart.
+    Values(Node),
+}
+
+/// A bootstrap and the file that defines it.
+pub(crate) struct SyncConfig {
+    /// The file.
+    pub file: EcoString,
+    /// The root's path as written.
+    pub path: EcoString,
+    /// The repository directory at the root of its artifact; empty for the whole repository.
+    pub directory: EcoString,
+    origin: BootstrapOrigin,
+    kustomization: Arc<Object>,
+    source: Vec<Arc<Object>>,
+    version: Option<EcoString>,
+    unapplied_patches: Option<yaml::Span>,
+}
+
+/// A Flux Kustomization and the file that defines it.
+#[derive(Clone)]
+pub(crate) struct Manifest {
+    /// The file.
+    pub file: EcoString,
+    /// The object.
+    pub object: Arc<Object>,
+    /// The sources defined in the same file.
+    pub sources: Vec<Arc<Object>>,
+}
+
+/// The default namespace of Flux.
+const DEFAULT_NAMESPACE: &str = "flux-system";
+
+/// Maximum number of files per parallel task.
+const FILES_PER_TASK: usize = 16;
+
+/// Size in bytes above which a file is not scanned.
+const MAX_FILE_SIZE: usize = 1 << 20;
+
+impl Scan {
+    /// Scans all YAML files. Unparsable files are skipped, since the build reports them.
+    pub fn new(documents: &Documents) -> Scan {
+        let found: Vec<Scan> = yaml_files(documents)
+            .par_iter()
+            .with_max_len(FILES_PER_TASK)
+            .map(|file| scan_file(documents, file))
+            .collect();
+        let mut scan = Scan::default();
+        for mut part in found {
+            scan.syncs.append(&mut part.syncs);
+            scan.placeholders.append(&mut part.placeholders);
+            scan.kustomizations.append(&mut part.kustomizations);
+            scan.instances.append(&mut part.instances);
+        }
+        scan.add_instances(documents);
+        scan.add_overlays(documents);
+        for sync in &mut scan.syncs {
+            if sync.is_pushed() {
+                sync.directory = artifact_root::directory(documents, &sync.file, &sync.path);
+            }
+        }
+        scan
+    }
+
+    fn add_instances(&mut self, documents: &Documents) {
+        for (file, candidate) in std::mem::take(&mut self.instances) {
+            let sync = match &candidate {
+                InstanceCandidate::Object(object) => {
+                    let namespace = match object.identity.namespace.as_str() {
+                        "" => namespace::infer(documents, &file, &self.kustomizations),
+                        namespace => Some(namespace.into()),
+                    };
+                    from_object(&file, object, namespace)
+                }
+                InstanceCandidate::Values(values) => from_values(&file, values),
+            };
+            self.syncs.extend(sync);
+        }
+        self.syncs.sort_by(|a, b| a.file.cmp(&b.file));
+    }
+
+    /// Replaces each bootstrap without a path by its overlays, if it has any.
+    fn add_overlays(&mut self, documents: &Documents) {
+        let syncs = std::mem::take(&mut self.syncs);
+        for sync in syncs {
+            let overlays = match (sync.origin, sync.path.as_str()) {
+                (BootstrapOrigin::GotkSync, "") => super::overlays::find(documents, &sync),
+                _ => Vec::new(),
+            };
+            if overlays.is_empty() {
+                self.syncs.push(sync);
+            } else {
+                self.syncs.extend(overlays);
+            }
+        }
+    }
+
+    /// Returns the bootstrapped directories, sorted and deduplicated.
+    pub fn paths(&self) -> Vec<EcoString> {
+        let declared = self.syncs.iter().filter_map(SyncConfig::repository_path);
+        let mut paths: Vec<_> = declared.chain(self.placeholders.iter().cloned()).collect();
+        paths.sort();
+        paths.dedup();
+        paths
+    }
+}
+
+/// Returns all YAML files, sorted.
+fn yaml_files(documents: &Documents) -> Vec<EcoString> {
+    let mut files = Vec::new();
+    // An unreadable directory is treated as empty.
+    let _ = documents.tree().walk("", &mut |path, kind| {
+        if kind == Kind::File && (path.ends_with(".yaml") || path.ends_with(".yml")) {
+            files.push(EcoString::from(path));
+        }
+        true
+    });
+    files.sort();
+    files
+}
+
+fn scan_file(documents: &Documents, file: &EcoString) -> Scan {
+    let mut scan = Scan::default();
+    let Ok(bytes) = documents.bytes(file) else {
+        return scan;
+    };
+    if bytes.len() > MAX_FILE_SIZE {
+        return scan;
+    }
+    let has = |text: &str| memmem::find(&bytes, text.as_bytes()).is_some();
+    let gotk = file.rsplit('/').next() == Some("gotk-sync.yaml");
+    let instance = has("FluxInstance") || (has("instance:") && has("sync:"));
+    let applies = has(KUSTOMIZE_GROUP);
+    if !(gotk || instance || applies) {
+        return scan;
+    }
+    let objects: Vec<Arc<Object>> = match documents.objects(file) {
+        Ok(nodes) => nodes
+            .iter()
+            .cloned()
+            .filter_map(Object::new)
+            .map(Arc::new)
+            .collect(),
+        Err(_) => Vec::new(),
+    };
+    if gotk {
+        match gotk_sync(file, &objects) {
+            Some(sync) => scan.syncs.push(sync),
+            None => scan.placeholders.extend(bootstrapped_by(file)),
+        }
+    }
+    if instance {
+        let mut candidate: Vec<InstanceCandidate> = objects
+            .iter()
+            .cloned()
+            .map(InstanceCandidate::Object)
+            .collect();
+        if candidate.is_empty() {
+            candidate.extend(values(documents, file).map(InstanceCandidate::Values));
+        }
+        let instances = candidate
+            .into_iter()
+            .map(|candidate| (file.clone(), candidate));
+        scan.instances.extend(instances);
+    }
+    let sources = sources_among(&objects);
+    let kustomizations = objects.into_iter().filter(|o| is_kustomization(o));
+    scan.kustomizations
+        .extend(kustomizations.map(|object| Manifest {
+            file: file.clone(),
+            object,
+            sources: sources.clone(),
+        }));
+    scan
+}
+
+pub(super) fn is_kustomization(object: &Object) -> bool {
+    object.identity.group == KUSTOMIZE_GROUP && object.identity.kind == "Kustomization"
+}
+
+/// Reads the bootstrap from the objects of a `gotk-sync.yaml`.
+pub(crate) fn gotk_sync(file: &EcoString, objects: &[Arc<Object>]) -> Option<SyncConfig> {
+    let kustomization = objects.iter().find(|object| is_kustomization(object))?;
+    Some(SyncConfig {
+        file: file.clone(),
+        path: text(kustomization.node.path(&["spec", "path"])).unwrap_or_default(),
+        directory: EcoString::new(),
+        origin: BootstrapOrigin::GotkSync,
+        kustomization: kustomization.clone(),
+        source: sources_among(objects),
+        version: None,
+        unapplied_patches: None,
+    })
+}
+
+pub(super) fn sources_among(objects: &[Arc<Object>]) -> Vec<Arc<Object>> {
+    let sources = objects
+        .iter()
+        .filter(|o| SourceDefinition::read(o).is_some());
+    sources.cloned().collect()
+}
+
+/// Returns `PATH` for `PATH/flux-system/gotk-sync.yaml`.
+fn bootstrapped_by(file: &str) -> Option<EcoString> {
+    let (dir, _) = file.rsplit_once('/')?;
+    Some(dir.rsplit_once('/').map_or("", |(path, _)| path).into())
+}
+
+fn from_object(
+    file: &EcoString,
+    object: &Object,
+    namespace: Option<EcoString>,
+) -> Option<SyncConfig> {
+    let namespace = namespace.unwrap_or_else(|| DEFAULT_NAMESPACE.into());
+    if let Some(instance) = Instance::from_object(object, &namespace) {
+        return from_instance(file, instance);
+    }
+    let values = object.node.path(&["spec", "values"])?;
+    let spec = &object.node;
+    // A HelmRelease may install into another namespace.
+    let target = text(spec.path(&["spec", "targetNamespace"])).unwrap_or(namespace);
+    from_instance(file, Instance::from_values(values, &target)?)
+}
+
+/// Parses a file as values for the flux-instance chart.
+fn values(documents: &Documents, file: &str) -> Option<Node> {
+    let (id, text) = documents.text(file).ok()?;
+    let values = yaml::sigs_to_json(&text, id, false).ok()?;
+    values.get("instance")?.get("distribution")?;
+    Some(values)
+}
+
+fn from_values(file: &EcoString, values: &Node) -> Option<SyncConfig> {
+    from_instance(
+        file,
+        Instance::from_values(values, &DEFAULT_NAMESPACE.into())?,
+    )
+}
+
+fn from_instance(file: &EcoString, instance: Instance) -> Option<SyncConfig> {
+    let sync = instance.sync?;
+    Some(SyncConfig {
+        file: file.clone(),
+        path: sync.path,
+        directory: EcoString::new(),
+        origin: BootstrapOrigin::Instance,
+        kustomization: Arc::new(sync.kustomization),
+        source: vec![Arc::new(sync.source)],
+        version: instance.version,
+        unapplied_patches: sync.unapplied_patches,
+    })
+}
+
+impl SyncConfig {
+    /// Returns the root Kustomization's key.
+    pub fn key(&self) -> Option<model::ComponentKey> {
+        crate::spec::component_key(&self.kustomization)
+    }
+
+    /// Returns the repository directory that the root applies, or `None` if it is outside the
+    /// repository.
+    pub fn repository_path(&self) -> Option<EcoString> {
+        vfs::join(&self.directory, &self.path).ok()
+    }
+
+    /// Returns the sources in the same file, or the one that a FluxInstance creates.
+    pub fn sources(&self) -> &[Arc<Object>] {
+        &self.source
+    }
+
+    /// Whether the source is an OCIRepository or Bucket.
+    fn is_pushed(&self) -> bool {
+        let kind = self
+            .kustomization
+            .node
+            .str_at(&["spec", "sourceRef", "kind"]);
+        matches!(kind, Some("OCIRepository" | "Bucket"))
+    }
+
+    /// Converts to a [`Bootstrap`].
+    pub fn bootstrap(&self) -> Bootstrap {
+        let bootstrap = pair(self.origin, &self.kustomization, &self.source);
+        Bootstrap {
+            version: self.version.clone(),
+            unapplied_patches: self.unapplied_patches,
+            source: RootSource {
+                directory: self.directory.clone(),
+                ..bootstrap.source
+            },
+            ..bootstrap
+        }
+    }
+}

@@ -1,0 +1,80 @@
+//! Reads credentials and connection settings from a source and its Secrets.
+
+use std::sync::Arc;
+
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use ecow::{EcoString, eco_format};
+use model::Reference;
+use yaml::Node;
+
+use crate::mirror::Mirror;
+use crate::mirror::auth::{SecretData, SourceAuth};
+use crate::source::definition::SourceDefinition;
+use crate::spec::text;
+use crate::values::ValuesSource;
+
+/// Registers a source's credentials and connection settings with each mirror.
+pub(crate) fn register_auth(
+    mirrors: &[Arc<dyn Mirror>],
+    definition: &SourceDefinition,
+    look_up: impl Fn(&Reference) -> ValuesSource,
+) {
+    let Some(url) = &definition.url else { return };
+    let spec_field = |path: &[&str]| definition.object.node.get("spec")?.path(path);
+    let flag = |field: &str| spec_field(&[field]).and_then(Node::as_bool) == Some(true);
+    let secret = |field: &str| {
+        let node = spec_field(&[field, "name"])?;
+        let reference = Reference {
+            api_version: None,
+            kind: "Secret".into(),
+            namespace: definition.key.namespace.clone(),
+            name: text(Some(node))?,
+            span: node.span,
+        };
+        match look_up(&reference) {
+            ValuesSource::Object(object) => Some(SecretData {
+                name: eco_format!("{}/{}", reference.namespace, reference.name),
+                data: data(&object.node),
+            }),
+            _ => None,
+        }
+    };
+    let secrets: Vec<SecretData> = ["secretRef", "certSecretRef"]
+        .into_iter()
+        .filter_map(secret)
+        .collect();
+    let proxy = secret("proxySecretRef");
+    let provider = text(spec_field(&["provider"])).unwrap_or_default();
+    for mirror in mirrors {
+        mirror.introduce(&SourceAuth {
+            kind: &definition.key.kind,
+            url,
+            insecure: flag("insecure"),
+            pass_credentials: flag("passCredentials"),
+            provider: &provider,
+            secrets: &secrets,
+            proxy: proxy.as_ref(),
+        });
+    }
+}
+
+/// Returns the readable values of a Secret. `stringData` takes precedence over `data`.
+fn data(secret: &Node) -> Vec<(EcoString, Vec<u8>)> {
+    let readable = |field: &str| {
+        let entries = secret.get(field).map(Node::entries).unwrap_or_default();
+        let readable = entries.iter().filter_map(|entry| {
+            let value = entry.value.text()?;
+            let unknown = entry.value.unknown || yaml::unknown::contains(value);
+            (!unknown).then(|| (entry.key.text().cloned(), value.clone()))
+        });
+        readable.collect::<Vec<_>>()
+    };
+    let plain = readable("stringData").into_iter();
+    let plain = plain.filter_map(|(key, value)| Some((key?, value.as_bytes().to_vec())));
+    let encoded = readable("data").into_iter().filter_map(|(key, value)| {
+        let value: String = value.chars().filter(|c| !c.is_whitespace()).collect();
+        Some((key?, STANDARD.decode(value).ok()?))
+    });
+    plain.chain(encoded).collect()
+}

@@ -1,0 +1,261 @@
+//! Walks one entrypoint to a fixpoint. Components are built in rounds and rebuilt only when
+//! their inputs change.
+
+use std::hash::BuildHasher;
+use std::sync::Arc;
+
+use ecow::EcoString;
+use model::{ComponentKey, RenderedEntrypoint, Spec};
+use rayon::prelude::*;
+use rustc_hash::{FxBuildHasher, FxHashMap, FxHashSet};
+
+use crate::apis::Apis;
+use crate::build_inputs::BuildInputs;
+use crate::content::{CompositeArtifact, SourceTable};
+use crate::entrypoint::{BootstrapOrigin, Entrypoint, RootSource};
+use crate::flux_version::FluxHints;
+use crate::in_cluster::InCluster;
+use crate::values::Values;
+use crate::walk::build::{self, Job};
+use crate::walk::component::{Cluster, Slot};
+use crate::walk::plan::{ComponentInputs, Plan};
+use crate::workspace::Workspace;
+use crate::{Progress, flux_version, spec};
+
+/// A walk from one entrypoint.
+pub(crate) struct Walk<'a> {
+    pub workspace: &'a Workspace<'a>,
+    pub entrypoint: Entrypoint,
+    pub slots: Vec<Slot>,
+    pub index: FxHashMap<InCluster<ComponentKey>, usize>,
+    pub composites: Vec<CompositeArtifact>,
+    /// The latest capabilities of each cluster.
+    capabilities: FxHashMap<EcoString, Arc<helm::Capabilities>>,
+    pub hints: FluxHints,
+    /// Whether the root and its source are explicit or have already been inferred.
+    pub inferred: bool,
+    /// The first Flux object that exceeded the component limit.
+    pub over_limit: Option<yaml::Span>,
+}
+
+/// The root component's slot.
+pub(crate) const ROOT: usize = 0;
+
+/// The changed plans of one round, with their slots.
+#[derive(Default)]
+struct Plans {
+    /// Components whose references all resolve.
+    ready: Vec<(usize, Plan)>,
+    /// Components that refer to an object that has not been rendered yet.
+    waiting: Vec<(usize, Plan)>,
+}
+
+impl<'a> Walk<'a> {
+    pub fn new(workspace: &'a Workspace<'a>, entrypoint: Entrypoint) -> Self {
+        let mut walk = Walk {
+            workspace,
+            slots: Vec::new(),
+            index: FxHashMap::default(),
+            composites: Vec::new(),
+            capabilities: FxHashMap::default(),
+            hints: FluxHints::default(),
+            over_limit: None,
+            inferred: entrypoint.bootstrap.origin != BootstrapOrigin::Implied,
+            entrypoint,
+        };
+        let kustomization = walk.entrypoint.bootstrap.kustomization.clone();
+        if let Some(key) = spec::component_key(&kustomization) {
+            walk.add(EcoString::new(), key, 0);
+            walk.define_root(&kustomization);
+        }
+        walk
+    }
+
+    /// Walks until nothing changes. Also returns the input files of the builds.
+    pub fn run(
+        mut self,
+        progress: &(dyn Fn(Progress<'_>) + Sync),
+    ) -> (RenderedEntrypoint, Vec<BuildInputs>) {
+        loop {
+            self.find_components();
+            let plans = self.changed_plans().select_round();
+            if plans.is_empty() {
+                break;
+            }
+            let jobs = plans.into_iter().filter_map(|(index, plan)| {
+                Some((index, self.slots.get_mut(index)?.schedule(plan)?))
+            });
+            let jobs: Vec<_> = chart_loads_first(jobs.collect());
+            let workspace = self.workspace;
+            let built: Vec<_> = jobs
+                .into_iter()
+                .par_bridge()
+                .map(|(index, job)| {
+                    let outcome = build::build(workspace, &job);
+                    progress(Progress::Built(&job.key));
+                    (index, outcome)
+                })
+                .collect();
+            for (index, outcome) in built {
+                if let Some(slot) = self.slots.get_mut(index) {
+                    slot.set_result(outcome);
+                }
+            }
+        }
+        let build_inputs = self.build_inputs();
+        (self.finish(), build_inputs)
+    }
+
+    /// Returns new plans for the components that are out of date.
+    fn changed_plans(&mut self) -> Plans {
+        let strict = flux_version::is_strict(&self.hints);
+        let helm3 = flux_version::has_helm3(&self.hints);
+        let implied = self.entrypoint.bootstrap.origin == BootstrapOrigin::Implied;
+        let values = self.values();
+        let apis = self.apis();
+        let mut composites = std::mem::take(&mut self.composites);
+        let root = &self.entrypoint.bootstrap.source;
+        let mut sources = sources(self.workspace, root, &self.slots, &mut composites);
+        sources.register_auth(&values);
+        prefetch(&self.slots, &sources);
+        let mut changed = Plans::default();
+        for (index, slot) in self
+            .slots
+            .iter()
+            .enumerate()
+            .filter(|(_, slot)| slot.reachable)
+        {
+            let (mut plan, missing) = match &slot.spec {
+                Spec::Kustomization(spec) => {
+                    slot.plan_kustomization(index, spec, &mut sources, &values, strict)
+                }
+                Spec::HelmRelease(spec) => {
+                    let before = self.capabilities.get(&slot.target_cluster);
+                    let capabilities = apis.capabilities(&slot.target_cluster, before);
+                    let latest = capabilities.clone();
+                    self.capabilities
+                        .insert(slot.target_cluster.clone(), latest);
+                    let cluster = Cluster {
+                        capabilities,
+                        helm3,
+                    };
+                    slot.plan_release(spec, &mut sources, &values, cluster)
+                }
+            };
+            if index == ROOT && implied {
+                self.fall_back_to_repository(&mut plan);
+            }
+            if !slot.is_up_to_date(&plan) {
+                changed.add(index, plan, missing);
+            }
+        }
+        drop(sources);
+        self.composites = composites;
+        changed
+    }
+
+    /// Indexes the ConfigMaps and Secrets of all components.
+    fn values(&self) -> Values<'a> {
+        let mut values = Values::new(self.workspace.settings);
+        for slot in reachable(&self.slots) {
+            for provider in &slot.definitions.values {
+                values.add(&slot.target_cluster, provider);
+            }
+        }
+        values
+    }
+
+    /// Collects the APIs that components register, and the queried APIs in
+    /// `externals.crdGroups`.
+    fn apis(&self) -> Apis {
+        let settings = self.workspace.settings;
+        let mut apis = Apis::new(settings, &self.entrypoint.path);
+        for slot in reachable(&self.slots) {
+            apis.add(&slot.target_cluster, &slot.definitions.apis);
+            let declared = slot.api_queries.declared(&settings.crd_groups);
+            apis.add(&slot.target_cluster, &declared);
+        }
+        apis
+    }
+}
+
+/// Returns the components that are reachable in this round.
+pub(crate) fn reachable(slots: &[Slot]) -> impl Iterator<Item = &Slot> {
+    slots.iter().filter(|slot| slot.reachable)
+}
+
+/// Indexes the sources of all components.
+pub(crate) fn sources<'a>(
+    workspace: &'a Workspace<'a>,
+    root: &'a RootSource,
+    slots: &[Slot],
+    composites: &'a mut Vec<CompositeArtifact>,
+) -> SourceTable<'a> {
+    let mut sources = SourceTable::new(workspace, root, composites);
+    for slot in reachable(slots) {
+        sources.add(&slot.target_cluster, &slot.definitions);
+    }
+    sources
+}
+
+/// Starts fetching the sources of all Kustomizations that are not suspended.
+fn prefetch(slots: &[Slot], sources: &SourceTable<'_>) {
+    for slot in reachable(slots).filter(|slot| !slot.suspended) {
+        if let Spec::Kustomization(spec) = &slot.spec
+            && let Some(source) = &spec.source
+        {
+            sources.prefetch(&slot.flux_cluster, &source.into());
+        }
+    }
+}
+
+impl Plans {
+    fn add(&mut self, index: usize, plan: Plan, missing: bool) {
+        let list = match missing {
+            true => &mut self.waiting,
+            false => &mut self.ready,
+        };
+        list.push((index, plan));
+    }
+
+    /// Selects the plans to run. Waiting components run only if no ready component needs a
+    /// build.
+    fn select_round(mut self) -> Vec<(usize, Plan)> {
+        // A plan without a build cannot provide a missing object.
+        let build = |(_, plan): &(usize, Plan)| plan.inputs.is_ok();
+        if !self.ready.iter().any(build) {
+            self.ready.append(&mut self.waiting);
+        }
+        // Build Kustomizations first: they register most of the APIs that charts query.
+        let has_kind =
+            |plan: &Plan, kind: fn(&ComponentInputs) -> bool| plan.inputs.as_ref().is_ok_and(kind);
+        let is_release = |inputs: &ComponentInputs| matches!(inputs, ComponentInputs::Release(_));
+        let kustomization =
+            |inputs: &ComponentInputs| matches!(inputs, ComponentInputs::Kustomization(_));
+        if self
+            .ready
+            .iter()
+            .any(|(_, plan)| has_kind(plan, kustomization))
+        {
+            self.ready.retain(|(_, plan)| !has_kind(plan, is_release));
+        }
+        self.ready
+    }
+}
+
+/// Moves the first job for each chart to the front, so that slow loads start early and threads
+/// rarely wait for the same chart.
+fn chart_loads_first(jobs: Vec<(usize, Job)>) -> Vec<(usize, Job)> {
+    // A hash collision only affects the order.
+    let mut charts: FxHashSet<u64> = FxHashSet::default();
+    let loads = |(_, job): &(usize, Job)| match &job.inputs {
+        ComponentInputs::Release(inputs) => inputs
+            .chart
+            .as_ref()
+            .is_ok_and(|request| charts.insert(FxBuildHasher.hash_one(request))),
+        ComponentInputs::Kustomization(_) => false,
+    };
+    let (mut first, rest): (Vec<_>, Vec<_>) = jobs.into_iter().partition(loads);
+    first.extend(rest);
+    first
+}
