@@ -1,4 +1,4 @@
-//! Flags and arguments. The doc comments are what `--help` prints.
+//! Flags and arguments. `--help` prints the doc comments.
 
 use std::path::PathBuf;
 
@@ -14,12 +14,11 @@ pub use graph::{GraphArgs, GraphFormat};
 pub use network::{CacheArgs, CacheCommand, NetworkArgs, VendorArgs};
 pub use template::TemplateArgs;
 
-/// Will this Flux repository converge, how long can it take, and what will it
-/// do to the cluster?
+/// Check whether a Flux repository converges, and how long that can take.
 ///
-/// Exit status: 0 nothing found, 1 findings, 2 could not run.
+/// Exit status: 0 success, 1 findings, 2 the command could not run.
 #[derive(Parser)]
-#[command(name = "fluxlint", version, disable_help_subcommand = true)]
+#[command(name = "fluxlint", version)]
 pub struct Cli {
     #[command(subcommand)]
     pub command: Command,
@@ -28,63 +27,61 @@ pub struct Cli {
     #[arg(long, global = true, value_enum, default_value_t, value_name = "WHEN")]
     pub color: Color,
 
-    /// Show no progress and no summary: findings and failures only.
+    /// Print only findings and errors, without progress or summary.
     #[arg(short, long, global = true)]
     pub quiet: bool,
 }
 
 #[derive(Subcommand)]
 pub enum Command {
-    /// Judge a repository.
+    /// Check whether a repository converges.
     Check(CheckArgs),
-    /// Say how long it takes until everything is ready, and why.
+    /// Estimate the time until everything is ready, and show the critical path.
     Timing(TimingArgs),
-    /// Print what Flux would apply.
+    /// Print the objects that Flux would apply, including Secrets.
     Render(RenderArgs),
-    /// Render natively and with the upstream programs on PATH, and print every
-    /// difference.
+    /// Compare fluxlint's rendering with the upstream programs on PATH.
     Verify(VerifyArgs),
-    /// Draw what comes before what.
+    /// Draw the dependency graph.
     Graph(GraphArgs),
     /// Build a directory as `kustomize build` does.
     Kustomize(KustomizeArgs),
     /// Render a chart as `helm template` does.
     Template(Box<TemplateArgs>),
-    /// Write a first `.fluxlint.yaml`: the entrypoints found, and what is missing
-    /// from the files and probably made outside Git.
+    /// Create `.fluxlint.yaml` with the entrypoints and the resources that are probably created
+    /// outside Git.
     Init(InitArgs),
-    /// Print what a rule means, why it matters and what to do.
+    /// Print the documentation of a rule.
     Explain(ExplainArgs),
     /// List all rules.
     Rules(RulesArgs),
     /// Print the version.
     Version,
-    /// Copy everything a repository pins into a directory, for machines without
-    /// a network.
+    /// Copy all charts and other remote sources into a directory, for offline use.
     Vendor(VendorArgs),
-    /// Look after what was fetched.
+    /// Manage the download cache.
     Cache(CacheArgs),
-    /// Print things about `.fluxlint.yaml`.
+    /// Print the JSON Schema of `.fluxlint.yaml`.
     Config(ConfigArgs),
-    /// Print the completions of a shell.
+    /// Print a shell completion script.
     Completions(CompletionsArgs),
-    /// Print the manual page, or that of a command.
+    /// Print the manual page of fluxlint or of a command.
     Man(ManArgs),
 }
 
-/// Which repository, and how it is read.
+/// Flags that select the repository, the revision and the configuration.
 #[derive(Args)]
 pub struct RepoArgs {
-    /// The repository. Default: the one around the current directory.
+    /// The repository. Default: the one that contains the current directory.
     #[arg(long, value_name = "DIR")]
     pub repo: Option<PathBuf>,
 
-    /// Read a commit instead of the working tree: a branch, a tag, a hash,
-    /// HEAD~2. Its own .fluxlint.yaml counts, unless --config names another.
+    /// Read a commit instead of the working tree: a branch, a tag, a hash or HEAD~2. Uses that
+    /// commit's .fluxlint.yaml, unless --config is set.
     #[arg(long, value_name = "COMMIT")]
     pub rev: Option<String>,
 
-    /// The configuration. Default: .fluxlint.yaml in the repository's root.
+    /// The configuration file. Default: .fluxlint.yaml in the repository's root.
     #[arg(long, value_name = "FILE")]
     pub config: Option<PathBuf>,
 
@@ -94,134 +91,126 @@ pub struct RepoArgs {
 
 #[derive(Args)]
 pub struct CheckArgs {
-    /// The directories clusters start from: what `flux bootstrap` was given as
-    /// --path. Default: those of the configuration, else those that are found.
+    /// The root directory of each cluster, as passed to `flux bootstrap --path`. Default: the
+    /// configured entrypoints, or else the discovered ones.
     #[arg(value_name = "ENTRYPOINT")]
     pub entrypoints: Vec<String>,
 
     #[command(flatten)]
     pub repo: RepoArgs,
 
-    /// The form of the result.
+    /// The output format.
     #[arg(long, value_enum, default_value_t)]
     pub format: ReportFormat,
 
-    /// Write the result to a file, which is there only once it is complete.
+    /// Write the report to a file, atomically.
     #[arg(short, long, value_name = "FILE", value_parser = file::parser())]
     pub output: Option<PathBuf>,
 
-    /// Write the result to a file in a further form, such as
-    /// `gitlab=code-quality.json`. May be given several times.
-    #[arg(long = "report", value_name = "FORM=FILE", value_parser = report_file)]
+    /// Write an additional report, such as `gitlab=code-quality.json`. Can be repeated.
+    #[arg(long = "report", value_name = "FORMAT=FILE", value_parser = report_file)]
     pub reports: Vec<(ReportFormat, PathBuf)>,
 
-    /// The severity from which findings make the exit status 1. Findings about
-    /// time never do, unless `rules:` raises them.
+    /// The lowest severity that causes exit status 1. Timing advice counts only if `rules:` in
+    /// the configuration sets its severity.
     #[arg(long, value_enum, default_value_t)]
     pub fail_on: FailOn,
 
-    /// Run this rule only, named by its id or its name, even where `rules:`
-    /// switches it off. May be given several times.
+    /// Report only this rule (ID or name), even if `rules:` turns it off. Can be repeated.
     #[arg(long, value_name = "RULE")]
     pub only: Vec<String>,
 
-    /// Durations measured in a cluster: `kubectl get kustomizations,helmreleases
-    /// -A -o json`, metrics in Prometheus' text format, or a YAML mapping of
-    /// components to durations. May be given several times; `-` is standard
-    /// input.
+    /// Durations measured in a cluster: the output of `kubectl get kustomizations,helmreleases
+    /// -A -o json`, Prometheus metrics, or a YAML map of components to durations. `-` reads
+    /// standard input. Can be repeated.
     #[arg(long, value_name = "FILE")]
     pub observed: Vec<PathBuf>,
 
-    /// What the cluster reports, from `kubectl get kustomizations,helmreleases
-    /// -A -o json`, to be compared with what is found. `-` is standard input.
+    /// Compare the findings with the output of `kubectl get kustomizations,helmreleases -A -o
+    /// json`. `-` reads standard input.
     #[arg(long, value_name = "FILE")]
     pub cluster_state: Option<PathBuf>,
 
-    /// What renders. `upstream` takes what the programs on PATH make: slow, and a
-    /// second opinion.
+    /// The renderer. `upstream` runs kustomize and helm from PATH, which is slower.
     #[arg(long, value_enum, default_value_t, value_name = "ENGINE")]
     pub engine: EngineChoice,
 
     #[command(flatten)]
     pub baseline: BaselineArgs,
 
-    /// Show notes, and list all that is alike.
+    /// Show info findings, and every member of a grouped finding.
     #[arg(short, long)]
     pub verbose: bool,
 }
 
-/// Findings that were there before.
+/// Flags that suppress existing findings.
 #[derive(Args)]
 pub struct BaselineArgs {
-    /// Leave out the findings recorded in a file. What is recorded and no longer
-    /// found is pointed out.
+    /// Suppress the findings recorded in this file. Stale entries are reported.
     #[arg(long, value_name = "FILE")]
     pub baseline: Option<PathBuf>,
 
-    /// Record all errors and warnings there are now in the file of --baseline,
-    /// and end with 0.
+    /// Record all current errors and warnings in the --baseline file, and exit with 0.
     #[arg(long, requires = "baseline", conflicts_with_all = ["update_baseline", "only"])]
     pub write_baseline: bool,
 
-    /// Take out of the file of --baseline what is no longer found. Nothing is
-    /// added.
+    /// Remove stale entries from the --baseline file, without adding new ones.
     #[arg(long, requires = "baseline")]
     pub update_baseline: bool,
 }
 
 #[derive(Args)]
 pub struct InitArgs {
-    /// The directories clusters start from: what `flux bootstrap` was given as
-    /// --path. Default: those that are found.
+    /// The root directory of each cluster, as passed to `flux bootstrap --path`. Default: the
+    /// discovered entrypoints.
     #[arg(value_name = "ENTRYPOINT")]
     pub entrypoints: Vec<String>,
 
-    /// The repository. Default: the one around the current directory.
+    /// The repository. Default: the one that contains the current directory.
     #[arg(long, value_name = "DIR")]
     pub repo: Option<PathBuf>,
 
-    /// Print the configuration and write nothing.
+    /// Print the configuration instead of writing it.
     #[arg(long, visible_alias = "dry-run", conflicts_with = "force")]
     pub stdout: bool,
 
-    /// Replace a configuration that is there already.
+    /// Overwrite an existing configuration.
     #[arg(long)]
     pub force: bool,
 }
 
 #[derive(Args)]
 pub struct TimingArgs {
-    /// The directories clusters start from. Default: those of the
-    /// configuration, else those that are found.
+    /// The root directory of each cluster. Default: the configured entrypoints, or else the
+    /// discovered ones.
     #[arg(value_name = "ENTRYPOINT")]
     pub entrypoints: Vec<String>,
 
     #[command(flatten)]
     pub repo: RepoArgs,
 
-    /// What happens: `empty` (nothing is there), `commit=COMPONENT` (everything is
-    /// ready, and a commit changes it), `failure=COMPONENT` (it never becomes
-    /// ready), or `restart` (everything is reconciled anew). A component is
-    /// `namespace/name` of a Kustomization or `HelmRelease/namespace/name`.
+    /// The scenario: `empty` (bootstrap an empty cluster), `commit=COMPONENT` (a commit changes
+    /// it in a ready cluster), `failure=COMPONENT` (it never becomes ready) or `restart`
+    /// (everything is reconciled again). A component is `namespace/name` for a Kustomization,
+    /// or `HelmRelease/namespace/name`.
     #[arg(long, default_value = "empty", value_name = "SCENARIO")]
     pub scenario: String,
 
-    /// What if A did not depend on B. May be given several times.
+    /// Simulate removing B from `dependsOn` of A. Can be repeated.
     #[arg(long, value_name = "A:B")]
     pub without: Vec<String>,
 
-    /// What if a component had this timeout: `flux-system/apps=2m`. May be given
-    /// several times.
+    /// Simulate another timeout, such as `flux-system/apps=2m`. Can be repeated.
     #[arg(long, value_name = "COMPONENT=TIME")]
     pub timeout: Vec<String>,
 
-    /// How long components took in a real cluster: `kubectl get
-    /// kustomizations,helmreleases -A -o json`, metrics of the controllers, or a
-    /// YAML map. `-` is standard input. May be given several times.
+    /// Durations measured in a cluster: the output of `kubectl get kustomizations,helmreleases
+    /// -A -o json`, Prometheus metrics, or a YAML map of components to durations. `-` reads
+    /// standard input. Can be repeated.
     #[arg(long, value_name = "FILE")]
     pub observed: Vec<PathBuf>,
 
-    /// The form of the result.
+    /// The output format.
     #[arg(long, value_enum, default_value_t)]
     pub format: TimingFormat,
 
@@ -240,16 +229,15 @@ pub struct RenderArgs {
     #[command(flatten)]
     pub repo: RepoArgs,
 
-    /// Only this entrypoint. May be given several times.
+    /// Render only this entrypoint. Can be repeated.
     #[arg(long = "entrypoint", value_name = "DIR")]
     pub entrypoints: Vec<String>,
 
-    /// Only this object, `Kind/namespace/name` or `Kind/name`. May be given
-    /// several times.
+    /// Print only this object: `Kind/namespace/name` or `Kind/name`. Can be repeated.
     #[arg(long = "object", value_name = "OBJECT")]
     pub objects: Vec<String>,
 
-    /// The form of the objects.
+    /// The output format.
     #[arg(long, value_enum, default_value_t)]
     pub format: ObjectFormat,
 
@@ -260,15 +248,15 @@ pub struct RenderArgs {
 
 #[derive(Args)]
 pub struct VerifyArgs {
-    /// The directories clusters start from. Default: those of the
-    /// configuration, else those that are found.
+    /// The root directory of each cluster. Default: the configured entrypoints, or else the
+    /// discovered ones.
     #[arg(value_name = "ENTRYPOINT")]
     pub entrypoints: Vec<String>,
 
     #[command(flatten)]
     pub repo: RepoArgs,
 
-    /// The form of the result.
+    /// The output format.
     #[arg(long, value_enum, default_value_t)]
     pub format: Format,
 
@@ -277,10 +265,10 @@ pub struct VerifyArgs {
     pub output: Option<PathBuf>,
 }
 
-/// What renders.
+/// The renderer.
 #[derive(Clone, Copy, Default, ValueEnum)]
 pub enum EngineChoice {
-    /// fluxlint itself.
+    /// The built-in kustomize and Helm implementations.
     #[default]
     Native,
     /// The upstream programs on PATH.
@@ -293,7 +281,7 @@ pub struct KustomizeArgs {
     #[arg(value_name = "DIR", default_value = ".")]
     pub directory: PathBuf,
 
-    /// Write the objects to a file or, when it is a directory, to a file each.
+    /// Write the objects to a file, or one file per object if PATH is a directory.
     #[arg(short, long, value_name = "PATH")]
     pub output: Option<PathBuf>,
 
@@ -301,33 +289,33 @@ pub struct KustomizeArgs {
     #[arg(long, value_enum, default_value_t, value_name = "RESTRICTOR")]
     pub load_restrictor: LoadRestrictor,
 
-    /// Order the objects whatever `sortOptions` says.
+    /// Order the objects, overriding `sortOptions`.
     #[arg(long, value_enum, value_name = "ORDER")]
     pub reorder: Option<Reorder>,
 
-    /// Refused, as the two below: no program is ever run.
+    /// Rejected, because fluxlint runs no plugins.
     #[arg(long, hide = true)]
     pub enable_alpha_plugins: bool,
 
-    /// Refused.
+    /// Rejected.
     #[arg(long, hide = true)]
     pub enable_helm: bool,
 
-    /// Refused.
+    /// Rejected.
     #[arg(long, hide = true)]
     pub enable_exec: bool,
 }
 
 #[derive(Args)]
 pub struct ExplainArgs {
-    /// The rule's id or name: FL-G002, bootstrap-deadlock.
+    /// The rule's ID or name, such as FL-G002 or bootstrap-deadlock.
     #[arg(value_name = "RULE")]
     pub rule: String,
 }
 
 #[derive(Args)]
 pub struct RulesArgs {
-    /// The form of the list.
+    /// The output format.
     #[arg(long, value_enum, default_value_t)]
     pub format: Format,
 }
@@ -357,7 +345,7 @@ pub struct ManArgs {
     #[arg(value_name = "COMMAND")]
     pub command: Option<String>,
 
-    /// Write all pages to this directory, which is made where it is missing.
+    /// Write all pages to this directory, creating it if needed.
     #[arg(short, long, value_name = "DIR", conflicts_with = "command")]
     pub output: Option<PathBuf>,
 }
@@ -375,7 +363,7 @@ pub enum Color {
 }
 
 impl Color {
-    /// Makes it the choice for all output.
+    /// Applies the choice to all output.
     pub fn apply(self) {
         let choice = match self {
             Color::Auto => anstream::ColorChoice::Auto,
@@ -388,19 +376,19 @@ impl Color {
 
 #[derive(Clone, Copy, Default, ValueEnum)]
 pub enum Format {
-    /// For people.
+    /// Human-readable text.
     #[default]
     Text,
-    /// For programs.
+    /// JSON.
     Json,
 }
 
 #[derive(Clone, Copy, Default, ValueEnum)]
 pub enum ReportFormat {
-    /// For people.
+    /// Human-readable text.
     #[default]
     Text,
-    /// All there is, for programs; see docs/json.md.
+    /// The complete result as JSON; see docs/json.md.
     Json,
     /// SARIF 2.1.0, for code scanning.
     Sarif,
@@ -408,45 +396,48 @@ pub enum ReportFormat {
     Gitlab,
     /// Annotations in GitHub Actions.
     Github,
-    /// JUnit XML: a test a component.
+    /// JUnit XML with one test case per component.
     Junit,
-    /// A comment on a merge request.
+    /// Markdown for a merge request comment.
     Markdown,
-    /// A page of its own.
+    /// A self-contained HTML page.
     Html,
 }
 
-/// Reads `FORM=FILE`.
+/// Parses `FORMAT=FILE`.
 fn report_file(text: &str) -> Result<(ReportFormat, PathBuf), String> {
-    let (form, file) = text.split_once('=').unwrap_or((text, ""));
-    let form = ReportFormat::from_str(form, false).map_err(|_| {
-        let forms: Vec<_> = ReportFormat::value_variants()
+    let (format, file) = text.split_once('=').unwrap_or((text, ""));
+    let format = ReportFormat::from_str(format, false).map_err(|_| {
+        let formats: Vec<_> = ReportFormat::value_variants()
             .iter()
             .filter_map(ValueEnum::to_possible_value)
             .map(|value| value.get_name().to_owned())
             .collect();
-        format!("there is no form `{form}`, only {}", forms.join(", "))
+        format!(
+            "unknown format `{format}`; expected one of {}",
+            formats.join(", ")
+        )
     })?;
     match file.is_empty() {
-        true => Err("write it as FORM=FILE".into()),
-        false => Ok((form, file.into())),
+        true => Err("expected FORMAT=FILE".into()),
+        false => Ok((format, file.into())),
     }
 }
 
 #[derive(Clone, Copy, Default, ValueEnum)]
 pub enum TimingFormat {
-    /// A table, for people.
+    /// A human-readable table.
     #[default]
     Text,
-    /// For programs.
+    /// JSON.
     Json,
-    /// A chart of when each component is under way.
+    /// A Gantt chart.
     Svg,
 }
 
 #[derive(Clone, Copy, Default, ValueEnum)]
 pub enum ObjectFormat {
-    /// A document an object.
+    /// One YAML document per object.
     #[default]
     Yaml,
     /// One List of all objects.
@@ -463,7 +454,7 @@ pub enum FailOn {
 }
 
 impl FailOn {
-    /// The least severity that fails.
+    /// Returns the lowest severity that fails a run.
     pub fn severity(self) -> Severity {
         match self {
             FailOn::Error => Severity::Error,
@@ -487,6 +478,6 @@ pub enum LoadRestrictor {
 pub enum Reorder {
     /// Namespaces first, webhooks last.
     Legacy,
-    /// As they are met.
+    /// Input order.
     None,
 }

@@ -1,78 +1,32 @@
-//! Why a command could not run.
-
-use std::fmt::Display;
-use std::process::ExitCode;
+//! Prints errors and panics.
 
 use anstyle::{AnsiColor, Style};
+use engine::Error;
 
-/// What went wrong, where, why, and what to do. Ends the program with status 2
-/// unless it says another.
-pub struct Failure {
-    message: String,
-    causes: Vec<String>,
-    help: Option<String>,
-    status: u8,
-}
-
-impl Failure {
-    /// A failure with what went wrong.
-    pub fn new(message: impl Into<String>) -> Self {
-        Failure {
-            message: message.into(),
-            causes: Vec::new(),
-            help: None,
-            status: 2,
-        }
+/// Prints an error with its causes and remedy to standard error.
+pub fn print(error: &Error) {
+    let red = AnsiColor::BrightRed.on_default().bold();
+    let bold = Style::new().bold();
+    anstream::eprintln!("{red}error{red:#}{bold}: {}{bold:#}", error.message);
+    for cause in &error.causes {
+        anstream::eprintln!("  {bold}cause{bold:#}: {cause}");
     }
-
-    /// Adds why.
-    pub fn because(mut self, cause: impl Display) -> Self {
-        self.causes.push(cause.to_string());
-        self
-    }
-
-    /// Adds what to do.
-    pub fn help(mut self, help: impl Into<String>) -> Self {
-        self.help = Some(help.into());
-        self
-    }
-
-    /// Ends the program with another status.
-    pub fn status(mut self, status: u8) -> Self {
-        self.status = status;
-        self
-    }
-
-    /// Prints it and returns the status.
-    pub fn print(self) -> ExitCode {
-        let red = AnsiColor::BrightRed.on_default().bold();
-        let bold = Style::new().bold();
-        anstream::eprintln!("{red}error{red:#}{bold}: {}{bold:#}", self.message);
-        for cause in &self.causes {
-            anstream::eprintln!("  {bold}cause{bold:#}: {cause}");
-        }
-        if let Some(help) = &self.help {
-            anstream::eprintln!("  {bold}help{bold:#}: {help}");
-        }
-        ExitCode::from(self.status)
+    if let Some(help) = &error.help {
+        anstream::eprintln!("  {bold}help{bold:#}: {help}");
     }
 }
 
-/// Has panics, each of them a defect of the program, ask for a report.
+/// Installs a panic hook that requests a bug report.
 pub fn report_panics() {
     std::panic::set_hook(Box::new(|panic| {
-        let payload = panic.payload();
-        let text = payload.downcast_ref::<&str>().copied();
-        let text = text.or_else(|| payload.downcast_ref::<String>().map(String::as_str));
-        let place = panic.location().map(ToString::to_string);
+        let location = panic.location().map(ToString::to_string);
         eprintln!(
             "error: internal error: {} ({})\n  \
-             This is a defect of fluxlint {}, not of your repository. Please report it, with\n  \
-             this message and the command, at {}/issues",
-            text.unwrap_or("unknown"),
-            place.as_deref().unwrap_or("unknown place"),
+             This is a bug in fluxlint {}, not in your repository. Please report it to the\n  \
+             maintainers, with this message and the command.",
+            panic.payload_as_str().unwrap_or("unknown"),
+            location.as_deref().unwrap_or("unknown location"),
             env!("CARGO_PKG_VERSION"),
-            env!("CARGO_PKG_REPOSITORY"),
         );
     }));
 }

@@ -1,15 +1,14 @@
-//! Ctrl-C, and other requests to end.
+//! Handles SIGINT and SIGTERM.
 
 use source::Stop;
 
-/// From now on the program ends when it is asked to, with nothing half-written.
+/// Installs a signal handler that exits without leaving partial cache entries.
 #[cfg(unix)]
 pub fn watch(stop: Stop) {
     use signal_hook::consts::{SIGINT, SIGTERM};
     use signal_hook::iterator::Signals;
 
-    // Where signals cannot be caught, the system ends the program as it always
-    // does.
+    // Without a handler, the default action still terminates the process.
     let Ok(mut signals) = Signals::new([SIGINT, SIGTERM]) else {
         return;
     };
@@ -20,11 +19,11 @@ pub fn watch(stop: Stop) {
     });
 }
 
-/// From now on the program ends when it is asked to. The system does it.
+/// Keeps the system's default handling.
 #[cfg(not(unix))]
 pub fn watch(_stop: Stop) {}
 
-/// Waits until what is under way has come to its end, but not for ever.
+/// Waits up to five seconds for pending writes, then exits.
 #[cfg(unix)]
 fn end(stop: &Stop, signal: i32) {
     use std::io::{IsTerminal, Write};
@@ -33,10 +32,10 @@ fn end(stop: &Stop, signal: i32) {
     stop.stop(Duration::from_secs(5), || {
         let mut terminal = std::io::stderr();
         if terminal.is_terminal() {
-            // The line of the progress.
+            // Erase the progress line.
             let _ = write!(terminal, "\r\x1b[2K");
         }
-        // As shells say it of a program that a signal ended.
+        // Shells use this status for a process that a signal terminated.
         std::process::exit(128 + signal)
     })
 }

@@ -1,35 +1,30 @@
-//! The command line of fluxlint: flags, wiring, exit codes. No logic.
+//! The command line of fluxlint: flags, output and exit codes. The analysis is in `engine`.
 
 mod cli;
 mod commands;
 mod failure;
-mod input;
 mod interrupt;
-mod network;
-mod observe;
+mod observations;
 mod output;
 mod progress;
-mod rendered;
-mod revision;
-mod settings;
-mod threads;
+mod project;
 
 use std::process::ExitCode;
 
 use clap::Parser;
 
 use cli::{Cli, Command};
-use failure::Failure;
+use engine::Error;
 
 #[cfg(feature = "mimalloc")]
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
-/// What a command ends with, unless it could not run.
+/// The result of a command that ran to completion.
 pub(crate) enum Outcome {
-    /// All is well.
+    /// Exit status 0.
     Clean,
-    /// It ran and found something.
+    /// Exit status 1.
     Findings,
 }
 
@@ -37,17 +32,31 @@ fn main() -> ExitCode {
     failure::report_panics();
     let cli = Cli::parse();
     cli.color.apply();
-    match threads::deep(move || run(&cli)) {
-        Ok(Some(Ok(Outcome::Clean))) => ExitCode::SUCCESS,
-        Ok(Some(Ok(Outcome::Findings))) => ExitCode::from(1),
-        Ok(Some(Err(failure))) | Err(failure) => failure.print(),
-        // A panic is a defect. The hook has told about it; what is left is to
-        // end with "could not run" and not with "findings".
-        Ok(None) => ExitCode::from(2),
-    }
+    // The replacements for kustomize and helm use the error status of those programs.
+    let error_status = match cli.command {
+        Command::Kustomize(_) | Command::Template(_) => 1,
+        _ => 2,
+    };
+    let thread = std::thread::Builder::new()
+        .stack_size(engine::STACK_SIZE)
+        .spawn(move || run(&cli));
+    ExitCode::from(match thread.map(std::thread::JoinHandle::join) {
+        Ok(Ok(Ok(Outcome::Clean))) => 0,
+        Ok(Ok(Ok(Outcome::Findings))) => 1,
+        Ok(Ok(Err(error))) => {
+            failure::print(&error);
+            error_status
+        }
+        // The panic hook has reported the bug. Status 1 would be mistaken for findings.
+        Ok(Err(_)) => 2,
+        Err(cause) => {
+            failure::print(&Error::new("cannot start a thread").because(cause));
+            2
+        }
+    })
 }
 
-fn run(cli: &Cli) -> Result<Outcome, Failure> {
+fn run(cli: &Cli) -> Result<Outcome, Error> {
     let quiet = cli.quiet;
     match &cli.command {
         Command::Check(args) => commands::check::run(args, quiet),

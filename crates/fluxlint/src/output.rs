@@ -1,32 +1,31 @@
-//! Where results go.
+//! Writes results to files and standard output.
 
 use std::io::{ErrorKind, Write};
 use std::path::{Path, PathBuf};
 
-use crate::failure::Failure;
+use engine::Error;
 
-/// Writes to a file, or to standard output as it is. A reader that has gone
-/// away is no failure.
-pub fn write(text: &str, to: Option<&Path>) -> Result<(), Failure> {
+/// Writes to a file or to standard output. A closed pipe is not an error.
+pub fn write(text: &str, to: Option<&Path>) -> Result<(), Error> {
     let Some(path) = to else {
         return check(std::io::stdout().lock().write_all(text.as_bytes()));
     };
     replace(path, text.as_bytes())
-        .map_err(|error| Failure::new(format!("cannot write {}", path.display())).because(error))
+        .map_err(|error| Error::new(format!("cannot write {}", path.display())).because(error))
 }
 
-/// Writes a file as a whole or not at all: a job that is stopped leaves no half
-/// report. What is not a plain file, a device or a pipe, is written to.
+/// Replaces a file atomically, so that an interrupted job leaves no partial report. Devices and
+/// pipes are written directly.
 fn replace(path: &Path, content: &[u8]) -> std::io::Result<()> {
-    if path.metadata().is_ok_and(|there| !there.is_file()) {
+    if path.metadata().is_ok_and(|existing| !existing.is_file()) {
         return std::fs::write(path, content);
     }
-    // Where a link points to stays the place that is written.
+    // Replace the target of a symbolic link, not the link.
     let target = path.canonicalize().unwrap_or_else(|_| path.to_path_buf());
-    let temporary = beside(&target);
+    let temporary = temporary_path(&target);
     let written = std::fs::write(&temporary, content)
         .and_then(|()| match target.metadata() {
-            Ok(there) => std::fs::set_permissions(&temporary, there.permissions()),
+            Ok(existing) => std::fs::set_permissions(&temporary, existing.permissions()),
             Err(_) => Ok(()),
         })
         .and_then(|()| std::fs::rename(&temporary, &target));
@@ -34,8 +33,7 @@ fn replace(path: &Path, content: &[u8]) -> std::io::Result<()> {
         Ok(()) => Ok(()),
         Err(error) => {
             let _ = std::fs::remove_file(&temporary);
-            // A directory without room for another name may still hold a file
-            // that can be written.
+            // A read-only directory can still contain a writable file.
             match target.is_file() {
                 true => std::fs::write(&target, content),
                 false => Err(error),
@@ -44,28 +42,35 @@ fn replace(path: &Path, content: &[u8]) -> std::io::Result<()> {
     }
 }
 
-/// A name in the same directory that nothing else has.
-fn beside(path: &Path) -> PathBuf {
+/// Returns a temporary path in the same directory.
+fn temporary_path(path: &Path) -> PathBuf {
     let mut name = std::ffi::OsString::from(".");
     name.push(path.file_name().unwrap_or_default());
     name.push(format!(".{}.tmp", std::process::id()));
     path.with_file_name(name)
 }
 
-/// As [`write`], for text with colours: they stay only where a terminal shows
-/// them.
-pub fn write_styled(text: &str, to: Option<&Path>) -> Result<(), Failure> {
+/// Like [`write`], but strips colours unless the output is a terminal.
+pub fn write_styled(text: &str, to: Option<&Path>) -> Result<(), Error> {
     match to {
         Some(_) => write(&anstream::adapter::strip_str(text).to_string(), to),
         None => check(anstream::stdout().lock().write_all(text.as_bytes())),
     }
 }
 
-fn check(result: std::io::Result<()>) -> Result<(), Failure> {
+fn check(result: std::io::Result<()>) -> Result<(), Error> {
     match result {
         Err(error) if error.kind() != ErrorKind::BrokenPipe => {
-            Err(Failure::new("cannot write to standard output").because(error))
+            Err(Error::new("cannot write to standard output").because(error))
         }
         _ => Ok(()),
+    }
+}
+
+/// Formats a number with the matching form of a noun.
+pub fn count(number: impl ToString, singular: &str, plural: &str) -> String {
+    match number.to_string().as_str() {
+        "1" => format!("1 {singular}"),
+        number => format!("{number} {plural}"),
     }
 }

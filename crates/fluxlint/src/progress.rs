@@ -1,4 +1,4 @@
-//! A line on the terminal that says how far rendering is.
+//! The progress line on the terminal.
 
 use std::io::{IsTerminal, Write};
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
@@ -6,16 +6,15 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 /// Runs shorter than this show nothing.
-const PATIENCE: Duration = Duration::from_millis(500);
-/// How often the line changes at most.
+const INITIAL_DELAY: Duration = Duration::from_millis(500);
+/// The minimum time between updates.
 const STEP: Duration = Duration::from_millis(80);
-/// Columns the line takes at most: it must not wrap.
+/// The maximum width in columns, so that the line does not wrap.
 const WIDTH: usize = 78;
-/// Turns with every change.
-const WHEEL: [char; 4] = ['|', '/', '-', '\\'];
+/// The frames of the spinner.
+const SPINNER: [char; 4] = ['|', '/', '-', '\\'];
 
-/// A line on standard error; none where that is no terminal, or when told to be
-/// quiet. It is gone when the value is dropped.
+/// A progress line on standard error, if that is a terminal. It is erased on drop.
 pub struct Progress(Arc<Shared>);
 
 struct Shared {
@@ -25,7 +24,7 @@ struct Shared {
     line: Mutex<Line>,
 }
 
-/// What is on the terminal.
+/// The state of the displayed line.
 #[derive(Default)]
 struct Line {
     last: Option<Instant>,
@@ -33,7 +32,7 @@ struct Line {
 }
 
 impl Progress {
-    /// Begins to watch.
+    /// Creates the line, which stays hidden if `quiet` is set.
     pub fn new(quiet: bool) -> Self {
         let is_dumb = std::env::var_os("TERM").is_some_and(|term| term == "dumb");
         let shown = !quiet && !is_dumb && std::io::stderr().is_terminal();
@@ -45,8 +44,7 @@ impl Progress {
         }))
     }
 
-    /// Takes note of what rendering says. Called from many threads; none waits
-    /// for another.
+    /// Records rendering progress. Can be called from any thread, and never blocks.
     pub fn event(&self, event: flux::Progress<'_>) {
         if let flux::Progress::Built(key) = event {
             let built = self.0.built.fetch_add(1, Ordering::Relaxed) + 1;
@@ -54,7 +52,7 @@ impl Progress {
         }
     }
 
-    /// Takes note of what is fetched, from any thread.
+    /// Returns a callback for download progress.
     pub fn watch_sources(&self) -> Arc<dyn Fn(source::Event<'_>) + Send + Sync> {
         let shared = self.0.clone();
         Arc::new(move |event| {
@@ -68,7 +66,7 @@ impl Progress {
 
 impl Shared {
     fn draw(&self, text: impl FnOnce() -> String) {
-        if !self.shown.load(Ordering::Relaxed) || self.started.elapsed() < PATIENCE {
+        if !self.shown.load(Ordering::Relaxed) || self.started.elapsed() < INITIAL_DELAY {
             return;
         }
         let Ok(mut line) = self.line.try_lock() else {
@@ -79,14 +77,17 @@ impl Shared {
         }
         line.last = Some(Instant::now());
         line.turns += 1;
-        let wheel = WHEEL.get(line.turns % WHEEL.len()).copied().unwrap_or(' ');
-        let text = format!("{wheel} {}", text());
+        let spinner = SPINNER
+            .get(line.turns % SPINNER.len())
+            .copied()
+            .unwrap_or(' ');
+        let text = format!("{spinner} {}", text());
         let text: String = text
             .chars()
             .filter(|c| !c.is_control())
             .take(WIDTH)
             .collect();
-        // Progress that cannot be shown is no failure.
+        // Failing to show progress must not fail the run.
         let _ = write!(std::io::stderr(), "\r\x1b[2K{text}");
     }
 }

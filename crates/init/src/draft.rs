@@ -1,21 +1,21 @@
-//! What a configuration is to declare.
+//! The declarations of a proposed configuration.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use ecow::EcoString;
 use yaml::Location;
 
-/// Who needs something.
+/// The consumers of a missing resource.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Need {
     /// The components, in the order they were found.
     pub components: Vec<EcoString>,
-    /// Where the first of them demands it.
+    /// The location of the first reference.
     pub place: Option<Location>,
 }
 
 impl Need {
-    /// Adds those of another finding about the same thing.
+    /// Adds further consumers of the resource.
     pub fn add(&mut self, components: impl IntoIterator<Item = EcoString>, at: Option<Location>) {
         for component in components {
             if !self.components.contains(&component) {
@@ -34,7 +34,7 @@ pub(crate) type Source = (EcoString, EcoString, EcoString);
 /// A substitution source.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Substitution {
-    /// Who reads it.
+    /// Its consumers.
     pub need: Need,
     /// The variables that nothing else defines.
     pub variables: BTreeSet<EcoString>,
@@ -43,7 +43,7 @@ pub(crate) struct Substitution {
 /// Everything to be declared, sorted.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Draft {
-    /// Directories clusters start from.
+    /// The root directory of each cluster.
     pub entrypoints: Vec<EcoString>,
     /// `externals.namespaces`.
     pub namespaces: BTreeMap<EcoString, Need>,
@@ -56,7 +56,7 @@ pub(crate) struct Draft {
 }
 
 impl Draft {
-    /// How many entries of `externals` there are.
+    /// Returns the number of `externals` entries.
     pub fn len(&self) -> usize {
         self.namespaces.len()
             + self.crd_groups.len()
@@ -64,7 +64,7 @@ impl Draft {
             + self.substitutions.len()
     }
 
-    /// Grows with everything that is learnt; equal numbers mean nothing was.
+    /// Counts entries and variables. The draft is complete when the count stops growing.
     pub fn weight(&self) -> usize {
         let variables = self.substitutions.values().map(|s| s.variables.len());
         self.len() + variables.sum::<usize>()

@@ -1,4 +1,4 @@
-//! Reads a judged world for what is missing from it.
+//! Collects the missing resources of an analysed entrypoint.
 
 use ecow::{EcoString, eco_format};
 use link::{Cause, Import, Item, Linked, Supply};
@@ -7,13 +7,13 @@ use yaml::Sources;
 
 use crate::draft::Draft;
 
-/// Adds what the findings about a world would have declared.
-pub(crate) fn findings(draft: &mut Draft, findings: &[Finding], texts: &Sources) {
+/// Adds the `externals` entries that would resolve the findings.
+pub(crate) fn findings(draft: &mut Draft, findings: &[Finding], source_map: &Sources) {
     for finding in findings {
         let Some(external) = &finding.external else {
             continue;
         };
-        let at = finding.span.and_then(|span| texts.location(span));
+        let at = finding.span.and_then(|span| source_map.location(span));
         let components = finding.components.iter();
         let components = components.map(|component| eco_format!("{component}"));
         let need = match external {
@@ -35,10 +35,10 @@ pub(crate) fn findings(draft: &mut Draft, findings: &[Finding], texts: &Sources)
     }
 }
 
-/// Adds the Secrets that Flux's own objects, stores and issuers name and nothing
-/// makes. No finding is about them: the key of an encrypted repository and the
-/// password of a store are always made by hand.
-pub(crate) fn secrets(draft: &mut Draft, linked: &Linked<'_>, texts: &Sources) {
+/// Adds Secrets without a producer that Flux objects, secret stores and issuers reference. They
+/// have no finding, because decryption keys and store credentials are normally created
+/// manually.
+pub(crate) fn secrets(draft: &mut Draft, linked: &Linked<'_>, source_map: &Sources) {
     for import in &linked.imports {
         let is_own = matches!(
             import.cause,
@@ -50,13 +50,13 @@ pub(crate) fn secrets(draft: &mut Draft, linked: &Linked<'_>, texts: &Sources) {
         let Some((namespace, name)) = secret(import) else {
             continue;
         };
-        if !is_made_outside(linked, import, namespace, name) {
+        if !is_created_outside_git(linked, import, namespace, name) {
             continue;
         }
         let key = (namespace.clone(), name.clone());
         let need = draft.secrets.entry(key).or_default();
         let component = linked.name(import.component);
-        need.add([component], texts.location(import.span));
+        need.add([component], source_map.location(import.span));
     }
 }
 
@@ -72,9 +72,14 @@ fn secret(import: &Import) -> Option<(&EcoString, &EcoString)> {
     }
 }
 
-/// Whether nothing makes a Secret or, of a key that what it decrypts makes, the
-/// first one comes from outside.
-fn is_made_outside(linked: &Linked<'_>, import: &Import, namespace: &str, name: &str) -> bool {
+/// Whether a Secret must be created outside Git: it has no producer, or it is a decryption key
+/// that is itself encrypted. A name that resembles another Secret's does not count.
+fn is_created_outside_git(
+    linked: &Linked<'_>,
+    import: &Import,
+    namespace: &str,
+    name: &str,
+) -> bool {
     let is_missing = match linked.supply(import) {
         Supply::Nothing => true,
         Supply::Given => !linked.given.has(&import.place) && !import.place.item.is_undecided(),

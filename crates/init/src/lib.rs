@@ -1,15 +1,13 @@
-//! From a repository to its first `.fluxlint.yaml`.
+//! Proposes a `.fluxlint.yaml` for a repository.
 //!
-//! [`propose`] renders and judges a repository as if nothing were declared, and
-//! writes down what findings and references say is missing and may well be made
-//! outside Git: by hand, by a bootstrap script, by a cloud provider. What looks
-//! like a slip of the keyboard is left to the finding. The text is judged again
-//! with what it declares until nothing new turns up, so whoever checks the
-//! repository with it sees none of what it is for.
+//! [`propose_for`] analyses the repository without `externals`, and declares the missing
+//! resources that a person, a bootstrap script or a cloud provider plausibly creates. Probable
+//! typos are not declared, so their findings remain. The analysis is repeated with the new
+//! declarations until nothing else is missing.
 
 mod draft;
 mod gather;
 mod print;
 mod propose;
 
-pub use propose::{Proposal, propose};
+pub use propose::{Proposal, propose, propose_for};

@@ -1,4 +1,4 @@
-//! A draft as text.
+//! Formats a draft as YAML.
 
 use std::fmt::Write;
 
@@ -6,43 +6,43 @@ use ecow::EcoString;
 
 use crate::draft::{Draft, Need, Substitution};
 
-/// What one component does, what several do, and with what.
+/// A verb in singular and plural, and its object.
 type Verb = (&'static str, &'static str, &'static str);
 
-/// A variable nobody reads. A source that lists none may hold any, so that what
-/// is needed of it would not show.
+/// An unused variable. A source that lists no variables is assumed to define all, which would
+/// hide the ones that are needed.
 const PROBE: &str = "fluxlint_probe";
 
 const HEAD: &str = "\
-# What fluxlint cannot read from the files of this repository.
+# Configuration of fluxlint.
 # Every key is optional; an unknown one is an error. `fluxlint config schema`
 # prints a JSON Schema for editors.
 
 ";
 
 const ENTRYPOINTS: &str = "\
-# The directories clusters start from: what `flux bootstrap` was given as --path.
+# The root directory of each cluster, as passed to `flux bootstrap --path`.
 entrypoints:
 ";
 
 const EXTERNALS: &str = "\
-# What is there before Flux applies anything although no file here makes it.
-# fluxlint takes every entry on trust. Keep what a person, a script or a provider
-# makes; remove what Git should make, and the finding comes back.
+# Resources that are created outside Git. fluxlint assumes that they exist.
+# Keep those that a person, a script or a cloud provider creates. Remove those
+# that should be in Git, so that they are reported again.
 externals:
 ";
 
 const NO_EXTERNALS: &str = "\
-# Nothing was found missing that people make outside Git. What there is later goes
+# No external resources were detected. Declare those that are created outside Git
 # here: namespaces, crdGroups, secrets, substitutions, runtimeCRDs.
 # externals: {}
 ";
 
 const VALUES: &str = "      \
-# With a value, `NAME: value`, what the variable goes into is checked as well.
+# Add a value (`NAME: value`) to also check the fields that use the variable.
 ";
 
-/// The configuration.
+/// Formats the final configuration.
 pub(crate) fn text(draft: &Draft) -> String {
     let mut out = String::from(HEAD);
     out.push_str(ENTRYPOINTS);
@@ -59,7 +59,7 @@ pub(crate) fn text(draft: &Draft) -> String {
     out
 }
 
-/// The configuration that shows which variables are needed of the sources.
+/// Formats a configuration under which the variables that are still missing are reported.
 pub(crate) fn probe(draft: &Draft) -> String {
     let mut out = String::new();
     externals(&mut out, draft, Some(PROBE));
@@ -74,13 +74,13 @@ fn externals(out: &mut String, draft: &Draft, probe: Option<&str>) {
     names(
         out,
         "namespaces",
-        ("lives", "live", "there"),
+        ("uses", "use", "this namespace"),
         draft.namespaces.iter(),
     );
     names(
         out,
         "crdGroups",
-        ("has", "have", "objects of it"),
+        ("applies", "apply", "resources of this group"),
         draft.crd_groups.iter(),
     );
     if !draft.secrets.is_empty() {
@@ -137,18 +137,18 @@ fn variables(out: &mut String, kind: &str, substitution: &Substitution, probe: O
     }
 }
 
-/// Who needs the entry below it, and where.
-fn comment(out: &mut String, (one, several, what): Verb, need: &Need) {
+/// Writes a comment that names the consumers of an entry.
+fn comment(out: &mut String, (one, several, object): Verb, need: &Need) {
     let first = need.components.first().map(|first| clean(first));
-    let mut who = first.unwrap_or_default();
+    let mut consumers = first.unwrap_or_default();
     if let Some(at) = &need.place {
-        let _ = write!(who, " ({}:{})", clean(&at.file), at.line);
+        let _ = write!(consumers, " ({}:{})", clean(&at.file), at.line);
     }
     match need.components.len().saturating_sub(1) {
         0 => {}
-        1 => who.push_str(" and 1 other"),
+        1 => consumers.push_str(" and 1 other"),
         more => {
-            let _ = write!(who, " and {more} others");
+            let _ = write!(consumers, " and {more} others");
         }
     }
     let verb = if need.components.len() == 1 {
@@ -156,16 +156,16 @@ fn comment(out: &mut String, (one, several, what): Verb, need: &Need) {
     } else {
         several
     };
-    let _ = writeln!(out, "    # {who} {verb} {what}");
+    let _ = writeln!(out, "    # {consumers} {verb} {object}");
 }
 
-/// A name as a YAML scalar that reads back as text.
+/// Formats a name as a YAML string, quoted if necessary.
 fn scalar(text: &str) -> String {
     let is_plain = text.starts_with(|c: char| c.is_ascii_alphabetic())
         && text
             .chars()
             .all(|c| c.is_ascii_alphanumeric() || matches!(c, '-' | '_' | '.' | '/'))
-        && !WORDS.contains(&text.to_ascii_lowercase().as_str());
+        && !NON_STRINGS.contains(&text.to_ascii_lowercase().as_str());
     if is_plain || text == "." {
         return text.to_owned();
     }
@@ -183,10 +183,10 @@ fn scalar(text: &str) -> String {
     quoted
 }
 
-/// Plain words that YAML reads as something else.
-const WORDS: [&str; 9] = ["y", "n", "yes", "no", "on", "off", "true", "false", "null"];
+/// Plain scalars that YAML does not read as strings.
+const NON_STRINGS: [&str; 9] = ["y", "n", "yes", "no", "on", "off", "true", "false", "null"];
 
-/// Text of the repository, fit for a comment.
+/// Replaces the characters that could end a comment.
 fn clean(text: &str) -> String {
     text.replace(
         |c: char| c.is_control() || matches!(c, '\u{2028}' | '\u{2029}'),

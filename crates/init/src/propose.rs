@@ -1,75 +1,78 @@
-//! Renders, judges and declares until nothing new is missing.
+//! Repeats the analysis with new declarations until nothing else is missing.
 
-use config::{Config, FILE_NAME};
 use ecow::EcoString;
-use flux::{Progress, Settings};
-use link::Linked;
+use engine::{AnalysisOptions, Error, Project, RenderOptions};
+use flux::Progress;
 use vfs::Tree;
-use yaml::Sources;
 
 use crate::draft::Draft;
 use crate::{gather, print};
 
-/// How often what was declared brings to light what else is missing. A
-/// namespace in a component that a Secret kept from being built is one round.
-const ROUNDS: usize = 8;
+/// The maximum number of analyses. A declaration can reveal further missing resources: once a
+/// Secret is declared, its consumer renders and may need a namespace.
+const MAX_ROUNDS: usize = 8;
 
-/// A first configuration.
+/// A proposed configuration.
 #[derive(Clone, Debug, Default)]
 pub struct Proposal {
-    /// The text of `.fluxlint.yaml`.
+    /// The content of `.fluxlint.yaml`.
     pub text: String,
-    /// The directories clusters start from; empty when none was found.
+    /// The root directory of each cluster; empty if none was found.
     pub entrypoints: Vec<EcoString>,
-    /// How many entries `externals` has.
+    /// The number of `externals` entries.
     pub externals: usize,
 }
 
-/// Writes a configuration for a repository.
+impl Proposal {
+    fn new(draft: Draft) -> Self {
+        Proposal {
+            text: print::text(&draft),
+            externals: draft.len(),
+            entrypoints: draft.entrypoints,
+        }
+    }
+}
+
+/// Proposes a configuration for a project. The result is deterministic.
 ///
-/// `entrypoints` are the directories to start from; none means: find them. The
-/// same tree gives the same text. `progress` is called from several threads.
+/// # Errors
+///
+/// Fails if the project cannot be rendered; see [`Project::render`].
+pub fn propose_for(project: &Project, options: &RenderOptions<'_>) -> Result<Proposal, Error> {
+    let mut draft = Draft::default();
+    for _ in 0..MAX_ROUNDS {
+        let before = draft.weight();
+        let snapshot = project
+            .with_config(&print::probe(&draft))?
+            .render(options)?;
+        let analysis = snapshot.analyse(&AnalysisOptions::default());
+        let entrypoints = snapshot.entrypoints().iter();
+        draft.entrypoints = entrypoints
+            .map(|rendered| rendered.entrypoint.clone())
+            .collect();
+        for (graph, result) in analysis.graphs().iter().zip(analysis.results()) {
+            gather::findings(&mut draft, &result.findings, snapshot.source_map());
+            gather::secrets(&mut draft, graph.linked(), snapshot.source_map());
+        }
+        if draft.weight() == before {
+            break;
+        }
+    }
+    Ok(Proposal::new(draft))
+}
+
+/// Proposes a configuration for a tree, without fetching remote sources.
+///
+/// The entrypoints are discovered if `entrypoints` is empty. The proposal has none if the tree
+/// cannot be rendered. `progress` is called from several threads.
 pub fn propose(
     tree: &Tree,
     entrypoints: &[EcoString],
     progress: &(dyn Fn(Progress<'_>) + Sync),
 ) -> Proposal {
-    let mut draft = Draft {
-        entrypoints: entrypoints.to_vec(),
-        ..Draft::default()
-    };
-    for _ in 0..ROUNDS {
-        let before = draft.weight();
-        round(&mut draft, tree, progress);
-        if draft.weight() == before || draft.entrypoints.is_empty() {
-            break;
-        }
-    }
-    Proposal {
-        text: print::text(&draft),
-        externals: draft.len(),
-        entrypoints: draft.entrypoints,
-    }
-}
-
-fn round(draft: &mut Draft, tree: &Tree, progress: &(dyn Fn(Progress<'_>) + Sync)) {
-    let texts = Sources::new();
-    // The text is printed from names that were read; one that does not read
-    // back would be a defect, and then nothing more is learnt.
-    let Ok(config) = Config::parse(FILE_NAME, &print::probe(draft), &texts) else {
-        return;
-    };
-    let settings = Settings {
-        entrypoints: draft.entrypoints.clone(),
-        ..Settings::from_config(&config)
-    };
-    let repository = flux::render(tree.clone(), texts, &settings, progress);
-    let worlds = repository.worlds.iter();
-    draft.entrypoints = worlds.map(|world| world.entrypoint.clone()).collect();
-    for world in &repository.worlds {
-        let linked = Linked::new(world, &config);
-        let judged = lint::judge_linked(&linked, &repository.texts, None);
-        gather::findings(draft, &judged.findings, &repository.texts);
-        gather::secrets(draft, &linked, &repository.texts);
-    }
+    let mut options = RenderOptions::default();
+    options.entrypoints = entrypoints.iter().map(ToString::to_string).collect();
+    options.progress = Some(progress);
+    propose_for(&Project::unconfigured(tree.clone()), &options)
+        .unwrap_or_else(|_| Proposal::new(Draft::default()))
 }

@@ -1,25 +1,25 @@
-//! The file a result goes to.
+//! The value parser of `--output`.
 
 use std::path::PathBuf;
 
 use clap::builder::{PathBufValueParser, TypedValueParser};
 
-/// What other programs take after `-o`: whoever writes one of these alone means the
-/// form of the result.
-const FORMS: [&str; 12] = [
+/// Format names. kubectl's `-o` takes a format, so these are unlikely to be meant as file
+/// names.
+const FORMATS: [&str; 12] = [
     "text", "json", "yaml", "wide", "name", "sarif", "gitlab", "github", "junit", "markdown",
     "html", "svg",
 ];
 
-/// A path, unless it is the name of a form.
+/// Returns a parser that accepts any path except the name of a format.
 pub fn parser() -> impl TypedValueParser<Value = PathBuf> {
     PathBufValueParser::new().try_map(|path| {
-        let is_form = FORMS.iter().any(|form| path.as_os_str() == *form);
-        match is_form {
+        let is_format = FORMATS.iter().any(|format| path.as_os_str() == *format);
+        match is_format {
             false => Ok(path),
             true => Err(format!(
-                "this is the file to write; the form of the result is --format {0} (a file of that name: \
-                 ./{0})",
+                "this flag takes a file name; use --format {0} to select the format, or ./{0} for a \
+                 file of that name",
                 path.display()
             )),
         }

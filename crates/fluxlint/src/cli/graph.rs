@@ -9,41 +9,40 @@ use super::RepoArgs;
 
 #[derive(Args)]
 pub struct GraphArgs {
-    /// The directories clusters start from. Default: those of the
-    /// configuration, else those that are found.
+    /// The root directory of each cluster. Default: the configured entrypoints, or else the
+    /// discovered ones.
     #[arg(value_name = "ENTRYPOINT")]
     pub entrypoints: Vec<String>,
 
     #[command(flatten)]
     pub repo: RepoArgs,
 
-    /// The form of the graph.
+    /// The output format.
     #[arg(long, value_enum, default_value_t)]
     pub format: GraphFormat,
 
-    /// Write the graph to a file, which is there only once it is complete.
+    /// Write the graph to a file, atomically.
     #[arg(short, long, value_name = "FILE", value_parser = super::file::parser())]
     pub output: Option<PathBuf>,
 
-    /// Only this component and what is around it: `namespace/name`,
-    /// `HelmRelease/namespace/name`, or a name that only one has. May be given
-    /// several times.
+    /// Show only this component and its neighbours: `namespace/name`,
+    /// `HelmRelease/namespace/name` or a unique name. Can be repeated.
     #[arg(long = "focus", value_name = "COMPONENT")]
     pub focus: Vec<String>,
 
-    /// How many steps around the focus, in both directions.
+    /// The number of edges to follow from --focus, in both directions.
     #[arg(long, default_value_t = 1, value_name = "N", requires = "focus")]
     pub depth: usize,
 
-    /// Leave out orders that others imply.
+    /// Omit edges that other edges imply (transitive reduction).
     #[arg(long)]
     pub reduce: bool,
 
-    /// Only these kinds of edges.
+    /// Show only these kinds of edges.
     #[arg(long, value_enum, value_delimiter = ',', value_name = "KINDS")]
     pub edges: Vec<EdgeName>,
 
-    /// What components are put together by.
+    /// The property to group components by.
     #[arg(long, value_enum, default_value_t)]
     pub group: GroupName,
 }
@@ -55,11 +54,11 @@ pub enum GraphFormat {
     Dot,
     /// A Mermaid flowchart, for Markdown.
     Mermaid,
-    /// All there is, for programs; see docs/graph.md.
+    /// The complete graph as JSON; see docs/graph.md.
     Json,
-    /// A drawing.
+    /// An SVG image.
     Svg,
-    /// A page with the drawing, a search and the way of what is clicked.
+    /// An interactive HTML page with search and path highlighting.
     Html,
 }
 
@@ -70,7 +69,7 @@ pub enum EdgeName {
     DependsOn,
     /// A component applies another's Flux object.
     Creates,
-    /// A component makes what another needs.
+    /// A component creates a resource that another needs.
     Needs,
     /// A component is ready only when another is.
     Waits,
@@ -94,7 +93,7 @@ pub enum GroupName {
     Namespace,
     /// The component that applies it.
     Parent,
-    /// Nothing.
+    /// No grouping.
     None,
 }
 

@@ -1,4 +1,4 @@
-//! Flags about what is fetched and kept, and `fluxlint cache`.
+//! Network and cache flags, and those of `fluxlint vendor` and `fluxlint cache`.
 
 use std::path::PathBuf;
 
@@ -6,57 +6,52 @@ use clap::{Args, Subcommand};
 
 use super::RepoArgs;
 
-/// How the charts, artifacts and repositories that sources name are had.
+/// Flags for fetching charts, artifacts and other repositories.
 ///
-/// What is not in the cache is fetched from where the sources point, with the
-/// credentials that this machine has (.netrc, Docker's, Helm's). Nothing is
-/// sent anywhere else.
+/// Content that is not cached is fetched from the URL of its source, with this machine's
+/// credentials (.netrc, Docker, Helm). Nothing is sent anywhere else.
 #[derive(Args)]
 #[command(next_help_heading = "Network and cache")]
 pub struct NetworkArgs {
-    /// Use no network: what is not in the cache or a mirror is not available.
-    /// FLUXLINT_OFFLINE=1 does the same.
+    /// Use only the cache and mirrors. Same as FLUXLINT_OFFLINE=1.
     #[arg(long)]
     pub offline: bool,
 
-    /// Ask anew what branches, tags, version ranges and indexes stand for.
-    /// What names its content for good is not fetched again.
+    /// Resolve branches, tags, version ranges and indexes again. Immutable content is not
+    /// downloaded again.
     #[arg(long, conflicts_with = "offline")]
     pub refresh: bool,
 
-    /// The directory of the cache. Default: `sources.cacheDir` of the
-    /// configuration, FLUXLINT_CACHE_DIR, or fluxlint in the user's cache
-    /// directory.
+    /// The cache directory. Default: `sources.cacheDir` in the configuration,
+    /// FLUXLINT_CACHE_DIR, or `fluxlint` in the user's cache directory.
     #[arg(long, value_name = "DIR")]
     pub cache_dir: Option<PathBuf>,
 
-    /// Ask no host of a private network or of this machine: for changes by
-    /// people who are not trusted.
+    /// Refuse loopback and private addresses. Use it for untrusted changes.
     #[arg(long)]
     pub no_private_network: bool,
 }
 
-/// The directory becomes what `sources.mirrors: [{path: DIR}]` expects: charts,
-/// artifacts, Git trees and files, and an index.json. It changes as a whole or
-/// not at all, and holds nothing that is not pinned any more.
+/// Writes charts, artifacts, Git trees, files and an index.json, for use as `sources.mirrors:
+/// [{path: DIR}]`. The directory is updated atomically, and unused content is removed.
 ///
-/// Exit status: 0 all is there, 1 something could not be had, 2 could not run.
+/// Exit status: 0 success, 1 a source is unavailable, 2 the command could not run.
 #[derive(Args)]
 pub struct VendorArgs {
-    /// The directory: empty, not there, or written by this command before. What
-    /// it holds is not fetched again, unless --refresh asks for it.
+    /// A new, empty or previously vendored directory. Its content is reused, unless --refresh
+    /// is set.
     #[arg(value_name = "DIR")]
     pub directory: PathBuf,
 
-    /// The directories clusters start from. Default: those of the
-    /// configuration, else those that are found.
+    /// The root directory of each cluster. Default: the configured entrypoints, or else the
+    /// discovered ones.
     #[arg(value_name = "ENTRYPOINT")]
     pub entrypoints: Vec<String>,
 
     #[command(flatten)]
     pub repo: RepoArgs,
 
-    /// Write what could be had even when something could not.
+    /// Write the available sources even if others are unavailable.
     #[arg(long)]
     pub partial: bool,
 }
@@ -66,21 +61,21 @@ pub struct CacheArgs {
     #[command(subcommand)]
     pub command: CacheCommand,
 
-    /// The directory of the cache. Default: FLUXLINT_CACHE_DIR, or fluxlint in
-    /// the user's cache directory.
+    /// The cache directory. Default: FLUXLINT_CACHE_DIR, or `fluxlint` in the user's cache
+    /// directory.
     #[arg(long, global = true, value_name = "DIR")]
     pub cache_dir: Option<PathBuf>,
 }
 
 #[derive(Subcommand)]
 pub enum CacheCommand {
-    /// Print where the cache is.
+    /// Print the cache directory.
     Dir,
-    /// Say how much it holds.
+    /// Print the size of the cache.
     Size,
-    /// Remove what nothing asked for since long, and what killed runs left.
+    /// Remove unused entries and the leftovers of interrupted runs.
     Gc {
-        /// How long is long: a number of days, 0 for all.
+        /// Remove entries that were not used for this many days; 0 removes all.
         #[arg(long, default_value_t = 30, value_name = "DAYS")]
         older_than: u32,
     },

@@ -6,33 +6,31 @@ use clap::{ArgAction, Args};
 
 #[derive(Args)]
 pub struct TemplateArgs {
-    /// The release's name, unless it is made otherwise, and the chart: a
-    /// directory or a packed archive.
+    /// The release name (optional), then the chart directory or archive.
     #[arg(value_name = "NAME|CHART", num_args = 0..)]
     pub positions: Vec<String>,
 
     #[command(flatten)]
     pub values: ValueArgs,
 
-    /// The release's namespace. Default: what HELM_NAMESPACE says, else
-    /// `default`.
+    /// The release namespace. Default: HELM_NAMESPACE, or else `default`.
     #[arg(short, long, value_name = "NAMESPACE")]
     pub namespace: Option<String>,
 
-    /// A template of the release's name.
+    /// A template that generates the release name.
     #[arg(long, value_name = "TEMPLATE")]
     pub name_template: Option<String>,
 
-    /// Make the name of the chart's and the time.
+    /// Generate the release name from the chart name and the time.
     #[arg(short, long)]
     pub generate_name: bool,
 
-    /// Print CRDs of `crds` directories, too.
+    /// Include the CRDs in `crds` directories.
     #[arg(long)]
     pub include_crds: bool,
 
-    /// APIs that the cluster has beside Kubernetes' own: `group/version` or
-    /// `group/version/Kind`. May be given several times, or with commas.
+    /// Additional entries of `.Capabilities.APIVersions`: `group/version` or
+    /// `group/version/Kind`. Can be repeated or comma-separated.
     #[arg(short, long, value_name = "VERSION", value_delimiter = ',')]
     pub api_versions: Vec<String>,
 
@@ -40,51 +38,50 @@ pub struct TemplateArgs {
     #[arg(long, value_name = "VERSION")]
     pub kube_version: Option<String>,
 
-    /// Print only what these templates make, named relative to the chart, with
-    /// `*` for any part of a name. May be given several times.
+    /// Print only the output of these templates, relative to the chart; `*` is a wildcard. Can
+    /// be repeated.
     #[arg(short, long, value_name = "TEMPLATE")]
     pub show_only: Vec<String>,
 
-    /// Leave hooks out.
+    /// Omit hooks.
     #[arg(long)]
     pub no_hooks: bool,
 
-    /// Leave hooks of `helm test` out.
+    /// Omit test hooks.
     #[arg(long)]
     pub skip_tests: bool,
 
-    /// Have templates see an upgrade, not an install.
+    /// Set `.Release.IsUpgrade` instead of `.Release.IsInstall`.
     #[arg(long)]
     pub is_upgrade: bool,
 
-    /// Write a file a template below this directory.
+    /// Write one file per template into this directory.
     #[arg(long, value_name = "DIR")]
     pub output_dir: Option<PathBuf>,
 
-    /// Write them below a directory of the release's name.
+    /// Add the release name to the path of --output-dir.
     #[arg(long)]
     pub release_name: bool,
 
-    /// Take values that the chart's schema does not allow.
+    /// Do not validate the values against the chart's schema.
     #[arg(long)]
     pub skip_schema_validation: bool,
 
-    /// Print what was rendered even where it is no YAML.
+    /// Print the rendered output even if it is invalid YAML.
     #[arg(long)]
     pub debug: bool,
 
     #[command(flatten)]
-    pub refused: RefusedArgs,
+    pub refused: UnsupportedArgs,
 
     #[command(flatten)]
     pub ignored: IgnoredArgs,
 }
 
-/// Values of the user.
+/// Flags that set values.
 #[derive(Args)]
 pub struct ValueArgs {
-    /// Values in a YAML file; `-` is standard input. May be given several
-    /// times, or with commas.
+    /// A YAML file of values; `-` reads standard input. Can be repeated or comma-separated.
     #[arg(
         short = 'f',
         long = "values",
@@ -93,31 +90,30 @@ pub struct ValueArgs {
     )]
     pub values: Vec<String>,
 
-    /// Set values: `a.b=1,c={d,e}`. May be given several times.
+    /// Set values: `a.b=1,c={d,e}`. Can be repeated.
     #[arg(long, value_name = "VALUES")]
     pub set: Vec<String>,
 
-    /// Set values that are texts. May be given several times.
+    /// Set string values. Can be repeated.
     #[arg(long, value_name = "VALUES")]
     pub set_string: Vec<String>,
 
-    /// Set values that are JSON: `a.b=[1]`, or a whole object. May be given
-    /// several times.
+    /// Set JSON values: `a.b=[1]`, or a whole object. Can be repeated.
     #[arg(long, value_name = "VALUES")]
     pub set_json: Vec<String>,
 
-    /// Set values to the texts of files: `a.b=file`. May be given several times.
+    /// Set values to the contents of files: `a.b=file`. Can be repeated.
     #[arg(long, value_name = "VALUES")]
     pub set_file: Vec<String>,
 
-    /// Set a value to a text as it is. May be given several times.
+    /// Set a literal string value. Can be repeated.
     #[arg(long, value_name = "VALUE")]
     pub set_literal: Vec<String>,
 }
 
-/// What needs a cluster, a network or another program.
+/// Helm flags that need a cluster, the network or another program.
 #[derive(Args)]
-pub struct RefusedArgs {
+pub struct UnsupportedArgs {
     #[arg(long, hide = true)]
     pub validate: bool,
     #[arg(long, hide = true)]
@@ -134,13 +130,13 @@ pub struct RefusedArgs {
     pub dry_run: Option<Option<String>>,
 }
 
-impl RefusedArgs {
-    /// The first flag that is given, and why it cannot be done here.
+impl UnsupportedArgs {
+    /// Returns the first flag that is set, and the reason why it is unsupported.
     pub fn first(&self) -> Option<(&'static str, &'static str)> {
         let server = matches!(&self.dry_run, Some(Some(how)) if how == "server");
         let all = [
-            (self.validate, "--validate", "it asks a cluster"),
-            (server, "--dry-run=server", "it asks a cluster"),
+            (self.validate, "--validate", "it requires a cluster"),
+            (server, "--dry-run=server", "it requires a cluster"),
             (
                 self.dependency_update,
                 "--dependency-update",
@@ -156,15 +152,15 @@ impl RefusedArgs {
             (
                 self.post_renderer.is_some(),
                 "--post-renderer",
-                "it runs a program; give it the output instead",
+                "it runs a program; pipe the output to that program instead",
             ),
         ];
-        let given = all.into_iter().find(|(given, ..)| *given);
-        given.map(|(_, flag, why)| (flag, why))
+        let is_set = all.into_iter().find(|(is_set, ..)| *is_set);
+        is_set.map(|(_, flag, why)| (flag, why))
     }
 }
 
-/// What changes nothing of the result.
+/// Helm flags that do not affect the output.
 #[derive(Args)]
 pub struct IgnoredArgs {
     #[arg(long, hide = true)]

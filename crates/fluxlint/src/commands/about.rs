@@ -1,14 +1,14 @@
-//! What the program says about itself: version, schema, completions, manual.
+//! Commands that describe the program: version, schema, completions and manual.
 
 use clap::CommandFactory;
+use engine::Error;
 
 use crate::Outcome;
 use crate::cli::{Cli, CompletionsArgs, ConfigArgs, ConfigCommand, ManArgs};
-use crate::failure::Failure;
 use crate::output;
 
 /// `fluxlint version`.
-pub fn version() -> Result<Outcome, Failure> {
+pub fn version() -> Result<Outcome, Error> {
     let text = concat!(
         "fluxlint ",
         env!("CARGO_PKG_VERSION"),
@@ -18,7 +18,7 @@ pub fn version() -> Result<Outcome, Failure> {
 }
 
 /// `fluxlint config schema`.
-pub fn config(args: &ConfigArgs) -> Result<Outcome, Failure> {
+pub fn config(args: &ConfigArgs) -> Result<Outcome, Error> {
     let schema = match args.command {
         ConfigCommand::Schema => config::json_schema(),
     };
@@ -26,23 +26,23 @@ pub fn config(args: &ConfigArgs) -> Result<Outcome, Failure> {
 }
 
 /// `fluxlint completions SHELL`.
-pub fn completions(args: &CompletionsArgs) -> Result<Outcome, Failure> {
+pub fn completions(args: &CompletionsArgs) -> Result<Outcome, Error> {
     let mut text = Vec::new();
     clap_complete::generate(args.shell, &mut Cli::command(), "fluxlint", &mut text);
     output::write(&String::from_utf8_lossy(&text), None).map(|()| Outcome::Clean)
 }
 
 /// `fluxlint man [COMMAND]`.
-pub fn man(args: &ManArgs) -> Result<Outcome, Failure> {
-    let mut cli = Cli::command();
-    let failed = |error: std::io::Error| Failure::new("cannot make the manual").because(error);
+pub fn man(args: &ManArgs) -> Result<Outcome, Error> {
+    let mut cli = Cli::command().disable_help_subcommand(true);
+    let failed = |error: std::io::Error| Error::new("cannot generate the manual").because(error);
     if let Some(dir) = &args.output {
         std::fs::create_dir_all(dir)
             .and_then(|()| clap_mangen::generate_to(cli, dir))
             .map_err(failed)?;
         return Ok(Outcome::Clean);
     }
-    // Gives the commands their full names.
+    // Building resolves the full names of the subcommands.
     cli.build();
     let page = match &args.command {
         None => cli,
@@ -58,9 +58,9 @@ pub fn man(args: &ManArgs) -> Result<Outcome, Failure> {
     output::write(&String::from_utf8_lossy(&text), None).map(|()| Outcome::Clean)
 }
 
-fn no_command(name: &str, cli: &clap::Command) -> Failure {
+fn no_command(name: &str, cli: &clap::Command) -> Error {
     let names: Vec<_> = cli.get_subcommands().map(clap::Command::get_name).collect();
-    let failure = Failure::new(format!("no command is called `{name}`"));
+    let failure = Error::new(format!("unknown command `{name}`"));
     match config::nearest(name, names) {
         Some(near) => failure.help(format!("did you mean `{near}`?")),
         None => failure.help("`fluxlint --help` lists them all"),

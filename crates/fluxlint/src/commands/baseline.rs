@@ -1,114 +1,76 @@
-//! The baseline of `fluxlint check`: its file and its flags.
+//! The baseline file of `fluxlint check`.
 
 use std::io::ErrorKind;
 use std::path::Path;
 
-use baseline::{Baseline, Matching};
-use lint::Selection;
-use report::{Judged, Notice};
-use yaml::Sources;
+use baseline::{Baseline, Stale};
+use engine::{Analysis, Error};
+use lint::Notice;
 
 use crate::cli::BaselineArgs;
-use crate::failure::Failure;
-use crate::output;
+use crate::output::{self, count};
 
-/// How many entries a notice names.
-const NAMED: usize = 3;
+/// The maximum number of stale entries that a notice lists.
+const MAX_LISTED: usize = 3;
 
-/// Records what was found. Entries of entrypoints that were not judged stay.
-pub fn write(
-    path: &Path,
-    judged: &[Judged],
-    names: &[String],
-    texts: &Sources,
-) -> Result<(), Failure> {
-    let findings = judged.iter().flat_map(|judged| &judged.findings);
-    let mut recorded = Baseline::record(findings, texts);
-    if path.exists() {
-        recorded.keep_unseen(&read(path)?, |name| names.iter().any(|n| n == name));
-    }
-    output::write(&recorded.text(), Some(path))?;
-    let (number, path) = (recorded.len(), path.display());
-    let plural = if number == 1 { "" } else { "s" };
+/// Records the findings, keeping the entries of entrypoints that were not analysed.
+pub fn write(path: &Path, analysis: &Analysis) -> Result<(), Error> {
+    let previous = path.exists().then(|| read(path)).transpose()?;
+    let baseline = analysis.record_baseline(previous.as_ref());
+    output::write(&baseline.text(), Some(path))?;
+    let findings = count(baseline.len(), "finding", "findings");
     output::write(
-        &format!("recorded {number} finding{plural} in {path}\n"),
+        &format!("recorded {findings} in {}\n", path.display()),
         None,
     )
 }
 
-/// Leaves out what is recorded. What is recorded and gone becomes a notice or,
-/// when asked for, is taken out of the file.
-pub fn leave_out(
-    args: &BaselineArgs,
-    judged: &mut [Judged],
-    (names, selection): (&[String], &Selection),
-    texts: &Sources,
-    notices: &mut Vec<Notice>,
-) -> Result<(), Failure> {
+/// Suppresses the recorded findings. Stale entries are removed from the file with
+/// `--update-baseline`, and are otherwise returned as a notice.
+pub fn apply(args: &BaselineArgs, analysis: &mut Analysis) -> Result<Option<Notice>, Error> {
     let Some(path) = &args.baseline else {
-        return Ok(());
+        return Ok(None);
     };
-    let baseline = read(path)?;
-    let mut matching = Matching::new(&baseline);
-    for judged in judged {
-        let before = matching.left_out();
-        matching.leave_out(&mut judged.findings, texts);
-        judged.left_out = matching.left_out() - before;
+    let stale = analysis.apply_baseline(&read(path)?);
+    match (stale.gone, args.update_baseline) {
+        (0, _) => Ok(None),
+        (_, true) => output::write(&stale.rest.text(), Some(path)).map(|()| None),
+        (_, false) => Ok(Some(stale_notice(path, &stale))),
     }
-    let stale = matching.stale(
-        |entrypoint| names.iter().any(|name| name == entrypoint),
-        |rule| selection.has(rule),
-    );
-    if args.update_baseline {
-        if stale.gone > 0 {
-            output::write(&stale.rest.text(), Some(path))?;
-        }
-    } else if stale.gone > 0 {
-        notices.push(Notice {
-            message: gone(path, stale.gone, &stale.names).into(),
-            span: None,
-        });
-    }
-    Ok(())
 }
 
-fn gone(path: &Path, number: usize, names: &[String]) -> String {
-    let shown: Vec<_> = names.iter().take(NAMED).map(String::as_str).collect();
-    let more = match names.len().saturating_sub(NAMED) {
+fn stale_notice(path: &Path, stale: &Stale) -> Notice {
+    let (listed, rest) = stale.names.split_at(stale.names.len().min(MAX_LISTED));
+    let more = match rest.len() {
         0 => String::new(),
         more => format!(" and {more} more"),
     };
-    let (is, it) = match number {
-        1 => ("1 finding is", "it"),
-        _ => ("findings are", "them"),
-    };
-    let number = if number == 1 {
-        String::new()
-    } else {
-        format!("{number} ")
-    };
-    format!(
-        "{number}{is} recorded in {} and no longer found ({}{more}); \
-         --update-baseline takes {it} out",
+    let message = format!(
+        "{} recorded in {} and no longer found ({}{more}); --update-baseline removes stale entries",
+        count(stale.gone, "finding is", "findings are"),
         path.display(),
-        shown.join(", ")
-    )
+        listed.join(", ")
+    );
+    Notice {
+        message: message.into(),
+        span: None,
+    }
 }
 
-fn read(path: &Path) -> Result<Baseline, Failure> {
-    let shown = path.display();
-    let text = std::fs::read_to_string(path).map_err(|error| {
-        let failure = Failure::new(format!("cannot read the baseline {shown}")).because(&error);
-        match error.kind() {
-            ErrorKind::NotFound => failure.help(format!(
-                "record what is found now: fluxlint check --baseline {shown} --write-baseline"
+fn read(path: &Path) -> Result<Baseline, Error> {
+    let name = path.display();
+    let text = std::fs::read_to_string(path).map_err(|cause| {
+        let error = Error::new(format!("cannot read the baseline {name}")).because(&cause);
+        match cause.kind() {
+            ErrorKind::NotFound => error.help(format!(
+                "record the current findings: fluxlint check --baseline {name} --write-baseline"
             )),
-            _ => failure,
+            _ => error,
         }
     })?;
-    Baseline::parse(&text).map_err(|error| {
-        Failure::new(format!("{shown} is no baseline"))
-            .because(error)
-            .help("fluxlint check --write-baseline writes one; move the file away first")
+    Baseline::parse(&text).map_err(|cause| {
+        Error::new(format!("{name} is not a valid baseline"))
+            .because(cause)
+            .help("remove the file, then create it again with --write-baseline")
     })
 }

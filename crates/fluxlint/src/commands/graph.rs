@@ -1,25 +1,23 @@
-//! `fluxlint graph`: what comes before what.
+//! `fluxlint graph`: draws the dependency graph.
 
-use link::Linked;
+use engine::Error;
 use rayon::prelude::*;
 use report::{Picture, Selection, Unknown};
 
 use crate::Outcome;
 use crate::cli::{GraphArgs, GraphFormat};
-use crate::failure::Failure;
-use crate::input::Input;
-use crate::{output, rendered};
+use crate::{output, project};
 
-/// How many names are offered for one that is not known.
-const NEAR: usize = 5;
+/// The maximum number of suggestions for an unknown component.
+const MAX_SUGGESTIONS: usize = 5;
 
 /// Renders, links and draws.
-pub fn run(args: &GraphArgs, quiet: bool) -> Result<Outcome, Failure> {
-    let input = Input::open(&args.repo)?;
-    let repository = rendered::repository(&input, &args.repo, &args.entrypoints, None, quiet)?;
-    let worlds = repository.worlds.par_iter();
-    let pictures: Vec<Picture> = worlds
-        .map(|world| Picture::of(&Linked::new(world, &input.config), &repository.texts))
+pub fn run(args: &GraphArgs, quiet: bool) -> Result<Outcome, Error> {
+    let snapshot = project::snapshot(&args.repo, &args.entrypoints, quiet)?;
+    let pictures: Vec<Picture> = snapshot
+        .graphs()
+        .par_iter()
+        .map(|graph| Picture::of(graph.linked(), snapshot.source_map()))
         .collect();
     let selection = Selection {
         focus: args.focus.clone(),
@@ -40,19 +38,23 @@ pub fn run(args: &GraphArgs, quiet: bool) -> Result<Outcome, Failure> {
     Ok(Outcome::Clean)
 }
 
-fn unknown(unknown: Unknown) -> Failure {
-    let failure = Failure::new(format!("no component is called {}", unknown.name));
+fn unknown(unknown: Unknown) -> Error {
+    let failure = Error::new(format!("unknown component {}", unknown.name));
     match unknown.near.as_slice() {
         [] => failure.help("`fluxlint check --format json` lists all components"),
         [one] => failure.help(format!("did you mean {one}?")),
         near => {
-            let names: Vec<&str> = near.iter().take(NEAR).map(String::as_str).collect();
-            let more = near.len().saturating_sub(NEAR);
+            let names: Vec<&str> = near
+                .iter()
+                .take(MAX_SUGGESTIONS)
+                .map(String::as_str)
+                .collect();
+            let more = near.len().saturating_sub(MAX_SUGGESTIONS);
             let rest = match more {
                 0 => String::new(),
                 more => format!(" and {more} more"),
             };
-            failure.help(format!("name one of {}{rest}", names.join(", ")))
+            failure.help(format!("choose one of {}{rest}", names.join(", ")))
         }
     }
 }

@@ -1,69 +1,66 @@
-//! `fluxlint kustomize DIR`: what `kustomize build DIR` prints, and its exit
-//! status 1 when the build fails.
+//! `fluxlint kustomize DIR`: a replacement for `kustomize build`, including its exit status 1.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
+use engine::Error;
 use kustomize::{Documents, LoadRestrictions, Options, Output, Resource};
 use vfs::{Disk, Tree};
 use yaml::Sources;
 
 use crate::Outcome;
 use crate::cli::{KustomizeArgs, LoadRestrictor, Reorder};
-use crate::failure::Failure;
 use crate::output;
 
 /// Builds a directory.
-pub fn run(args: &KustomizeArgs) -> Result<Outcome, Failure> {
-    let failed = |failure: Failure| failure.status(1);
-    refuse_programs(args).map_err(failed)?;
-    let directory = absolute(&args.directory).map_err(failed)?;
-    let built = build(&directory, args).map_err(failed)?;
+pub fn run(args: &KustomizeArgs) -> Result<Outcome, Error> {
+    refuse_programs(args)?;
+    let directory = absolute(&args.directory)?;
+    let built = build(&directory, args)?;
     for warning in &built.warnings {
         anstream::eprintln!("# Warning: {warning}");
     }
     match args.output.as_deref() {
-        Some(path) if path.is_dir() => write_each(&built, path).map_err(failed)?,
-        path => output::write(&built.to_yaml(), path).map_err(failed)?,
+        Some(path) if path.is_dir() => write_each(&built, path)?,
+        path => output::write(&built.to_yaml(), path)?,
     }
     Ok(Outcome::Clean)
 }
 
-/// Fails where flags of kustomize ask for programs to be run.
-fn refuse_programs(args: &KustomizeArgs) -> Result<(), Failure> {
+/// Rejects the kustomize flags that enable external programs.
+fn refuse_programs(args: &KustomizeArgs) -> Result<(), Error> {
     let flags = [
         (args.enable_alpha_plugins, "--enable-alpha-plugins"),
         (args.enable_helm, "--enable-helm"),
         (args.enable_exec, "--enable-exec"),
     ];
-    match flags.into_iter().find(|(given, _)| *given) {
-        Some((_, flag)) => Err(Failure::new(format!("{flag} is refused"))
-            .because("a build here runs no programs: built-in plugins work, others do not")
-            .help("leave the flag out, or build what needs it with kustomize itself")),
+    match flags.into_iter().find(|(is_set, _)| *is_set) {
+        Some((_, flag)) => Err(Error::new(format!("{flag} is not supported"))
+            .because("fluxlint runs no external programs; only built-in plugins are supported")
+            .help("remove the flag, or build this directory with kustomize")),
         None => Ok(()),
     }
 }
 
-/// The directory from the root of the file system, links followed: bases may
-/// lie anywhere on it.
-fn absolute(directory: &Path) -> Result<PathBuf, Failure> {
+/// Returns the canonical path, because bases can be anywhere in the file system.
+fn absolute(directory: &Path) -> Result<PathBuf, Error> {
     directory.canonicalize().map_err(|error| {
-        Failure::new(format!("cannot read the directory {}", directory.display()))
+        Error::new(format!("cannot read the directory {}", directory.display()))
             .because(error)
-            .help("name a directory that holds a kustomization.yaml")
+            .help("pass a directory that contains a kustomization.yaml")
     })
 }
 
-fn build(directory: &Path, args: &KustomizeArgs) -> Result<Output, Failure> {
+fn build(directory: &Path, args: &KustomizeArgs) -> Result<Output, Error> {
     let root = directory.ancestors().last().unwrap_or(directory);
     let disk = Disk::new(root)
-        .map_err(|error| Failure::new("cannot read the file system").because(error))?;
+        .map_err(|error| Error::new("cannot read the file system").because(error))?;
     let path = directory.strip_prefix(root).unwrap_or(directory);
     let path = path
         .to_str()
-        .ok_or_else(|| Failure::new(format!("the name of {} is not UTF-8", directory.display())))?;
-    let texts = Sources::new();
-    let documents = Documents::new(Tree::new(disk.with_symlinks()), texts.clone());
+        .ok_or_else(|| Error::new(format!("the name of {} is not UTF-8", directory.display())))?;
+    let source_map = Sources::new();
+    let documents = Documents::new(Tree::new(disk.with_symlinks()), source_map.clone());
     let options = Options {
         load_restrictions: match args.load_restrictor {
             LoadRestrictor::RootOnly => LoadRestrictions::RootOnly,
@@ -80,16 +77,16 @@ fn build(directory: &Path, args: &KustomizeArgs) -> Result<Output, Failure> {
         ..Options::default()
     };
     kustomize::build(&documents, path, &options).map_err(|error| {
-        let failure = Failure::new(error.to_string());
-        match error.span.and_then(|span| texts.location(span)) {
+        let failure = Error::new(error.to_string());
+        match error.span.and_then(|span| source_map.location(span)) {
             Some(at) => failure.because(format!("at /{}:{}:{}", at.file, at.line, at.column)),
             None => failure,
         }
     })
 }
 
-/// A file an object, named as kustomize names it.
-fn write_each(built: &Output, directory: &Path) -> Result<(), Failure> {
+/// Writes one file per object, with kustomize's file names.
+fn write_each(built: &Output, directory: &Path) -> Result<(), Error> {
     let namespaces: BTreeSet<_> = built.resources.iter().filter_map(namespace).collect();
     for resource in &built.resources {
         let name = match namespace(resource) {
@@ -98,9 +95,9 @@ fn write_each(built: &Output, directory: &Path) -> Result<(), Failure> {
             }
             _ => file_name(resource),
         };
-        // Names of objects are no paths, whatever a manifest says.
+        // An object's name must not escape the output directory.
         if name.contains(['/', '\\']) {
-            return Err(Failure::new(format!("`{name}` is no file name")));
+            return Err(Error::new(format!("`{name}` is not a valid file name")));
         }
         let text = yaml::emit_v2(resource.node());
         output::write(&text, Some(&directory.join(name)))?;
@@ -108,7 +105,7 @@ fn write_each(built: &Output, directory: &Path) -> Result<(), Failure> {
     Ok(())
 }
 
-/// The namespace of an object that has one.
+/// Returns the namespace of a namespaced object.
 fn namespace(resource: &Resource) -> Option<&str> {
     let id = resource.id();
     (!id.gvk.is_cluster_scoped()).then(|| id.effective_namespace())

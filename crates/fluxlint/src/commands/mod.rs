@@ -1,4 +1,4 @@
-//! One file a command, or a few small ones.
+//! The subcommands.
 
 pub mod about;
 pub mod baseline;
@@ -7,7 +7,6 @@ pub mod check;
 pub mod graph;
 pub mod init;
 pub mod kustomize;
-pub mod notices;
 pub mod render;
 pub mod rules;
 pub mod template;

@@ -1,63 +1,62 @@
-//! `fluxlint render`: what Flux would apply.
+//! `fluxlint render`: prints the objects that Flux would apply.
 
 use std::fmt::Write;
 use std::sync::Arc;
 
+use engine::Error;
 use model::{Component, Object, State, World};
 
 use crate::Outcome;
 use crate::cli::{ObjectFormat, RenderArgs};
-use crate::failure::Failure;
-use crate::input::Input;
-use crate::{output, rendered};
+use crate::{output, project};
 
 /// Objects of one component.
 struct Part<'a> {
-    world: &'a World,
+    rendered: &'a World,
     component: &'a Component,
     objects: Vec<&'a Arc<Object>>,
 }
 
 /// Renders and prints.
-pub fn run(args: &RenderArgs, quiet: bool) -> Result<Outcome, Failure> {
-    let input = Input::open(&args.repo)?;
-    let repository = rendered::repository(&input, &args.repo, &args.entrypoints, None, quiet)?;
-    let parts = select(&repository.worlds, args)?;
+pub fn run(args: &RenderArgs, quiet: bool) -> Result<Outcome, Error> {
+    let snapshot = project::snapshot(&args.repo, &args.entrypoints, quiet)?;
+    let parts = select(snapshot.entrypoints(), args)?;
     let text = match args.format {
-        ObjectFormat::Yaml => yaml(&parts, repository.worlds.len() > 1),
+        ObjectFormat::Yaml => yaml(&parts, snapshot.entrypoints().len() > 1),
         ObjectFormat::Json => json_list(&parts),
     };
     output::write(&text, args.output.as_deref())?;
     Ok(Outcome::Clean)
 }
 
-/// The components and objects that are asked for.
-fn select<'a>(worlds: &'a [World], args: &RenderArgs) -> Result<Vec<Part<'a>>, Failure> {
-    let all = worlds.iter().flat_map(|world| {
-        let components = world.components.iter();
-        components.map(move |component| (world, component))
+/// Returns the requested components and objects.
+fn select<'a>(entrypoints: &'a [World], args: &RenderArgs) -> Result<Vec<Part<'a>>, Error> {
+    let all = entrypoints.iter().flat_map(|rendered| {
+        let components = rendered.components.iter();
+        components.map(move |component| (rendered, component))
     });
-    let asked = |key: &str| args.components.is_empty() || args.components.iter().any(|c| c == key);
-    let wanted: Vec<_> = all
-        .filter(|(_, component)| asked(&component.key.to_string()))
+    let requested =
+        |key: &str| args.components.is_empty() || args.components.iter().any(|c| c == key);
+    let selected: Vec<_> = all
+        .filter(|(_, component)| requested(&component.key.to_string()))
         .collect();
     for name in &args.components {
-        if !wanted
+        if !selected
             .iter()
             .any(|(_, component)| component.key.to_string() == *name)
         {
-            return Err(unknown_component(worlds, name));
+            return Err(unknown_component(entrypoints, name));
         }
     }
-    for (_, component) in &wanted {
+    for (_, component) in &selected {
         if !args.components.is_empty() {
             require_rendered(component)?;
         }
     }
-    let parts: Vec<_> = wanted
+    let parts: Vec<_> = selected
         .into_iter()
-        .map(|(world, component)| Part {
-            world,
+        .map(|(rendered, component)| Part {
+            rendered,
             component,
             objects: objects(component, &args.objects),
         })
@@ -66,39 +65,40 @@ fn select<'a>(worlds: &'a [World], args: &RenderArgs) -> Result<Vec<Part<'a>>, F
     for name in &args.objects {
         let is = |object: &&Arc<Object>| object.identity.to_string() == *name;
         if !parts.iter().any(|part| part.objects.iter().any(&is)) {
-            return Err(Failure::new(format!("no component applies {name}"))
+            return Err(Error::new(format!("no component applies {name}"))
                 .help("write an object as Kind/namespace/name, or Kind/name without a namespace"));
         }
     }
     Ok(parts)
 }
 
-fn objects<'a>(component: &'a Component, asked: &[String]) -> Vec<&'a Arc<Object>> {
+fn objects<'a>(component: &'a Component, requested: &[String]) -> Vec<&'a Arc<Object>> {
     let objects = component.objects().iter();
-    let is =
-        |object: &&Arc<Object>| asked.is_empty() || asked.contains(&object.identity.to_string());
+    let is = |object: &&Arc<Object>| {
+        requested.is_empty() || requested.contains(&object.identity.to_string())
+    };
     objects.filter(is).collect()
 }
 
-/// A component that is asked for by name must have objects to print.
-fn require_rendered(component: &Component) -> Result<(), Failure> {
-    let failure = Failure::new(format!("{} is not rendered", component.key));
+/// Fails if a component that was requested by name is not fully rendered.
+fn require_rendered(component: &Component) -> Result<(), Error> {
+    let failure = Error::new(format!("{} is not rendered", component.key));
     match &component.state {
         State::Rendered(_) => Ok(()),
         State::Opaque(reason) | State::Partial(_, reason) => Err(failure.because(reason)),
         State::Failed(_) => Err(failure
             .because("Flux will fail to render it")
-            .help("`fluxlint check` says why and where")),
+            .help("run `fluxlint check` to see the cause")),
     }
 }
 
-fn unknown_component(worlds: &[World], name: &str) -> Failure {
-    let failure = Failure::new(format!("no component is called {name}"));
-    let components = worlds.iter().flat_map(|world| &world.components);
+fn unknown_component(entrypoints: &[World], name: &str) -> Error {
+    let failure = Error::new(format!("unknown component {name}"));
+    let components = entrypoints.iter().flat_map(|rendered| &rendered.components);
     let keys: Vec<_> = components
         .map(|component| component.key.to_string())
         .collect();
-    // Most often the namespace is left out.
+    // The most common mistake is a missing namespace.
     let near = keys
         .iter()
         .find(|key| key.rsplit('/').next() == name.rsplit('/').next());
@@ -108,7 +108,7 @@ fn unknown_component(worlds: &[World], name: &str) -> Failure {
     }
 }
 
-/// A document an object, each component announced by a comment.
+/// Formats one document per object, with a comment before each component.
 fn yaml(parts: &[Part<'_>], several: bool) -> String {
     let mut text = String::new();
     for part in parts {
@@ -119,7 +119,7 @@ fn yaml(parts: &[Part<'_>], several: bool) -> String {
             if index == 0 {
                 let _ = write!(text, "# component: {}", part.component.key);
                 if several {
-                    let _ = write!(text, ", entrypoint: {}", part.world.entrypoint);
+                    let _ = write!(text, ", entrypoint: {}", part.rendered.entrypoint);
                 }
                 text.push('\n');
             }
@@ -129,7 +129,7 @@ fn yaml(parts: &[Part<'_>], several: bool) -> String {
     text
 }
 
-/// A `List` that kubectl and jq read.
+/// Formats a `List` for kubectl and jq.
 fn json_list(parts: &[Part<'_>]) -> String {
     let objects = parts.iter().flat_map(|part| &part.objects);
     let items: Vec<_> = objects.map(|object| yaml::to_json(&object.node)).collect();

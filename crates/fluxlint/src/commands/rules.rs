@@ -2,16 +2,16 @@
 
 use std::fmt::Write;
 
+use engine::Error;
 use lint::{Evidence, Rule, Severity, UnknownRule};
 use serde_json::json;
 
 use crate::Outcome;
 use crate::cli::{ExplainArgs, Format, RulesArgs};
-use crate::failure::Failure;
 use crate::output;
 
 /// Lists all rules.
-pub fn list(args: &RulesArgs) -> Result<Outcome, Failure> {
+pub fn list(args: &RulesArgs) -> Result<Outcome, Error> {
     let text = match args.format {
         Format::Text => table(),
         Format::Json => {
@@ -23,16 +23,16 @@ pub fn list(args: &RulesArgs) -> Result<Outcome, Failure> {
 }
 
 /// Prints a rule's page.
-pub fn explain(args: &ExplainArgs) -> Result<Outcome, Failure> {
+pub fn explain(args: &ExplainArgs) -> Result<Outcome, Error> {
     match lint::explain(&args.rule) {
         Some(page) => output::write(page, None).map(|()| Outcome::Clean),
         None => Err(unknown(&UnknownRule::new(&args.rule))),
     }
 }
 
-/// That a name is no rule's.
-pub(super) fn unknown(rule: &UnknownRule) -> Failure {
-    let failure = Failure::new(format!("no rule is called `{}`", rule.name));
+/// Returns the error for an unknown rule.
+pub(super) fn unknown(rule: &UnknownRule) -> Error {
+    let failure = Error::new(format!("unknown rule `{}`", rule.name));
     match rule.near {
         Some(name) => failure.help(format!(
             "did you mean `{name}`? `fluxlint rules` lists them all"

@@ -1,30 +1,28 @@
-//! `fluxlint timing`: how long it takes, and why.
+//! `fluxlint timing`: time bounds, critical paths and what-if queries.
 
 use config::Duration;
-use link::{Ask, Linked, Options, Scenario};
-use model::{Durations, World};
+use engine::{DependencyGraph, Error};
+use link::{Ask, Scenario};
+use model::World;
 use rayon::prelude::*;
 use report::Timed;
 
 use crate::Outcome;
 use crate::cli::{TimingArgs, TimingFormat};
-use crate::failure::Failure;
-use crate::input::Input;
-use crate::{observe, output, rendered};
+use crate::{observations, output, project};
 
-/// Answers for every entrypoint and prints it.
-pub fn run(args: &TimingArgs, quiet: bool) -> Result<Outcome, Failure> {
-    let asked = Asked::of(args)?;
-    let input = Input::open(&args.repo)?;
-    let repository = rendered::repository(&input, &args.repo, &args.entrypoints, None, quiet)?;
-    let mut odd = Vec::new();
-    let durations = observe::durations(&args.observed, &repository, &mut odd)?;
-    for notice in &odd {
+/// Computes and prints the timing of every entrypoint.
+pub fn run(args: &TimingArgs, quiet: bool) -> Result<Outcome, Error> {
+    let requested = Request::parse(args)?;
+    let snapshot = project::snapshot(&args.repo, &args.entrypoints, quiet)?;
+    let observations = observations::read(&snapshot, &args.observed, None)?;
+    for notice in observations.notices() {
         anstream::eprintln!("note: {}", notice.message);
     }
-    let worlds = repository.worlds.par_iter();
-    let answers: Vec<Result<Timed<'_>, Failure>> = worlds
-        .map(|world| answer(world, &input, &durations, &asked))
+    let graphs = snapshot.graphs_with(observations.durations());
+    let answers: Vec<_> = graphs
+        .par_iter()
+        .map(|graph| answer(graph, &requested))
         .collect();
     // A component need only be in one of several entrypoints.
     let mut timed = Vec::new();
@@ -41,7 +39,7 @@ pub fn run(args: &TimingArgs, quiet: bool) -> Result<Outcome, Failure> {
     let to = args.output.as_deref();
     match args.format {
         TimingFormat::Text => {
-            output::write_styled(&report::timing_text(&timed, &repository.texts), to)?;
+            output::write_styled(&report::timing_text(&timed, snapshot.source_map()), to)?;
         }
         TimingFormat::Json => {
             output::write(&report::timing_json(&timed, env!("CARGO_PKG_VERSION")), to)?;
@@ -51,99 +49,90 @@ pub fn run(args: &TimingArgs, quiet: bool) -> Result<Outcome, Failure> {
     Ok(Outcome::Clean)
 }
 
-/// The question as the flags put it, with components by name.
-struct Asked<'a> {
+/// The parsed flags, before component names are resolved.
+struct Request<'a> {
     scenario: &'a str,
     without: Vec<(&'a str, &'a str)>,
     timeouts: Vec<(&'a str, &'a str, u64)>,
 }
 
-impl<'a> Asked<'a> {
-    fn of(args: &'a TimingArgs) -> Result<Self, Failure> {
+impl<'a> Request<'a> {
+    fn parse(args: &'a TimingArgs) -> Result<Self, Error> {
         let without = args.without.iter().map(|text| {
             text.split_once(':').ok_or_else(|| {
-                Failure::new(format!("`--without {text}` names one component"))
+                Error::new(format!("`--without {text}` needs two components"))
                     .help("write both ends of the dependency: --without flux-system/apps:flux-system/base")
             })
         });
         let timeouts = args.timeout.iter().map(|text| {
             let (name, time) = text.split_once('=').ok_or_else(|| {
-                Failure::new(format!("`--timeout {text}` has no time"))
+                Error::new(format!("`--timeout {text}` has no duration"))
                     .help("write it as --timeout flux-system/apps=2m")
             })?;
             let parsed: Duration = time
                 .parse()
-                .map_err(|why: String| Failure::new(format!("`--timeout {text}`")).because(why))?;
+                .map_err(|why: String| Error::new(format!("`--timeout {text}`")).because(why))?;
             Ok((name, time, parsed.nanos))
         });
-        Ok(Asked {
+        Ok(Request {
             scenario: &args.scenario,
-            without: without.collect::<Result<_, Failure>>()?,
-            timeouts: timeouts.collect::<Result<_, Failure>>()?,
+            without: without.collect::<Result<_, Error>>()?,
+            timeouts: timeouts.collect::<Result<_, Error>>()?,
         })
     }
 
-    /// The scenario with its components found, and as it is written in full.
-    fn scenario(&self, world: &World) -> Result<(Scenario, String), Failure> {
+    /// Resolves the scenario, and returns it with its full name.
+    fn scenario(&self, rendered: &World) -> Result<(Scenario, String), Error> {
         let (kind, name) = match self.scenario.split_once('=') {
             Some((kind, name)) => (kind, Some(name)),
             None => (self.scenario, None),
         };
-        let of = |make: fn(usize) -> Scenario, name: &str| {
-            let at = find(world, name)?;
-            Ok((make(at), format!("{kind}={}", key(world, at))))
+        let resolve = |make: fn(usize) -> Scenario, name: &str| {
+            let at = find(rendered, name)?;
+            Ok((make(at), format!("{kind}={}", key(rendered, at))))
         };
         match (kind, name) {
             ("empty", None) => Ok((Scenario::Empty, kind.into())),
             ("restart", None) => Ok((Scenario::Restart, kind.into())),
-            ("commit", Some(name)) => of(Scenario::Commit, name),
-            ("failure", Some(name)) => of(Scenario::Failure, name),
-            _ => Err(
-                Failure::new(format!("no scenario is called `{}`", self.scenario)).help(
-                    "there are `empty`, `commit=COMPONENT`, `failure=COMPONENT` and `restart`",
-                ),
-            ),
+            ("commit", Some(name)) => resolve(Scenario::Commit, name),
+            ("failure", Some(name)) => resolve(Scenario::Failure, name),
+            _ => Err(Error::new(format!("unknown scenario `{}`", self.scenario))
+                .help("use `empty`, `commit=COMPONENT`, `failure=COMPONENT` or `restart`")),
         }
     }
 }
 
-fn answer<'w>(
-    world: &'w World,
-    input: &Input,
-    durations: &Durations,
-    asked: &Asked<'_>,
-) -> Result<Timed<'w>, Failure> {
-    let options = Options {
-        durations: Some(durations),
-    };
-    let linked = Linked::with(world, &input.config, options);
-    let (scenario, name) = asked.scenario(world)?;
+fn answer<'g>(graph: &'g DependencyGraph, requested: &Request<'_>) -> Result<Timed<'g>, Error> {
+    let (linked, rendered) = (graph.linked(), graph.entrypoint());
+    let (scenario, name) = requested.scenario(rendered)?;
     let plain = Ask {
         scenario,
         ..Ask::default()
     };
-    let mut ask = plain.clone();
+    let mut query = plain.clone();
     let mut changes = Vec::new();
-    for (of, on) in &asked.without {
-        let (of, on) = (find(world, of)?, find(world, on)?);
-        let entries = linked.dependencies(of, on);
-        let (of, on) = (key(world, of), key(world, on));
+    for (dependent, dependency) in &requested.without {
+        let (dependent, dependency) = (find(rendered, dependent)?, find(rendered, dependency)?);
+        let entries = linked.dependencies(dependent, dependency);
+        let (dependent, dependency) = (key(rendered, dependent), key(rendered, dependency));
         if entries.is_empty() {
-            return Err(Failure::new(format!("{of} does not depend on {on}"))
-                .help("`--without A:B` takes an entry out of `dependsOn` of A"));
+            return Err(
+                Error::new(format!("{dependent} does not depend on {dependency}"))
+                    .help("`--without A:B` removes B from `dependsOn` of A"),
+            );
         }
-        ask.without.extend(entries);
-        changes.push(format!("if {of} did not depend on {on}"));
+        query.without.extend(entries);
+        changes.push(format!("if {dependent} did not depend on {dependency}"));
     }
-    for (of, time, nanos) in &asked.timeouts {
-        let at = find(world, of)?;
-        ask.timeouts.push((at, *nanos));
-        changes.push(format!("if {} had a timeout of {time}", key(world, at)));
+    for (dependent, time, nanos) in &requested.timeouts {
+        let at = find(rendered, dependent)?;
+        query.timeouts.push((at, *nanos));
+        changes.push(format!("if {} had a timeout of {time}", key(rendered, at)));
     }
     Ok(Timed {
-        world,
+        world: rendered,
         scenario: name,
-        timing: linked.timing_of(&ask),
+        timing: linked.timing_of(&query),
         before: match changes.is_empty() {
             true => None,
             false => linked.timing_of(&plain),
@@ -152,33 +141,37 @@ fn answer<'w>(
     })
 }
 
-fn key(world: &World, at: usize) -> String {
-    let component = world.components.get(at);
+fn key(rendered: &World, at: usize) -> String {
+    let component = rendered.components.get(at);
     component.map_or_else(String::new, |c| c.key.to_string())
 }
 
-/// The component of a key, or of a name that only one has.
-fn find(world: &World, name: &str) -> Result<usize, Failure> {
-    let components = world.components.iter().enumerate();
-    let by_key = |wanted: &str| {
+/// Finds a component by its key or its unique name.
+fn find(rendered: &World, name: &str) -> Result<usize, Error> {
+    let components = rendered.components.iter().enumerate();
+    let by_key = |selected: &str| {
         let mut found = components.clone();
-        found.find(|(_, c)| c.key.to_string() == wanted)
+        found.find(|(_, c)| c.key.to_string() == selected)
     };
     if let Some((at, _)) = by_key(name) {
         return Ok(at);
     }
     let last = name.rsplit('/').next().unwrap_or(name);
-    let alike: Vec<(usize, String)> = components
+    let candidates: Vec<(usize, String)> = components
         .clone()
         .filter(|(_, c)| c.key.name == last)
         .map(|(at, c)| (at, c.key.to_string()))
         .collect();
-    let failure = Failure::new(format!("no component is called {name}"));
-    match alike.as_slice() {
+    let failure = Error::new(format!("unknown component {name}"));
+    match candidates.as_slice() {
         [(at, _)] if !name.contains('/') => Ok(*at),
         [] => Err(failure.help("`fluxlint timing` lists all components")),
         _ => {
-            let keys: Vec<_> = alike.iter().map(|(_, key)| key.as_str()).take(5).collect();
+            let keys: Vec<_> = candidates
+                .iter()
+                .map(|(_, key)| key.as_str())
+                .take(5)
+                .collect();
             Err(failure.help(format!("did you mean {}?", keys.join(" or "))))
         }
     }

@@ -1,62 +1,59 @@
-//! `fluxlint vendor`: a copy of everything a repository pins.
+//! `fluxlint vendor`: copies all remote sources into a directory.
 
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
 
-use flux::{IndexMirror, Mirror, Settings};
+use engine::{Error, Project, Snapshot};
+use flux::{IndexMirror, Mirror};
 use model::{Artifact, Problem, Repository, State, World};
 use supply::vendor::{Copy, Directory, Written};
-use supply::{Book, Entries, Noted};
+use supply::{Book, Entries};
 use vfs::{Disk, Tree};
 use yaml::Span;
 
 use crate::cli::VendorArgs;
-use crate::failure::Failure;
-use crate::input::Input;
-use crate::{Outcome, output, rendered};
+use crate::{Outcome, output, project};
 
-/// Renders a repository, and writes all that was asked for on the way.
-pub fn run(args: &VendorArgs, quiet: bool) -> Result<Outcome, Failure> {
-    let cannot = |error: &dyn std::fmt::Display| {
+/// Renders the repository and writes every source that was looked up.
+pub fn run(args: &VendorArgs, quiet: bool) -> Result<Outcome, Error> {
+    let to_error = |error: &dyn std::fmt::Display| {
         let directory = args.directory.display();
-        Failure::new(format!("cannot write the mirror {directory}")).because(error)
+        Error::new(format!("cannot write the mirror {directory}")).because(error)
     };
     let directory = Directory::open(&args.directory)
-        .map_err(|error| cannot(&error).help("name a directory that is empty or not there"))?;
-    let mut input = Input::open(&args.repo)?;
-    leave_out(&mut input, &args.directory);
-    let book = Arc::new(Book::default());
-    let known = match args.repo.network.refresh {
-        true => None,
-        false => mirror(&args.directory),
-    };
-    let note = |settings: &mut Settings| {
-        let mirrors = std::mem::take(&mut settings.mirrors);
-        let mirrors = known.into_iter().chain(mirrors);
-        let noted =
-            mirrors.map(|mirror| -> Arc<dyn Mirror> { Arc::new(Noted::new(mirror, book.clone())) });
-        settings.mirrors = noted.collect();
-    };
-    let repository = rendered::adapted(&input, &args.repo, &args.entrypoints, quiet, note)?;
-    let entries = book.entries();
-    let missing = missing(&repository, &entries);
+        .map_err(|error| to_error(&error).help("pass a new or empty directory"))?;
+    let mut project = project::open(&args.repo)?;
+    remove_from_mirrors(&mut project, &args.directory);
+    let log = Arc::new(Book::default());
+    let mut options = project::render_options(&args.repo.network, &args.entrypoints);
+    options.lookup_log = Some(log.clone());
+    if !args.repo.network.refresh {
+        options.mirrors.extend(mirror(&args.directory));
+    }
+    let snapshot = project::render(&project, options, quiet)?;
+    let entries = log.entries();
+    let missing = missing(snapshot.repository(), &entries);
     if !missing.is_empty() {
-        report(&missing, &input);
+        report(&missing, &snapshot);
         if !args.partial {
             anstream::eprintln!(
-                "{}: nothing was written; --partial writes what there is",
-                of_all(missing.len())
+                "{}: nothing was written; use --partial to write the available sources",
+                output::count(
+                    missing.len(),
+                    "source is unavailable",
+                    "sources are unavailable"
+                )
             );
             return Ok(Outcome::Findings);
         }
     }
     let copy = Copy::of(&entries, &|path, bytes| directory.is_taken(path, bytes));
     let written = copy
-        .map_err(|error| cannot(&error))
-        .and_then(|copy| directory.write(&copy).map_err(|error| cannot(&error)))?;
+        .map_err(|error| to_error(&error))
+        .and_then(|copy| directory.write(&copy).map_err(|error| to_error(&error)))?;
     if !quiet {
-        output::write(&told(&entries, &written, &args.directory), None)?;
+        output::write(&summary(&entries, &written, &args.directory), None)?;
     }
     match missing.is_empty() {
         true => Ok(Outcome::Clean),
@@ -64,29 +61,27 @@ pub fn run(args: &VendorArgs, quiet: bool) -> Result<Outcome, Failure> {
     }
 }
 
-/// The configuration may name the directory already: it is asked once, and not
-/// at all with --refresh.
-fn leave_out(input: &mut Input, directory: &Path) {
+/// Removes the target directory from the configured mirrors, so that --refresh bypasses it.
+fn remove_from_mirrors(project: &mut Project, directory: &Path) {
     let Ok(directory) = directory.canonicalize() else {
         return;
     };
-    let root = input.root.clone();
-    let is_other = |path: &str| {
-        let path = root.join(path).canonicalize();
-        path.map_or(true, |path| path != directory)
-    };
-    let mirrors = &mut input.config.sources.mirrors;
-    mirrors.retain(|mirror| mirror.url.is_some() || is_other(&mirror.path));
+    let mut mirrors = std::mem::take(&mut project.config_mut().sources.mirrors);
+    mirrors.retain(|mirror| {
+        let path = project.resolve(&mirror.path).canonicalize();
+        mirror.url.is_some() || !path.is_ok_and(|path| path == directory)
+    });
+    project.config_mut().sources.mirrors = mirrors;
 }
 
-/// What the directory holds already.
+/// Opens the existing content of the directory.
 fn mirror(directory: &Path) -> Option<Arc<dyn Mirror>> {
     let tree = Tree::new(Disk::new(directory).ok()?);
     let mirror = IndexMirror::open(tree).ok()?;
     Some(Arc::new(mirror))
 }
 
-/// Reasons for which something could not be had, with who asked and where.
+/// For each cause of an unavailable source, the objects that need the source.
 type Missing = BTreeMap<String, Vec<(String, Span)>>;
 
 fn missing(repository: &Repository, entries: &Entries) -> Missing {
@@ -95,17 +90,16 @@ fn missing(repository: &Repository, entries: &Entries) -> Missing {
         .values()
         .map(|absence| (absence.reason.to_string(), Vec::new()))
         .collect();
-    for world in &repository.worlds {
-        for (who, span, text) in troubles(world) {
+    for rendered in &repository.worlds {
+        for (consumer, span, text) in render_failures(rendered) {
             let reasons = missing.iter_mut();
-            for (reason, users) in reasons.filter(|(reason, _)| text.contains(reason.as_str())) {
-                let _ = reason;
-                users.push((who.clone(), span));
+            for (_, users) in reasons.filter(|(reason, _)| text.contains(reason.as_str())) {
+                users.push((consumer.clone(), span));
             }
         }
-        for (url, who, span) in remote_bases(world) {
-            let reason = format!("{url} could not be had");
-            missing.entry(reason).or_default().push((who, span));
+        for (url, consumer, span) in remote_bases(rendered) {
+            let reason = format!("{url} is unavailable");
+            missing.entry(reason).or_default().push((consumer, span));
         }
     }
     for users in missing.values_mut() {
@@ -115,9 +109,9 @@ fn missing(repository: &Repository, entries: &Entries) -> Missing {
     missing
 }
 
-/// What could not be rendered: who, where it is written, and why.
-fn troubles(world: &World) -> Vec<(String, Span, String)> {
-    let sources = world
+/// Returns the name, span and cause of each source and component that was not rendered.
+fn render_failures(rendered: &World) -> Vec<(String, Span, String)> {
+    let sources = rendered
         .sources
         .iter()
         .filter_map(|(key, artifact, _, span)| match artifact {
@@ -126,12 +120,12 @@ fn troubles(world: &World) -> Vec<(String, Span, String)> {
             }
             _ => None,
         });
-    let components = world.components.iter().flat_map(|component| {
+    let components = rendered.components.iter().flat_map(|component| {
         let span = component
             .object
             .as_ref()
             .map_or(Span::NONE, |o| o.node.span);
-        let who = component.key.to_string();
+        let consumer = component.key.to_string();
         let state = match &component.state {
             State::Partial(_, reason) | State::Opaque(reason) => Some(reason.to_string()),
             State::Rendered(_) | State::Failed(_) => None,
@@ -145,15 +139,15 @@ fn troubles(world: &World) -> Vec<(String, Span, String)> {
             });
         let texts = state.into_iter().chain(failed);
         texts
-            .map(|text| (who.clone(), span, text))
+            .map(|text| (consumer.clone(), span, text))
             .collect::<Vec<_>>()
     });
     sources.chain(components).collect()
 }
 
-/// Remote bases and files that nothing has.
-fn remote_bases(world: &World) -> Vec<(String, String, Span)> {
-    let components = world.components.iter();
+/// Returns the URL, component and span of each unavailable remote base or file.
+fn remote_bases(rendered: &World) -> Vec<(String, String, Span)> {
+    let components = rendered.components.iter();
     let found = components.flat_map(|component| {
         component
             .problems
@@ -171,42 +165,36 @@ fn remote_bases(world: &World) -> Vec<(String, String, Span)> {
     found.collect()
 }
 
-fn report(missing: &Missing, input: &Input) {
+fn report(missing: &Missing, snapshot: &Snapshot) {
     for (reason, users) in missing {
         anstream::eprintln!("missing: {reason}");
-        for (who, span) in users {
-            match input.place(*span) {
-                place if place.is_empty() => anstream::eprintln!("  for {who}"),
-                place => anstream::eprintln!("  for {who} [{place}]"),
+        for (consumer, span) in users {
+            match snapshot.location(*span) {
+                None => anstream::eprintln!("  for {consumer}"),
+                Some(location) => anstream::eprintln!("  for {consumer} [{location}]"),
             }
         }
     }
 }
 
-fn of_all(missing: usize) -> String {
-    match missing {
-        1 => "one thing is missing".into(),
-        many => format!("{many} things are missing"),
-    }
-}
-
-fn told(entries: &Entries, written: &Written, directory: &Path) -> String {
+fn summary(entries: &Entries, written: &Written, directory: &Path) -> String {
     let kinds = [
-        (entries.helm.len(), "charts of Helm repositories"),
-        (entries.oci.len(), "charts and artifacts of registries"),
-        (entries.git.len(), "Git trees"),
-        (entries.http.len(), "files"),
+        (entries.helm.len(), "Helm chart", "Helm charts"),
+        (entries.oci.len(), "OCI artifact", "OCI artifacts"),
+        (entries.git.len(), "Git tree", "Git trees"),
+        (entries.http.len(), "file", "files"),
     ];
-    let kinds = kinds.iter().filter(|(number, _)| *number > 0);
     let kinds: Vec<String> = kinds
-        .map(|(number, what)| format!("{number} {what}"))
+        .into_iter()
+        .filter(|(number, ..)| *number > 0)
+        .map(|(number, singular, plural)| output::count(number, singular, plural))
         .collect();
     let what = match kinds.is_empty() {
-        true => "nothing is pinned".to_owned(),
+        true => "no remote sources".to_owned(),
         false => kinds.join(", "),
     };
     format!(
-        "{}: {what} ({:.1} MiB)\n{} files are new, {} were there, {} were removed\n",
+        "{}: {what} ({:.1} MiB)\nfiles: {} added, {} unchanged, {} removed\n",
         directory.display(),
         written.bytes as f64 / f64::from(1 << 20),
         written.new,

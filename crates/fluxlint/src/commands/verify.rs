@@ -1,27 +1,21 @@
-//! `fluxlint verify`: the native renderers beside the upstream programs.
+//! `fluxlint verify`: compares the native renderers with the upstream programs.
 
 use std::fmt::Write;
 use std::sync::Arc;
 
+use engine::Error;
 use upstream::{Change, Comparison, Difference, Engine, Programs, Role, Verdict};
 
 use crate::Outcome;
 use crate::cli::{Format, VerifyArgs};
-use crate::failure::Failure;
-use crate::input::Input;
-use crate::{output, rendered};
+use crate::{output, project};
 
-/// Renders everything twice and prints what differs.
-pub fn run(args: &VerifyArgs, quiet: bool) -> Result<Outcome, Failure> {
+/// Renders everything twice and prints the differences.
+pub fn run(args: &VerifyArgs, quiet: bool) -> Result<Outcome, Error> {
     let engine = Arc::new(Engine::new(programs()?, Role::Compare));
-    let input = Input::open(&args.repo)?;
-    rendered::repository(
-        &input,
-        &args.repo,
-        &args.entrypoints,
-        Some(engine.clone()),
-        quiet,
-    )?;
+    let mut options = project::render_options(&args.repo.network, &args.entrypoints);
+    options.hook = Some(engine.clone());
+    project::render(&project::open(&args.repo)?, options, quiet)?;
     let comparisons = engine.comparisons();
     let text = match args.format {
         Format::Text => text(&comparisons, &missing(&engine), quiet),
@@ -35,18 +29,18 @@ pub fn run(args: &VerifyArgs, quiet: bool) -> Result<Outcome, Failure> {
     }
 }
 
-/// The programs, of which there must be one.
-pub fn programs() -> Result<Programs, Failure> {
+/// Finds the upstream programs, and fails if there is none.
+pub fn programs() -> Result<Programs, Error> {
     let programs = Programs::on_path();
     match programs.kustomize.is_some() || programs.helm.is_some() {
         true => Ok(programs),
-        false => Err(Failure::new("there is no upstream program to render with")
+        false => Err(Error::new("no upstream program found")
             .because("none of kustomize, flux, kubectl and helm is on PATH")
-            .help("install kustomize and helm: both are single files")),
+            .help("install kustomize and helm")),
     }
 }
 
-/// What is not compared for want of a program.
+/// Describes the comparisons that are skipped because a program is missing.
 fn missing(engine: &Engine) -> Vec<&'static str> {
     let programs = engine.programs();
     let mut missing = Vec::new();
@@ -75,7 +69,7 @@ fn text(comparisons: &[Comparison], missing: &[&str], quiet: bool) -> String {
             Verdict::Differs(differences) => {
                 let _ = writeln!(text, "{component}: differs from {program}");
                 for difference in differences {
-                    tell(difference, &mut text);
+                    write_difference(difference, &mut text);
                 }
             }
         }
@@ -92,19 +86,19 @@ fn text(comparisons: &[Comparison], missing: &[&str], quiet: bool) -> String {
     text
 }
 
-fn tell(difference: &Difference, text: &mut String) {
+fn write_difference(difference: &Difference, text: &mut String) {
     let _ = match difference {
-        Difference::OnlyNative(object) => writeln!(text, "  only fluxlint makes {object}"),
-        Difference::OnlyUpstream(object) => writeln!(text, "  only the program makes {object}"),
+        Difference::OnlyNative(object) => writeln!(text, "  only fluxlint renders {object}"),
+        Difference::OnlyUpstream(object) => writeln!(text, "  only the program renders {object}"),
         Difference::Order(ours, theirs) => writeln!(
             text,
             "  the order differs: {ours} comes where the program has {theirs}"
         ),
-        Difference::OnlyUpstreamRefuses(words) => {
-            writeln!(text, "  only the program refuses it: {}", indented(words))
+        Difference::OnlyUpstreamRefuses(message) => {
+            writeln!(text, "  only the program rejects it: {}", indented(message))
         }
-        Difference::OnlyNativeRefuses(words) => {
-            writeln!(text, "  only fluxlint refuses it: {}", indented(words))
+        Difference::OnlyNativeRefuses(message) => {
+            writeln!(text, "  only fluxlint rejects it: {}", indented(message))
         }
         Difference::Content { object, changes } => {
             let _ = writeln!(text, "  {object}");
@@ -116,7 +110,7 @@ fn tell(difference: &Difference, text: &mut String) {
                 } = change;
                 let or_nothing = |value: &Option<_>| match value {
                     Some(value) => ToString::to_string(value),
-                    None => "nothing".to_owned(),
+                    None => "(absent)".to_owned(),
                 };
                 let _ = writeln!(
                     text,
@@ -130,11 +124,11 @@ fn tell(difference: &Difference, text: &mut String) {
     };
 }
 
-fn indented(words: &str) -> String {
-    words.trim().replace('\n', "\n    ")
+fn indented(message: &str) -> String {
+    message.trim().replace('\n', "\n    ")
 }
 
-/// Components by what came of them.
+/// The number of components per outcome.
 #[derive(Default)]
 struct Counts {
     programs: Vec<String>,
@@ -174,7 +168,7 @@ impl Counts {
             self.programs.join(", ")
         );
         if self.refused > 0 {
-            let _ = writeln!(text, "{} of them are refused by both", self.refused);
+            let _ = writeln!(text, "{} of them are rejected by both", self.refused);
         }
         if self.not_compared > 0 {
             let _ = writeln!(text, "{} not compared", self.not_compared);
@@ -222,11 +216,11 @@ fn difference_json(difference: &Difference) -> serde_json::Value {
         Difference::Order(native, upstream) => serde_json::json!({
             "kind": "order", "native": native.as_str(), "upstream": upstream.as_str()
         }),
-        Difference::OnlyUpstreamRefuses(words) => {
-            serde_json::json!({ "kind": "onlyUpstreamRefuses", "message": words.as_str() })
+        Difference::OnlyUpstreamRefuses(message) => {
+            serde_json::json!({ "kind": "onlyUpstreamRefuses", "message": message.as_str() })
         }
-        Difference::OnlyNativeRefuses(words) => {
-            serde_json::json!({ "kind": "onlyNativeRefuses", "message": words.as_str() })
+        Difference::OnlyNativeRefuses(message) => {
+            serde_json::json!({ "kind": "onlyNativeRefuses", "message": message.as_str() })
         }
         Difference::Content { object, changes } => {
             let changes = changes.iter().map(|change| {

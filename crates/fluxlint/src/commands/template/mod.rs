@@ -1,5 +1,5 @@
-//! `fluxlint template [NAME] CHART`: what `helm template` prints, its errors
-//! and its exit status 1.
+//! `fluxlint template [NAME] CHART`: a replacement for `helm template`, including its errors
+//! and exit status 1.
 
 mod write;
 
@@ -7,6 +7,7 @@ use std::io::{Read, Write};
 use std::path::Path;
 use std::time::{SystemTime, UNIX_EPOCH};
 
+use engine::Error;
 use helm::chart::Chart;
 use helm::given::{Given, check_name, name_of_template};
 use helm::{Capabilities, Data, HookEvent, Options, Output, Package, Release, Request};
@@ -14,46 +15,45 @@ use vfs::{Disk, Tree};
 
 use crate::Outcome;
 use crate::cli::TemplateArgs;
-use crate::failure::Failure;
 use crate::output;
 
 /// Renders a chart.
-pub fn run(args: &TemplateArgs) -> Result<Outcome, Failure> {
+pub fn run(args: &TemplateArgs) -> Result<Outcome, Error> {
     match template(args) {
         Ok(()) => Ok(Outcome::Clean),
-        Err(Refused::Here(failure)) => Err(failure.status(1)),
-        Err(Refused::AsHelm(message)) => {
-            // Helm's words, where other programs look for them.
+        Err(TemplateError::Own(failure)) => Err(failure),
+        Err(TemplateError::Helm(message)) => {
+            // Scripts match on Helm's error format.
             let _ = writeln!(std::io::stderr().lock(), "Error: {message}");
             Ok(Outcome::Findings)
         }
     }
 }
 
-/// Why there is no result.
-enum Refused {
-    /// Helm refuses it, too.
-    AsHelm(String),
-    /// Helm might not.
-    Here(Failure),
+/// An error of `fluxlint template`.
+enum TemplateError {
+    /// An error that Helm reports too, with Helm's message.
+    Helm(String),
+    /// An error that is specific to fluxlint.
+    Own(Error),
 }
 
-impl From<String> for Refused {
+impl From<String> for TemplateError {
     fn from(message: String) -> Self {
-        Refused::AsHelm(message)
+        TemplateError::Helm(message)
     }
 }
 
-impl From<Failure> for Refused {
-    fn from(failure: Failure) -> Self {
-        Refused::Here(failure)
+impl From<Error> for TemplateError {
+    fn from(failure: Error) -> Self {
+        TemplateError::Own(failure)
     }
 }
 
-fn template(args: &TemplateArgs) -> Result<(), Refused> {
+fn template(args: &TemplateArgs) -> Result<(), TemplateError> {
     if let Some((flag, why)) = args.refused.first() {
-        let message = format!("{flag} cannot be used here");
-        return Err(Failure::new(message).because(why).into());
+        let message = format!("{flag} is not supported");
+        return Err(Error::new(message).because(why).into());
     }
     if args.positions.is_empty() {
         let usage = "Usage:  fluxlint template [NAME] [CHART] [flags]";
@@ -87,7 +87,7 @@ fn template(args: &TemplateArgs) -> Result<(), Refused> {
         options: &Options::default(),
         skip_schema: args.skip_schema_validation,
     });
-    // The program ends here, and the system takes its memory back at once.
+    // The process is about to exit, which frees the memory faster.
     std::mem::forget(package);
     match result {
         Ok(rendered) => {
@@ -98,13 +98,12 @@ fn template(args: &TemplateArgs) -> Result<(), Refused> {
     }
 }
 
-/// Values that do not fit, dependencies that cannot be judged. As with Helm, the
-/// result is right.
+/// Prints Helm's warnings about values and dependency conditions.
 fn warn(rendered: &Output) {
     let mut stderr = std::io::stderr().lock();
     for warning in &rendered.warnings {
-        let words = warning.strip_prefix("warning: ").unwrap_or(warning);
-        let _ = writeln!(stderr, "warning: {words}");
+        let message = warning.strip_prefix("warning: ").unwrap_or(warning);
+        let _ = writeln!(stderr, "warning: {message}");
     }
 }
 
@@ -116,20 +115,20 @@ fn namespace(args: &TemplateArgs) -> String {
         .unwrap_or_else(|| "default".to_owned())
 }
 
-/// What is rendered is printed on demand, to be looked at.
-fn failed(args: &TemplateArgs, error: &helm::Error) -> Refused {
+/// Converts a rendering error. With --debug, prints the invalid output first.
+fn failed(args: &TemplateArgs, error: &helm::Error) -> TemplateError {
     match error.rendered() {
-        None => Refused::AsHelm(error.to_string()),
+        None => TemplateError::Helm(error.to_string()),
         Some(_) if !args.debug => {
             let hint = "Use --debug flag to render out invalid YAML";
-            Refused::AsHelm(format!("{error}\n\n{hint}"))
+            TemplateError::Helm(format!("{error}\n\n{hint}"))
         }
         Some(texts) => {
             let filled = texts.iter().filter(|(_, text)| !text.trim().is_empty());
             let documents = filled.map(|(path, text)| document(path, text));
             let documents = documents.collect::<String>();
             match output::write(&format!("{}\n", documents.trim()), None) {
-                Ok(()) => Refused::AsHelm(error.to_string()),
+                Ok(()) => TemplateError::Helm(error.to_string()),
                 Err(failure) => failure.into(),
             }
         }
@@ -168,7 +167,7 @@ fn name_and_chart(args: &TemplateArgs) -> Result<(String, &str), String> {
     }
 }
 
-/// The chart's name and the seconds of the clock.
+/// Generates a release name from the chart name and the Unix time.
 fn generated(chart: &str) -> String {
     let base = Path::new(chart).file_name().and_then(|name| name.to_str());
     let base = base.unwrap_or("chart").split('.').next();
@@ -177,7 +176,7 @@ fn generated(chart: &str) -> String {
     format!("{base}-{}", now.map_or(0, |time| time.as_secs()))
 }
 
-fn locate(chart: &str) -> Result<&Path, Refused> {
+fn locate(chart: &str) -> Result<&Path, TemplateError> {
     let chart = chart.trim();
     let path = Path::new(chart);
     if path.exists() {
@@ -187,9 +186,9 @@ fn locate(chart: &str) -> Result<&Path, Refused> {
         let quoted = gostd::strconv::quote(chart.as_bytes());
         return Err(format!("path {quoted} not found").into());
     }
-    Err(Failure::new(format!("there is no chart at {chart}"))
+    Err(Error::new(format!("there is no chart at {chart}"))
         .because("charts are read from directories and archives, not from the network")
-        .help(format!("run `helm pull {chart}` and name the archive"))
+        .help(format!("run `helm pull {chart}` and pass the archive"))
         .into())
 }
 
@@ -210,12 +209,12 @@ fn read_file(name: &str) -> Result<Vec<u8>, String> {
     })
 }
 
-fn values(args: &TemplateArgs) -> Result<Data, Refused> {
+fn values(args: &TemplateArgs) -> Result<Data, TemplateError> {
     let args = &args.values;
     let mut files = Vec::new();
     for name in &args.values {
         if name.contains("://") && !Path::new(name).exists() {
-            return Err(Failure::new(format!("cannot read {name}"))
+            return Err(Error::new(format!("cannot read {name}"))
                 .because("values are read from files, not from the network")
                 .into());
         }
@@ -232,18 +231,18 @@ fn values(args: &TemplateArgs) -> Result<Data, Refused> {
     Ok(given.merge(&mut read_file)?)
 }
 
-fn load(path: &Path) -> Result<Chart, Refused> {
-    let cannot =
-        |error: String| Failure::new(format!("cannot read {}", path.display())).because(error);
+fn load(path: &Path) -> Result<Chart, TemplateError> {
+    let to_error =
+        |error: String| Error::new(format!("cannot read {}", path.display())).because(error);
     if !path.is_dir() {
-        let bytes = std::fs::read(path).map_err(|e| cannot(e.to_string()))?;
+        let bytes = std::fs::read(path).map_err(|e| to_error(e.to_string()))?;
         return Ok(helm::load::archive(&bytes)?);
     }
-    let disk = Disk::new(path).map_err(|e| cannot(e.to_string()))?;
+    let disk = Disk::new(path).map_err(|e| to_error(e.to_string()))?;
     Ok(helm::load::directory(&Tree::new(disk.with_symlinks()), "")?)
 }
 
-fn check_installable(chart: &Chart) -> Result<(), Refused> {
+fn check_installable(chart: &Chart) -> Result<(), TemplateError> {
     let ty = chart.metadata.text_at("Type");
     if !matches!(ty.as_str(), "" | "application") {
         return Err(format!("{ty} charts are not installable").into());
@@ -253,23 +252,26 @@ fn check_installable(chart: &Chart) -> Result<(), Refused> {
             "an error occurred while checking for chart dependencies. You may need to run `helm \
              dependency build` to fetch missing dependencies: {missing}"
         );
-        Refused::AsHelm(message)
+        TemplateError::Helm(message)
     })
 }
 
-/// Hooks that are asked for.
-fn hooks<'o>(args: &TemplateArgs, of: &'o Output) -> Vec<(&'o str, &'o str)> {
+/// Returns the path and content of the hooks to print.
+fn hooks<'o>(args: &TemplateArgs, rendered: &'o Output) -> Vec<(&'o str, &'o str)> {
     let is_left_out =
         |hook: &helm::Hook| args.no_hooks || args.skip_tests && hook.runs_on(HookEvent::Test);
-    let hooks = of.hooks.iter().filter(|hook| !is_left_out(hook));
+    let hooks = rendered.hooks.iter().filter(|hook| !is_left_out(hook));
     hooks.map(|hook| (&*hook.path, &*hook.text)).collect()
 }
 
-fn print(args: &TemplateArgs, of: &Output, name: &str) -> Result<(), Refused> {
-    let hooks = hooks(args, of);
-    let manifests = of.manifests.iter().map(|one| (&*one.path, &*one.text));
+fn print(args: &TemplateArgs, rendered: &Output, name: &str) -> Result<(), TemplateError> {
+    let hooks = hooks(args, rendered);
+    let manifests = rendered
+        .manifests
+        .iter()
+        .map(|one| (&*one.path, &*one.text));
     if let Some(directory) = &args.output_dir {
-        let crds = of.crds.iter().filter(|_| args.include_crds);
+        let crds = rendered.crds.iter().filter(|_| args.include_crds);
         let mut files = write::Files::below(directory);
         for crd in crds {
             files.add(None, &crd.name, &String::from_utf8_lossy(&crd.data))?;
@@ -280,7 +282,7 @@ fn print(args: &TemplateArgs, of: &Output, name: &str) -> Result<(), Refused> {
         }
         return Ok(output::write("\n", None)?);
     }
-    let crds = of.crds.iter().filter(|_| args.include_crds);
+    let crds = rendered.crds.iter().filter(|_| args.include_crds);
     let crds = crds.map(|crd| document(&crd.name, &String::from_utf8_lossy(&crd.data)));
     let manifests = manifests.map(|(path, text)| document(path, text));
     let all: String = crds.chain(manifests).collect();
@@ -295,14 +297,14 @@ fn print(args: &TemplateArgs, of: &Output, name: &str) -> Result<(), Refused> {
     Ok(output::write(&only(&args.show_only, &all)?, None)?)
 }
 
-/// The documents of templates that are asked for, in the order asked for.
-fn only(wanted: &[String], all: &str) -> Result<String, String> {
+/// Selects the documents for --show-only, in the order of the patterns.
+fn only(selected: &[String], all: &str) -> Result<String, String> {
     let documents: Vec<(&str, &str)> = helm::manifest::split(all)
         .into_iter()
         .filter_map(|document| Some((source(document)?, document)))
         .collect();
     let mut out = String::new();
-    for pattern in wanted {
+    for pattern in selected {
         let glob = gostd::path::Glob::new(pattern);
         let found = documents.iter().filter(|(path, _)| glob.matches(path));
         let before = out.len();
@@ -316,7 +318,7 @@ fn only(wanted: &[String], all: &str) -> Result<String, String> {
     Ok(out)
 }
 
-/// Where a document comes from, relative to the chart.
+/// Returns the template of a document, relative to the chart.
 fn source(document: &str) -> Option<&str> {
     let mut places = document.match_indices("# Source: ");
     places.find_map(|(at, mark)| {

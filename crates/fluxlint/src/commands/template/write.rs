@@ -1,21 +1,22 @@
-//! A file a template, below a directory.
+//! `--output-dir`: one file per template.
 
 use std::collections::BTreeSet;
 use std::fs::{File, OpenOptions, create_dir_all};
 use std::io::Write;
 use std::path::{Component, Path, PathBuf};
 
-use super::document;
-use crate::failure::Failure;
+use engine::Error;
 
-/// Files that are written; further documents of one are appended.
+use super::document;
+
+/// The output files. Documents of the same template are appended to one file.
 pub struct Files<'d> {
     directory: &'d Path,
     written: BTreeSet<PathBuf>,
 }
 
 impl<'d> Files<'d> {
-    /// Files below a directory, which is made where it is missing.
+    /// Starts writing into `directory`, which is created if needed.
     pub fn below(directory: &'d Path) -> Self {
         Files {
             directory,
@@ -24,23 +25,23 @@ impl<'d> Files<'d> {
     }
 
     /// Writes a document of a template.
-    pub fn add(&mut self, below: Option<&str>, path: &str, text: &str) -> Result<(), Failure> {
+    pub fn add(&mut self, below: Option<&str>, path: &str, text: &str) -> Result<(), Error> {
         let directory = match below {
             Some(name) => self.directory.join(name),
             None => self.directory.to_path_buf(),
         };
-        // Names of charts and templates are somebody else's.
+        // Chart and template names are untrusted.
         let is_plain = |part| matches!(part, Component::Normal(_));
         if !Path::new(path).components().all(is_plain) {
-            return Err(Failure::new(format!(
-                "`{path}` is no path inside of a chart"
+            return Err(Error::new(format!(
+                "`{path}` is not a path inside the chart"
             )));
         }
         let target = directory.join(path);
         let is_new = self.written.insert(target.clone());
         let written = append(&target, is_new, &document(path, text));
         written.map_err(|error| {
-            Failure::new(format!("cannot write {}", target.display())).because(error)
+            Error::new(format!("cannot write {}", target.display())).because(error)
         })?;
         crate::output::write(&format!("wrote {}\n", target.display()), None)
     }

@@ -1,0 +1,161 @@
+//! Runs the rules on a snapshot and decides whether the run fails.
+
+use std::time::SystemTime;
+
+use baseline::{Baseline, Matching, Stale};
+use config::Date;
+use lint::{EntrypointResult, Finding, Notice, Selection, Severity};
+use rayon::prelude::*;
+
+use crate::notices::{self, UsedSuppressions};
+use crate::{DependencyGraph, Observations, Snapshot, pool};
+
+/// Options of [`Snapshot::analyse`].
+#[derive(Default)]
+#[non_exhaustive]
+pub struct AnalysisOptions {
+    /// The rules whose findings are reported. Defaults to all.
+    pub rules: Selection,
+    /// Data from a running cluster.
+    pub observations: Observations,
+    /// The date that `until` of an `ignore` entry is compared with. Defaults to today.
+    pub today: Option<Date>,
+}
+
+/// The findings of a snapshot after suppressions, with Secret values redacted.
+#[derive(Clone)]
+pub struct Analysis {
+    snapshot: Snapshot,
+    graphs: Vec<DependencyGraph>,
+    results: Vec<EntrypointResult>,
+    notices: Vec<Notice>,
+    rules: Selection,
+}
+
+impl Snapshot {
+    /// Links every entrypoint and runs the rules on it.
+    pub fn analyse(&self, options: &AnalysisOptions) -> Analysis {
+        let today = options.today.unwrap_or_else(today);
+        let graphs = self.graphs_with(options.observations.durations());
+        let (results, used): (Vec<_>, Vec<_>) = pool::install(|| {
+            graphs
+                .par_iter()
+                .map(|graph| run_rules(graph, options, today))
+                .unzip()
+        });
+        let mut notices = notices::collect(self, &options.rules, &used, today);
+        notices.extend_from_slice(options.observations.notices());
+        Analysis {
+            snapshot: self.clone(),
+            graphs,
+            results,
+            notices,
+            rules: options.rules.clone(),
+        }
+    }
+}
+
+impl Analysis {
+    /// Returns the analysed snapshot.
+    pub fn snapshot(&self) -> &Snapshot {
+        &self.snapshot
+    }
+
+    /// Returns the graphs, in the order of [`Snapshot::entrypoints`].
+    pub fn graphs(&self) -> &[DependencyGraph] {
+        &self.graphs
+    }
+
+    /// Returns the results, in the order of [`Snapshot::entrypoints`].
+    pub fn results(&self) -> &[EntrypointResult] {
+        &self.results
+    }
+
+    /// Returns the findings of all entrypoints.
+    pub fn findings(&self) -> impl Iterator<Item = &Finding> {
+        self.results.iter().flat_map(|result| &result.findings)
+    }
+
+    /// Returns remarks about the run itself, such as unused suppressions.
+    pub fn notices(&self) -> &[Notice] {
+        &self.notices
+    }
+
+    /// Whether any finding fails a run with the given threshold.
+    pub fn fails(&self, threshold: Severity) -> bool {
+        self.findings()
+            .any(|finding| self.is_failure(finding, threshold))
+    }
+
+    /// Whether `finding` fails a run with the given threshold. An advisory finding does so only
+    /// if the configuration sets the severity of its rule.
+    pub fn is_failure(&self, finding: &Finding, threshold: Severity) -> bool {
+        let configured = self
+            .snapshot
+            .config()
+            .rules
+            .level(finding.rule, finding.name);
+        finding.severity >= threshold && (!finding.is_advisory() || configured.is_some())
+    }
+
+    /// Records the errors and warnings as a baseline. Entries of `previous` are kept if their
+    /// entrypoint was not analysed.
+    pub fn record_baseline(&self, previous: Option<&Baseline>) -> Baseline {
+        let mut baseline = Baseline::record(self.findings(), self.snapshot.source_map());
+        if let Some(previous) = previous {
+            baseline.keep_unseen(previous, |name| self.has_entrypoint(name));
+        }
+        baseline
+    }
+
+    /// Removes the findings that `baseline` records, and returns its entries that matched none.
+    pub fn apply_baseline(&mut self, baseline: &Baseline) -> Stale {
+        let mut matching = Matching::new(baseline);
+        for result in &mut self.results {
+            let before = matching.left_out();
+            matching.leave_out(&mut result.findings, self.snapshot.source_map());
+            result.left_out += matching.left_out() - before;
+        }
+        matching.stale(
+            |name| self.has_entrypoint(name),
+            |rule| self.rules.has(rule),
+        )
+    }
+
+    fn has_entrypoint(&self, name: &str) -> bool {
+        let path = if name == "." { "" } else { name };
+        self.snapshot
+            .entrypoints()
+            .iter()
+            .any(|rendered| rendered.entrypoint == path)
+    }
+}
+
+fn run_rules(
+    graph: &DependencyGraph,
+    options: &AnalysisOptions,
+    today: Date,
+) -> (EntrypointResult, UsedSuppressions) {
+    let (linked, source_map) = (graph.linked(), graph.snapshot().source_map());
+    let state = options.observations.cluster_state();
+    let mut outcome = lint::judge_against(linked, state, source_map, Some(today));
+    options.rules.keep(&mut outcome.findings);
+    let result = EntrypointResult {
+        kube_release: None,
+        findings: lint::redact_findings(outcome.findings, source_map),
+        timing: outcome.timing,
+        externals: linked.config.externals.len(),
+        unused_externals: linked.unused_externals(),
+        left_out: 0,
+    };
+    let used = UsedSuppressions {
+        ignores: outcome.used_ignores,
+        comments: outcome.used_comments,
+    };
+    (result, used)
+}
+
+fn today() -> Date {
+    let elapsed = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH);
+    Date::from_unix(elapsed.map_or(0, |elapsed| elapsed.as_secs()))
+}

@@ -1,0 +1,83 @@
+//! Reading and parsing `.fluxlint.yaml`.
+
+use std::fmt::Display;
+use std::io::ErrorKind;
+use std::path::Path;
+
+use config::{Config, FILE_NAME};
+use vfs::Tree;
+use yaml::Sources;
+
+use crate::Error;
+
+/// An unparsed configuration file.
+#[derive(Clone)]
+pub(crate) struct ConfigFile {
+    /// The name used in messages.
+    pub name: String,
+    pub text: String,
+}
+
+impl ConfigFile {
+    /// Reads a file that must exist.
+    pub fn from_path(path: &Path) -> Result<Self, Error> {
+        let name = path.display().to_string();
+        let bytes = std::fs::read(path).map_err(|error| unreadable(&name, error))?;
+        Self::decode(&name, bytes)
+    }
+
+    /// Reads the configuration in a directory, even if Git ignores it.
+    pub fn from_directory(root: &Path) -> Result<Option<Self>, Error> {
+        match std::fs::read(root.join(FILE_NAME)) {
+            Ok(bytes) => Self::decode(FILE_NAME, bytes).map(Some),
+            Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
+            Err(error) => Err(unreadable(FILE_NAME, error)),
+        }
+    }
+
+    /// Reads the configuration in the root of a tree.
+    pub fn from_tree(tree: &Tree) -> Result<Option<Self>, Error> {
+        match tree.read(FILE_NAME) {
+            Ok(bytes) => Self::decode(FILE_NAME, bytes.to_vec()).map(Some),
+            Err(vfs::Error::NotFound(_)) => Ok(None),
+            Err(error) => Err(unreadable(FILE_NAME, error)),
+        }
+    }
+
+    fn decode(name: &str, bytes: Vec<u8>) -> Result<Self, Error> {
+        let text = String::from_utf8(bytes).map_err(|error| {
+            Error::new(format!("the configuration {name} is not UTF-8 text"))
+                .because(error.utf8_error())
+        })?;
+        Ok(ConfigFile {
+            name: name.into(),
+            text,
+        })
+    }
+
+    /// Parses the file, adds it to `source_map` and checks the rule names in it.
+    pub fn parse(&self, source_map: &Sources) -> Result<Config, Error> {
+        let rules: Vec<_> = lint::RULES
+            .iter()
+            .map(|rule| (rule.id, rule.name))
+            .collect();
+        Config::parse(&self.name, &self.text, source_map)
+            .and_then(|config| config.check_rules(&rules).map(|()| config))
+            .map_err(|error| self.invalid(&error, source_map))
+    }
+
+    fn invalid(&self, error: &config::Error, source_map: &Sources) -> Error {
+        let location = match error.location(source_map) {
+            Some(at) => format!("{}:{}:{}", at.file, at.line, at.column),
+            None => self.name.clone(),
+        };
+        Error {
+            help: error.help.as_ref().map(ToString::to_string),
+            ..Error::new(format!("{location}: {error}"))
+        }
+    }
+}
+
+fn unreadable(name: &str, cause: impl Display) -> Error {
+    Error::new(format!("cannot read the configuration {name}")).because(cause)
+}

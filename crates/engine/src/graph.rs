@@ -1,0 +1,81 @@
+//! A dependency graph that owns its inputs.
+
+use std::sync::Arc;
+
+use link::{Linked, Options};
+use model::{Durations, World};
+use rayon::prelude::*;
+
+use crate::{Snapshot, pool};
+
+struct Inputs {
+    snapshot: Snapshot,
+    durations: Durations,
+}
+
+self_cell::self_cell!(
+    struct OwnedGraph {
+        owner: Inputs,
+        #[covariant]
+        dependent: Linked,
+    }
+);
+
+/// The exports, imports and events of one entrypoint.
+///
+/// The graph keeps its snapshot alive, so it can be stored or moved to another thread. It is
+/// cheap to clone.
+#[derive(Clone)]
+pub struct DependencyGraph(Arc<OwnedGraph>);
+
+impl DependencyGraph {
+    /// Returns the graph's contents and queries.
+    pub fn linked(&self) -> &Linked<'_> {
+        self.0.borrow_dependent()
+    }
+
+    /// Returns the rendered entrypoint.
+    pub fn entrypoint(&self) -> &World {
+        self.linked().world
+    }
+
+    /// Returns the snapshot that the graph was built from.
+    pub fn snapshot(&self) -> &Snapshot {
+        &self.0.borrow_owner().snapshot
+    }
+}
+
+impl Snapshot {
+    /// Builds one graph per entrypoint, in the order of [`Snapshot::entrypoints`].
+    pub fn graphs(&self) -> Vec<DependencyGraph> {
+        self.graphs_with(&Durations::default())
+    }
+
+    /// Builds the graphs with durations that were measured in a cluster.
+    pub fn graphs_with(&self, durations: &Durations) -> Vec<DependencyGraph> {
+        let indices = 0..self.entrypoints().len();
+        pool::install(|| {
+            indices
+                .into_par_iter()
+                .map(|index| self.graph(index, durations))
+                .collect()
+        })
+    }
+
+    fn graph(&self, index: usize, durations: &Durations) -> DependencyGraph {
+        let inputs = Inputs {
+            snapshot: self.clone(),
+            durations: durations.clone(),
+        };
+        DependencyGraph(Arc::new(OwnedGraph::new(inputs, |inputs| {
+            let Inputs {
+                snapshot,
+                durations,
+            } = inputs;
+            let options = Options {
+                durations: Some(durations),
+            };
+            Linked::with(&snapshot.entrypoints()[index], snapshot.config(), options)
+        })))
+    }
+}

@@ -1,0 +1,49 @@
+//! Renders and analyses a Flux repository.
+//!
+//! This is the library behind the `fluxlint` command. It parses no arguments, prints nothing and
+//! has no exit codes.
+//!
+//! | type | contents |
+//! |---|---|
+//! | [`Project`] | a repository at one revision, and its configuration |
+//! | [`Snapshot`] | a rendered project; immutable and cheap to clone |
+//! | [`DependencyGraph`] | the exports, imports and events of one entrypoint |
+//! | [`Analysis`] | findings after suppressions and baseline, and notices |
+//!
+//! All four are `'static + Send + Sync`.
+//!
+//! ```no_run
+//! use engine::{AnalysisOptions, OpenOptions, Project, RenderOptions};
+//!
+//! let project = Project::open(&OpenOptions::directory("path/to/repository"))?;
+//! let snapshot = project.render(&RenderOptions::default())?;
+//! let analysis = snapshot.analyse(&AnalysisOptions::default());
+//! for finding in analysis.findings() {
+//!     println!("{}: {}", finding.rule, finding.message);
+//! }
+//! # Ok::<(), engine::Error>(())
+//! ```
+
+mod analysis;
+mod config_file;
+mod error;
+mod graph;
+mod network;
+mod notices;
+mod observations;
+mod pool;
+mod project;
+mod render;
+mod revision;
+mod settings;
+mod snapshot;
+
+pub use analysis::{Analysis, AnalysisOptions};
+pub use error::Error;
+pub use graph::DependencyGraph;
+pub use network::{FetchObserver, NetworkOptions};
+pub use observations::Observations;
+pub use pool::STACK_SIZE;
+pub use project::{ConfigSource, OpenOptions, Project};
+pub use render::{RenderObserver, RenderOptions};
+pub use snapshot::Snapshot;

@@ -1,0 +1,60 @@
+//! Network and cache options.
+
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use source::{Instead, Options, Sources, Stop};
+
+use crate::Project;
+
+/// A callback for download progress. It is called from several threads.
+pub type FetchObserver = Arc<dyn Fn(source::Event<'_>) + Send + Sync>;
+
+/// Options for fetching charts, artifacts and other repositories.
+#[derive(Clone, Default)]
+#[non_exhaustive]
+pub struct NetworkOptions {
+    /// Use only the cache and mirrors.
+    pub offline: bool,
+    /// Resolve branches, tags and version ranges again, even if they are cached.
+    pub refresh: bool,
+    /// The cache directory. Overrides `sources.cacheDir` and the user's cache directory.
+    pub cache_dir: Option<PathBuf>,
+    /// Refuse loopback, link-local and private addresses.
+    pub no_private_network: bool,
+    /// Receives download progress.
+    pub progress: Option<FetchObserver>,
+    /// Cancels downloads.
+    pub cancellation: Stop,
+}
+
+/// Creates the fetcher of a run, or returns `None` if no cache directory is known.
+///
+/// The fetcher touches neither disk nor network before its first lookup.
+pub(crate) fn fetcher(project: &Project, network: &NetworkOptions) -> Option<Arc<Sources>> {
+    let configured = project.config().sources.cache_dir.as_ref();
+    let directory = network
+        .cache_dir
+        .clone()
+        .or_else(|| Some(project.root()?.join(&configured?.value)))
+        .or_else(source::cache::default_directory)?;
+    let mut options = Options::new(directory);
+    options.offline = network.offline;
+    options.refresh = network.refresh;
+    options.instead = url_rewrites(project);
+    options.no_private_network = network.no_private_network;
+    options.progress = network.progress.clone();
+    options.stop = network.cancellation.clone();
+    Some(Arc::new(Sources::new(options)))
+}
+
+/// Returns the entries of `sources.mirrors` that replace one URL with another.
+pub(crate) fn url_rewrites(project: &Project) -> Instead {
+    let entries = project.config().sources.mirrors.iter();
+    let rewrites = entries.filter(|entry| is_url(&entry.path));
+    Instead::new(rewrites.filter_map(|entry| Some((entry.url.clone()?, entry.path.clone()))))
+}
+
+pub(crate) fn is_url(path: &str) -> bool {
+    path.contains("://")
+}

@@ -1,0 +1,68 @@
+//! Notices about the configuration and about suppression comments.
+
+use std::collections::BTreeSet;
+
+use config::Date;
+use ecow::EcoString;
+use lint::{Notice, Selection};
+
+use crate::Snapshot;
+
+/// The suppressions that matched a finding of one entrypoint.
+pub(crate) struct UsedSuppressions {
+    /// Whether each entry of `ignore` matched.
+    pub ignores: Vec<bool>,
+    /// The file and line of each comment that matched.
+    pub comments: Vec<(EcoString, u32)>,
+}
+
+/// Reports configuration keys without effect, and expired, unused or malformed suppressions.
+///
+/// A partial run reports no suppression as unused, because another entrypoint may need it.
+pub(crate) fn collect(
+    snapshot: &Snapshot,
+    rules: &Selection,
+    used: &[UsedSuppressions],
+    today: Date,
+) -> Vec<Notice> {
+    let config = snapshot.config();
+    let is_complete = !snapshot.is_partial();
+    let keys = config.inert().into_iter().map(|inert| Notice {
+        message: format!("`{}` has no effect: {}", inert.key, inert.why).into(),
+        span: Some(inert.span),
+    });
+    let ignores = config
+        .ignore
+        .iter()
+        .enumerate()
+        .filter_map(|(index, entry)| {
+            let is_used = used
+                .iter()
+                .any(|used| used.ignores.get(index) == Some(&true));
+            let rule = &entry.rule.value;
+            let problem = match entry.until {
+                Some(until) if until < today => format!("expired on {until}"),
+                _ if !is_used && is_complete && rules.has(rule) => "matches nothing".into(),
+                _ => return None,
+            };
+            Some(Notice {
+                message: format!("this `ignore` entry for {rule} {problem}; remove it").into(),
+                span: Some(entry.span),
+            })
+        });
+    let used_comments: BTreeSet<_> = used
+        .iter()
+        .flat_map(|used| &used.comments)
+        .cloned()
+        .collect();
+    let errors = lint::doubts(
+        snapshot.source_map(),
+        rules,
+        is_complete.then_some(&used_comments),
+    );
+    let comments = errors.into_iter().map(|error| Notice {
+        message: error.message,
+        span: Some(error.span),
+    });
+    keys.chain(ignores).chain(comments).collect()
+}

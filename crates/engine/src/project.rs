@@ -1,0 +1,192 @@
+//! A repository at one revision, and its configuration.
+
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use config::Config;
+use vfs::{Tree, WorkTree};
+use yaml::{Sources, Span};
+
+use crate::config_file::ConfigFile;
+use crate::snapshot::format_location;
+use crate::{Error, revision};
+
+/// The repository, revision and configuration to open.
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct OpenOptions {
+    /// The root directory. Defaults to the repository that contains the current directory.
+    pub root: Option<PathBuf>,
+    /// A Git revision to read instead of the working tree.
+    pub revision: Option<String>,
+    /// The configuration to use.
+    pub config: ConfigSource,
+}
+
+impl OpenOptions {
+    /// Selects the working tree in `root`, with its own configuration.
+    pub fn directory(root: impl Into<PathBuf>) -> Self {
+        OpenOptions {
+            root: Some(root.into()),
+            ..Self::default()
+        }
+    }
+}
+
+/// The origin of a project's configuration.
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub enum ConfigSource {
+    /// `.fluxlint.yaml` in the root of the repository, if it exists.
+    #[default]
+    Repository,
+    /// A file that must exist.
+    File(PathBuf),
+    /// The defaults, even if the repository has a configuration.
+    Defaults,
+}
+
+/// A repository at one revision, and its configuration.
+#[derive(Clone)]
+pub struct Project {
+    root: Option<PathBuf>,
+    tree: Tree,
+    config: Config,
+    config_file: Option<ConfigFile>,
+    /// Contains the configuration file only.
+    source_map: Arc<Sources>,
+}
+
+impl Project {
+    /// Opens a repository on disk.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the repository or the revision is unreadable, or the configuration is invalid.
+    pub fn open(options: &OpenOptions) -> Result<Self, Error> {
+        let root = options.root.clone().map_or_else(find_root, Ok)?;
+        let tree = match &options.revision {
+            None => working_tree(&root)?,
+            Some(revision) => revision::tree(&root, revision)?,
+        };
+        let config_file = match (&options.config, &options.revision) {
+            (ConfigSource::Defaults, _) => None,
+            (ConfigSource::File(path), _) => Some(ConfigFile::from_path(path)?),
+            (ConfigSource::Repository, None) => ConfigFile::from_directory(&root)?,
+            (ConfigSource::Repository, Some(_)) => ConfigFile::from_tree(&tree)?,
+        };
+        Self {
+            root: Some(root),
+            ..Self::unconfigured(tree)
+        }
+        .configure(config_file)
+    }
+
+    /// Opens any tree, such as one in memory, with the `.fluxlint.yaml` in its root.
+    ///
+    /// Directories that the configuration names are looked up in the tree, never on disk.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the configuration is invalid.
+    pub fn from_tree(tree: Tree) -> Result<Self, Error> {
+        let config_file = ConfigFile::from_tree(&tree)?;
+        Self::unconfigured(tree).configure(config_file)
+    }
+
+    /// Opens any tree with the default configuration.
+    pub fn unconfigured(tree: Tree) -> Self {
+        Project {
+            root: None,
+            tree,
+            config: Config::default(),
+            config_file: None,
+            source_map: Sources::new(),
+        }
+    }
+
+    /// Returns the same repository with `text` as its `.fluxlint.yaml`.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the configuration is invalid.
+    pub fn with_config(&self, text: &str) -> Result<Self, Error> {
+        self.clone().configure(Some(ConfigFile {
+            name: config::FILE_NAME.into(),
+            text: text.into(),
+        }))
+    }
+
+    fn configure(mut self, file: Option<ConfigFile>) -> Result<Self, Error> {
+        if let Some(file) = &file {
+            self.source_map = Sources::new();
+            self.config = file.parse(&self.source_map)?;
+        }
+        self.config_file = file;
+        Ok(self)
+    }
+
+    /// Returns the root directory, if the project is on disk.
+    pub fn root(&self) -> Option<&Path> {
+        self.root.as_deref()
+    }
+
+    /// Returns the files of the revision, or those of the working tree that Git does not ignore.
+    pub fn tree(&self) -> &Tree {
+        &self.tree
+    }
+
+    /// Returns the configuration.
+    pub fn config(&self) -> &Config {
+        &self.config
+    }
+
+    /// Returns the configuration for modification. Existing snapshots are not affected.
+    pub fn config_mut(&mut self) -> &mut Config {
+        &mut self.config
+    }
+
+    /// Resolves a path that is relative to the root directory.
+    pub fn resolve(&self, path: &str) -> PathBuf {
+        self.root()
+            .map_or_else(|| path.into(), |root| root.join(path))
+    }
+
+    /// Returns the name of the repository in messages.
+    pub(crate) fn display_name(&self) -> String {
+        self.root().unwrap_or(Path::new(".")).display().to_string()
+    }
+
+    /// Formats a span of the configuration as `file:line:column`.
+    pub(crate) fn location(&self, span: Span) -> String {
+        format_location(&self.source_map, span).unwrap_or_default()
+    }
+
+    /// Creates the source map of a new snapshot. The configuration is its first file, as in the
+    /// project's own map, so the spans of [`Project::config`] are valid in both.
+    pub(crate) fn new_source_map(&self) -> Result<Arc<Sources>, Error> {
+        let source_map = Sources::new();
+        if let Some(file) = &self.config_file {
+            file.parse(&source_map)?;
+        }
+        Ok(source_map)
+    }
+}
+
+/// Returns the nearest ancestor with `.git` or a configuration, or else the current directory.
+fn find_root() -> Result<PathBuf, Error> {
+    let current = std::env::current_dir()
+        .map_err(|error| Error::new("cannot determine the current directory").because(error))?;
+    let root = current
+        .ancestors()
+        .find(|dir| dir.join(".git").exists() || dir.join(config::FILE_NAME).is_file());
+    Ok(root.unwrap_or(&current).to_path_buf())
+}
+
+fn working_tree(root: &Path) -> Result<Tree, Error> {
+    WorkTree::new(root).map(Tree::new).map_err(|error| {
+        Error::new(format!("cannot read the repository {}", root.display()))
+            .because(error)
+            .help("pass the root directory of a repository with --repo")
+    })
+}

@@ -1,0 +1,88 @@
+//! Renders a project into a snapshot.
+
+use std::sync::Arc;
+
+use flux::{Mirror, Progress, Settings};
+use supply::{Book, Network, Noted, Replaced};
+use vfs::GitRepository;
+
+use crate::{Error, NetworkOptions, Project, Snapshot, network, pool, settings};
+
+/// A callback for rendering progress. It is called from several threads.
+pub type RenderObserver<'a> = &'a (dyn Fn(Progress<'_>) + Sync);
+
+/// Options of [`Project::render`]. The default renders all entrypoints without network or cache.
+#[derive(Clone, Default)]
+#[non_exhaustive]
+pub struct RenderOptions<'a> {
+    /// The entrypoints to render. Defaults to the configured ones, or else the discovered ones.
+    pub entrypoints: Vec<String>,
+    /// Enables the cache and the network. Without it, only mirrors provide remote content.
+    pub network: Option<NetworkOptions>,
+    /// Mirrors that take precedence over the configured ones.
+    pub mirrors: Vec<Arc<dyn Mirror>>,
+    /// Records every source lookup and its result, for vendoring.
+    pub lookup_log: Option<Arc<Book>>,
+    /// Compares or replaces the native renderers.
+    pub hook: Option<Arc<dyn flux::Engine>>,
+    /// Receives rendering progress.
+    pub progress: Option<RenderObserver<'a>>,
+}
+
+impl Project {
+    /// Renders every component that the entrypoints lead to.
+    ///
+    /// # Errors
+    ///
+    /// Fails if there is no entrypoint, or a requested or configured directory is missing. A
+    /// component that fails to build is part of the snapshot, not an error.
+    pub fn render(&self, options: &RenderOptions<'_>) -> Result<Snapshot, Error> {
+        let mut mirrors = options.mirrors.clone();
+        mirrors.extend(settings::mirrors(self)?);
+        let fetcher = options
+            .network
+            .as_ref()
+            .and_then(|options| network::fetcher(self, options));
+        if options.network.is_some() {
+            let remote = Network::new(fetcher.clone());
+            mirrors.push(Arc::new(Replaced::new(remote, network::url_rewrites(self))));
+        }
+        if let Some(log) = &options.lookup_log {
+            for mirror in &mut mirrors {
+                *mirror = Arc::new(Noted::new(mirror.clone(), log.clone()));
+            }
+        }
+        let git = self
+            .root()
+            .and_then(|root| GitRepository::around(root).ok());
+        let settings = Settings {
+            entrypoints: settings::entrypoints(self, &options.entrypoints)?,
+            partial: !options.entrypoints.is_empty(),
+            overrides: settings::overrides(self)?,
+            mirrors,
+            repo_urls: git.map(|git| git.remotes()).unwrap_or_default(),
+            engine: options.hook.clone(),
+            ..Settings::from_config(self.config())
+        };
+        let source_map = self.new_source_map()?;
+        let progress = options.progress.unwrap_or(&|_| {});
+        let repository =
+            pool::install(|| flux::render(self.tree().clone(), source_map, &settings, progress));
+        if repository.worlds.is_empty() {
+            return Err(no_entrypoint(self));
+        }
+        let statistics = fetcher.map(|fetcher| fetcher.statistics());
+        Ok(Snapshot::new(
+            repository,
+            self.config().clone(),
+            settings.partial,
+            statistics,
+        ))
+    }
+}
+
+fn no_entrypoint(project: &Project) -> Error {
+    Error::new(format!("no entrypoint found in {}", project.display_name()))
+        .because("the repository has no gotk-sync.yaml, FluxInstance or root Kustomization")
+        .help("specify the directory that you passed to `flux bootstrap --path`, as in: fluxlint check DIR")
+}

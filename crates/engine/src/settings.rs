@@ -1,0 +1,121 @@
+//! Resolves the entrypoints, overrides and mirrors of a project for the renderer.
+
+use std::path::Path;
+use std::sync::Arc;
+
+use ecow::EcoString;
+use flux::{AddressMirror, IndexMirror, Mirror, SourceOverride};
+use model::SourceKey;
+use vfs::{Disk, Kind, Subtree, Tree};
+use yaml::Span;
+
+use crate::network::is_url;
+use crate::{Error, Project};
+
+/// Resolves the requested entrypoints, or the configured ones if none is requested.
+pub(crate) fn entrypoints(
+    project: &Project,
+    requested: &[String],
+) -> Result<Vec<EcoString>, Error> {
+    if !requested.is_empty() {
+        return requested
+            .iter()
+            .map(|path| requested_entrypoint(project, path))
+            .collect();
+    }
+    let configured = project.config().entrypoints.iter();
+    configured
+        .map(|entrypoint| {
+            directory(project.tree(), &entrypoint.path).ok_or_else(|| {
+                missing_directory(project, &entrypoint.path)
+                    .because(configured_at(project, entrypoint.span))
+            })
+        })
+        .collect()
+}
+
+/// Resolves a path relative to the repository's root or, as shells complete it, to the current
+/// directory.
+fn requested_entrypoint(project: &Project, path: &str) -> Result<EcoString, Error> {
+    directory(project.tree(), path)
+        .or_else(|| {
+            let root = project.root()?.canonicalize().ok()?;
+            let absolute = Path::new(path).canonicalize().ok()?;
+            directory(project.tree(), absolute.strip_prefix(root).ok()?.to_str()?)
+        })
+        .ok_or_else(|| missing_directory(project, path))
+}
+
+fn directory(tree: &Tree, path: &str) -> Option<EcoString> {
+    let path = vfs::normalize(path).ok()?;
+    (tree.probe(&path) == Some(Kind::Directory)).then_some(path)
+}
+
+fn missing_directory(project: &Project, path: &str) -> Error {
+    let repository = project.display_name();
+    Error::new(format!(
+        "no directory `{path}` in the repository {repository}"
+    ))
+    .help("an entrypoint is the directory that you passed to `flux bootstrap --path`")
+}
+
+fn configured_at(project: &Project, span: Span) -> String {
+    format!("configured at {}", project.location(span))
+}
+
+/// Opens the directories of `sources.overrides`.
+pub(crate) fn overrides(project: &Project) -> Result<Vec<SourceOverride>, Error> {
+    let entries = project.config().sources.overrides.iter();
+    entries
+        .map(|entry| {
+            Ok(SourceOverride {
+                source: SourceKey {
+                    kind: entry.kind.as_str().into(),
+                    namespace: entry.namespace.as_str().into(),
+                    name: entry.name.as_str().into(),
+                },
+                tree: configured_tree(project, &entry.path, entry.span)?,
+            })
+        })
+        .collect()
+}
+
+/// Opens the directories of `sources.mirrors`.
+pub(crate) fn mirrors(project: &Project) -> Result<Vec<Arc<dyn Mirror>>, Error> {
+    let entries = project.config().sources.mirrors.iter();
+    entries
+        .filter(|entry| entry.url.is_none() || !is_url(&entry.path))
+        .map(|entry| -> Result<Arc<dyn Mirror>, Error> {
+            let tree = configured_tree(project, &entry.path, entry.span)?;
+            if let Some(url) = &entry.url {
+                return Ok(Arc::new(AddressMirror::new(url, tree)));
+            }
+            let mirror = IndexMirror::open(tree).map_err(|error| {
+                Error::new(format!("no mirror in `{}`", entry.path))
+                    .because(error)
+                    .because(configured_at(project, entry.span))
+                    .help(
+                        "a mirror without `url` needs the index.json that `fluxlint vendor` writes",
+                    )
+            })?;
+            Ok(Arc::new(mirror))
+        })
+        .collect()
+}
+
+/// Opens a directory that the configuration names, relative to the project's root.
+fn configured_tree(project: &Project, path: &str, span: Span) -> Result<Tree, Error> {
+    let tree = match project.root() {
+        Some(root) => Disk::new(&root.join(path))
+            .map(Tree::new)
+            .map_err(|error| error.to_string()),
+        None => Subtree::new(project.tree().clone(), path)
+            .map(Tree::new)
+            .map_err(|error| error.to_string()),
+    };
+    tree.map_err(|cause| {
+        Error::new(format!("cannot read the directory `{path}`"))
+            .because(cause)
+            .because(configured_at(project, span))
+    })
+}

@@ -1,0 +1,77 @@
+//! A rendered project.
+
+use std::sync::Arc;
+
+use config::Config;
+use model::{Repository, World};
+use source::Statistics;
+use yaml::{Sources, Span};
+
+/// A rendered project with its configuration and source map. Immutable and cheap to clone.
+///
+/// Each snapshot has its own source map, so a span is valid only in the snapshot it came from.
+#[derive(Clone)]
+pub struct Snapshot(Arc<Contents>);
+
+struct Contents {
+    repository: Repository,
+    config: Config,
+    is_partial: bool,
+    fetch_statistics: Option<Statistics>,
+}
+
+impl Snapshot {
+    pub(crate) fn new(
+        repository: Repository,
+        config: Config,
+        is_partial: bool,
+        fetch_statistics: Option<Statistics>,
+    ) -> Self {
+        Snapshot(Arc::new(Contents {
+            repository,
+            config,
+            is_partial,
+            fetch_statistics,
+        }))
+    }
+
+    /// Returns the rendered repository.
+    pub fn repository(&self) -> &Repository {
+        &self.0.repository
+    }
+
+    /// Returns the rendered entrypoints. There is at least one.
+    pub fn entrypoints(&self) -> &[World] {
+        &self.0.repository.worlds
+    }
+
+    /// Returns the configuration that the snapshot was rendered with.
+    pub fn config(&self) -> &Config {
+        &self.0.config
+    }
+
+    /// Returns the source files that spans point into.
+    pub fn source_map(&self) -> &Sources {
+        &self.0.repository.texts
+    }
+
+    /// Whether the caller selected the entrypoints, so that the repository may have others.
+    pub fn is_partial(&self) -> bool {
+        self.0.is_partial
+    }
+
+    /// Returns the download and cache statistics, if the cache was enabled.
+    pub fn fetch_statistics(&self) -> Option<&Statistics> {
+        self.0.fetch_statistics.as_ref()
+    }
+
+    /// Formats a span as `file:line:column`.
+    pub fn location(&self, span: Span) -> Option<String> {
+        format_location(self.source_map(), span)
+    }
+}
+
+pub(crate) fn format_location(source_map: &Sources, span: Span) -> Option<String> {
+    let at = source_map.location(span)?;
+    Some(format!("{}:{}:{}", at.file, at.line, at.column))
+}

@@ -1,0 +1,94 @@
+//! Opens and renders the project that the flags select.
+
+use engine::{ConfigSource, Error, NetworkOptions, OpenOptions, Project, RenderOptions, Snapshot};
+use source::Statistics;
+
+use crate::cli::{NetworkArgs, RepoArgs};
+use crate::interrupt;
+use crate::output::count;
+use crate::progress::Progress;
+
+/// Opens the repository and reads its configuration.
+pub fn open(args: &RepoArgs) -> Result<Project, Error> {
+    let mut options = OpenOptions::default();
+    options.root = args.repo.clone();
+    options.revision = args.rev.clone();
+    options.config = args
+        .config
+        .clone()
+        .map(ConfigSource::File)
+        .unwrap_or_default();
+    Project::open(&options)
+}
+
+/// Opens and renders the repository with the native renderers.
+pub fn snapshot(args: &RepoArgs, entrypoints: &[String], quiet: bool) -> Result<Snapshot, Error> {
+    render(
+        &open(args)?,
+        render_options(&args.network, entrypoints),
+        quiet,
+    )
+}
+
+/// Converts flags and environment variables to options.
+pub fn render_options(args: &NetworkArgs, entrypoints: &[String]) -> RenderOptions<'static> {
+    let offline = std::env::var("FLUXLINT_OFFLINE").unwrap_or_default();
+    let mut network = NetworkOptions::default();
+    network.offline = args.offline || !matches!(offline.as_str(), "" | "0" | "false");
+    network.refresh = args.refresh;
+    network.cache_dir = args.cache_dir.clone();
+    network.no_private_network = args.no_private_network;
+    interrupt::watch(network.cancellation.clone());
+    let mut options = RenderOptions::default();
+    options.entrypoints = entrypoints.to_vec();
+    options.network = Some(network);
+    options
+}
+
+/// Renders a project, with progress and a download summary on standard error.
+pub fn render(
+    project: &Project,
+    options: RenderOptions<'_>,
+    quiet: bool,
+) -> Result<Snapshot, Error> {
+    let snapshot = with_progress(options, quiet, |options| project.render(options))?;
+    if let (Some(statistics), false) = (snapshot.fetch_statistics(), quiet) {
+        print_downloads(statistics);
+    }
+    Ok(snapshot)
+}
+
+/// Shows the progress line while `work` renders with the options.
+pub fn with_progress<T>(
+    options: RenderOptions<'_>,
+    quiet: bool,
+    work: impl FnOnce(&RenderOptions<'_>) -> T,
+) -> T {
+    let progress = Progress::new(quiet);
+    let observer = |event: flux::Progress<'_>| progress.event(event);
+    let mut options = options;
+    options.progress = Some(&observer);
+    if let Some(network) = &mut options.network {
+        network.progress = Some(progress.watch_sources());
+    }
+    work(&options)
+}
+
+fn print_downloads(statistics: &Statistics) {
+    if statistics.traffic.requests == 0 {
+        return;
+    }
+    let size = statistics.fetched_bytes as f64 / f64::from(1 << 20);
+    let fetched = count(statistics.fetched, "source", "sources");
+    let mut parts = vec![format!("fetched {fetched} ({size:.1} MiB)")];
+    for (number, label) in [
+        (statistics.unchanged, "unchanged"),
+        (statistics.cached, "from the cache"),
+        (statistics.failed, "unavailable"),
+    ] {
+        if number > 0 {
+            parts.push(format!("{number} {label}"));
+        }
+    }
+    anstream::eprintln!("{}", parts.join(", "));
+}

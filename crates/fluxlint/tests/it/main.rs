@@ -1,0 +1,25 @@
+//! End-to-end tests of the command line.
+
+#![cfg(test)]
+
+mod about;
+mod check;
+mod common;
+mod dependencies;
+mod docs;
+mod examples;
+mod formats;
+mod graph;
+mod init;
+mod kinds;
+mod kustomize;
+mod observed;
+mod packaging;
+mod render;
+mod rev;
+mod rules;
+mod sources;
+mod template;
+mod timing;
+mod vendor;
+mod verify;
