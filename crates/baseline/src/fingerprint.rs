@@ -1,4 +1,4 @@
-//! What stays of a finding when the files around it change.
+//! Identifiers of findings that survive unrelated edits.
 
 use std::fmt::Write;
 
@@ -6,21 +6,19 @@ use lint::Finding;
 use sha2::{Digest, Sha256};
 use yaml::Sources;
 
-/// Bytes of the digest that are kept: enough to tell the findings of one
-/// component and rule apart.
+/// The length of the truncated digest, enough to distinguish findings of one component and
+/// rule.
 const BYTES: usize = 8;
 
-/// Longer texts are not what a finding points at, but what holds it.
+/// A longer span is an enclosing node rather than the offending value.
 const MAX_SUBJECT: usize = 200;
 
-/// 16 hexadecimal digits from the rule, the entrypoint, the component, the object
-/// and the text that the finding points at; of one that points at nothing, or at
-/// many lines, the names that its message quotes.
+/// Hashes the rule, entrypoint, component, object and offending source text into 16 hexadecimal
+/// digits. The finding's key replaces source text that is missing, long or multi-line.
 ///
-/// Lines, columns, file names and the message's wording and numbers are left
-/// out, so it outlives edits above the finding, moved files and releases of
-/// fluxlint.
-pub fn fingerprint(finding: &Finding, texts: &Sources) -> String {
+/// Positions, file names and wording are not included, so the result survives moved lines,
+/// renamed files and fluxlint upgrades.
+pub fn fingerprint(finding: &Finding, source_map: &Sources) -> String {
     let mut digest = Sha256::new();
     let mut add = |part: &str| {
         digest.update((part.len() as u64).to_le_bytes());
@@ -32,7 +30,7 @@ pub fn fingerprint(finding: &Finding, texts: &Sources) -> String {
     add(&component.unwrap_or_default());
     let object = finding.object.as_ref().map(ToString::to_string);
     add(&object.unwrap_or_default());
-    match subject(finding, texts) {
+    match subject(finding, source_map) {
         Some(subject) => add(&subject),
         None => finding.key_names().into_iter().for_each(&mut add),
     }
@@ -43,10 +41,10 @@ pub fn fingerprint(finding: &Finding, texts: &Sources) -> String {
     text
 }
 
-/// The text a finding points at, if it is short.
-fn subject(finding: &Finding, texts: &Sources) -> Option<String> {
-    let span = texts.location(finding.span?)?.span;
-    let file = texts.get(span.file)?;
+/// Returns the source text at the finding's span, if it is one short line.
+fn subject(finding: &Finding, source_map: &Sources) -> Option<String> {
+    let span = source_map.location(finding.span?)?.span;
+    let file = source_map.get(span.file)?;
     let text = file
         .text
         .get(span.start as usize..span.end as usize)?

@@ -1,11 +1,11 @@
-//! Findings that were there before.
+//! Baselines of pre-existing findings.
 //!
-//! A team that begins with fluxlint records what is found today
-//! ([`Baseline::record`]) and is told only of what is new. A recorded finding is
-//! known again by its [`fingerprint`], which holds no line numbers, no file name
-//! and no wording; it stays left out while it is no worse than it was. What is
-//! recorded and no longer found is reported, so that the file only shrinks.
+//! [`Baseline::record`] stores the current findings so that later runs report only new ones. A
+//! finding is matched by its [`fingerprint`] and stays suppressed unless its severity
+//! increases. Entries that no longer match are reported as stale, so that the file only
+//! shrinks.
 
+mod compat;
 mod fingerprint;
 mod matching;
 mod record;

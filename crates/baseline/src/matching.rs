@@ -1,4 +1,4 @@
-//! Findings held against a baseline.
+//! Matches findings against a baseline.
 
 use std::collections::BTreeMap;
 
@@ -8,45 +8,52 @@ use yaml::Sources;
 use crate::fingerprint;
 use crate::record::{Baseline, Entry, Level};
 
-/// What of a baseline is still found.
+/// Tracks which baseline entries a run has matched.
 pub struct Matching<'a> {
     entries: &'a [Entry],
-    /// How many findings each entry still stands for.
-    left: Vec<usize>,
+    /// The number of findings that each entry can still suppress.
+    remaining: Vec<usize>,
     /// Entries by fingerprint.
-    known: BTreeMap<&'a str, Vec<usize>>,
-    left_out: usize,
+    by_fingerprint: BTreeMap<&'a str, Vec<usize>>,
+    suppressed: usize,
 }
 
 impl<'a> Matching<'a> {
-    /// Nothing is found yet.
+    /// Starts with no entry matched.
     pub fn new(baseline: &'a Baseline) -> Self {
-        let mut known: BTreeMap<&str, Vec<usize>> = BTreeMap::new();
+        let mut by_fingerprint: BTreeMap<&str, Vec<usize>> = BTreeMap::new();
         for (at, entry) in baseline.entries.iter().enumerate() {
-            known.entry(&entry.fingerprint).or_default().push(at);
+            by_fingerprint
+                .entry(&entry.fingerprint)
+                .or_default()
+                .push(at);
         }
         Matching {
             entries: &baseline.entries,
-            left: baseline.entries.iter().map(|entry| entry.count).collect(),
-            known,
-            left_out: 0,
+            remaining: baseline.entries.iter().map(|entry| entry.count).collect(),
+            by_fingerprint,
+            suppressed: 0,
         }
     }
 
-    /// Leaves out what was recorded: as often as it was recorded, and while it is
-    /// no worse than it was.
-    pub fn leave_out(&mut self, findings: &mut Vec<Finding>, texts: &Sources) {
+    /// Removes recorded findings, up to the recorded count and severity.
+    pub fn suppress(&mut self, findings: &mut Vec<Finding>, source_map: &Sources) {
         findings.retain(|finding| {
             let severity = Level::from(finding.severity);
-            let known = self.known.get(fingerprint(finding, texts).as_str());
-            let entry = known.into_iter().flatten().copied().find(|at| {
+            let by_fingerprint = self
+                .by_fingerprint
+                .get(fingerprint(finding, source_map).as_str());
+            let entry = by_fingerprint.into_iter().flatten().copied().find(|at| {
                 let recorded = self.entries.get(*at).map(|entry| entry.severity);
-                self.left.get(*at).is_some_and(|left| *left > 0) && recorded >= Some(severity)
+                self.remaining
+                    .get(*at)
+                    .is_some_and(|remaining| *remaining > 0)
+                    && recorded >= Some(severity)
             });
-            match entry.and_then(|at| self.left.get_mut(at)) {
-                Some(left) => {
-                    *left -= 1;
-                    self.left_out += 1;
+            match entry.and_then(|at| self.remaining.get_mut(at)) {
+                Some(remaining) => {
+                    *remaining -= 1;
+                    self.suppressed += 1;
                     false
                 }
                 None => true,
@@ -54,18 +61,18 @@ impl<'a> Matching<'a> {
         });
     }
 
-    /// How many findings were left out.
-    pub fn left_out(&self) -> usize {
-        self.left_out
+    /// Returns the number of suppressed findings.
+    pub fn suppressed(&self) -> usize {
+        self.suppressed
     }
 
-    /// What was recorded and is not found any more, among what a run looked at:
-    /// these entrypoints and rules.
+    /// Returns the unmatched entries. The predicates select the entrypoints and rules that the
+    /// run checked; other entries are never stale.
     pub fn stale(&self, entrypoint: impl Fn(&str) -> bool, rule: impl Fn(&str) -> bool) -> Stale {
-        let entries = self.entries.iter().zip(&self.left);
-        let entries = entries.map(|(entry, left)| {
+        let entries = self.entries.iter().zip(&self.remaining);
+        let entries = entries.map(|(entry, remaining)| {
             let seen = entrypoint(&entry.entrypoint) && rule(&entry.rule);
-            (entry, if seen { *left } else { 0 })
+            (entry, if seen { *remaining } else { 0 })
         });
         let mut stale = Stale::default();
         for (entry, gone) in entries {
@@ -85,12 +92,12 @@ impl<'a> Matching<'a> {
     }
 }
 
-/// What a baseline no longer needs.
+/// Baseline entries that no longer match a finding.
 #[derive(Clone, Debug, Default)]
 pub struct Stale {
-    /// How many recorded findings are gone.
+    /// The number of recorded findings that no longer occur.
     pub gone: usize,
-    /// The entries that are gone, or some of them: rule and component.
+    /// The rule and component of each wholly or partly stale entry.
     pub names: Vec<String>,
     /// The baseline without them.
     pub rest: Baseline,

@@ -1,4 +1,4 @@
-//! The file of a baseline.
+//! The baseline file format.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -12,13 +12,13 @@ use crate::fingerprint;
 /// The version of the format.
 const VERSION: u32 = 1;
 
-/// Findings that were there when it was written.
+/// A set of recorded findings.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Baseline {
     pub(crate) entries: Vec<Entry>,
 }
 
-/// One finding, or some that look the same.
+/// One or more findings with the same fingerprint and severity.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Entry {
@@ -31,7 +31,7 @@ pub(crate) struct Entry {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub file: Option<String>,
     pub severity: Level,
-    /// For those who read the file; not compared.
+    /// For readers of the file; not used for matching.
     #[serde(default)]
     pub message: String,
     pub fingerprint: String,
@@ -47,7 +47,7 @@ fn is_one(count: &usize) -> bool {
     *count == 1
 }
 
-/// How bad a finding was.
+/// The recorded severity.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub(crate) enum Level {
@@ -73,7 +73,7 @@ struct File {
     findings: Vec<Entry>,
 }
 
-/// Why a text is no baseline.
+/// An error from parsing a baseline.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Error(String);
 
@@ -86,17 +86,16 @@ impl fmt::Display for Error {
 impl std::error::Error for Error {}
 
 impl Baseline {
-    /// Reads the text of a baseline.
+    /// Parses a baseline file.
     ///
     /// # Errors
     ///
-    /// Text that is no JSON of the form [`Baseline::text`] writes, or of another
-    /// version.
+    /// Fails if the JSON does not have the format and version that [`Baseline::text`] writes.
     pub fn parse(text: &str) -> Result<Baseline, Error> {
         let file: File = serde_json::from_str(text).map_err(|e| Error(e.to_string()))?;
         if file.version != VERSION {
             return Err(Error(format!(
-                "version {} is not known; this fluxlint writes version {VERSION}",
+                "unsupported baseline version {} (expected {VERSION}); upgrade fluxlint",
                 file.version
             )));
         }
@@ -106,13 +105,16 @@ impl Baseline {
     }
 
     /// Records findings of severity warning and above.
-    pub fn record<'a>(findings: impl IntoIterator<Item = &'a Finding>, texts: &Sources) -> Self {
+    pub fn record<'a>(
+        findings: impl IntoIterator<Item = &'a Finding>,
+        source_map: &Sources,
+    ) -> Self {
         let mut entries: BTreeMap<(String, Level), Entry> = BTreeMap::new();
         for finding in findings {
             if finding.severity == Severity::Info {
                 continue;
             }
-            let new = entry(finding, texts);
+            let new = entry(finding, source_map);
             entries
                 .entry((new.fingerprint.clone(), new.severity))
                 .and_modify(|entry| entry.count += 1)
@@ -123,42 +125,41 @@ impl Baseline {
         Baseline { entries }
     }
 
-    /// Takes over, from an older baseline, what a run could not see: the entries
-    /// of entrypoints it did not judge. Entrypoints are named as people write
-    /// them, the root as `.`.
-    pub fn keep_unseen(&mut self, old: &Baseline, judged: impl Fn(&str) -> bool) {
-        let unseen = old
+    /// Copies the entries of entrypoints that this run did not check from an older baseline.
+    /// The repository root is named `.`.
+    pub fn keep_unchecked(&mut self, old: &Baseline, checked: impl Fn(&str) -> bool) {
+        let unchecked = old
             .entries
             .iter()
-            .filter(|entry| !judged(&entry.entrypoint));
-        self.entries.extend(unseen.cloned());
+            .filter(|entry| !checked(&entry.entrypoint));
+        self.entries.extend(unchecked.cloned());
         self.entries.sort();
     }
 
-    /// The text of its file, sorted; ends with a line break.
+    /// Serializes the baseline as sorted JSON with a trailing newline.
     pub fn text(&self) -> String {
         let file = File {
             version: VERSION,
             findings: self.entries.clone(),
         };
-        // Strings and numbers always have a text.
+        // Serializing strings and numbers cannot fail.
         let text = serde_json::to_string_pretty(&file).unwrap_or_default();
         text + "\n"
     }
 
-    /// How many findings it stands for.
+    /// Returns the number of recorded findings.
     pub fn len(&self) -> usize {
         self.entries.iter().map(|entry| entry.count).sum()
     }
 
-    /// Whether it stands for none.
+    /// Whether no findings are recorded.
     pub fn is_empty(&self) -> bool {
         self.entries.is_empty()
     }
 }
 
-fn entry(finding: &Finding, texts: &Sources) -> Entry {
-    let at = finding.span.and_then(|span| texts.location(span));
+fn entry(finding: &Finding, source_map: &Sources) -> Entry {
+    let at = finding.span.and_then(|span| source_map.location(span));
     let component = finding.components.first().map(ToString::to_string);
     Entry {
         entrypoint: directory(&finding.entrypoint),
@@ -168,12 +169,12 @@ fn entry(finding: &Finding, texts: &Sources) -> Entry {
         file: at.map(|at| at.file.to_string()),
         severity: finding.severity.into(),
         message: finding.message.to_string(),
-        fingerprint: fingerprint(finding, texts),
+        fingerprint: fingerprint(finding, source_map),
         count: 1,
     }
 }
 
-/// An entrypoint as people write it.
+/// Returns the entrypoint's path, with `.` for the repository root.
 fn directory(entrypoint: &str) -> String {
     match entrypoint {
         "" => ".".into(),

@@ -1,4 +1,4 @@
-//! What is known again and what is not.
+//! Matching findings against a recorded baseline.
 
 use baseline::{Baseline, Matching};
 use config::Config;
@@ -16,42 +16,42 @@ metadata:
 ";
 
 /// The errors and warnings of a repository with one entrypoint.
-fn judge(files: &[(&str, &str)]) -> (Vec<Finding>, std::sync::Arc<Sources>) {
-    let texts = Sources::new();
+fn check(files: &[(&str, &str)]) -> (Vec<Finding>, std::sync::Arc<Sources>) {
+    let source_map = Sources::new();
     let files = files.iter().map(|(path, text)| (*path, text.as_bytes()));
     let tree = Tree::new(Memory::new(files).unwrap());
     let settings = Settings {
         entrypoints: vec!["clusters/main".into()],
         ..Settings::default()
     };
-    let repository = flux::render(tree, texts.clone(), &settings, &|_| {});
+    let repository = flux::render(tree, source_map.clone(), &settings, &|_| {});
     let world = repository.worlds.first().unwrap();
-    let judged = lint::judge(world, &Config::default(), &texts, None);
-    let mut findings = judged.findings;
+    let checked = lint::check(world, &Config::default(), &source_map, None);
+    let mut findings = checked.findings;
     findings.retain(|finding| finding.severity > Severity::Info);
-    (findings, texts)
+    (findings, source_map)
 }
 
 fn record(files: &[(&str, &str)]) -> Baseline {
-    let (findings, texts) = judge(files);
-    let baseline = Baseline::record(&findings, &texts);
-    // What is written is what is read.
+    let (findings, source_map) = check(files);
+    let baseline = Baseline::record(&findings, &source_map);
+    // Serialization round-trips.
     assert_eq!(Baseline::parse(&baseline.text()).unwrap(), baseline);
     baseline
 }
 
-/// How many findings are new, left out, and gone.
+/// Returns the number of new, suppressed and stale findings.
 fn compare(baseline: &Baseline, files: &[(&str, &str)]) -> (usize, usize, usize) {
-    let (mut findings, texts) = judge(files);
+    let (mut findings, source_map) = check(files);
     let mut matching = Matching::new(baseline);
-    matching.leave_out(&mut findings, &texts);
+    matching.suppress(&mut findings, &source_map);
     let stale = matching.stale(|_| true, |_| true);
-    assert_eq!(stale.rest.len(), matching.left_out());
-    (findings.len(), matching.left_out(), stale.gone)
+    assert_eq!(stale.rest.len(), matching.suppressed());
+    (findings.len(), matching.suppressed(), stale.gone)
 }
 
 #[test]
-fn a_finding_outlives_moved_lines_and_files() {
+fn fingerprints_survive_moved_lines_and_files() {
     let baseline = record(&[("clusters/main/settings.yaml", LOST)]);
     assert_eq!(baseline.len(), 1);
     let moved = format!("# A comment.\n\n{LOST}data:\n  a: b\n");
@@ -62,7 +62,7 @@ fn a_finding_outlives_moved_lines_and_files() {
 }
 
 #[test]
-fn another_finding_is_new_and_one_that_is_mended_is_gone() {
+fn different_findings_are_new_and_fixed_ones_are_stale() {
     let baseline = record(&[("clusters/main/settings.yaml", LOST)]);
     let other = LOST.replace("lost", "gone");
     assert_eq!(
@@ -88,7 +88,7 @@ fn a_finding_that_got_worse_is_new() {
 }
 
 #[test]
-fn what_a_run_did_not_look_at_is_not_gone() {
+fn unchecked_entries_are_not_stale() {
     let baseline = record(&[("clusters/main/settings.yaml", LOST)]);
     let matching = Matching::new(&baseline);
     assert_eq!(
@@ -103,12 +103,12 @@ fn what_a_run_did_not_look_at_is_not_gone() {
         ["FL-G004 flux-system/flux-system"]
     );
     let mut new = Baseline::default();
-    new.keep_unseen(&baseline, |name| name == "clusters/other");
+    new.keep_unchecked(&baseline, |name| name == "clusters/other");
     assert_eq!(new, baseline);
 }
 
 #[test]
-fn other_texts_are_refused() {
+fn rejects_invalid_files() {
     for text in [
         "",
         "[]",

@@ -1,5 +1,5 @@
-//! Comments that accept a finding of their line or the next:
-//! `# fluxlint: ignore FL-G003 reason`.
+//! Comments that suppress a finding on their own line or the next: `# fluxlint: ignore FL-G003
+//! reason`.
 
 use std::collections::BTreeSet;
 
@@ -9,29 +9,29 @@ use yaml::{FileId, Sources, Span};
 
 use crate::{Selection, UnknownRule};
 
-/// What such a comment begins with.
-const MARK: &str = "fluxlint: ignore";
+/// The prefix of a suppression comment.
+const PREFIX: &str = "fluxlint: ignore";
 
-/// One comment.
+/// A parsed suppression comment.
 pub(crate) struct Comment<'a> {
-    /// The rules, by id or name.
+    /// Rule IDs or names.
     rules: Vec<&'a str>,
-    /// Why, for people.
+    /// The free-text justification.
     reason: &'a str,
 }
 
 impl Comment<'_> {
-    /// Whether it accepts findings of a rule.
+    /// Whether the comment lists the rule.
     pub fn names(&self, id: &str, name: &str) -> bool {
         let mut rules = self.rules.iter();
         rules.any(|rule| rule.eq_ignore_ascii_case(id) || *rule == name)
     }
 }
 
-/// The comment of a line, if it has one that accepts something.
-pub(crate) fn read(line: &str) -> Option<Comment<'_>> {
+/// Parses the suppression comment on a line, if any.
+pub(crate) fn parse(line: &str) -> Option<Comment<'_>> {
     let (_, comment) = line.split_once('#')?;
-    let (_, rest) = comment.split_once(MARK)?;
+    let (_, rest) = comment.split_once(PREFIX)?;
     if !rest.is_empty() && !rest.starts_with(char::is_whitespace) {
         return None;
     }
@@ -43,66 +43,69 @@ pub(crate) fn read(line: &str) -> Option<Comment<'_>> {
     })
 }
 
-/// What is wrong with a comment, and where it stands.
+/// An invalid or unused suppression comment.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Doubt {
-    /// What, and what to do.
+pub struct SuppressionError {
+    /// The problem and its remedy.
     pub message: EcoString,
-    /// The comment's line.
+    /// The location of the comment.
     pub span: Span,
 }
 
-/// Comments among the files that were read that name no rule or an unknown one,
-/// give no reason or, among the rules of a run, accept nothing. `used` are those
-/// that accepted something; `None` when only a part of the repository was judged.
-pub fn doubts(
-    texts: &Sources,
+/// Finds suppression comments that name no rule or an unknown rule, have no reason, or suppress
+/// nothing although their rules are selected.
+///
+/// `used` lists the comments that suppressed a finding. Pass `None` if only part of the
+/// repository was checked.
+pub fn suppression_errors(
+    source_map: &Sources,
     selection: &Selection,
     used: Option<&BTreeSet<(EcoString, u32)>>,
-) -> Vec<Doubt> {
-    let mut found: Vec<((EcoString, u32), Doubt)> = Vec::new();
+) -> Vec<SuppressionError> {
+    let mut found: Vec<((EcoString, u32), SuppressionError)> = Vec::new();
     let mut seen = BTreeSet::new();
     let files = (0..).map(FileId);
-    let files = files.map_while(|id| Some((id, texts.get(id)?)));
+    let files = files.map_while(|id| Some((id, source_map.get(id)?)));
     for (id, file) in files.filter(|(_, file)| file.origin.is_none()) {
-        for at in memmem::find_iter(file.text.as_bytes(), MARK) {
+        for at in memmem::find_iter(file.text.as_bytes(), PREFIX) {
             let (number, _) = file.line_column(u32::try_from(at).unwrap_or(u32::MAX));
-            let place = (file.name.clone(), number);
-            let comment = file.line(number).and_then(read);
-            let Some(comment) = comment.filter(|_| seen.insert(place.clone())) else {
+            let location = (file.name.clone(), number);
+            let comment = file.line(number).and_then(parse);
+            let Some(comment) = comment.filter(|_| seen.insert(location.clone())) else {
                 continue;
             };
-            let is_unused = used.is_some_and(|used| !used.contains(&place));
-            let message = doubt(&comment, selection, is_unused);
-            let span = Span::new(id, at, at + MARK.len());
-            found.extend(message.map(|message| (place, Doubt { message, span })));
+            let is_unused = used.is_some_and(|used| !used.contains(&location));
+            let message = diagnosis(&comment, selection, is_unused);
+            let span = Span::new(id, at, at + PREFIX.len());
+            found.extend(message.map(|message| (location, SuppressionError { message, span })));
         }
     }
     found.sort_by(|a, b| a.0.cmp(&b.0));
-    found.into_iter().map(|(_, doubt)| doubt).collect()
+    found.into_iter().map(|(_, diagnosis)| diagnosis).collect()
 }
 
-fn doubt(comment: &Comment<'_>, selection: &Selection, is_unused: bool) -> Option<EcoString> {
+fn diagnosis(comment: &Comment<'_>, selection: &Selection, is_unused: bool) -> Option<EcoString> {
     let unknown = |rule: &&&str| crate::find(rule).is_none();
     if comment.rules.is_empty() {
-        return Some("this comment ignores nothing: it names no rule".into());
+        return Some(
+            "ignore comment names no rule; write `# fluxlint: ignore <rule> <reason>`".into(),
+        );
     }
     if let Some(rule) = comment.rules.iter().find(unknown) {
-        let meant = match UnknownRule::new(rule).near {
+        let suggestion = match UnknownRule::new(rule).near {
             Some(near) => eco_format!("; did you mean `{near}`?"),
             None => EcoString::new(),
         };
         return Some(eco_format!(
-            "this comment ignores `{rule}`, which is no rule{meant}"
+            "unknown rule `{rule}` in ignore comment{suggestion}"
         ));
     }
     let rules = comment.rules.join(",");
-    if is_unused && comment.rules.iter().all(|rule| selection.has(rule)) {
-        return Some(eco_format!(
-            "this comment ignores {rules}, and nothing of it is found here; remove it"
-        ));
+    if is_unused && comment.rules.iter().all(|rule| selection.contains(rule)) {
+        return Some(eco_format!("unused ignore comment for {rules}; remove it"));
     }
-    comment.reason.is_empty().then(|| {
-        eco_format!("this comment ignores {rules} without saying why; add a reason behind the rule")
-    })
+    comment
+        .reason
+        .is_empty()
+        .then(|| eco_format!("ignore comment for {rules} has no reason; add one after the rule"))
 }

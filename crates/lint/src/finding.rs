@@ -1,4 +1,4 @@
-//! What a rule says.
+//! Findings and their parts.
 
 use ecow::EcoString;
 use model::{ComponentKey, Identity};
@@ -6,31 +6,31 @@ use yaml::Span;
 
 use crate::FindingKey;
 
-/// How bad a finding is.
+/// The severity of a finding.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub enum Severity {
-    /// Worth knowing.
+    /// Informational.
     Info,
-    /// Converges by luck, late, or loses something.
+    /// Flux converges only slowly or depending on timing, or data is lost.
     Warning,
-    /// Will not converge, or the API server refuses it.
+    /// Flux does not converge, or the API server rejects an object.
     Error,
 }
 
-/// How far a finding can be trusted.
+/// The strength of the evidence for a finding.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Evidence {
-    /// The API server or Flux will refuse.
+    /// Follows from the behaviour of the API server or Flux.
     Authoritative,
-    /// Likely, from conventions or community data.
+    /// Inferred from conventions or community data.
     Heuristic,
-    /// About time, not about correctness.
+    /// Concerns timing, not correctness.
     Advice,
 }
 
-/// What a finding was read from.
+/// The analysis that produced a finding.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub enum Question {
+pub enum FindingSource {
     /// The dependency graph.
     Graph,
     /// Rendering.
@@ -47,29 +47,28 @@ pub enum Question {
     Timing,
 }
 
-/// One reason or further place of a finding.
+/// A note on a finding, optionally with a related location.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Detail {
-    /// What it says.
+    /// The text of the note.
     pub message: EcoString,
-    /// Where.
+    /// The related location.
     pub span: Option<Span>,
-    /// Which component it is about.
+    /// The related component.
     pub component: Option<ComponentKey>,
 }
 
 /// A source edit: replace a byte range of a file.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Fix {
-    /// What to replace.
+    /// The range to replace.
     pub span: Span,
-    /// With what.
+    /// The replacement.
     pub text: EcoString,
 }
 
-/// An entry of `externals` that would answer a finding. Only what people or
-/// programs outside Git plausibly make before the bootstrap has one; a name that
-/// looks misspelled has none.
+/// An `externals` entry that would resolve a finding. It is suggested only for resources that
+/// are plausibly created outside Git before the bootstrap, never for a likely typo.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub enum External {
     /// `namespaces`.
@@ -84,12 +83,12 @@ pub enum External {
         namespace: EcoString,
         /// Name.
         name: EcoString,
-        /// The variable that is needed of it, where one is known.
+        /// The variable that the object must define, if known.
         variable: Option<EcoString>,
     },
 }
 
-/// One finding.
+/// A problem reported by a rule.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Finding {
     /// The rule's id, `FL-G001`.
@@ -98,27 +97,27 @@ pub struct Finding {
     pub name: &'static str,
     /// Severity after configuration.
     pub severity: Severity,
-    /// How far it can be trusted.
+    /// The strength of the evidence.
     pub evidence: Evidence,
-    /// What it was read from.
-    pub source: Question,
+    /// The analysis that produced the finding.
+    pub source: FindingSource,
     /// The entrypoint's directory.
     pub entrypoint: EcoString,
     /// The components it is attributed to, primary first.
     pub components: Vec<ComponentKey>,
-    /// The object it is about.
+    /// The affected object.
     pub object: Option<Identity>,
-    /// The place of the value that causes it.
+    /// The location of the offending value.
     pub span: Option<Span>,
-    /// What is wrong, why, in a sentence.
+    /// A one-line statement of the problem.
     pub message: EcoString,
-    /// Reasons, one a line, each with its place.
+    /// Notes on causes and consequences.
     pub details: Vec<Detail>,
-    /// What to do, in a sentence.
+    /// The suggested remedy.
     pub help: Option<EcoString>,
-    /// Source edits that do it.
+    /// Source edits that implement the remedy.
     pub fix: Vec<Fix>,
-    /// The entry of `externals` that would answer it, if one may.
+    /// The `externals` entry that would resolve the finding, if any.
     pub external: Option<External>,
     /// The names that identify the finding in fingerprints.
     pub key: FindingKey,
@@ -128,6 +127,6 @@ impl Finding {
     /// Whether this is timing advice: a finding of any `FL-T` rule except FL-T100, which enforces
     /// a budget that the user configured.
     pub fn is_advisory(&self) -> bool {
-        self.rule.starts_with("FL-T") && self.rule != "FL-T100"
+        self.evidence == Evidence::Advice && self.rule != "FL-T100"
     }
 }

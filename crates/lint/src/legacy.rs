@@ -179,7 +179,7 @@ fn names_or_kinds(linked: &Linked<'_>, components: &[usize]) -> EcoString {
     if components.len() <= 5 {
         return component_list(linked, components);
     }
-    let kinds = crate::words::count_by_kind(linked, components);
+    let kinds = crate::phrases::count_by_kind(linked, components);
     join(kinds.map(|(number, kind)| count(number, kind)))
 }
 

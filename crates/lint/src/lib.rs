@@ -1,42 +1,41 @@
-//! Rules: each reads the linked repository and yields findings.
+//! Lint rules for a rendered and linked Flux repository.
 //!
-//! [`judge`] asks all of [`RULES`] about one world. One rule is one file, a
-//! [`Rule`] constant and the function it names; what rules share lives in
-//! `link`. A rule's page ([`explain`]) is its documentation and its test.
+//! [`check()`] runs all [`RULES`] on one entrypoint. Each rule has a file with its [`Rule`]
+//! constant, a page ([`explain`]) and a line in `rules.rs`. Shared analysis is in `link`.
 
-mod accepted;
+mod cascade;
+mod cluster;
 mod comment;
+mod compat;
+mod deadlock;
+mod dependency;
+mod field_type;
 mod finding;
-mod gather;
-mod graph;
-mod judge;
+mod grouping;
 mod key;
 mod legacy;
-mod observed;
-mod pages;
+mod phrases;
 mod redact;
-mod registry;
+mod reference_hints;
 mod results;
 mod rule;
-mod runtime;
+mod rules;
+mod runner;
 mod selection;
 mod sink;
-mod sources;
-mod substitution;
 mod suggest;
-mod timing;
-mod validation;
-mod words;
+mod suppression;
 
-pub use comment::{Doubt, doubts};
-pub use finding::{Detail, Evidence, External, Finding, Fix, Question, Severity};
-pub use judge::{Judgement, judge, judge_against, judge_linked};
+pub use comment::{SuppressionError, suppression_errors};
+#[doc(hidden)]
+pub use compat::*;
+pub use finding::{Detail, Evidence, External, Finding, FindingSource, Fix, Severity};
 pub use key::FindingKey;
-pub use pages::explain;
 pub use redact::{SecretMask, redact_findings};
-pub use registry::{RULES, find};
 pub use results::{EntrypointResult, Notice};
 pub use rule::Rule;
+pub use rules::{RULES, explain, find};
+pub use runner::{CheckResult, check, check_against_cluster, check_linked};
 pub use selection::{Selection, UnknownRule};
-pub use sink::{Report, Sink};
+pub use sink::{FindingBuilder, Sink};
 pub use suggest::nearest;

@@ -1,24 +1,24 @@
-//! What a rule is.
+//! The definition of a rule.
 
 use link::Linked;
 
-use crate::{Evidence, Question, Severity, Sink};
+use crate::{Evidence, FindingSource, Severity, Sink};
 
-/// A rule: one question to the linked repository.
+/// A check and its metadata.
 #[derive(Clone, Copy, Debug)]
 pub struct Rule {
-    /// Its id, `FL-G001`. Never changes.
+    /// The stable ID, such as `FL-G001`.
     pub id: &'static str,
-    /// Its name, `dangling-reference`. Never changes.
+    /// The stable name, such as `dangling-reference`.
     pub name: &'static str,
-    /// What its findings count as unless they say otherwise.
+    /// The default severity of findings.
     pub severity: Severity,
-    /// How far its findings can be trusted.
+    /// The default evidence class of findings.
     pub evidence: Evidence,
-    /// What it reads.
-    pub question: Question,
-    /// In one sentence, what it finds.
+    /// The analysis that the rule relies on.
+    pub question: FindingSource,
+    /// A one-line description of the problem that the rule detects.
     pub summary: &'static str,
-    /// Looks at one world.
+    /// Checks one entrypoint.
     pub check: fn(&Linked<'_>, &mut Sink<'_>),
 }

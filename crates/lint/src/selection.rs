@@ -1,28 +1,28 @@
-//! Some of the rules instead of all.
+//! Restricts a run to a subset of the rules.
 
 use config::{Config, Level};
 use ecow::EcoString;
 
 use crate::{Finding, RULES, Rule, find};
 
-/// The rules of a run.
+/// The rules selected for a run.
 #[derive(Clone, Debug, Default)]
 pub struct Selection {
-    /// None are named: all run.
+    /// Empty if all rules are selected.
     named: Vec<&'static Rule>,
 }
 
-/// A name that no rule has.
+/// An unrecognized rule ID or name.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct UnknownRule {
     /// The name.
     pub name: EcoString,
-    /// The id or name that was probably meant.
+    /// The most similar ID or name.
     pub near: Option<&'static str>,
 }
 
 impl UnknownRule {
-    /// That no rule has a name.
+    /// Creates the error and looks up a suggestion.
     pub fn new(name: &str) -> Self {
         let names = RULES.iter().flat_map(|rule| [rule.id, rule.name]);
         UnknownRule {
@@ -33,12 +33,12 @@ impl UnknownRule {
 }
 
 impl Selection {
-    /// The rules of some ids or names; all of them when there are none.
+    /// Selects rules by ID or name. An empty list selects all rules.
     ///
     /// # Errors
     ///
-    /// The first name that no rule has.
-    pub fn of(names: &[String]) -> Result<Selection, UnknownRule> {
+    /// Returns the first unknown name.
+    pub fn from_names(names: &[String]) -> Result<Selection, UnknownRule> {
         let rules = names.iter();
         let named = rules.map(|name| find(name).ok_or_else(|| UnknownRule::new(name)));
         Ok(Selection {
@@ -46,24 +46,23 @@ impl Selection {
         })
     }
 
-    /// Whether a rule, by id or name, is one of them.
-    pub fn has(&self, rule: &str) -> bool {
+    /// Whether the rule with this ID or name is selected.
+    pub fn contains(&self, rule: &str) -> bool {
         self.named.is_empty()
             || find(rule).is_some_and(|rule| self.named.iter().any(|named| named.id == rule.id))
     }
 
-    /// Switches on the rules that are named, where the configuration has them
-    /// off.
-    pub fn switch_on(&self, config: &mut Config) {
+    /// Enables explicitly selected rules that the configuration disables.
+    pub fn enable(&self, config: &mut Config) {
         let levels = &mut config.rules.0;
-        let is_named = |rule: &str| !self.named.is_empty() && self.has(rule);
+        let is_named = |rule: &str| !self.named.is_empty() && self.contains(rule);
         levels.retain(|(rule, level)| level.value != Level::Off || !is_named(rule));
     }
 
-    /// Leaves out the findings of other rules. They run all the same: what one
-    /// finds may rest on what another found.
-    pub fn keep(&self, findings: &mut Vec<Finding>) {
-        findings.retain(|finding| self.has(finding.rule));
+    /// Removes the findings of unselected rules. Those rules still run, because some rules read
+    /// the findings of others.
+    pub fn retain(&self, findings: &mut Vec<Finding>) {
+        findings.retain(|finding| self.contains(finding.rule));
     }
 }
 
@@ -78,27 +77,27 @@ mod tests {
 
     #[test]
     fn named_rules_run_and_others_do_not() {
-        let selection = Selection::of(&names(&["fl-g001", "missing-namespace"])).unwrap();
+        let selection = Selection::from_names(&names(&["fl-g001", "missing-namespace"])).unwrap();
         let text = "rules: {FL-G001: off, FL-G004: warning, FL-G003: info}";
         let mut config = Config::parse("config", text, &Sources::new()).unwrap();
-        selection.switch_on(&mut config);
+        selection.enable(&mut config);
         let level = |id, name| config.rules.level(id, name);
         assert_eq!(level("FL-G001", "dangling-reference"), None);
         assert_eq!(level("FL-G004", "missing-namespace"), Some(Level::Warning));
-        assert!(selection.has("FL-G001") && !selection.has("FL-G003"));
+        assert!(selection.contains("FL-G001") && !selection.contains("FL-G003"));
     }
 
     #[test]
     fn no_names_select_all() {
         let mut config = Config::parse("config", "rules: {FL-G001: off}", &Sources::new()).unwrap();
-        let selection = Selection::of(&[]).unwrap();
-        selection.switch_on(&mut config);
-        assert!(config.rules.0.len() == 1 && selection.has("FL-G003"));
+        let selection = Selection::from_names(&[]).unwrap();
+        selection.enable(&mut config);
+        assert!(config.rules.0.len() == 1 && selection.contains("FL-G003"));
     }
 
     #[test]
-    fn an_unknown_name_is_told_with_the_nearest() {
-        let unknown = Selection::of(&names(&["dangling-refrence"])).unwrap_err();
+    fn unknown_name_gets_a_suggestion() {
+        let unknown = Selection::from_names(&names(&["dangling-refrence"])).unwrap_err();
         assert_eq!(unknown.near, Some("dangling-reference"));
     }
 }

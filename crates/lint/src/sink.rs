@@ -1,16 +1,16 @@
-//! Where findings go.
+//! The API through which rules report findings.
 
 use config::{Config, Level};
 use ecow::{EcoString, eco_format};
-use link::Linked;
+use link::{Item, Linked};
 use model::{ComponentKey, Identity};
 use yaml::Span;
 
-use crate::graph::bootstrap_deadlock;
-use crate::observed::Observed;
-use crate::{Detail, Evidence, External, Finding, FindingKey, Fix, Rule, Severity, words};
+use crate::cluster::Observed;
+use crate::deadlock::is_reported_elsewhere;
+use crate::{Detail, Evidence, External, Finding, FindingKey, Fix, Rule, Severity, phrases};
 
-/// Takes findings and gives them what all findings of a rule share.
+/// Collects the findings of one rule and fills in the rule's metadata.
 pub struct Sink<'a> {
     linked: &'a Linked<'a>,
     rule: &'static Rule,
@@ -30,7 +30,7 @@ impl<'a> Sink<'a> {
         }
     }
 
-    /// The same for a rule that compares findings with a cluster.
+    /// Attaches the cluster state, for rules that compare findings with it.
     pub(crate) fn against(self, observed: Observed<'a>) -> Self {
         Sink {
             observed: Some(observed),
@@ -38,29 +38,29 @@ impl<'a> Sink<'a> {
         }
     }
 
-    /// What a cluster reported, where that is known.
+    /// Returns the cluster state, if one was provided.
     pub(crate) fn observed(&self) -> Option<Observed<'a>> {
         self.observed
     }
 
-    /// A finding about a component that the repository does not have.
+    /// Starts a finding about a component that is not in the repository.
     pub(crate) fn report_key(
         &mut self,
         key: &ComponentKey,
         message: impl Into<EcoString>,
-    ) -> Report<'_, 'a> {
+    ) -> FindingBuilder<'_, 'a> {
         let mut report = self.report([], message);
         report.finding.components.push(key.clone());
         report
     }
 
-    /// A finding about components, the primary one first. It counts once
-    /// [`Report::done`] is called.
+    /// Starts a finding about `components`, the primary one first. Identify it with
+    /// [`FindingBuilder::key`] and record it with [`FindingBuilder::done`].
     pub fn report(
         &mut self,
         components: impl IntoIterator<Item = usize>,
         message: impl Into<EcoString>,
-    ) -> Report<'_, 'a> {
+    ) -> FindingBuilder<'_, 'a> {
         let mut keys: Vec<ComponentKey> = Vec::new();
         for at in components {
             if let Some(component) = self.linked.component(at)
@@ -86,7 +86,7 @@ impl<'a> Sink<'a> {
             external: None,
             key: FindingKey::default(),
         };
-        Report {
+        FindingBuilder {
             sink: self,
             finding,
         }
@@ -97,26 +97,25 @@ impl<'a> Sink<'a> {
     }
 }
 
-/// What the configuration makes of a rule's findings; `None` for their own
-/// severity.
+/// Returns the configured severity override of a rule.
 fn severity(config: &Config, rule: &Rule) -> Option<Severity> {
     match config.rules.level(rule.id, rule.name)? {
         Level::Error => Some(Severity::Error),
         Level::Warning => Some(Severity::Warning),
         Level::Info => Some(Severity::Info),
-        // A rule that is off does not run.
+        // Disabled rules do not run.
         Level::Off => None,
     }
 }
 
-/// A finding in the making.
-#[must_use = "a report counts once `done` is called"]
-pub struct Report<'s, 'a> {
+/// A builder for one finding.
+#[must_use = "the finding is recorded only when `done` is called"]
+pub struct FindingBuilder<'s, 'a> {
     sink: &'s mut Sink<'a>,
     finding: Finding,
 }
 
-impl Report<'_, '_> {
+impl FindingBuilder<'_, '_> {
     /// Appends a name or an object to the finding's [`FindingKey`].
     ///
     /// Add what distinguishes the finding from others of the rule, such as a component or a field
@@ -126,41 +125,41 @@ impl Report<'_, '_> {
         self
     }
 
-    /// Another severity than the rule's.
+    /// Overrides the rule's default severity.
     pub fn severity(mut self, severity: Severity) -> Self {
         self.finding.severity = severity;
         self
     }
 
-    /// Another evidence class than the rule's.
+    /// Overrides the rule's default evidence class.
     pub fn evidence(mut self, evidence: Evidence) -> Self {
         self.finding.evidence = evidence;
         self
     }
 
-    /// The place of the value that causes it.
+    /// Sets the location of the offending value.
     pub fn at(mut self, span: Span) -> Self {
         self.finding.span = Some(span).filter(|span| !span.is_none());
         self
     }
 
-    /// The object it is about.
+    /// Sets the affected object.
     pub fn object(mut self, identity: &Identity) -> Self {
         self.finding.object = Some(identity.clone());
         self
     }
 
-    /// A reason.
+    /// Adds a note.
     pub fn detail(self, message: impl Into<EcoString>) -> Self {
         self.push(message.into(), None, None)
     }
 
-    /// A reason with its place.
+    /// Adds a note with a location.
     pub fn detail_at(self, message: impl Into<EcoString>, span: Span) -> Self {
         self.push(message.into(), Some(span), None)
     }
 
-    /// A reason about a component, with its place.
+    /// Adds a note with a location and a component.
     pub fn detail_of(self, message: impl Into<EcoString>, span: Span, component: usize) -> Self {
         self.push(message.into(), Some(span), Some(component))
     }
@@ -175,13 +174,13 @@ impl Report<'_, '_> {
         self
     }
 
-    /// What to do.
+    /// Sets the suggested remedy.
     pub fn help(mut self, message: impl Into<EcoString>) -> Self {
         self.finding.help = Some(message.into());
         self
     }
 
-    /// An edit that does it.
+    /// Adds a source edit that implements the remedy.
     pub fn fix(mut self, span: Span, text: impl Into<EcoString>) -> Self {
         if !span.is_none() {
             self.finding.fix.push(Fix {
@@ -192,81 +191,86 @@ impl Report<'_, '_> {
         self
     }
 
-    /// The entry of `externals` that answers it where what is missing is made
+    /// Sets the `externals` entry that resolves the finding if the missing resource is created
     /// outside Git.
     pub fn external(mut self, external: Option<External>) -> Self {
         self.finding.external = external;
         self
     }
 
-    /// While components that might make what an import names could not be
-    /// rendered, an error is a warning, and says so. Those that come too late
-    /// for it change nothing.
-    pub fn unless_made(self, imports: &[usize]) -> Self {
+    /// Downgrades an error to a warning, with a note, if an unrendered component may provide
+    /// one of `imports` in time.
+    pub fn downgrade_if_unrendered(self, imports: &[usize]) -> Self {
         let linked = self.sink.linked;
-        let (mut suspects, mut late) = (Vec::new(), Vec::new());
+        let (mut candidates, mut late) = (Vec::new(), Vec::new());
         for import in imports {
-            let (may, cannot) = linked.doubts(*import);
-            suspects.extend(may);
-            late.extend(cannot);
+            let (in_time, too_late) = linked.doubts(*import);
+            candidates.extend(in_time);
+            late.extend(too_late);
         }
         let report = self.late(&distinct(late), imports);
-        let suspects = distinct(suspects);
-        if suspects.is_empty() {
+        let candidates = distinct(candidates);
+        if candidates.is_empty() {
             return report;
         }
-        let plural = if suspects.len() == 1 { "is" } else { "are" };
+        let resource = resource(linked, imports);
+        let plural = if candidates.len() == 1 { "was" } else { "were" };
         let lowered = report.finding.severity.min(Severity::Warning);
-        let names = words::components(linked, &suspects);
+        let names = phrases::components(linked, &candidates);
         report.severity(lowered).push(
-            eco_format!("not certain: {names} {plural} not rendered here and may make it"),
-            only(linked, &suspects),
+            eco_format!("not certain: {names} {plural} not rendered and may create {resource}"),
+            single_span(linked, &candidates),
             None,
         )
     }
 
-    /// Where they are only too late because of a deadlock that is told for its own
-    /// sake, that is the error.
+    /// Adds a note on unrendered components that run too late to provide the imports. If the
+    /// only reason is a deadlock that is reported separately, this finding is downgraded.
     fn late(self, late: &[usize], imports: &[usize]) -> Self {
         if late.is_empty() {
             return self;
         }
         let linked = self.sink.linked;
-        if imports.iter().all(|at| is_told_as_deadlock(linked, *at)) {
-            let names = words::components(linked, late);
+        let resource = resource(linked, imports);
+        if imports
+            .iter()
+            .all(|at| is_reported_as_deadlock(linked, *at))
+        {
+            let names = phrases::components(linked, late);
             let (are, wait) = match late.len() {
-                1 => ("is", "is part"),
-                _ => ("are", "are part"),
+                1 => ("was", "is part"),
+                _ => ("were", "are part"),
             };
             let lowered = self.finding.severity.min(Severity::Warning);
             return self.severity(lowered).push(
                 eco_format!(
-                    "not certain: {names} {are} not rendered here and may make it, but {wait} of a \
-                     deadlock (FL-G002)"
+                    "not certain: {names} {are} not rendered and may create {resource}, but \
+                     {wait} of a deadlock (FL-G002)"
                 ),
-                only(linked, late),
+                single_span(linked, late),
                 None,
             );
         }
-        let names = words::components(linked, late);
-        let (are, come, wait) = match late.len() {
-            1 => ("is", "comes", "it waits"),
-            _ => ("are", "come", "they wait"),
+        let names = phrases::components(linked, late);
+        let (are, wait) = match late.len() {
+            1 => ("was", "it waits"),
+            _ => ("were", "they wait"),
         };
         self.push(
             eco_format!(
-                "{names} {are} not rendered here, but {come} too late to make it: {wait} for this"
+                "{names} {are} not rendered, but cannot create {resource} in time: {wait} for \
+                 the component that needs it"
             ),
-            only(linked, late),
+            single_span(linked, late),
             None,
         )
     }
 
-    /// Hands the finding in.
+    /// Records the finding.
     pub fn done(self) {
-        let made = self.made();
+        let template_note = self.template_note();
         let mut finding = self.finding;
-        finding.details.extend(made);
+        finding.details.extend(template_note);
         if let Some(level) = self.sink.level {
             finding.severity = level;
         }
@@ -274,26 +278,26 @@ impl Report<'_, '_> {
     }
 }
 
-impl Report<'_, '_> {
-    /// What a chart made has no line of its own: the release's stands for it, and
-    /// this says which template it is.
-    fn made(&self) -> Option<Detail> {
-        let (key, wanted) = (
+impl FindingBuilder<'_, '_> {
+    /// Returns a note naming the chart template of the affected object. The finding's own
+    /// location is the HelmRelease, because the object has none in the repository.
+    fn template_note(&self) -> Option<Detail> {
+        let (key, identity) = (
             self.finding.components.first()?,
             self.finding.object.as_ref()?,
         );
         let mut components = self.sink.linked.world.components.iter();
         let component = components.find(|component| component.key == *key)?;
         let mut objects = component.objects().iter();
-        let object = objects.find(|object| object.identity == *wanted)?;
+        let object = objects.find(|object| object.identity == *identity)?;
         let template = object.template.as_ref()?;
-        let told = |detail: &Detail| detail.message.contains(template.path.as_str());
+        let mentions_template = |detail: &Detail| detail.message.contains(template.path.as_str());
         let message = eco_format!(
             "rendered from `{}` of chart `{}`",
             template.path,
             template.chart
         );
-        (!self.finding.details.iter().any(told)).then_some(Detail {
+        (!self.finding.details.iter().any(mentions_template)).then_some(Detail {
             message,
             span: None,
             component: Some(key.clone()),
@@ -301,23 +305,33 @@ impl Report<'_, '_> {
     }
 }
 
-/// Whether all who could make what an import names come too late only for a
-/// deadlock that has other reasons.
-fn is_told_as_deadlock(linked: &Linked<'_>, import: usize) -> bool {
+/// Whether all possible providers of an import are late only because of a deadlock that FL-G002
+/// reports.
+fn is_reported_as_deadlock(linked: &Linked<'_>, import: usize) -> bool {
     let Some(place) = linked.imports.get(import).map(|import| &import.place) else {
         return false;
     };
-    let is_of = |late: &usize| {
+    let is_same_resource = |late: &usize| {
         let late = linked.imports.get(*late);
         late.is_some_and(|late| late.place == *place)
     };
-    let mut of = linked
+    let mut deadlocks = linked
         .deadlocks
         .iter()
-        .filter(|deadlock| deadlock.too_late.iter().any(is_of))
+        .filter(|deadlock| deadlock.too_late.iter().any(is_same_resource))
         .peekable();
-    of.peek().is_some()
-        && of.all(|deadlock| !bootstrap_deadlock::is_told_elsewhere(linked, deadlock))
+    deadlocks.peek().is_some() && deadlocks.all(|deadlock| !is_reported_elsewhere(linked, deadlock))
+}
+
+/// Describes the imported resource, as in "this Secret".
+fn resource(linked: &Linked<'_>, imports: &[usize]) -> EcoString {
+    let import = imports.first().and_then(|at| linked.imports.get(*at));
+    match import.map(|import| &import.place.item) {
+        Some(Item::Namespace(_)) => "this namespace".into(),
+        Some(Item::Crd { .. }) => "this CRD".into(),
+        Some(Item::Object { kind, .. }) => eco_format!("this {kind}"),
+        None => "it".into(),
+    }
 }
 
 fn distinct(mut components: Vec<usize>) -> Vec<usize> {
@@ -326,8 +340,8 @@ fn distinct(mut components: Vec<usize>) -> Vec<usize> {
     components
 }
 
-/// The place of the only component of a list.
-fn only(linked: &Linked<'_>, components: &[usize]) -> Option<Span> {
+/// Returns the location of the component if there is exactly one.
+fn single_span(linked: &Linked<'_>, components: &[usize]) -> Option<Span> {
     match components {
         [one] => linked.component(*one).map(model::Component::span),
         _ => None,

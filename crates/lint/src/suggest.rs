@@ -1,24 +1,24 @@
-//! What was probably meant.
+//! Suggestions for misspelled names.
 
-/// The name most like `wanted`, if one is alike enough: a slip of the keyboard
-/// away, or with one word more or less (`rook-ceph` for `rook-ceph-operator`).
-pub fn nearest<'a>(wanted: &str, names: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
+/// Returns the name most similar to `misspelled`, if they differ only by a typo or by one word
+/// (`rook-ceph` for `rook-ceph-operator`).
+pub fn nearest<'a>(misspelled: &str, names: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
     names
         .into_iter()
-        .filter(|name| *name != wanted && !name.is_empty())
-        .filter_map(|name| Some((distance(wanted, name)?, name)))
+        .filter(|name| *name != misspelled && !name.is_empty())
+        .filter_map(|name| Some((distance(misspelled, name)?, name)))
         .min()
         .map(|(_, name)| name)
 }
 
-/// How far apart two names are; `None` when they are not alike.
+/// Returns the distance between two names, or `None` if they are not similar.
 fn distance(a: &str, b: &str) -> Option<usize> {
     let edits = strsim::damerau_levenshtein(a, b);
-    let slips = (a.len().max(b.len()) / 4).max(1);
-    if edits <= slips {
+    let max_typos = (a.len().max(b.len()) / 4).max(1);
+    if edits <= max_typos {
         return Some(edits);
     }
-    // A word more is further than any slip.
+    // An extra word ranks below any typo.
     is_one_word_more(a, b).then_some(1000 + edits)
 }
 
@@ -38,7 +38,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn near_names_are_offered_and_others_are_not() {
+    fn suggests_only_similar_names() {
         let names = [
             "rook-ceph",
             "cert-manager",

@@ -1,0 +1,99 @@
+//! Merges findings that have the same cause in many components, so that they do not hide other
+//! findings. This runs after suppression, so a comment affects only its own location.
+
+use ecow::EcoString;
+
+use crate::{Detail, Finding, FindingKey};
+
+/// How the findings of a rule are merged.
+pub(crate) struct Grouping {
+    /// Returns the value that members of a group share, or `None` to keep a finding separate.
+    pub group_by: fn(&Finding) -> Option<EcoString>,
+    /// Builds the message from the size of the group and its first member.
+    pub message: fn(usize, &Finding) -> EcoString,
+    /// Builds the key of a group from its first member.
+    pub key: fn(&Finding) -> FindingKey,
+    /// Builds the help of a group from that of its first member.
+    pub help: Option<fn(&str) -> EcoString>,
+    /// Whether each member's help is kept as a note.
+    pub keeps_member_help: bool,
+}
+
+/// Replaces each group of a rule's findings with one finding, at the position of its first
+/// member.
+pub(crate) fn group(findings: &mut Vec<Finding>, rule: &str, grouping: &Grouping) {
+    let mut groups: Vec<(EcoString, usize, Vec<Finding>)> = Vec::new();
+    let mut others: Vec<Finding> = Vec::with_capacity(findings.len());
+    for finding in std::mem::take(findings) {
+        let group_by = match finding.rule == rule {
+            true => (grouping.group_by)(&finding),
+            false => None,
+        };
+        let Some(group_by) = group_by else {
+            others.push(finding);
+            continue;
+        };
+        match groups.iter_mut().find(|(known, ..)| *known == group_by) {
+            Some((.., group)) => group.push(finding),
+            None => groups.push((group_by, others.len(), vec![finding])),
+        }
+    }
+    // Insert in reverse order so that earlier positions stay valid.
+    for (_, at, group) in groups.into_iter().rev() {
+        if let Some(merged) = merge(group, grouping) {
+            others.insert(at, merged);
+        }
+    }
+    *findings = others;
+}
+
+/// Merges the members of a group.
+fn merge(mut all: Vec<Finding>, grouping: &Grouping) -> Option<Finding> {
+    // The result must not depend on the order of manifests.
+    all.sort_by(|a, b| a.components.cmp(&b.components));
+    let number = all.len();
+    let mut all = all.into_iter();
+    let mut merged = all.next()?;
+    if number > 1 {
+        merged.key = (grouping.key)(&merged);
+        let message = (grouping.message)(number, &merged);
+        let note = std::mem::replace(&mut merged.message, message);
+        merged.details.insert(0, detail(note, &merged));
+        if let Some(help) = grouping.help {
+            let first = merged.help.take();
+            merged.help = Some(help(first.as_deref().unwrap_or_default()));
+            merged.details.extend(help_note(first, grouping));
+        }
+    }
+    for member in all {
+        let note = detail(member.message.clone(), &member);
+        merged.details.push(note);
+        merged.details.extend(member.details);
+        merged.details.extend(help_note(member.help, grouping));
+        merged.severity = merged.severity.max(member.severity);
+        for component in member.components {
+            if !merged.components.contains(&component) {
+                merged.components.push(component);
+            }
+        }
+        merged.fix.extend(member.fix);
+    }
+    Some(merged)
+}
+
+fn help_note(help: Option<EcoString>, grouping: &Grouping) -> Option<Detail> {
+    help.filter(|_| grouping.keeps_member_help)
+        .map(|message| Detail {
+            message,
+            span: None,
+            component: None,
+        })
+}
+
+fn detail(message: EcoString, of: &Finding) -> Detail {
+    Detail {
+        message,
+        span: of.span,
+        component: of.components.first().cloned(),
+    }
+}

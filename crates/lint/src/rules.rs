@@ -1,0 +1,163 @@
+//! The rule registry.
+//!
+//! To add a rule, write `rules/<family>/<name>.rs` with a `RULE` constant and
+//! `docs/rules/<ID>.md`, and add one line to `rules!`. `cargo fmt` does not find modules that a
+//! macro declares: run `rustfmt --edition 2024` on the rule's file.
+
+use crate::Rule;
+use crate::grouping::Grouping;
+
+/// A rule with its page and options.
+pub(crate) struct Registration {
+    pub rule: &'static Rule,
+    page: &'static str,
+    /// How to merge findings that many components share.
+    pub grouping: Option<&'static Grouping>,
+    /// Whether the rule compares the findings of other rules with a cluster, and so runs last.
+    pub compares_cluster: bool,
+}
+
+/// Declares the module, page and registration of each rule. The optional braces set fields of
+/// [`Registration`] and can refer to items of the rule's module.
+macro_rules! rules {
+    ($($family:ident { $($id:literal $name:ident $({ $($field:ident: $value:expr),+ })?,)+ })+) => {
+        $(mod $family { $(pub(super) mod $name;)+ })+
+
+        /// All rules, sorted by ID.
+        pub const RULES: &[Rule] = &[$($($family::$name::RULE,)+)+];
+
+        pub(crate) static REGISTRY: &[Registration] = &[$($({
+            use $family::$name::*;
+            let defaults = Registration {
+                rule: &RULE,
+                page: include_str!(concat!("../pages/", $id, ".md")),
+                grouping: None,
+                compares_cluster: false,
+            };
+            Registration { $($($field: $value,)+)? ..defaults }
+        },)+)+];
+    };
+}
+
+rules! {
+    graph {
+        "FL-G001" dangling_reference,
+        "FL-G002" bootstrap_deadlock,
+        "FL-G003" dual_ownership,
+        "FL-G004" missing_namespace,
+        "FL-G005" unknown_crd,
+        "FL-G006" unserved_version,
+        "FL-G007" crd_in_same_apply,
+        "FL-G008" build_failed,
+        "FL-G009" unreached_manifest,
+        "FL-G010" suspended_dependency,
+        "FL-G011" retry_budget { grouping: Some(&GROUPING) },
+        "FL-G012" encrypted_without_decryption,
+        "FL-G013" namespace_unset,
+    }
+    observed {
+        "FL-O001" unpredicted_failure { compares_cluster: true },
+        "FL-O002" unconfirmed_finding { compares_cluster: true },
+        "FL-O003" not_compared { compares_cluster: true },
+    }
+    runtime {
+        "FL-R010" unstable_render,
+    }
+    substitution {
+        "FL-S001" undefined_variable,
+        "FL-S002" missing_substitute_source,
+        "FL-S003" retyped_value,
+        "FL-S004" unexpanded_variable,
+        "FL-S005" unsupported_expression,
+        "FL-S006" invalid_variable_name,
+    }
+    timing {
+        "FL-T001" critical_path,
+        "FL-T002" dominant_delay,
+        "FL-T003" worker_starvation,
+        "FL-T004" unjustified_dependency,
+        "FL-T005" redundant_dependency,
+        "FL-T006" implicit_ordering { grouping: Some(&GROUPING) },
+        "FL-T007" retry_cliff { grouping: Some(&GROUPING) },
+        "FL-T008" timeout_inversion { grouping: Some(&GROUPING) },
+        "FL-T009" unwaited_dependency,
+        "FL-T010" stale_substitution,
+        "FL-T011" repeated_job,
+        "FL-T012" awaited_address,
+        "FL-T100" bootstrap_budget,
+    }
+    validation {
+        "FL-V011" unread_value,
+    }
+    sources {
+        "FL-X001" source_unavailable,
+        "FL-X002" floating_ref,
+        "FL-X003" render_gap,
+        "FL-X005" remote_base,
+    }
+}
+
+fn registration(rule: &str) -> Option<&'static Registration> {
+    REGISTRY
+        .iter()
+        .find(|entry| entry.rule.id.eq_ignore_ascii_case(rule) || entry.rule.name == rule)
+}
+
+/// Looks up a rule by name or case-insensitive ID.
+pub fn find(rule: &str) -> Option<&'static Rule> {
+    registration(rule).map(|entry| entry.rule)
+}
+
+/// Returns the Markdown page of a rule, by name or ID.
+pub fn explain(rule: &str) -> Option<&'static str> {
+    registration(rule).map(|entry| entry.page)
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeSet;
+
+    use super::*;
+    use crate::Evidence;
+
+    #[test]
+    fn every_rule_has_its_own_page() {
+        for Registration { rule, page, .. } in REGISTRY {
+            let title = format!("# {} {}", rule.id, rule.name);
+            assert_eq!(page.lines().next(), Some(title.as_str()));
+        }
+    }
+
+    #[test]
+    fn every_page_has_a_rule() {
+        for file in std::fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/pages")).unwrap() {
+            let name = file.unwrap().file_name().into_string().unwrap();
+            if let Some(id) = name.strip_suffix(".md").filter(|id| id.starts_with("FL-")) {
+                assert!(find(id).is_some(), "{id} is not registered");
+            }
+        }
+    }
+
+    #[test]
+    fn ids_are_sorted_and_ids_and_names_are_unique() {
+        for pair in RULES.windows(2) {
+            assert!(pair[0].id < pair[1].id, "{} is out of order", pair[1].id);
+        }
+        let mut names = BTreeSet::new();
+        for rule in RULES {
+            assert!(names.insert(rule.name), "duplicate name {}", rule.name);
+        }
+    }
+
+    #[test]
+    fn exactly_the_timing_rules_are_advice() {
+        for rule in RULES {
+            assert_eq!(
+                rule.evidence == Evidence::Advice,
+                rule.id.starts_with("FL-T"),
+                "{}",
+                rule.id
+            );
+        }
+    }
+}

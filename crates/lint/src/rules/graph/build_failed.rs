@@ -1,0 +1,292 @@
+//! FL-G008: Flux cannot build a component.
+
+use std::collections::BTreeMap;
+
+use ecow::{EcoString, eco_format};
+use link::{Cause, Import, Linked, Supply};
+use model::{Fault, Identity, Problem};
+use yaml::Span;
+
+use crate::sink::FindingBuilder;
+use crate::{Evidence, FindingSource, Rule, Severity, Sink, legacy, phrases};
+
+pub(crate) const RULE: Rule = Rule {
+    id: "FL-G008",
+    name: "build-failed",
+    severity: Severity::Error,
+    evidence: Evidence::Authoritative,
+    question: FindingSource::Render,
+    summary: "a Kustomization's path does not exist, or a kustomization or chart fails to build",
+    check,
+};
+
+fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
+    let mut unresolved: BTreeMap<usize, Vec<&Import>> = BTreeMap::new();
+    for import in linked
+        .imports
+        .iter()
+        .filter(|import| is_checked_reference(import))
+    {
+        if matches!(linked.supply(import), Supply::Nothing)
+            && let Some(at) = linked.lost(import)
+        {
+            unresolved.entry(at).or_default().push(import);
+        }
+    }
+    for (at, component) in linked.world.components.iter().enumerate() {
+        let mut errors = component.problems.iter().filter(|p| fails_build(p));
+        if let Some(first) = errors.next() {
+            let build = Build {
+                name: linked.name(at),
+                others: errors.collect(),
+                unresolved: unresolved.remove(&at).unwrap_or_default(),
+            };
+            report_failure(linked, at, first, &build, sink);
+        }
+    }
+}
+
+/// Context reported along with the first error of a build.
+struct Build<'a> {
+    name: EcoString,
+    /// Further errors of the same build.
+    others: Vec<&'a Problem>,
+    /// References to objects that are missing because the build failed.
+    unresolved: Vec<&'a Import>,
+}
+
+/// Whether FL-G001 checks this kind of reference.
+fn is_checked_reference(import: &Import) -> bool {
+    matches!(
+        import.cause,
+        Cause::DependsOn { .. } | Cause::Source | Cause::HealthCheck
+    )
+}
+
+/// Whether a problem fails the build.
+fn fails_build(problem: &Problem) -> bool {
+    match problem {
+        // FL-X001 reports charts that the source does not have.
+        Problem::Build { fault, .. } => *fault != Fault::Absent,
+        Problem::PathMissing { .. } | Problem::SubstitutedTextInvalid { .. } => true,
+        _ => false,
+    }
+}
+
+/// Reports the first error, at which Flux stops, with the remaining errors as notes.
+fn report_failure(
+    linked: &Linked<'_>,
+    at: usize,
+    first: &Problem,
+    build: &Build<'_>,
+    sink: &mut Sink<'_>,
+) {
+    let name = &build.name;
+    let report = match first {
+        Problem::PathMissing {
+            path,
+            candidates,
+            ignored,
+            span,
+        } => {
+            let report = sink
+                .report([at], eco_format!("path `{path}` of {}", missing(name)))
+                .key(path)
+                .key(name);
+            missing_path(report.at(*span), at, path, candidates, *ignored)
+        }
+        Problem::Build {
+            message,
+            span,
+            fault,
+            ..
+        } => {
+            let object = linked.component(at).and_then(|c| c.object.as_ref());
+            let location = span.or(object.map(|object| object.node.span));
+            let report = sink
+                .report(
+                    [at],
+                    eco_format!("`{name}` cannot be built: {}", cause_first(message)),
+                )
+                .key(name)
+                .key(legacy::quoted_in(message));
+            let report = report.at(location.unwrap_or(Span::NONE));
+            match *fault == Fault::Undecoded {
+                true => report.help(
+                    "add a `kustomization.yaml` that lists the manifests, or exclude this file \
+                     in `.sourceignore`; otherwise Flux decodes every YAML file under the path",
+                ),
+                false => report,
+            }
+        }
+        Problem::SubstitutedTextInvalid {
+            message,
+            object,
+            span,
+        } => sink
+            .report([at], invalid_text(object, name, message))
+            .key(object)
+            .key(name)
+            .key(legacy::quoted_in(message))
+            .object(object)
+            .at(span.unwrap_or(Span::NONE))
+            .detail(
+                "Flux substitutes variables in kustomize's output, which drops the quotes \
+                 around a placeholder",
+            )
+            .help(
+                "add `quote: '\"'` to `postBuild.substitute` and write \
+                 `${quote}${value}${quote}`, so that the value is parsed as a string",
+            ),
+        _ => return,
+    };
+    let report = further_errors(report, name, &build.others);
+    unresolved(report, linked, &build.unresolved).done();
+}
+
+fn missing(name: &str) -> EcoString {
+    eco_format!("`{name}` does not exist in its source")
+}
+
+fn invalid_text(object: &Identity, name: &str, message: &str) -> EcoString {
+    eco_format!(
+        "{} of `{name}` is invalid YAML after variable substitution: {message}",
+        phrases::object(object)
+    )
+}
+
+fn missing_path<'s, 'a>(
+    mut report: FindingBuilder<'s, 'a>,
+    at: usize,
+    path: &str,
+    candidates: &[EcoString],
+    ignored: Option<Span>,
+) -> FindingBuilder<'s, 'a> {
+    report = report.detail("Flux fails with \"kustomization path not found\"");
+    if path.contains("${") {
+        report = report.detail(
+            "variables in `spec.path` are substituted by the parent Kustomization's \
+             `postBuild`, not by this Kustomization's own",
+        );
+    }
+    if let Some(rules) = ignored {
+        report = report.detail_of(
+            "the path exists in Git, but the source's ignore rules exclude it",
+            rules,
+            at,
+        );
+    }
+    let help: EcoString = match candidates {
+        _ if ignored.is_some() => {
+            "include the path with a `!` pattern in `spec.ignore` of the source".into()
+        }
+        [] => "correct `spec.path`, or commit the directory".into(),
+        [one] => eco_format!("did you mean `./{one}`?"),
+        several => eco_format!(
+            "set `spec.path` to one of the directories with that name: {}",
+            phrases::list(several)
+        ),
+    };
+    report.help(help)
+}
+
+/// Adds the remaining errors of the build as notes.
+fn further_errors<'s, 'a>(
+    mut report: FindingBuilder<'s, 'a>,
+    name: &str,
+    errors: &[&Problem],
+) -> FindingBuilder<'s, 'a> {
+    if errors.is_empty() {
+        return report;
+    }
+    let more = errors.len();
+    report = report.detail(eco_format!(
+        "the same build has {}:",
+        phrases::count(more, "more error")
+    ));
+    for fault in errors {
+        report = match fault {
+            Problem::PathMissing { path, span, .. } => {
+                report.detail_at(eco_format!("path `{path}` of {}", missing(name)), *span)
+            }
+            Problem::Build { message, span, .. } => {
+                report.detail_at(cause_first(message), span.unwrap_or(Span::NONE))
+            }
+            Problem::SubstitutedTextInvalid {
+                message,
+                object,
+                span,
+            } => report.detail_at(
+                invalid_text(object, name, message),
+                span.unwrap_or(Span::NONE),
+            ),
+            _ => report,
+        };
+    }
+    report
+}
+
+/// Adds a note for each reference that the failed build leaves unresolved.
+fn unresolved<'s, 'a>(
+    mut report: FindingBuilder<'s, 'a>,
+    linked: &Linked<'_>,
+    unresolved: &[&Import],
+) -> FindingBuilder<'s, 'a> {
+    for import in unresolved {
+        report = report.detail_of(
+            eco_format!(
+                "{}, which is missing because this build fails",
+                linked.demand(import)
+            ),
+            import.span,
+            import.component,
+        );
+    }
+    report
+}
+
+/// Puts the cause in front of kustomize's error chain, which is kept because users search for it.
+fn cause_first(error: &str) -> EcoString {
+    match root_cause(error) {
+        Some(cause) => eco_format!("{cause} (full error: {error})"),
+        None => error.into(),
+    }
+}
+
+/// Extracts the cause from an accumulation error. kustomize loads each resource as a file, then as
+/// a directory, and reports both errors at every level.
+fn root_cause(error: &str) -> Option<&str> {
+    let (_, innermost) = error.rsplit_once("accumulation err='")?;
+    if let Some((_, nested)) = innermost.rsplit_once("': recursed ") {
+        return nested.split_once("': ").map(|(_, cause)| {
+            cause
+                .strip_prefix("accumulating resources: ")
+                .unwrap_or(cause)
+        });
+    }
+    let (as_file, _) = innermost.split_once("': must build at directory")?;
+    let cause = as_file
+        .strip_prefix("accumulating resources from '")
+        .and_then(|rest| rest.split_once("': "));
+    Some(cause.map_or(as_file, |(_, cause)| cause))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::root_cause;
+
+    #[test]
+    fn extracts_the_innermost_cause() {
+        let file = "accumulating resources: accumulation err='accumulating resources from 'a': \
+                    too large': must build at directory: '/a': file is not directory";
+        let directory = "accumulating resources: accumulation err='accumulating resources from \
+                         'b': is a directory': recursed accumulation of path '/b': ";
+        assert_eq!(root_cause(file), Some("too large"));
+        assert_eq!(root_cause(&format!("{directory}{file}")), Some("too large"));
+        assert_eq!(
+            root_cause(&format!("{directory}bad patch")),
+            Some("bad patch")
+        );
+        assert_eq!(root_cause("bad patch"), None);
+    }
+}

@@ -1,0 +1,97 @@
+//! FL-G001: a Flux object refers to an undefined object.
+
+use ecow::eco_format;
+use link::{Cause, Import, Linked, Supply};
+
+use crate::reference_hints;
+use crate::{Evidence, FindingSource, Rule, Severity, Sink, legacy, phrases};
+
+pub(crate) const RULE: Rule = Rule {
+    id: "FL-G001",
+    name: "dangling-reference",
+    severity: Severity::Error,
+    evidence: Evidence::Authoritative,
+    question: FindingSource::Graph,
+    summary: "`dependsOn`, a source reference or a health check refers to an undefined object",
+    check,
+};
+
+fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
+    for (at, import) in linked.imports.iter().enumerate() {
+        let is_checked = matches!(
+            import.cause,
+            Cause::DependsOn { .. } | Cause::Source | Cause::HealthCheck
+        );
+        // FL-G013 reports Flux objects without a namespace.
+        let exists = linked
+            .component(import.component)
+            .is_some_and(|component| !component.key.namespace.is_empty());
+        if is_checked && exists && linked.is_known(&import.place.cluster) {
+            check_reference(linked, at, import, sink);
+        }
+    }
+}
+
+fn check_reference(linked: &Linked<'_>, at: usize, import: &Import, sink: &mut Sink<'_>) {
+    if let Some(found) = reference_hints::wrong_api_version(linked, import) {
+        let message = eco_format!(
+            "{}, but `{}` has no such kind",
+            linked.demand(import),
+            found.written
+        );
+        return sink
+            .report([import.component], message)
+            .key(linked.name(import.component))
+            .key(legacy::quoted_in(&import.place.item))
+            .key(found.written)
+            .at(import.span)
+            .detail(found.why)
+            .help(found.help)
+            .done();
+    }
+    if !matches!(linked.supply(import), Supply::Nothing)
+        || reference_hints::may_be_cluster_wide(linked, import)
+        // FL-G008 reports this along with the failed build.
+        || linked.lost(import).is_some()
+    {
+        return;
+    }
+    let hint = reference_hints::hint(linked, import);
+    let name = linked.name(import.component);
+    let effect = match import.cause {
+        Cause::HealthCheck => {
+            eco_format!(
+                "every health check times out (\"HealthCheckFailed\"), so `{name}` never \
+                 becomes ready"
+            )
+        }
+        Cause::DependsOn { .. } => {
+            eco_format!("`{name}` is never applied (\"DependencyNotReady\")")
+        }
+        _ => eco_format!("`{name}` is never applied, because its source is not found"),
+    };
+    let mut report = sink
+        .report(
+            [import.component],
+            eco_format!("{}, which is not defined", linked.demand(import)),
+        )
+        .key(&name)
+        .key(legacy::quoted_in(&import.place.item))
+        .at(import.span)
+        .detail(effect);
+    for (reason, span) in hint.reasons {
+        report = report.detail_at(reason, span);
+    }
+    let producers = linked.may_define(import);
+    if !producers.is_empty() {
+        let (names, run) = match producers.len() {
+            1 => (phrases::components(linked, &producers), "runs"),
+            _ => (phrases::components(linked, &producers), "run"),
+        };
+        report = report.severity(Severity::Warning).detail(eco_format!(
+            "not certain: {names} {run} a controller with RBAC permission to create it; if it \
+             does, list the API group under `externals.runtimeCRDs`"
+        ));
+    }
+    report.help(hint.help).downgrade_if_unrendered(&[at]).done();
+}

@@ -1,0 +1,102 @@
+//! FL-G012: encrypted documents in a component that does not decrypt.
+
+use ecow::{EcoString, eco_format};
+use link::Linked;
+use model::{Identity, Problem};
+use yaml::Span;
+
+use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases};
+
+pub(crate) const RULE: Rule = Rule {
+    id: "FL-G012",
+    name: "encrypted-without-decryption",
+    severity: Severity::Error,
+    evidence: Evidence::Authoritative,
+    question: FindingSource::Render,
+    summary: "a Kustomization applies a SOPS-encrypted manifest but has no `spec.decryption`",
+    check,
+};
+
+/// The maximum number of further objects listed in notes.
+const MAX_LISTED: usize = 8;
+
+fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
+    for (at, component) in linked.world.components.iter().enumerate() {
+        let encrypted: Vec<(&Identity, Span)> = component
+            .problems
+            .iter()
+            .filter_map(|problem| match problem {
+                Problem::EncryptedWithoutDecryption { object, span } => Some((object, *span)),
+                _ => None,
+            })
+            .collect();
+        if let Some((first, rest)) = encrypted.split_first() {
+            report(linked, at, *first, rest, sink);
+        }
+    }
+}
+
+fn report(
+    linked: &Linked<'_>,
+    at: usize,
+    first: (&Identity, Span),
+    rest: &[(&Identity, Span)],
+    sink: &mut Sink<'_>,
+) {
+    let name = linked.name(at);
+    let (identity, span) = first;
+    let more = match rest.len() {
+        0 => EcoString::new(),
+        more => eco_format!(" and {}", phrases::count(more, "other object")),
+    };
+    let effect = match identity.kind.as_str() {
+        "Secret" => {
+            "the whole Kustomization fails to apply (\"is SOPS encrypted, configuring decryption is \
+         required\")"
+        }
+        _ => "the API server receives the ciphertext and an unknown field `sops`",
+    };
+    let mut report = sink
+        .report(
+            [at],
+            eco_format!(
+                "{}{more} {} encrypted with SOPS, but `{name}` has no `spec.decryption`",
+                phrases::object(identity),
+                if rest.is_empty() { "is" } else { "are" },
+            ),
+        )
+        .key(identity)
+        .key(&name)
+        .key(&name)
+        .key("spec.decryption")
+        .object(identity)
+        .at(span)
+        .detail(effect);
+    for (object, span) in rest.iter().take(MAX_LISTED) {
+        report = report.detail_at(eco_format!("also {}", phrases::object(object)), *span);
+    }
+    let decrypting = linked.component(at).and_then(|component| {
+        component.parents.iter().find(|parent| {
+            linked
+                .component(**parent)
+                .is_some_and(model::Component::decrypts)
+        })
+    });
+    if let Some(parent) = decrypting {
+        report = report.detail_of(
+            eco_format!(
+                "the parent `{}` has `spec.decryption`, but it is not inherited",
+                linked.name(*parent)
+            ),
+            linked
+                .component(*parent)
+                .map_or(Span::NONE, model::Component::span),
+            *parent,
+        );
+    }
+    report
+        .help(eco_format!(
+            "add `decryption: {{provider: sops, secretRef: {{name: sops-age}}}}` to the spec of `{name}`"
+        ))
+        .done();
+}

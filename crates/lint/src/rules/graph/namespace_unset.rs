@@ -1,0 +1,88 @@
+//! FL-G013: namespaced objects without a namespace.
+
+use ecow::{EcoString, eco_format};
+use kubeapi::Scope;
+use link::{Linked, handling};
+use model::{Component, Object};
+
+use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases};
+
+pub(crate) const RULE: Rule = Rule {
+    id: "FL-G013",
+    name: "namespace-unset",
+    severity: Severity::Error,
+    evidence: Evidence::Authoritative,
+    question: FindingSource::Graph,
+    summary: "a namespaced object has no namespace, and its Kustomization has no `targetNamespace`",
+    check,
+};
+
+/// The maximum number of further objects listed in notes.
+const MAX_LISTED: usize = 8;
+
+fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
+    for (at, component) in linked.world.components.iter().enumerate() {
+        // Helm puts objects into the release's namespace.
+        if component.default_namespace().is_some() {
+            continue;
+        }
+        let mut without: Vec<&Object> = component
+            .objects()
+            .iter()
+            .map(AsRef::as_ref)
+            .filter(|object| is_unset(linked, component, object))
+            .collect();
+        without.sort_by(|a, b| a.identity.cmp(&b.identity));
+        if let Some((first, rest)) = without.split_first() {
+            report(linked, at, first, rest, sink);
+        }
+    }
+}
+
+fn is_unset(linked: &Linked<'_>, component: &Component, object: &Object) -> bool {
+    let identity = &object.identity;
+    if !identity.namespace.is_empty() || !handling(object).applied {
+        return false;
+    }
+    let scope = linked
+        .exports
+        .scope(&component.cluster, &identity.group, &identity.kind);
+    // Kinds with an unknown scope are not reported.
+    scope == Some(Scope::Namespaced)
+}
+
+fn report(linked: &Linked<'_>, at: usize, first: &Object, rest: &[&Object], sink: &mut Sink<'_>) {
+    let name = linked.name(at);
+    let more = match rest.len() {
+        0 => EcoString::new(),
+        more => eco_format!(" and {}", phrases::count(more, "other object")),
+    };
+    let mut report = sink
+        .report(
+            [at],
+            eco_format!(
+                "{}{more} of `{name}` {} no namespace",
+                phrases::object(&first.identity),
+                if rest.is_empty() { "has" } else { "have" },
+            ),
+        )
+        .key(&first.identity)
+        .key(&name)
+        .object(&first.identity)
+        .at(first.node.span)
+        .detail(
+            "unlike kubectl, kustomize-controller has no default namespace, so the apply fails \
+             (\"namespace not specified\")",
+        );
+    for object in rest.iter().take(MAX_LISTED) {
+        report = report.detail_at(
+            eco_format!("also {}", phrases::object(&object.identity)),
+            object.node.span,
+        );
+    }
+    report
+        .help(eco_format!(
+            "set `metadata.namespace` on the object, or `spec.targetNamespace` on `{name}`"
+        ))
+        .done();
+}

@@ -1,0 +1,104 @@
+//! FL-G011: a HelmRelease exhausts its retries before a dependency exists.
+
+use ecow::{EcoString, eco_format};
+use link::{Linked, Overrun};
+use model::Component;
+
+use crate::grouping::Grouping;
+use crate::{Evidence, FindingSource, Rule, Severity, Sink, dependency, legacy, phrases};
+
+pub(crate) const RULE: Rule = Rule {
+    id: "FL-G011",
+    name: "retry-budget",
+    severity: Severity::Error,
+    evidence: Evidence::Authoritative,
+    question: FindingSource::Timing,
+    summary: "a HelmRelease exhausts its install retries before an object that its pods need exists",
+    check,
+};
+
+/// Groups worst-case failures. Certain failures are reported individually.
+pub(crate) const GROUPING: Grouping = Grouping {
+    group_by: |finding| (finding.severity < Severity::Error).then(EcoString::new),
+    key: |_| legacy::g011_group(),
+    message: |number, _| {
+        eco_format!(
+            "HelmReleases may exhaust their install retries before an object that their pods \
+             need exists ({number} cases)"
+        )
+    },
+    help: Some(|_| {
+        "set `install.remediation.retries: -1` or `install.strategy.name: RetryOnFailure` on \
+         each HelmRelease, or add the Kustomization that creates the object to `dependsOn` of \
+         the one that applies the release"
+            .into()
+    }),
+    keeps_member_help: false,
+};
+
+fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
+    for overrun in linked.overruns() {
+        let certain = overrun.best.is_some_and(|best| best > overrun.patience);
+        let mut report = sink
+            .report([overrun.release], message(linked, &overrun, certain))
+            .key(linked.name(overrun.release))
+            .key(legacy::quoted_in(&overrun.item))
+            .at(overrun.span)
+            .detail(arrival(linked, &overrun));
+        for producer in &overrun.makers {
+            if let Some(span) = linked.component(*producer).map(Component::span) {
+                let name = linked.name(*producer);
+                report = report.detail_of(eco_format!("`{name}` creates it"), span, *producer);
+            }
+        }
+        if !certain || overrun.by_values {
+            report = report.severity(Severity::Warning);
+        }
+        if overrun.by_values {
+            report = report
+                .evidence(Evidence::Heuristic)
+                .detail("inferred from the values, because the chart was not rendered");
+        }
+        report.help(help(linked, &overrun)).done();
+    }
+}
+
+fn message(linked: &Linked<'_>, overrun: &Overrun, certain: bool) -> EcoString {
+    let release = linked.name(overrun.release);
+    let exhausts = if certain { "exhausts" } else { "may exhaust" };
+    eco_format!(
+        "`{release}` {exhausts} its install retries before {} exists, which its pods need",
+        overrun.item
+    )
+}
+
+fn arrival(linked: &Linked<'_>, overrun: &Overrun) -> EcoString {
+    let patience = phrases::duration(overrun.patience);
+    let release = linked.name(overrun.release);
+    let after = match (overrun.best, overrun.worst) {
+        (Some(best), _) if best > overrun.patience => {
+            eco_format!("at least {} after", phrases::duration(best))
+        }
+        (_, Some(worst)) => eco_format!("up to {} after", phrases::duration(worst)),
+        (_, None) => "at an unknown time after".into(),
+    };
+    eco_format!(
+        "the object is created {after} `{release}` starts, and the release stalls after \
+         {patience} (\"RetriesExceeded\")"
+    )
+}
+
+fn help(linked: &Linked<'_>, overrun: &Overrun) -> EcoString {
+    let release = linked.name(overrun.release);
+    let edge = overrun
+        .makers
+        .first()
+        .and_then(|producer| dependency::between(linked, overrun.release, *producer));
+    let ordering = edge.map_or_else(EcoString::new, |edge| {
+        eco_format!("{}; or ", dependency::help(linked, &edge))
+    });
+    eco_format!(
+        "{ordering}set `install.remediation.retries: -1` or `install.strategy.name: \
+         RetryOnFailure` on `{release}`"
+    )
+}

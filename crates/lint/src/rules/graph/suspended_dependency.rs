@@ -1,0 +1,126 @@
+//! FL-G010: a component waits for a suspended object.
+
+use ecow::{EcoString, eco_format};
+use link::{Held, HeldBy, Linked};
+
+use crate::{Evidence, FindingKey, FindingSource, Rule, Severity, Sink, legacy, phrases};
+
+pub(crate) const RULE: Rule = Rule {
+    id: "FL-G010",
+    name: "suspended-dependency",
+    severity: Severity::Error,
+    evidence: Evidence::Authoritative,
+    question: FindingSource::Graph,
+    summary: "a component waits for a suspended object, which never becomes ready on an empty \
+         cluster",
+    check,
+};
+
+fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
+    for held in linked.held() {
+        let (needs, other, help) = clauses(linked, &held);
+        let message = eco_format!("{needs}, which is suspended: on an empty cluster {other}");
+        let blocked = linked.blocked_by(held.component);
+        let mut report = sink
+            .report([held.component], message)
+            .key(linked.name(held.component))
+            .key(suspended_key(linked, &held))
+            .at(held.span)
+            .detail_at("suspended here", held.suspended);
+        if !blocked.is_empty() {
+            let names = phrases::components(linked, &blocked);
+            report = report.detail(eco_format!("blocked by it: {names}"));
+        }
+        report.help(help).done();
+    }
+}
+
+/// Describes the dependency, its consequence and the remedy.
+fn clauses(linked: &Linked<'_>, held: &Held) -> (EcoString, EcoString, EcoString) {
+    let consumer = linked.name(held.component);
+    let on = |at| linked.name(at);
+    match held.by {
+        HeldBy::DependsOn(at) => (
+            eco_format!("`{consumer}` depends on `{}`", on(at)),
+            "it never becomes ready".into(),
+            eco_format!(
+                "remove `suspend: true` from `{}`, or remove it from `dependsOn` of `{consumer}`",
+                on(at)
+            ),
+        ),
+        HeldBy::HealthCheck(at) => (
+            eco_format!("`{consumer}` has a health check on `{}`", on(at)),
+            "it never becomes ready".into(),
+            eco_format!(
+                "remove `suspend: true` from `{}`, or remove it from `healthChecks` of \
+                 `{consumer}`",
+                on(at)
+            ),
+        ),
+        HeldBy::Waits(at) if waits_by_default(linked, held) => (
+            eco_format!("`{consumer}` installs and waits for `{}`", on(at)),
+            "neither becomes ready".into(),
+            eco_format!(
+                "remove `suspend: true` from `{}`, or set `install.disableWait: true` on \
+                 `{consumer}`",
+                on(at)
+            ),
+        ),
+        HeldBy::Waits(at) => (
+            eco_format!("`{consumer}` has `wait: true` and applies `{}`", on(at)),
+            "neither becomes ready".into(),
+            eco_format!(
+                "remove `suspend: true` from `{}`, move it out of `{consumer}`, or remove `wait: \
+                 true` from `{consumer}`",
+                on(at)
+            ),
+        ),
+        HeldBy::WaitsSource(position) => {
+            let component = linked.component(held.component);
+            let object = component.and_then(|component| component.objects().get(position));
+            let source = object.map_or_else(EcoString::new, |o| phrases::object(&o.identity));
+            (
+                eco_format!("`{consumer}` applies and waits for {source}"),
+                "neither becomes ready".into(),
+                eco_format!("remove `suspend: true` from {source}, or move it out of `{consumer}`"),
+            )
+        }
+        HeldBy::Source(import) => {
+            let item = linked.imports.get(import).map(|import| &import.place.item);
+            let item = item.map_or_else(EcoString::new, |item| eco_format!("{item}"));
+            (
+                eco_format!("`{consumer}` uses the source {item}"),
+                "it never produces an artifact".into(),
+                eco_format!("remove `suspend: true` from {item}"),
+            )
+        }
+    }
+}
+
+/// Returns the part of the key that identifies the suspended object.
+fn suspended_key(linked: &Linked<'_>, held: &Held) -> FindingKey {
+    match held.by {
+        HeldBy::Waits(at) if !waits_by_default(linked, held) => {
+            FindingKey::new(["wait: true", linked.name(at).as_str()])
+        }
+        HeldBy::DependsOn(at) | HeldBy::HealthCheck(at) | HeldBy::Waits(at) => {
+            linked.name(at).into()
+        }
+        HeldBy::WaitsSource(position) => linked
+            .component(held.component)
+            .and_then(|component| component.objects().get(position))
+            .map(|object| FindingKey::from(&object.identity))
+            .unwrap_or_default(),
+        HeldBy::Source(import) => linked
+            .imports
+            .get(import)
+            .map(|import| legacy::quoted_in(&import.place.item))
+            .unwrap_or_default(),
+    }
+}
+
+fn waits_by_default(linked: &Linked<'_>, held: &Held) -> bool {
+    linked
+        .component(held.component)
+        .is_some_and(model::Component::waits_by_default)
+}

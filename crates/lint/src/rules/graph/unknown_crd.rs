@@ -1,0 +1,148 @@
+//! FL-G005: custom resources whose CRD is never installed.
+
+use std::collections::BTreeMap;
+
+use ecow::{EcoString, eco_format};
+use link::{Cause, Import, Item, Linked, Supply};
+
+use crate::deadlock::is_reported_elsewhere;
+use crate::suggest::nearest;
+use crate::{Evidence, External, FindingSource, Rule, Severity, Sink, legacy, phrases};
+
+pub(crate) const RULE: Rule = Rule {
+    id: "FL-G005",
+    name: "unknown-crd",
+    severity: Severity::Warning,
+    evidence: Evidence::Authoritative,
+    question: FindingSource::Graph,
+    summary: "no component installs the CRD of a custom resource",
+    check,
+};
+
+/// The maximum number of components listed in notes.
+const MAX_LISTED: usize = 4;
+
+/// A cluster, an API group, and whether any CRD of that group is rendered.
+type Group<'a> = (&'a EcoString, &'a EcoString, bool);
+
+fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
+    // FL-G002 reports imports that a deadlock blocks.
+    let reported: Vec<usize> = linked
+        .deadlocks
+        .iter()
+        .filter(|deadlock| !is_reported_elsewhere(linked, deadlock))
+        .flat_map(|deadlock| deadlock.imports.iter().copied())
+        .collect();
+    let mut groups: BTreeMap<Group<'_>, Vec<(usize, &Import)>> = BTreeMap::new();
+    for (at, import) in linked.imports.iter().enumerate() {
+        let Item::Crd { group, .. } = &import.place.item else {
+            continue;
+        };
+        if import.cause == Cause::CustomResource
+            && !reported.contains(&at)
+            && linked.is_known(&import.place.cluster)
+            && matches!(linked.supply(import), Supply::Nothing)
+        {
+            let cluster = &import.place.cluster;
+            let partly = !linked.exports.kinds_of_group(cluster, group).is_empty();
+            groups
+                .entry((cluster, group, partly))
+                .or_default()
+                .push((at, import));
+        }
+    }
+    for ((cluster, group, partly), imports) in groups {
+        let (at, imports): (Vec<usize>, Vec<&Import>) = imports.into_iter().unzip();
+        report(linked, (cluster, group, partly), (&at, &imports), sink);
+    }
+}
+
+fn report(
+    linked: &Linked<'_>,
+    (cluster, group, partly): Group<'_>,
+    (at, imports): (&[usize], &[&Import]),
+    sink: &mut Sink<'_>,
+) {
+    let Some(first) = imports.first() else { return };
+    let mut kinds: Vec<&EcoString> = imports.iter().filter_map(|import| kind(import)).collect();
+    kinds.sort();
+    kinds.dedup();
+    let mut users: Vec<EcoString> = imports
+        .iter()
+        .map(|import| linked.name(import.component))
+        .collect();
+    users.dedup();
+    let message = eco_format!(
+        "no component installs {} for {} in API group `{group}`, which {} {}",
+        if kinds.len() == 1 {
+            "the CRD"
+        } else {
+            "the CRDs"
+        },
+        phrases::list(&kinds),
+        phrases::list(&users),
+        if users.len() == 1 { "uses" } else { "use" },
+    );
+    let suspects = linked.suspects_of(first);
+    // An unrendered operator chart probably installs the CRD.
+    let severity = match suspects.is_empty() {
+        true => Severity::Warning,
+        false => Severity::Info,
+    };
+    let mut report = sink
+        .report(imports.iter().map(|import| import.component), message)
+        .key(legacy::names(&kinds))
+        .key(group)
+        .key(legacy::names(&users))
+        .severity(severity)
+        .at(first.span);
+    if let Some(object) = linked.objects(first).next() {
+        report = report.object(&object.identity);
+    }
+    for import in imports.iter().take(MAX_LISTED) {
+        if let Some(object) = linked.objects(import).next() {
+            report = report.detail_of(
+                eco_format!(
+                    "`{}` applies {}",
+                    linked.name(import.component),
+                    phrases::object(&object.identity)
+                ),
+                import.span,
+                import.component,
+            );
+        }
+    }
+    if let Some(kind) = kinds.first() {
+        report = report.detail(eco_format!(
+            "without the CRD, the apply fails with: no matches for kind \"{kind}\""
+        ));
+    }
+    let installed = linked.exports.kinds_of_group(cluster, group);
+    if partly {
+        let names = phrases::list(&installed);
+        report = report.detail(eco_format!("this API group has CRDs for {names}"));
+    }
+    let near = kinds
+        .first()
+        .and_then(|kind| nearest(kind, installed.iter().map(|kind| kind.as_str())));
+    let help = match near {
+        Some(near) => eco_format!("did you mean `{near}`?"),
+        None => eco_format!(
+            "add the CRD or its operator to the repository; if it is installed outside Git, \
+             list `{group}` under `externals.crdGroups` in the fluxlint configuration"
+        ),
+    };
+    let is_outside = near.is_none() && !partly && suspects.is_empty();
+    report
+        .help(help)
+        .external(is_outside.then(|| External::CrdGroup(group.clone())))
+        .downgrade_if_unrendered(at)
+        .done();
+}
+
+fn kind(import: &Import) -> Option<&EcoString> {
+    match &import.place.item {
+        Item::Crd { kind, .. } => Some(kind),
+        _ => None,
+    }
+}

@@ -1,0 +1,110 @@
+//! FL-G009: manifests that are unreachable from every entrypoint.
+
+use std::collections::BTreeMap;
+
+use ecow::{EcoString, eco_format};
+use link::Linked;
+use model::{Unreached, UnreachedFile};
+
+use crate::{Evidence, FindingKey, FindingSource, Rule, Severity, Sink, legacy, phrases};
+
+pub(crate) const RULE: Rule = Rule {
+    id: "FL-G009",
+    name: "unreached-manifest",
+    severity: Severity::Info,
+    evidence: Evidence::Authoritative,
+    question: FindingSource::Graph,
+    summary: "a manifest is unreachable from every entrypoint, so Flux never applies it",
+    check,
+};
+
+/// The maximum number of files listed in notes.
+const MAX_LISTED: usize = 5;
+/// The index of the root component, to which these findings are attributed.
+const ROOT: usize = 0;
+
+fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
+    for unreached in &linked.world.unreached {
+        look(unreached, sink);
+    }
+}
+
+fn look(unreached: &Unreached, sink: &mut Sink<'_>) {
+    let Unreached {
+        directory,
+        whole,
+        files,
+    } = unreached;
+    let Some(first) = files.first() else {
+        return;
+    };
+    let (place, help) = match (whole, files.as_slice()) {
+        (true, _) => (
+            eco_format!("the manifests under `{directory}`"),
+            "add the directory to `resources` in a kustomization.yaml, use it as `spec.path` of \
+             a Kustomization, or delete it",
+        ),
+        (false, [one]) => (
+            eco_format!("`{}`", one.path),
+            "add the file to `resources` in the directory's kustomization.yaml, or delete it",
+        ),
+        (false, several) => (
+            eco_format!("{} files in {}", several.len(), shown(directory)),
+            "add the files to `resources` in the directory's kustomization.yaml, or delete \
+             them",
+        ),
+    };
+    let key = match (whole, files.as_slice()) {
+        (false, [one]) => FindingKey::from(&one.path),
+        (false, _) if directory.is_empty() => legacy::g009_root(&kind_counts(files)),
+        _ => directory.into(),
+    };
+    let message = eco_format!("no Kustomization applies {place}{}", contents(files));
+    let mut report = sink.report([ROOT], message).key(key).at(first.span);
+    if files.len() > 1 {
+        for file in files.iter().take(MAX_LISTED) {
+            report = report.detail_at(eco_format!("`{}`{}", file.path, kinds(file)), file.span);
+        }
+        if files.len() > MAX_LISTED {
+            let rest = phrases::count(files.len() - MAX_LISTED, "more file");
+            report = report.detail(eco_format!("and {rest}"));
+        }
+    }
+    report.help(help).done();
+}
+
+fn shown(directory: &str) -> EcoString {
+    match directory {
+        "" => "the repository root".into(),
+        directory => eco_format!("`{directory}`"),
+    }
+}
+
+/// Counts the objects in the files by kind, most frequent first.
+fn kind_counts(files: &[UnreachedFile]) -> Vec<(&str, usize)> {
+    let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
+    for kind in files.iter().flat_map(|file| &file.kinds) {
+        *counts.entry(kind).or_default() += 1;
+    }
+    let mut counts: Vec<(&str, usize)> = counts.into_iter().collect();
+    counts.sort_by_key(|(kind, count)| (std::cmp::Reverse(*count), *kind));
+    counts
+}
+
+fn contents(files: &[UnreachedFile]) -> EcoString {
+    let parts: Vec<EcoString> = kind_counts(files)
+        .iter()
+        .map(|(kind, count)| eco_format!("{count} {kind}"))
+        .collect();
+    match parts.as_slice() {
+        [] => EcoString::new(),
+        parts => eco_format!(": {}", phrases::join(parts)),
+    }
+}
+
+fn kinds(file: &UnreachedFile) -> EcoString {
+    match file.kinds.as_slice() {
+        [] => EcoString::new(),
+        kinds => eco_format!(" ({})", phrases::join(kinds)),
+    }
+}

@@ -1,0 +1,80 @@
+//! FL-R010: a chart renders an object differently each time.
+
+use ecow::{EcoString, eco_format};
+use link::Linked;
+use model::{Identity, Problem};
+
+use crate::key::object_name;
+use crate::{Evidence, FindingSource, Rule, Severity, Sink, legacy, phrases};
+
+pub(crate) const RULE: Rule = Rule {
+    id: "FL-R010",
+    name: "unstable-render",
+    severity: Severity::Info,
+    evidence: Evidence::Heuristic,
+    question: FindingSource::Render,
+    summary: "a chart renders an object differently each time, so every upgrade changes it",
+    check,
+};
+
+fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
+    for (at, component) in linked.world.components.iter().enumerate() {
+        for problem in &component.problems {
+            let Problem::UnstableRender {
+                objects,
+                calls,
+                span,
+            } = problem
+            else {
+                continue;
+            };
+            let names: Vec<EcoString> = objects.iter().map(phrases::object).collect();
+            let severity = match objects.iter().any(breaks_clients) {
+                true => Severity::Warning,
+                false => Severity::Info,
+            };
+            let mut report = sink
+                .report(
+                    [at],
+                    eco_format!(
+                        "the chart of `{}` renders {} differently each time",
+                        linked.name(at),
+                        phrases::join(&names)
+                    ),
+                )
+                .key(linked.name(at))
+                .key(legacy::names(objects.iter().map(object_name)))
+                .severity(severity)
+                .at(*span);
+            if let Some(object) = objects
+                .iter()
+                .find(|o| breaks_clients(o))
+                .or(objects.first())
+            {
+                report = report.object(object);
+            }
+            for (function, template) in calls {
+                report = report.detail(eco_format!("template `{template}` calls `{function}`"));
+            }
+            report
+                .detail(
+                    "every change to the chart or its values triggers an upgrade, which \
+                     replaces the generated value",
+                )
+                .help(
+                    "set the value explicitly in `spec.values`; many charts accept the name of \
+                     an existing Secret",
+                )
+                .done();
+        }
+    }
+}
+
+/// Whether a change breaks clients, as it does for a Secret or a webhook's CA bundle.
+fn breaks_clients(object: &Identity) -> bool {
+    match object.group.as_str() {
+        "" => object.kind == "Secret",
+        "admissionregistration.k8s.io" => object.kind.ends_with("WebhookConfiguration"),
+        _ => false,
+    }
+}

@@ -1,0 +1,120 @@
+//! FL-X003: unsupported features and values that cannot be read from Git.
+
+use ecow::{EcoString, eco_format};
+use link::Linked;
+use model::{Component, Problem};
+use yaml::{Node, Span, Value};
+
+use crate::{Evidence, FindingSource, Rule, Severity, Sink, legacy, phrases};
+
+pub(crate) const RULE: Rule = Rule {
+    id: "FL-X003",
+    name: "render-gap",
+    severity: Severity::Info,
+    evidence: Evidence::Authoritative,
+    question: FindingSource::Render,
+    summary: "fluxlint does not model part of a spec, or cannot read a value from Git",
+    check,
+};
+
+/// The maximum number of components listed in notes.
+const MAX_LISTED: usize = 8;
+
+fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
+    // Components with the same gap share one finding.
+    let mut gaps: Vec<(&EcoString, Vec<(usize, Span)>)> = Vec::new();
+    for (at, component) in linked.world.components.iter().enumerate() {
+        for problem in &component.problems {
+            if let Problem::RenderGap { what, span } = problem {
+                match gaps.iter_mut().find(|(known, _)| *known == what) {
+                    Some((_, locations)) => locations.push((at, *span)),
+                    None => gaps.push((what, vec![(at, *span)])),
+                }
+            }
+        }
+    }
+    for (what, locations) in gaps {
+        gap(linked, what, &locations, sink);
+    }
+    unknown_values(linked, sink);
+}
+
+fn gap(linked: &Linked<'_>, what: &str, locations: &[(usize, Span)], sink: &mut Sink<'_>) {
+    let mut components: Vec<usize> = locations.iter().map(|(at, _)| *at).collect();
+    components.dedup();
+    let names = phrases::components(linked, &components);
+    let message = eco_format!("incomplete analysis of {names}: {what}");
+    let mut report = sink
+        .report(components.iter().copied(), message)
+        .key(legacy::x003_gap(linked, &components, what));
+    if let Some((_, span)) = locations.first() {
+        report = report.at(*span);
+    }
+    for (at, span) in locations.iter().skip(1) {
+        report = report.detail_of(eco_format!("also `{}`", linked.name(*at)), *span, *at);
+    }
+    report
+        .detail("anything that depends on this was not checked")
+        .done();
+}
+
+/// Reports all unknown values as one finding, since they need no fix.
+fn unknown_values(linked: &Linked<'_>, sink: &mut Sink<'_>) {
+    let components = linked.world.components.iter().enumerate();
+    let found: Vec<(usize, usize, Span)> = components
+        .filter_map(|(at, component)| {
+            let (number, first) = unknown(component);
+            (number > 0).then_some((at, number, first))
+        })
+        .collect();
+    let total: usize = found.iter().map(|(_, number, _)| number).sum();
+    if total == 0 {
+        return;
+    }
+    let message = eco_format!(
+        "{} in {} {} not readable from Git",
+        phrases::count(total, "value"),
+        phrases::count(found.len(), "component"),
+        if total == 1 { "is" } else { "are" }
+    );
+    let mut report = sink
+        .report(found.iter().map(|(at, ..)| *at), message)
+        .key(legacy::x003_values(total, found.len()));
+    for (at, number, span) in found.iter().take(MAX_LISTED) {
+        let clause: EcoString = eco_format!(
+            "{} in `{}`",
+            phrases::count(*number, "value"),
+            linked.name(*at)
+        );
+        report = report.detail_of(clause, *span, *at);
+    }
+    report
+        .detail("types, paths and names that depend on these values were not checked")
+        .done();
+}
+
+/// Returns the number of unknown values in a component and the location of the first.
+fn unknown(component: &Component) -> (usize, Span) {
+    let mut number = 0;
+    let mut first = Span::NONE;
+    let mut stack: Vec<&Node> = component
+        .objects()
+        .iter()
+        .map(|object| object.node.as_ref())
+        .collect();
+    stack.reverse();
+    while let Some(node) = stack.pop() {
+        match &node.value {
+            Value::Scalar(_) if node.unknown => {
+                number += 1;
+                if first.is_none() {
+                    first = node.span;
+                }
+            }
+            Value::Scalar(_) => {}
+            Value::Mapping(entries) => stack.extend(entries.iter().map(|entry| &entry.value)),
+            Value::Sequence(items) => stack.extend(items),
+        }
+    }
+    (number, first)
+}

@@ -1,0 +1,312 @@
+//! FL-X001: a source is unavailable.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use ecow::{EcoString, eco_format};
+use link::Linked;
+use model::{Artifact, Component, ComponentKind, Fault, Problem, SourceKey};
+use yaml::Span;
+
+use crate::{Evidence, FindingSource, Rule, Severity, Sink, legacy, phrases};
+
+pub(crate) const RULE: Rule = Rule {
+    id: "FL-X001",
+    name: "source-unavailable",
+    severity: Severity::Warning,
+    evidence: Evidence::Authoritative,
+    question: FindingSource::Render,
+    summary: "a source is unavailable, so the components that use it are not checked",
+    check,
+};
+
+const HELP: &str = "if the source cannot be fetched, point `sources.overrides` or `sources.mirrors` in the \
+     fluxlint configuration at a copy; until then its objects are neither checked nor reported \
+     as missing";
+const NOT_FOUND_HELP: &str =
+    "correct the name or version in the reference, or publish the missing version";
+
+fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
+    let mut gaps = Vec::new();
+    for (key, artifact, _, span) in &linked.world.sources {
+        let source = Source { key, span: *span };
+        match artifact {
+            Artifact::Unavailable(reason) => gaps.extend(files(linked, source, reason)),
+            Artifact::Absent(reason) => report_missing_content(linked, sink, source, reason),
+            _ => {}
+        }
+        gaps.extend(charts(linked, sink, source));
+    }
+    let shared = shared_reasons(&gaps);
+    for reason in &shared {
+        let matching: Vec<&Gap<'_>> = gaps.iter().filter(|gap| gap.reason == *reason).collect();
+        report_shared_failure(linked, sink, reason, &matching);
+    }
+    gaps.retain(|gap| !shared.contains(gap.reason));
+    for some in gaps.chunk_by(|a, b| a.source.key == b.source.key && a.of_files == b.of_files) {
+        report_unavailable(linked, sink, some);
+    }
+    remote_bases(linked, sink);
+}
+
+/// A source object and its location.
+#[derive(Clone, Copy)]
+struct Source<'a> {
+    key: &'a SourceKey,
+    span: Span,
+}
+
+/// Content that a source failed to provide.
+struct Gap<'a> {
+    source: Source<'a>,
+    reason: &'a EcoString,
+    /// The components that request the content, with the location of each request.
+    requests: Vec<(usize, Span)>,
+    /// Whether the content is the source's files rather than a chart.
+    of_files: bool,
+}
+
+/// Returns the failure reasons that several sources share, such as an unreachable host.
+fn shared_reasons<'a>(gaps: &[Gap<'a>]) -> BTreeSet<&'a EcoString> {
+    let mut sources: BTreeMap<&EcoString, BTreeSet<String>> = BTreeMap::new();
+    for gap in gaps {
+        let matching = sources.entry(gap.reason).or_default();
+        matching.insert(gap.source.key.to_string());
+    }
+    let shared = sources.into_iter().filter(|(_, sources)| sources.len() > 1);
+    shared.map(|(reason, _)| reason).collect()
+}
+
+/// Reports each reference to a remote base that does not exist.
+fn remote_bases(linked: &Linked<'_>, sink: &mut Sink<'_>) {
+    let mut absent: BTreeMap<(Span, &EcoString), Vec<usize>> = BTreeMap::new();
+    for (at, component) in linked.world.components.iter().enumerate() {
+        if component.key.kind != ComponentKind::Kustomization {
+            continue;
+        }
+        for problem in &component.problems {
+            if let Problem::Build {
+                message,
+                span,
+                fault: Fault::Absent,
+                ..
+            } = problem
+            {
+                let location = span.unwrap_or(Span::NONE);
+                absent.entry((location, message)).or_default().push(at);
+            }
+        }
+    }
+    for ((span, reason), users) in absent {
+        let names = names(linked, &users);
+        sink.report(
+            users.iter().copied(),
+            eco_format!("{names} cannot be built: {reason}"),
+        )
+        .key(legacy::components(linked, &users))
+        .key(legacy::quoted_in(reason))
+        .severity(Severity::Error)
+        .at(span)
+        .help(NOT_FOUND_HELP)
+        .done();
+    }
+}
+
+/// Returns the components of a kind that use a source.
+fn users<'a>(
+    linked: &'a Linked<'_>,
+    key: &'a SourceKey,
+    kind: ComponentKind,
+) -> impl Iterator<Item = (usize, &'a Component)> {
+    let components = linked.world.components.iter().enumerate();
+    components.filter(move |(_, component)| {
+        component.key.kind == kind && component.source.as_ref() == Some(key)
+    })
+}
+
+fn describe(key: &SourceKey) -> EcoString {
+    eco_format!("{} `{}/{}`", key.kind, key.namespace, key.name)
+}
+
+fn names(linked: &Linked<'_>, users: &[usize]) -> EcoString {
+    let names: Vec<EcoString> = users.iter().map(|at| linked.name(*at)).collect();
+    phrases::list(&names)
+}
+
+/// Returns the unrendered Kustomizations that use a source.
+fn builders(linked: &Linked<'_>, key: &SourceKey) -> Vec<usize> {
+    let users = users(linked, key, ComponentKind::Kustomization);
+    let users = users.filter(|(_, component)| !component.is_rendered());
+    users.map(|(at, _)| at).collect()
+}
+
+/// Returns the gap for a source whose files Kustomizations need.
+fn files<'a>(linked: &Linked<'_>, source: Source<'a>, reason: &'a EcoString) -> Option<Gap<'a>> {
+    let users = builders(linked, source.key);
+    let requests: Vec<(usize, Span)> = users.into_iter().map(|at| (at, Span::NONE)).collect();
+    (!requests.is_empty()).then_some(Gap {
+        source,
+        reason,
+        requests,
+        of_files: true,
+    })
+}
+
+fn report_missing_content(
+    linked: &Linked<'_>,
+    sink: &mut Sink<'_>,
+    source: Source<'_>,
+    reason: &EcoString,
+) {
+    let users = builders(linked, source.key);
+    if users.is_empty() {
+        return;
+    }
+    let message = eco_format!(
+        "{} refers to content that does not exist, so {} will not be applied",
+        describe(source.key),
+        names(linked, &users)
+    );
+    sink.report(users.iter().copied(), message)
+        .key(source.key)
+        .key(legacy::components(linked, &users))
+        .severity(Severity::Error)
+        .at(source.span)
+        .detail(reason.clone())
+        .help(NOT_FOUND_HELP)
+        .done();
+}
+
+/// Reports charts that do not exist, and returns those that could not be fetched.
+fn charts<'a>(
+    linked: &'a Linked<'_>,
+    sink: &mut Sink<'_>,
+    source: Source<'a>,
+) -> impl Iterator<Item = Gap<'a>> {
+    let mut absent: BTreeMap<&EcoString, Vec<(usize, Span)>> = BTreeMap::new();
+    let mut failed: BTreeMap<&EcoString, Vec<(usize, Span)>> = BTreeMap::new();
+    for (at, component) in users(linked, source.key, ComponentKind::HelmRelease) {
+        for problem in &component.problems {
+            match problem {
+                Problem::Build {
+                    message,
+                    span,
+                    fault: Fault::Absent,
+                    ..
+                } => {
+                    let location = (at, span.unwrap_or(Span::NONE));
+                    absent.entry(message).or_default().push(location);
+                }
+                Problem::ChartUnavailable { reason, span } => {
+                    failed.entry(reason).or_default().push((at, *span));
+                }
+                _ => {}
+            }
+        }
+    }
+    for (reason, requests) in absent {
+        report_missing_chart(linked, sink, source, reason, &requests);
+    }
+    failed.into_iter().map(move |(reason, requests)| Gap {
+        source,
+        reason,
+        requests,
+        of_files: false,
+    })
+}
+
+fn report_missing_chart(
+    linked: &Linked<'_>,
+    sink: &mut Sink<'_>,
+    source: Source<'_>,
+    reason: &EcoString,
+    requests: &[(usize, Span)],
+) {
+    let users: Vec<usize> = requests.iter().map(|(at, _)| *at).collect();
+    let message = eco_format!(
+        "chart not found in {}: {reason}, so {} will not be installed",
+        describe(source.key),
+        names(linked, &users)
+    );
+    let mut requests = requests.iter();
+    let first = requests.next().map_or(Span::NONE, |(_, span)| *span);
+    let mut report = sink
+        .report(users.iter().copied(), message)
+        .key(source.key)
+        .key(legacy::x001_chart(linked, &users, reason))
+        .severity(Severity::Error)
+        .at(first);
+    for (at, span) in requests {
+        report = report.detail_of("also requested here", *span, *at);
+    }
+    if !source.span.is_none() {
+        report = report.detail_at("the source is defined here", source.span);
+    }
+    report.help(NOT_FOUND_HELP).done();
+}
+
+/// Reports the failures of one source.
+fn report_unavailable(linked: &Linked<'_>, sink: &mut Sink<'_>, gaps: &[Gap<'_>]) {
+    let Some(Gap {
+        source, of_files, ..
+    }) = gaps.first()
+    else {
+        return;
+    };
+    let users = affected_components(gaps);
+    let (source_name, names) = (describe(source.key), names(linked, &users));
+    let message = match of_files {
+        true => eco_format!("{source_name} is unavailable, so {names} could not be rendered"),
+        false => eco_format!(
+            "failed to fetch a chart from {source_name}, so {names} could not be rendered"
+        ),
+    };
+    let mut report = sink
+        .report(users.iter().copied(), message)
+        .key(source.key)
+        .key(legacy::components(linked, &users))
+        .at(source.span);
+    for gap in gaps {
+        if gap.of_files {
+            report = report.detail(gap.reason.clone());
+            continue;
+        }
+        for (at, span) in &gap.requests {
+            report = report.detail_of(gap.reason.clone(), *span, *at);
+        }
+    }
+    report.help(HELP).done();
+}
+
+/// Reports several sources that failed for the same reason.
+fn report_shared_failure(
+    linked: &Linked<'_>,
+    sink: &mut Sink<'_>,
+    reason: &EcoString,
+    gaps: &[&Gap<'_>],
+) {
+    let users = affected_components(gaps.iter().copied());
+    let mut sources: Vec<Source<'_>> = gaps.iter().map(|gap| gap.source).collect();
+    sources.dedup_by(|a, b| a.key == b.key);
+    let message = eco_format!(
+        "{reason}, so {} sources are unavailable and {} could not be rendered",
+        sources.len(),
+        names(linked, &users)
+    );
+    let first = sources.first().map_or(Span::NONE, |source| source.span);
+    let mut report = sink
+        .report(users.iter().copied(), message)
+        .key(legacy::x001_shared(linked, &users, reason, sources.len()))
+        .at(first);
+    for source in sources {
+        let text = eco_format!("{} is unavailable", describe(source.key));
+        report = report.detail_at(text, source.span);
+    }
+    report.help(HELP).done();
+}
+
+/// Returns the distinct components that the gaps affect.
+fn affected_components<'a>(gaps: impl IntoIterator<Item = &'a Gap<'a>>) -> Vec<usize> {
+    let requests = gaps.into_iter().flat_map(|gap| &gap.requests);
+    let users: BTreeSet<usize> = requests.map(|(at, _)| *at).collect();
+    users.into_iter().collect()
+}

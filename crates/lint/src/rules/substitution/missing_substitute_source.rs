@@ -1,0 +1,200 @@
+//! FL-S002: a substitution source is never created.
+
+use std::collections::BTreeMap;
+
+use ecow::{EcoString, eco_format};
+use link::{Cause, Import, Item, Linked, Place, Supply};
+use yaml::Span;
+
+use crate::suggest::nearest;
+use crate::{Evidence, External, FindingSource, Rule, Severity, Sink, legacy, phrases};
+
+pub(crate) const RULE: Rule = Rule {
+    id: "FL-S002",
+    name: "missing-substitute-source",
+    severity: Severity::Error,
+    evidence: Evidence::Authoritative,
+    question: FindingSource::Graph,
+    summary: "a ConfigMap or Secret required by `substituteFrom` is never created",
+    check,
+};
+
+/// The maximum number of further components listed in notes.
+const MAX_LISTED: usize = 6;
+
+fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
+    let mut missing: BTreeMap<&Place, Vec<(usize, &Import)>> = BTreeMap::new();
+    for (at, import) in linked.imports.iter().enumerate() {
+        if import.cause == Cause::Substitute
+            && !import.optional
+            && linked.is_known(&import.place.cluster)
+            && matches!(linked.supply(import), Supply::Nothing)
+        {
+            missing.entry(&import.place).or_default().push((at, import));
+        }
+    }
+    for imports in missing.into_values() {
+        let (at, imports): (Vec<usize>, Vec<&Import>) = imports.into_iter().unzip();
+        report(linked, &at, &imports, sink);
+    }
+}
+
+fn report(linked: &Linked<'_>, at: &[usize], imports: &[&Import], sink: &mut Sink<'_>) {
+    let Some(import) = imports.first() else {
+        return;
+    };
+    let Item::Object {
+        kind,
+        namespace,
+        name,
+        ..
+    } = &import.place.item
+    else {
+        return;
+    };
+    let users: Vec<EcoString> = imports
+        .iter()
+        .map(|import| linked.name(import.component))
+        .collect();
+    let mut report = sink
+        .report(
+            imports.iter().map(|import| import.component),
+            eco_format!(
+                "{} is never created, but {} {} variables from it",
+                import.place.item,
+                phrases::list(&users),
+                if users.len() == 1 { "reads" } else { "read" }
+            ),
+        )
+        .key(legacy::quoted_in(&import.place.item))
+        .key(legacy::names(&users))
+        .at(import.span)
+        .detail(match users.len() {
+            1 => {
+                "the Kustomization fails to build (\"post build failed\"), so none of its \
+                 objects is applied"
+            }
+            _ => {
+                "these Kustomizations fail to build (\"post build failed\"), so none of their \
+                 objects is applied"
+            }
+        });
+    for import in imports.iter().skip(1).take(MAX_LISTED) {
+        report = report.detail_of(
+            eco_format!("also `{}`", linked.name(import.component)),
+            import.span,
+            import.component,
+        );
+    }
+    for (reason, span, producer) in non_creating_external_secrets(linked, import) {
+        report = report.detail_of(reason, span, producer);
+    }
+    let other_namespaces = other_namespaces(linked, import);
+    for (other, span, producer) in &other_namespaces {
+        report = report.detail_of(
+            eco_format!(
+                "`{}` creates {kind} `{other}/{name}`, but `substituteFrom` can only read from \
+                 the Kustomization's own namespace, `{namespace}`",
+                linked.name(*producer)
+            ),
+            *span,
+            *producer,
+        );
+    }
+    let names = linked.exports.names(&import.place.cluster, "", kind);
+    let here = names.iter().filter(|(other, _)| other == namespace);
+    let near = nearest(name, here.map(|(_, name)| name.as_str()));
+    let help: EcoString = match (other_namespaces.first(), near) {
+        (Some((other, ..)), _) => eco_format!(
+            "create {kind} `{name}` in namespace `{namespace}`, or move the Kustomization to \
+             `{other}`"
+        ),
+        (None, Some(near)) => eco_format!("did you mean {kind} `{near}`?"),
+        (None, None) => {
+            "add its manifest to a Kustomization that is applied earlier; if it is created \
+             outside Git, list it under `externals.substitutions` in the fluxlint configuration"
+                .into()
+        }
+    };
+    let is_outside = other_namespaces.is_empty() && near.is_none();
+    let external = is_outside.then(|| External::Substitution {
+        kind: kind.clone(),
+        namespace: namespace.clone(),
+        name: name.clone(),
+        variable: None,
+    });
+    report
+        .help(help)
+        .external(external)
+        .downgrade_if_unrendered(at)
+        .done();
+}
+
+/// Finds ExternalSecrets that target the object without creating it.
+fn non_creating_external_secrets(
+    linked: &Linked<'_>,
+    import: &Import,
+) -> Vec<(EcoString, Span, usize)> {
+    let Item::Object {
+        namespace, name, ..
+    } = &import.place.item
+    else {
+        return Vec::new();
+    };
+    let components = linked.world.components.iter().enumerate();
+    let mut found = Vec::new();
+    for (at, component) in components.filter(|(_, c)| c.cluster == import.place.cluster) {
+        for object in component.objects() {
+            let identity = &object.identity;
+            let Some(target) = object.node.path(&["spec", "target"]) else {
+                continue;
+            };
+            let policy = target.str_at(&["creationPolicy"]);
+            let target_name = target.str_at(&["name"]).unwrap_or(&identity.name);
+            if identity.kind == "ExternalSecret"
+                && identity.namespace == *namespace
+                && target_name == name
+                && let Some(policy @ ("Merge" | "None")) = policy
+            {
+                let reason = eco_format!(
+                    "{} of `{}` does not create it, because it has `creationPolicy: {policy}`",
+                    phrases::object(identity),
+                    linked.name(at)
+                );
+                found.push((reason, object.node.span, at));
+            }
+        }
+    }
+    found
+}
+
+/// Finds other namespaces that have an object of this kind and name.
+fn other_namespaces(linked: &Linked<'_>, import: &Import) -> Vec<(EcoString, Span, usize)> {
+    let Item::Object {
+        kind, name, group, ..
+    } = &import.place.item
+    else {
+        return Vec::new();
+    };
+    let mut found: Vec<(EcoString, Span, usize)> = linked
+        .exports
+        .iter()
+        .filter(|(place, _)| is_namesake(place, &import.place.cluster, group, kind, name))
+        .filter_map(|(place, exports)| {
+            let Item::Object { namespace, .. } = &place.item else {
+                return None;
+            };
+            let export = exports.first()?;
+            Some((namespace.clone(), export.span, export.component))
+        })
+        .collect();
+    found.sort();
+    found.truncate(3);
+    found
+}
+
+fn is_namesake(place: &Place, cluster: &str, group: &str, kind: &str, name: &str) -> bool {
+    place.cluster == cluster
+        && matches!(&place.item, Item::Object { group: g, kind: k, name: n, .. }
+            if g == group && k == kind && n == name)
+}

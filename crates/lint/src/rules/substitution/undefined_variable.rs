@@ -1,0 +1,269 @@
+//! FL-S001: a variable without a default has no definition.
+
+use std::collections::BTreeMap;
+
+use ecow::{EcoString, eco_format};
+use link::{Item, Linked, Supply};
+use model::{Component, Identity, Problem};
+use yaml::{Node, Span};
+
+use crate::suggest::nearest;
+use crate::{Evidence, External, FindingSource, Rule, Severity, Sink, legacy, phrases};
+
+pub(crate) const RULE: Rule = Rule {
+    id: "FL-S001",
+    name: "undefined-variable",
+    severity: Severity::Error,
+    evidence: Evidence::Authoritative,
+    question: FindingSource::Render,
+    summary: "a variable is undefined and has no default",
+    check,
+};
+
+/// The maximum number of further uses listed in notes.
+const MAX_LISTED: usize = 6;
+
+struct Use<'a> {
+    object: &'a Identity,
+    span: Span,
+    strict: bool,
+}
+
+fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
+    for (at, component) in linked.world.components.iter().enumerate() {
+        let mut variables: BTreeMap<&EcoString, Vec<Use<'_>>> = BTreeMap::new();
+        for problem in &component.problems {
+            if let Problem::UndefinedVariable {
+                name,
+                object,
+                span,
+                strict,
+            } = problem
+            {
+                variables.entry(name).or_default().push(Use {
+                    object,
+                    span: *span,
+                    strict: *strict,
+                });
+            }
+        }
+        for (name, uses) in variables {
+            report(linked, at, component, name, &uses, sink);
+        }
+        for problem in &component.problems {
+            check_default_in_crd(linked, at, problem, sink);
+        }
+    }
+}
+
+fn report(
+    linked: &Linked<'_>,
+    at: usize,
+    component: &Component,
+    variable: &str,
+    uses: &[Use<'_>],
+    sink: &mut Sink<'_>,
+) {
+    let Some(first) = uses.first() else { return };
+    let name = linked.name(at);
+    let more = match uses.len() - 1 {
+        0 => EcoString::new(),
+        more => eco_format!(" and {}", phrases::count(more, "other location")),
+    };
+    let message = eco_format!(
+        "variable `${{{variable}}}` is not defined for `{name}`, but is used in {}{more}",
+        phrases::object(first.object)
+    );
+    let invalid_when_empty = uses
+        .iter()
+        .find_map(|one| invalid_when_empty(component, one));
+    let (severity, effect) = match (first.strict, &invalid_when_empty) {
+        (true, _) => (
+            Severity::Error,
+            eco_format!(
+                "Flux {} fails the whole Kustomization (\"variable not set (strict mode)\"); \
+                 objects that were already applied keep running",
+                linked.world.flux_version
+            ),
+        ),
+        (false, Some(why)) => (Severity::Error, why.clone()),
+        (false, None) => (Severity::Warning, "it expands to an empty string".into()),
+    };
+    let mut report = sink
+        .report([at], message)
+        .key(eco_format!("${{{variable}}}"))
+        .key(first.object)
+        .key(&name)
+        .severity(severity)
+        .object(first.object)
+        .at(first.span)
+        .detail(effect);
+    for one in uses.iter().skip(1).take(MAX_LISTED) {
+        report = report.detail_at(
+            eco_format!("also in {}", phrases::object(one.object)),
+            one.span,
+        );
+    }
+    for reason in missing_sources(linked, at) {
+        report = report.detail_at(reason.0, reason.1);
+    }
+    let defined = defined(component);
+    let near = nearest(variable, defined.iter().map(EcoString::as_str));
+    let external = near
+        .is_none()
+        .then(|| external_source(linked, at, variable));
+    let help = match near {
+        Some(near) => eco_format!("did you mean `${{{near}}}`?"),
+        None => eco_format!(
+            "define it in `postBuild.substitute` of `{name}`, or add a default \
+             (`${{{variable}:-value}}`); if it is not a Flux variable, escape it as \
+             `$${{{variable}}}` or annotate the object with \
+             `kustomize.toolkit.fluxcd.io/substitute: disabled`"
+        ),
+    };
+    report.help(help).external(external.flatten()).done();
+}
+
+/// Finds a source outside Git that may define the variable: one declared external, or an
+/// optional one that is never created. Picks the first, but prefers a Secret if the variable's
+/// name contains "secret".
+fn external_source(linked: &Linked<'_>, at: usize, variable: &str) -> Option<External> {
+    let sources = linked.imports.iter().filter(|import| {
+        import.component == at
+            && import.cause == link::Cause::Substitute
+            && !import.place.item.is_undecided()
+            && match linked.supply(import) {
+                Supply::Nothing => import.optional,
+                Supply::Given => linked.given.is_declared(&import.place),
+                _ => false,
+            }
+    });
+    let mut sources: Vec<_> = sources
+        .filter_map(|import| match &import.place.item {
+            Item::Object {
+                kind,
+                namespace,
+                name,
+                ..
+            } => Some((kind, namespace, name)),
+            _ => None,
+        })
+        .collect();
+    let named_secret = variable.to_ascii_lowercase().contains("secret");
+    sources.sort_by_key(|(kind, ..)| named_secret && *kind != "Secret");
+    let (kind, namespace, name) = sources.first()?;
+    Some(External::Substitution {
+        kind: (*kind).clone(),
+        namespace: (*namespace).clone(),
+        name: (*name).clone(),
+        variable: Some(variable.into()),
+    })
+}
+
+/// Reports a default that is substituted into the text of a CRD.
+fn check_default_in_crd(linked: &Linked<'_>, at: usize, problem: &Problem, sink: &mut Sink<'_>) {
+    let Problem::DefaultInDefinition {
+        expression,
+        text,
+        object,
+        span,
+    } = problem
+    else {
+        return;
+    };
+    let message = eco_format!(
+        "`{expression}` in {} is replaced by its default `{text}`, because `{}` does not define \
+         the variable",
+        phrases::object(object),
+        linked.name(at)
+    );
+    sink.report([at], message)
+        .key(legacy::s001_default(
+            expression,
+            object,
+            text,
+            &linked.name(at),
+        ))
+        .severity(Severity::Warning)
+        .object(object)
+        .at(*span)
+        .detail("expressions in a CRD are usually upstream documentation, not Flux variables")
+        .help("annotate the CRD with `kustomize.toolkit.fluxcd.io/substitute: disabled`")
+        .done();
+}
+
+/// Returns a note if the empty expansion makes a name or namespace invalid.
+fn invalid_when_empty(component: &Component, one: &Use<'_>) -> Option<EcoString> {
+    for object in component.objects() {
+        if object.identity.kind != one.object.kind || object.identity.group != one.object.group {
+            continue;
+        }
+        for (path, what) in [
+            (&["metadata", "name"][..], "name"),
+            (&["metadata", "namespace"][..], "namespace"),
+        ] {
+            let Some(node) = object.node.path(path) else {
+                continue;
+            };
+            if !covers(node, one.span) {
+                continue;
+            }
+            let text = node.text().map_or("", EcoString::as_str);
+            if !is_name(text) {
+                return Some(eco_format!(
+                    "it expands to an empty string, and `{text}` is not a valid {what}"
+                ));
+            }
+        }
+    }
+    None
+}
+
+fn covers(node: &Node, span: Span) -> bool {
+    node.span.file == span.file && node.span.start <= span.start && span.end <= node.span.end
+}
+
+/// Whether a string is a DNS subdomain, as most object names must be.
+fn is_name(text: &str) -> bool {
+    let part = |part: &str| {
+        let inner = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
+        !part.is_empty()
+            && !part.starts_with('-')
+            && !part.ends_with('-')
+            && part.chars().all(inner)
+    };
+    text.len() <= 253 && text.split('.').all(part)
+}
+
+/// Names that `substitute` defines.
+fn defined(component: &Component) -> Vec<EcoString> {
+    component
+        .object
+        .as_ref()
+        .and_then(|object| object.node.path(&["spec", "postBuild", "substitute"]))
+        .map_or(&[][..], Node::entries)
+        .iter()
+        .filter_map(|entry| entry.key.text().cloned())
+        .collect()
+}
+
+/// Returns a note for each missing optional source, which might have defined the variable.
+fn missing_sources(linked: &Linked<'_>, at: usize) -> Vec<(EcoString, Span)> {
+    linked
+        .imports
+        .iter()
+        .filter(|import| {
+            import.component == at
+                && import.optional
+                && import.cause == link::Cause::Substitute
+                && matches!(linked.supply(import), Supply::Nothing)
+        })
+        .map(|import| {
+            let reason = eco_format!(
+                "the optional {} is never created, so it provides no variables",
+                import.place.item
+            );
+            (reason, import.span)
+        })
+        .collect()
+}

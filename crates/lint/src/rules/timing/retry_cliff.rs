@@ -1,0 +1,70 @@
+//! FL-T007: a failed Kustomization is retried only after a long interval.
+
+use ecow::{EcoString, eco_format};
+use link::{Linked, field_span};
+use model::Retry;
+
+use crate::dependency;
+use crate::grouping::Grouping;
+use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases};
+
+pub(crate) const RULE: Rule = Rule {
+    id: "FL-T007",
+    name: "retry-cliff",
+    severity: Severity::Warning,
+    evidence: Evidence::Advice,
+    question: FindingSource::Timing,
+    summary: "a Kustomization has a long `interval` and no `retryInterval`",
+    check,
+};
+
+/// The shortest interval that is reported: ten minutes.
+const LONG: u64 = 600_000_000_000;
+
+fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
+    for (at, component) in linked.world.components.iter().enumerate() {
+        let Retry::Periodic {
+            pause: interval,
+            explicit: false,
+        } = component.retry()
+        else {
+            continue;
+        };
+        if interval < LONG || linked.is_root(at) || component.suspended {
+            continue;
+        }
+        let message = eco_format!(
+            "`{}` has no `retryInterval`, so a failure is retried only after {}",
+            linked.name(at),
+            phrases::duration(interval)
+        );
+        let span = field_span(component, &["spec", "interval"]);
+        let report = sink
+            .report([at], message)
+            .key(linked.name(at))
+            .key("retryInterval")
+            .at(span);
+        let report = match dependency::insert_before(component, "interval", "retryInterval: 1m") {
+            Some((span, text)) => report.fix(span, text),
+            None => report,
+        };
+        report
+            .help("add `retryInterval: 1m` next to `spec.interval`")
+            .done();
+    }
+}
+
+/// Groups all findings of the rule.
+pub(crate) const GROUPING: Grouping = Grouping {
+    group_by: |_| Some(EcoString::new()),
+    key: |_| "retryInterval".into(),
+    message: |number, _| {
+        eco_format!(
+            "{number} Kustomizations have no `retryInterval`, so a failure is retried only \
+             after {} or more",
+            phrases::duration(LONG)
+        )
+    },
+    help: None,
+    keeps_member_help: false,
+};

@@ -1,0 +1,166 @@
+//! FL-T010: variables may be read before they are updated.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use ecow::{EcoString, eco_format};
+use link::{Cause, Linked, Supply};
+use model::{ComponentKind, Object};
+use yaml::Span;
+
+use crate::dependency;
+use crate::{Evidence, FindingKey, FindingSource, Rule, Severity, Sink, phrases};
+
+pub(crate) const RULE: Rule = Rule {
+    id: "FL-T010",
+    name: "stale-substitution",
+    severity: Severity::Warning,
+    evidence: Evidence::Advice,
+    question: FindingSource::Timing,
+    summary: "a Kustomization reads variables from an object without depending on the component that \
+         updates it",
+    check,
+};
+
+/// A `substituteFrom` reference to an object that another component applies.
+struct Read {
+    reader: usize,
+    span: Span,
+    namespace: EcoString,
+}
+
+fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
+    // A manifest that is applied to several namespaces is reported once.
+    let mut found: BTreeMap<(usize, Span), (&Object, Vec<Read>)> = BTreeMap::new();
+    for import in linked
+        .imports
+        .iter()
+        .filter(|i| i.cause == Cause::Substitute)
+    {
+        let Supply::Made(exports) = linked.supply(import) else {
+            continue;
+        };
+        let [export] = exports.as_slice() else {
+            continue;
+        };
+        let (reader, producer) = (import.component, export.component);
+        let Some(position) = export.object else {
+            continue;
+        };
+        let Some(object) = object(linked, producer, position) else {
+            continue;
+        };
+        if reader == producer
+            || !linked.share_source(reader, producer)
+            || !is_live(linked, reader)
+            || linked.is_watched(object)
+            || depends(linked, reader, producer)
+        {
+            continue;
+        }
+        let key = (producer, object.node.span);
+        let (_, reads) = found.entry(key).or_insert_with(|| (object, Vec::new()));
+        reads.push(Read {
+            reader,
+            span: import.span,
+            namespace: object.identity.namespace.clone(),
+        });
+    }
+    for ((producer, _), (object, reads)) in found {
+        report(linked, producer, object, &reads, sink);
+    }
+}
+
+fn object<'a>(linked: &Linked<'a>, producer: usize, position: usize) -> Option<&'a Object> {
+    let objects = linked.component(producer)?.objects();
+    objects.get(position).map(AsRef::as_ref)
+}
+
+fn is_live(linked: &Linked<'_>, at: usize) -> bool {
+    linked.component(at).is_some_and(|c| !c.suspended)
+}
+
+/// Whether `reader` transitively depends on `producer`, in which case the controller waits for
+/// the same revision.
+fn depends(linked: &Linked<'_>, reader: usize, producer: usize) -> bool {
+    let mut seen = vec![reader];
+    let mut stack = vec![reader];
+    while let Some(at) = stack.pop() {
+        for (_, import) in linked.imports_of(at) {
+            if let (Cause::DependsOn { ready_expr: false }, link::Target::Component(on)) =
+                (import.cause, linked.target(import))
+                && !seen.contains(&on)
+            {
+                if on == producer {
+                    return true;
+                }
+                seen.push(on);
+                stack.push(on);
+            }
+        }
+    }
+    false
+}
+
+fn report(
+    linked: &Linked<'_>,
+    producer: usize,
+    object: &Object,
+    reads: &[Read],
+    sink: &mut Sink<'_>,
+) {
+    let namespaces: BTreeSet<_> = reads.iter().map(|read| &read.namespace).collect();
+    let what = match namespaces.len() {
+        0 | 1 => phrases::object(&object.identity),
+        several => eco_format!(
+            "{} `{}` (in {several} namespaces)",
+            object.identity.kind,
+            object.identity.name
+        ),
+    };
+    let readers: Vec<usize> = reads.iter().map(|read| read.reader).collect();
+    let Some(first) = reads.first() else { return };
+    let who = match readers.as_slice() {
+        [one] => eco_format!("`{}` reads", linked.name(*one)),
+        several => eco_format!("{} read", phrases::count(several.len(), "Kustomization")),
+    };
+    let message = eco_format!(
+        "{who} variables from {what} without depending on `{}`, which applies it, so stale \
+         values may be used until the next interval",
+        linked.name(producer)
+    );
+    let only_reader = (reads.len() == 1).then(|| linked.name(first.reader));
+    let source = match namespaces.len() {
+        0 | 1 => FindingKey::from(&object.identity),
+        _ => FindingKey::from(&object.identity.name),
+    };
+    let mut report = sink
+        .report(readers.iter().copied().chain([producer]), message)
+        .key(FindingKey::new(only_reader))
+        .key(source)
+        .key(linked.name(producer))
+        .object(&object.identity)
+        .at(first.span);
+    for read in reads.iter().skip(1) {
+        let name = eco_format!("`{}` reads it", linked.name(read.reader));
+        report = report.detail_of(name, read.span, read.reader);
+    }
+    report.help(help(linked, producer, &readers)).done();
+}
+
+fn help(linked: &Linked<'_>, producer: usize, readers: &[usize]) -> EcoString {
+    let is_kustomization = linked
+        .component(producer)
+        .is_some_and(|c| c.key.kind == ComponentKind::Kustomization);
+    let possible = is_kustomization
+        && readers
+            .iter()
+            .all(|reader| !dependency::creates_cycle(linked, *reader, producer));
+    let label = "label the object `reconcile.fluxcd.io/watch: Enabled` (Flux 2.7 and later)";
+    match possible {
+        true => eco_format!(
+            "{label}, or add `{}` to `dependsOn` of each Kustomization that reads it",
+            linked.name(producer)
+        ),
+        false => label.into(),
+    }
+}

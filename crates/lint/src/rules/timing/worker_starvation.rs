@@ -1,0 +1,78 @@
+//! FL-T003: components wait for a free worker of their controller.
+
+use ecow::{EcoString, eco_format};
+use link::{Linked, Workers};
+use model::ComponentKind;
+
+use crate::{Evidence, FindingSource, Rule, Severity, Sink, legacy, phrases};
+
+pub(crate) const RULE: Rule = Rule {
+    id: "FL-T003",
+    name: "worker-starvation",
+    severity: Severity::Info,
+    evidence: Evidence::Advice,
+    question: FindingSource::Timing,
+    summary: "health checks occupy so many controller workers that other components have to queue",
+    check,
+};
+
+fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
+    let Some(timing) = linked.timing() else {
+        return;
+    };
+    for pool in &timing.workers {
+        if pool.wait == Some(0) {
+            continue;
+        }
+        let components = linked.world.components.iter().enumerate();
+        let first = components
+            .filter(|(_, component)| component.key.kind == pool.kind)
+            .map(|(at, _)| at)
+            .next();
+        let mut report = sink.report(first, message(pool)).key(legacy::t003(pool));
+        if pool.held > 0 {
+            report = report.detail(eco_format!(
+                "{} can hold a worker at the same time while waiting for components that also \
+                 need one",
+                phrases::count(pool.held, noun(pool.kind))
+            ));
+        }
+        report.help(help(pool)).done();
+    }
+}
+
+fn message(pool: &Workers) -> EcoString {
+    let controller = pool.controller;
+    match pool.wait {
+        Some(wait) => eco_format!(
+            "queueing for the {} workers of {controller} can add {} to the bootstrap",
+            pool.workers,
+            phrases::duration(wait)
+        ),
+        None => eco_format!(
+            "components that wait for others can occupy every worker of {controller} \
+             (`--concurrent={}`)",
+            pool.workers
+        ),
+    }
+}
+
+fn help(pool: &Workers) -> EcoString {
+    let key = match pool.kind {
+        ComponentKind::Kustomization => "kustomize",
+        ComponentKind::HelmRelease => "helm",
+    };
+    eco_format!(
+        "set `--concurrent={}` on {} to avoid this; if it already has more workers, set \
+         `controllers.concurrent.{key}` in the fluxlint configuration",
+        pool.enough,
+        pool.controller
+    )
+}
+
+fn noun(kind: ComponentKind) -> &'static str {
+    match kind {
+        ComponentKind::Kustomization => "Kustomization",
+        ComponentKind::HelmRelease => "HelmRelease",
+    }
+}

@@ -1,0 +1,108 @@
+//! Runs all rules on a rendered entrypoint.
+
+use config::{Config, Date, Level};
+use ecow::EcoString;
+use link::{Linked, Timing};
+use model::RenderedEntrypoint;
+use observed::ClusterState;
+use rayon::prelude::*;
+use yaml::Sources;
+
+use crate::cluster::Observed;
+use crate::grouping::group;
+use crate::rules::REGISTRY;
+use crate::{Finding, Rule, Sink, suppression};
+
+/// The result of checking one entrypoint.
+#[derive(Clone, Debug)]
+pub struct CheckResult {
+    /// The findings, in the order of the rules.
+    pub findings: Vec<Finding>,
+    /// The bootstrap timing, or `None` if no component becomes ready.
+    pub timing: Option<Timing>,
+    /// Whether each `ignore` entry suppressed a finding.
+    pub used_ignores: Vec<bool>,
+    /// The file and line of each comment that suppressed a finding.
+    pub used_comments: Vec<(EcoString, u32)>,
+}
+
+/// Links an entrypoint and runs all rules on it.
+///
+/// `source_map` must contain the files that the entrypoint's spans refer to. `today` determines
+/// which `ignore` entries have expired; without it, none has.
+pub fn check(
+    entrypoint: &RenderedEntrypoint,
+    config: &Config,
+    source_map: &Sources,
+    today: Option<Date>,
+) -> CheckResult {
+    check_linked(&Linked::new(entrypoint, config), source_map, today)
+}
+
+/// Runs all rules on a linked entrypoint.
+pub fn check_linked(linked: &Linked<'_>, source_map: &Sources, today: Option<Date>) -> CheckResult {
+    check_against_cluster(linked, None, source_map, today)
+}
+
+/// Like [`check_linked`], but also compares unsuppressed findings with the state of a cluster.
+pub fn check_against_cluster(
+    linked: &Linked<'_>,
+    state: Option<&ClusterState>,
+    source_map: &Sources,
+    today: Option<Date>,
+) -> CheckResult {
+    let config = linked.config;
+    let mut used_ignores = vec![false; config.ignore.len()];
+    let mut used_comments = Vec::new();
+    let mut suppress = |findings: &mut Vec<Finding>| {
+        suppression::by_config(findings, config, today, &mut used_ignores);
+        suppression::by_comment(findings, source_map, &mut used_comments);
+    };
+    let entries = REGISTRY.par_iter().filter(|entry| !entry.compares_cluster);
+    let found: Vec<Vec<Finding>> = entries
+        .map(|entry| run_rule(entry.rule, linked, None))
+        .collect();
+    let mut findings: Vec<Finding> = found.into_iter().flatten().collect();
+    suppress(&mut findings);
+    for entry in REGISTRY {
+        if let Some(grouping) = entry.grouping {
+            group(&mut findings, entry.rule.id, grouping);
+        }
+    }
+    if let Some(state) = state {
+        let observed = Observed {
+            state,
+            findings: &findings,
+        };
+        let entries = REGISTRY.iter().filter(|entry| entry.compares_cluster);
+        let mut compared = entries
+            .flat_map(|entry| run_rule(entry.rule, linked, Some(observed)))
+            .collect();
+        suppress(&mut compared);
+        findings.append(&mut compared);
+    }
+    CheckResult {
+        findings,
+        timing: linked.timing().cloned(),
+        used_ignores,
+        used_comments,
+    }
+}
+
+/// Runs one rule, unless the configuration disables it.
+fn run_rule<'a>(
+    rule: &'static Rule,
+    linked: &'a Linked<'a>,
+    observed: Option<Observed<'a>>,
+) -> Vec<Finding> {
+    if linked.config.rules.level(rule.id, rule.name) == Some(Level::Off) {
+        return Vec::new();
+    }
+    let sink = Sink::new(linked, rule);
+    let mut sink = match observed {
+        Some(observed) => sink.against(observed),
+        None => sink,
+    };
+    (rule.check)(linked, &mut sink);
+    sink.into_findings()
+}

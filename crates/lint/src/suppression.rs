@@ -1,0 +1,71 @@
+//! Suppression of findings by `ignore` entries in the configuration and by comments.
+
+use config::{Config, Date};
+use ecow::EcoString;
+use yaml::{Location, Sources};
+
+use crate::Finding;
+use crate::comment::{self, Comment};
+
+/// Removes findings that match an `ignore` entry, and marks those entries in `used`.
+pub(crate) fn by_config(
+    findings: &mut Vec<Finding>,
+    config: &Config,
+    today: Option<Date>,
+    used: &mut [bool],
+) {
+    if config.ignore.is_empty() {
+        return;
+    }
+    findings.retain(|finding| {
+        let components: Vec<String> = finding.components.iter().map(|c| c.to_string()).collect();
+        let object = finding.object.as_ref().map(ToString::to_string);
+        let mut kept = true;
+        for (entry, used) in config.ignore.iter().zip(used.iter_mut()) {
+            let is_over = today.is_some_and(|today| entry.is_over(today));
+            if !is_over && entry.matches(finding.rule, finding.name, &components, object.as_deref())
+            {
+                *used = true;
+                kept = false;
+            }
+        }
+        kept
+    });
+}
+
+/// Removes findings suppressed by a comment on or above their line, and appends the file and
+/// line of each such comment to `used`.
+pub(crate) fn by_comment(
+    findings: &mut Vec<Finding>,
+    source_map: &Sources,
+    used: &mut Vec<(EcoString, u32)>,
+) {
+    findings.retain(|finding| {
+        let location = finding.span.and_then(|span| source_map.location(span));
+        let line = location
+            .as_ref()
+            .and_then(|location| suppressing_line(finding, location, source_map));
+        match location.zip(line) {
+            Some((location, line)) => {
+                used.push((location.file, line));
+                false
+            }
+            None => true,
+        }
+    });
+}
+
+/// Returns the line of the comment that suppresses a finding.
+fn suppressing_line(finding: &Finding, location: &Location, source_map: &Sources) -> Option<u32> {
+    let file = source_map.get(location.span.file)?;
+    let names = |line: &str| {
+        let comment = comment::parse(line);
+        comment.is_some_and(|comment: Comment<'_>| comment.names(finding.rule, finding.name))
+    };
+    if file.line(location.line).is_some_and(names) {
+        return Some(location.line);
+    }
+    let above = location.line.checked_sub(1)?;
+    let line = file.line(above)?;
+    (line.trim_start().starts_with('#') && names(line)).then_some(above)
+}
