@@ -13,7 +13,7 @@ use crate::cluster::Observed;
 /// The reason that both controllers report for an unready dependency.
 const DEPENDENCY: &str = "DependencyNotReady";
 
-/// How each component's failure relates to others.
+/// The causal relations between component failures.
 pub(crate) struct CascadingFailures {
     /// For each component, the unready components that explain its failure.
     causes: Vec<Vec<usize>>,

@@ -1,4 +1,4 @@
-//! Which fields of an object require a string.
+//! The fields of an object that require a string.
 
 use ecow::EcoString;
 use model::Identity;

@@ -5,7 +5,7 @@ use ecow::EcoString;
 
 use crate::{Detail, Finding, FindingKey};
 
-/// How the findings of a rule are merged.
+/// A strategy for merging the findings of a rule.
 pub(crate) struct Grouping {
     /// Returns the value that members of a group share, or `None` to keep a finding separate.
     pub group_by: fn(&Finding) -> Option<EcoString>,

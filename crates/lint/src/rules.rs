@@ -11,7 +11,7 @@ use crate::grouping::Grouping;
 pub(crate) struct Registration {
     pub rule: &'static Rule,
     page: &'static str,
-    /// How to merge findings that many components share.
+    /// The strategy for merging findings that many components share.
     pub grouping: Option<&'static Grouping>,
     /// Whether the rule compares the findings of other rules with a cluster, and so runs last.
     pub compares_cluster: bool,

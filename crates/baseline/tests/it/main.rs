@@ -1,0 +1,4 @@
+//! Integration tests of baselines and fingerprints.
+
+mod fingerprints;
+mod matching;
