@@ -135,8 +135,34 @@ pub(crate) fn x001_shared(
     frozen!("{reason}, so {sources} sources gave nothing and {names} could not be rendered")
 }
 
+/// Current and released phrases in the gap descriptions of `flux`, replaced in this order.
+const GAP_PHRASES: &[(&str, &str)] = &[
+    (" creates objects from ", " makes the objects of "),
+    (" creates inputs for ", " makes inputs of "),
+    (" creates ", " makes "),
+    ("the objects it contains", "the objects it holds"),
+    ("objects for its instances", "the objects of its instances"),
+    (
+        "objects for its composite resources",
+        "the objects of its composites",
+    ),
+    ("files in Git submodules", "files of Git submodules"),
+    (
+        "FluxInstance patches that may change its source or Kustomization",
+        "patches of a FluxInstance that may change what its sync makes",
+    ),
+    (
+        "depend on themselves and do not converge",
+        "depend on the component itself and never settle",
+    ),
+];
+
 pub(crate) fn x003_gap(linked: &Linked<'_>, components: &[usize], gap: &str) -> FindingKey {
     let names = names_or_kinds(linked, components);
+    let mut gap = gap.to_owned();
+    for (current, released) in GAP_PHRASES {
+        gap = gap.replace(current, released);
+    }
     frozen!("not modelled in {names}: {gap}")
 }
 

@@ -117,11 +117,11 @@ fn unused_and_malformed_comments_are_reported() {
     );
     assert_eq!(
         doubts(&on("fluxlint: ignore missing-namespace"), &[]),
-        ["this comment ignores missing-namespace without saying why; add a reason behind the rule"]
+        ["ignore comment for missing-namespace has no reason; add one after the rule"]
     );
     assert_eq!(
         doubts(&on("fluxlint: ignore FL-G003 shared"), &[]),
-        ["this comment ignores FL-G003, and nothing of it is found here; remove it"]
+        ["unused ignore comment for FL-G003; remove it"]
     );
     // A comment does not count as unused if its rule did not run.
     assert_eq!(
@@ -130,12 +130,10 @@ fn unused_and_malformed_comments_are_reported() {
     );
     assert_eq!(
         doubts(&on("fluxlint: ignore missing-namespce oops"), &[]),
-        [
-            "this comment ignores `missing-namespce`, which is no rule; did you mean `missing-namespace`?"
-        ]
+        ["unknown rule `missing-namespce` in ignore comment; did you mean `missing-namespace`?"]
     );
     assert_eq!(
         doubts(&on("fluxlint: ignore"), &[]),
-        ["this comment ignores nothing: it names no rule"]
+        ["ignore comment names no rule; write `# fluxlint: ignore <rule> <reason>`"]
     );
 }

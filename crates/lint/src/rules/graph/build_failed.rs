@@ -257,7 +257,10 @@ fn cause_first(error: &str) -> EcoString {
 /// a directory, and reports both errors at every level.
 fn root_cause(error: &str) -> Option<&str> {
     let (_, innermost) = error.rsplit_once("accumulation err='")?;
-    if let Some((_, nested)) = innermost.rsplit_once("': recursed ") {
+    let directory_error = innermost
+        .rsplit_once("': couldn't make target ")
+        .or_else(|| innermost.rsplit_once("': recursed "));
+    if let Some((_, nested)) = directory_error {
         return nested.split_once("': ").map(|(_, cause)| {
             cause
                 .strip_prefix("accumulating resources: ")
@@ -288,5 +291,7 @@ mod tests {
             Some("bad patch")
         );
         assert_eq!(root_cause("bad patch"), None);
+        let empty = directory.replace("recursed accumulation of", "couldn't make target for");
+        assert_eq!(root_cause(&format!("{empty}no file")), Some("no file"));
     }
 }

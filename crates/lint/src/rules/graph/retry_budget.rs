@@ -13,7 +13,7 @@ pub(crate) const RULE: Rule = Rule {
     severity: Severity::Error,
     evidence: Evidence::Authoritative,
     question: FindingSource::Timing,
-    summary: "a HelmRelease exhausts its install retries before an object that its pods need exists",
+    summary: "a HelmRelease exhausts its retries before an object that its pods need exists",
     check,
 };
 
