@@ -24,7 +24,7 @@ fn main() -> Result<(), Box<dyn Error>> {
 fn value(json: &serde_json::Value) -> Value {
     match json {
         serde_json::Value::Null => Value::Nil,
-        serde_json::Value::Bool(truth) => Value::Bool(*truth),
+        serde_json::Value::Bool(boolean) => Value::Bool(*boolean),
         serde_json::Value::Number(number) => Value::Float(number.as_f64().unwrap_or_default()),
         serde_json::Value::String(text) => Value::from(text.as_str()),
         serde_json::Value::Array(items) => List::from_iter(items.iter().map(value)).into(),

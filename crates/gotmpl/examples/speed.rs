@@ -1,4 +1,4 @@
-//! How long a template takes to parse and to execute: `speed TEMPLATE DATA`.
+//! Times the parsing and execution of a template: `speed TEMPLATE DATA`.
 
 use std::error::Error;
 use std::time::{Duration, Instant};
@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use gotmpl::value::{List, Map, Str};
 use gotmpl::{Functions, Limits, Templates, Value};
 
-/// Runs of which the shortest counts, and repetitions in each.
+/// The number of runs, of which the fastest counts, and the repetitions per run.
 const RUNS: usize = 7;
 const TIMES: u32 = 3000;
 
@@ -48,7 +48,7 @@ fn shortest(work: impl Fn()) -> Duration {
 fn value(json: &serde_json::Value) -> Value {
     match json {
         serde_json::Value::Null => Value::Nil,
-        serde_json::Value::Bool(truth) => Value::Bool(*truth),
+        serde_json::Value::Bool(boolean) => Value::Bool(*boolean),
         serde_json::Value::Number(number) => Value::Float(number.as_f64().unwrap_or_default()),
         serde_json::Value::String(text) => Value::from(text.as_str()),
         serde_json::Value::Array(items) => List::from_iter(items.iter().map(value)).into(),

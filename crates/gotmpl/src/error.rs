@@ -1,10 +1,10 @@
-//! Errors, with the text Go gives them.
+//! Errors with Go's messages.
 
 use std::fmt;
 
 use gostd::strconv::quote;
 
-/// Why a template could not be parsed or executed. Its text is Go's.
+/// An error from parsing or executing a template. Displays Go's message.
 #[derive(Clone, Debug)]
 pub struct Error(Box<Inner>);
 
@@ -17,10 +17,10 @@ struct Inner {
     cause: Option<Error>,
 }
 
-/// What an error is about.
+/// The category of an [`Error`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ErrorKind {
-    /// The text is no template.
+    /// Invalid template syntax.
     Parse,
     /// Executing failed.
     Execute,
@@ -30,12 +30,12 @@ pub enum ErrorKind {
     Missing,
 }
 
-/// Where an error happened.
+/// The source location of an error.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Place {
-    /// The name of the template text that was parsed.
+    /// The name under which the source was parsed.
     pub text: String,
-    /// The name of the template that was executing; nothing while parsing.
+    /// The name of the executing template, or `None` for parse errors.
     pub executing: Option<String>,
     /// The line, from 1.
     pub line: usize,
@@ -79,17 +79,17 @@ impl Error {
         }))
     }
 
-    /// What the error is about.
+    /// Returns the category.
     pub fn kind(&self) -> ErrorKind {
         self.0.kind
     }
 
-    /// Where it happened.
+    /// Returns the source location.
     pub fn place(&self) -> Option<&Place> {
         self.0.place.as_ref()
     }
 
-    /// The message without its place. It ends with the text of the cause.
+    /// Returns the message without the location. It ends with the cause's message.
     pub fn message(&self) -> &str {
         &self.0.message
     }
@@ -99,7 +99,7 @@ impl Error {
         self.0.cause.as_ref()
     }
 
-    /// The innermost error: where things really went wrong.
+    /// Returns the innermost error.
     pub fn root(&self) -> &Error {
         let mut error = self;
         while let Some(cause) = error.cause() {
@@ -108,7 +108,7 @@ impl Error {
         error
     }
 
-    /// What a function of the host marked the failure with.
+    /// Returns the tag set by a host function.
     pub fn tag(&self) -> Option<&'static str> {
         self.root().0.tag
     }
@@ -131,7 +131,7 @@ impl fmt::Display for Error {
 
 impl std::error::Error for Error {}
 
-/// What a function of the host failed with.
+/// An error returned by a host function.
 #[derive(Clone, Debug)]
 pub struct Failure {
     message: String,
@@ -149,7 +149,7 @@ impl Failure {
         }
     }
 
-    /// A limit that was reached.
+    /// Creates a failure for an exceeded limit.
     pub(crate) fn limit(message: impl Into<String>) -> Self {
         Failure {
             limit: true,
@@ -157,7 +157,7 @@ impl Failure {
         }
     }
 
-    /// The same with a tag.
+    /// Sets the tag.
     pub(crate) fn with_tag(self, tag: &'static str) -> Self {
         Failure {
             tag: Some(tag),
@@ -165,7 +165,7 @@ impl Failure {
         }
     }
 
-    /// The same with other words before it.
+    /// Prefixes the message.
     pub fn within(self, words: &str) -> Self {
         Failure {
             message: format!("{words}{}", self.message),
@@ -173,7 +173,7 @@ impl Failure {
         }
     }
 
-    /// What went wrong.
+    /// Returns the message.
     pub fn message(&self) -> &str {
         &self.message
     }

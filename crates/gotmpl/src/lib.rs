@@ -1,5 +1,4 @@
-//! Go's `text/template`, as Go 1.26 has it, for programs that must print what
-//! Go prints.
+//! An implementation of Go 1.26's `text/template` with identical output.
 //!
 //! ```
 //! use gotmpl::{Functions, Limits, Templates, Value};
@@ -15,9 +14,9 @@
 //!
 //! # How it works
 //!
-//! * `parse` turns a text into an arena of nodes. Threads share parsed texts;
+//! * `parse` turns source into an arena of nodes. Threads share parsed sources;
 //!   a [`Templates`] is cheap to copy and to add to.
-//! * [`value`] holds Go's values. Maps are shared and changeable, so values
+//! * [`value`] holds Go's values. Maps are shared and mutable, so values
 //!   belong to one execution.
 //! * `exec` walks the nodes. Statements use a list of frames, not the stack;
 //!   expressions use the stack, within [`Limits`].
@@ -25,11 +24,10 @@
 //! * [`fmt`] prints values with all verbs and flags, [`strconv`] reads and
 //!   writes numbers and quoted strings.
 //!
-//! Errors have Go's text: the template, line and column, the node, and what
-//! went wrong. No input makes the library panic, and [`Limits`] end templates
-//! that do not end.
+//! Errors have Go's messages, with template name, line, column and node. No input causes a
+//! panic, and [`Limits`] stop templates that do not terminate.
 //!
-//! # What differs from Go
+//! # Differences from Go
 //!
 //! Maps have string keys. There are no channels. Parentheses nest 200 deep,
 //! and values print 200 deep.

@@ -12,7 +12,7 @@ use crate::parse::ast::{Ast, Name, Span};
 use crate::parse::{Settings, parse, show_list};
 use crate::value::{Type, Value};
 
-/// What a function of the host does.
+/// The implementation of a host function.
 type Body = dyn Fn(&mut Context<'_>, Args<'_>) -> Result<Value, Failure> + Send + Sync;
 
 /// A function of the host.
@@ -22,8 +22,7 @@ pub(crate) struct Function {
     pub body: Box<Body>,
 }
 
-/// The functions that templates can call beside the built-in ones, which they
-/// hide where names are equal.
+/// Host functions available to templates. They shadow built-in functions of the same name.
 #[derive(Default)]
 pub struct Functions {
     functions: Vec<Function>,
@@ -31,7 +30,7 @@ pub struct Functions {
 }
 
 impl Functions {
-    /// No functions.
+    /// Creates an empty set.
     pub fn new() -> Self {
         Functions::default()
     }
@@ -47,7 +46,7 @@ impl Functions {
         self.insert(name, params, false, Box::new(body));
     }
 
-    /// Adds a function whose last parameter may be given any number of times.
+    /// Adds a variadic function.
     pub fn add_variadic(
         &mut self,
         name: &str,
@@ -67,7 +66,7 @@ impl Functions {
         self.by_name.insert(name.as_bytes().into(), index);
     }
 
-    /// There is a function of this name.
+    /// Whether a function with this name exists.
     pub fn has(&self, name: &str) -> bool {
         self.by_name.contains_key(name.as_bytes())
     }
@@ -89,7 +88,7 @@ impl Functions {
     }
 }
 
-/// What a key that a map does not have stands for.
+/// The result of looking up a missing map key (Go's `missingkey` option).
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum MissingKey {
     /// No value at all.
@@ -109,14 +108,14 @@ pub(crate) struct Template {
     pub is_empty: bool,
 }
 
-/// Templates that can call each other. Copies share the parsed texts, so one
-/// that adds a template to its copy disturbs nobody.
+/// A set of templates that can call each other. Clones share parsed sources but are modified
+/// independently.
 #[derive(Clone)]
 pub struct Templates {
     functions: Arc<Functions>,
-    /// Shared with copies; what they change stands in `changed`.
+    /// Shared between clones.
     by_name: Arc<FxHashMap<Name, Arc<Template>>>,
-    /// Templates that are others, or gone, in this copy alone.
+    /// Templates added, replaced or removed in this clone.
     changed: FxHashMap<Name, Option<Arc<Template>>>,
     missing_key: MissingKey,
     left: Arc<[u8]>,
@@ -125,7 +124,7 @@ pub struct Templates {
 }
 
 impl Templates {
-    /// No templates yet.
+    /// Creates an empty set.
     pub fn new(functions: impl Into<Arc<Functions>>) -> Self {
         Templates {
             functions: functions.into(),
@@ -138,20 +137,19 @@ impl Templates {
         }
     }
 
-    /// Names the set, for the error of a template that it does not have.
+    /// Sets the name used in errors about missing templates.
     pub fn named(mut self, name: &str) -> Self {
         self.name = Arc::from(name);
         self
     }
 
-    /// Sets what a missing key of a map stands for.
+    /// Sets the handling of missing map keys.
     pub fn missing_key(mut self, missing_key: MissingKey) -> Self {
         self.missing_key = missing_key;
         self
     }
 
-    /// Sets what actions stand between, for texts parsed from now on. An
-    /// empty delimiter means the usual one.
+    /// Sets the action delimiters for subsequent parsing. An empty string selects the default.
     pub fn delimiters(mut self, left: &str, right: &str) -> Self {
         let or = |text: &str, usual: &str| match text {
             "" => Arc::from(usual.as_bytes()),
@@ -162,8 +160,8 @@ impl Templates {
         self
     }
 
-    /// Parses a text as the template `name`, and adds it and those that it
-    /// defines. A definition replaces an earlier one unless it is empty.
+    /// Parses `source` as the template `name` and adds it with its definitions. A non-empty
+    /// definition replaces an earlier one.
     pub fn parse(&mut self, name: &str, source: impl AsRef<[u8]>) -> Result<(), Error> {
         let settings = Settings {
             functions: &self.functions,
@@ -187,19 +185,19 @@ impl Templates {
         Ok(())
     }
 
-    /// There is a template of this name.
+    /// Whether a template with this name exists.
     pub fn has(&self, name: &str) -> bool {
         self.get(name.as_bytes()).is_some()
     }
 
-    /// Takes a template out.
+    /// Removes a template.
     pub fn remove(&mut self, name: &str) {
         if self.has(name) {
             self.change(name.as_bytes().into(), None);
         }
     }
 
-    /// Copies are made to be changed a little: what they share stays shared.
+    /// Records a change without copying a shared map, since clones usually change little.
     fn change(&mut self, name: Name, template: Option<Arc<Template>>) {
         match (Arc::get_mut(&mut self.by_name), template) {
             (Some(own), Some(template)) if self.changed.is_empty() => {
@@ -214,7 +212,7 @@ impl Templates {
         }
     }
 
-    /// A template has nothing but space, comments and definitions.
+    /// Whether a template has only whitespace, comments and definitions.
     pub fn is_empty(&self, name: &str) -> Option<bool> {
         Some(self.get(name.as_bytes())?.is_empty)
     }
@@ -230,8 +228,7 @@ impl Templates {
         names
     }
 
-    /// A template as text again: what the parser understood. With `quoted`,
-    /// plain text stands between quotes.
+    /// Formats a parsed template as source. With `quoted`, literal text is quoted.
     pub fn show(&self, name: &str, quoted: bool) -> Option<String> {
         let template = self.get(name.as_bytes())?;
         let text = show_list(&template.ast, template.list, quoted);
@@ -243,8 +240,7 @@ impl Templates {
         run(self, name, dot, limits, std::rc::Rc::new(()))
     }
 
-    /// Executes a template on a value, with something that functions of the
-    /// host ask for ([`Context::host`]).
+    /// Executes a template with state that host functions access through [`Context::host`].
     pub fn execute_with(
         &self,
         name: &str,
@@ -277,7 +273,7 @@ impl std::fmt::Debug for Templates {
     }
 }
 
-/// A name that templates can write as a function's.
+/// Whether `name` is a valid function name.
 pub fn is_function_name(name: &str) -> bool {
     let starts = |rune| rune == '_' || unicode::is_letter(rune);
     name.starts_with(starts)
@@ -286,7 +282,7 @@ pub fn is_function_name(name: &str) -> bool {
             .all(|rune| starts(rune) || unicode::is_digit(rune))
 }
 
-/// The error of executing a template that is not there.
+/// Returns the error for a missing template.
 pub(crate) fn no_template(set: &Templates, name: &str) -> Error {
     let (name, set) = (quote(name.as_bytes()), quote(set.name.as_bytes()));
     Error::missing(format!("no template {name} associated with template {set}"))

@@ -1,45 +1,47 @@
-//! URLs as Go's `net/url` (1.26) reads and writes them: what charts, kustomizations
-//! and schemas may hold is what that package takes.
+//! URL parsing and formatting compatible with `net/url` of Go 1.26, which decides whether a URL
+//! in a chart, kustomization or schema is valid.
 //!
-//! Texts are bytes: percent signs may stand for what is no UTF-8.
+//! Components are bytes, because percent escapes may decode to invalid UTF-8.
 
 #![forbid(unsafe_code)]
 
+mod compat;
+mod error;
 mod escape;
-mod fault;
 mod host;
 
-pub use fault::Fault;
+pub use compat::*;
+pub use error::ParseError;
 
-use escape::{Place, escaped, is_escaped, unescaped};
+use escape::{Component, escaped, is_escaped, unescaped};
 
-/// A URL, taken apart; or put together, from [`Url::default`].
+/// A parsed URL. To build one, start from [`Url::default`].
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Url {
-    /// In lower case; empty for a relative reference.
+    /// The lower-case scheme. Empty for a relative reference.
     pub scheme: Vec<u8>,
-    /// What follows a scheme without a slash.
+    /// The part after the scheme, if it does not start with a slash.
     pub opaque: Vec<u8>,
-    /// Who asks.
+    /// The userinfo.
     pub user: Option<User>,
     /// Host and port.
     pub host: Vec<u8>,
-    /// The path, without percent signs.
+    /// The decoded path.
     pub path: Vec<u8>,
     /// The query, as written.
     pub query: Vec<u8>,
-    /// The fragment, without percent signs.
+    /// The decoded fragment.
     pub fragment: Vec<u8>,
-    /// The path as written, where it is not how it would be written.
+    /// The path as written, if that differs from its default encoding.
     raw_path: Vec<u8>,
     raw_fragment: Vec<u8>,
-    /// There is a question mark, and nothing behind it.
+    /// Whether the URL has a `?` with an empty query.
     empty_query: bool,
-    /// A path follows the scheme at once.
+    /// Whether the path directly follows the scheme.
     no_host: bool,
 }
 
-/// Name and password, without percent signs.
+/// A decoded username and password.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct User {
     /// The name.
@@ -48,36 +50,37 @@ pub struct User {
     pub password: Option<Vec<u8>>,
 }
 
-/// Cuts at the first of a byte.
+/// Splits at the first occurrence of `mark`.
 fn cut(text: &[u8], mark: u8) -> (&[u8], Option<&[u8]>) {
     match text.iter().position(|byte| *byte == mark) {
         Some(at) => {
-            let (before, behind) = text.split_at(at);
-            (before, behind.get(1..))
+            let (before, tail) = text.split_at(at);
+            (before, tail.get(1..))
         }
         None => (text, None),
     }
 }
 
 impl Url {
-    /// Reads a URL or a relative reference, as `url.Parse`.
+    /// Parses a URL or a relative reference, like `url.Parse`.
     ///
     /// # Errors
-    /// What Go says is wrong, and of which part of the text.
-    pub fn parse(text: &[u8]) -> Result<Url, (Fault, &[u8])> {
+    ///
+    /// Returns the error and the part of the input that Go quotes with it.
+    pub fn parse(text: &[u8]) -> Result<Url, (ParseError, &[u8])> {
         let (bare, fragment) = cut(text, b'#');
-        let mut url = Url::without_fragment(bare).map_err(|fault| (fault, bare))?;
+        let mut url = Url::without_fragment(bare).map_err(|error| (error, bare))?;
         let fragment = fragment.unwrap_or_default();
-        url.fragment = unescaped(fragment, Place::Fragment).map_err(|fault| (fault, text))?;
-        if escaped(&url.fragment, Place::Fragment) != fragment {
+        url.fragment = unescaped(fragment, Component::Fragment).map_err(|error| (error, text))?;
+        if escaped(&url.fragment, Component::Fragment) != fragment {
             url.raw_fragment = fragment.to_vec();
         }
         Ok(url)
     }
 
-    fn without_fragment(text: &[u8]) -> Result<Url, Fault> {
+    fn without_fragment(text: &[u8]) -> Result<Url, ParseError> {
         if text.iter().any(|byte| *byte < b' ' || *byte == 0x7f) {
-            return Err(Fault::Control);
+            return Err(ParseError::Control);
         }
         let mut url = Url::default();
         if text == b"*" {
@@ -96,27 +99,27 @@ impl Url {
             }
             let (first, _) = cut(rest, b'/');
             if first.contains(&b':') {
-                return Err(Fault::Colon);
+                return Err(ParseError::Colon);
             }
         }
         let has_authority = !url.scheme.is_empty() || !rest.starts_with(b"///");
         match rest.strip_prefix(b"//").filter(|_| has_authority) {
-            Some(behind) => {
-                let end = behind.iter().position(|byte| *byte == b'/');
-                let (authority, path) = behind.split_at(end.unwrap_or(behind.len()));
+            Some(tail) => {
+                let end = tail.iter().position(|byte| *byte == b'/');
+                let (authority, path) = tail.split_at(end.unwrap_or(tail.len()));
                 url.read_authority(authority)?;
                 rest = path;
             }
             None => url.no_host = !url.scheme.is_empty() && rest.starts_with(b"/"),
         }
-        url.path = unescaped(rest, Place::Path)?;
-        if escaped(&url.path, Place::Path) != rest {
+        url.path = unescaped(rest, Component::Path)?;
+        if escaped(&url.path, Component::Path) != rest {
             url.raw_path = rest.to_vec();
         }
         Ok(url)
     }
 
-    fn read_authority(&mut self, authority: &[u8]) -> Result<(), Fault> {
+    fn read_authority(&mut self, authority: &[u8]) -> Result<(), ParseError> {
         let at = authority.iter().rposition(|byte| *byte == b'@');
         let (user, host) = match at {
             Some(at) => {
@@ -140,7 +143,7 @@ impl Url {
         inside.unwrap_or(name)
     }
 
-    /// The whole, as `URL.String` writes it.
+    /// Formats the URL like `URL.String`.
     pub fn text(&self) -> Vec<u8> {
         let mut out = Vec::new();
         if !self.scheme.is_empty() {
@@ -159,7 +162,11 @@ impl Url {
         }
         if !self.fragment.is_empty() {
             out.push(b'#');
-            out.extend(written(&self.fragment, &self.raw_fragment, Place::Fragment));
+            out.extend(encoded(
+                &self.fragment,
+                &self.raw_fragment,
+                Component::Fragment,
+            ));
         }
         out
     }
@@ -177,18 +184,18 @@ impl Url {
             out.extend(user.text());
             out.push(b'@');
         }
-        out.extend(escaped(&self.host, Place::Host));
+        out.extend(escaped(&self.host, Component::Host));
     }
 
     fn write_path(&self, out: &mut Vec<u8>) {
         let path = match self.raw_path.is_empty() && self.path == b"*" {
             true => self.path.clone(),
-            false => written(&self.path, &self.raw_path, Place::Path),
+            false => encoded(&self.path, &self.raw_path, Component::Path),
         };
         if !path.is_empty() && !path.starts_with(b"/") && !self.host.is_empty() {
             out.push(b'/');
         }
-        // Else the first segment would be taken for a scheme.
+        // Otherwise the first segment would parse as a scheme.
         if out.is_empty() && cut(&path, b'/').0.contains(&b':') {
             out.extend(b"./");
         }
@@ -197,49 +204,48 @@ impl Url {
 }
 
 impl User {
-    fn read(text: &[u8]) -> Result<User, Fault> {
-        if !text.iter().all(|byte| host::is_of_user(*byte)) {
-            return Err(Fault::User);
+    fn read(text: &[u8]) -> Result<User, ParseError> {
+        if !text.iter().all(|byte| host::is_userinfo_byte(*byte)) {
+            return Err(ParseError::User);
         }
         let (name, password) = cut(text, b':');
-        let read = |text| unescaped(text, Place::User);
+        let read = |text| unescaped(text, Component::User);
         Ok(User {
             name: read(name)?,
             password: password.map(read).transpose()?,
         })
     }
 
-    /// As `Userinfo.String` writes it.
+    /// Formats the userinfo like `Userinfo.String`.
     pub fn text(&self) -> Vec<u8> {
-        let mut out = escaped(&self.name, Place::User);
+        let mut out = escaped(&self.name, Component::User);
         if let Some(password) = &self.password {
             out.push(b':');
-            out.extend(escaped(password, Place::User));
+            out.extend(escaped(password, Component::User));
         }
         out
     }
 }
 
-/// As it was written, where that still stands for it.
-fn written(text: &[u8], raw: &[u8], place: Place) -> Vec<u8> {
-    let stands = !raw.is_empty()
-        && is_escaped(raw, place)
-        && unescaped(raw, place).is_ok_and(|known| known == text);
-    match stands {
+/// Returns `raw` if it is still a valid encoding of `text`, otherwise the default encoding.
+fn encoded(text: &[u8], raw: &[u8], component: Component) -> Vec<u8> {
+    let is_valid = !raw.is_empty()
+        && is_escaped(raw, component)
+        && unescaped(raw, component).is_ok_and(|known| known == text);
+    match is_valid {
         true => raw.to_vec(),
-        false => escaped(text, place),
+        false => escaped(text, component),
     }
 }
 
-/// The scheme, and what follows its colon; an empty one, and all, where there is
-/// none.
-fn scheme(text: &[u8]) -> Result<(&[u8], &[u8]), Fault> {
+/// Splits off the scheme, which is empty if the URL has none.
+fn scheme(text: &[u8]) -> Result<(&[u8], &[u8]), ParseError> {
     let letters = text
         .iter()
         .position(|b| !(b.is_ascii_alphanumeric() || b"+-.".contains(b)));
     let begins = text.first().is_some_and(u8::is_ascii_alphabetic);
     match letters.and_then(|at| Some((at, text.get(at)?))) {
-        Some((0, b':')) => Err(Fault::NoScheme),
+        Some((0, b':')) => Err(ParseError::NoScheme),
         Some((at, b':')) if begins => {
             let (scheme, rest) = text.split_at(at);
             Ok((scheme, rest.get(1..).unwrap_or_default()))

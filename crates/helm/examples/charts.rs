@@ -1,5 +1,5 @@
-//! Renders chart archives with their default values and writes the texts as
-//! JSON, one line a chart: `charts API_VERSIONS < PATHS`.
+//! Renders chart archives with default values and prints one JSON line per chart: `charts
+//! API_VERSIONS < PATHS`.
 
 use std::collections::BTreeMap;
 use std::io::BufRead;
@@ -54,10 +54,10 @@ fn render_all(versions: &str) {
 fn render(path: &str, capabilities: &Capabilities) -> Result<BTreeMap<String, Vec<u8>>, String> {
     let bytes = std::fs::read(path).map_err(|e| e.to_string())?;
     let mut chart = load::archive(&bytes)?;
-    let given = Data::map();
-    dependencies::enable(&mut chart, &given)?;
+    let user_values = Data::map();
+    dependencies::enable(&mut chart, &user_values)?;
     dependencies::import_values(&mut chart)?;
-    let values = values::coalesce(&chart, &given, &mut Vec::new())?;
+    let values = values::coalesce(&chart, &user_values, &mut Vec::new())?;
     let release = Release {
         name: "rel".to_owned(),
         namespace: "ns".to_owned(),

@@ -1,4 +1,4 @@
-//! How long releases of chart archives take, loaded once: `releases ROUNDS < PATHS`.
+//! Times the rendering of preloaded chart archives: `releases ROUNDS < PATHS`.
 
 use std::io::BufRead;
 use std::time::{Duration, Instant};

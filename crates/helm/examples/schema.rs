@@ -1,5 +1,5 @@
-//! Judges values by schemas: each line of the input is an object of a `Schema`
-//! text and `Values`; each line of the output says what Helm would.
+//! Validates values against schemas. Each input line is an object with `Schema` (a string) and
+//! `Values`, and each output line is Helm's result.
 
 use std::io::BufRead as _;
 
@@ -12,14 +12,14 @@ fn main() {
         };
         let row = Data::of(&row);
         let values = row.get("Values").cloned().unwrap_or_default();
-        let said = match schema::check_single(row.text_at("Schema").as_bytes(), &values) {
+        let message = match schema::check_single(row.text_at("Schema").as_bytes(), &values) {
             Ok(None) => "ok".to_owned(),
-            Ok(Some(why)) => format!("not judged: {why}"),
+            Ok(Some(why)) => format!("not checked: {why}"),
             Err(message) => message,
         };
         println!(
             "{}",
-            json::write(&said.into(), json::Style::default()).unwrap_or_default()
+            json::write(&message.into(), json::Style::default()).unwrap_or_default()
         );
     }
 }

@@ -1,4 +1,4 @@
-//! Charts as they are rendered, wherever they were loaded from.
+//! The in-memory representation of a chart.
 
 use std::sync::Arc;
 
@@ -13,26 +13,26 @@ pub struct File {
     pub data: Vec<u8>,
 }
 
-/// A chart and those that it depends on.
+/// A chart with its subcharts.
 #[derive(Clone, Debug, Default)]
 pub struct Chart {
-    /// `Chart.yaml`, by Go's names of the fields (`Name`, `AppVersion`, …).
+    /// `Chart.yaml`, keyed by Go field names (`Name`, `AppVersion`, …).
     pub metadata: Data,
-    /// `Chart.lock`, by Go's names of the fields; null where there is none.
+    /// `Chart.lock`, keyed by Go field names. Null if absent.
     pub lock: Data,
     /// Default values.
     pub values: Data,
     /// `values.schema.json`
     pub schema: Option<Arc<[u8]>>,
-    /// Files that are templates.
+    /// Template files.
     pub templates: Arc<Vec<File>>,
     /// Files that templates can read.
     pub files: Arc<Vec<File>>,
-    /// Charts that it depends on.
+    /// Subcharts.
     pub dependencies: Vec<Chart>,
 }
 
-/// Fields of `Chart.yaml` that are texts: empty where they are not set.
+/// String fields of `Chart.yaml`, which default to empty.
 const TEXTS: &[&str] = &[
     "Name",
     "Home",
@@ -54,17 +54,17 @@ impl Chart {
         self.metadata.text_at(field)
     }
 
-    /// Its name.
+    /// Returns the chart's name.
     pub fn name(&self) -> String {
         self.text("Name")
     }
 
-    /// Only helpers of a library are templates.
+    /// Whether this is a library chart, of which only helper templates are used.
     pub fn is_library(&self) -> bool {
         self.text("Type").eq_ignore_ascii_case("library")
     }
 
-    /// What templates see as `.Chart`: every field, set or not.
+    /// Returns the `.Chart` object, including unset fields.
     pub fn metadata_map(&self, is_root: bool) -> Data {
         let mut map = match &self.metadata {
             Data::Map(entries) => entries.clone(),

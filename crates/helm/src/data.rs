@@ -1,5 +1,4 @@
-//! Values that threads share: what charts and releases hold before a render
-//! makes values of its own from them.
+//! Thread-safe values of charts and releases. Each render copies them into template values.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -8,8 +7,7 @@ use gotmpl::Value;
 use gotmpl::value::types::{ANY_MAP, ANY_SLICE};
 use gotmpl::value::{List, Map, Str};
 
-/// A tree as YAML files give it to Helm: all numbers are floats unless a
-/// `--set` made them integers.
+/// A values tree. As in Helm, numbers from YAML are floats and only `--set` produces integers.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub enum Data {
     /// Null.
@@ -21,7 +19,7 @@ pub enum Data {
     Int(i64),
     /// `float64`
     Float(f64),
-    /// A text.
+    /// A string.
     String(Arc<[u8]>),
     /// A list.
     List(Vec<Data>),
@@ -30,17 +28,17 @@ pub enum Data {
 }
 
 impl Data {
-    /// A text.
+    /// Creates a string.
     pub fn text(text: &str) -> Self {
         Data::String(Arc::from(text.as_bytes()))
     }
 
-    /// An empty map.
+    /// Creates an empty map.
     pub fn map() -> Self {
         Data::Map(BTreeMap::new())
     }
 
-    /// The entry of a map.
+    /// Returns the value for `key`.
     pub fn get(&self, key: &str) -> Option<&Data> {
         match self {
             Data::Map(entries) => entries.get(key.as_bytes()),
@@ -48,7 +46,7 @@ impl Data {
         }
     }
 
-    /// The text of an entry; empty where there is none.
+    /// Returns the string for `key`, or an empty string.
     pub fn text_at(&self, key: &str) -> String {
         match self.get(key) {
             Some(Data::String(text)) => String::from_utf8_lossy(text).into_owned(),
@@ -56,7 +54,7 @@ impl Data {
         }
     }
 
-    /// The items of an entry that is a list.
+    /// Returns the list for `key`, or an empty slice.
     pub fn items_at(&self, key: &str) -> &[Data] {
         match self.get(key) {
             Some(Data::List(items)) => items,
@@ -64,18 +62,18 @@ impl Data {
         }
     }
 
-    /// Sets an entry of a map; what is none stays as it is.
+    /// Sets a map entry. Does nothing for other types.
     pub fn set(&mut self, key: &str, value: Data) {
         if let Data::Map(entries) = self {
             entries.insert(Arc::from(key.as_bytes()), value);
         }
     }
 
-    /// Values of a render: a deep copy, texts shared.
+    /// Deep-copies into a template value, sharing strings.
     pub fn to_value(&self) -> Value {
         match self {
             Data::Null => Value::Nil,
-            Data::Bool(truth) => Value::Bool(*truth),
+            Data::Bool(boolean) => Value::Bool(*boolean),
             Data::Int(number) => Value::int64(*number),
             Data::Float(number) => Value::Float(*number),
             Data::String(text) => Value::String(Str::from(text.clone())),
@@ -86,7 +84,7 @@ impl Data {
         }
     }
 
-    /// A map of a render; an empty one for what is none.
+    /// Converts to a template map, which is empty for other types.
     pub fn to_map(&self) -> Map {
         match self {
             Data::Map(entries) => {
@@ -98,10 +96,10 @@ impl Data {
         }
     }
 
-    /// What a value of a render holds, as far as it is data.
+    /// Extracts the plain data from a template value.
     pub fn of(value: &Value) -> Self {
         match value {
-            Value::Bool(truth) => Data::Bool(*truth),
+            Value::Bool(boolean) => Data::Bool(*boolean),
             Value::Int(number, _) => Data::Int(*number),
             Value::Uint(number, _) => Data::Int(i64::try_from(*number).unwrap_or(i64::MAX)),
             Value::Float(number) => Data::Float(*number),

@@ -1,5 +1,5 @@
-//! Decimal arithmetic of the float functions: exact but for division, which
-//! keeps sixteen digits behind the point.
+//! Decimal arithmetic for Sprig's float functions. Exact except for division, which keeps 16
+//! decimal places.
 
 use gostd::strconv::{FloatForm, format_float, parse_float};
 
@@ -10,20 +10,20 @@ pub(crate) struct Decimal {
     exponent: i32,
 }
 
-/// Digits behind the point of a quotient.
+/// Decimal places of a quotient.
 const DIGITS: i32 = 16;
 
 impl Decimal {
-    /// The shortest decimal that is the float.
+    /// Returns the shortest decimal that round-trips to `number`.
     pub fn from_float(number: f64) -> Option<Self> {
         let text = format_float(number, FloatForm::Exponent, None, false);
         let (mantissa, exponent) = text.split_once('e')?;
-        let behind = mantissa
+        let tail = mantissa
             .split_once('.')
             .map_or(0, |(_, digits)| digits.len());
         Some(Decimal {
             mantissa: mantissa.replace('.', "").parse().ok()?,
-            exponent: exponent.parse::<i32>().ok()? - i32::try_from(behind).ok()?,
+            exponent: exponent.parse::<i32>().ok()? - i32::try_from(tail).ok()?,
         })
     }
 
@@ -66,7 +66,7 @@ impl Decimal {
         })
     }
 
-    /// It is the other one some whole number of times.
+    /// Whether `self` is an integer multiple of `other`.
     pub fn is_multiple_of(self, other: Self) -> Option<bool> {
         let (number, of, _) = self.aligned(other)?;
         Some(number.checked_rem(of)? == 0)

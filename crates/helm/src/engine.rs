@@ -20,7 +20,7 @@ static FUNCTIONS: LazyLock<Arc<Functions>> = LazyLock::new(|| {
     Arc::new(all)
 });
 
-/// All functions, made once.
+/// Returns the shared table of template functions.
 pub(crate) fn functions() -> Arc<Functions> {
     FUNCTIONS.clone()
 }
@@ -41,21 +41,20 @@ static VALUES: MapType = MapType {
     }],
 };
 
-/// How to render.
+/// Render options.
 #[derive(Clone, Debug)]
 pub struct Options {
-    /// A key that a map does not have is an error.
+    /// Whether a missing map key is an error.
     pub strict: bool,
-    /// `required` and `fail` pass.
+    /// Whether `required` and `fail` are ignored, as in `helm lint`.
     pub lint: bool,
-    /// A placeholder for what is random depends on its function alone, not on
-    /// the place of the call: a program that cannot know the place can give
-    /// the same.
+    /// Whether placeholders for random values depend only on the function and not on the call
+    /// site, so that another program can reproduce them.
     pub uniform: bool,
-    /// What another run would give: all placeholders are others, and it is later.
+    /// Whether to simulate a second run, with different placeholders and a later clock.
     pub again: bool,
-    /// What all templates of a render may use together. Where the stack does
-    /// not suffice [`crate::Package`] renders on a thread that has enough.
+    /// Limits for the whole render. If the stack limit is hit, [`crate::Package`] retries on a
+    /// thread with a larger stack.
     pub limits: Limits,
 }
 
@@ -74,15 +73,14 @@ impl Default for Options {
     }
 }
 
-/// What a render gives.
+/// The output of the template engine.
 #[derive(Clone, Debug, Default)]
 pub struct Rendered {
-    /// The text of each template, by its path; helpers have none.
+    /// The output of each template by path, excluding helpers.
     pub texts: BTreeMap<String, Vec<u8>>,
-    /// Functions that were asked for what is not the same in each run of
-    /// Helm, and where.
+    /// Calls to nondeterministic functions, with their call sites.
     pub unstable: Vec<(&'static str, Site)>,
-    /// APIs that templates asked the cluster for, by `.Has`.
+    /// APIs queried with `.Capabilities.APIVersions.Has`.
     pub apis: BTreeSet<String>,
 }
 
@@ -99,14 +97,14 @@ pub struct Compiled {
 }
 
 impl Compiled {
-    /// Parses the templates of a chart and of those that it depends on.
+    /// Parses the templates of a chart and its subcharts.
     pub fn new(chart: Arc<Chart>) -> Result<Self, Error> {
         let mut sources = BTreeMap::new();
         collect(&chart, &chart.name(), &mut sources);
         Compiled::parse(chart.clone(), &sources)
     }
 
-    /// Templates by path, without a chart.
+    /// Parses standalone templates, keyed by path.
     pub fn of_texts(sources: &BTreeMap<String, Vec<u8>>) -> Result<Self, Error> {
         let source =
             |(name, text): (&String, _)| (name.clone(), (String::new(), Vec::as_slice(text)));
@@ -142,8 +140,8 @@ impl Compiled {
         self.execute(options, |_, owner| scopes.get(owner).cloned())
     }
 
-    /// Renders each template on a map of its own, with its base path. `scope`
-    /// is asked with the paths of the template and its chart.
+    /// Executes every template. `scope` maps the template's and its chart's path to the data
+    /// and the base path.
     pub fn execute(
         &self,
         options: &Options,
@@ -183,7 +181,7 @@ impl Compiled {
         Ok(rendered)
     }
 
-    /// Makes the scope of a chart and of those below it.
+    /// Builds the template data for a chart and its subcharts.
     fn scope(
         &self,
         chart: &Chart,
@@ -194,7 +192,7 @@ impl Compiled {
     ) -> Map {
         let map = Map::new(&ANY_MAP);
         let put = |key: &'static str, value: Value| map.insert(Str::from_static(key), value);
-        let given = |key: &[u8]| above.get(key).unwrap_or_default();
+        let inherited = |key: &[u8]| above.get(key).unwrap_or_default();
         put("Chart", metadata(chart, is_root).into());
         put(
             "Files",
@@ -204,9 +202,9 @@ impl Compiled {
                 .unwrap_or_else(|| Shared::default().map())
                 .into(),
         );
-        put("Release", given(b"Release"));
-        put("Capabilities", given(b"Capabilities"));
-        let values = match (is_root, given(b"Values")) {
+        put("Release", inherited(b"Release"));
+        put("Capabilities", inherited(b"Capabilities"));
+        let values = match (is_root, inherited(b"Values")) {
             (true, Value::Map(values)) => as_values(&values),
             (true, values) => values,
             (false, Value::Map(values)) => match values.get(chart.name().as_bytes()) {
@@ -229,7 +227,7 @@ impl Compiled {
     }
 }
 
-/// Texts by path, each with the path of its chart.
+/// Template sources by path, each with its chart's path.
 type Sources<'c> = BTreeMap<String, (String, &'c [u8])>;
 
 fn collect<'c>(chart: &'c Chart, path: &str, sources: &mut Sources<'c>) {
@@ -254,11 +252,10 @@ fn collect_files(chart: &Chart, path: &str, files: &mut HashMap<String, Shared>)
     files.insert(path.to_owned(), Shared::new(&chart.files));
 }
 
-/// What the templates of a chart see, and their base path.
+/// The template data and base path of each chart.
 type Scopes = BTreeMap<String, (Map, String)>;
 
-/// What templates see as `.Chart`. Annotations are texts to Go, too: one that
-/// is not set is an empty text.
+/// Builds `.Chart`. Annotations are a `map[string]string`, so a missing one is an empty string.
 fn metadata(chart: &Chart, is_root: bool) -> Map {
     let map = chart.metadata_map(is_root).to_map();
     let annotations = match map.get(b"Annotations") {
@@ -269,7 +266,7 @@ fn metadata(chart: &Chart, is_root: bool) -> Map {
     map
 }
 
-/// The map itself: what one template changes, others see.
+/// Retypes the map without copying it, so that templates see each other's changes.
 fn as_values(map: &Map) -> Value {
     map.as_type(&VALUES).into()
 }

@@ -1,17 +1,17 @@
-//! Errors with the text Helm gives them.
+//! Errors with Helm's messages.
 
 use std::collections::BTreeMap;
 use std::fmt;
 
 use crate::funcs::templates::{END, START};
 
-/// Why a chart could not be rendered.
+/// An error from rendering a chart.
 #[derive(Clone, Debug)]
 pub struct Error {
     message: String,
-    /// What the template engine said.
+    /// The template engine's error.
     cause: Option<gotmpl::Error>,
-    /// Texts that were rendered before it failed.
+    /// The output rendered before the failure.
     rendered: Option<BTreeMap<String, String>>,
     looked_up: bool,
 }
@@ -25,26 +25,25 @@ impl fmt::Display for Error {
 impl std::error::Error for Error {}
 
 impl Error {
-    /// What the template engine said, with its places.
+    /// Returns the template engine's error, which has source locations.
     pub fn cause(&self) -> Option<&gotmpl::Error> {
         self.cause.as_ref()
     }
 
-    /// The texts that were rendered before the release was refused, by the
-    /// paths of their templates; nothing when it was refused before any
-    /// template was looked at.
+    /// Returns the output rendered before the failure, by template path. `None` if the release
+    /// failed before any template was processed.
     pub fn rendered(&self) -> Option<&BTreeMap<String, String>> {
         self.rendered.as_ref()
     }
 
-    /// Whether the template that failed had looked up objects in the cluster. None
-    /// were found, as there is no cluster: in one it might not fail.
+    /// Whether the failing template called `lookup`. Lookups find nothing here, so the template
+    /// might succeed in a real cluster.
     pub fn looked_up(&self) -> bool {
         self.looked_up
     }
 
-    /// A thread with more stack might not meet it.
-    pub(crate) fn is_of_stack(&self) -> bool {
+    /// Whether a larger stack might avoid the error.
+    pub(crate) fn is_stack_limit(&self) -> bool {
         let tag = self.cause.as_ref().and_then(gotmpl::Error::tag);
         tag == Some(gotmpl::Limits::STACK)
     }
@@ -58,8 +57,8 @@ impl Error {
         }
     }
 
-    /// Says that it happened while templates were rendered.
-    pub(crate) fn of_render(self, texts: BTreeMap<String, String>) -> Self {
+    /// Attaches the output rendered so far.
+    pub(crate) fn with_rendered(self, texts: BTreeMap<String, String>) -> Self {
         Error {
             rendered: Some(texts),
             ..self
@@ -100,16 +99,16 @@ fn execution(error: &gotmpl::Error) -> String {
     let (_, Some(place), Some(rest)) = (parts.next(), parts.next(), parts.next()) else {
         return text;
     };
-    if let Some((_, behind)) = rest.split_once(START)
-        && let Some((message, _)) = behind.rsplit_once(END)
+    if let Some((_, tail)) = rest.split_once(START)
+        && let Some((message, _)) = tail.rsplit_once(END)
     {
         return format!("execution error at ({place}): {message}");
     }
     trace(error).unwrap_or(text)
 }
 
-/// The places that an error went through, one below the other; nothing where
-/// something else than a template spoke in between.
+/// Formats the template call trace, one location per line. Returns `None` if the chain includes
+/// an error that is not from a template.
 fn trace(error: &gotmpl::Error) -> Option<String> {
     let mut lines: Vec<String> = Vec::new();
     let mut current = Some(error);

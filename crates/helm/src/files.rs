@@ -1,4 +1,4 @@
-//! `.Files`: what templates can read of their chart.
+//! The `.Files` object.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -31,7 +31,7 @@ impl Shared {
         Shared(of.iter().map(file).collect())
     }
 
-    /// The files as the templates of a render see them.
+    /// Returns the files as a template value.
     pub(crate) fn map(&self) -> Map {
         let entry =
             |(name, data): &(Bytes, Bytes)| (Str::from(name.clone()), Value::bytes(data.clone()));
@@ -105,7 +105,7 @@ fn glob(_: &mut Context<'_>, files: &Value, args: Args<'_>) -> Result<Value, Fai
     Ok(Map::with(&FILES, found).into())
 }
 
-/// The files by their base names.
+/// Formats the files as a YAML map keyed by base name.
 fn as_yaml(files: &Value, shown: impl Fn(&[u8]) -> Value) -> Result<Value, Failure> {
     let map = Map::new(&ANY_MAP);
     for (name, file) in entries(files) {

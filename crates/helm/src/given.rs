@@ -1,4 +1,4 @@
-//! What a user gives to a release: its name and its values.
+//! Command-line inputs of a release: its name and values.
 
 use gotmpl::{Limits, Templates, Value};
 
@@ -7,10 +7,12 @@ use crate::engine::functions;
 use crate::json;
 use crate::strvals::{Form, ReadFile, assign, assign_files};
 
-/// Values in the forms of the command line; later forms win over earlier ones.
+pub use crate::compat::*;
+
+/// Helm's `--values` and `--set*` options. Later fields override earlier ones.
 #[derive(Clone, Debug, Default)]
-pub struct Given {
-    /// Names and texts of files.
+pub struct ValueOptions {
+    /// `--values`: file names and contents.
     pub files: Vec<(String, Vec<u8>)>,
     /// `--set-json`
     pub json: Vec<String>,
@@ -24,18 +26,18 @@ pub struct Given {
     pub literals: Vec<String>,
 }
 
-impl Given {
-    /// The values merged. `read` reads the files of `--set-file`.
+impl ValueOptions {
+    /// Merges all values. `read` loads the files of `--set-file`.
     ///
     /// # Errors
     ///
-    /// Helm's message about what cannot be read.
+    /// Returns Helm's message for invalid input.
     pub fn merge(&self, read: &mut ReadFile<'_>) -> Result<Data, String> {
         let mut values = Data::map();
         for (name, text) in &self.files {
             let file = crate::load::values(text);
             let file = file.map_err(|e| format!("failed to parse {name}: {e}"))?;
-            lay_over(&mut values, file);
+            merge_into(&mut values, file);
         }
         for text in &self.json {
             self::json(&mut values, text)?;
@@ -61,27 +63,27 @@ impl Given {
     }
 }
 
-/// A whole object, or an assignment.
+/// Applies `--set-json`, which is either an object or an assignment.
 fn json(values: &mut Data, text: &str) -> Result<(), String> {
     let trimmed = text.trim();
     if trimmed.starts_with('{') {
         let read = json::read(trimmed);
         let read = read.map_err(|_| format!("failed parsing --set-json data JSON: {text}"))?;
-        lay_over(values, Data::of(&read));
+        merge_into(values, Data::of(&read));
         return Ok(());
     }
     assign(values, text.as_bytes(), Form::Json)
         .map_err(|_| format!("failed parsing --set-json data {text}"))
 }
 
-/// Lays values over others: maps merge, all else replaces.
-pub fn lay_over(below: &mut Data, above: Data) {
+/// Merges `above` into `below`. Maps merge recursively, and other values replace.
+pub fn merge_into(below: &mut Data, above: Data) {
     let (Data::Map(below), Data::Map(above)) = (below, above) else {
         return;
     };
     for (key, value) in above {
         match (below.get_mut(&key), value) {
-            (Some(known @ Data::Map(_)), value @ Data::Map(_)) => lay_over(known, value),
+            (Some(known @ Data::Map(_)), value @ Data::Map(_)) => merge_into(known, value),
             (_, value) => {
                 below.insert(key, value);
             }
@@ -89,10 +91,10 @@ pub fn lay_over(below: &mut Data, above: Data) {
     }
 }
 
-/// Characters of a release's name; ten are left for what charts append.
-const LONGEST: usize = 53;
+/// Maximum length of a release name, leaving ten characters for suffixes.
+const MAX_NAME_LEN: usize = 53;
 
-/// Names that Helm takes for a release.
+/// Validates a release name.
 ///
 /// # Errors
 ///
@@ -107,22 +109,22 @@ pub fn check_name(name: &str) -> Result<(), String> {
     if name.is_empty() {
         return Err("release name \"\": no name provided".to_owned());
     }
-    if name.len() <= LONGEST && name.split('.').all(is_label) {
+    if name.len() <= MAX_NAME_LEN && name.split('.').all(is_label) {
         return Ok(());
     }
     Err(format!(
         "release name {}: invalid release name, must match regex \
          ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$ and the length must \
-         not be longer than {LONGEST}",
+         not be longer than {MAX_NAME_LEN}",
         gostd::strconv::quote(name.as_bytes())
     ))
 }
 
-/// The name that a template of `--name-template` gives.
+/// Renders a `--name-template`.
 ///
 /// # Errors
 ///
-/// What the template engine says.
+/// Returns the template engine's error.
 pub fn name_of_template(text: &str) -> Result<String, String> {
     let mut set = Templates::new(functions());
     set.parse("name-template", text)
@@ -136,8 +138,8 @@ pub fn name_of_template(text: &str) -> Result<String, String> {
 mod tests {
     use super::*;
 
-    fn merged(given: &Given) -> Result<Data, String> {
-        given.merge(&mut |name| match name {
+    fn merged(options: &ValueOptions) -> Result<Data, String> {
+        options.merge(&mut |name| match name {
             "there" => Ok(b"text".to_vec()),
             name => Err(format!("open {name}: no such file or directory")),
         })
@@ -146,7 +148,7 @@ mod tests {
     #[test]
     fn later_forms_win() {
         let texts = |text: &str| vec![text.to_owned()];
-        let given = Given {
+        let options = ValueOptions {
             files: vec![
                 ("a".to_owned(), b"a: {b: 1, c: 2}\nf: x\n".to_vec()),
                 ("b".to_owned(), b"a: {c: 3}".to_vec()),
@@ -157,7 +159,7 @@ mod tests {
             set_files: texts("f=there"),
             literals: texts("l=a,b"),
         };
-        let values = merged(&given).unwrap();
+        let values = merged(&options).unwrap();
         let expected = "a: {b: !int 2, c: 3, j: [1], t: '2'}";
         let a = values.get("a").unwrap();
         assert_eq!(a.get("b"), Some(&Data::Int(2)), "{expected}");
@@ -165,12 +167,12 @@ mod tests {
         assert_eq!(a.get("t"), Some(&Data::text("2")), "{expected}");
         assert_eq!(values.get("f"), Some(&Data::text("text")));
         assert_eq!(values.get("l"), Some(&Data::text("a,b")));
-        let given = Given {
+        let options = ValueOptions {
             set_files: texts("f=other"),
-            ..Given::default()
+            ..ValueOptions::default()
         };
         assert_eq!(
-            merged(&given).unwrap_err(),
+            merged(&options).unwrap_err(),
             "failed parsing --set-file data: open other: no such file or directory"
         );
     }

@@ -1,5 +1,5 @@
-//! Patterns of `.Files.Glob`: `*` and `?` stay inside a path's part, `**`
-//! does not; `[a-z]` and `{a,b}` are known.
+//! Patterns of `.Files.Glob`. `*` and `?` match within a path segment and `**` across segments.
+//! `[a-z]` and `{a,b}` are supported.
 
 use gostd::regexp::Regexp;
 
@@ -7,12 +7,12 @@ use gostd::regexp::Regexp;
 pub(crate) struct Glob(Option<Regexp>);
 
 impl Glob {
-    /// A pattern; one that is malformed matches all.
+    /// Compiles a pattern. A malformed one matches everything.
     pub fn new(pattern: &str) -> Self {
         Glob(translated(pattern).and_then(|regexp| Regexp::new(&regexp).ok()))
     }
 
-    /// A path fits it.
+    /// Whether the pattern matches `path`.
     pub fn matches(&self, path: &str) -> bool {
         self.0
             .as_ref()

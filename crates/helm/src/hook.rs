@@ -1,8 +1,8 @@
-//! Hooks: objects that Helm makes at points of a release's life.
+//! Hooks: objects that Helm creates at points in a release's lifecycle.
 
 use yaml::Node;
 
-/// When a hook runs.
+/// A lifecycle event that triggers hooks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum HookEvent {
     /// Before the objects of an install.
@@ -40,7 +40,7 @@ const EVENTS: &[(&str, HookEvent)] = &[
 ];
 
 impl HookEvent {
-    /// The event of a name in `helm.sh/hook`. `crd-install` of Helm 2 is none.
+    /// Parses a `helm.sh/hook` value. Helm 2's `crd-install` is not an event.
     pub fn of(name: &str) -> Option<Self> {
         let known = EVENTS.iter().find(|(known, _)| *known == name);
         known.map(|(_, event)| *event)
@@ -56,7 +56,7 @@ impl HookEvent {
 /// A document that is a hook.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Hook {
-    /// Path of the template, the chart's name first.
+    /// The template's path, starting with the chart name.
     pub path: String,
     /// The document.
     pub text: String,
@@ -64,12 +64,12 @@ pub struct Hook {
     pub kind: String,
     /// Name of the object.
     pub name: String,
-    /// When it runs.
+    /// The events that trigger it.
     pub events: Vec<HookEvent>,
-    /// Lower ones run first: `helm.sh/hook-weight`, 0 where it is no number.
+    /// `helm.sh/hook-weight`, or 0 if that is not a number. Lower weights run first.
     pub weight: i64,
-    /// `helm.sh/hook-delete-policy`, in lower case: `before-hook-creation`,
-    /// `hook-succeeded`, `hook-failed`. Helm takes others as they are.
+    /// `helm.sh/hook-delete-policy` in lower case: `before-hook-creation`, `hook-succeeded` or
+    /// `hook-failed`. Helm also accepts unknown values.
     pub delete_policies: Vec<String>,
     /// `helm.sh/hook-output-log-policy`, in lower case.
     pub log_policies: Vec<String>,
@@ -78,14 +78,14 @@ pub struct Hook {
 }
 
 impl Hook {
-    /// It runs on an event.
+    /// Whether the hook runs on `event`.
     pub fn runs_on(&self, event: HookEvent) -> bool {
         self.events.contains(&event)
     }
 }
 
-/// The hooks of an event in the order in which Helm runs them, each after the
-/// one before it has succeeded: by weight, then by name, then by kind.
+/// Returns an event's hooks in execution order: by weight, name, then kind. Helm waits for each
+/// to succeed before starting the next.
 pub fn of_event(hooks: &[Hook], event: HookEvent) -> Vec<&Hook> {
     let mut of: Vec<&Hook> = hooks.iter().filter(|hook| hook.runs_on(event)).collect();
     of.sort_by(|a, b| (a.weight, &a.name).cmp(&(b.weight, &b.name)));

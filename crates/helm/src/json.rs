@@ -7,23 +7,23 @@ use gotmpl::value::types::{ANY_MAP, ANY_SLICE};
 use gotmpl::value::{List, Map, Str, Type};
 use gotmpl::{Failure, Value};
 
-/// Values nest no deeper.
-const DEEPEST: usize = 250;
+/// Maximum nesting depth.
+const MAX_DEPTH: usize = 250;
 
-/// What Go says of a text that ends inside a value.
-const ENDED: &str = "unexpected end of JSON input";
+/// Go's error for truncated input.
+const UNEXPECTED_END: &str = "unexpected end of JSON input";
 
-/// How to write.
+/// Encoding options.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Style {
     /// `<`, `>` and `&` are escaped.
     pub html: bool,
-    /// Lines and two spaces a level.
+    /// Whether to indent by two spaces per level.
     pub pretty: bool,
 }
 
-/// The name by which Go's encoder writes a field; none for one that it leaves
-/// out. Only Helm's own version has other names than those of its fields.
+/// Returns a field's JSON name, or `None` if Go omits it. Only `version.BuildInfo` has JSON
+/// tags.
 fn tagged<'n>(object: &dyn Object, field: &'n str) -> Option<&'n str> {
     if object.type_name() != "version.BuildInfo" {
         return Some(field);
@@ -40,7 +40,7 @@ fn tagged<'n>(object: &dyn Object, field: &'n str) -> Option<&'n str> {
     }
 }
 
-/// A value as JSON text.
+/// Encodes a value as JSON.
 pub fn write(value: &Value, style: Style) -> Result<String, Failure> {
     let mut writer = Writer {
         out: String::new(),
@@ -57,12 +57,12 @@ struct Writer {
 
 impl Writer {
     fn value(&mut self, value: &Value, depth: usize) -> Result<(), Failure> {
-        if depth > DEEPEST {
+        if depth > MAX_DEPTH {
             return Err("json: the value nests too deeply".into());
         }
         match value {
             Value::Nil => self.out.push_str("null"),
-            Value::Bool(truth) => self.out.push_str(if *truth { "true" } else { "false" }),
+            Value::Bool(boolean) => self.out.push_str(if *boolean { "true" } else { "false" }),
             Value::Int(number, _) => self.out.push_str(&number.to_string()),
             Value::Uint(number, _) => self.out.push_str(&number.to_string()),
             Value::Float(number) => self.float(*number, false)?,
@@ -102,7 +102,7 @@ impl Writer {
                     self.string(&text);
                     return Ok(());
                 }
-                // What is a text to Go's encoder, too; other objects have fields.
+                // Go encodes these objects as strings. All others have fields.
                 if object.fields().is_empty()
                     && let Some(text) = object.text()
                 {
@@ -186,7 +186,7 @@ impl Writer {
     }
 }
 
-/// Reads a JSON text: all numbers are `float64`.
+/// Parses JSON. All numbers become `float64`.
 pub fn read(text: &str) -> Result<Value, String> {
     let mut reader = Reader {
         text: text.as_bytes(),
@@ -200,8 +200,7 @@ pub fn read(text: &str) -> Result<Value, String> {
     }
 }
 
-/// Reads the value that a text begins with: the value, and where it ends. As
-/// Go's decoder of streams does.
+/// Parses the first value like `json.Decoder`, and also returns its end offset.
 pub(crate) fn read_first(text: &str) -> Result<(Value, usize), String> {
     let mut reader = Reader {
         text: text.as_bytes(),
@@ -209,7 +208,7 @@ pub(crate) fn read_first(text: &str) -> Result<(Value, usize), String> {
     };
     match reader.value(0) {
         Ok(value) => Ok((value, reader.at)),
-        Err(message) if message == ENDED => Err("unexpected EOF".to_owned()),
+        Err(message) if message == UNEXPECTED_END => Err("unexpected EOF".to_owned()),
         Err(message) => Err(message),
     }
 }
@@ -245,12 +244,12 @@ impl Reader<'_> {
     fn unexpected(&self, place: &str) -> String {
         match self.peek() {
             Some(byte) => self.invalid(byte, place),
-            None => ENDED.to_owned(),
+            None => UNEXPECTED_END.to_owned(),
         }
     }
 
     fn value(&mut self, depth: usize) -> Result<Value, String> {
-        if depth > DEEPEST {
+        if depth > MAX_DEPTH {
             return Err("exceeded max depth".to_owned());
         }
         self.space();
@@ -373,13 +372,13 @@ impl Reader<'_> {
         }
     }
 
-    /// A string at its opening quote.
+    /// Parses a string, starting at its opening quote.
     fn string(&mut self) -> Result<Vec<u8>, String> {
         self.at += 1;
         let mut out = Vec::new();
         loop {
             let Some(byte) = self.peek() else {
-                return Err(ENDED.to_owned());
+                return Err(UNEXPECTED_END.to_owned());
             };
             match byte {
                 b'"' => {
@@ -421,7 +420,7 @@ impl Reader<'_> {
         Ok(())
     }
 
-    /// The character that one escape or a pair of them stands for.
+    /// Decodes a `\u` escape or a surrogate pair.
     fn surrogates(&mut self, first: u32) -> Result<char, String> {
         let rest = self.text.get(self.at..).unwrap_or_default();
         if (0xd800..0xdc00).contains(&first) && rest.starts_with(b"\\u") {
@@ -459,7 +458,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn texts_survive() {
+    fn json_round_trips() {
         let text = r#"{"a":[1,2.5,1e+21,1e-7,true,null,"é\n\u003c"],"b":{}}"#;
         let html = Style {
             html: true,
@@ -477,7 +476,7 @@ mod tests {
     }
 
     #[test]
-    fn faults_are_gos() {
+    fn errors_match_go() {
         assert_eq!(read("").unwrap_err(), "unexpected end of JSON input");
         assert_eq!(
             read("{a}").unwrap_err(),

@@ -1,14 +1,14 @@
 //! Helm charts as Helm 4 renders them.
 //!
-//! A [`Chart`] is loaded ([`load`]) into a [`Package`] that all its releases
-//! share: its templates are parsed once ([`Compiled`]) and rendered with the
-//! values of each release ([`values`]), then parted into manifests, hooks and
-//! notes ([`manifest`]). [`funcs`] holds the functions that templates can
-//! call: sprig's and Helm's own.
+//! [`load`] reads a [`Chart`], and a [`Package`] shares it between releases. Its templates are
+//! parsed once ([`Compiled`]), rendered with each release's [`values`], and split into
+//! manifests, hooks and notes ([`manifest`]). [`funcs`] implements Sprig's and Helm's template
+//! functions.
 
 #![forbid(unsafe_code)]
 
 pub mod chart;
+mod compat;
 pub mod data;
 mod decimal;
 pub mod dependencies;
@@ -35,6 +35,7 @@ pub use chart::Chart;
 pub use data::Data;
 pub use engine::{Compiled, Options, Rendered};
 pub use error::Error;
+pub use given::ValueOptions;
 pub use hook::{Hook, HookEvent};
 pub use manifest::Manifest;
 pub use package::{Output, Package, Request};

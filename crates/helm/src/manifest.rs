@@ -1,5 +1,4 @@
-//! From the texts that templates gave to documents: parted, hooks apart, in
-//! the order of installation.
+//! Splits template output into manifests and hooks, in install order.
 
 use std::collections::BTreeMap;
 
@@ -11,14 +10,13 @@ use crate::hook::{Hook, HookEvent};
 /// A document that a release installs.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Manifest {
-    /// Path of the template, the chart's name first.
+    /// The template's path, starting with the chart name.
     pub path: String,
     /// The document, without a separator.
     pub text: String,
     /// Kind of the object.
     pub kind: String,
-    /// What [`yaml::parse`] makes of the document, where Helm's own look at it
-    /// gave that as well.
+    /// The result of [`yaml::parse`], if reading the document's header already produced it.
     pub tree: Option<Vec<Node>>,
 }
 
@@ -67,20 +65,19 @@ const INSTALL_ORDER: &[&str] = &[
 /// Documents of a release.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Documents {
-    /// What is installed, in order.
+    /// Manifests in install order.
     pub manifests: Vec<Manifest>,
     /// Hooks, ordered as the manifests are.
     pub hooks: Vec<Hook>,
-    /// Documents that are left out, and why.
+    /// Warnings about skipped documents.
     pub warnings: Vec<String>,
 }
 
-/// Parts the texts of templates, by their paths, into documents.
+/// Splits template output, keyed by path, into documents.
 ///
 /// # Errors
 ///
-/// A document that is no YAML, or whose kind, name or annotations are not what
-/// an object has.
+/// Fails on invalid YAML, or if a document's kind, name or annotations have the wrong type.
 pub fn documents(texts: &BTreeMap<String, String>) -> Result<Documents, Error> {
     let mut found = Documents::default();
     for (path, text) in texts {
@@ -89,7 +86,7 @@ pub fn documents(texts: &BTreeMap<String, String>) -> Result<Documents, Error> {
             continue;
         }
         for document in split(text) {
-            let mut tree = yaml::alike(document, FileId::NONE);
+            let mut tree = yaml::parse_unambiguous(document, FileId::NONE);
             let head = match tree.as_deref().and_then(Head::of) {
                 Some(head) => head,
                 None => {
@@ -154,11 +151,10 @@ impl Documents {
     }
 }
 
-/// The documents of a text that are not empty.
+/// Returns the non-empty documents in `text`.
 ///
-/// Helm parts a text where `---` begins a line, whatever follows it on that
-/// line, and drops white space around the mark. A mark right behind another
-/// does not count.
+/// Helm splits wherever a line starts with `---`, regardless of the rest of the line, and trims
+/// the surrounding whitespace. A separator directly after another is not recognised.
 pub fn split(text: &str) -> Vec<&str> {
     let text = text.trim_start();
     let bytes = text.as_bytes();
@@ -168,14 +164,14 @@ pub fn split(text: &str) -> Vec<&str> {
     };
     let mut parts = Vec::new();
     let mut begin = 0;
-    let behind = |mut at: usize| {
+    let tail = |mut at: usize| {
         while is_space(at) {
             at += 1;
         }
         at
     };
     if text.starts_with("---") {
-        begin = behind(3);
+        begin = tail(3);
     }
     let mut from = begin;
     while let Some(found) = text.get(from..).and_then(|rest| rest.find("\n---")) {
@@ -185,7 +181,7 @@ pub fn split(text: &str) -> Vec<&str> {
             end -= 1;
         }
         parts.push(text.get(begin..end).unwrap_or_default());
-        begin = behind(mark + 4);
+        begin = tail(mark + 4);
         from = begin;
     }
     parts.push(text.get(begin..).unwrap_or_default());
@@ -193,7 +189,7 @@ pub fn split(text: &str) -> Vec<&str> {
     parts.filter(|part| !part.is_empty()).collect()
 }
 
-/// What Helm reads of a document.
+/// The header fields that Helm reads from a document.
 #[derive(Debug, Default)]
 struct Head {
     kind: String,
@@ -201,7 +197,7 @@ struct Head {
     annotations: Vec<(String, String)>,
 }
 
-/// Go's name of what a document is read into.
+/// The Go type name that appears in errors.
 const TYPE: &str = "util.SimpleHead";
 
 impl Head {
@@ -210,8 +206,8 @@ impl Head {
         found.map(|(_, value)| value.as_str())
     }
 
-    /// That of a document that was read as a tree, if it is as it should be:
-    /// [`Head::read`] knows the rest.
+    /// Extracts a well-formed header from a parsed document. [`Head::read`] handles all other
+    /// cases.
     fn of(documents: &[Node]) -> Option<Self> {
         let mut head = Head::default();
         let node = match documents {
@@ -254,24 +250,24 @@ impl Head {
         if !node.is_map() {
             return Err(mismatch(&node, &format!("value of type {TYPE}")));
         }
-        // JSON's reader goes through the keys in order, and goes on after a
-        // field of a wrong type to tell the first one.
-        let mut wrong = None;
-        let mut told = |told: String| {
-            wrong.get_or_insert(told);
+        // Go's JSON decoder visits keys in order, continues after a type error and reports the
+        // first one.
+        let mut first_error = None;
+        let mut record_error = |message: String| {
+            first_error.get_or_insert(message);
         };
         field(&node, "apiVersion", |value| {
-            text(value, "SimpleHead.apiVersion").map_or_else(&mut told, drop);
+            text(value, "SimpleHead.apiVersion").map_or_else(&mut record_error, drop);
         });
         field(&node, "kind", |value| {
-            text(value, "SimpleHead.kind").map_or_else(&mut told, |kind| head.kind = kind);
+            text(value, "SimpleHead.kind").map_or_else(&mut record_error, |kind| head.kind = kind);
         });
         field(&node, "metadata", |value| {
             if let Err(error) = head.metadata(value) {
-                told(error);
+                record_error(error);
             }
         });
-        match wrong {
+        match first_error {
             Some(error) => Err(error),
             None => Ok(head),
         }
@@ -284,22 +280,22 @@ impl Head {
         if !node.is_map() {
             let ty = "struct { Name string \"json:\\\"name\\\"\"; Annotations map[string]string \
                       \"json:\\\"annotations\\\"\" }";
-            let place = format!("struct field SimpleHead.metadata of type {ty}");
-            return Err(mismatch(node, &place));
+            let field_path = format!("struct field SimpleHead.metadata of type {ty}");
+            return Err(mismatch(node, &field_path));
         }
-        let mut wrong = None;
+        let mut first_error = None;
         field(node, "annotations", |value| {
             if let Err(error) = self.annotate(value) {
-                wrong.get_or_insert(error);
+                first_error.get_or_insert(error);
             }
         });
         field(node, "name", |value| match text(value, ".metadata.name") {
             Ok(name) => self.name = name,
             Err(error) => {
-                wrong.get_or_insert(error);
+                first_error.get_or_insert(error);
             }
         });
-        wrong.map_or(Ok(()), Err)
+        first_error.map_or(Ok(()), Err)
     }
 
     fn annotate(&mut self, node: &Node) -> Result<(), String> {
@@ -307,10 +303,10 @@ impl Head {
             return Ok(());
         }
         if !node.is_map() {
-            let place = "struct field .metadata.annotations of type map[string]string";
-            return Err(mismatch(node, place));
+            let field_path = "struct field .metadata.annotations of type map[string]string";
+            return Err(mismatch(node, field_path));
         }
-        let mut wrong = None;
+        let mut first_error = None;
         for entry in node.entries() {
             match text(&entry.value, ".metadata.annotations") {
                 Ok(value) => {
@@ -318,16 +314,16 @@ impl Head {
                     self.annotations.push((key, value));
                 }
                 Err(error) => {
-                    wrong.get_or_insert(error);
+                    first_error.get_or_insert(error);
                 }
             }
         }
-        wrong.map_or(Ok(()), Err)
+        first_error.map_or(Ok(()), Err)
     }
 }
 
-/// The only entry that Go's JSON takes for a field, if it is written as it
-/// should be. Fails where there are others.
+/// Finds the entry for a field. Returns `None` if Go's case-insensitive matching would also use
+/// another entry.
 fn single<'n>(node: &'n Node, name: &str) -> Option<Option<&'n Node>> {
     let mut found = None;
     for entry in node.entries() {
@@ -340,13 +336,12 @@ fn single<'n>(node: &'n Node, name: &str) -> Option<Option<&'n Node>> {
     Some(found)
 }
 
-/// The text of a scalar that is one to all readers.
+/// Returns a scalar that is a string in both YAML dialects.
 fn plain(node: &Node) -> Option<&str> {
-    yaml::is_text_to_both(node).then(|| node.as_str())?
+    yaml::is_string_in_both_dialects(node).then(|| node.as_str())?
 }
 
-/// Visits the entries that Go's JSON takes for a field, in order of their
-/// keys: whatever their case.
+/// Visits the entries that match a field case-insensitively, in key order.
 fn field<'n>(node: &'n Node, name: &str, mut visit: impl FnMut(&'n Node)) {
     for entry in node.entries() {
         let key = entry.key.as_str().unwrap_or_default();
@@ -356,19 +351,19 @@ fn field<'n>(node: &'n Node, name: &str, mut visit: impl FnMut(&'n Node)) {
     }
 }
 
-/// A field that is a text: numbers and truths are taken as texts.
-fn text(node: &Node, place: &str) -> Result<String, String> {
+/// Decodes a string field, coercing numbers and booleans.
+fn text(node: &Node, field_path: &str) -> Result<String, String> {
     match (&node.tag, node.text()) {
         (Tag::Null, _) => Ok(String::new()),
         (_, Some(text)) => Ok(text.to_string()),
         (_, None) => Err(mismatch(
             node,
-            &format!("struct field {place} of type string"),
+            &format!("struct field {field_path} of type string"),
         )),
     }
 }
 
-fn mismatch(node: &Node, place: &str) -> String {
+fn mismatch(node: &Node, field_path: &str) -> String {
     let kind = match node.tag {
         Tag::Map => "object",
         Tag::Seq => "array",
@@ -377,7 +372,7 @@ fn mismatch(node: &Node, place: &str) -> String {
         _ => "string",
     };
     format!(
-        "error unmarshaling JSON: while decoding JSON: json: cannot unmarshal {kind} into Go {place}"
+        "error unmarshaling JSON: while decoding JSON: json: cannot unmarshal {kind} into Go {field_path}"
     )
 }
 
@@ -403,7 +398,7 @@ mod tests {
     }
 
     #[test]
-    fn hooks_are_no_manifests() {
+    fn hooks_are_not_manifests() {
         let hook = |annotations: &str| {
             format!("kind: Job\nmetadata:\n  name: j\n  annotations: {{{annotations}}}\n")
         };
@@ -457,7 +452,7 @@ mod tests {
     }
 
     #[test]
-    fn errors_are_helms() {
+    fn errors_match_helm() {
         let error = |text: &str| of(text).unwrap_err().to_string();
         assert!(error("a: b: c\n").starts_with(
             "YAML parse error on a/templates/x.yaml: error converting YAML to JSON: yaml: "

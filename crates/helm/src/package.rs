@@ -1,4 +1,4 @@
-//! Releases of a chart: from values to the documents that are installed.
+//! Renders a release from a chart and values.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::{Arc, OnceLock, PoisonError, RwLock};
@@ -16,31 +16,31 @@ use crate::schema::Schemas;
 use crate::semver::{Constraint, Version};
 use crate::{dependencies, funcs, values};
 
-/// A chart that releases share, whatever their threads. The templates of each
-/// set of enabled charts are parsed once.
+/// A chart shared between releases and threads. Templates are parsed once per set of enabled
+/// subcharts.
 #[derive(Debug)]
 pub struct Package {
     chart: Chart,
-    /// Releases differ in the charts that they enable.
-    chooses: bool,
+    /// Whether values can affect which subcharts are enabled.
+    has_conditions: bool,
     parsed: RwLock<HashMap<String, Arc<Slot>>>,
 }
 
-/// Stack for as many templates inside each other as Helm allows, in builds
-/// that are not optimized, too. The system gives only what is used.
+/// Enough stack for Helm's maximum template nesting, even in unoptimised builds. Pages are only
+/// committed when used.
 const STACK: usize = 160 << 20;
 
-/// Made by the first that needs it; others wait for it alone.
+/// A cache entry, initialised on first use without blocking other entries.
 type Slot = OnceLock<Result<Enabled, Error>>;
 
 /// A set of enabled charts.
 #[derive(Debug)]
 struct Enabled {
-    /// With the values that it imports.
+    /// The chart with imported values applied.
     chart: Arc<Chart>,
-    /// What Helm warns of.
+    /// Helm's warnings.
     warnings: Vec<String>,
-    /// What they demand of values.
+    /// The values schemas.
     schemas: OnceLock<Schemas>,
     /// Its templates.
     compiled: OnceLock<Result<Compiled, Error>>,
@@ -62,48 +62,47 @@ fn of_dependencies(message: String) -> Error {
     Error::plain(format!("chart dependencies processing failed: {message}"))
 }
 
-/// What a release asks of a chart.
+/// The inputs for rendering a release.
 #[derive(Clone, Copy, Debug)]
 pub struct Request<'a> {
     /// The user's values, merged.
     pub values: &'a Data,
     /// The release.
     pub release: &'a Release,
-    /// What the cluster can do.
+    /// The cluster's capabilities.
     pub capabilities: &'a Capabilities,
-    /// How to render.
+    /// Render options.
     pub options: &'a Options,
-    /// Values need not meet `values.schema.json`.
+    /// Whether to skip validation against `values.schema.json`.
     pub skip_schema: bool,
 }
 
-/// What a release consists of.
+/// A rendered release.
 #[derive(Clone, Debug, Default)]
 pub struct Output {
-    /// Files in `crds/` of the chart and of those that it depends on, named
-    /// with the path of their chart, in Helm's order.
+    /// The `crds/` files of the chart and its subcharts in Helm's order, prefixed with their
+    /// chart's path.
     pub crds: Vec<File>,
     /// Documents in the order of installation.
     pub manifests: Vec<Manifest>,
     /// Hooks, ordered by kind as manifests are; [`crate::hook::of_event`]
     /// gives the order in which they run.
     pub hooks: Vec<Hook>,
-    /// What the chart's own `NOTES.txt` says.
+    /// The rendered `NOTES.txt` of the top-level chart.
     pub notes: String,
-    /// Functions that were asked for what is not the same in each run of
-    /// Helm, and where.
+    /// Calls to nondeterministic functions, with their call sites.
     pub unstable: Vec<(&'static str, Site)>,
-    /// APIs that templates asked the cluster for, by `.Has`. A release of a
-    /// cluster that answers all of these the same is the same.
+    /// APIs queried with `.Capabilities.APIVersions.Has`. Clusters that agree on these render
+    /// the same release.
     pub apis: BTreeSet<String>,
-    /// What Helm logs and goes on.
+    /// Helm's non-fatal warnings.
     pub warnings: Vec<String>,
-    /// Schemas of values that were not judged, and why.
+    /// The values schemas that could not be checked, with reasons.
     pub unjudged: Vec<String>,
 }
 
-/// A render as the engine gives it, and what came up on the way.
-struct Made {
+/// The engine's output, with the warnings collected before it ran.
+struct EngineOutput {
     chart: Arc<Chart>,
     rendered: Rendered,
     warnings: Vec<String>,
@@ -111,10 +110,10 @@ struct Made {
 }
 
 impl Package {
-    /// A chart to make releases of.
+    /// Prepares a chart for rendering.
     pub fn new(chart: Chart) -> Self {
         Package {
-            chooses: chooses(&chart),
+            has_conditions: has_conditions(&chart),
             chart,
             parsed: RwLock::default(),
         }
@@ -129,19 +128,19 @@ impl Package {
     ///
     /// # Errors
     ///
-    /// Where Helm refuses the release, with Helm's words.
+    /// Returns Helm's error if it rejects the release.
     pub fn render(&self, request: &Request<'_>) -> Result<Output, Error> {
-        let Made {
+        let EngineOutput {
             chart,
             rendered,
             mut warnings,
             unjudged,
         } = self.rendered(request)?;
-        let mut texts = as_texts(rendered.texts).map_err(|e| e.of_render(BTreeMap::new()))?;
+        let mut texts = as_texts(rendered.texts).map_err(|e| e.with_rendered(BTreeMap::new()))?;
         let notes = take_notes(&chart, &mut texts);
         let documents = match manifest::documents(&texts) {
             Ok(documents) => documents,
-            Err(error) => return Err(error.of_render(texts)),
+            Err(error) => return Err(error.with_rendered(texts)),
         };
         let Documents {
             manifests,
@@ -161,19 +160,19 @@ impl Package {
         })
     }
 
-    /// The text of each template of a release, as the engine gives it.
+    /// Returns the raw output of each template.
     ///
     /// # Errors
     ///
-    /// Where Helm's engine does not get so far, with Helm's words.
+    /// Returns Helm's error if it fails before or while executing templates.
     pub fn texts(&self, request: &Request<'_>) -> Result<BTreeMap<String, Vec<u8>>, Error> {
         Ok(self.rendered(request)?.rendered.texts)
     }
 
-    /// Few charts nest so deeply that they need a thread of their own.
-    fn rendered(&self, request: &Request<'_>) -> Result<Made, Error> {
+    /// Renders on this thread, retrying on a larger stack for the few charts that need it.
+    fn rendered(&self, request: &Request<'_>) -> Result<EngineOutput, Error> {
         let error = match self.rendered_here(request) {
-            Err(error) if error.is_of_stack() => error,
+            Err(error) if error.is_stack_limit() => error,
             result => return result,
         };
         let mut options = request.options.clone();
@@ -192,7 +191,7 @@ impl Package {
         })
     }
 
-    fn rendered_here(&self, request: &Request<'_>) -> Result<Made, Error> {
+    fn rendered_here(&self, request: &Request<'_>) -> Result<EngineOutput, Error> {
         let (slot, mut warnings) = self.enabled(request.values)?;
         let enabled = match slot.get() {
             Some(enabled) => enabled.as_ref().map_err(Error::clone)?,
@@ -212,16 +211,16 @@ impl Package {
             unjudged = schemas.check(&values).map_err(Error::plain)?;
         }
         let top = request.release.top(&values, request.capabilities);
-        fits_cluster(&chart, request.capabilities).map_err(|e| e.of_render(BTreeMap::new()))?;
+        fits_cluster(&chart, request.capabilities).map_err(|e| e.with_rendered(BTreeMap::new()))?;
         let compiled = enabled
             .compiled
             .get_or_init(|| Compiled::new(chart.clone()));
         let compiled = compiled
             .as_ref()
-            .map_err(|e| e.clone().of_render(BTreeMap::new()))?;
+            .map_err(|e| e.clone().with_rendered(BTreeMap::new()))?;
         let rendered = compiled.render(&top, request.options);
-        let rendered = rendered.map_err(|e| e.of_render(BTreeMap::new()))?;
-        Ok(Made {
+        let rendered = rendered.map_err(|e| e.with_rendered(BTreeMap::new()))?;
+        Ok(EngineOutput {
             chart,
             rendered,
             warnings,
@@ -229,14 +228,15 @@ impl Package {
         })
     }
 
-    /// The set of charts that values enable, made, and what Helm warns of.
+    /// Returns the initialised cache entry for the subcharts that `values` enable, and Helm's
+    /// warnings.
     fn enabled(&self, values: &Data) -> Result<(Arc<Slot>, Vec<String>), Error> {
         let enable = |values: &Data| {
             let mut chart = self.chart.clone();
             let warnings = dependencies::enable(&mut chart, values).map_err(of_dependencies)?;
             Ok((chart, warnings))
         };
-        if !self.chooses {
+        if !self.has_conditions {
             // The same for all values.
             let slot = self.slot(String::new());
             slot.get_or_init(|| Enabled::new(enable(&Data::map())?.0));
@@ -261,17 +261,17 @@ impl Package {
     }
 }
 
-/// A chart, or one below it, looks at values to see what it depends on.
-fn chooses(chart: &Chart) -> bool {
+/// Whether the chart or a subchart has dependencies with tags or conditions.
+fn has_conditions(chart: &Chart) -> bool {
     let mut listed = chart.metadata.items_at("Dependencies").iter();
-    let asks = |dependency: &Data| {
+    let is_conditional = |dependency: &Data| {
         !dependency.text_at("Condition").is_empty() || !dependency.items_at("Tags").is_empty()
     };
-    listed.any(asks) || chart.dependencies.iter().any(chooses)
+    listed.any(is_conditional) || chart.dependencies.iter().any(has_conditions)
 }
 
-/// Tells which charts take part. The rest of them is the same for all
-/// releases, but for their values.
+/// Builds a cache key from the enabled subcharts, the only difference between releases apart
+/// from values.
 fn shape(chart: &Chart, key: &mut String) {
     let listed = chart.metadata.items_at("Dependencies").iter();
     for dependency in listed {
@@ -288,7 +288,7 @@ fn shape(chart: &Chart, key: &mut String) {
 
 fn fits_cluster(chart: &Chart, capabilities: &Capabilities) -> Result<(), Error> {
     let range = chart.metadata.text_at("KubeVersion");
-    let (version, given) = (capabilities.normalized(), &capabilities.kube_version);
+    let (version, full_version) = (capabilities.normalized(), &capabilities.kube_version);
     let fits = || match (Version::parse(&version), Constraint::parse(&range)) {
         (Ok(version), Ok(range)) => range.check(&version),
         _ => false,
@@ -296,12 +296,12 @@ fn fits_cluster(chart: &Chart, capabilities: &Capabilities) -> Result<(), Error>
     match range.is_empty() || fits() {
         true => Ok(()),
         false => Err(Error::plain(format!(
-            "chart requires kubeVersion: {range} which is incompatible with Kubernetes {given}"
+            "chart requires kubeVersion: {range} which is incompatible with Kubernetes {full_version}"
         ))),
     }
 }
 
-/// Texts of templates that YAML can be read of.
+/// Decodes template output to strings for YAML parsing.
 fn as_texts(texts: BTreeMap<String, Vec<u8>>) -> Result<BTreeMap<String, String>, Error> {
     let text = |(path, bytes): (String, Vec<u8>)| match String::from_utf8(bytes) {
         Ok(text) => Ok((path, text)),
@@ -319,7 +319,7 @@ fn as_texts(texts: BTreeMap<String, Vec<u8>>) -> Result<BTreeMap<String, String>
 
 const NOTES: &str = "NOTES.txt";
 
-/// Takes the notes of all charts out; those of the chart itself are kept.
+/// Removes every `NOTES.txt` and returns the top-level chart's.
 fn take_notes(chart: &Chart, texts: &mut BTreeMap<String, String>) -> String {
     let own = funcs::clean_path(&format!("{}/templates/{NOTES}", chart.name()));
     let notes = texts.remove(&own).unwrap_or_default();
@@ -327,7 +327,7 @@ fn take_notes(chart: &Chart, texts: &mut BTreeMap<String, String>) -> String {
     notes
 }
 
-/// Files of `crds/`: those of a chart, then those of what it depends on.
+/// Returns the `crds/` files of a chart, followed by those of its subcharts.
 fn crds(chart: &Chart, path: &str) -> Vec<File> {
     let is_manifest = |name: &str| {
         let name = name.rsplit('/').next().unwrap_or_default();

@@ -1,4 +1,4 @@
-//! What templates see beside their values: the release and the cluster.
+//! The `.Release` and `.Capabilities` objects.
 
 use std::any::Any;
 
@@ -15,13 +15,13 @@ pub struct Release {
     pub name: String,
     /// The namespace it is installed to.
     pub namespace: String,
-    /// How often it was installed or upgraded.
+    /// The revision number.
     pub revision: i64,
-    /// It is an upgrade, not an install.
+    /// Whether this is an upgrade rather than an install.
     pub is_upgrade: bool,
 }
 
-/// What a cluster can do.
+/// The version and APIs of a cluster.
 #[derive(Clone, Debug)]
 pub struct Capabilities {
     /// Kubernetes' version, such as `v1.36.0`.
@@ -32,12 +32,12 @@ pub struct Capabilities {
     pub helm_version: String,
 }
 
-/// What Helm takes for granted where it has no cluster.
+/// Helm's default capabilities, used without a cluster.
 const KNOWN: &str = include_str!("../data/capabilities.txt");
 
 impl Default for Capabilities {
-    /// What `helm template` has: the newest Kubernetes that it knows, with the
-    /// built-in APIs.
+    /// Returns the defaults of `helm template`: its newest Kubernetes version and the built-in
+    /// APIs.
     fn default() -> Self {
         let mut lines = KNOWN.lines();
         let version = lines.next().unwrap_or_default();
@@ -51,7 +51,7 @@ impl Default for Capabilities {
 }
 
 impl Release {
-    /// What a chart is rendered on, with its values.
+    /// Builds the top-level template data.
     pub fn top(&self, values: &Map, capabilities: &Capabilities) -> Map {
         let release = Map::new(&ANY_MAP);
         let put = |key: &'static str, value: Value| release.insert(Str::from_static(key), value);
@@ -79,8 +79,8 @@ static VERSIONS: SliceType = SliceType {
         variadic: false,
         call: |cx, versions, args| {
             if let Some(rendering) = cx.host::<Rendering>() {
-                let asked = String::from_utf8_lossy(args.bytes(0)).into_owned();
-                rendering.apis.borrow_mut().insert(asked);
+                let api = String::from_utf8_lossy(args.bytes(0)).into_owned();
+                rendering.apis.borrow_mut().insert(api);
             }
             let items = match versions {
                 Value::List(list) => list.items(),
@@ -94,8 +94,8 @@ static VERSIONS: SliceType = SliceType {
 };
 
 impl Capabilities {
-    /// Kubernetes' version as charts' ranges are compared with it: without
-    /// what vendors add.
+    /// Returns the Kubernetes version without vendor suffixes, for comparison with
+    /// `kubeVersion`.
     pub fn normalized(&self) -> String {
         let version = self.kube_version.trim_start_matches('v');
         let is_number = |c: char| c.is_ascii_digit() || c == '.';
@@ -104,11 +104,11 @@ impl Capabilities {
         format!("v{}", numbers.trim_end_matches('.'))
     }
 
-    /// Sets Kubernetes' version to one that a user names, such as `1.35`.
+    /// Sets the Kubernetes version from user input such as `1.35`.
     ///
     /// # Errors
     ///
-    /// Helm's message, where it is none.
+    /// Returns Helm's message for an invalid version.
     pub fn set_kube_version(&mut self, text: &str) -> Result<(), String> {
         let version = text.trim_start();
         let version = version.strip_prefix('v').unwrap_or(version);

@@ -1,12 +1,12 @@
-//! Charts as files again, for programs to read.
+//! Serialises a chart to files for other programs.
 
 use crate::chart::{Chart, File};
 use crate::data::Data;
 use crate::json::{self, Style};
 use crate::load::metadata;
 
-/// The files of a chart and of those it depends on, which are directories in
-/// `charts/`. Loaded again, they are the same chart.
+/// Returns a chart's files, with subcharts as directories in `charts/`. Loading them yields the
+/// same chart.
 pub fn files(chart: &Chart) -> Vec<File> {
     let mut files = Vec::new();
     collect(chart, "", &mut files);
@@ -34,14 +34,13 @@ fn collect(chart: &Chart, dir: &str, files: &mut Vec<File>) {
         put(&file.name, file.data.clone());
     }
     for (at, dependency) in chart.dependencies.iter().enumerate() {
-        // Two versions of a chart have one name: the number parts them, and keeps
-        // their order.
+        // The index separates two versions of one chart and preserves their order.
         let dir = format!("{dir}charts/{at:04}-{}/", dependency.name());
         collect(dependency, &dir, files);
     }
 }
 
-/// JSON, which is YAML.
+/// Encodes as JSON, which is valid YAML.
 fn text(data: &Data) -> Vec<u8> {
     json::write(&data.to_value(), Style::default())
         .unwrap_or_default()

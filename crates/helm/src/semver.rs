@@ -1,4 +1,4 @@
-//! Versions and constraints as Masterminds' semver has them.
+//! Versions and constraints compatible with Masterminds/semver.
 
 use std::cmp::Ordering;
 use std::fmt;
@@ -6,22 +6,22 @@ use std::fmt;
 /// A version.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Version {
-    /// The first number.
+    /// The major version.
     pub major: u64,
-    /// The second number.
+    /// The minor version.
     pub minor: u64,
-    /// The third number.
+    /// The patch version.
     pub patch: u64,
-    /// Behind `-`, without it.
+    /// The prerelease, without `-`.
     pub pre: String,
-    /// Behind `+`, without it.
+    /// The build metadata, without `+`.
     pub metadata: String,
-    /// As it was written.
+    /// The original string.
     pub original: String,
 }
 
 impl Version {
-    /// Reads a version. Numbers may be missing, a `v` may stand before.
+    /// Parses a version, allowing a `v` prefix and missing minor or patch numbers.
     pub fn parse(text: &str) -> Result<Self, String> {
         const INVALID: &str = "invalid semantic version";
         let (core, rest) = split_core(text.strip_prefix('v').unwrap_or(text));
@@ -54,7 +54,7 @@ impl Version {
         })
     }
 
-    /// Which of two versions is newer; metadata does not count.
+    /// Compares by precedence, ignoring build metadata.
     pub fn compare(&self, other: &Version) -> Ordering {
         let numbers = |v: &Version| (v.major, v.minor, v.patch);
         numbers(self)
@@ -76,13 +76,13 @@ impl fmt::Display for Version {
     }
 }
 
-/// The numbers of a version, and what is behind them.
+/// Splits the numeric core from the suffixes.
 fn split_core(text: &str) -> (&str, &str) {
     let end = text.find(['-', '+']).unwrap_or(text.len());
     text.split_at(end)
 }
 
-/// `-pre+metadata`: both, or nothing if they are malformed.
+/// Parses `-pre+metadata`. Returns `None` if either is malformed.
 fn suffixes(text: &str) -> Option<(&str, &str)> {
     let (pre, metadata) = match text.split_once('+') {
         Some((pre, metadata)) => (pre, Some(metadata)),
@@ -129,7 +129,7 @@ fn compare_pre(a: &str, b: &str) -> Ordering {
     }
 }
 
-/// What versions must satisfy: alternatives of conditions.
+/// A version constraint: `||`-separated groups of conditions.
 #[derive(Clone, Debug)]
 pub struct Constraint(Vec<Vec<Condition>>);
 
@@ -176,8 +176,8 @@ impl Constraint {
         Ok(Constraint(alternatives.collect::<Result<_, _>>()?))
     }
 
-    /// A version satisfies it. Prereleases only satisfy alternatives that
-    /// name one.
+    /// Whether `version` satisfies the constraint. A prerelease only matches groups that
+    /// mention one.
     pub fn check(&self, version: &Version) -> bool {
         self.0.iter().any(|all| {
             let pre = all
@@ -197,19 +197,19 @@ fn conditions(text: &str) -> Result<Vec<Condition>, String> {
         return Err(improper());
     }
     while !rest.is_empty() {
-        let (operator, behind) = operator(rest);
-        let behind = behind.trim_start();
-        let end = behind.find(|c: char| c.is_whitespace() || c == ',');
-        let (word, after) = behind.split_at(end.unwrap_or(behind.len()));
+        let (operator, tail) = operator(rest);
+        let tail = tail.trim_start();
+        let end = tail.find(|c: char| c.is_whitespace() || c == ',');
+        let (word, after) = tail.split_at(end.unwrap_or(tail.len()));
         let first = condition(operator.unwrap_or(Operator::Equal), word).ok_or_else(improper)?;
         rest = after.trim_start();
         // `a - b` is a range.
         if operator.is_none()
-            && let Some(behind) = rest.strip_prefix("- ").filter(|_| after != rest)
+            && let Some(tail) = rest.strip_prefix("- ").filter(|_| after != rest)
         {
-            let behind = behind.trim_start();
-            let end = behind.find(|c: char| c.is_whitespace() || c == ',');
-            let (word, after) = behind.split_at(end.unwrap_or(behind.len()));
+            let tail = tail.trim_start();
+            let end = tail.find(|c: char| c.is_whitespace() || c == ',');
+            let (word, after) = tail.split_at(end.unwrap_or(tail.len()));
             all.push(
                 condition(Operator::GreaterEqual, &first.version_text()).ok_or_else(improper)?,
             );
@@ -218,8 +218,8 @@ fn conditions(text: &str) -> Result<Vec<Condition>, String> {
         } else {
             all.push(first);
         }
-        if let Some(behind) = rest.strip_prefix(',') {
-            rest = behind.trim_start();
+        if let Some(tail) = rest.strip_prefix(',') {
+            rest = tail.trim_start();
             if rest.is_empty() {
                 return Err(improper());
             }
@@ -248,10 +248,10 @@ fn condition(operator: Operator, text: &str) -> Option<Condition> {
         return None;
     }
     let missing = |at: usize| parts.get(at).is_none_or(|part| wild(part));
-    let given = (0..3).take_while(|at| !missing(*at)).count();
+    let present = (0..3).take_while(|at| !missing(*at)).count();
     let mut numbers = parts
         .iter()
-        .take(given)
+        .take(present)
         .map(|part| (*part).to_owned())
         .collect::<Vec<_>>();
     numbers.resize(3, "0".to_owned());
@@ -265,9 +265,9 @@ fn condition(operator: Operator, text: &str) -> Option<Condition> {
     Some(Condition {
         operator,
         version,
-        dirty: given < 3,
-        minor_dirty: given == 1,
-        patch_dirty: given == 2,
+        dirty: present < 3,
+        minor_dirty: present == 1,
+        patch_dirty: present == 2,
     })
 }
 

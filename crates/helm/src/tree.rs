@@ -1,4 +1,5 @@
-//! Between YAML's trees and values, as Go does it by way of a JSON text.
+//! Converts between YAML nodes and values, with the same result as Go's round trip through
+//! JSON.
 
 use gostd::strconv::parse_float;
 use gotmpl::Value;
@@ -7,10 +8,10 @@ use yaml::{FileId, Node, Tag};
 use crate::data::Data;
 use crate::json;
 
-/// Trees that nest deeper go by way of the text, which has Go's words for them.
-pub(crate) const DEEPEST: usize = 200;
+/// Deeper trees take the real JSON round trip, which produces Go's errors.
+pub(crate) const MAX_DEPTH: usize = 200;
 
-/// A node in JSON's form as data: all numbers are floats.
+/// Converts a canonical node. All numbers become floats.
 pub(crate) fn data(node: &Node) -> Data {
     match &node.value {
         yaml::Value::Mapping(entries) => {
@@ -33,7 +34,7 @@ pub(crate) fn data(node: &Node) -> Data {
     }
 }
 
-/// Whether a node nests at most so deep.
+/// Whether a node nests at most `depth` levels.
 pub(crate) fn is_within(node: &Node, depth: usize) -> bool {
     let Some(below) = depth.checked_sub(1) else {
         return false;
@@ -45,19 +46,19 @@ pub(crate) fn is_within(node: &Node, depth: usize) -> bool {
             .all(|entry| is_within(&entry.value, below))
 }
 
-/// What [`yaml::from_json`] gives for the JSON text of a value; `None` for what
-/// only the text can tell.
+/// Returns what [`yaml::from_json`] would for the value's JSON, or `None` if the round trip is
+/// needed.
 pub(crate) fn node(value: &Value) -> Option<Node> {
     at(value, 0)
 }
 
 fn at(value: &Value, depth: usize) -> Option<Node> {
-    if depth > DEEPEST {
+    if depth > MAX_DEPTH {
         return None;
     }
     Some(match value {
         Value::Nil => Node::null(),
-        Value::Bool(truth) => Node::bool(*truth),
+        Value::Bool(boolean) => Node::bool(*boolean),
         Value::Int(number, _) => Node::int(*number),
         Value::String(text) => Node::string(std::str::from_utf8(text).ok()?),
         Value::Float(number) if number.is_finite() => number_of(*number)?,
@@ -69,22 +70,21 @@ fn at(value: &Value, depth: usize) -> Option<Node> {
         Value::Map(map) if map.is_nil() => Node::null(),
         Value::Map(map) => {
             let entries = map.entries();
-            let mut made = Vec::with_capacity(entries.len());
+            let mut built = Vec::with_capacity(entries.len());
             for (key, item) in &entries {
-                made.push((std::str::from_utf8(key).ok()?, at(item, depth + 1)?));
+                built.push((std::str::from_utf8(key).ok()?, at(item, depth + 1)?));
             }
-            Node::map(made)
+            Node::map(built)
         }
         _ => return None,
     })
 }
 
-/// Beyond this, Go writes whole floats with an exponent or digits that are not
-/// theirs.
+/// 2^53. Above it, Go formats integral floats with an exponent or rounded digits.
 const WHOLE: f64 = 9_007_199_254_740_992.0;
 
 fn number_of(number: f64) -> Option<Node> {
-    // Most numbers are whole. Zero may have a sign.
+    // Fast path for integers, except zero, which may be negative.
     #[allow(clippy::cast_possible_truncation)]
     if number.fract() == 0.0 && number.abs() < WHOLE && number != 0.0 {
         return Some(Node::int(number as i64));
@@ -98,7 +98,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_text_is_not_needed() {
+    fn conversion_matches_the_json_round_trip() {
         for text in [
             r#"{"a":[1,2.5,-0,0,1e21,9007199254740993,1e-7,true,null,"é\n<"],"b":{}}"#,
             r#"[[],{"x":"yes","y":"1"},-12,100000000000000000000]"#,

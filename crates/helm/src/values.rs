@@ -1,8 +1,7 @@
-//! Values of a release and its charts, laid over each other.
+//! Coalesces release values with chart defaults.
 //!
-//! The release's values win over a parent's, those over its subcharts'. Maps
-//! merge, all else replaces. Null takes a chart's default away. Globals flow
-//! down.
+//! Release values override the parent chart's, which override its subcharts'. Maps merge and
+//! other values replace. Null deletes a default. Globals propagate to subcharts.
 
 use gotmpl::Value;
 use gotmpl::value::Map;
@@ -11,8 +10,8 @@ use gotmpl::value::types::ANY_MAP;
 use crate::chart::Chart;
 use crate::data::Data;
 
-/// The values that a chart is rendered with. What does not fit and is left out
-/// becomes a warning, in Helm's words.
+/// Returns the values to render a chart with. Values skipped because of a type mismatch add
+/// Helm's warning to `warnings`.
 pub fn coalesce(chart: &Chart, values: &Data, warnings: &mut Vec<String>) -> Result<Map, String> {
     over(chart, values.to_map(), false, warnings)
 }
@@ -22,7 +21,7 @@ pub fn merge(chart: &Chart, values: &Data) -> Result<Map, String> {
     over(chart, values.to_map(), true, &mut Vec::new())
 }
 
-/// Lays a map below another, with nulls kept.
+/// Merges `below` into `above` as defaults, keeping nulls.
 pub(crate) fn merge_tables(above: &Map, below: &Map) {
     let mut layer = Layer {
         warnings: &mut Vec::new(),
@@ -42,8 +41,8 @@ fn over(
 
 const GLOBAL: &[u8] = b"global";
 
-/// How layers are joined. With `merge` nulls stay. Warnings name values by their
-/// path: the names of charts, then keys.
+/// Coalescing state. With `merge`, nulls are kept. Paths in warnings list chart names, then
+/// keys.
 struct Layer<'w> {
     warnings: &'w mut Vec<String>,
 }
@@ -78,7 +77,7 @@ impl Layer<'_> {
         Ok(())
     }
 
-    /// Lays a chart's own values below.
+    /// Applies a chart's default values.
     fn defaults(&mut self, chart: &Chart, values: &Map, path: &str, merge: bool) {
         let Data::Map(defaults) = &chart.values else {
             return;
@@ -114,7 +113,7 @@ impl Layer<'_> {
         }
     }
 
-    /// Lays one map below another.
+    /// Merges `below` into `above` as defaults.
     fn tables(&mut self, above: &Map, below: &Map, path: &str, merge: bool) {
         let defaults = below.entries();
         let set = |key: &[u8]| {
@@ -156,7 +155,7 @@ impl Layer<'_> {
         }
     }
 
-    /// Lays the globals of a parent over those of a subchart.
+    /// Merges a parent's globals over a subchart's.
     fn globals(&mut self, below: &Map, above: &Map, path: &str) {
         let skipped =
             |side: &str| format!("warning: skipping globals because {side} global is not a table.");
@@ -195,16 +194,15 @@ impl Layer<'_> {
     }
 
     fn warn(&mut self, warning: String) {
-        // A chart's defaults meet the same values in each release: texts of one
-        // value that is wrong everywhere must not fill the memory.
-        if self.warnings.len() < MOST_WARNINGS {
+        // One invalid value can cause a warning in every subchart, so bound the memory used.
+        if self.warnings.len() < MAX_WARNINGS {
             self.warnings.push(warning);
         }
     }
 }
 
-/// Warnings of one release.
-const MOST_WARNINGS: usize = 1000;
+/// Maximum number of warnings per release.
+const MAX_WARNINGS: usize = 1000;
 
 /// A path with one more key.
 fn join(path: &str, key: &[u8]) -> String {
@@ -221,7 +219,7 @@ fn shown(verb: &[u8], value: Value) -> String {
     String::from_utf8_lossy(&text).into_owned()
 }
 
-/// Takes nulls out of a map and those in it.
+/// Removes nulls from a map recursively.
 fn clean(value: &Value) {
     let Value::Map(map) = value else {
         return;

@@ -4,22 +4,22 @@
 
 use std::process::ExitCode;
 
-use yaml::{Limits, Node, Sources, canonical, emit_v3, json_to_yaml, parse, to_json};
+use yaml::{Limits, Node, SourceMap, canonical, emit_v3, json_to_yaml, parse, to_json};
 
-fn shown(how: &str, document: &Node) -> Result<String, yaml::Error> {
-    match how {
+fn shown(mode: &str, document: &Node) -> Result<String, yaml::Error> {
+    match mode {
         // As `kustomize build` prints it.
         "yaml" => json_to_yaml(&canonical(document)?),
         // As the API server gets it.
         "json" => canonical(document).map(|node| to_json(&node) + "\n"),
-        // With order, quotes and flow collections as they were.
+        // Preserves key order, quotes and flow collections.
         _ => Ok(emit_v3(document)),
     }
 }
 
-fn run(how: &str, path: &str) -> Result<(), String> {
+fn run(mode: &str, path: &str) -> Result<(), String> {
     let bytes = std::fs::read(path).map_err(|e| format!("{path}: {e}"))?;
-    let sources = Sources::new();
+    let sources = SourceMap::new();
     let text = yaml::decode(&bytes, yaml::FileId::NONE).map_err(|e| format!("{path}: {e}"))?;
     let file = sources.add(path, text.as_ref());
     let placed = |error: yaml::Error| match sources.location(error.span) {
@@ -31,10 +31,10 @@ fn run(how: &str, path: &str) -> Result<(), String> {
         .iter()
         .enumerate()
     {
-        if index > 0 && how != "json" {
+        if index > 0 && mode != "json" {
             println!("---");
         }
-        print!("{}", shown(how, document).map_err(placed)?);
+        print!("{}", shown(mode, document).map_err(placed)?);
     }
     Ok(())
 }
@@ -43,7 +43,7 @@ fn main() -> ExitCode {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
     let result = match arguments.as_slice() {
         [path] => run("yaml", path),
-        [how, path] => run(how, path),
+        [mode, path] => run(mode, path),
         _ => Err("usage: convert [json|yaml|kept] FILE".into()),
     };
     match result {

@@ -1,101 +1,101 @@
-//! A tree as kyaml reads it, to the value its JSON text has.
+//! Converts a kyaml tree to its canonical form: the value of its JSON encoding.
 
 use rustc_hash::FxHashSet;
 
-use crate::decode::{How, canonical_scalar, decode, default_limits, refused_by_json};
+use crate::decode::{DecodeMode, canonical_scalar, decode, default_limits, find_json_error};
+use crate::deep_stack::{SHALLOW, with_stack};
 use crate::read::Dialect;
 use crate::read::raw::RawReader;
 use crate::scalar::resolve::{Resolved, resolve};
-use crate::stack::{SHALLOW, with_room};
 use crate::{Comments, Entry, Error, FileId, Limits, Node, Style, Tag, Tagging, Value};
 
 /// Length above which an emitter writes a key as `? key`.
 const LONG_KEY: usize = 128;
 
-/// What `RNode.MarshalJSON` gives, as a node: only null, booleans, integers,
-/// floats, strings, mappings and sequences; keys are strings, sorted by bytes;
-/// numbers have the text Go's encoding/json prints; spans are kept.
+/// Returns the result of `RNode.MarshalJSON` as a node, preserving spans.
+///
+/// The result contains only JSON types. Keys are strings in byte order, and numbers are
+/// formatted like Go's encoding/json.
 ///
 /// `0123` becomes 83, `1.0` becomes 1, a date becomes a string with a time.
 ///
 /// # Errors
 ///
-/// When a mapping has a key twice (go-yaml's "mapping key … already defined"),
-/// or holds what JSON cannot: a key that is no string, NaN, an infinity.
+/// Fails on a duplicate key (go-yaml's "mapping key … already defined") and on values that JSON
+/// cannot represent: non-string keys, NaN and infinities.
 pub fn canonical(node: &Node) -> Result<Node, Error> {
     into_canonical(node.clone())
 }
 
-/// [`canonical`] of a node that nobody else needs: what is not shared is changed
-/// in its place.
+/// Like [`canonical`], but consumes the node and converts unshared children in place.
 ///
 /// # Errors
 ///
 /// As [`canonical`].
 pub fn into_canonical(node: Node) -> Result<Node, Error> {
-    match goes_directly(&node, false, 0, SHALLOW) {
+    match check_direct(&node, false, 0, SHALLOW) {
         Ok(()) => Ok(converted(node)),
-        Err(Detour::Text) => by_text(&node),
-        Err(Detour::Deep) => with_room(Limits::GO_DEPTH, || {
-            match goes_directly(&node, false, 0, Limits::GO_DEPTH) {
+        Err(Fallback::Text) => round_trip(&node),
+        Err(Fallback::Deep) => with_stack(Limits::GO_DEPTH, || {
+            match check_direct(&node, false, 0, Limits::GO_DEPTH) {
                 Ok(()) => Ok(converted(node)),
-                Err(_) => by_text(&node),
+                Err(_) => round_trip(&node),
             }
         }),
     }
 }
 
-/// Why the short way is no way.
-enum Detour {
+/// The reason a node cannot be converted directly.
+enum Fallback {
     /// The value depends on how the emitter writes the node.
     Text,
     /// The tree is too deep for the stack.
     Deep,
 }
 
-/// Whether the value is plain to see, without writing the node.
-fn goes_directly(node: &Node, flow: bool, depth: usize, most: usize) -> Result<(), Detour> {
-    if depth > most {
-        return Err(Detour::Deep);
+/// Checks that the value can be determined without emitting and reparsing the node.
+fn check_direct(node: &Node, flow: bool, depth: usize, max_depth: usize) -> Result<(), Fallback> {
+    if depth > max_depth {
+        return Err(Fallback::Deep);
     }
     if is_disturbing(node, flow) {
-        return Err(Detour::Text);
+        return Err(Fallback::Text);
     }
     let flow = flow || node.style == Style::Flow;
     match &node.value {
-        Value::Scalar(text) => match is_certain(node, text, flow) {
+        Value::Scalar(text) => match scalar_round_trips(node, text, flow) {
             true => Ok(()),
-            false => Err(Detour::Text),
+            false => Err(Fallback::Text),
         },
-        Value::Sequence(_) if node.tag != Tag::Seq => Err(Detour::Text),
+        Value::Sequence(_) if node.tag != Tag::Seq => Err(Fallback::Text),
         Value::Sequence(items) => items
             .iter()
-            .try_for_each(|item| goes_directly(item, flow, depth + 1, most)),
-        Value::Mapping(_) if node.tag != Tag::Map => Err(Detour::Text),
+            .try_for_each(|item| check_direct(item, flow, depth + 1, max_depth)),
+        Value::Mapping(_) if node.tag != Tag::Map => Err(Fallback::Text),
         Value::Mapping(entries) => {
             for entry in entries {
                 let key = entry.key.text().filter(|text| {
                     entry.key.tag == Tag::Str && text.len() <= LONG_KEY && !text.contains('\n')
                 });
                 if key.is_none() {
-                    return Err(Detour::Text);
+                    return Err(Fallback::Text);
                 }
                 if !entry.key.comments.line().is_empty() && may_disturb_key(&entry.value) {
-                    return Err(Detour::Text);
+                    return Err(Fallback::Text);
                 }
-                goes_directly(&entry.key, flow, depth + 1, most)?;
-                goes_directly(&entry.value, flow, depth + 1, most)?;
+                check_direct(&entry.key, flow, depth + 1, max_depth)?;
+                check_direct(&entry.value, flow, depth + 1, max_depth)?;
             }
             match is_sorted(entries) || are_different(entries) {
                 true => Ok(()),
-                false => Err(Detour::Text),
+                false => Err(Fallback::Text),
             }
         }
     }
 }
 
-/// Whether the comments of a node may be printed in a place where they change what
-/// is read. `flow`: the node stands in a flow collection.
+/// Whether emitting the node's comments may change how it parses. `flow` is set inside a flow
+/// collection.
 fn is_disturbing(node: &Node, flow: bool) -> bool {
     let comments = &node.comments;
     if comments.is_empty() {
@@ -107,9 +107,8 @@ fn is_disturbing(node: &Node, flow: bool) -> bool {
     flow || (is_block && at_end) || (node.style == Style::Flow && at_start)
 }
 
-/// Whether a comment behind the key of a value may be printed in such a place. The
-/// usual case: the value was a block and is empty now, `key: # comment` and `{}` in
-/// a line of its own, which nobody can read.
+/// Whether a line comment on the key of `value` may change how it parses. Typically an emptied
+/// block is emitted as `key: # comment` with `{}` on the next line, which is invalid YAML.
 fn may_disturb_key(value: &Node) -> bool {
     match &value.value {
         Value::Scalar(_) => !value.comments.line().is_empty(),
@@ -118,12 +117,10 @@ fn may_disturb_key(value: &Node) -> bool {
     }
 }
 
-/// A node in a tree with a comment that kyaml may print in a place where it
-/// changes what is read again: where [`canonical`] refuses the tree as no YAML at all,
-/// that is why.
+/// Finds a node whose comment may corrupt kyaml's output. Such a comment is the cause when
+/// [`canonical`] fails with a syntax error.
 pub fn disturbing_comment(node: &Node) -> Option<&Node> {
-    // Nodes still to look at, the next one last, and whether they stand in a flow
-    // collection.
+    // A stack of nodes to visit, each with whether it is inside a flow collection.
     let mut pending = vec![(node, false)];
     while let Some((node, flow)) = pending.pop() {
         if is_disturbing(node, flow) {
@@ -142,7 +139,7 @@ pub fn disturbing_comment(node: &Node) -> Option<&Node> {
     None
 }
 
-/// Whether each key stands behind a smaller one.
+/// Whether the keys are in strictly ascending order.
 fn is_sorted(entries: &[Entry]) -> bool {
     entries
         .windows(2)
@@ -154,12 +151,12 @@ fn are_different(entries: &[Entry]) -> bool {
     entries.iter().all(|entry| seen.insert(entry.key.text()))
 }
 
-/// Whether a scalar is certain to be the same after it was written and read.
-fn is_certain(node: &Node, text: &str, flow: bool) -> bool {
+/// Whether a scalar is certain to survive emitting and reparsing.
+fn scalar_round_trips(node: &Node, text: &str, flow: bool) -> bool {
     if node.tag == Tag::Str {
-        return survives(text, node.style, flow);
+        return string_round_trips(text, node.style, flow);
     }
-    // Inside flow collections an empty text and one with a colon get quotes.
+    // Inside flow collections, empty strings and strings with a colon are quoted.
     let quoted = flow && (text.is_empty() || text.contains(':'));
     if node.tagging == Tagging::Written || node.style != Style::Plain || quoted {
         return false;
@@ -167,10 +164,10 @@ fn is_certain(node: &Node, text: &str, flow: bool) -> bool {
     let resolved = resolve(text, Dialect::V3, true);
     resolved != Resolved::Str
         && resolved.tag() == node.tag
-        && refused_by_json(&canonical_scalar(resolved, text)).is_none()
+        && find_json_error(&canonical_scalar(resolved, text)).is_none()
 }
 
-/// A node that [`goes_directly`], in JSON's form.
+/// Converts a node that passed [`check_direct`].
 fn converted(mut node: Node) -> Node {
     convert(&mut node);
     node
@@ -181,9 +178,9 @@ fn convert(node: &mut Node) {
     match &mut node.value {
         Value::Scalar(_) if node.tag == Tag::Str => {}
         Value::Scalar(text) => {
-            let made = canonical_scalar(resolve(text, Dialect::V3, true), text);
-            node.value = made.value;
-            node.tag = made.tag;
+            let created = canonical_scalar(resolve(text, Dialect::V3, true), text);
+            node.value = created.value;
+            node.tag = created.tag;
         }
         Value::Sequence(items) => items.make_mut().iter_mut().for_each(convert),
         Value::Mapping(entries) => {
@@ -201,8 +198,8 @@ fn convert(node: &mut Node) {
     node.tagging = Tagging::Implied;
 }
 
-/// Whether a string is certain to be the same after it was written and read.
-fn survives(text: &str, style: Style, flow: bool) -> bool {
+/// Whether a string is certain to survive emitting and reparsing.
+fn string_round_trips(text: &str, style: Style, flow: bool) -> bool {
     if !text.is_ascii() && text.contains(['\u{85}', '\u{2028}', '\u{2029}']) {
         return false;
     }
@@ -217,19 +214,19 @@ fn survives(text: &str, style: Style, flow: bool) -> bool {
 }
 
 /// Writes the node, reads it again and decodes that, as upstream does.
-fn by_text(node: &Node) -> Result<Node, Error> {
+fn round_trip(node: &Node) -> Result<Node, Error> {
     let text = crate::emit_v3(node);
     let limits = default_limits();
     let mut reader = RawReader::new(&text, Dialect::V3, FileId::NONE, 0, &limits);
     let decoded = match reader.next() {
-        Ok(Some(document)) => decode(&document, &text, Dialect::V3, How::Resource),
+        Ok(Some(document)) => decode(&document, &text, Dialect::V3, DecodeMode::Resource),
         Ok(None) => Ok(Node::null()),
         Err(error) => Err(error),
     };
     match decoded {
-        Ok(mut made) => {
-            made.stand_where(node);
-            Ok(made)
+        Ok(mut created) => {
+            created.copy_spans(node);
+            Ok(created)
         }
         Err(mut error) => {
             error.span = node.span;

@@ -4,16 +4,17 @@ use std::sync::Arc;
 
 use crate::Text;
 
-/// The comments that go-yaml v3 gives to a node, each with its `#`; lines of one
-/// comment are separated by `\n`. They mean nothing, but kyaml prints them, and
-/// takes objects through that text: now and then it cannot read it again.
+/// The comments that go-yaml v3 attaches to a node, including `#`, with lines joined by `\n`.
+///
+/// They affect builds because kyaml emits and reparses objects, and a comment can make that
+/// fail.
 ///
 /// Most nodes have none, which costs no memory.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Comments(Option<Arc<Texts>>);
+pub struct Comments(Option<Arc<Parts>>);
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-struct Texts {
+struct Parts {
     head: Text,
     line: Text,
     foot: Text,
@@ -25,61 +26,60 @@ impl Comments {
     /// No comment.
     pub const NONE: Comments = Comments(None);
 
-    /// Comments before a node, behind it on its line, and below it.
+    /// Creates a set of head, line and foot comments.
     pub fn new(head: Text, line: Text, foot: Text) -> Self {
         if head.is_empty() && line.is_empty() && foot.is_empty() {
             return Comments::NONE;
         }
-        Comments(Some(Arc::new(Texts {
+        Comments(Some(Arc::new(Parts {
             head,
             line,
             foot,
-            ..Texts::default()
+            ..Parts::default()
         })))
     }
 
-    /// Whether there is none.
+    /// Whether there are no comments.
     pub fn is_empty(&self) -> bool {
         self.0.is_none()
     }
 
-    /// What stands in the lines before the node.
+    /// Returns the comment above the node.
     pub fn head(&self) -> &str {
-        self.0.as_ref().map_or("", |texts| texts.head.as_str())
+        self.0.as_ref().map_or("", |parts| parts.head.as_str())
     }
 
-    /// What stands behind the node on its line.
+    /// Returns the comment after the node on the same line.
     pub fn line(&self) -> &str {
-        self.0.as_ref().map_or("", |texts| texts.line.as_str())
+        self.0.as_ref().map_or("", |parts| parts.line.as_str())
     }
 
-    /// What stands in the lines below the node.
+    /// Returns the comment below the node.
     pub fn foot(&self) -> &str {
-        self.0.as_ref().map_or("", |texts| texts.foot.as_str())
+        self.0.as_ref().map_or("", |parts| parts.foot.as_str())
     }
 
-    /// For the root of a document: what stands above the document, set off by an
-    /// empty line.
+    /// On a root node, returns the document's head comment, which a blank line separates from
+    /// it.
     pub fn above(&self) -> &str {
-        self.0.as_ref().map_or("", |texts| texts.above.as_str())
+        self.0.as_ref().map_or("", |parts| parts.above.as_str())
     }
 
-    /// For the root of a document: what stands below the document.
+    /// On a root node, returns the document's foot comment.
     pub fn below(&self) -> &str {
-        self.0.as_ref().map_or("", |texts| texts.below.as_str())
+        self.0.as_ref().map_or("", |parts| parts.below.as_str())
     }
 
-    /// Takes the comments before, behind and below of another node where that has
-    /// some, as kyaml's merging does.
+    /// Copies the non-empty head, line and foot comments of `other`, as kyaml's merge does.
     pub fn take_over(&mut self, other: &Comments) {
         let Some(new) = &other.0 else {
             return;
         };
-        self.change(|texts| {
+        self.change(|parts| {
             for (own, other) in [
-                (&mut texts.head, &new.head),
-                (&mut texts.line, &new.line),
-                (&mut texts.foot, &new.foot),
+                (&mut parts.head, &new.head),
+                (&mut parts.line, &new.line),
+                (&mut parts.foot, &new.foot),
             ] {
                 if !other.is_empty() {
                     own.clone_from(other);
@@ -88,8 +88,7 @@ impl Comments {
         });
     }
 
-    /// The comments of a collection that begins with these and ends with others:
-    /// of those at its start only the one before it is kept.
+    /// Combines the head comment of a collection's start with the comments of its end.
     pub(crate) fn up_to(&self, end: &Comments) -> Comments {
         if self.is_empty() && end.is_empty() {
             return Comments::NONE;
@@ -97,15 +96,14 @@ impl Comments {
         Comments::new(self.head().into(), end.line().into(), end.foot().into())
     }
 
-    /// All but the one below.
+    /// Returns a copy without the foot comment.
     pub(crate) fn without_foot(&self) -> Comments {
         Comments::new(self.head().into(), self.line().into(), Text::new())
     }
 
-    /// Hands the comment below a node, or below the end, of a mapping that has
-    /// `children` keys and values so far to the key it belongs to: a value's to its
-    /// key, others to the key before. `key`: the comments of the child so many from
-    /// the last.
+    /// Moves a foot comment inside a mapping to its key: from a value to that value's key,
+    /// otherwise to the previous key. `children` counts the keys and values so far, and `key`
+    /// returns the comments of a child, counted from the end.
     pub(crate) fn settle_foot<'c>(
         &mut self,
         flow: bool,
@@ -124,26 +122,26 @@ impl Comments {
             && (back == 2 || owner.foot().is_empty())
         {
             let mut foot = Text::new();
-            self.change(|texts| foot = std::mem::take(&mut texts.foot));
-            owner.change(|texts| texts.foot = foot);
+            self.change(|parts| foot = std::mem::take(&mut parts.foot));
+            owner.change(|parts| parts.foot = foot);
         }
     }
 
-    /// Sets what stands around the document.
+    /// Sets the document's head and foot comments.
     pub(crate) fn set_around(&mut self, above: Text, below: Text) {
         if above.is_empty() && below.is_empty() {
             return;
         }
-        self.change(|texts| {
-            texts.above = above;
-            texts.below = below;
+        self.change(|parts| {
+            parts.above = above;
+            parts.below = below;
         });
     }
 
-    fn change(&mut self, change: impl FnOnce(&mut Texts)) {
-        let texts = Arc::make_mut(self.0.get_or_insert_default());
-        change(texts);
-        if *texts == Texts::default() {
+    fn change(&mut self, change: impl FnOnce(&mut Parts)) {
+        let parts = Arc::make_mut(self.0.get_or_insert_default());
+        change(parts);
+        if *parts == Parts::default() {
             self.0 = None;
         }
     }

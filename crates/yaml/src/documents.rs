@@ -1,47 +1,48 @@
-//! A file of resources to trees, as kustomize takes it in.
+//! Parses multi-document files as kustomize does.
 
 use memchr::{memchr, memmem};
 
-use crate::decode::{How, decode};
+use crate::decode::{DecodeMode, decode};
 use crate::expand::expand;
 use crate::read::raw::{RawDocument, RawKind, RawNode, RawReader};
-use crate::read::{Dialect, Grammar, input::stop, place, tree::TreeSink};
+use crate::read::{Dialect, Grammar, input::stop, line_numbers, tree::TreeSink};
 use crate::{Error, ErrorKind, FileId, Limits, Node, Span, Tag, Text};
 
-/// A mapping key that appears again.
+/// A duplicate mapping key.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Duplicate {
     /// The key.
     pub key: Text,
-    /// The key where it appears first.
+    /// The first occurrence.
     pub first: Span,
-    /// The key where it appears again.
+    /// The repeated occurrence.
     pub again: Span,
 }
 
-/// A file's documents and what is odd about them.
+/// A file's documents and duplicate keys.
 #[derive(Clone, Debug, Default)]
 pub struct Parsed {
     /// The documents that are not null, in order.
     pub documents: Vec<Node>,
-    /// Keys that appear twice in a mapping, in document order. The trees keep
-    /// both entries; [`crate::canonical`] refuses them.
+    /// Duplicate keys in document order. The trees keep both entries, and [`crate::canonical`]
+    /// rejects them.
     pub duplicates: Vec<Duplicate>,
 }
 
-/// Reads a file of resources: split at `---` lines, each part read up to the
-/// end of its first document, null documents dropped, aliases expanded, merge
-/// keys resolved. That is kyaml's `kio.FromBytes`, but for the unwrapping of
-/// lists, which is no matter of YAML.
+/// Parses a resource file like kyaml's `kio.FromBytes`, except that `List` objects are not
+/// unwrapped.
 ///
-/// A node that an alias brought in has the span of its definition.
+/// Splits at `---` lines, parses the first document of each part, drops null documents, and
+/// expands aliases and merge keys.
+///
+/// A node expanded from an alias has the span of its anchor.
 ///
 /// # Errors
 ///
-/// What kyaml refuses, and what exceeds the limits.
+/// Fails if kyaml rejects the input or it exceeds `limits`.
 pub fn parse(text: &str, file: FileId, limits: &Limits) -> Result<Vec<Node>, Error> {
     check_size(text, file, limits)?;
-    if memchr(b'\r', text.as_bytes()).is_some() && returns_matter(text) {
+    if memchr(b'\r', text.as_bytes()).is_some() && crlf_matters(text) {
         return without_returns(text, file, limits);
     }
     parts(text, file, limits)
@@ -52,7 +53,7 @@ fn parts(text: &str, file: FileId, limits: &Limits) -> Result<Vec<Node>, Error> 
     for part in split(text, file)? {
         read.extend(document(text, part, file, limits)?);
     }
-    // Aliases are followed when every part has been read.
+    // Aliases are expanded only after every part has parsed.
     read.into_iter()
         .map(|document| match document {
             Document::Tree(node) => Ok(node),
@@ -61,22 +62,22 @@ fn parts(text: &str, file: FileId, limits: &Limits) -> Result<Vec<Node>, Error> 
         .collect()
 }
 
-/// A part that was read: complete, or with aliases still to follow.
+/// A parsed part of the file, which may still need alias expansion.
 enum Document {
     Tree(Node),
     Raw(RawDocument),
 }
 
-/// kyaml replaces CR LF by LF before it reads. The reader treats them alike,
-/// so that step is left out where nothing depends on it.
-fn returns_matter(text: &str) -> bool {
+/// Whether kyaml's conversion of CR LF to LF can affect the result. Usually it cannot, because
+/// the parser treats both alike.
+fn crlf_matters(text: &str) -> bool {
     let is_odd = || text.contains('#') || stop(text).is_some();
     text.contains("\r\r\n") || (text.contains("\r\n") && is_odd())
 }
 
 fn without_returns(text: &str, file: FileId, limits: &Limits) -> Result<Vec<Node>, Error> {
     let replaced = text.replace("\r\n", "\n");
-    // Offsets in the replaced text before which a CR was taken out.
+    // Offsets in the converted text at which a CR was removed.
     let mut removed = Vec::new();
     for (at, _) in text.match_indices("\r\n") {
         removed.push(at - removed.len());
@@ -101,7 +102,7 @@ fn without_returns(text: &str, file: FileId, limits: &Limits) -> Result<Vec<Node
     }
 }
 
-/// [`parse`], and the keys that appear twice.
+/// Like [`parse`], but also returns duplicate keys.
 ///
 /// # Errors
 ///
@@ -118,23 +119,23 @@ pub fn parse_with_duplicates(text: &str, file: FileId, limits: &Limits) -> Resul
     })
 }
 
-/// What the first document of a text is to go-yaml v3.
+/// The first document of a stream, as parsed by go-yaml v3.
 #[derive(Clone, Debug, PartialEq)]
 pub enum First {
-    /// There is none.
+    /// The stream has no document.
     Nothing,
-    /// This.
+    /// A document without shared nodes.
     Node(Node),
-    /// This, but it has anchors, aliases or merge keys, which are resolved here: in
-    /// the document some nodes are one.
+    /// A document with anchors, aliases or merge keys. They are expanded here, whereas go-yaml
+    /// shares the nodes.
     Shared(Node),
 }
 
-/// Reads a text's first document as go-yaml v3 does without kyaml.
+/// Parses the first document like go-yaml v3 without kyaml.
 ///
 /// # Errors
 ///
-/// What go-yaml refuses, and what exceeds the limits.
+/// Fails if go-yaml rejects the input or it exceeds `limits`.
 pub fn first_node(text: &str, file: FileId, limits: &Limits) -> Result<First, Error> {
     check_size(text, file, limits)?;
     let mut reader = RawReader::new(text, Dialect::V3, file, 0, limits);
@@ -157,7 +158,7 @@ pub fn first_node(text: &str, file: FileId, limits: &Limits) -> Result<First, Er
 ///
 /// # Errors
 ///
-/// What go-yaml refuses, and what exceeds the limits.
+/// Fails if go-yaml rejects the input or it exceeds `limits`.
 pub fn parse_raw(text: &str, file: FileId, limits: &Limits) -> Result<Vec<RawDocument>, Error> {
     check_size(text, file, limits)?;
     let mut reader = RawReader::new(text, Dialect::V3, file, 0, limits);
@@ -168,19 +169,19 @@ pub fn parse_raw(text: &str, file: FileId, limits: &Limits) -> Result<Vec<RawDoc
     Ok(documents)
 }
 
-/// The values of a stream's documents, as go-yaml v3 decodes them into an
-/// `interface{}` and encoding/json shows them: canonical nodes.
+/// Decodes every document into a canonical node, like go-yaml v3 into `interface{}` followed by
+/// encoding/json.
 ///
 /// # Errors
 ///
-/// What go-yaml or encoding/json refuses, and what exceeds the limits.
+/// Fails if go-yaml or encoding/json rejects the input, or it exceeds `limits`.
 pub fn values(text: &str, file: FileId, limits: &Limits) -> Result<Vec<Node>, Error> {
     let documents = parse_raw(text, file, limits)?;
     documents
         .iter()
         .map(|document| {
             document.check_depth(limits)?;
-            decode(document, text, Dialect::V3, How::Lenient)
+            decode(document, text, Dialect::V3, DecodeMode::Lenient)
         })
         .collect()
 }
@@ -193,7 +194,7 @@ pub(crate) fn check_size(text: &str, file: FileId, limits: &Limits) -> Result<()
     Ok(())
 }
 
-/// The stretches of text between separator lines.
+/// Returns the byte ranges between separator lines.
 fn split(text: &str, file: FileId) -> Result<Vec<(usize, usize)>, Error> {
     let mut parts = Vec::new();
     let mut start = 0;
@@ -215,7 +216,7 @@ fn split(text: &str, file: FileId) -> Result<Vec<(usize, usize)>, Error> {
         }
         parts.push((start, line));
         start = line + length + 1;
-        // The separator took the line break behind it with it.
+        // The separator consumed its trailing line break.
         from = start;
     }
     parts.push((start, text.len()));
@@ -240,8 +241,8 @@ fn document(
             .filter(|node| !node.is_null())
             .map(Document::Tree)),
         Err(_) if sink.indirect => through_raw(part, start, file, limits),
-        Err(refusal) => Err(malformed(place::error(
-            refusal,
+        Err(error_at) => Err(malformed(line_numbers::error(
+            error_at,
             part,
             Dialect::V3,
             file,

@@ -1,17 +1,17 @@
-//! What a text was refused for.
+//! The crate's error type.
 
 use std::fmt;
 
 use crate::{Span, Text};
 
-/// Which step refused.
+/// The category of an [`Error`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum ErrorKind {
-    /// The bytes are no text YAML allows.
+    /// Invalid encoding or a forbidden character.
     Input,
-    /// The text is no YAML.
+    /// Invalid YAML syntax.
     Syntax,
-    /// An alias or a merge that cannot be followed.
+    /// An alias or merge key that cannot be resolved.
     Alias,
     /// A mapping key appears twice.
     Duplicate,
@@ -21,30 +21,29 @@ pub enum ErrorKind {
     Limit,
 }
 
-/// A refused text or tree.
+/// An error from parsing, decoding or converting YAML.
 ///
-/// [`fmt::Display`] gives the words Go's tools print, line number and all, so
-/// that a message can be looked up. The line in those words is upstream's own
-/// count, which is relative to the document's part of the file and often one
-/// off; [`Error::span`] is the true place.
+/// [`fmt::Display`] prints the exact message of the Go tools, so that users can search for it.
+/// Its line number is upstream's, which is relative to the document and often off by one.
+/// [`Error::span`] has the accurate location.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Error {
-    /// Which step refused.
+    /// The category.
     pub kind: ErrorKind,
-    /// The cause in upstream's words, without prefix and line.
+    /// Upstream's message without prefix and line number.
     pub cause: Text,
     /// The line upstream prints, if it prints one.
     pub line: Option<u32>,
-    /// The place in the text; [`Span::NONE`] for nodes no text holds.
+    /// The source location, or [`Span::NONE`] for generated nodes.
     pub span: Span,
     prefix: &'static str,
 }
 
-/// How the message about a text that is no YAML begins.
+/// kyaml's message prefix for invalid YAML.
 pub(crate) const MALFORMED: &str = "MalformedYAMLError: yaml: ";
 
 impl Error {
-    /// Whether the text as a whole is no YAML.
+    /// Whether this is kyaml's `MalformedYAMLError`.
     pub fn is_malformed(&self) -> bool {
         self.prefix == MALFORMED
     }

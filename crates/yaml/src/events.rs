@@ -1,37 +1,34 @@
-//! A document in passing: its scalars and collections in their order, each with
-//! its path, and no tree. For texts so large that only a part of them is to be
-//! kept.
+//! Streaming parser that reports scalars and collections with their paths without building a
+//! tree. Used for large files of which only a part is needed.
 
 use std::borrow::Cow;
 
-use crate::bare::settled;
+use crate::fast_path::settled;
 use crate::read::input::stop;
-use crate::read::place;
-use crate::read::{Dialect, Grammar, Properties, Refusal, Sink};
+use crate::read::line_numbers;
+use crate::read::{Dialect, Grammar, Properties, ScanError, Sink};
 use crate::{Comments, Error, FileId, Limits, Node, Step, Style, Text};
 
-/// What is met on the way through a document.
+/// An event of the streaming parser.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Event {
-    /// A scalar, as [`crate::sigs_to_json`] gives it.
+    /// A scalar, decoded like [`crate::sigs_to_json`].
     Scalar(Node),
-    /// A mapping or sequence begins; what it holds follows.
+    /// The start of a mapping or sequence.
     Open,
-    /// It ends.
+    /// The end of a mapping or sequence.
     Close,
 }
 
-/// Goes through the first document of a text as [`crate::sigs_to_json`] reads it,
-/// and tells `visit` what is met and where. What a key says twice is told twice;
-/// the last counts.
+/// Streams the first document as [`crate::sigs_to_json`] decodes it, calling `visit` with each
+/// path and event. Duplicate keys are all reported, and the last one wins.
 ///
-/// `false` where only the whole tree tells what is meant, as of anchors, aliases,
-/// tags, merges and keys that are no strings. What was told until then is to be
-/// forgotten.
+/// Returns `false` if the document needs the full decoder because of anchors, aliases, tags,
+/// merge keys or non-string keys. The caller must then discard the events so far.
 ///
 /// # Errors
 ///
-/// When the text is no YAML.
+/// Fails on invalid YAML.
 pub fn events(
     text: &str,
     file: FileId,
@@ -40,39 +37,39 @@ pub fn events(
     if stop(text).is_some() {
         return Ok(false);
     }
-    let mut passing = Passing {
+    let mut passing = EventSink {
         visit,
         open: Vec::new(),
-        odd: false,
+        unsupported: false,
     };
     match Grammar::new(text, Dialect::V2).document(&mut passing) {
         Ok(_) => Ok(true),
-        Err(_) if passing.odd => Ok(false),
-        Err(refusal) => Err(place::error(refusal, text, Dialect::V2, file, 0)),
+        Err(_) if passing.unsupported => Ok(false),
+        Err(error_at) => Err(line_numbers::error(error_at, text, Dialect::V2, file, 0)),
     }
 }
 
-/// A collection whose end was not met yet.
+/// An open collection.
 enum Open<'a> {
-    /// How many items of a sequence were met.
+    /// A sequence, with the number of items so far.
     Items(usize),
-    /// The key of a mapping that was met last, while its value was not.
+    /// A mapping, with the key whose value comes next.
     Fields(Option<Cow<'a, str>>),
 }
 
-struct Passing<'v, 'a> {
+struct EventSink<'v, 'a> {
     visit: &'v mut dyn FnMut(&[Step<'_>], Event),
     open: Vec<Open<'a>>,
-    /// What was refused is only too odd for here.
-    odd: bool,
+    /// Whether parsing stopped at valid YAML that streaming does not support.
+    unsupported: bool,
 }
 
-type Done = Result<(), Refusal>;
+type Done = Result<(), ScanError>;
 
-impl<'a> Passing<'_, 'a> {
-    fn refuse(&mut self, at: usize) -> Done {
-        self.odd = true;
-        Err(Refusal {
+impl<'a> EventSink<'_, 'a> {
+    fn reject(&mut self, at: usize) -> Done {
+        self.unsupported = true;
+        Err(ScanError {
             problem: Cow::Borrowed("it is not read in passing"),
             context: None,
             at,
@@ -85,12 +82,12 @@ impl<'a> Passing<'_, 'a> {
         let is_plain = properties.anchor.is_none() && properties.tag.is_none();
         match is_plain {
             true => Ok(()),
-            false => self.refuse(properties.start),
+            false => self.reject(properties.start),
         }
     }
 
-    /// Tells what is met where everything that is open leads to.
-    fn tell(&mut self, event: Event) {
+    /// Reports an event at the current path.
+    fn report(&mut self, event: Event) {
         let path: Vec<Step<'_>> = self
             .open
             .iter()
@@ -102,7 +99,7 @@ impl<'a> Passing<'_, 'a> {
         (self.visit)(&path, event);
     }
 
-    /// A value has ended.
+    /// Advances the path after a value.
     fn step(&mut self) {
         match self.open.last_mut() {
             Some(Open::Items(at)) => *at += 1,
@@ -116,7 +113,7 @@ impl<'a> Passing<'_, 'a> {
     }
 }
 
-impl<'a> Sink<'a> for Passing<'_, 'a> {
+impl<'a> Sink<'a> for EventSink<'_, 'a> {
     fn scalar(
         &mut self,
         properties: Properties<'a>,
@@ -126,9 +123,9 @@ impl<'a> Sink<'a> for Passing<'_, 'a> {
     ) -> Done {
         self.check(&properties)?;
         if self.awaits_key() {
-            let is_text = style != Style::Plain || crate::bare::is_text(&value);
+            let is_text = style != Style::Plain || crate::fast_path::is_text(&value);
             if !is_text || value == "<<" {
-                return self.refuse(bytes.0);
+                return self.reject(bytes.0);
             }
             if let Some(Open::Fields(key)) = self.open.last_mut() {
                 *key = Some(value);
@@ -136,9 +133,9 @@ impl<'a> Sink<'a> for Passing<'_, 'a> {
             return Ok(());
         }
         let Some(node) = settled(Text::from(value.as_ref()), style) else {
-            return self.refuse(bytes.0);
+            return self.reject(bytes.0);
         };
-        self.tell(Event::Scalar(node));
+        self.report(Event::Scalar(node));
         self.step();
         Ok(())
     }
@@ -147,9 +144,9 @@ impl<'a> Sink<'a> for Passing<'_, 'a> {
         self.check(&properties)?;
         let is_deep = self.open.len() >= Limits::default().depth;
         if is_deep || self.awaits_key() {
-            return self.refuse(at);
+            return self.reject(at);
         }
-        self.tell(Event::Open);
+        self.report(Event::Open);
         self.open.push(match map {
             true => Open::Fields(None),
             false => Open::Items(0),
@@ -159,13 +156,13 @@ impl<'a> Sink<'a> for Passing<'_, 'a> {
 
     fn close(&mut self, _: usize, _: Comments) -> Done {
         self.open.pop();
-        self.tell(Event::Close);
+        self.report(Event::Close);
         self.step();
         Ok(())
     }
 
     fn alias(&mut self, _: &'a str, bytes: (usize, usize), _: Comments) -> Done {
-        self.refuse(bytes.0)
+        self.reject(bytes.0)
     }
 }
 
@@ -174,7 +171,7 @@ mod tests {
     use super::*;
     use crate::display_path;
 
-    fn told(text: &str) -> Option<Vec<String>> {
+    fn reported(text: &str) -> Option<Vec<String>> {
         let mut lines = Vec::new();
         let mut visit = |path: &[Step<'_>], event: Event| {
             let what = match event {
@@ -189,7 +186,7 @@ mod tests {
     }
 
     #[test]
-    fn everything_is_told_in_its_order() {
+    fn events_are_in_document_order() {
         let text = "a: 1\nb:\n- x: 1.0\n  'y': yes\n- []\n- ~\na: '2'\n---\nno: more\n";
         let expected = [
             " (",
@@ -206,13 +203,13 @@ mod tests {
             "a \"2\"",
             " )",
         ];
-        assert_eq!(told(text).unwrap(), expected);
-        assert!(told("").unwrap().is_empty());
-        assert_eq!(told("text").unwrap(), [" \"text\""]);
+        assert_eq!(reported(text).unwrap(), expected);
+        assert!(reported("").unwrap().is_empty());
+        assert_eq!(reported("text").unwrap(), [" \"text\""]);
     }
 
     #[test]
-    fn what_is_odd_is_not_told() {
+    fn unsupported_documents_are_detected() {
         for text in [
             "a: &x 1\nb: *x\n",
             "a: !!str 1\n",
@@ -222,7 +219,7 @@ mod tests {
             "[a]: b\n",
             "a: .inf\n",
         ] {
-            assert_eq!(told(text), None, "{text:?}");
+            assert_eq!(reported(text), None, "{text:?}");
         }
         assert!(events("a: b: c\n", FileId::NONE, &mut |_, _| {}).is_err());
     }

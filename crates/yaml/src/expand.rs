@@ -1,27 +1,24 @@
-//! Aliases and merge keys replaced by what they stand for, as kyaml does it
-//! before a resource is looked at.
+//! Expands aliases and merge keys, as kyaml does before it processes a resource.
 //!
-//! kyaml works in place on shared nodes and copies every mapping it enters,
-//! which shows in two ways that are kept: a mapping reached through an alias
-//! stays expanded for later users, while one that is merged before that gives
-//! its own `<<` key along, unresolved.
+//! kyaml mutates shared nodes and copies every mapping it enters. Two effects are reproduced: a
+//! mapping reached through an alias stays expanded for later uses, and one that is merged
+//! before that passes on its own `<<` key unresolved.
 
 use ecow::EcoVec;
 use rustc_hash::{FxHashMap, FxHashSet};
 
+use crate::deep_stack::with_stack;
 use crate::read::raw::{RawDocument, RawKind, RawNode};
-use crate::stack::with_room;
 use crate::{Entry, Error, ErrorKind, Limits, Node, Span, Tag, Tagging, Value};
 
-/// The tree of a document, without aliases.
+/// Returns the document's tree with aliases expanded.
 ///
 /// # Errors
 ///
-/// When a merge is impossible, an anchor holds itself, or the expanded tree
-/// exceeds the limits.
+/// Fails if a merge is invalid, an anchor contains itself, or the result exceeds `limits`.
 pub(crate) fn expand(document: &RawDocument, limits: &Limits) -> Result<Node, Error> {
     document.check_depth(limits)?;
-    with_room(document.depth, || {
+    with_stack(document.depth, || {
         let mut expander = Expander {
             document,
             limits,
@@ -33,7 +30,7 @@ pub(crate) fn expand(document: &RawDocument, limits: &Limits) -> Result<Node, Er
     })
 }
 
-/// A node and how many nodes it has, shared ones counted each time.
+/// A node with its size, counting shared nodes once per use.
 #[derive(Clone)]
 struct Sized {
     node: Node,
@@ -41,7 +38,7 @@ struct Sized {
     depth: usize,
 }
 
-/// A child that was read, or one that is the result of an expansion.
+/// A child node, either raw or already expanded.
 #[derive(Clone)]
 enum Item {
     Raw(u32),
@@ -67,7 +64,7 @@ impl<'a> Expander<'a> {
             .ok_or_else(|| Error::new(ErrorKind::Alias, "node out of range", Span::NONE))
     }
 
-    fn refuse(&self, index: u32, cause: &str) -> Error {
+    fn reject(&self, index: u32, cause: &str) -> Error {
         let span = self.document.node(index).map_or(Span::NONE, |n| n.span);
         Error::new(ErrorKind::Alias, cause, span).prefixed("")
     }
@@ -85,14 +82,13 @@ impl<'a> Expander<'a> {
         Ok(())
     }
 
-    /// Expands a node as read. `in_place`: later users of the node see the
-    /// result.
+    /// Expands a raw node. With `in_place`, later uses of the node see the result.
     fn raw(&mut self, index: u32, in_place: bool, depth: usize) -> Expanded {
         let node = self.get(index)?;
         self.count(node.span, 1, depth)?;
         match &node.kind {
             RawKind::Scalar(text) => Ok(Sized {
-                node: made(node, Value::Scalar(text.clone())),
+                node: created(node, Value::Scalar(text.clone())),
                 size: 1,
                 depth: 0,
             }),
@@ -107,14 +103,14 @@ impl<'a> Expander<'a> {
                     built.push(item.node);
                 }
                 Ok(Sized {
-                    node: made(node, Value::Sequence(built)),
+                    node: created(node, Value::Sequence(built)),
                     size,
                     depth: deepest,
                 })
             }
             RawKind::Mapping(children) => {
                 let pairs = raw_pairs(children);
-                let shell = made(node, Value::Mapping(EcoVec::new()));
+                let shell = created(node, Value::Mapping(EcoVec::new()));
                 let built = self.mapping(index, shell, pairs, depth)?;
                 if in_place {
                     self.done.insert(index, built.clone());
@@ -127,7 +123,7 @@ impl<'a> Expander<'a> {
     fn alias(&mut self, index: u32, name: &str, target: u32, depth: usize) -> Expanded {
         if !self.active.insert(target) {
             let cause = format!("anchor '{name}' value contains itself");
-            return Err(self.refuse(index, &cause));
+            return Err(self.reject(index, &cause));
         }
         let built = match self.done.get(&target).cloned() {
             None => self.raw(target, true, depth)?,
@@ -142,10 +138,9 @@ impl<'a> Expander<'a> {
         Ok(built)
     }
 
-    /// Expands a result once more: only merge keys that came along unresolved
-    /// make a difference.
+    /// Expands an already expanded node, which only affects inherited unresolved merge keys.
     fn again(&mut self, index: u32, built: Sized, depth: usize) -> Expanded {
-        if !holds_merge(&built.node) {
+        if !contains_merge(&built.node) {
             return Ok(built);
         }
         match &built.node.value {
@@ -210,12 +205,12 @@ impl<'a> Expander<'a> {
         }
     }
 
-    /// The pairs with those of the merge key, which own keys override.
+    /// Applies the merge key. The mapping's own keys take precedence.
     ///
-    /// kyaml sets the own pairs once more, merge or not, looking each up by
-    /// its key's value, which is empty for a null: that key comes out twice.
+    /// kyaml sets the mapping's own pairs again even without a merge. It looks each up by the
+    /// key's value, which is empty for null, so a null key is duplicated.
     fn merged(&self, index: u32, mut pairs: Pairs) -> Result<Pairs, Error> {
-        if !pairs.iter().any(|(key, _)| self.is_odd(key)) {
+        if !pairs.iter().any(|(key, _)| self.is_affected_by_merge(key)) {
             return Ok(pairs);
         }
         let mut merges = pairs
@@ -223,13 +218,13 @@ impl<'a> Expander<'a> {
             .filter(|(key, _)| self.tag(key) == Some(&Tag::Merge));
         let merge = merges.next().map(|(_, value)| value.clone());
         if merges.next().is_some() {
-            return Err(self.refuse(index, "duplicate merge key"));
+            return Err(self.reject(index, "duplicate merge key"));
         }
         let mut sources = match merge {
             Some(merge) => self.merge_sources(index, &merge, false)?,
             None => Vec::new(),
         };
-        // Dropped by its text, so that a quoted key of that text goes, too.
+        // kyaml matches by text, so a quoted `<<` is also removed.
         if let Some(at) = pairs
             .iter()
             .position(|(key, _)| self.text(key) == Some("<<"))
@@ -237,10 +232,10 @@ impl<'a> Expander<'a> {
             pairs.remove(at);
         }
         sources.push(pairs.clone());
-        let mut place = self.places(&pairs);
+        let mut index_by_key = self.key_indexes(&pairs);
         for source in sources {
-            // A key that appears twice counts with its first pair, each time.
-            let first = self.places(&source);
+            // Every occurrence of a duplicate key uses the first pair.
+            let first = self.key_indexes(&source);
             for (key, _) in &source {
                 let at = first.get(&self.owned_text(key)).copied();
                 let Some(pair) = at.and_then(|at| source.get(at)) else {
@@ -250,18 +245,18 @@ impl<'a> Expander<'a> {
                     Some(Tag::Null) => String::new(),
                     _ => self.owned_text(&pair.0),
                 };
-                match place.get(&name).and_then(|at| pairs.get_mut(*at)) {
+                match index_by_key.get(&name).and_then(|at| pairs.get_mut(*at)) {
                     Some(old) => {
                         *old = pair.clone();
-                        // The place is now found by the new key's text.
+                        // Reindex if the key's text changed.
                         let text = self.owned_text(&pair.0);
                         if text != name {
-                            place = self.places(&pairs);
+                            index_by_key = self.key_indexes(&pairs);
                         }
                     }
                     None => {
                         let text = self.owned_text(&pair.0);
-                        place.entry(text).or_insert(pairs.len());
+                        index_by_key.entry(text).or_insert(pairs.len());
                         pairs.push(pair.clone());
                     }
                 }
@@ -270,8 +265,8 @@ impl<'a> Expander<'a> {
         Ok(pairs)
     }
 
-    /// Whether a key makes the merging change the pairs.
-    fn is_odd(&self, key: &Item) -> bool {
+    /// Whether the merge step changes a mapping with this key.
+    fn is_affected_by_merge(&self, key: &Item) -> bool {
         let text = self.text(key);
         text == Some("<<")
             || match self.tag(key) {
@@ -281,19 +276,19 @@ impl<'a> Expander<'a> {
             }
     }
 
-    fn places(&self, pairs: &Pairs) -> FxHashMap<String, usize> {
-        let mut place = FxHashMap::default();
+    fn key_indexes(&self, pairs: &Pairs) -> FxHashMap<String, usize> {
+        let mut index_by_key = FxHashMap::default();
         for (at, (key, _)) in pairs.iter().enumerate() {
-            place.entry(self.owned_text(key)).or_insert(at);
+            index_by_key.entry(self.owned_text(key)).or_insert(at);
         }
-        place
+        index_by_key
     }
 
     fn owned_text(&self, item: &Item) -> String {
         self.text(item).unwrap_or_default().to_owned()
     }
 
-    /// The mappings a merge value names, the last to win last.
+    /// Returns the mappings that a merge key refers to, highest precedence last.
     fn merge_sources(&self, index: u32, value: &Item, listed: bool) -> Result<Vec<Pairs>, Error> {
         const NO_MAP: &str = "map merge requires map or sequence of maps as the value";
         match value {
@@ -310,9 +305,9 @@ impl<'a> Expander<'a> {
                     Ok(sources)
                 }
                 Value::Sequence(_) => {
-                    Err(self.refuse(index, "invalid map merge: received a nested sequence"))
+                    Err(self.reject(index, "invalid map merge: received a nested sequence"))
                 }
-                Value::Scalar(_) => Err(self.refuse(index, NO_MAP)),
+                Value::Scalar(_) => Err(self.reject(index, NO_MAP)),
             },
             Item::Raw(raw) => match &self.get(*raw)?.kind {
                 RawKind::Mapping(children) => Ok(vec![raw_pairs(children)]),
@@ -327,9 +322,9 @@ impl<'a> Expander<'a> {
                     Ok(sources)
                 }
                 RawKind::Sequence(_) => {
-                    Err(self.refuse(*raw, "invalid map merge: received a nested sequence"))
+                    Err(self.reject(*raw, "invalid map merge: received a nested sequence"))
                 }
-                RawKind::Scalar(_) => Err(self.refuse(*raw, NO_MAP)),
+                RawKind::Scalar(_) => Err(self.reject(*raw, NO_MAP)),
             },
         }
     }
@@ -340,7 +335,7 @@ impl<'a> Expander<'a> {
         }
         match &self.get(target)?.kind {
             RawKind::Mapping(children) => Ok(vec![raw_pairs(children)]),
-            _ => Err(self.refuse(
+            _ => Err(self.reject(
                 alias,
                 "invalid map merge: received alias for a non-map value",
             )),
@@ -372,7 +367,7 @@ impl<'a> Expander<'a> {
     }
 }
 
-fn made(node: &RawNode, value: Value) -> Node {
+fn created(node: &RawNode, value: Value) -> Node {
     Node {
         value,
         tag: node.tag.clone(),
@@ -406,10 +401,12 @@ fn sized(node: &Node) -> Sized {
     }
 }
 
-fn holds_merge(node: &Node) -> bool {
-    node.items().iter().any(holds_merge)
+fn contains_merge(node: &Node) -> bool {
+    node.items().iter().any(contains_merge)
         || node.entries().iter().any(|entry| {
-            entry.key.tag == Tag::Merge || holds_merge(&entry.key) || holds_merge(&entry.value)
+            entry.key.tag == Tag::Merge
+                || contains_merge(&entry.key)
+                || contains_merge(&entry.value)
         })
 }
 

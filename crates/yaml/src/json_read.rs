@@ -1,4 +1,4 @@
-//! JSON text to a tree.
+//! JSON parser.
 
 use ecow::EcoVec;
 use rustc_hash::FxHashMap;
@@ -6,12 +6,12 @@ use rustc_hash::FxHashMap;
 use crate::decode::number_node;
 use crate::{Entry, Error, ErrorKind, FileId, Limits, Node, Span, Text, Value};
 
-/// Reads a JSON text as Go's encoding/json does: numbers keep their text, of
-/// equal keys the last counts, keys keep their order.
+/// Parses JSON like Go's encoding/json. Numbers keep their source text, keys keep their order,
+/// and the last duplicate key wins.
 ///
 /// # Errors
 ///
-/// When the text is no JSON value, or nests deeper than the default limit.
+/// Fails on invalid JSON or nesting beyond the default limit.
 pub fn from_json(text: &str, file: FileId) -> Result<Node, Error> {
     let mut reader = Reader {
         text,
@@ -40,10 +40,10 @@ struct Reader<'a> {
 /// A collection that is being read.
 struct Open {
     start: usize,
-    held: Held,
+    contents: Contents,
 }
 
-enum Held {
+enum Contents {
     Items(EcoVec<Node>),
     Fields(Fields),
 }
@@ -52,17 +52,17 @@ enum Held {
 struct Fields {
     key: Node,
     entries: EcoVec<Entry>,
-    places: FxHashMap<Text, usize>,
+    key_indexes: FxHashMap<Text, usize>,
 }
 
 impl Fields {
-    /// Of equal keys the last counts.
+    /// Adds a value for the pending key. The last duplicate wins.
     fn add(&mut self, value: Node) {
         let key = std::mem::replace(&mut self.key, Node::null());
         let name = key.text().cloned().unwrap_or_default();
         let entry = Entry { key, value };
-        let place = self.places.entry(name).or_insert(self.entries.len());
-        match self.entries.make_mut().get_mut(*place) {
+        let index_by_key = self.key_indexes.entry(name).or_insert(self.entries.len());
+        match self.entries.make_mut().get_mut(*index_by_key) {
             Some(old) => *old = entry,
             None => self.entries.push(entry),
         }
@@ -71,13 +71,13 @@ impl Fields {
 
 impl Open {
     fn finish(self) -> Node {
-        match self.held {
-            Held::Items(items) => {
+        match self.contents {
+            Contents::Items(items) => {
                 let mut node = Node::seq([]);
                 node.value = Value::Sequence(items);
                 node
             }
-            Held::Fields(fields) => {
+            Contents::Fields(fields) => {
                 let mut node = Node::map::<Text>([]);
                 node.value = Value::Mapping(fields.entries);
                 node
@@ -98,14 +98,14 @@ impl Reader<'_> {
         Error::new(ErrorKind::Syntax, cause, span).prefixed("")
     }
 
-    fn unexpected(&self, place: &str) -> Error {
+    fn unexpected(&self, index_by_key: &str) -> Error {
         match self
             .text
             .get(self.at..)
             .and_then(|rest| rest.chars().next())
         {
             None => self.error("unexpected end of JSON input"),
-            Some(c) => self.error(format!("invalid character '{c}' {place}")),
+            Some(c) => self.error(format!("invalid character '{c}' {index_by_key}")),
         }
     }
 
@@ -113,7 +113,8 @@ impl Reader<'_> {
         Span::new(self.file, start, self.at)
     }
 
-    /// Reads a value. The stack is its own: JSON nests as deep as it likes.
+    /// Parses a value with an explicit stack, so that deep nesting cannot overflow the call
+    /// stack.
     fn value(&mut self) -> Result<Node, Error> {
         let mut open: Vec<Open> = Vec::new();
         loop {
@@ -180,7 +181,7 @@ impl Reader<'_> {
         }
         Some(Open {
             start,
-            held: Held::Items(EcoVec::new()),
+            contents: Contents::Items(EcoVec::new()),
         })
     }
 
@@ -195,10 +196,10 @@ impl Reader<'_> {
         let key = self.key()?;
         Ok(Some(Open {
             start,
-            held: Held::Fields(Fields {
+            contents: Contents::Fields(Fields {
                 key,
                 entries: EcoVec::new(),
-                places: FxHashMap::default(),
+                key_indexes: FxHashMap::default(),
             }),
         }))
     }
@@ -219,22 +220,22 @@ impl Reader<'_> {
         Ok(key)
     }
 
-    /// Adds a value and reads up to the next; tells whether there is one.
+    /// Adds a value and consumes the separator. Returns whether another value follows.
     fn add(&mut self, open: &mut Open, node: Node) -> Result<bool, Error> {
-        let close = match &mut open.held {
-            Held::Items(items) => {
+        let close = match &mut open.contents {
+            Contents::Items(items) => {
                 items.push(node);
                 b']'
             }
-            Held::Fields(fields) => {
+            Contents::Fields(fields) => {
                 fields.add(node);
                 b'}'
             }
         };
         self.blanks();
-        match (self.src.get(self.at), &mut open.held) {
-            (Some(b','), Held::Items(_)) => self.at += 1,
-            (Some(b','), Held::Fields(fields)) => {
+        match (self.src.get(self.at), &mut open.contents) {
+            (Some(b','), Contents::Items(_)) => self.at += 1,
+            (Some(b','), Contents::Fields(fields)) => {
                 self.at += 1;
                 fields.key = self.key()?;
             }
@@ -242,8 +243,8 @@ impl Reader<'_> {
                 self.at += 1;
                 return Ok(false);
             }
-            (_, Held::Items(_)) => return Err(self.unexpected("after array element")),
-            (_, Held::Fields(_)) => return Err(self.unexpected("after object key:value pair")),
+            (_, Contents::Items(_)) => return Err(self.unexpected("after array element")),
+            (_, Contents::Fields(_)) => return Err(self.unexpected("after object key:value pair")),
         }
         Ok(true)
     }
@@ -252,10 +253,10 @@ impl Reader<'_> {
         for (index, expected) in word.bytes().enumerate() {
             if self.src.get(self.at) != Some(&expected) {
                 let expected = char::from(expected);
-                let place = format!("in literal {word} (expecting '{expected}')");
+                let index_by_key = format!("in literal {word} (expecting '{expected}')");
                 return Err(match index {
                     0 => self.unexpected("looking for beginning of value"),
-                    _ => self.unexpected(&place),
+                    _ => self.unexpected(&index_by_key),
                 });
             }
             self.at += 1;
@@ -338,7 +339,7 @@ impl Reader<'_> {
         Ok(())
     }
 
-    /// Reads `uXXXX`; halves of a pair that do not fit become U+FFFD.
+    /// Parses `uXXXX`. Unpaired surrogates become U+FFFD.
     fn unicode(&mut self, value: &mut String) -> Result<(), Error> {
         let high = self.hex()?;
         if (0xD800..0xDC00).contains(&high) && self.src.get(self.at..self.at + 2) == Some(b"\\u") {

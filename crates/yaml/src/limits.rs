@@ -1,16 +1,15 @@
-//! How much of an untrusted text is taken.
+//! Resource limits for untrusted input.
 
-/// Bounds on one text. The defaults take any real repository and stop inputs
-/// that are made to exhaust memory or the stack.
+/// Limits for one input. The defaults accept real repositories and reject inputs designed to
+/// exhaust memory or the stack.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Limits {
-    /// Size of the text in bytes. Spans hold 32-bit offsets, so 4 GiB is the
-    /// highest value that means anything.
+    /// Maximum size in bytes. Spans have 32-bit offsets, so values above 4 GiB have no effect.
     pub bytes: usize,
-    /// Nesting of collections. Go's reader stops at 10,000; whoever walks a
-    /// tree recursively on a 2 MB stack should stay near the default.
+    /// Maximum nesting depth. Go allows 10,000, but callers that recurse over trees on a 2 MB
+    /// stack should stay near the default.
     pub depth: usize,
-    /// Nodes of one document after its aliases are expanded.
+    /// Maximum number of nodes in a document after alias expansion.
     pub nodes: usize,
 }
 

@@ -5,13 +5,12 @@ use rustc_hash::FxHashMap;
 
 use crate::{Comments, Span};
 
-/// Text that is cheap to clone.
+/// A string that is cheap to clone.
 pub type Text = EcoString;
 
 /// The resolved type of a node.
 ///
-/// Scalars keep the text they were written with ([`Value::Scalar`]); the tag
-/// says what that text means to the resolver that read it.
+/// Scalars keep their source text ([`Value::Scalar`]), and the tag records how it was resolved.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Tag {
     /// `!!null`
@@ -34,11 +33,11 @@ pub enum Tag {
     Map,
     /// `!!seq`
     Seq,
-    /// Any other tag, as written. Rare: in a box, so that nodes stay small.
+    /// Any other tag, as written. Boxed to keep nodes small.
     Other(Box<Text>),
 }
 
-/// How a node was written.
+/// The presentation style of a node.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub enum Style {
     /// Plain scalar, block collection.
@@ -56,23 +55,23 @@ pub enum Style {
     Flow,
 }
 
-/// How the tag of a node came to be.
+/// The origin of a node's tag.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub enum Tagging {
-    /// It follows from text and style, by the reader's rules.
+    /// Resolved from the text and style.
     #[default]
     Implied,
-    /// It was written out (`!!str 1`) and is kept when the node is printed.
+    /// Explicit (`!!str 1`), and preserved when the node is emitted.
     Written,
-    /// Whoever made the scalar did not say one. Printed and read again it is what
-    /// text and style imply; Go's tools take it for a string until then.
+    /// Unset, on a generated scalar. Go's tools treat it as a string until it is emitted and
+    /// reparsed, when its text and style decide.
     Open,
 }
 
-/// What a node holds.
+/// The content of a node.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Value {
-    /// The text of a scalar, escapes and folding undone.
+    /// A scalar's text after unescaping and line folding.
     Scalar(Text),
     /// Keys and values in written order.
     Mapping(Mapping),
@@ -95,23 +94,24 @@ pub struct Entry {
 /// A YAML node. Cloning is cheap: children are shared until changed.
 #[derive(Clone, Debug)]
 pub struct Node {
-    /// What it holds.
+    /// The content.
     pub value: Value,
-    /// What it means.
+    /// The resolved type.
     pub tag: Tag,
-    /// How it was written.
+    /// The presentation style.
     pub style: Style,
-    /// How the tag came to be.
+    /// The origin of the tag.
     pub tagging: Tagging,
-    /// The value is not readable from Git: the text is a stable marker.
+    /// Whether the value cannot be determined from Git, so that the text contains a stable
+    /// marker.
     pub unknown: bool,
-    /// The comments that belong to it. Nodes that were made have none.
+    /// Attached comments. Generated nodes have none.
     pub comments: Comments,
-    /// Where the effective value was written.
+    /// The source location of the effective value.
     pub span: Span,
 }
 
-/// Equal content: value and tag; neither style nor place count.
+/// Compares value and tag, ignoring style and span.
 impl PartialEq for Node {
     fn eq(&self, other: &Self) -> bool {
         self.tag == other.tag && self.value == other.value
@@ -131,27 +131,27 @@ impl Node {
         }
     }
 
-    /// A string.
+    /// Creates a string.
     pub fn string(text: impl Into<Text>) -> Self {
         Self::scalar(Tag::Str, text)
     }
 
-    /// An integer.
+    /// Creates an integer.
     pub fn int(value: i64) -> Self {
         Self::scalar(Tag::Int, value.to_string())
     }
 
-    /// `true` or `false`.
+    /// Creates a boolean.
     pub fn bool(value: bool) -> Self {
         Self::scalar(Tag::Bool, if value { "true" } else { "false" })
     }
 
-    /// `null`.
+    /// Creates a null.
     pub fn null() -> Self {
         Self::scalar(Tag::Null, "null")
     }
 
-    /// A mapping of string keys.
+    /// Creates a mapping with string keys.
     pub fn map<K: Into<Text>>(entries: impl IntoIterator<Item = (K, Node)>) -> Self {
         let entries = entries.into_iter().map(|(key, value)| Entry {
             key: Node::string(key),
@@ -168,7 +168,7 @@ impl Node {
         }
     }
 
-    /// A sequence.
+    /// Creates a sequence.
     pub fn seq(items: impl IntoIterator<Item = Node>) -> Self {
         Node {
             value: Value::Sequence(items.into_iter().collect()),
@@ -181,13 +181,13 @@ impl Node {
         }
     }
 
-    /// The same node said to stand at `span`.
+    /// Returns the node with its span set to `span`.
     pub fn at(mut self, span: Span) -> Self {
         self.span = span;
         self
     }
 
-    /// Whether it is null. A scalar whose tag was left open never is.
+    /// Whether the node is null. Always false for [`Tagging::Open`].
     pub fn is_null(&self) -> bool {
         self.tag == Tag::Null && self.tagging != Tagging::Open
     }
@@ -207,7 +207,7 @@ impl Node {
         matches!(self.value, Value::Scalar(_))
     }
 
-    /// The text of a string.
+    /// Returns the value of a string scalar.
     pub fn as_str(&self) -> Option<&str> {
         match (&self.tag, &self.value) {
             (Tag::Str, Value::Scalar(text)) => Some(text),
@@ -215,7 +215,7 @@ impl Node {
         }
     }
 
-    /// The text of any scalar, as written.
+    /// Returns the source text of a scalar of any type.
     pub fn text(&self) -> Option<&Text> {
         match &self.value {
             Value::Scalar(text) => Some(text),
@@ -240,7 +240,7 @@ impl Node {
         }
     }
 
-    /// The entries of a mapping; empty for anything else.
+    /// Returns the entries of a mapping, or an empty slice for other nodes.
     pub fn entries(&self) -> &[Entry] {
         match &self.value {
             Value::Mapping(entries) => entries,
@@ -248,7 +248,7 @@ impl Node {
         }
     }
 
-    /// The entries of a mapping, to change.
+    /// Returns the entries of a mapping mutably.
     pub fn entries_mut(&mut self) -> Option<&mut Mapping> {
         match &mut self.value {
             Value::Mapping(entries) => Some(entries),
@@ -256,7 +256,7 @@ impl Node {
         }
     }
 
-    /// The items of a sequence; empty for anything else.
+    /// Returns the items of a sequence, or an empty slice for other nodes.
     pub fn items(&self) -> &[Node] {
         match &self.value {
             Value::Sequence(items) => items,
@@ -264,7 +264,7 @@ impl Node {
         }
     }
 
-    /// The items of a sequence, to change.
+    /// Returns the items of a sequence mutably.
     pub fn items_mut(&mut self) -> Option<&mut EcoVec<Node>> {
         match &mut self.value {
             Value::Sequence(items) => Some(items),
@@ -272,19 +272,19 @@ impl Node {
         }
     }
 
-    /// The entry of a mapping with this key text.
+    /// Returns the mapping entry for `key`.
     pub fn entry(&self, key: &str) -> Option<&Entry> {
         self.entries()
             .iter()
             .find(|entry| entry.key.text().is_some_and(|text| text == key))
     }
 
-    /// The value under a key of a mapping.
+    /// Returns the value for `key`.
     pub fn get(&self, key: &str) -> Option<&Node> {
         self.entry(key).map(|entry| &entry.value)
     }
 
-    /// The value under a key of a mapping, to change.
+    /// Returns the value for `key` mutably.
     pub fn get_mut(&mut self, key: &str) -> Option<&mut Node> {
         let at = self
             .entries()
@@ -296,18 +296,18 @@ impl Node {
         }
     }
 
-    /// The value under a path of keys.
+    /// Returns the value at a path of keys.
     pub fn path(&self, path: &[&str]) -> Option<&Node> {
         path.iter().try_fold(self, |node, key| node.get(key))
     }
 
-    /// The string under a path of keys.
+    /// Returns the string at a path of keys.
     pub fn str_at(&self, path: &[&str]) -> Option<&str> {
         self.path(path)?.as_str()
     }
 
-    /// Sets a key of a mapping: replaces the value, keeping the key's place, or
-    /// appends. Does nothing to a node that is no mapping.
+    /// Replaces the value for `key` in place, or appends an entry. Does nothing unless the node
+    /// is a mapping.
     pub fn insert(&mut self, key: &str, value: Node) {
         if let Some(old) = self.get_mut(key) {
             *old = value;
@@ -347,14 +347,14 @@ impl Node {
         }
     }
 
-    /// Takes over spans and marks from a tree of the same values: items stand
-    /// at their index, entries under their key.
-    pub(crate) fn stand_where(&mut self, from: &Node) {
+    /// Copies spans and unknown-value flags from an equal tree, matching items by index and
+    /// entries by key.
+    pub(crate) fn copy_spans(&mut self, from: &Node) {
         self.take_over(from, |_, _| ());
     }
 
-    /// [`Node::stand_where`], with numbers in the form they have there.
-    pub(crate) fn stand_where_with_numbers(&mut self, from: &Node) {
+    /// Like [`Node::copy_spans`], but also copies the formatting of numbers.
+    pub(crate) fn copy_spans_and_numbers(&mut self, from: &Node) {
         self.take_over(from, |node, from| {
             if matches!(from.tag, Tag::Int | Tag::Float) {
                 node.tag = from.tag.clone();

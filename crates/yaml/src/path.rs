@@ -1,4 +1,4 @@
-//! Reaching into trees by path.
+//! Access to nodes by path.
 
 use std::fmt;
 
@@ -9,13 +9,13 @@ use crate::{Node, Text, Value};
 /// One step of a path.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Step<'a> {
-    /// Into a mapping.
+    /// A mapping key.
     Key(&'a str),
-    /// Into a sequence, from 0.
+    /// A zero-based sequence index.
     Index(usize),
 }
 
-/// Shows a path as people write it: `spec.containers[0].image`.
+/// Displays a path as `spec.containers[0].image`.
 pub fn display_path<'a>(steps: &'a [Step<'a>]) -> impl fmt::Display + 'a {
     fmt::from_fn(move |f| {
         for (at, step) in steps.iter().enumerate() {
@@ -31,14 +31,13 @@ pub fn display_path<'a>(steps: &'a [Step<'a>]) -> impl fmt::Display + 'a {
 }
 
 impl Node {
-    /// The value under a path of keys, to change.
+    /// Returns the value at a path of keys mutably.
     pub fn path_mut(&mut self, path: &[&str]) -> Option<&mut Node> {
         path.iter().try_fold(self, |node, key| node.get_mut(key))
     }
 
-    /// Sets the value under a path of keys, creating the mappings on the way.
-    /// Nulls on the way become mappings, too. Tells whether it could: `false`
-    /// when something else is in the way, or the path is empty.
+    /// Sets the value at a path of keys, replacing missing or null parents with mappings.
+    /// Returns `false` if a parent has another type or the path is empty.
     pub fn set_path(&mut self, path: &[&str], value: Node) -> bool {
         let Some((last, parents)) = path.split_last() else {
             return false;
@@ -67,8 +66,7 @@ impl Node {
         self.path_mut(parents)?.remove(last)
     }
 
-    /// Calls `visit` for every scalar that is no key, in order, with the steps
-    /// that lead there.
+    /// Calls `visit` with the path of every scalar value, in order. Keys are skipped.
     pub fn each_scalar<'a>(&'a self, visit: &mut impl FnMut(&[Step<'a>], &'a Node)) {
         let mut steps = Vec::new();
         self.scalars_below(&mut steps, visit);
@@ -98,7 +96,7 @@ impl Node {
         }
     }
 
-    /// Whether two canonical trees hold the same, whatever the order of keys.
+    /// Whether two canonical trees are equal, ignoring key order.
     pub fn same_value(&self, other: &Node) -> bool {
         match (&self.value, &other.value) {
             (Value::Scalar(a), Value::Scalar(b)) => self.tag == other.tag && a == b,

@@ -1,10 +1,10 @@
-//! sigs.k8s.io/yaml: YAML 1.1 in, JSON's values out, and back.
+//! sigs.k8s.io/yaml: conversion between YAML 1.1 and JSON.
 
 use std::borrow::Cow;
 
-use crate::bare;
-use crate::decode::{How, decode, number_node};
+use crate::decode::{DecodeMode, decode, number_node};
 use crate::documents::check_size;
+use crate::fast_path;
 use crate::read::Dialect;
 use crate::read::raw::RawReader;
 use crate::scalar::number::{format_json, parse_float};
@@ -12,46 +12,49 @@ use crate::write::json::to_json;
 use crate::write::v2::{Places, emit_v2, emit_v2_mapped};
 use crate::{Error, FileId, Limits, Node, Tag, Value};
 
-/// What `YAMLToJSON` (strict: `YAMLToJSONStrict`) makes of a text, as a
-/// canonical node.
+/// Converts YAML to a canonical node like `YAMLToJSON`, or `YAMLToJSONStrict` if `strict` is
+/// set.
 ///
-/// Only the first document counts; an empty text is null. `yes`, `on`, `y` and
-/// their like are booleans, dates are strings, keys that are no strings are
-/// written as such. Strict refuses keys that are set twice, by a merge, too.
+/// Only the first document is read, and empty input is null. `yes`, `on`, `y` and similar words
+/// are booleans, dates are strings, and non-string keys are converted to strings. Strict mode
+/// rejects duplicate keys, including merged ones.
 ///
 /// # Errors
 ///
-/// What go-yaml v2 refuses, and values JSON cannot hold (NaN, infinities, null
+/// Fails if go-yaml v2 rejects the input or JSON cannot represent it (NaN, infinities, null
 /// keys).
 pub fn sigs_to_json(text: &str, file: FileId, strict: bool) -> Result<Node, Error> {
     let limits = Limits::default();
     check_size(text, file, &limits)?;
-    if let Some(node) = bare::first_document(text, file, &limits) {
+    if let Some(node) = fast_path::first_document(text, file, &limits) {
         return Ok(node);
     }
     let mut reader = RawReader::new(text, Dialect::V2, file, 0, &limits);
     match reader.next()? {
         Some(document) => {
             document.check_depth(&limits)?;
-            let how = if strict { How::Strict } else { How::Lenient };
-            decode(&document, text, Dialect::V2, how)
+            let mode = if strict {
+                DecodeMode::Strict
+            } else {
+                DecodeMode::Lenient
+            };
+            decode(&document, text, Dialect::V2, mode)
         }
         None => Ok(Node::null()),
     }
 }
 
-/// What `JSONToYAML` makes of a canonical node's JSON text: [`emit_v2`] but
-/// for strings that the step through JSON changes or refuses.
+/// Emits a canonical node like `JSONToYAML`. Differs from [`emit_v2`] only for strings that the
+/// round trip through JSON changes or rejects.
 ///
 /// # Errors
 ///
-/// When the tree holds a character YAML does not allow, or a key so long that
-/// the reader does not take it for one.
+/// Fails on a character that YAML forbids, or a key too long to parse as a simple key.
 pub fn json_to_yaml(node: &Node) -> Result<String, Error> {
     Ok(emit_v2(through_json(node)?.as_ref()))
 }
 
-/// [`json_to_yaml`] with the places of [`emit_v2_mapped`].
+/// Like [`json_to_yaml`], but also returns the spans of [`emit_v2_mapped`].
 ///
 /// # Errors
 ///
@@ -66,7 +69,7 @@ fn through_json(node: &Node) -> Result<Cow<'_, Node>, Error> {
     }
     match sigs_to_json(&to_json(node), FileId::NONE, false) {
         Ok(mut read) => {
-            read.stand_where_with_numbers(node);
+            read.copy_spans_and_numbers(node);
             Ok(Cow::Owned(read))
         }
         Err(mut error) => {
@@ -92,10 +95,10 @@ fn rounded(node: &Node) -> Option<Node> {
                 .flatten()
                 .filter(|rounded| text != rounded)?;
             let number = number_node(number);
-            let mut made = node.clone();
-            made.value = number.value;
-            made.tag = number.tag;
-            return Some(made);
+            let mut created = node.clone();
+            created.value = number.value;
+            created.tag = number.tag;
+            return Some(created);
         }
         Value::Sequence(items) => {
             for (index, item) in items.iter().enumerate() {
@@ -123,7 +126,7 @@ fn rounded(node: &Node) -> Option<Node> {
 
 /// Whether reading the node's JSON text as YAML gives the node again.
 fn passes_json(node: &Node) -> bool {
-    /// Longer keys may be out of the reader's reach once they are escaped.
+    /// Once escaped, longer keys may exceed the parser's length limit.
     const SHORT_KEY: usize = 160;
     match &node.value {
         Value::Scalar(text) => text.bytes().all(|byte| byte < 0x7F) || !text.contains(is_odd),
@@ -136,7 +139,7 @@ fn passes_json(node: &Node) -> bool {
     }
 }
 
-/// Characters JSON leaves as they are and YAML refuses or folds.
+/// Whether JSON leaves the character unescaped although YAML rejects or folds it.
 fn is_odd(c: char) -> bool {
     matches!(c, '\x7F'..='\u{9F}' | '\u{FFFE}' | '\u{FFFF}')
 }

@@ -1,27 +1,26 @@
-//! The texts that spans point into.
+//! Source files, spans and locations.
 
 use std::sync::{Arc, OnceLock, RwLock};
 
 use ecow::EcoString;
 
-/// Names one text in a [`Sources`] table. `FileId::NONE` marks nodes that no
-/// text holds (built by a program).
+/// Identifies a file in a [`SourceMap`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct FileId(pub u32);
 
 impl FileId {
-    /// The id of nodes that were made, not read.
+    /// The ID of generated nodes, which have no source.
     pub const NONE: FileId = FileId(u32::MAX);
 }
 
-/// A byte range `start..end` of one text.
+/// A byte range in a source file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct Span {
-    /// The text.
+    /// The file.
     pub file: FileId,
-    /// Offset in bytes of the first byte.
+    /// The start offset in bytes.
     pub start: u32,
-    /// Offset in bytes behind the last byte.
+    /// The exclusive end offset in bytes.
     pub end: u32,
 }
 
@@ -33,7 +32,7 @@ impl Default for Span {
 }
 
 impl Span {
-    /// The span of nodes that no text holds.
+    /// The span of generated nodes.
     pub const NONE: Span = Span {
         file: FileId::NONE,
         start: 0,
@@ -50,35 +49,33 @@ impl Span {
         }
     }
 
-    /// Whether the node came from no text.
+    /// Whether the span has no source file.
     pub fn is_none(&self) -> bool {
         self.file == FileId::NONE
     }
 }
 
-/// Where a virtual text came from.
+/// The origin of a virtual file.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Origin {
     /// The content of a block scalar: line *n* of the text is line
     /// *n* + 1 of the scalar's span.
     Block(Span),
-    /// A text made from other texts, with a segment for each stretch that was
-    /// taken over: (`start..end` in this text, the span it came from), sorted
-    /// by `start`.
+    /// Text assembled from other files. Each segment has a start and end in this file and the
+    /// span it came from. Sorted by start.
     Segments(Arc<[(u32, u32, Span)]>),
-    /// Made as a whole from the node at this span.
+    /// Generated as a whole from the node at this span.
     Whole(Span),
 }
 
-/// One text of a [`Sources`] table.
+/// A file in a [`SourceMap`].
 #[derive(Debug)]
 pub struct SourceFile {
-    /// The name people know it by: a path relative to the repository, or a
-    /// description for a virtual text.
+    /// The display name: a repository-relative path, or a description of a virtual file.
     pub name: EcoString,
-    /// The text itself.
+    /// The contents.
     pub text: Arc<str>,
-    /// For a virtual text, what it was made from.
+    /// The origin, if the file is virtual.
     pub origin: Option<Origin>,
     lines: OnceLock<Vec<u32>>,
 }
@@ -122,37 +119,37 @@ impl SourceFile {
     }
 }
 
-/// A place in a file, as people read it. Lines and columns count from 1.
+/// A file name with a one-based line and column.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct Location {
-    /// The file's name in its [`Sources`] table.
+    /// The file's display name.
     pub file: EcoString,
     /// Line, from 1.
     pub line: u32,
     /// Column in characters, from 1.
     pub column: u32,
-    /// The span of the place in that file.
+    /// The span in that file.
     pub span: Span,
 }
 
-/// All texts of a run. Append-only and shared; adding takes a short lock.
+/// The source files of a run. Append-only and shared between threads.
 #[derive(Debug, Default)]
-pub struct Sources {
+pub struct SourceMap {
     files: RwLock<Vec<Arc<SourceFile>>>,
 }
 
-impl Sources {
-    /// An empty table.
+impl SourceMap {
+    /// Creates an empty source map.
     pub fn new() -> Arc<Self> {
         Arc::new(Self::default())
     }
 
-    /// Adds a text of a real file.
+    /// Adds a real file.
     pub fn add(&self, name: impl Into<EcoString>, text: impl Into<Arc<str>>) -> FileId {
         self.push(name.into(), text.into(), None)
     }
 
-    /// Adds a text that was made from other texts.
+    /// Adds a virtual file derived from other files.
     pub fn add_virtual(
         &self,
         name: impl Into<EcoString>,
@@ -178,7 +175,7 @@ impl Sources {
         id
     }
 
-    /// The text behind an id.
+    /// Returns the file with this ID.
     pub fn get(&self, id: FileId) -> Option<Arc<SourceFile>> {
         let files = match self.files.read() {
             Ok(files) => files,
@@ -187,10 +184,9 @@ impl Sources {
         files.get(id.0 as usize).cloned()
     }
 
-    /// Follows a span through virtual texts to the real file that sets it.
-    /// `None` when no text holds it.
+    /// Maps a span through virtual files to a real file. Returns `None` if it has no source.
     pub fn resolve(&self, mut span: Span) -> Option<Span> {
-        // A chain of virtual texts is short; the bound only guards a cycle.
+        // Chains of virtual files are short. The bound only guards against cycles.
         for _ in 0..16 {
             let file = self.get(span.file)?;
             span = match &file.origin {
@@ -203,7 +199,7 @@ impl Sources {
         None
     }
 
-    /// The place people should look at for a span.
+    /// Returns the location to report for a span.
     pub fn location(&self, span: Span) -> Option<Location> {
         let span = self.resolve(span)?;
         let file = self.get(span.file)?;
@@ -254,7 +250,7 @@ fn segment(segments: &[(u32, u32, Span)], offset: u32) -> Option<Span> {
     if offset >= *end || span.is_none() {
         return Some(*span).filter(|s| !s.is_none());
     }
-    // Same length: the stretch was copied, so offsets inside it still hold.
+    // Equal lengths mean that the segment was copied, so inner offsets carry over.
     if end - start == span.end - span.start {
         return Some(Span {
             start: span.start + inside,

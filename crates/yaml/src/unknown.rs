@@ -1,10 +1,10 @@
-//! Values that the files do not tell: a stable marker stands for each.
+//! Stable markers for values that cannot be determined from the repository.
 
 use crate::{Node, Text, Value};
 
-/// What every marker begins with.
+/// The prefix of every marker.
 const PREFIX: &str = "unknown-value-";
-/// Hex digits behind the prefix.
+/// The number of hex digits after the prefix.
 const DIGITS: usize = 8;
 
 /// The marker for the value that `seed` names (a Secret's key, a variable).
@@ -19,13 +19,13 @@ pub fn marker(seed: &str) -> Text {
     format!("{PREFIX}{folded:08x}").into()
 }
 
-/// Whether a marker stands anywhere in the text.
+/// Whether `text` contains a marker.
 pub fn contains(text: &str) -> bool {
-    // Most texts are too short for the search to be set up.
-    text.len() >= PREFIX.len() + DIGITS && holds_whole(text)
+    // Most strings are too short, which saves setting up the search.
+    text.len() >= PREFIX.len() + DIGITS && contains_complete(text)
 }
 
-fn holds_whole(text: &str) -> bool {
+fn contains_complete(text: &str) -> bool {
     text.match_indices(PREFIX).any(|(at, _)| {
         text.get(at + PREFIX.len()..).is_some_and(|rest| {
             let digits = rest.bytes().take(DIGITS);
@@ -37,10 +37,10 @@ fn holds_whole(text: &str) -> bool {
     })
 }
 
-/// Sets [`Node::unknown`] on every scalar, keys included, that holds a marker.
-/// Tells whether there is one.
+/// Sets [`Node::unknown`] on every scalar or key that contains a marker. Returns whether any
+/// does.
 pub fn mark(node: &mut Node) -> bool {
-    if !holds_marker(node) {
+    if !contains_marker(node) {
         return false;
     }
     match &mut node.value {
@@ -60,19 +60,18 @@ pub fn mark(node: &mut Node) -> bool {
     true
 }
 
-/// Whether a scalar below the node holds a marker.
-fn holds_marker(node: &Node) -> bool {
+/// Whether any scalar in the tree contains a marker.
+fn contains_marker(node: &Node) -> bool {
     match &node.value {
         Value::Scalar(text) => contains(text),
-        Value::Sequence(items) => items.iter().any(holds_marker),
+        Value::Sequence(items) => items.iter().any(contains_marker),
         Value::Mapping(entries) => entries
             .iter()
-            .any(|entry| holds_marker(&entry.key) || holds_marker(&entry.value)),
+            .any(|entry| contains_marker(&entry.key) || contains_marker(&entry.value)),
     }
 }
 
-/// Whether a marker, or what is left of one that was cut off at the end, stands
-/// in the text.
+/// Whether `text` contains a marker or ends with a truncated one.
 pub fn contains_part(text: &str) -> bool {
     if text.len() < PREFIX.len() {
         return false;
@@ -84,13 +83,13 @@ pub fn contains_part(text: &str) -> bool {
         })
 }
 
-/// Whether a text is a marker and nothing else.
+/// Whether `text` is exactly one marker.
 pub fn is_marker(text: &str) -> bool {
     text.len() == PREFIX.len() + DIGITS && contains(text)
 }
 
-/// The text with `stand_in` in place of each marker.
-pub fn replace(text: &str, stand_in: &str) -> String {
+/// Replaces every marker with `replacement`.
+pub fn replace(text: &str, replacement: &str) -> String {
     let mut replaced = String::with_capacity(text.len());
     let mut rest = text;
     while let Some(at) = rest.find(PREFIX) {
@@ -99,7 +98,7 @@ pub fn replace(text: &str, stand_in: &str) -> String {
         let end = PREFIX.len() + DIGITS;
         match from.get(..end).filter(|marker| contains(marker)) {
             Some(_) => {
-                replaced.push_str(stand_in);
+                replaced.push_str(replacement);
                 rest = from.get(end..).unwrap_or_default();
             }
             None => {

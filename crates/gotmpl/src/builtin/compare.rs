@@ -1,4 +1,4 @@
-//! `eq` and the orderings: by the kinds of basic values.
+//! `eq` and the ordering functions.
 
 use std::cmp::Ordering;
 use std::rc::Rc;
@@ -8,7 +8,7 @@ use crate::exec::Operand;
 use crate::fmt::sprintf;
 use crate::value::{Value, is_pointer};
 
-/// Kinds that compare with themselves only, integers apart.
+/// Basic kinds. Only signed and unsigned integers can be compared across kinds.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Basic {
     None,
@@ -53,7 +53,7 @@ fn incompatible(a: &Value, b: &Value) -> Failure {
     format!("incompatible types for comparison: {a} and {b}").into()
 }
 
-/// The first equals any of the others.
+/// Whether `first` equals any of `others`.
 pub(super) fn equal(first: &Value, others: &[Operand]) -> Result<bool, Failure> {
     if others.is_empty() {
         return Err("missing argument for comparison".into());
@@ -84,7 +84,7 @@ fn equal_one(a: &Value, b: &Value) -> Result<bool, Failure> {
     }
 }
 
-/// What is no basic value: nil, or the same thing.
+/// Compares non-basic values by nilness or identity.
 fn equal_other(a: &Value, b: &Value) -> Result<bool, Failure> {
     let either_none = matches!(a, Value::Nil) || matches!(b, Value::Nil);
     if !either_none && kind(a) != kind(b) {
@@ -116,7 +116,7 @@ fn equal_other(a: &Value, b: &Value) -> Result<bool, Failure> {
     })
 }
 
-/// Kinds of values that are no basic ones.
+/// Classifies a non-basic value.
 fn kind(value: &Value) -> u8 {
     match value {
         Value::Bytes(_) | Value::List(_) => 1,
@@ -128,7 +128,7 @@ fn kind(value: &Value) -> u8 {
     }
 }
 
-/// The first comes before the second.
+/// Whether `a < b`.
 pub(super) fn less(a: &Value, b: &Value) -> Result<bool, Failure> {
     use Basic::{Int, Uint};
     const BAD: &str = "invalid type for comparison";
@@ -147,7 +147,7 @@ pub(super) fn less(a: &Value, b: &Value) -> Result<bool, Failure> {
     }
 }
 
-/// The first comes before the second, or equals it.
+/// Whether `a <= b`.
 pub(super) fn less_or_equal(a: &Value, b: &Value) -> Result<bool, Failure> {
     Ok(less(a, b)? || equal_one(a, b)?)
 }

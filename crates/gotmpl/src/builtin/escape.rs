@@ -1,4 +1,4 @@
-//! Text made safe for HTML, JavaScript and queries of URLs.
+//! Escaping for HTML, JavaScript and URL queries.
 
 use gostd::unicode;
 

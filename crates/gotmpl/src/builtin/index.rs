@@ -4,12 +4,12 @@ use crate::error::Failure;
 use crate::exec::Operand;
 use crate::value::{List, Str, Type, UintKind, Value};
 
-/// An element, and elements of it.
+/// Indexes the first argument by each of the others in turn.
 pub(super) fn index(args: &[Operand]) -> Result<Operand, Failure> {
     let Some((item, indexes)) = args.split_first() else {
         return Ok(Operand::NONE);
     };
-    // The value itself is seen without its interface; elements are not.
+    // Go unwraps the interface of the argument, but not of its elements.
     let mut item = item.clone().unboxed();
     if item.is_none() {
         return Err("index of untyped nil".into());
@@ -62,7 +62,7 @@ fn byte(bytes: &[u8], at: &Value, kind: &str) -> Result<Operand, Failure> {
     }
 }
 
-/// Go's reflection says this of the index that is just behind the end.
+/// Returns reflect's panic message for an index equal to the length.
 fn outside(kind: &str) -> Failure {
     format!("reflect: {kind} index out of range").into()
 }
@@ -111,7 +111,7 @@ pub(super) fn slice(args: &[Operand]) -> Result<Value, Failure> {
     let mut bounds = [0, len, capacity];
     for (bound, at) in bounds.iter_mut().zip(indexes) {
         if at.boxed {
-            // Indexes are not looked at through their interface here.
+            // Go does not unwrap interfaces for slice indexes.
             return Err("cannot index slice/array with type interface {}".into());
         }
         *bound = position(&at.value, capacity)?;
@@ -126,7 +126,7 @@ pub(super) fn slice(args: &[Operand]) -> Result<Value, Failure> {
         Value::String(text) => Value::String(Str::from(part(text, from, to))),
         Value::Bytes(bytes) => Value::bytes(part(bytes, from, to)),
         Value::List(list) if indexes.len() == 3 => {
-            // The third index ends what is behind the slice.
+            // The third index limits the capacity.
             let visible = list.slice(from, end).unwrap_or_else(|| list.clone());
             let owned = List::new(list.ty(), visible.items().to_vec());
             Value::List(owned.slice(0, to - from).unwrap_or(owned))
@@ -140,10 +140,10 @@ fn part(bytes: &[u8], from: usize, to: usize) -> &[u8] {
     bytes.get(from..to).unwrap_or_default()
 }
 
-/// How many elements, entries or bytes a value has.
+/// Returns the number of elements, entries or bytes.
 pub(super) fn length(item: &Operand) -> Result<Value, Failure> {
     if item.is_none() {
-        // What Go's reflection says of no value at all.
+        // reflect's panic message for the zero Value.
         return Err("reflect: call of reflect.Value.Type on zero Value".into());
     }
     let len = match &item.value {

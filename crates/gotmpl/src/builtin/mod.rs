@@ -82,7 +82,7 @@ impl Builtin {
 pub(crate) fn call(builtin: Builtin, args: &[Operand], run: &mut Run) -> Result<Operand, Failure> {
     let first = args.first().map_or(&Value::Nil, |operand| &operand.value);
     let second = args.get(1).map_or(&Value::Nil, |operand| &operand.value);
-    let truth = match builtin {
+    let boolean = match builtin {
         Builtin::Index => return index::index(args),
         Builtin::Slice => return index::slice(args).map(Operand::plain),
         Builtin::Len => {
@@ -102,10 +102,10 @@ pub(crate) fn call(builtin: Builtin, args: &[Operand], run: &mut Run) -> Result<
             return Ok(Operand::plain(Value::String(Str::from(text))));
         }
     };
-    Ok(Operand::plain(Value::Bool(truth)))
+    Ok(Operand::plain(Value::Bool(boolean)))
 }
 
-/// Functions that make text.
+/// Calls a built-in function that returns a string.
 fn text(builtin: Builtin, args: &[Operand]) -> Vec<u8> {
     let values: Vec<Value> = args.iter().map(|operand| operand.value.clone()).collect();
     match builtin {
@@ -121,7 +121,7 @@ fn text(builtin: Builtin, args: &[Operand]) -> Vec<u8> {
     }
 }
 
-/// The arguments of an escaping function as one text.
+/// Joins the arguments of an escaping function into one string.
 fn joined(values: &[Value]) -> Vec<u8> {
     if let [Value::String(text)] = values {
         return text.to_vec();

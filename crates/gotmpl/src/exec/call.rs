@@ -1,9 +1,9 @@
-//! Calls: arguments are counted, evaluated and checked, then passed on.
+//! Function calls: argument evaluation and type checking.
 
 use smallvec::SmallVec;
 
 use super::context::Context;
-use super::eval::{Given, checked};
+use super::eval::{CallArgs, checked};
 use super::machine::{Eval, Machine};
 use super::operand::Operand;
 use crate::builtin::{self, Builtin};
@@ -12,7 +12,7 @@ use crate::parse::ast::{Callee, Id, Name};
 use crate::template::Function;
 use crate::value::{Func, List, Map, Method, Str, Type, Value};
 
-/// Arguments of a call, checked to be of the parameters' types.
+/// The type-checked arguments of a call.
 #[derive(Debug)]
 pub struct Args<'a>(&'a mut [Value]);
 
@@ -22,32 +22,32 @@ impl<'a> Args<'a> {
         Args(values)
     }
 
-    /// How many there are.
+    /// Returns the number of arguments.
     pub fn len(&self) -> usize {
         self.0.len()
     }
 
-    /// There are none.
+    /// Whether there are no arguments.
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
 
-    /// One of them; nil beyond the last.
+    /// Returns an argument, or nil if `at` is out of range.
     pub fn get(&self, at: usize) -> &Value {
         self.0.get(at).unwrap_or(&Value::Nil)
     }
 
-    /// All of them.
+    /// Returns all arguments.
     pub fn all(&self) -> &[Value] {
         self.0
     }
 
-    /// All from one on.
+    /// Returns the arguments from index `from` on.
     pub fn rest(&self, from: usize) -> &[Value] {
         self.0.get(from..).unwrap_or_default()
     }
 
-    /// Takes one out.
+    /// Takes an argument, leaving nil.
     pub fn take(&mut self, at: usize) -> Value {
         self.0.get_mut(at).map(std::mem::take).unwrap_or_default()
     }
@@ -61,8 +61,7 @@ impl<'a> Args<'a> {
         }
     }
 
-    /// The text of a `string` parameter, with U+FFFD for bytes that are no
-    /// UTF-8.
+    /// Returns a `string` argument with invalid UTF-8 replaced by U+FFFD.
     pub fn text(&self, at: usize) -> std::borrow::Cow<'_, str> {
         gostd::unicode::text(self.bytes(at))
     }
@@ -115,7 +114,7 @@ impl<'a> Args<'a> {
     }
 }
 
-/// What is called.
+/// The target of a call.
 pub(super) enum Target<'t> {
     Function(&'t Function),
     Method(&'t Value, &'static Method),
@@ -134,18 +133,18 @@ impl<'t> Target<'t> {
 type Operands = SmallVec<[Operand; 3]>;
 
 impl Machine<'_> {
-    /// Calls a function by name. `node` is what errors of the call show.
+    /// Calls a function by name. Errors are reported at `node`.
     pub(super) fn function(
         &mut self,
         callee: Callee,
         name: &Name,
         node: Id,
-        given: Given<'_>,
+        call_args: CallArgs<'_>,
     ) -> Eval {
         match callee {
-            Callee::Builtin(builtin) => self.call_builtin(builtin, name, node, given),
+            Callee::Builtin(builtin) => self.call_builtin(builtin, name, node, call_args),
             Callee::Host(index) => match self.set.functions().get(index) {
-                Some(function) => self.call(Target::Function(function), name, node, given),
+                Some(function) => self.call(Target::Function(function), name, node, call_args),
                 None => Err("function is not there".into()),
             },
         }
@@ -156,10 +155,10 @@ impl Machine<'_> {
         target: Target<'_>,
         name: &[u8],
         node: Id,
-        given: Given<'_>,
+        call_args: CallArgs<'_>,
     ) -> Eval {
         let (params, variadic) = target.params();
-        let operands = self.operands(params, variadic, name, given)?;
+        let operands = self.operands(params, variadic, name, call_args)?;
         let mut values: SmallVec<[Value; 4]> = operands.into_iter().map(|o| o.value).collect();
         self.run.step()?;
         let mut cx = Context {
@@ -190,9 +189,9 @@ impl Machine<'_> {
         params: &[Type],
         variadic: bool,
         name: &[u8],
-        given: Given<'_>,
+        call_args: CallArgs<'_>,
     ) -> Eval<Operands> {
-        count(params, variadic, name, &given)?;
+        count(params, variadic, name, &call_args)?;
         let fixed = params.len() - usize::from(variadic);
         let repeated = params.last().copied().unwrap_or(Type::Any);
         let param = |at: usize| match at < fixed {
@@ -200,10 +199,10 @@ impl Machine<'_> {
             false => repeated,
         };
         let mut operands = Operands::new();
-        for (at, node) in given.nodes.iter().enumerate() {
+        for (at, node) in call_args.nodes.iter().enumerate() {
             operands.push(self.argument(*node, param(at))?);
         }
-        if let Some(last) = given.last {
+        if let Some(last) = call_args.last {
             let ty = match variadic {
                 true => param(operands.len()),
                 false => repeated,
@@ -213,45 +212,50 @@ impl Machine<'_> {
         Ok(operands)
     }
 
-    fn call_builtin(&mut self, builtin: Builtin, name: &Name, node: Id, given: Given<'_>) -> Eval {
+    fn call_builtin(
+        &mut self,
+        builtin: Builtin,
+        name: &Name,
+        node: Id,
+        call_args: CallArgs<'_>,
+    ) -> Eval {
         let (params, variadic) = builtin.params();
         match builtin {
             Builtin::And | Builtin::Or => {
-                count(params, variadic, name, &given)?;
-                return self.short_circuit(builtin == Builtin::Or, given);
+                count(params, variadic, name, &call_args)?;
+                return self.short_circuit(builtin == Builtin::Or, call_args);
             }
             Builtin::Call => {
-                let callee = match given.nodes.first() {
+                let callee = match call_args.nodes.first() {
                     Some(node) => self.shown(*node),
-                    None => given.last.as_ref().map(described).unwrap_or_default(),
+                    None => call_args.last.as_ref().map(described).unwrap_or_default(),
                 };
-                let operands = self.operands(params, variadic, name, given)?;
+                let operands = self.operands(params, variadic, name, call_args)?;
                 self.run.step()?;
                 let result = self.call_value(&callee, operands, node);
                 return self.returned(result, name, node);
             }
             _ => {}
         }
-        let operands = self.operands(params, variadic, name, given)?;
+        let operands = self.operands(params, variadic, name, call_args)?;
         self.run.step()?;
         let result = builtin::call(builtin, operands.as_slice(), self.run);
         self.returned(result, name, node)
     }
 
-    /// `and` and `or`: arguments behind the one that decides are not
-    /// evaluated.
-    fn short_circuit(&mut self, or: bool, given: Given<'_>) -> Eval {
+    /// Evaluates `and` or `or` with short-circuiting.
+    fn short_circuit(&mut self, or: bool, call_args: CallArgs<'_>) -> Eval {
         let mut value = Operand::NONE;
-        for node in given.nodes {
+        for node in call_args.nodes {
             value = self.argument(*node, Type::Raw)?;
             if value.value.is_true() == or {
                 return Ok(value);
             }
         }
-        Ok(given.last.unwrap_or(value))
+        Ok(call_args.last.unwrap_or(value))
     }
 
-    /// `call`: a function that is a value.
+    /// Implements `call`, which invokes a function value.
     fn call_value(&mut self, callee: &str, operands: Operands, node: Id) -> Eval {
         let mut operands = operands.into_iter();
         let func = match operands.next().unwrap_or_default().value {
@@ -274,7 +278,7 @@ impl Machine<'_> {
     }
 }
 
-/// What Go's `reflect.Value.String` says of a value.
+/// Formats a value like `reflect.Value.String`.
 fn described(operand: &Operand) -> String {
     match &operand.value {
         Value::String(text) => text.text().into_owned(),
@@ -283,18 +287,18 @@ fn described(operand: &Operand) -> String {
     }
 }
 
-/// The number of arguments fits.
-fn count(params: &[Type], variadic: bool, name: &[u8], given: &Given<'_>) -> Eval<()> {
-    let got = given.nodes.len() + usize::from(given.last.is_some());
+/// Checks the number of arguments.
+fn count(params: &[Type], variadic: bool, name: &[u8], call_args: &CallArgs<'_>) -> Eval<()> {
+    let got = call_args.nodes.len() + usize::from(call_args.last.is_some());
     let want = params.len();
     let shown = || gostd::unicode::text(name);
     if variadic {
-        let least = want - 1;
-        if got < least {
+        let min = want - 1;
+        if got < min {
             // Go counts the arguments of the command only.
-            let got = given.nodes.len();
+            let got = call_args.nodes.len();
             return Err(format!(
-                "wrong number of args for {}: want at least {least} got {got}",
+                "wrong number of args for {}: want at least {min} got {got}",
                 shown()
             )
             .into());
@@ -311,9 +315,9 @@ fn prepare(callee: &str, func: &Func, values: &mut [Value]) -> Result<(), Failur
     let (params, variadic) = func.params();
     let (got, want) = (values.len(), params.len());
     if variadic && got < want.saturating_sub(1) {
-        let least = want - 1;
+        let min = want - 1;
         return Err(
-            format!("wrong number of args for {callee}: got {got} want at least {least}").into(),
+            format!("wrong number of args for {callee}: got {got} want at least {min}").into(),
         );
     }
     if !variadic && got != want {

@@ -1,4 +1,4 @@
-//! What functions of the host can ask for.
+//! The execution context available to host functions.
 
 use std::any::Any;
 use std::rc::Rc;
@@ -12,27 +12,27 @@ use crate::parse::show;
 use crate::template::{Template, Templates, no_template};
 use crate::value::{Str, Value};
 
-/// What all templates of one execution share.
+/// State shared by all templates of one execution.
 pub(crate) struct Run {
     pub limits: Limits,
     pub steps: u64,
     pub bytes: u64,
     /// Pipelines that are being evaluated.
     pub nesting: usize,
-    /// Where the stack was when the execution began.
+    /// The stack pointer at the start of the execution.
     pub stack: usize,
     pub out: Vec<u8>,
-    /// Executions by functions: their output is no output yet.
+    /// The depth of executions started by functions, whose output is captured.
     pub inner: usize,
     pub trace: Option<Trace>,
     pub host: Rc<dyn Any>,
-    /// A buffer that is not used now.
+    /// A reusable buffer.
     pub spare: Vec<u8>,
 }
 
 const END: &str = "do templates include each other without end?";
 
-/// About where the stack is.
+/// Returns the approximate stack pointer.
 #[inline(never)]
 pub(super) fn stack_pointer() -> usize {
     let here = 0u8;
@@ -48,7 +48,7 @@ impl Run {
         }
     }
 
-    /// Goes one pipeline deeper.
+    /// Enters a nested pipeline, checking the limits.
     pub fn deeper(&mut self) -> Result<(), Failure> {
         if self.nesting >= self.limits.nesting {
             return Err(self.too_deep());
@@ -62,17 +62,17 @@ impl Run {
 
     #[cold]
     fn too_deep(&self) -> Failure {
-        let most = self.limits.nesting;
+        let max = self.limits.nesting;
         Failure::limit(format!(
-            "pipelines and included templates nest deeper than {most}; {END}"
+            "pipelines and included templates nest deeper than {max}; {END}"
         ))
     }
 
     #[cold]
     fn no_stack(&self) -> Failure {
-        let (depth, most) = (self.nesting, self.limits.stack >> 10);
+        let (depth, max) = (self.nesting, self.limits.stack >> 10);
         Failure::limit(format!(
-            "pipelines and included templates nest deeper than {most} KiB of stack allow, {depth} of \
+            "pipelines and included templates nest deeper than {max} KiB of stack allow, {depth} of \
              them; {END}"
         ))
         .with_tag(Limits::STACK)
@@ -80,9 +80,9 @@ impl Run {
 
     #[cold]
     fn too_many_steps(&self) -> Failure {
-        let most = self.limits.steps;
+        let max = self.limits.steps;
         Failure::limit(format!(
-            "the template takes more than {most} steps; does it end?"
+            "the template takes more than {max} steps; does it end?"
         ))
     }
 
@@ -96,17 +96,17 @@ impl Run {
 
     #[cold]
     fn too_many_bytes(&self) -> Failure {
-        let most = self.limits.bytes;
-        Failure::limit(format!("the template makes more than {most} bytes of text"))
+        let max = self.limits.bytes;
+        Failure::limit(format!("the template makes more than {max} bytes of text"))
     }
 }
 
-/// Where a function is called.
+/// A call site.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Site {
-    /// The name of the parsed text.
+    /// The name of the template source.
     pub text: std::sync::Arc<str>,
-    /// The byte in that text where the call begins.
+    /// The byte offset of the call in that source.
     pub at: u32,
 }
 
@@ -119,7 +119,7 @@ pub struct Context<'c> {
 }
 
 impl Context<'_> {
-    /// What the host gave to [`Templates::execute_with`], if it is a `T`.
+    /// Returns the state passed to [`Templates::execute_with`], if it is a `T`.
     pub fn host<T: 'static>(&self) -> Option<Rc<T>> {
         self.run.host.clone().downcast().ok()
     }
@@ -129,12 +129,12 @@ impl Context<'_> {
         self.set
     }
 
-    /// The name of the template that calls.
+    /// Returns the name of the calling template.
     pub fn template(&self) -> String {
         gostd::unicode::text(&self.template.name).into_owned()
     }
 
-    /// Where the function is called.
+    /// Returns the call site.
     pub fn site(&self) -> Site {
         let ast = &self.template.ast;
         Site {
@@ -143,7 +143,7 @@ impl Context<'_> {
         }
     }
 
-    /// Counts bytes that a function is about to make.
+    /// Charges bytes that a function is about to allocate to the limit.
     pub fn charge(&mut self, bytes: usize) -> Result<(), Failure> {
         self.run.charge(bytes)
     }
@@ -154,7 +154,7 @@ impl Context<'_> {
         self.run.step()
     }
 
-    /// Executes another template of the set: its text.
+    /// Executes another template of the set and returns its output.
     pub fn execute(&mut self, name: &str, dot: Value) -> Result<Str, Failure> {
         execute(self.set, self.run, name, dot)
     }
@@ -174,10 +174,10 @@ fn execute(set: &Templates, run: &mut Run, name: &str, dot: Value) -> Result<Str
     run.inner += 1;
     let result = Machine::new(set, run, template, dot).run();
     run.inner -= 1;
-    let mut made = std::mem::replace(&mut run.out, outer);
-    let text = Str::from(made.as_slice());
-    made.clear();
-    run.spare = made;
+    let mut produced = std::mem::replace(&mut run.out, outer);
+    let text = Str::from(produced.as_slice());
+    produced.clear();
+    run.spare = produced;
     result?;
     Ok(text)
 }

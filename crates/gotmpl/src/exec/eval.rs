@@ -1,4 +1,4 @@
-//! Pipelines and what stands in them.
+//! Evaluates pipelines and operands.
 
 use std::rc::Rc;
 
@@ -11,13 +11,13 @@ use crate::value::{Str, Type, Value};
 
 /// The arguments of a command: its own nodes, and the value of the stage
 /// before it.
-pub(super) struct Given<'a> {
+pub(super) struct CallArgs<'a> {
     pub nodes: &'a [Id],
     pub last: Option<Operand>,
 }
 
-impl Given<'_> {
-    pub const NONE: Given<'static> = Given {
+impl CallArgs<'_> {
+    pub const NONE: CallArgs<'static> = CallArgs {
         nodes: &[],
         last: None,
     };
@@ -33,7 +33,7 @@ impl Machine<'_> {
         Ok(self.pipeline_declaring(id)?.0)
     }
 
-    /// The value of a pipeline, and whether variables take it.
+    /// Evaluates a pipeline, and also returns whether it assigns variables.
     pub(super) fn pipeline_declaring(&mut self, id: Id) -> Eval<(Operand, bool)> {
         self.at = id;
         self.run.deeper()?;
@@ -74,33 +74,33 @@ impl Machine<'_> {
         let Some((first, nodes)) = ast.list(args).split_first() else {
             return Ok(Operand::NONE);
         };
-        let given = Given { nodes, last };
+        let call_args = CallArgs { nodes, last };
         match &ast.node(*first).kind {
             Kind::Field(fields) => {
                 self.at = *first;
-                self.chain(self.dot.clone(), fields, *first, given)
+                self.chain(self.dot.clone(), fields, *first, call_args)
             }
-            Kind::Chain { .. } => self.chained(*first, given),
-            Kind::Variable { .. } => self.variable_node(*first, given),
+            Kind::Chain { .. } => self.chained(*first, call_args),
+            Kind::Variable { .. } => self.variable_node(*first, call_args),
             Kind::Function { name, callee } => {
                 self.at = *first;
-                self.function(*callee, name, id, given)
+                self.function(*callee, name, id, call_args)
             }
             Kind::Pipe { .. } => {
-                self.no_arguments(*first, &given)?;
+                self.no_arguments(*first, &call_args)?;
                 self.pipeline(*first)
             }
             _ => {
                 self.at = *first;
-                self.no_arguments(*first, &given)?;
+                self.no_arguments(*first, &call_args)?;
                 self.constant(*first)
             }
         }
     }
 
-    /// What is no function cannot take arguments.
-    fn no_arguments(&self, first: Id, given: &Given<'_>) -> Eval<()> {
-        if given.is_empty() {
+    /// Rejects arguments to a non-function.
+    fn no_arguments(&self, first: Id, call_args: &CallArgs<'_>) -> Eval<()> {
+        if call_args.is_empty() {
             return Ok(());
         }
         let node = self.shown(first);
@@ -115,7 +115,7 @@ impl Machine<'_> {
     fn constant(&mut self, id: Id) -> Eval {
         match &self.ast().node(id).kind {
             Kind::Dot => Ok(self.dot.clone()),
-            Kind::Bool(truth) => Ok(Operand::plain(Value::Bool(*truth))),
+            Kind::Bool(boolean) => Ok(Operand::plain(Value::Bool(*boolean))),
             Kind::Number(number) => self.number(id, number),
             Kind::String { text, .. } => Ok(Operand::plain(Value::String(Str::from(text.clone())))),
             Kind::Nil => Err("nil is not a command".into()),
@@ -133,20 +133,20 @@ impl Machine<'_> {
         }))
     }
 
-    fn variable_node(&mut self, id: Id, given: Given<'_>) -> Eval {
+    fn variable_node(&mut self, id: Id, call_args: CallArgs<'_>) -> Eval {
         self.at = id;
         let Kind::Variable { name, fields } = &self.ast().node(id).kind else {
             return Ok(Operand::NONE);
         };
         let value = self.variable(*name)?.clone();
         if fields.is_empty() {
-            self.no_arguments(id, &given)?;
+            self.no_arguments(id, &call_args)?;
             return Ok(value);
         }
-        self.chain(value, fields, id, given)
+        self.chain(value, fields, id, call_args)
     }
 
-    fn chained(&mut self, id: Id, given: Given<'_>) -> Eval {
+    fn chained(&mut self, id: Id, call_args: CallArgs<'_>) -> Eval {
         self.at = id;
         let Kind::Chain { base, fields } = &self.ast().node(id).kind else {
             return Ok(Operand::NONE);
@@ -156,7 +156,7 @@ impl Machine<'_> {
             Kind::Pipe { .. } => self.pipeline(base)?,
             Kind::Function { name, callee } => {
                 self.at = base;
-                self.function(*callee, name, base, Given::NONE)?
+                self.function(*callee, name, base, CallArgs::NONE)?
             }
             Kind::Nil => {
                 let node = self.shown(id);
@@ -165,10 +165,10 @@ impl Machine<'_> {
             _ => self.constant(base)?,
         };
         // The node for messages stays the last one evaluated.
-        self.chain(value, fields, id, given)
+        self.chain(value, fields, id, call_args)
     }
 
-    /// An argument of a type.
+    /// Evaluates an argument as type `ty`.
     pub(super) fn argument(&mut self, id: Id, ty: Type) -> Eval {
         self.at = id;
         let value = match &self.ast().node(id).kind {
@@ -178,11 +178,11 @@ impl Machine<'_> {
                 return Ok(Operand::element(zero, matches!(ty, Type::Any)));
             }
             Kind::Nil => return Err(format!("cannot assign nil to {ty}").into()),
-            Kind::Field(fields) => self.chain(self.dot.clone(), fields, id, Given::NONE)?,
-            Kind::Variable { .. } => self.variable_node(id, Given::NONE)?,
+            Kind::Field(fields) => self.chain(self.dot.clone(), fields, id, CallArgs::NONE)?,
+            Kind::Variable { .. } => self.variable_node(id, CallArgs::NONE)?,
             Kind::Pipe { .. } => self.pipeline(id)?,
-            Kind::Function { name, callee } => self.function(*callee, name, id, Given::NONE)?,
-            Kind::Chain { .. } => self.chained(id, Given::NONE)?,
+            Kind::Function { name, callee } => self.function(*callee, name, id, CallArgs::NONE)?,
+            Kind::Chain { .. } => self.chained(id, CallArgs::NONE)?,
             _ => return self.literal(id, ty),
         };
         checked(value, ty)
@@ -198,7 +198,7 @@ impl Machine<'_> {
         let (value, expected) = match ty {
             Type::Any | Type::Raw => return self.constant(id),
             Type::Bool => match kind {
-                Kind::Bool(truth) => (Some(Value::Bool(*truth)), ""),
+                Kind::Bool(boolean) => (Some(Value::Bool(*boolean)), ""),
                 _ => (None, "bool"),
             },
             Type::String => match kind {
@@ -241,7 +241,7 @@ impl Machine<'_> {
     }
 }
 
-/// A value where one of a type is asked for.
+/// Checks that a value is assignable to `ty`.
 pub(super) fn checked(value: Operand, ty: Type) -> Eval {
     if value.is_none() {
         return match ty.can_be_nil() {
@@ -257,7 +257,7 @@ pub(super) fn checked(value: Operand, ty: Type) -> Eval {
         Some(got) => got.name(),
         None => "interface {}",
     };
-    // A pointer stands for what it points to.
+    // Go dereferences a pointer automatically.
     if got.strip_prefix('*') == Some(ty.name()) {
         return Ok(value.unboxed());
     }

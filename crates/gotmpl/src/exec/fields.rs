@@ -3,7 +3,7 @@
 use gostd::strconv::quote;
 
 use super::call::Target;
-use super::eval::Given;
+use super::eval::CallArgs;
 use super::machine::{Eval, Machine};
 use super::operand::Operand;
 use crate::parse::ast::{Id, Name};
@@ -18,27 +18,27 @@ impl Machine<'_> {
         mut receiver: Operand,
         fields: &[Name],
         node: Id,
-        given: Given<'_>,
+        call_args: CallArgs<'_>,
     ) -> Eval {
         let Some((last, before)) = fields.split_last() else {
             return Ok(receiver);
         };
         for field in before {
-            receiver = self.field(receiver, field, node, Given::NONE)?;
+            receiver = self.field(receiver, field, node, CallArgs::NONE)?;
         }
-        self.field(receiver, last, node, given)
+        self.field(receiver, last, node, call_args)
     }
 
-    fn field(&mut self, receiver: Operand, name: &Name, node: Id, given: Given<'_>) -> Eval {
+    fn field(&mut self, receiver: Operand, name: &Name, node: Id, call_args: CallArgs<'_>) -> Eval {
         if let Value::Nil = receiver.value {
             return self.field_of_nil(receiver.boxed, name);
         }
         match &receiver.value {
             Value::Map(map) => {
                 if let Some(method) = find(map.ty().methods, name) {
-                    return self.method(&receiver.value, method, name, node, given);
+                    return self.method(&receiver.value, method, name, node, call_args);
                 }
-                if !given.is_empty() {
+                if !call_args.is_empty() {
                     let name = gostd::unicode::text(name);
                     return Err(format!("{name} is not a method but has arguments").into());
                 }
@@ -48,20 +48,20 @@ impl Machine<'_> {
                 }
             }
             Value::List(list) => match find(list.ty().methods, name) {
-                Some(method) => self.method(&receiver.value, method, name, node, given),
+                Some(method) => self.method(&receiver.value, method, name, node, call_args),
                 None => Err(no_field(name, &receiver)),
             },
-            Value::Object(object) => self.field_of_object(&receiver, object, name, node, given),
+            Value::Object(object) => self.field_of_object(&receiver, object, name, node, call_args),
             Value::Int(_, kind) => match find(kind.methods(), name) {
-                Some(method) => self.method(&receiver.value, method, name, node, given),
+                Some(method) => self.method(&receiver.value, method, name, node, call_args),
                 None => Err(no_field(name, &receiver)),
             },
             _ => Err(no_field(name, &receiver)),
         }
     }
 
-    /// No value has no fields, which is fine; an interface that holds nil is
-    /// an error.
+    /// Evaluates a field of nil, which is an error for a nil interface but not for a missing
+    /// value.
     fn field_of_nil(&self, boxed: bool, name: &[u8]) -> Eval {
         if boxed {
             let name = gostd::unicode::text(name);
@@ -90,14 +90,14 @@ impl Machine<'_> {
         object: &Obj,
         name: &Name,
         node: Id,
-        given: Given<'_>,
+        call_args: CallArgs<'_>,
     ) -> Eval {
         if let Some(method) = find(object.methods(), name) {
-            return self.method(&receiver.value, method, name, node, given);
+            return self.method(&receiver.value, method, name, node, call_args);
         }
         let text = gostd::unicode::text(name);
         match object.field(&text) {
-            Some(_) if !given.is_empty() => {
+            Some(_) if !call_args.is_empty() => {
                 Err(format!("{text} has arguments but cannot be invoked as function").into())
             }
             Some(value) => Ok(Operand::plain(value)),
@@ -111,10 +111,10 @@ impl Machine<'_> {
         method: &'static Method,
         name: &Name,
         node: Id,
-        given: Given<'_>,
+        call_args: CallArgs<'_>,
     ) -> Eval {
         let target = Target::Method(receiver, method);
-        self.call(target, name, node, given)
+        self.call(target, name, node, call_args)
     }
 }
 

@@ -1,32 +1,30 @@
-//! How much a template may use.
+//! Resource limits.
 
 /// Limits of one execution, functions and templates that it calls included.
 #[derive(Clone, Debug)]
 pub struct Limits {
-    /// Actions and calls.
+    /// Maximum number of actions and calls.
     pub steps: u64,
-    /// Bytes of text that are made, be they printed or not.
+    /// Maximum bytes of strings produced, whether printed or not.
     pub bytes: u64,
-    /// `{{template}}` calls inside each other. Go's own limit is 100000.
+    /// Maximum depth of `{{template}}` calls. Go's limit is 100000.
     pub depth: usize,
-    /// Pipelines inside each other, through parentheses and through functions
-    /// that execute templates.
+    /// Maximum nesting of pipelines, through parentheses and functions that execute templates.
     pub nesting: usize,
-    /// Bytes of stack that they may take; the thread must have some more. Each
-    /// pipeline takes about 10 KiB in an unoptimized build and 2 KiB in an
-    /// optimized one. An error of this limit is tagged [`Limits::STACK`].
+    /// Maximum stack bytes for nested pipelines; the thread needs some headroom. Each takes
+    /// about 10 KiB unoptimized and 2 KiB optimized. Errors are tagged [`Limits::STACK`].
     pub stack: usize,
-    /// Where each piece of output comes from is recorded.
+    /// Whether to record the source of each output segment.
     pub trace: bool,
 }
 
 impl Limits {
-    /// The tag of an error that a thread with more stack might not meet.
+    /// The tag of an error that a larger stack might avoid.
     pub const STACK: &'static str = "stack";
 }
 
 impl Default for Limits {
-    /// Enough for every template that is meant to end, on a stack of 2 MiB.
+    /// Returns limits that suit any realistic template on a 2 MiB stack.
     fn default() -> Self {
         Limits {
             steps: 100_000_000,

@@ -65,7 +65,7 @@ pub(crate) struct Machine<'m> {
     depth: usize,
 }
 
-/// What goes on when what is above it is done.
+/// A suspended statement, resumed when the frames above it finish.
 pub(super) enum Frame<'m> {
     List {
         list: Span,
@@ -87,13 +87,13 @@ pub(super) enum Frame<'m> {
 pub(super) struct RangeFrame<'m> {
     pub branch: &'m Branch,
     pub items: Items,
-    /// Variables outside the range, and with those it declares.
+    /// The variable count before and after the range's declarations.
     pub outside: usize,
     pub inside: usize,
     pub dot: Operand,
 }
 
-/// What an evaluation gives: an operand, or the failure at [`Machine::at`].
+/// The result of an evaluation. Failures are reported at [`Machine::at`].
 pub(super) type Eval<T = Operand> = Result<T, Failure>;
 
 impl<'m> Machine<'m> {
@@ -126,7 +126,7 @@ impl<'m> Machine<'m> {
         &self.template.ast
     }
 
-    /// Executes all there is.
+    /// Runs to completion.
     pub fn run(mut self) -> Result<(), Error> {
         self.go()
             .map_err(|failure| error_at(self.template, self.at, failure))
@@ -152,7 +152,7 @@ impl<'m> Machine<'m> {
         Ok(())
     }
 
-    /// Takes the topmost frame off.
+    /// Pops a frame.
     fn leave(&mut self) {
         match self.frames.pop() {
             Some(Frame::List { mark, dot, .. }) => {
@@ -210,8 +210,8 @@ impl<'m> Machine<'m> {
             Kind::With(branch) => {
                 let mark = self.variables.len();
                 let value = self.pipeline(branch.pipe)?;
-                let truth = value.value.is_true();
-                self.enter(branch, mark, truth, Some(value));
+                let boolean = value.value.is_true();
+                self.enter(branch, mark, boolean, Some(value));
             }
             Kind::Range(branch) => self.begin_range(branch)?,
             Kind::Template { name, pipe } => self.call_template(name, *pipe)?,
@@ -222,8 +222,8 @@ impl<'m> Machine<'m> {
         Ok(())
     }
 
-    fn enter(&mut self, branch: &'m Branch, mark: usize, truth: bool, dot: Option<Operand>) {
-        let (list, dot) = match (truth, branch.otherwise) {
+    fn enter(&mut self, branch: &'m Branch, mark: usize, boolean: bool, dot: Option<Operand>) {
+        let (list, dot) = match (boolean, branch.otherwise) {
             (true, _) => (branch.list, dot),
             (false, Some(list)) => (list, None),
             (false, None) => return self.variables.truncate(mark),
@@ -287,7 +287,7 @@ impl<'m> Machine<'m> {
         Ok(())
     }
 
-    /// Goes on with the range on top.
+    /// Advances the innermost range.
     fn iterate(&mut self) -> Eval<()> {
         self.run.step()?;
         let Some(Frame::Range(range)) = self.frames.last_mut() else {
@@ -345,9 +345,9 @@ impl<'m> Machine<'m> {
             return Err(format!("template {} not defined", quote(name)).into());
         };
         if self.depth >= self.run.limits.depth {
-            let most = self.run.limits.depth;
+            let max = self.run.limits.depth;
             return Err(Failure::limit(format!(
-                "exceeded maximum template depth ({most})"
+                "exceeded maximum template depth ({max})"
             )));
         }
         let dot = match pipe {
@@ -384,8 +384,8 @@ impl<'m> Machine<'m> {
             }
             value => print_value(&mut self.run.out, value),
         }
-        let made = self.run.out.len() - before;
-        self.run.charge(made)
+        let produced = self.run.out.len() - before;
+        self.run.charge(produced)
     }
 
     /// Records where the last piece of output came from.

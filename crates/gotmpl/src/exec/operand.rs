@@ -1,10 +1,9 @@
-//! Values as the evaluator holds them.
+//! The evaluator's representation of values.
 
 use crate::value::Value;
 
-/// A value, and whether it is seen through an interface, as elements of
-/// `[]interface {}` are. That shows in messages, and tells an interface that
-/// holds nil from no value at all.
+/// A value and whether it is wrapped in an interface, like elements of `[]interface {}`. This
+/// affects messages and distinguishes a nil interface from a missing value.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Operand {
     pub value: Value,
@@ -12,7 +11,7 @@ pub(crate) struct Operand {
 }
 
 impl Operand {
-    /// No value at all.
+    /// The missing value (Go's zero `reflect.Value`).
     pub const NONE: Operand = Operand {
         value: Value::Nil,
         boxed: false,
@@ -35,7 +34,7 @@ impl Operand {
         self
     }
 
-    /// No value at all, which an interface that holds nil is not.
+    /// Whether the value is missing, as opposed to a nil interface.
     pub fn is_none(&self) -> bool {
         !self.boxed && matches!(self.value, Value::Nil)
     }

@@ -1,4 +1,4 @@
-//! What a range goes through.
+//! Iteration for `range`.
 
 use std::rc::Rc;
 
@@ -40,7 +40,7 @@ pub(crate) enum Items {
 }
 
 impl Items {
-    /// What a value has to go through. `pairs`: two variables take it.
+    /// Starts iterating over a value. `pairs` is set if the range declares two variables.
     pub fn of(value: Value, pairs: bool) -> Eval<Self> {
         let counted = matches!(value, Value::Int(..) | Value::Uint(..));
         if counted && pairs {
@@ -83,7 +83,7 @@ impl Items {
         })
     }
 
-    /// There is nothing to go through at all.
+    /// Whether there are no items.
     pub fn is_empty(&self) -> bool {
         match self {
             Items::Nothing => true,

@@ -1,41 +1,40 @@
-//! What an execution gives.
+//! Execution output and its source mapping.
 
 use std::sync::Arc;
 
-/// The text that a template made.
+/// The result of executing a template.
 #[derive(Clone, Debug, Default)]
 pub struct Output {
-    /// The text.
+    /// The rendered bytes.
     pub text: Vec<u8>,
-    /// Where its pieces come from, in order, if [`crate::Limits::trace`] asks
-    /// for it. Text that a function made of several pieces is the piece of the
-    /// action that printed it.
+    /// The source of each output segment, if [`crate::Limits::trace`] is set. A function's
+    /// result is attributed to the action that printed it.
     pub segments: Vec<Segment>,
-    /// Steps that it took, as [`crate::Limits::steps`] counts them.
+    /// Steps counted towards [`crate::Limits::steps`].
     pub steps: u64,
-    /// Bytes that were made, as [`crate::Limits::bytes`] counts them.
+    /// Bytes counted towards [`crate::Limits::bytes`].
     pub bytes: u64,
 }
 
-/// A piece of output and the action or text that made it.
+/// A range of output and the action or literal text that produced it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Segment {
-    /// Where the piece ends in the output; it begins where the one before ends.
+    /// The end offset in the output. The segment starts where the previous one ends.
     pub end: usize,
-    /// The name of the parsed text.
+    /// The name of the template source.
     pub text: Arc<str>,
-    /// The byte in that text where the action or the text begins.
+    /// The byte offset of the action or literal text in that source.
     pub at: u32,
 }
 
-/// Pieces while they are recorded.
+/// The segments recorded so far.
 #[derive(Debug, Default)]
 pub(crate) struct Trace {
     pub segments: Vec<Segment>,
 }
 
 impl Trace {
-    /// The output now ends here.
+    /// Records a segment that ends at `end`.
     pub fn wrote(&mut self, end: usize, text: &Arc<str>, at: u32) {
         let before = self.segments.last().map_or(0, |segment| segment.end);
         if end > before {

@@ -3,7 +3,7 @@
 use gostd::strconv::{FloatForm, Quote, can_backquote, format_float};
 use gostd::unicode;
 
-/// What stands between `%` and the verb.
+/// The flags, width and precision of a directive.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Flags {
     pub width: Option<usize>,
@@ -27,7 +27,7 @@ pub(crate) struct Integer {
 }
 
 impl Flags {
-    /// Adds a text filled up to the width.
+    /// Appends a string padded to the width.
     pub fn pad(self, out: &mut Vec<u8>, text: &[u8]) {
         let missing = match self.width {
             None | Some(0) => 0,
@@ -42,7 +42,7 @@ impl Flags {
         }
     }
 
-    /// Adds so much padding: zeros only to the left.
+    /// Appends `count` bytes of padding. Zeros are only used on the left.
     fn fill(self, out: &mut Vec<u8>, count: usize) {
         let byte = if self.zero && !self.minus { b'0' } else { b' ' };
         out.resize(out.len() + count, byte);
@@ -55,21 +55,21 @@ impl Flags {
         }
     }
 
-    /// The first runes of a text, as many as the precision says.
+    /// Truncates a string to the precision, in runes.
     fn truncated(self, text: &[u8]) -> &[u8] {
-        let Some(most) = self.precision else {
+        let Some(max) = self.precision else {
             return text;
         };
-        let len = unicode::runes(text).take(most).map(|(_, b)| b.len()).sum();
+        let len = unicode::runes(text).take(max).map(|(_, b)| b.len()).sum();
         text.get(..len).unwrap_or(text)
     }
 
-    /// A text as it is.
+    /// Formats a string as `%s`.
     pub fn string(self, out: &mut Vec<u8>, text: &[u8]) {
         self.pad(out, self.truncated(text));
     }
 
-    /// A text in quotes.
+    /// Formats a string as `%q`.
     pub fn quoted(self, out: &mut Vec<u8>, text: &[u8]) {
         let text = self.truncated(text);
         if self.sharp && can_backquote(text) {
@@ -83,11 +83,11 @@ impl Flags {
         self.pad(out, &quote.apply(text));
     }
 
-    /// The bytes of a text in hexadecimal.
+    /// Formats bytes as `%x` or `%X`.
     pub fn hex(self, out: &mut Vec<u8>, bytes: &[u8], upper: bool) {
         let bytes = self
             .precision
-            .and_then(|most| bytes.get(..most))
+            .and_then(|max| bytes.get(..max))
             .unwrap_or(bytes);
         if bytes.is_empty() {
             if let Some(width) = self.width {
@@ -118,7 +118,7 @@ impl Flags {
     /// An integer in a base.
     pub fn integer(self, out: &mut Vec<u8>, number: Integer, base: u64, verb: char) {
         let signed = number.negative || self.plus || self.space;
-        let least = match self.precision {
+        let min = match self.precision {
             Some(0) if number.magnitude == 0 => {
                 self.without_zeros().fill(out, self.width.unwrap_or(0));
                 return;
@@ -130,14 +130,14 @@ impl Flags {
             None => 0,
         };
         let digits = digits(number.magnitude, base, verb == 'X');
-        let mut text = Vec::with_capacity(digits.len().max(least) + 4);
+        let mut text = Vec::with_capacity(digits.len().max(min) + 4);
         text.extend(match (number.negative, self.plus, self.space) {
             (true, ..) => Some(b'-'),
             (_, true, _) => Some(b'+'),
             (_, _, true) => Some(b' '),
             _ => None,
         });
-        let zeros = least.saturating_sub(digits.len());
+        let zeros = min.saturating_sub(digits.len());
         let leading_zero = zeros > 0 || digits.first() == Some(&b'0');
         let prefix: &[u8] = match (verb, base, self.sharp) {
             ('O', 8, true) if !leading_zero => b"0o0",
@@ -172,8 +172,8 @@ impl Flags {
 
     /// A number as `U+0041`, with `#` followed by the rune.
     pub fn unicode(self, out: &mut Vec<u8>, number: u64) {
-        let least = self.precision.unwrap_or(4).max(4);
-        let mut text = format!("U+{number:0least$X}").into_bytes();
+        let min = self.precision.unwrap_or(4).max(4);
+        let mut text = format!("U+{number:0min$X}").into_bytes();
         let rune = u32::try_from(number).ok().and_then(char::from_u32);
         if let Some(rune) = rune.filter(|rune| self.sharp && unicode::is_print(*rune)) {
             text.extend_from_slice(format!(" '{rune}'").as_bytes());
@@ -181,16 +181,16 @@ impl Flags {
         self.without_zeros().pad(out, &text);
     }
 
-    /// A float by a verb, with so much precision if the flags say none.
+    /// Formats a float. The last argument is the default precision.
     pub fn float(
         self,
         out: &mut Vec<u8>,
         number: f64,
         single: bool,
         verb: char,
-        least: Option<usize>,
+        min: Option<usize>,
     ) {
-        let precision = self.precision.or(least);
+        let precision = self.precision.or(min);
         let form = match verb.to_ascii_lowercase() {
             'e' => FloatForm::Exponent,
             'f' => FloatForm::Fixed,
@@ -215,7 +215,7 @@ impl Flags {
         let shown = self.plus || sign != b'+';
         if !number.is_finite() {
             let bare = body.first() == Some(&b'N') && !self.space && !self.plus;
-            // An infinity shows its sign, plus or not, only if asked to.
+            // NaN has no sign unless a flag requests one.
             let shown = shown && !bare;
             if shown {
                 body.insert(0, sign);

@@ -7,11 +7,10 @@ use crate::value::Value;
 use super::flags::Flags;
 use super::print::Printer;
 
-/// Widths and precisions beyond this count as none.
-const LARGEST: i64 = 1_000_000;
+/// Larger widths and precisions are invalid.
+const MAX_WIDTH: i64 = 1_000_000;
 
-/// `fmt.Sprintf`: a format string filled with values. Mistakes show in the
-/// text, as `%!d(string=a)`.
+/// Formats like `fmt.Sprintf`. Errors appear in the output, such as `%!d(string=a)`.
 pub fn sprintf(format: &[u8], values: &[Value]) -> Vec<u8> {
     let mut out = Vec::with_capacity(format.len() + 16);
     let mut printer = Printer::new(&mut out);
@@ -80,7 +79,7 @@ impl State<'_> {
         self.verb(printer)
     }
 
-    /// Flags, and a verb right behind them.
+    /// Fast path for flags followed directly by a verb.
     fn simple(&mut self, printer: &mut Printer<'_>) -> bool {
         while let Some(byte) = self.peek() {
             let flags = &mut printer.flags;
@@ -171,12 +170,11 @@ impl State<'_> {
         self.next += 1;
     }
 
-    /// A decimal number, if one stands here. One that is too large stops the
-    /// directive's text.
+    /// Parses an optional decimal number. An overflow ends the directive.
     fn number(&mut self) -> Option<usize> {
         let (mut number, mut any) = (0i64, false);
         while let Some(digit @ b'0'..=b'9') = self.peek() {
-            if number > LARGEST {
+            if number > MAX_WIDTH {
                 self.at = self.format.len();
                 return None;
             }
@@ -196,10 +194,10 @@ impl State<'_> {
             Value::Uint(number, _) => i64::try_from(*number).ok()?,
             _ => return None,
         };
-        (-LARGEST..=LARGEST).contains(&number).then_some(number)
+        (-MAX_WIDTH..=MAX_WIDTH).contains(&number).then_some(number)
     }
 
-    /// An argument index `[n]`, if one stands here: the next argument.
+    /// Parses an optional `[n]`, which selects the next argument.
     fn index(&mut self) -> bool {
         if self.peek() != Some(b'[') {
             return false;
@@ -234,7 +232,7 @@ impl State<'_> {
         }
     }
 
-    /// Arguments that no verb took.
+    /// Reports unused arguments.
     fn extra(&self, printer: &mut Printer<'_>) {
         printer.flags = Flags::default();
         printer.out.extend_from_slice(b"%!(EXTRA ");
@@ -256,7 +254,7 @@ impl State<'_> {
 fn index(digits: &[u8]) -> Option<usize> {
     let mut number = 0i64;
     for digit in digits {
-        if number > LARGEST || !digit.is_ascii_digit() {
+        if number > MAX_WIDTH || !digit.is_ascii_digit() {
             return None;
         }
         number = number * 10 + i64::from(digit - b'0');
@@ -329,7 +327,7 @@ mod tests {
     }
 
     #[test]
-    fn mistakes_show() {
+    fn format_errors_appear_in_the_output() {
         assert_eq!(text("%d", &[]), "%!d(MISSING)");
         assert_eq!(text("%d", &[Value::from("a")]), "%!d(string=a)");
         assert_eq!(

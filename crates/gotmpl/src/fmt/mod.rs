@@ -9,24 +9,23 @@ pub(crate) use print::Printer;
 
 use crate::value::Value;
 
-/// What a value prints as with `%v`.
+/// Formats a value with `%v`.
 pub fn sprint_one(value: &Value) -> Vec<u8> {
     let mut out = Vec::new();
     print_value(&mut out, value);
     out
 }
 
-/// Adds what a value prints as with `%v`.
+/// Appends a value formatted with `%v`.
 pub(crate) fn print_value(out: &mut Vec<u8>, value: &Value) {
     match value {
-        // Nearly all that templates print.
+        // Fast path: templates mostly print strings.
         Value::String(text) => out.extend_from_slice(text),
         _ => Printer::new(out).argument(value, 'v'),
     }
 }
 
-/// `print`: the arguments in a row, with a space between two that are no
-/// strings.
+/// Formats like `fmt.Sprint`, with a space between adjacent non-string arguments.
 pub fn sprint(values: &[Value]) -> Vec<u8> {
     let mut out = Vec::new();
     let mut string_before = true;
@@ -41,7 +40,7 @@ pub fn sprint(values: &[Value]) -> Vec<u8> {
     out
 }
 
-/// `println`: the arguments with a space between two, and a line end.
+/// Formats like `fmt.Sprintln`, with spaces between arguments and a final newline.
 pub fn sprintln(values: &[Value]) -> Vec<u8> {
     let mut out = Vec::new();
     for (at, value) in values.iter().enumerate() {
@@ -59,7 +58,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn spaces_stand_between_what_is_no_string() {
+    fn spaces_separate_non_strings() {
         let values = [
             Value::int(1),
             Value::int(2),

@@ -1,17 +1,17 @@
-//! Values under a verb.
+//! Formats a value for a verb.
 
 use crate::value::{List, Map, Obj, UintKind, Value, is_pointer};
 
 use super::flags::{Flags, Integer};
 
-/// Values nest no deeper than this in print: a map can hold itself.
-const DEEPEST: usize = 200;
+/// Maximum printed depth, because a map can contain itself.
+const MAX_DEPTH: usize = 200;
 
 /// Prints values to a buffer under flags.
 pub(crate) struct Printer<'o> {
     pub out: &'o mut Vec<u8>,
     pub flags: Flags,
-    /// A wrong verb is being reported: values show as they are.
+    /// Whether a bad verb is being reported, which disables `String` methods.
     reporting: bool,
 }
 
@@ -28,7 +28,7 @@ impl<'o> Printer<'o> {
         self.out.extend_from_slice(text.as_bytes());
     }
 
-    /// One argument under a verb.
+    /// Prints one argument.
     pub fn argument(&mut self, value: &Value, verb: char) {
         match (value, verb) {
             (Value::Nil, 'T' | 'v') => self.flags.pad(self.out, b"<nil>"),
@@ -41,7 +41,7 @@ impl<'o> Printer<'o> {
 
     /// A value, `depth` levels inside the argument.
     fn value(&mut self, value: &Value, verb: char, depth: usize) {
-        if depth > DEEPEST {
+        if depth > MAX_DEPTH {
             self.write("...");
             return;
         }
@@ -52,15 +52,15 @@ impl<'o> Printer<'o> {
         match value {
             Value::Nil if self.flags.sharp_v => self.write("interface {}(nil)"),
             Value::Nil => self.write("<nil>"),
-            Value::Bool(truth) => match verb {
+            Value::Bool(boolean) => match verb {
                 't' | 'v' => {
-                    let text: &[u8] = if *truth { b"true" } else { b"false" };
+                    let text: &[u8] = if *boolean { b"true" } else { b"false" };
                     self.flags.pad(self.out, text);
                 }
                 _ => self.wrong_verb(value, verb),
             },
             Value::Int(number, kind) => {
-                if self.asks_for_text(verb)
+                if self.uses_string_method(verb)
                     && let Some(text) = kind.text(*number)
                 {
                     return self.string(value, text.as_bytes(), verb);
@@ -90,7 +90,7 @@ impl<'o> Printer<'o> {
         }
     }
 
-    /// A verb that the value's type does not know.
+    /// Reports a verb that is invalid for the value's type.
     fn wrong_verb(&mut self, value: &Value, verb: char) {
         let before = std::mem::replace(&mut self.reporting, true);
         self.write("%!");
@@ -229,13 +229,13 @@ impl<'o> Printer<'o> {
         self.write(if sharp { "}" } else { "]" });
     }
 
-    /// Go prints what a `String` or `Error` method gives.
-    fn asks_for_text(&self, verb: char) -> bool {
+    /// Whether Go would call a `String` or `Error` method.
+    fn uses_string_method(&self, verb: char) -> bool {
         !self.reporting && !self.flags.sharp_v && matches!(verb, 'v' | 's' | 'x' | 'X' | 'q')
     }
 
     fn object(&mut self, value: &Value, object: &Obj, verb: char, depth: usize) {
-        if self.asks_for_text(verb)
+        if self.uses_string_method(verb)
             && let Some(text) = object.text()
         {
             return self.string(value, &text, verb);
@@ -269,7 +269,7 @@ impl<'o> Printer<'o> {
         self.write("}");
     }
 
-    /// Where a value is. Addresses differ from run to run in Go, too.
+    /// Prints a value's address, which varies between runs as in Go.
     fn pointer(&mut self, value: &Value, verb: char) {
         let address = match value {
             Value::Map(map) => map.address(),

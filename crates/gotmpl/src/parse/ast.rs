@@ -1,11 +1,10 @@
-//! The parsed form: one arena of nodes a text, shared by the templates that
-//! the text defines.
+//! The syntax tree: one arena per source, shared by all templates that it defines.
 
 use std::sync::Arc;
 
 use super::number::Number;
 
-/// A node, by its place in the arena.
+/// An index into the arena.
 pub(crate) type Id = u32;
 
 /// A run of children in [`Ast::children`].
@@ -18,7 +17,7 @@ pub(crate) struct Span {
 /// A name or text constant. Threads share it.
 pub(crate) type Name = Arc<[u8]>;
 
-/// A node and where it stands in the text: the byte that errors name.
+/// A node and the byte offset that errors report.
 #[derive(Debug)]
 pub(crate) struct Node {
     pub at: u32,
@@ -33,10 +32,10 @@ pub(crate) struct Branch {
     pub otherwise: Option<Span>,
 }
 
-/// What a node is.
+/// The type and payload of a node.
 #[derive(Debug)]
 pub(crate) enum Kind {
-    /// Text from the node's place up to `end`.
+    /// Literal text from the node's offset to `end`.
     Text {
         end: u32,
     },
@@ -60,13 +59,13 @@ pub(crate) enum Kind {
     Nil,
     Bool(bool),
     Number(Box<Number>),
-    /// A text constant whose literal ends at `end`.
+    /// A string constant whose literal ends at `end`.
     String {
         text: Name,
         end: u32,
     },
     Field(Box<[Name]>),
-    /// A variable by the number of its name, and fields of it.
+    /// An interned variable name with field accesses.
     Variable {
         name: u32,
         fields: Box<[Name]>,
@@ -81,15 +80,15 @@ pub(crate) enum Kind {
     },
 }
 
-/// What a function's name stands for.
+/// A resolved function name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Callee {
     Builtin(crate::builtin::Builtin),
-    /// A function of the host, by its place in [`crate::Functions`].
+    /// A host function, by index in [`crate::Functions`].
     Host(u32),
 }
 
-/// The nodes of one text.
+/// The nodes of one source.
 #[derive(Debug, Default)]
 pub(crate) struct Ast {
     /// The name of the template that was parsed.
@@ -120,7 +119,7 @@ impl Ast {
         self.children.get(start..end).unwrap_or_default()
     }
 
-    /// The text between two places.
+    /// Returns the source between two offsets.
     pub fn text(&self, start: u32, end: u32) -> &[u8] {
         let range = start as usize..end as usize;
         self.source.get(range).unwrap_or_default()
@@ -130,7 +129,7 @@ impl Ast {
         self.variables.get(name as usize).map_or(b"", |name| name)
     }
 
-    /// The line of a place, from 1, and its column in bytes, from 0.
+    /// Returns the one-based line and zero-based byte column of an offset.
     pub fn line_column(&self, at: u32) -> (usize, usize) {
         let before = self.text(0, at);
         let line = memchr::memchr_iter(b'\n', before).count() + 1;
@@ -138,7 +137,7 @@ impl Ast {
         (line, before.len() - start)
     }
 
-    /// Nothing but space, comments and definitions.
+    /// Whether the list has only whitespace, comments and definitions.
     pub fn is_empty(&self, list: Span) -> bool {
         self.list(list).iter().all(|id| {
             let node = self.node(*id);

@@ -6,18 +6,17 @@ use gostd::strconv::{quote, unquote};
 
 use super::ast::{Callee, Id, Kind as Node, Name};
 use super::number::Number;
-use super::parser::{Fault, Parser};
+use super::parser::{ParseError, Parser};
 use super::show;
 use super::token::{Kind, Token};
 use crate::builtin::Builtin;
 
-/// Parentheses nest no deeper. Go's own limit is 10000, which it can afford
-/// because its stack grows.
-const DEEPEST: usize = 200;
+/// Maximum nesting of parentheses. Go allows 10000, because its stack grows.
+const MAX_DEPTH: usize = 200;
 
 impl Parser<'_> {
-    /// A pipeline up to `end`, which is taken.
-    pub(super) fn pipeline(&mut self, context: &str, end: Kind) -> Result<Id, Fault> {
+    /// Parses a pipeline and consumes `end`.
+    pub(super) fn pipeline(&mut self, context: &str, end: Kind) -> Result<Id, ParseError> {
         let at = self.peek_word().start;
         let (assigns, declared) = self.declarations(context)?;
         let mut commands = Vec::new();
@@ -37,7 +36,7 @@ impl Parser<'_> {
                 | Kind::String
                 | Kind::Variable
                 | Kind::LeftParen => {
-                    self.give_back(token);
+                    self.push_back(token);
                     commands.push(self.command()?);
                 }
                 _ => return Err(self.unexpected(token, context)),
@@ -55,7 +54,7 @@ impl Parser<'_> {
     }
 
     /// `$x :=`, `$x =`, and in a range `$x, $y :=`.
-    fn declarations(&mut self, context: &str) -> Result<(bool, Vec<Id>), Fault> {
+    fn declarations(&mut self, context: &str) -> Result<(bool, Vec<Id>), ParseError> {
         let mut declared = Vec::new();
         loop {
             let variable = self.peek_word();
@@ -63,10 +62,10 @@ impl Parser<'_> {
                 return Ok((false, declared));
             }
             self.next_word();
-            let behind = self.next();
-            let next = match behind.kind {
+            let after = self.next();
+            let next = match after.kind {
                 Kind::Space => self.next_word(),
-                _ => behind,
+                _ => after,
             };
             match next.kind {
                 Kind::Assign | Kind::Declare => {
@@ -87,11 +86,11 @@ impl Parser<'_> {
                     }
                 }
                 _ => {
-                    self.give_back(next);
-                    if behind.kind == Kind::Space {
-                        self.give_back(behind);
+                    self.push_back(next);
+                    if after.kind == Kind::Space {
+                        self.push_back(after);
                     }
-                    self.give_back(variable);
+                    self.push_back(variable);
                     return Ok((false, declared));
                 }
             }
@@ -115,8 +114,8 @@ impl Parser<'_> {
         u32::try_from(at).unwrap_or(u32::MAX)
     }
 
-    /// Only what can take an argument may stand behind the first stage.
-    fn check_stages(&self, commands: &[Id], context: &str) -> Result<(), Fault> {
+    /// Checks that every stage after the first can accept an argument.
+    fn check_stages(&self, commands: &[Id], context: &str) -> Result<(), ParseError> {
         if commands.is_empty() {
             return Err(format!("missing value for {context}"));
         }
@@ -139,7 +138,7 @@ impl Parser<'_> {
         Ok(())
     }
 
-    fn command(&mut self) -> Result<Id, Fault> {
+    fn command(&mut self) -> Result<Id, ParseError> {
         let at = self.peek_word().start;
         let mut args = Vec::new();
         loop {
@@ -149,7 +148,7 @@ impl Parser<'_> {
             match token.kind {
                 Kind::Space => {}
                 Kind::RightDelimiter | Kind::RightParen => {
-                    self.give_back(token);
+                    self.push_back(token);
                     break;
                 }
                 Kind::Pipe => break,
@@ -163,8 +162,8 @@ impl Parser<'_> {
         Ok(self.ast.push(at, Node::Command(args)))
     }
 
-    /// A term with the fields behind it.
-    fn operand(&mut self) -> Result<Option<Id>, Fault> {
+    /// Parses a term with its field accesses.
+    fn operand(&mut self) -> Result<Option<Id>, ParseError> {
         let Some(term) = self.term()? else {
             return Ok(None);
         };
@@ -206,7 +205,7 @@ impl Parser<'_> {
         Arc::from(self.text(token).get(1..).unwrap_or_default())
     }
 
-    fn term(&mut self) -> Result<Option<Id>, Fault> {
+    fn term(&mut self) -> Result<Option<Id>, ParseError> {
         let token = self.next_word();
         let text = self.text(token);
         let node = match token.kind {
@@ -218,7 +217,7 @@ impl Parser<'_> {
             Kind::Bool => Node::Bool(text == b"true"),
             Kind::CharConstant | Kind::Complex | Kind::Number => number(token.kind, text)?,
             Kind::LeftParen => {
-                if self.parens >= DEEPEST {
+                if self.parens >= MAX_DEPTH {
                     return Err("max expression depth exceeded".to_owned());
                 }
                 self.parens += 1;
@@ -234,14 +233,14 @@ impl Parser<'_> {
                 }
             }
             _ => {
-                self.give_back(token);
+                self.push_back(token);
                 return Ok(None);
             }
         };
         Ok(Some(self.ast.push(token.start, node)))
     }
 
-    fn function(&self, name: &[u8]) -> Result<Node, Fault> {
+    fn function(&self, name: &[u8]) -> Result<Node, ParseError> {
         let callee = match self.settings.functions.find(name) {
             Some(index) => Callee::Host(index),
             None => match Builtin::of(name) {
@@ -255,7 +254,7 @@ impl Parser<'_> {
         })
     }
 
-    fn variable(&mut self, name: &[u8]) -> Result<Node, Fault> {
+    fn variable(&mut self, name: &[u8]) -> Result<Node, ParseError> {
         let number = self.variable_number(name);
         if !self.known.contains(&number) {
             return Err(format!("undefined variable {}", quote(name)));
@@ -267,7 +266,7 @@ impl Parser<'_> {
     }
 }
 
-fn number(kind: Kind, text: &[u8]) -> Result<Node, Fault> {
+fn number(kind: Kind, text: &[u8]) -> Result<Node, ParseError> {
     let text = gostd::unicode::text(text);
     let number = match kind {
         Kind::CharConstant => Number::from_char(&text)?,

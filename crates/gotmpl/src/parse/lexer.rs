@@ -17,7 +17,7 @@ pub(crate) struct Lexer<'t> {
     /// Host functions of these names hide the keywords.
     plain_break: bool,
     plain_continue: bool,
-    /// Where the next token begins, and how far reading got.
+    /// The start of the current token and the read position.
     start: usize,
     at: usize,
     inside: bool,
@@ -41,19 +41,19 @@ impl<'t> Lexer<'t> {
         }
     }
 
-    /// Takes `break` and `continue` for function names.
+    /// Treats `break` and `continue` as function names.
     pub fn plain(mut self, plain_break: bool, plain_continue: bool) -> Self {
         self.plain_break = plain_break;
         self.plain_continue = plain_continue;
         self
     }
 
-    /// What was wrong where the last token is an error.
+    /// Returns the message of the last error token.
     pub fn message(&self) -> &str {
         &self.message
     }
 
-    /// The next token. Behind an error only errors follow.
+    /// Returns the next token. After an error, all tokens are errors.
     pub fn next(&mut self) -> Token {
         loop {
             let token = match self.inside {
@@ -70,7 +70,7 @@ impl<'t> Lexer<'t> {
         self.source.get(self.at..).unwrap_or_default()
     }
 
-    fn behind(&self, offset: usize) -> &'t [u8] {
+    fn after(&self, offset: usize) -> &'t [u8] {
         self.source.get(self.at + offset..).unwrap_or_default()
     }
 
@@ -105,9 +105,9 @@ impl<'t> Lexer<'t> {
         };
         if length > 0 {
             self.at += length;
-            let behind = self.behind(self.left.len());
+            let after = self.after(self.left.len());
             let text = self.source.get(self.start..self.at).unwrap_or_default();
-            let kept = match starts_trimming(behind) {
+            let kept = match starts_trimming(after) {
                 true => trim_end(text).len(),
                 false => text.len(),
             };
@@ -130,7 +130,7 @@ impl<'t> Lexer<'t> {
         } else {
             0
         };
-        if self.behind(marker).starts_with(b"/*") {
+        if self.after(marker).starts_with(b"/*") {
             self.at += marker;
             self.start = self.at;
             return self.comment();
@@ -143,9 +143,9 @@ impl<'t> Lexer<'t> {
         Some(token)
     }
 
-    /// Skips a comment, or says what is wrong with it.
+    /// Skips a comment. Returns an error token if it is malformed.
     fn comment(&mut self) -> Option<Token> {
-        let Some(length) = memmem::find(self.behind(2), b"*/") else {
+        let Some(length) = memmem::find(self.after(2), b"*/") else {
             return Some(self.error("unclosed comment"));
         };
         self.at += length + 4;
@@ -156,10 +156,10 @@ impl<'t> Lexer<'t> {
         None
     }
 
-    /// Whether a right delimiter stands here, and if so whether it trims.
+    /// If the input is at a right delimiter, returns whether it trims.
     fn right_delimiter(&self) -> Option<bool> {
         let rest = self.rest();
-        if ends_trimming(rest) && self.behind(TRIM).starts_with(self.right) {
+        if ends_trimming(rest) && self.after(TRIM).starts_with(self.right) {
             return Some(true);
         }
         rest.starts_with(self.right).then_some(false)
@@ -251,8 +251,8 @@ impl<'t> Lexer<'t> {
         let rest = self.rest();
         self.at += rest.len() - trim_start(rest).len();
         let last = self.source.get(self.at - 1..).unwrap_or_default();
-        let behind = last.get(TRIM..).unwrap_or_default();
-        if ends_trimming(last) && behind.starts_with(self.right) {
+        let after = last.get(TRIM..).unwrap_or_default();
+        if ends_trimming(last) && after.starts_with(self.right) {
             self.at -= 1;
             if self.at == self.start {
                 return self.close(true);
@@ -261,7 +261,7 @@ impl<'t> Lexer<'t> {
         self.token(Kind::Space)
     }
 
-    /// Steps over letters and digits: the rune behind them.
+    /// Skips letters and digits, and returns the next rune.
     fn skip_word(&mut self) -> (char, usize) {
         loop {
             let (rune, width) = decode(self.rest());
@@ -289,7 +289,8 @@ impl<'t> Lexer<'t> {
         self.token(kind)
     }
 
-    /// A field or variable, whose `.` or `$` is read; or that alone.
+    /// Scans a field or variable name after its `.` or `$`. Returns `alone` if there is no
+    /// name.
     fn name(&mut self, kind: Kind, alone: Kind) -> Token {
         if self.at_terminator() {
             return self.token(alone);
@@ -302,7 +303,7 @@ impl<'t> Lexer<'t> {
         self.token(kind)
     }
 
-    /// What may stand behind a word.
+    /// Whether the next character can end a word.
     fn at_terminator(&self) -> bool {
         match self.rest().first() {
             None => true,

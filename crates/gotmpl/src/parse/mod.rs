@@ -1,5 +1,5 @@
-//! From text to nodes: [`lexer`] makes tokens, [`parser`] an arena of nodes,
-//! [`show`] text again for messages.
+//! Parsing: [`lexer`] produces tokens, [`parser`] builds the nodes and [`show`] formats them
+//! for messages.
 
 pub(crate) mod ast;
 mod expr;

@@ -1,4 +1,4 @@
-//! Number constants, which take the type of the place they stand in.
+//! Numeric constants, whose type depends on their context.
 
 use gostd::strconv::{parse_float, parse_int, parse_uint, quote, unquote_char};
 
@@ -13,7 +13,7 @@ pub(crate) struct Number {
     pub complex: Option<(f64, f64)>,
 }
 
-/// What a constant is where no type is asked for.
+/// The value of a constant in an untyped context.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(crate) enum Ideal {
     Int(i64),
@@ -71,7 +71,7 @@ impl Number {
             ..Number::default()
         };
         if number.int == Some(0) {
-            // -0, and +0, which is no unsigned literal.
+            // -0 and +0 do not parse as unsigned literals.
             number.uint = Some(0);
         }
         number.float = match (number.int, number.uint) {
@@ -103,7 +103,7 @@ impl Number {
         }
     }
 
-    /// What it is where no type is asked for.
+    /// Returns the value for an untyped context.
     pub fn ideal(&self) -> Ideal {
         if let Some((real, imaginary)) = self.complex {
             return Ideal::Complex(real, imaginary);
@@ -120,7 +120,7 @@ impl Number {
     }
 }
 
-/// A float as the integer it is, by the conversions of amd64.
+/// Converts an integral float like Go on amd64.
 fn whole(float: f64) -> Option<i64> {
     let fits = (-9_223_372_036_854_775_808.0..9_223_372_036_854_775_808.0).contains(&float);
     (fits && float.trunc() == float).then_some(float as i64)
@@ -136,7 +136,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn constants_are_what_they_can_be() {
+    fn constants_have_all_representable_types() {
         let number = Number::from_text("1e3").unwrap();
         assert_eq!((number.int, number.uint), (Some(1000), Some(1000)));
         assert_eq!(number.ideal(), Ideal::Float(1000.0));

@@ -1,6 +1,6 @@
 //! Actions and their blocks.
 //!
-//! Open blocks are a list, not the stack: no text can nest too deep here.
+//! Open blocks are on an explicit stack, so deep nesting cannot overflow the call stack.
 
 use std::sync::Arc;
 
@@ -13,21 +13,21 @@ use super::token::{Keyword, Kind, Token};
 use crate::error::Error;
 use crate::template::Functions;
 
-/// What parsing depends on beside the text.
+/// Parser settings.
 pub(crate) struct Settings<'s> {
     pub functions: &'s Functions,
     pub left: &'s [u8],
     pub right: &'s [u8],
 }
 
-/// A template that a text defines: its name and nodes.
+/// A template definition.
 pub(crate) struct Parsed {
     pub name: Name,
     pub list: Span,
     pub is_empty: bool,
 }
 
-/// Parses a text: the nodes, and the templates it defines, itself included.
+/// Parses a source into nodes and template definitions, including the top-level one.
 pub(crate) fn parse(
     name: &str,
     source: Arc<[u8]>,
@@ -37,7 +37,7 @@ pub(crate) fn parse(
         return Err(Error::parse(
             name,
             1,
-            "the text is longer than 4 GiB".to_owned(),
+            "the template is larger than 4 GiB".to_owned(),
         ));
     }
     let text = source.clone();
@@ -49,22 +49,22 @@ pub(crate) fn parse(
 }
 
 /// A message; its line is that of the token that was read last.
-pub(super) type Fault = String;
+pub(super) type ParseError = String;
 
 pub(super) struct Parser<'t> {
     lexer: Lexer<'t>,
     source: &'t [u8],
     pub(super) settings: &'t Settings<'t>,
     pub(super) ast: Ast,
-    /// Tokens that were read and given back, the next one last.
+    /// A stack of pushed-back tokens.
     ahead: Vec<Token>,
     last: Token,
-    /// Names of variables that are known here.
+    /// Variables in scope.
     pub(super) known: Vec<u32>,
     /// Parentheses that are open.
     pub(super) parens: usize,
     loops: usize,
-    /// Where the action began that is being read.
+    /// The start of the current action.
     action: Option<u32>,
     open: Vec<Open>,
     templates: Vec<Parsed>,
@@ -74,11 +74,11 @@ pub(super) struct Parser<'t> {
 struct Open {
     block: Block,
     nodes: Vec<Id>,
-    /// The nodes before `else`, if that was met.
+    /// The nodes before `else`, once it is reached.
     before_else: Option<Vec<Id>>,
-    /// `else if`: what closes this block closes the one around it.
+    /// Whether this is an `else if`, whose `end` also closes the enclosing block.
     chained: bool,
-    /// Variables that were known outside.
+    /// The number of variables in the enclosing scope.
     known: usize,
 }
 
@@ -99,7 +99,7 @@ enum Block {
     Range(Id),
 }
 
-/// What a definition hides of the text around it.
+/// Parser state saved while inside a definition.
 struct Outer {
     known: Vec<u32>,
     loops: usize,
@@ -148,13 +148,13 @@ impl<'t> Parser<'t> {
         self.last
     }
 
-    pub(super) fn give_back(&mut self, token: Token) {
+    pub(super) fn push_back(&mut self, token: Token) {
         self.ahead.push(token);
     }
 
     pub(super) fn peek(&mut self) -> Token {
         let token = self.next();
-        self.give_back(token);
+        self.push_back(token);
         token
     }
 
@@ -169,7 +169,7 @@ impl<'t> Parser<'t> {
 
     pub(super) fn peek_word(&mut self) -> Token {
         let token = self.next_word();
-        self.give_back(token);
+        self.push_back(token);
         token
     }
 
@@ -182,7 +182,7 @@ impl<'t> Parser<'t> {
         self.ast.line_column(at).0
     }
 
-    fn expect(&mut self, kind: Kind, context: &str) -> Result<Token, Fault> {
+    fn expect(&mut self, kind: Kind, context: &str) -> Result<Token, ParseError> {
         let token = self.next_word();
         match token.kind == kind {
             true => Ok(token),
@@ -190,7 +190,7 @@ impl<'t> Parser<'t> {
         }
     }
 
-    pub(super) fn unexpected(&self, token: Token, context: &str) -> Fault {
+    pub(super) fn unexpected(&self, token: Token, context: &str) -> ParseError {
         if token.kind != Kind::Error {
             return format!("unexpected {} in {context}", self.shown(token));
         }
@@ -225,7 +225,7 @@ impl<'t> Parser<'t> {
 
     // Blocks.
 
-    fn file(&mut self) -> Result<(), Fault> {
+    fn file(&mut self) -> Result<(), ParseError> {
         self.begin(Block::Root, false, self.known.len());
         while let Some(open) = self.open.last() {
             let root = matches!(open.block, Block::Root);
@@ -268,12 +268,12 @@ impl<'t> Parser<'t> {
         let token = self.next_word();
         let found = token.kind == Kind::Keyword(Keyword::Define);
         if !found {
-            self.give_back(token);
+            self.push_back(token);
         }
         found
     }
 
-    fn define(&mut self) -> Result<(), Fault> {
+    fn define(&mut self) -> Result<(), ParseError> {
         const CONTEXT: &str = "define clause";
         let outer = self.hide();
         let token = self.next_word();
@@ -300,11 +300,11 @@ impl<'t> Parser<'t> {
         self.action = outer.action;
     }
 
-    /// An action behind its left delimiter.
-    fn action(&mut self) -> Result<(), Fault> {
+    /// Parses an action after its left delimiter.
+    fn action(&mut self) -> Result<(), ParseError> {
         let token = self.next_word();
         let Kind::Keyword(keyword) = token.kind else {
-            self.give_back(token);
+            self.push_back(token);
             let pipe = self.pipeline("command", Kind::RightDelimiter)?;
             let action = self.ast.push(token.start, Node::Action(pipe));
             self.add(action);
@@ -329,7 +329,7 @@ impl<'t> Parser<'t> {
             Keyword::Break => self.leave(token, "{{break}}", Node::Break)?,
             Keyword::Continue => self.leave(token, "{{continue}}", Node::Continue)?,
             Keyword::Define => {
-                self.give_back(token);
+                self.push_back(token);
                 self.pipeline("command", Kind::RightDelimiter)?;
             }
         }
@@ -342,14 +342,14 @@ impl<'t> Parser<'t> {
         context: &str,
         chained: bool,
         block: fn(Id) -> Block,
-    ) -> Result<(), Fault> {
+    ) -> Result<(), ParseError> {
         let known = self.known.len();
         let pipe = self.pipeline(context, Kind::RightDelimiter)?;
         self.begin(block(pipe), chained, known);
         Ok(())
     }
 
-    fn leave(&mut self, token: Token, context: &str, node: Node) -> Result<(), Fault> {
+    fn leave(&mut self, token: Token, context: &str, node: Node) -> Result<(), ParseError> {
         self.expect(Kind::RightDelimiter, context)?;
         if self.loops == 0 {
             return Err(format!("{context} outside {{{{range}}}}"));
@@ -359,7 +359,7 @@ impl<'t> Parser<'t> {
         Ok(())
     }
 
-    fn otherwise(&mut self) -> Result<(), Fault> {
+    fn otherwise(&mut self) -> Result<(), ParseError> {
         let next = self.peek_word();
         let chain = match next.kind {
             Kind::Keyword(keyword @ (Keyword::If | Keyword::With)) => Some(keyword),
@@ -388,7 +388,7 @@ impl<'t> Parser<'t> {
             self.loops -= 1;
         }
         if same {
-            // Only what goes on with the block's own word may follow at once.
+            // `else if` may only continue `if`, and `else with` only `with`.
             self.next_word();
             let block = match chain {
                 Some(Keyword::With) => ("with", Block::With as fn(Id) -> Block),
@@ -399,8 +399,8 @@ impl<'t> Parser<'t> {
         Ok(())
     }
 
-    /// `{{end}}`: closes a block, and those it is the `else if` of.
-    fn close(&mut self) -> Result<(), Fault> {
+    /// Handles `{{end}}`, closing a block and its `else if` chain.
+    fn close(&mut self) -> Result<(), ParseError> {
         loop {
             let Some(open) = self.open.pop() else {
                 return Ok(());
@@ -465,7 +465,7 @@ impl<'t> Parser<'t> {
         self.add(id);
     }
 
-    fn block(&mut self) -> Result<(), Fault> {
+    fn block(&mut self) -> Result<(), ParseError> {
         const CONTEXT: &str = "block clause";
         let token = self.next_word();
         let name = self.template_name(token, CONTEXT)?;
@@ -486,7 +486,7 @@ impl<'t> Parser<'t> {
         Ok(())
     }
 
-    fn template(&mut self) -> Result<(), Fault> {
+    fn template(&mut self) -> Result<(), ParseError> {
         const CONTEXT: &str = "template clause";
         let token = self.next_word();
         let name = self.template_name(token, CONTEXT)?;
@@ -494,7 +494,7 @@ impl<'t> Parser<'t> {
         let pipe = match next.kind {
             Kind::RightDelimiter => None,
             _ => {
-                self.give_back(next);
+                self.push_back(next);
                 Some(self.pipeline(CONTEXT, Kind::RightDelimiter)?)
             }
         };
@@ -503,7 +503,7 @@ impl<'t> Parser<'t> {
         Ok(())
     }
 
-    fn template_name(&mut self, token: Token, context: &str) -> Result<Name, Fault> {
+    fn template_name(&mut self, token: Token, context: &str) -> Result<Name, ParseError> {
         match token.kind {
             Kind::String | Kind::RawString => match unquote(self.text(token)) {
                 Some(name) => Ok(Arc::from(name)),
@@ -513,7 +513,7 @@ impl<'t> Parser<'t> {
         }
     }
 
-    fn finish_root(&mut self) -> Result<(), Fault> {
+    fn finish_root(&mut self) -> Result<(), ParseError> {
         let Some(root) = self.open.pop() else {
             return Ok(());
         };
@@ -521,7 +521,7 @@ impl<'t> Parser<'t> {
         self.define_template(name, &root.nodes)
     }
 
-    fn define_template(&mut self, name: Name, nodes: &[Id]) -> Result<(), Fault> {
+    fn define_template(&mut self, name: Name, nodes: &[Id]) -> Result<(), ParseError> {
         let list = self.ast.push_list(nodes);
         let is_empty = self.ast.is_empty(list);
         let parsed = Parsed {

@@ -1,44 +1,44 @@
-//! Nodes as text again, as error messages quote them.
+//! Formats nodes as template source for error messages.
 
 use gostd::strconv::quote;
 
 use super::ast::{Ast, Branch, Id, Kind, Name, Span};
 
 /// Lists and parentheses nest no deeper than this in a message.
-const DEEPEST: usize = 300;
+const MAX_DEPTH: usize = 300;
 
 /// A node's text. `quoted` shows plain text between quotes.
 pub(crate) fn show(ast: &Ast, id: Id, quoted: bool) -> Vec<u8> {
-    let mut shower = Shower {
+    let mut writer = SourceWriter {
         ast,
         quoted,
         out: Vec::new(),
         depth: 0,
     };
-    shower.node(id);
-    shower.out
+    writer.node(id);
+    writer.out
 }
 
 /// The text of a list of nodes.
 pub(crate) fn show_list(ast: &Ast, list: Span, quoted: bool) -> Vec<u8> {
-    let mut shower = Shower {
+    let mut writer = SourceWriter {
         ast,
         quoted,
         out: Vec::new(),
         depth: 0,
     };
-    shower.list(list);
-    shower.out
+    writer.list(list);
+    writer.out
 }
 
-struct Shower<'a> {
+struct SourceWriter<'a> {
     ast: &'a Ast,
     quoted: bool,
     out: Vec<u8>,
     depth: usize,
 }
 
-impl Shower<'_> {
+impl SourceWriter<'_> {
     fn write(&mut self, text: impl AsRef<[u8]>) {
         self.out.extend_from_slice(text.as_ref());
     }
@@ -50,7 +50,7 @@ impl Shower<'_> {
     }
 
     fn node(&mut self, id: Id) {
-        if self.depth > DEEPEST {
+        if self.depth > MAX_DEPTH {
             return self.write("…");
         }
         self.depth += 1;
@@ -90,7 +90,7 @@ impl Shower<'_> {
             Kind::Command(args) => self.command(*args),
             Kind::Dot => self.write("."),
             Kind::Nil => self.write("nil"),
-            Kind::Bool(truth) => self.write(if *truth { "true" } else { "false" }),
+            Kind::Bool(boolean) => self.write(if *boolean { "true" } else { "false" }),
             Kind::Number(number) => self.write(number.text.as_bytes()),
             Kind::String { end, .. } => self.write(ast.text(node.at, *end)),
             Kind::Field(fields) => self.fields(fields),
@@ -141,7 +141,7 @@ impl Shower<'_> {
         }
     }
 
-    /// A node that stands in parentheses if it is a pipeline.
+    /// Writes a node, in parentheses if it is a pipeline.
     fn operand(&mut self, id: Id) {
         let inner = matches!(self.ast.node(id).kind, Kind::Pipe { .. });
         if inner {

@@ -1,9 +1,9 @@
-//! Words of the template language.
+//! Tokens of the template language.
 
-/// What a token is.
+/// The type of a token.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Kind {
-    /// Something is wrong; [`super::lexer::Lexer::message`] says what.
+    /// An error, described by [`super::lexer::Lexer::message`].
     Error,
     End,
     Text,
@@ -64,7 +64,7 @@ impl Keyword {
     }
 }
 
-/// A token and where it is.
+/// A token and its byte range.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Token {
     pub kind: Kind,

@@ -1,5 +1,4 @@
-//! Methods of times and of the numbers that they give: months, weekdays,
-//! durations.
+//! Template methods of `Time`, `Month`, `Weekday` and `Duration`.
 
 use gostd::time::{Civil, DAYS, MONTHS, days_since_epoch, format_duration};
 
@@ -18,7 +17,7 @@ const fn getter(name: &'static str, call: MethodBody) -> Method {
 }
 
 /// A method that takes another time.
-const fn of_two(name: &'static str, call: MethodBody) -> Method {
+const fn binary_method(name: &'static str, call: MethodBody) -> Method {
     Method {
         name,
         params: &[Type::Host(TYPE)],
@@ -29,7 +28,7 @@ const fn of_two(name: &'static str, call: MethodBody) -> Method {
 
 pub(super) const TYPE: &str = "time.Time";
 
-/// Those of `time.Time` that give one value.
+/// The methods of `time.Time` that return a single value.
 pub(super) static TIME: &[Method] = &[
     getter("Year", |_, value, _| part(value, |date| date.year)),
     getter("Month", |_, value, _| {
@@ -94,20 +93,20 @@ pub(super) static TIME: &[Method] = &[
         variadic: false,
         call: add_date,
     },
-    of_two("Sub", |_, value, args| {
+    binary_method("Sub", |_, value, args| {
         let nanos = time(value)?.since(time(args.get(0))?);
         Ok(Value::Int(nanos, IntKind::Duration))
     }),
-    of_two("After", |_, value, args| {
+    binary_method("After", |_, value, args| {
         Ok(Value::Bool(instant(value)? > instant(args.get(0))?))
     }),
-    of_two("Before", |_, value, args| {
+    binary_method("Before", |_, value, args| {
         Ok(Value::Bool(instant(value)? < instant(args.get(0))?))
     }),
-    of_two("Equal", |_, value, args| {
+    binary_method("Equal", |_, value, args| {
         Ok(Value::Bool(instant(value)? == instant(args.get(0))?))
     }),
-    of_two("Compare", |_, value, args| {
+    binary_method("Compare", |_, value, args| {
         let order = instant(value)?.cmp(&instant(args.get(0))?);
         Ok(Value::int(order as i64))
     }),
@@ -118,13 +117,13 @@ const YEAR_ONE: i64 = -62_135_596_800;
 
 fn time(value: &Value) -> Result<&Time, Failure> {
     match value {
-        Value::Object(object) => object.as_any().downcast_ref().ok_or_else(no_time),
-        _ => Err(no_time()),
+        Value::Object(object) => object.as_any().downcast_ref().ok_or_else(not_a_time),
+        _ => Err(not_a_time()),
     }
 }
 
-fn no_time() -> Failure {
-    "the value is no time".into()
+fn not_a_time() -> Failure {
+    "the value is not a time".into()
 }
 
 fn instant(value: &Value) -> Result<(i64, u32), Failure> {
@@ -139,7 +138,7 @@ fn part(value: &Value, which: fn(&Civil) -> i64) -> Result<Value, Failure> {
     Ok(Value::int(which(&date(value)?)))
 }
 
-/// In parts of a second. As in Go, far times have no meaning.
+/// Returns Unix time in units of 1/`parts` seconds, wrapping on overflow like Go.
 fn since_1970(value: &Value, parts: i64) -> Result<Value, Failure> {
     let time = time(value)?;
     let rest = i64::from(time.nanos) / (1_000_000_000 / parts);
@@ -147,20 +146,20 @@ fn since_1970(value: &Value, parts: i64) -> Result<Value, Failure> {
     Ok(Value::int64(whole.wrapping_add(rest)))
 }
 
-/// Months and days beyond the calendar's count on.
+/// Implements `AddDate`. Excess months and days carry over.
 fn add_date(
     _: &mut crate::exec::Context<'_>,
     value: &Value,
     args: Args<'_>,
 ) -> Result<Value, Failure> {
-    /// Beyond, Go's numbers overflow.
-    const MOST: i64 = 1 << 32;
-    let given = |at: usize| args.int(at).clamp(-MOST, MOST);
+    /// Larger arguments overflow in Go.
+    const MAX_OFFSET: i64 = 1 << 32;
+    let argument = |at: usize| args.int(at).clamp(-MAX_OFFSET, MAX_OFFSET);
     let (time, date) = (time(value)?, date(value)?);
-    let months = i64::from(date.month) - 1 + given(1);
-    let year = date.year + given(0) + months.div_euclid(12);
+    let months = i64::from(date.month) - 1 + argument(1);
+    let year = date.year + argument(0) + months.div_euclid(12);
     let first = days_since_epoch(year, months.rem_euclid(12) + 1, 1);
-    let days = first + i64::from(date.day) - 1 + given(2);
+    let days = first + i64::from(date.day) - 1 + argument(2);
     let of_day = (time.seconds + i64::from(time.zone.offset)).rem_euclid(86_400);
     Ok(Value::object(Time {
         seconds: days * 86_400 + of_day - i64::from(time.zone.offset),
@@ -173,21 +172,21 @@ impl Time {
         self.to_gostd().date()
     }
 
-    /// As Go prints it.
+    /// Formats like `Time.String`.
     pub(super) fn shown(&self) -> Vec<u8> {
         self.format(b"2006-01-02 15:04:05.999999999 -0700 MST")
     }
 
-    /// As Go's source has it.
+    /// Formats like `Time.GoString`.
     pub(super) fn go_string(&self) -> String {
         self.to_gostd().go_string()
     }
 }
 
-/// Of `time.Month` and `time.Weekday`.
+/// The methods of `time.Month` and `time.Weekday`.
 static NAMED: &[Method] = &[getter("String", |_, value, _| Ok(text(value)))];
 
-/// Those of `time.Duration` that need no other duration.
+/// The methods of `time.Duration` without arguments.
 static DURATION: &[Method] = &[
     getter("String", |_, value, _| Ok(text(value))),
     getter("Nanoseconds", |_, value, _| Ok(Value::int64(number(value)))),
@@ -239,7 +238,7 @@ impl IntKind {
         }
     }
 
-    /// What a number prints as, where its type has a `String` method.
+    /// Returns the result of the type's `String` method, if it has one.
     pub(crate) fn text(self, number: i64) -> Option<String> {
         let named = |names: &[&str], at: i64, ty: &str| {
             let name = usize::try_from(at).ok().and_then(|at| names.get(at));

@@ -1,9 +1,8 @@
-//! Taking deep values apart without the stack.
+//! Drops deeply nested values without recursion.
 
 use super::Value;
 
-/// Drops values whose depth a template chose: what only they hold is emptied
-/// one by one instead of recursively.
+/// Drops values iteratively, because templates control their depth.
 pub(super) fn unlink(values: impl IntoIterator<Item = Value>) {
     let mut open: Vec<Value> = Vec::new();
     let add = |open: &mut Vec<Value>, value: Value| {

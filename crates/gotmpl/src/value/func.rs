@@ -7,7 +7,7 @@ use super::Value;
 use super::types::Type;
 use crate::exec::{Args, Context, Failure};
 
-/// A function that is a value.
+/// A function value.
 #[derive(Clone)]
 pub struct Func(Rc<Data>);
 
@@ -18,11 +18,11 @@ struct Data {
     body: Body,
 }
 
-/// What a call does.
+/// The body of a callable function.
 type Call = Box<dyn Fn(&mut Context<'_>, Args<'_>) -> Result<Value, Failure>>;
-/// What a `range` goes through: one value, or a pair, at a time.
+/// An iterator over single values or pairs.
 pub(crate) type Pairs = Box<dyn Iterator<Item = (Value, Option<Value>)>>;
-/// What starts an iteration.
+/// A factory for iterators.
 type Start = Box<dyn Fn() -> Pairs>;
 
 enum Body {
@@ -46,8 +46,7 @@ impl Func {
         }))
     }
 
-    /// An iterator function that `range` goes through: of single values, or
-    /// of `pairs`.
+    /// Creates an iterator function for `range`, yielding single values or `pairs`.
     pub fn iterator(
         signature: &'static str,
         pairs: bool,
@@ -80,7 +79,7 @@ impl Func {
         }
     }
 
-    /// Starts an iteration, and says whether it gives pairs.
+    /// Starts an iteration, and also returns whether it yields pairs.
     pub(crate) fn iterate(&self) -> Option<(bool, Pairs)> {
         match &self.0.body {
             Body::Call(_) => None,
@@ -88,7 +87,7 @@ impl Func {
         }
     }
 
-    /// Where the function is, as a number.
+    /// Returns the function's address.
     pub(crate) fn address(&self) -> usize {
         Rc::as_ptr(&self.0).cast::<u8>() as usize
     }

@@ -28,9 +28,9 @@ impl Drop for Data {
 }
 
 impl List {
-    /// A slice of a type.
+    /// Creates a slice of type `ty`.
     pub fn new(ty: &'static SliceType, mut items: Vec<Value>) -> Self {
-        // No template makes so many: the step limit is far below.
+        // The step limit keeps real lists far below this length.
         items.truncate(u32::MAX as usize);
         let len = u32::try_from(items.len()).unwrap_or(u32::MAX);
         let data = Rc::new(Data {
@@ -64,7 +64,7 @@ impl List {
         self.data.ty
     }
 
-    /// It is the nil slice.
+    /// Whether this is a nil slice.
     pub fn is_nil(&self) -> bool {
         self.data.nil
     }
@@ -75,14 +75,12 @@ impl List {
         self.data.items.get(start..start + len).unwrap_or_default()
     }
 
-    /// How many elements could be seen by slicing up to the end of what is
-    /// behind the slice.
+    /// Returns the capacity, like Go's `cap`.
     pub fn capacity(&self) -> usize {
         self.data.items.len() - self.start as usize
     }
 
-    /// The elements from `from` up to `to`, which may reach up to the
-    /// capacity; nothing if that is out of range.
+    /// Returns `self[from:to]`, which may extend to the capacity, or `None` if out of range.
     pub fn slice(&self, from: usize, to: usize) -> Option<List> {
         if from > to || to > self.capacity() {
             return None;
@@ -94,12 +92,12 @@ impl List {
         })
     }
 
-    /// Both are views of the same elements.
+    /// Whether both are views of the same elements.
     pub fn is_same(&self, other: &List) -> bool {
         Rc::ptr_eq(&self.data, &other.data) && self.start == other.start && self.len == other.len
     }
 
-    /// The elements, without copying them where nothing else holds them.
+    /// Returns the elements, copying them only if they are shared.
     pub fn into_items(mut self) -> Vec<Value> {
         if self.start == 0
             && self.len as usize == self.data.items.len()
@@ -110,7 +108,7 @@ impl List {
         self.items().to_vec()
     }
 
-    /// Elements are seen through an interface.
+    /// Whether the element type is an interface.
     pub(crate) fn is_boxed(&self) -> bool {
         matches!(self.data.ty.elem, Type::Any)
     }
@@ -123,7 +121,7 @@ impl List {
         }
     }
 
-    /// Where the elements are, as a number.
+    /// Returns the address of the elements.
     pub(crate) fn address(&self) -> usize {
         Rc::as_ptr(&self.data).cast::<u8>() as usize
     }

@@ -1,4 +1,4 @@
-//! Maps: shared and changeable, with sorted keys.
+//! Shared mutable maps with sorted keys.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -9,7 +9,7 @@ use super::drop::unlink;
 use super::types::{ANY_MAP, MapType, Type};
 use super::{Str, Value};
 
-/// A map with string keys. Copies are the same map: what one changes, all see.
+/// A map with string keys. Clones refer to the same map, as in Go.
 #[derive(Clone)]
 pub struct Map {
     ty: &'static MapType,
@@ -28,12 +28,12 @@ impl Drop for Data {
 }
 
 impl Map {
-    /// An empty map of a type.
+    /// Creates an empty map of type `ty`.
     pub fn new(ty: &'static MapType) -> Self {
         Map::with(ty, BTreeMap::new())
     }
 
-    /// A map of a type with its entries.
+    /// Creates a map of type `ty` with these entries.
     pub fn with(ty: &'static MapType, entries: BTreeMap<Str, Value>) -> Self {
         Map {
             ty,
@@ -44,7 +44,7 @@ impl Map {
         }
     }
 
-    /// The nil map of a type: empty, equal to nil, and not to be written.
+    /// Returns a nil map, which is empty and read-only.
     pub fn nil(ty: &'static MapType) -> Self {
         Map {
             ty,
@@ -68,17 +68,17 @@ impl Map {
         }
     }
 
-    /// It is the nil map.
+    /// Whether this is a nil map.
     pub fn is_nil(&self) -> bool {
         self.data.nil
     }
 
-    /// How many entries it has.
+    /// Returns the number of entries.
     pub fn len(&self) -> usize {
         self.data.entries.borrow().len()
     }
 
-    /// It has no entries.
+    /// Whether the map has no entries.
     pub fn is_empty(&self) -> bool {
         self.len() == 0
     }
@@ -88,20 +88,20 @@ impl Map {
         self.data.entries.borrow().get(key).cloned()
     }
 
-    /// It has the key.
+    /// Whether the map contains `key`.
     pub fn contains(&self, key: &[u8]) -> bool {
         self.data.entries.borrow().contains_key(key)
     }
 
-    /// Sets the value of a key. The nil map stays empty: ask [`Map::is_nil`]
-    /// first where Go would panic.
+    /// Sets the value of a key. Does nothing on a nil map, so check [`Map::is_nil`] first where
+    /// Go would panic.
     pub fn insert(&self, key: Str, value: Value) {
         if !self.data.nil {
             self.data.entries.borrow_mut().insert(key, value);
         }
     }
 
-    /// Takes a key out.
+    /// Removes a key and returns its value.
     pub fn remove(&self, key: &[u8]) -> Option<Value> {
         self.data.entries.borrow_mut().remove(key)
     }
@@ -118,19 +118,19 @@ impl Map {
         entries.iter().map(pair).collect()
     }
 
-    /// Looks at each entry, sorted by key. `look` must not change the map.
+    /// Visits each entry in key order. The callback must not modify the map.
     pub(crate) fn each(&self, mut look: impl FnMut(&Str, &Value)) {
         for (key, value) in self.data.entries.borrow().iter() {
             look(key, value);
         }
     }
 
-    /// Both are one map.
+    /// Whether both refer to the same map.
     pub fn is_same(&self, other: &Map) -> bool {
         Rc::ptr_eq(&self.data, &other.data)
     }
 
-    /// Values are seen through an interface.
+    /// Whether the value type is an interface.
     pub(crate) fn is_boxed(&self) -> bool {
         matches!(self.ty.elem, Type::Any)
     }
@@ -145,7 +145,7 @@ impl Map {
         }
     }
 
-    /// Where the map is, as a number.
+    /// Returns the map's address.
     pub(crate) fn address(&self) -> usize {
         Rc::as_ptr(&self.data).cast::<u8>() as usize
     }

@@ -1,8 +1,7 @@
-//! What templates work on: Go's values.
+//! Go values as templates see them.
 //!
-//! A [`Value`] is a value of a concrete type, or nil. Maps are shared and can
-//! be changed while a template runs, as Go's are, so values belong to one
-//! render and one thread; parsed templates are what threads share.
+//! A [`Value`] has a concrete type or is nil. Maps are shared and mutable as in Go, so values
+//! are confined to one execution and thread. Only parsed templates are shared between threads.
 
 mod drop;
 mod func;
@@ -49,7 +48,7 @@ pub enum Value {
     List(List),
     /// A map with string keys.
     Map(Map),
-    /// A struct, or a pointer to one, of the host.
+    /// A host struct, or a pointer to one.
     Object(Obj),
     /// A function.
     Func(Func),
@@ -99,7 +98,7 @@ impl Value {
         Value::Object(Obj(Rc::new(object)))
     }
 
-    /// Its type; nothing for nil, which has none.
+    /// Returns the type, or `None` for untyped nil.
     pub fn ty(&self) -> Option<Type> {
         Some(match self {
             Value::Nil => return None,
@@ -142,7 +141,7 @@ impl Value {
         }
     }
 
-    /// It is nil, or a nil slice or map.
+    /// Whether the value is nil, a nil slice or a nil map.
     pub fn is_nil(&self) -> bool {
         match self {
             Value::Nil => true,
@@ -221,7 +220,7 @@ mod tests {
     }
 
     #[test]
-    fn copies_of_a_map_are_the_map() {
+    fn map_clones_share_entries() {
         let map = Map::new(&types::ANY_MAP);
         let copy = map.clone();
         copy.insert(Str::from("a"), Value::int(1));

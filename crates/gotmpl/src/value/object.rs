@@ -5,7 +5,7 @@ use std::any::Any;
 use super::types::Method;
 use super::{Str, Value};
 
-/// A struct, or a pointer to one, of the host.
+/// A host struct, or a pointer to one.
 pub trait Object: Any {
     /// Its type as Go prints it, such as `*chart.Metadata`.
     fn type_name(&self) -> &'static str;
@@ -15,7 +15,7 @@ pub trait Object: Any {
         &[]
     }
 
-    /// The value of a field; nothing if there is no such field.
+    /// Returns the value of a field, if it exists.
     fn field(&self, _name: &str) -> Option<Value> {
         None
     }
@@ -25,28 +25,27 @@ pub trait Object: Any {
         &[]
     }
 
-    /// What it prints as, where it has a `String` or `Error` method.
+    /// Returns the result of its `String` or `Error` method, if it has one.
     fn text(&self) -> Option<Str> {
         None
     }
 
-    /// What `%#v` prints, where it has a `GoString` method.
+    /// Returns the result of its `GoString` method, used by `%#v`, if it has one.
     fn go_text(&self) -> Option<Str> {
         None
     }
 
-    /// Whether it equals another object, where its type can be compared.
-    /// `None` for types that cannot. Pointers compare by identity, which
-    /// needs no answer here.
+    /// Compares with another object, or returns `None` if the type is not comparable. Pointers
+    /// compare by identity and need not implement this.
     fn equals(&self, _other: &dyn Object) -> Option<bool> {
         None
     }
 
-    /// Itself, for hosts that know what they put in.
+    /// Returns `self` for downcasting.
     fn as_any(&self) -> &dyn Any;
 }
 
-/// It is a pointer.
+/// Whether the object's type is a pointer.
 pub(crate) fn is_pointer(object: &dyn Object) -> bool {
     object.type_name().starts_with('*')
 }

@@ -6,15 +6,14 @@ use std::ops::Deref;
 use std::rc::Rc;
 use std::sync::Arc;
 
-/// A string as Go has it: bytes that are mostly, but need not be, UTF-8.
-/// Copies share the bytes.
+/// A Go string: bytes that may be invalid UTF-8. Clones share them.
 #[derive(Clone)]
 pub struct Str(Bytes);
 
 #[derive(Clone)]
 enum Bytes {
     Static(&'static [u8]),
-    /// Made while a template runs.
+    /// Created during execution.
     Local(Rc<[u8]>),
     /// Part of a parsed template, which threads share.
     Shared(Arc<[u8]>),
@@ -24,7 +23,7 @@ impl Str {
     /// The empty string.
     pub const EMPTY: Str = Str(Bytes::Static(b""));
 
-    /// A string that is part of the program.
+    /// Wraps a static string without allocating.
     pub const fn from_static(text: &'static str) -> Self {
         Str(Bytes::Static(text.as_bytes()))
     }
@@ -38,7 +37,7 @@ impl Str {
         }
     }
 
-    /// The text, with U+FFFD for bytes that are no UTF-8.
+    /// Returns the string with invalid UTF-8 replaced by U+FFFD.
     pub fn text(&self) -> Cow<'_, str> {
         gostd::unicode::text(self.bytes())
     }

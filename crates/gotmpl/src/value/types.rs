@@ -1,4 +1,4 @@
-//! Names and shapes of Go's types, as far as templates can tell them apart.
+//! Go types, to the extent that templates can distinguish them.
 
 use std::fmt;
 
@@ -79,7 +79,7 @@ pub struct SliceType {
     pub name: &'static str,
     /// The type of its elements.
     pub elem: Type,
-    /// The type has a name of its own; such types differ from each other.
+    /// Whether this is a named type, distinct from other named types.
     pub named: bool,
     /// Methods that templates can call.
     pub methods: &'static [Method],
@@ -91,7 +91,7 @@ pub struct MapType {
     pub name: &'static str,
     /// The type of its values.
     pub elem: Type,
-    /// The type has a name of its own; such types differ from each other.
+    /// Whether this is a named type, distinct from other named types.
     pub named: bool,
     /// Methods that templates can call.
     pub methods: &'static [Method],
@@ -103,13 +103,13 @@ pub struct Method {
     pub name: &'static str,
     /// The types of its parameters; with `variadic` the last one repeats.
     pub params: &'static [Type],
-    /// The last parameter may be given any number of times.
+    /// Whether the last parameter is variadic.
     pub variadic: bool,
-    /// What it does with its receiver and arguments.
+    /// The implementation.
     pub call: MethodBody,
 }
 
-/// What a method does.
+/// The implementation of a method, called with its receiver and arguments.
 pub type MethodBody = fn(&mut Context<'_>, &Value, Args<'_>) -> Result<Value, Failure>;
 
 impl SliceType {
@@ -165,7 +165,7 @@ impl Type {
     /// `map[string]interface {}`
     pub const DICT: Type = Type::Map(&ANY_MAP);
 
-    /// As Go prints it.
+    /// Returns Go's name for the type.
     pub fn name(self) -> &'static str {
         match self {
             Type::Bool => "bool",
@@ -194,7 +194,7 @@ impl Type {
         }
     }
 
-    /// A value of the other type may stand where this one is asked for.
+    /// Whether a value of type `other` is assignable to this type.
     pub fn takes(self, other: Type) -> bool {
         match (self, other) {
             (Type::Any | Type::Raw, _) => true,
@@ -208,12 +208,12 @@ impl Type {
         }
     }
 
-    /// Both are one type.
+    /// Whether both are the same type.
     pub fn same(self, other: Type) -> bool {
         self.name() == other.name()
     }
 
-    /// Nil is a value of the type.
+    /// Whether nil is a value of this type.
     pub fn can_be_nil(self) -> bool {
         match self {
             Type::Any | Type::Raw | Type::Slice(_) | Type::Map(_) | Type::Func(_) => true,

@@ -1,4 +1,4 @@
-//! Which charts take part, and under which name.
+//! Enables subcharts by tags and conditions, and applies aliases.
 
 use gotmpl::Value;
 use gotmpl::value::Map;
@@ -8,12 +8,11 @@ use crate::data::Data;
 use crate::semver::{Constraint, Version};
 use crate::values::coalesce;
 
-/// Leaves the charts in that a release's values enable. Gives what Helm warns
-/// of.
+/// Removes the subcharts that `values` disable. Returns Helm's warnings.
 ///
 /// # Errors
 ///
-/// Where values do not fit a chart: a scalar where a chart's map should be.
+/// Fails if the values have a scalar in place of a subchart's map.
 pub fn enable(chart: &mut Chart, values: &Data) -> Result<Vec<String>, String> {
     let mut warnings = Vec::new();
     below(chart, values, "", &mut warnings)?;
@@ -26,13 +25,13 @@ fn below(
     path: &str,
     warnings: &mut Vec<String>,
 ) -> Result<(), String> {
-    // An empty list is one, too: charts below are looked at.
+    // Helm recurses into subcharts even if the list is empty.
     let Some(Data::List(required)) = chart.metadata.get("Dependencies") else {
         return Ok(());
     };
     let mut required = required.clone();
     chart.dependencies = named(chart, &mut required);
-    // What does not fit is told when all is coalesced.
+    // The final coalescing reports the warnings.
     let merged = coalesce(chart, values, &mut Vec::new())?;
     let mut off = Vec::new();
     for dependency in &mut required {
@@ -56,7 +55,7 @@ fn below(
     Ok(())
 }
 
-/// The charts that nobody lists, and those listed, each under its alias.
+/// Returns the unlisted subcharts, and the listed ones under their aliases.
 fn named(chart: &Chart, required: &mut [Data]) -> Vec<Chart> {
     let fits = |dependency: &Data, one: &Chart| {
         dependency.text_at("Name") == one.name()
@@ -95,11 +94,14 @@ fn in_range(range: &str, version: &str) -> bool {
     }
 }
 
-/// Tags first; the first condition that is true or false wins over them.
+/// Evaluates tags, then conditions. The first condition with a boolean value overrides the
+/// tags.
 fn is_enabled(dependency: &Data, values: &Map, path: &str, warnings: &mut Vec<String>) -> bool {
     let name = dependency.text_at("Name");
     let mut warn = |kind: &str, key: &str| {
-        warnings.push(format!("{kind} {key} of dependency {name} is no boolean"));
+        warnings.push(format!(
+            "{kind} {key} of dependency {name} is not a boolean"
+        ));
     };
     let mut enabled = true;
     if let Some(Value::Map(tags)) = values.get(b"tags") {
@@ -109,7 +111,7 @@ fn is_enabled(dependency: &Data, values: &Map, path: &str, warnings: &mut Vec<St
                 continue;
             };
             match tags.get(tag) {
-                Some(Value::Bool(truth)) => truths.push(truth),
+                Some(Value::Bool(boolean)) => truths.push(boolean),
                 Some(_) => warn("tag", &String::from_utf8_lossy(tag)),
                 None => {}
             }
@@ -119,7 +121,7 @@ fn is_enabled(dependency: &Data, values: &Map, path: &str, warnings: &mut Vec<St
     let condition = dependency.text_at("Condition");
     for key in condition.trim().split(',').filter(|key| !key.is_empty()) {
         match at_path(values, &format!("{path}{key}")) {
-            Some(Value::Bool(truth)) => return truth,
+            Some(Value::Bool(boolean)) => return boolean,
             Some(_) => warn("condition", key),
             None => {}
         }
@@ -127,7 +129,7 @@ fn is_enabled(dependency: &Data, values: &Map, path: &str, warnings: &mut Vec<St
     enabled
 }
 
-/// The value at a path, if it is no map.
+/// Returns the value at a path, unless it is a map.
 fn at_path(values: &Map, path: &str) -> Option<Value> {
     let (tables, key) = match path.rsplit_once('.') {
         Some((tables, key)) => (Some(tables), key),
@@ -141,7 +143,7 @@ fn at_path(values: &Map, path: &str) -> Option<Value> {
         .filter(|value| !matches!(value, Value::Map(_)))
 }
 
-/// The map at a path of keys with dots between them.
+/// Returns the map at a dotted path.
 pub(super) fn table(values: &Map, path: &str) -> Option<Map> {
     let mut map = values.clone();
     for key in path.split('.') {

@@ -1,4 +1,4 @@
-//! Values that a chart takes over from those that it depends on.
+//! `import-values`: copies values from subcharts to their parent.
 
 use gotmpl::Value;
 use gotmpl::value::types::ANY_MAP;
@@ -9,14 +9,14 @@ use crate::chart::Chart;
 use crate::data::Data;
 use crate::values::{merge, merge_tables};
 
-/// Lays the values that charts import below their own, charts that nest
-/// deepest first. To be called after [`super::enable`]; does not depend on a
-/// release's values. Gives what Helm warns of.
+/// Merges imported values under each chart's own, deepest subchart first. Returns Helm's
+/// warnings.
+///
+/// Call it after [`super::enable`]. The result does not depend on a release's values.
 ///
 /// # Errors
 ///
-/// Where a chart's values do not fit one below it: a scalar where its map
-/// should be.
+/// Fails if a chart's values have a scalar in place of a subchart's map.
 pub fn import_values(chart: &mut Chart) -> Result<Vec<String>, String> {
     let mut warnings = Vec::new();
     below(chart, &mut warnings)?;
@@ -42,12 +42,13 @@ fn below(chart: &mut Chart, warnings: &mut Vec<String>) -> Result<(), String> {
             };
             match table(&values, &format!("{name}.{child}")) {
                 Some(found) => {
-                    // Helm shares maps here: what one import brings changes
-                    // what another has brought, and where that came from.
+                    // Helm shares maps here, so one import can modify an earlier import and its
+                    // source.
                     merge_tables(&imported, &at_path(&parent, found));
-                    let mut room = ROOM;
-                    ends(&imported, 0, &mut room)
-                        .ok_or_else(|| format!("import-values of dependency {name}: {ENDLESS}"))?;
+                    let mut budget = MAX_ITEMS;
+                    ends(&imported, 0, &mut budget).ok_or_else(|| {
+                        format!("import-values of dependency {name}: {CYCLIC_VALUES}")
+                    })?;
                 }
                 None => warnings.push(format!(
                     "import-values of dependency {name}: it has no map at {child}"
@@ -57,7 +58,7 @@ fn below(chart: &mut Chart, warnings: &mut Vec<String>) -> Result<(), String> {
         }
         dependency.set("ImportValues", Data::List(imports));
     }
-    // What was imported may be part of the chart's values still.
+    // Copy first, because imported maps may still be shared with the chart's values.
     let own = Data::of(&values.into()).to_map();
     merge_tables(&own, &imported);
     chart.values = Data::of(&own.into());
@@ -65,34 +66,34 @@ fn below(chart: &mut Chart, warnings: &mut Vec<String>) -> Result<(), String> {
     Ok(())
 }
 
-/// Helm runs out of stack where values come to hold themselves.
-const ENDLESS: &str = "the imported values hold themselves, or are too many";
-/// Entries of all maps that are imported.
-const ROOM: usize = 1 << 20;
-/// Maps in maps.
-const DEEPEST: usize = 256;
+/// The error for cyclic values, on which Helm overflows its stack.
+const CYCLIC_VALUES: &str = "the imported values are cyclic or too large";
+/// Maximum total entries of imported maps.
+const MAX_ITEMS: usize = 1 << 20;
+/// Maximum nesting depth.
+const MAX_DEPTH: usize = 256;
 
-/// Nothing where maps do not end.
-fn ends(map: &Map, depth: usize, room: &mut usize) -> Option<()> {
+/// Returns `None` if the map exceeds the size or depth limit.
+fn ends(map: &Map, depth: usize, budget: &mut usize) -> Option<()> {
     let entries = map.entries();
-    *room = room.checked_sub(entries.len())?;
-    if depth > DEEPEST {
+    *budget = budget.checked_sub(entries.len())?;
+    if depth > MAX_DEPTH {
         return None;
     }
     entries.iter().try_for_each(|(_, value)| match value {
-        Value::Map(inner) => ends(inner, depth + 1, room),
+        Value::Map(inner) => ends(inner, depth + 1, budget),
         _ => Some(()),
     })
 }
 
-/// Where values are in the chart below, and where they go to.
+/// The source path in the subchart and the target path in the parent.
 struct Import {
     child: String,
     parent: String,
 }
 
 impl Import {
-    /// A name stands for a map of `exports`.
+    /// Parses an entry. A plain name refers to a map under `exports`.
     fn of(data: &Data) -> Option<Self> {
         let shown = |key: &str| {
             let value = data.get(key).map(Data::to_value).unwrap_or_default();
@@ -120,7 +121,7 @@ impl Import {
     }
 }
 
-/// A map below the keys of a path.
+/// Nests `map` under a dotted path.
 fn at_path(path: &str, map: Map) -> Map {
     if path == "." {
         return map;
@@ -183,12 +184,12 @@ mod tests {
     }
 
     #[test]
-    fn values_that_hold_themselves_are_refused() {
+    fn cyclic_values_are_rejected() {
         let result = imported(
             "{}",
             r#"{"exports":{"x":{"k":{"a":1}}}}"#,
             r#"["x",{"child":"exports","parent":"k"}]"#,
         );
-        assert!(result.unwrap_err().contains("hold themselves"));
+        assert!(result.unwrap_err().contains("cyclic"));
     }
 }

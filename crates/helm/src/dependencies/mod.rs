@@ -1,6 +1,4 @@
-//! What a chart takes of those that it depends on: which of them take part and
-//! under which name (tags, conditions, aliases), and which of their values it
-//! imports.
+//! Chart dependencies: tags, conditions, aliases and imported values.
 
 mod enable;
 mod import;
@@ -11,8 +9,8 @@ use crate::data::Data;
 pub use enable::enable;
 pub use import::import_values;
 
-/// The listed dependencies that the chart does not carry are a fault to
-/// Helm's commands; its library goes on without them.
+/// Checks that the chart contains every listed dependency. The Helm CLI requires this, whereas
+/// its library skips missing ones.
 ///
 /// # Errors
 ///
@@ -28,12 +26,12 @@ pub fn check(chart: &Chart) -> Result<(), String> {
     }
 }
 
-/// The dependencies that a release's values enable and the chart does not carry.
+/// Returns the dependencies that `values` enable but the chart does not contain.
 pub fn lacking(chart: &Chart, values: &Data) -> Vec<String> {
     let mut enabled = chart.clone();
     match enable(&mut enabled, values) {
         Ok(_) => missing(&enabled),
-        // Values that do not fit are a fault of their own.
+        // Invalid values are reported separately.
         Err(_) => Vec::new(),
     }
 }
@@ -52,7 +50,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_missing() {
+    fn missing_dependencies() {
         let data = |json: &str| Data::of(&crate::json::read(json).unwrap());
         let mut chart = Chart {
             metadata: data(r#"{"Dependencies":[{"Name":"a"},{"Name":"b"},{"Name":"c"}]}"#),
@@ -66,7 +64,7 @@ mod tests {
             check(&chart).unwrap_err(),
             "found in Chart.yaml, but missing in charts/ directory: a, c"
         );
-        // A range that is empty fits no version: the chart is not listed.
+        // An empty range matches no version, so the subchart counts as unlisted.
         assert!(crate::semver::Constraint::parse("").is_err());
     }
 }

@@ -1,4 +1,4 @@
-//! Upper and lower case, and words written together.
+//! Case conversion.
 
 use gotmpl::Functions;
 
@@ -45,7 +45,7 @@ pub(super) fn add(all: &mut Functions) {
     text_of(all, "camelcase", &[TEXT], |args| pascal(&args.text(0)));
 }
 
-/// A character in upper case, where that is one character.
+/// Converts to upper case, unless that yields several characters.
 fn upper(c: char) -> char {
     let mut mapped = c.to_uppercase();
     match (mapped.next(), mapped.next()) {
@@ -80,7 +80,7 @@ fn is_punctuation(c: char) -> bool {
     c.is_ascii_punctuation() && !matches!(c, '$' | '+' | '<' | '=' | '>' | '^' | '`' | '|' | '~')
 }
 
-/// Words with a connector between them, all in lower case.
+/// Joins the lower-cased words with `connector`.
 fn separated(text: &str, connector: char) -> String {
     let words = words(text);
     let mut out = String::new();
@@ -102,7 +102,7 @@ fn separated(text: &str, connector: char) -> String {
                     out.push(connector);
                 }
             }
-            _ if next == Some(Kind::Number) => at = number_behind(&mut out, &words, at, connector),
+            _ if next == Some(Kind::Number) => at = append_number(&mut out, &words, at, connector),
             _ if parts(next) => out.push(connector),
             _ => {}
         }
@@ -110,8 +110,8 @@ fn separated(text: &str, connector: char) -> String {
     out
 }
 
-/// A number belongs to the word before it, unless small letters follow.
-fn number_behind(out: &mut String, words: &[(Kind, String)], at: usize, connector: char) -> usize {
+/// Attaches a number to the previous word, unless lower-case letters follow.
+fn append_number(out: &mut String, words: &[(Kind, String)], at: usize, connector: char) -> usize {
     let Some((_, number)) = words.get(at) else {
         return at;
     };
@@ -162,7 +162,7 @@ fn is_letter(c: char) -> bool {
     c.is_uppercase() || c.is_lowercase()
 }
 
-/// A text in words of one kind.
+/// Splits a string into runs of one character class.
 fn words(text: &str) -> Vec<(Kind, String)> {
     let chars: Vec<char> = text.chars().collect();
     let mut words = Vec::new();
@@ -179,7 +179,7 @@ fn words(text: &str) -> Vec<(Kind, String)> {
             c if c.is_uppercase() => {
                 let capitals = run(at, &|c| c.is_uppercase());
                 let follows = chars.get(capitals).is_some_and(|c| small(*c));
-                // The last capital begins the word of the small letters.
+                // The last capital starts the following lower-case word.
                 let end = match (capitals - at, follows) {
                     (1, true) => run(capitals, &small),
                     (_, true) => capitals - 1,
@@ -206,7 +206,7 @@ fn words(text: &str) -> Vec<(Kind, String)> {
     words
 }
 
-/// Words written together, each with a capital.
+/// Converts to PascalCase.
 fn pascal(text: &str) -> String {
     let chars: Vec<char> = text.chars().collect();
     let leading = chars.iter().take_while(|c| is_connector(**c)).count();
@@ -249,7 +249,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn words_part_as_in_go() {
+    fn words_split_as_in_go() {
         for (text, snake) in [
             ("FirstName", "first_name"),
             ("HTTPServer", "http_server"),

@@ -1,11 +1,11 @@
-//! Dates. The controller's local zone is UTC, and zones with rules of their
-//! own are not known here: they count as UTC, which is recorded.
+//! Date functions. The controller's local zone is UTC. There is no time zone database, so named
+//! zones are treated as UTC and the call is recorded.
 
 use gotmpl::time::{Time, Zone, format_duration, parse_duration};
 use gotmpl::value::Type;
 use gotmpl::{Args, Context, Functions, Value};
 
-use super::{ANY, TEXT, made, unstable};
+use super::{ANY, TEXT, charged_string, unstable};
 
 /// `time.Time` as a parameter.
 const TIME: Type = Type::Host("time.Time");
@@ -22,7 +22,7 @@ fn time_at(args: &Args<'_>, at: usize) -> Time {
     time(args.get(at)).unwrap_or_else(|| Time::from_unix(0, 0))
 }
 
-fn shown(cx: &mut Context<'_>, layout: &[u8], value: &Value, zone: &str) -> super::Answer {
+fn shown(cx: &mut Context<'_>, layout: &[u8], value: &Value, zone: &str) -> super::FuncResult {
     let time = match time(value) {
         Some(time) => time,
         None => unstable::now(cx),
@@ -31,10 +31,10 @@ fn shown(cx: &mut Context<'_>, layout: &[u8], value: &Value, zone: &str) -> supe
         unstable::record(cx, "zone");
     }
     let text = time.within(Zone::utc()).format(layout);
-    made(cx, text)
+    charged_string(cx, text)
 }
 
-/// A time that is local unless the text says UTC by its name or by `Z`.
+/// Parses a time as local, unless it specifies `UTC` or `Z`.
 fn parse_here(layout: &[u8], text: &[u8]) -> Result<Time, String> {
     let time = Time::parse(layout, text)?;
     let says_utc = text.ends_with(b"Z") || memchr::memmem::find(text, b"UTC").is_some();
@@ -76,7 +76,7 @@ pub(super) fn add(all: &mut Functions) {
         });
     }
     all.add("toDate", &[TEXT, TEXT], |_, args| {
-        // What cannot be read is the first instant of the year 1.
+        // Invalid input yields Go's zero time.
         let zero = Time::from_unix(-62_135_596_800, 0);
         let time = parse_here(args.bytes(0), args.bytes(1));
         Ok(Value::object(time.unwrap_or(zero)))

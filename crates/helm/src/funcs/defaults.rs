@@ -1,4 +1,4 @@
-//! Emptiness, equality and choices.
+//! Defaults, emptiness and equality.
 
 use gotmpl::value::Type;
 use gotmpl::{Failure, Functions, Value};
@@ -12,8 +12,8 @@ pub(crate) fn is_empty(value: &Value) -> bool {
 
 pub(super) fn add(all: &mut Functions) {
     all.add_variadic("default", &[ANY, ANY], |_, mut args| {
-        let given = args.len() > 1 && !is_empty(args.get(1));
-        Ok(args.take(usize::from(given)))
+        let present = args.len() > 1 && !is_empty(args.get(1));
+        Ok(args.take(usize::from(present)))
     });
     all.add("empty", &[ANY], |_, args| {
         Ok(Value::Bool(is_empty(args.get(0))))
@@ -44,16 +44,16 @@ pub(super) fn add(all: &mut Functions) {
     });
 }
 
-/// Values nest no deeper in comparisons.
-const DEEPEST: usize = 250;
+/// Maximum nesting depth of compared values.
+const MAX_DEPTH: usize = 250;
 
-/// Equal through and through, types included.
+/// Compares like `reflect.DeepEqual`, including types.
 pub(super) fn deep_equal(a: &Value, b: &Value) -> bool {
     equal(a, b, 0)
 }
 
 fn equal(a: &Value, b: &Value, depth: usize) -> bool {
-    if depth > DEEPEST || a.type_name() != b.type_name() {
+    if depth > MAX_DEPTH || a.type_name() != b.type_name() {
         return false;
     }
     match (a, b) {

@@ -1,4 +1,4 @@
-//! Maps.
+//! Dictionary functions.
 
 use gotmpl::value::types::{ANY_MAP, ANY_SLICE, STRING_SLICE};
 use gotmpl::value::{List, Map, Str, Type};
@@ -6,7 +6,7 @@ use gotmpl::{Args, Failure, Functions, Value};
 
 use super::{ANY, TEXT, list_of, merge, text};
 
-/// A map that may be written.
+/// Returns a map argument, failing like Go if it is nil.
 fn writable<'a>(args: &'a Args<'_>, at: usize) -> Result<&'a Map, Failure> {
     match args.map(at) {
         Some(map) if map.is_nil() => Err("assignment to entry in nil map".into()),
@@ -99,7 +99,7 @@ fn parts(all: &mut Functions) {
     });
 }
 
-fn dig(args: &Args<'_>) -> super::Answer {
+fn dig(args: &Args<'_>) -> super::FuncResult {
     let count = args.len();
     if count < 3 {
         return Err("dig needs at least three arguments".into());
@@ -135,12 +135,12 @@ fn dig(args: &Args<'_>) -> super::Answer {
     Ok(value)
 }
 
-/// Values nest no deeper.
-const DEEPEST: usize = 250;
+/// Maximum nesting depth.
+const MAX_DEPTH: usize = 250;
 
-/// A value that shares nothing with its original.
+/// Returns a deep copy.
 pub(super) fn copy(value: &Value, depth: usize, count: &mut u64) -> Result<Value, Failure> {
-    if depth > DEEPEST {
+    if depth > MAX_DEPTH {
         return Err("the value nests too deeply".into());
     }
     *count += 1;

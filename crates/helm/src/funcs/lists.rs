@@ -1,4 +1,4 @@
-//! Lists.
+//! List functions.
 
 use gotmpl::value::types::{ANY_SLICE, ANY_SLICE_SLICE, STRING_SLICE};
 use gotmpl::value::{List, Type};
@@ -7,10 +7,10 @@ use gotmpl::{Failure, Functions, Value};
 use super::strings::texts;
 use super::{ANY, cast, defaults, elements, kind, list_of, text};
 
-/// The elements of a list, or Go's complaint.
+/// Returns the elements of a list, or Go's error for other types.
 fn items(value: &Value, doing: &str) -> Result<Vec<Value>, Failure> {
     match value {
-        // What Go's reflection says of nil.
+        // Go's reflection panics on nil.
         Value::Nil => {
             Err("runtime error: invalid memory address or nil pointer dereference".into())
         }
@@ -20,13 +20,13 @@ fn items(value: &Value, doing: &str) -> Result<Vec<Value>, Failure> {
     }
 }
 
-/// Adds a function and its `must` twin.
+/// Registers a function and its `must` variant.
 fn both(
     all: &mut Functions,
     name: &str,
     params: &[Type],
     variadic: bool,
-    body: fn(&mut gotmpl::Context<'_>, gotmpl::Args<'_>) -> super::Answer,
+    body: fn(&mut gotmpl::Context<'_>, gotmpl::Args<'_>) -> super::FuncResult,
 ) {
     let mut capital = name.chars();
     let first = capital
@@ -71,7 +71,7 @@ pub(super) fn add(all: &mut Functions) {
     both(all, "chunk", &[Type::INT, ANY], false, |cx, args| {
         let items = items(args.get(1), "chunk")?;
         let chunk = |chunk: &[Value]| Value::List(List::new(&ANY_SLICE, chunk.to_vec()));
-        // Go's arithmetic gives an answer for some sizes below zero, too.
+        // Sprig's arithmetic also succeeds for some negative sizes.
         let below = args.int(0).min(0).unsigned_abs();
         let size = match (args.int(0), items.len() as u64) {
             (size @ 1.., _) => usize::try_from(size).ok(),

@@ -1,4 +1,4 @@
-//! Numbers.
+//! Math functions.
 
 use gostd::strconv::parse_int;
 use gotmpl::fmt::sprint_one;
@@ -76,13 +76,12 @@ fn integers(all: &mut Functions) {
 }
 
 /// An operation on floats.
-type Rough = fn(f64, f64) -> f64;
-/// An operation on decimals; nothing where it does not fit.
-type Exact = fn(Decimal, Decimal) -> Option<Decimal>;
+type FloatOp = fn(f64, f64) -> f64;
+/// An operation on decimals, which returns `None` on overflow.
+type DecimalOp = fn(Decimal, Decimal) -> Option<Decimal>;
 
-/// Sums and products are taken of the decimals that floats print as. What
-/// does not fit is taken of the floats.
-fn exact(start: f64, rest: &[Value], op: Exact, rough: Rough) -> Result<Value, Failure> {
+/// Folds the operands in decimal arithmetic, falling back to floats on overflow.
+fn exact(start: f64, rest: &[Value], op: DecimalOp, float_op: FloatOp) -> Result<Value, Failure> {
     let mut sum = Decimal::from_float(start);
     let mut rounded = start;
     for value in rest {
@@ -90,7 +89,7 @@ fn exact(start: f64, rest: &[Value], op: Exact, rough: Rough) -> Result<Value, F
         sum = sum
             .zip(Decimal::from_float(number))
             .and_then(|(a, b)| op(a, b));
-        rounded = rough(rounded, number);
+        rounded = float_op(rounded, number);
     }
     Ok(Value::Float(sum.map_or(rounded, Decimal::to_float)))
 }
@@ -107,18 +106,18 @@ fn floats(all: &mut Functions) {
     all.add_variadic("addf", &[ANY], |_, args| {
         exact(0.0, args.all(), Decimal::add, |a, b| a + b)
     });
-    let ops: [(&str, Exact, Rough); 3] = [
+    let ops: [(&str, DecimalOp, FloatOp); 3] = [
         ("subf", Decimal::sub, |a, b| a - b),
         ("mulf", Decimal::mul, |a, b| a * b),
         ("divf", Decimal::div, |a, b| a / b),
     ];
-    for (name, op, rough) in ops {
+    for (name, op, float_op) in ops {
         all.add_variadic(name, &[ANY, ANY], move |_, args| {
             let zero = args.rest(1).iter().any(|value| cast::float(value) == 0.0);
             if name == "divf" && zero {
                 return Err("decimal division by 0".into());
             }
-            exact(cast::float(args.get(0)), args.rest(1), op, rough)
+            exact(cast::float(args.get(0)), args.rest(1), op, float_op)
         });
     }
     all.add_variadic("maxf", &[ANY, ANY], |_, args| {
@@ -145,8 +144,8 @@ fn floats(all: &mut Functions) {
     });
 }
 
-/// More numbers than any template wants.
-const MOST: usize = 10_000_000;
+/// Maximum length of a generated sequence.
+const MAX_SEQUENCE_LEN: usize = 10_000_000;
 
 fn steps(start: i64, stop: i64, step: i64) -> Result<Vec<i64>, Failure> {
     let mut numbers = Vec::new();
@@ -156,8 +155,8 @@ fn steps(start: i64, stop: i64, step: i64) -> Result<Vec<i64>, Failure> {
     }
     let mut number = start;
     while if down { number > stop } else { number < stop } {
-        if numbers.len() >= MOST {
-            return Err(format!("a list of more than {MOST} numbers").into());
+        if numbers.len() >= MAX_SEQUENCE_LEN {
+            return Err(format!("a list of more than {MAX_SEQUENCE_LEN} numbers").into());
         }
         numbers.push(number);
         number = number.saturating_add(step);
@@ -201,7 +200,7 @@ fn sequences(all: &mut Functions) {
         }
         let numbers = steps(start, end.saturating_add(sign), step.unwrap_or(sign))?;
         let texts: Vec<String> = numbers.iter().map(i64::to_string).collect();
-        super::made(cx, texts.join(" "))
+        super::charged_string(cx, texts.join(" "))
     });
     text_of(all, "kindOf", &[ANY], |args| {
         super::kind(args.get(0)).to_owned()

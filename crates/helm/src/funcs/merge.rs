@@ -1,13 +1,13 @@
-//! Merging maps: `merge` fills what is missing or empty, `mergeOverwrite`
-//! replaces. Maps in both are merged; what is taken over is shared.
+//! `merge` fills missing or empty entries, and `mergeOverwrite` replaces them. Nested maps are
+//! merged recursively, and inserted values are shared with the source.
 
 use gotmpl::value::{Map, Type};
 use gotmpl::{Failure, Functions, Value};
 
 use super::defaults::is_empty;
 
-/// Maps nest no deeper.
-const DEEPEST: usize = 250;
+/// Maximum nesting depth.
+const MAX_DEPTH: usize = 250;
 
 pub(super) fn add(all: &mut Functions) {
     for (name, overwrite) in [
@@ -40,7 +40,7 @@ pub(crate) fn merge(
     if target.is_same(source) {
         return Ok(());
     }
-    if depth > DEEPEST {
+    if depth > MAX_DEPTH {
         return Err("the maps nest too deeply to be merged".into());
     }
     for (key, value) in source.entries() {
@@ -66,7 +66,7 @@ pub(crate) fn merge(
     Ok(())
 }
 
-/// Empty, as merging has it.
+/// Whether merging treats the value as empty.
 fn is_empty_value(value: &Value) -> bool {
     is_empty(value)
 }

@@ -1,8 +1,7 @@
-//! The functions of charts' templates: those of sprig 3.3, without `env` and
-//! `expandenv`, and Helm's own.
+//! Template functions: Sprig 3.3 without `env` and `expandenv`, plus Helm's own.
 //!
-//! What Go answers at random or by the clock is a placeholder here that is
-//! the same in every run; [`Unstable`] tells who asked.
+//! Random and time-dependent functions return deterministic placeholders, and [`Unstable`]
+//! records their calls.
 
 mod cases;
 mod cast;
@@ -34,8 +33,8 @@ pub(crate) use serial::to_yaml;
 pub use templates::Rendering;
 pub use unstable::Unstable;
 
-/// What a function gives.
-pub(crate) type Answer = Result<Value, Failure>;
+/// The result of a template function.
+pub(crate) type FuncResult = Result<Value, Failure>;
 
 /// Adds all functions.
 pub fn add(all: &mut Functions) {
@@ -62,18 +61,20 @@ pub fn add(all: &mut Functions) {
 const TEXT: Type = Type::String;
 const ANY: Type = Type::Any;
 
-/// Adds a function of texts that gives a text.
+/// Registers a function that returns a string.
 fn text_of(
     all: &mut Functions,
     name: &str,
     params: &[Type],
     body: impl Fn(&Args<'_>) -> String + Send + Sync + 'static,
 ) {
-    all.add(name, params, move |cx, args| made(cx, body(&args)));
+    all.add(name, params, move |cx, args| {
+        charged_string(cx, body(&args))
+    });
 }
 
-/// A text that was made, counted.
-fn made(cx: &mut Context<'_>, text: impl Into<gotmpl::value::Str>) -> Answer {
+/// Returns a string value and charges it to the byte limit.
+fn charged_string(cx: &mut Context<'_>, text: impl Into<gotmpl::value::Str>) -> FuncResult {
     let text = text.into();
     cx.charge(text.len())?;
     Ok(Value::String(text))
@@ -91,8 +92,8 @@ fn elements(value: &Value) -> Option<Vec<Value>> {
     }
 }
 
-/// A list of so many elements, counted.
-fn list_of(cx: &mut Context<'_>, ty: &'static SliceType, items: Vec<Value>) -> Answer {
+/// Returns a list value and charges it to the step limit.
+fn list_of(cx: &mut Context<'_>, ty: &'static SliceType, items: Vec<Value>) -> FuncResult {
     cx.steps(items.len() as u64)?;
     Ok(Value::List(List::new(ty, items)))
 }
@@ -112,7 +113,7 @@ pub(crate) fn kind(value: &Value) -> &'static str {
     }
 }
 
-/// A value as text, as sprig's `toString` has it.
+/// Converts a value like Sprig's `toString`.
 pub(crate) fn text(value: &Value) -> Vec<u8> {
     match value {
         Value::String(text) => text.to_vec(),

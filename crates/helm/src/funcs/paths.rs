@@ -1,4 +1,4 @@
-//! Paths.
+//! Path functions.
 
 use gotmpl::{Functions, Value};
 
@@ -45,7 +45,7 @@ fn base(path: &str) -> &str {
     }
 }
 
-/// The shortest path that means the same.
+/// Returns the shortest equivalent path, like `path.Clean`.
 pub(crate) fn clean(path: &str) -> String {
     let rooted = path.starts_with('/');
     let mut kept: Vec<&str> = Vec::new();

@@ -1,5 +1,4 @@
-//! `toYamlPretty`: values as go-yaml v3 writes Go's, with lists indented below
-//! their keys.
+//! `toYamlPretty`: go-yaml v3 output, with lists indented below their keys.
 
 use std::cmp::Ordering;
 
@@ -7,10 +6,10 @@ use gotmpl::time::Time;
 use gotmpl::{Functions, Value};
 use yaml::{Node, Style, Tag, Tagging};
 
-use super::{ANY, made};
+use super::{ANY, charged_string};
 
-/// Values nest no deeper.
-const DEEPEST: usize = 200;
+/// Maximum nesting depth.
+const MAX_DEPTH: usize = 200;
 
 pub(super) fn add(all: &mut Functions) {
     all.add("toYamlPretty", &[ANY], |cx, args| {
@@ -20,17 +19,17 @@ pub(super) fn add(all: &mut Functions) {
         if text.ends_with('\n') {
             text.pop();
         }
-        made(cx, text)
+        charged_string(cx, text)
     });
 }
 
 fn node(value: &Value, depth: usize) -> Option<Node> {
-    if depth > DEEPEST {
+    if depth > MAX_DEPTH {
         return None;
     }
     Some(match value {
         Value::Nil => Node::null(),
-        Value::Bool(truth) => Node::bool(*truth),
+        Value::Bool(boolean) => Node::bool(*boolean),
         Value::Int(number, _) => Node::int(*number),
         Value::Uint(number, _) => plain(Tag::Int, &number.to_string()),
         Value::Float(number) => float(&yaml::float_text(*number)),
@@ -115,7 +114,7 @@ fn string(bytes: &[u8]) -> Node {
     node
 }
 
-/// What YAML 1.1 takes for a truth.
+/// Whether `text` is a boolean in YAML 1.1 only.
 fn is_old_bool(text: &str) -> bool {
     const WORDS: &[&str] = &["y", "yes", "on", "n", "no", "off"];
     let is_word = WORDS.iter().any(|word| text.eq_ignore_ascii_case(word));
@@ -126,7 +125,7 @@ fn is_old_bool(text: &str) -> bool {
     is_word && (lower || upper)
 }
 
-/// What YAML 1.1 takes for a number of minutes and seconds.
+/// Whether `text` is a base-60 number in YAML 1.1.
 fn is_base_60(text: &str) -> bool {
     let text = text.strip_prefix(['-', '+']).unwrap_or(text);
     let (whole, fraction) = text.split_once('.').unwrap_or((text, ""));
@@ -145,8 +144,7 @@ fn is_base_60(text: &str) -> bool {
         && fraction.chars().all(is_digit)
 }
 
-/// The order of keys: letters behind all else, but before it where a digit is
-/// before both; digits by their value.
+/// Compares keys. Letters sort last, or first after a digit, and digits compare numerically.
 fn by_key(a: &str, b: &str) -> Ordering {
     let (a, b): (Vec<char>, Vec<char>) = (a.chars().collect(), b.chars().collect());
     let shared = a.iter().zip(&b).take_while(|(x, y)| x == y).count();
@@ -165,9 +163,9 @@ fn by_key(a: &str, b: &str) -> Ordering {
             };
         }
     }
-    // A zero behind other digits is a digit of their number.
-    let behind = before.iter().rev().take_while(|c| c.is_ascii_digit());
-    let inner = (*x == '0' || *y == '0') && behind.into_iter().any(|c| *c != '0');
+    // A zero after other digits is part of their number.
+    let tail = before.iter().rev().take_while(|c| c.is_ascii_digit());
+    let inner = (*x == '0' || *y == '0') && tail.into_iter().any(|c| *c != '0');
     let number = |text: &[char]| {
         let rest = text.get(shared..).unwrap_or_default();
         let digits = rest.iter().map_while(|c| c.to_digit(10));
@@ -197,7 +195,7 @@ mod tests {
     }
 
     #[test]
-    fn texts_that_look_like_more_are_quoted() {
+    fn ambiguous_strings_are_quoted() {
         assert_eq!(
             written(r#"["yes", "1:30", "1", "null", "yEs", "", "a b", "~"]"#),
             "- \"yes\"\n- \"1:30\"\n- \"1\"\n- \"null\"\n- yEs\n- \"\"\n- a b\n- \"~\"\n"

@@ -8,13 +8,13 @@ use gotmpl::value::types::STRING_SLICE;
 use gotmpl::value::{List, Str, Type};
 use gotmpl::{Args, Context, Failure, Functions, Value};
 
-use super::{Answer, TEXT, list_of, made};
+use super::{FuncResult, TEXT, charged_string, list_of};
 
-/// Patterns that are kept compiled.
-const KEPT: usize = 256;
+/// Maximum number of cached patterns.
+const CACHE_LIMIT: usize = 256;
 
 thread_local! {
-    /// Patterns of this thread: charts use few, and each many times.
+    /// A per-thread cache, because charts reuse a few patterns many times.
     static COMPILED: RefCell<HashMap<String, Regexp>> = RefCell::default();
 }
 
@@ -24,7 +24,7 @@ fn compiled(pattern: &str) -> Result<Regexp, String> {
             return Ok(regexp.clone());
         }
         let regexp = Regexp::new(pattern)?;
-        if known.len() >= KEPT {
+        if known.len() >= CACHE_LIMIT {
             known.clear();
         }
         known.insert(pattern.to_owned(), regexp.clone());
@@ -32,10 +32,10 @@ fn compiled(pattern: &str) -> Result<Regexp, String> {
     })
 }
 
-type Use = fn(&mut Context<'_>, &Regexp, &Args<'_>) -> Answer;
+type Use = fn(&mut Context<'_>, &Regexp, &Args<'_>) -> FuncResult;
 
-/// Adds a function that takes a pattern first, and its `must` twin: they
-/// differ in their message for a wrong pattern only.
+/// Registers a function whose first argument is a pattern, and its `must` variant. They differ
+/// only in the error for an invalid pattern.
 fn both(all: &mut Functions, name: &str, params: &[Type], body: Use) {
     all.add(name, params, move |cx, args| {
         let pattern = args.text(0);
@@ -88,13 +88,15 @@ pub(super) fn add(all: &mut Functions) {
         all,
         "regexReplaceAll",
         &[TEXT, TEXT, TEXT],
-        |cx, regexp, args| made(cx, regexp.replace_all(args.bytes(1), args.bytes(2))),
+        |cx, regexp, args| charged_string(cx, regexp.replace_all(args.bytes(1), args.bytes(2))),
     );
     both(
         all,
         "regexReplaceAllLiteral",
         &[TEXT, TEXT, TEXT],
-        |cx, regexp, args| made(cx, regexp.replace_all_literal(args.bytes(1), args.bytes(2))),
+        |cx, regexp, args| {
+            charged_string(cx, regexp.replace_all_literal(args.bytes(1), args.bytes(2)))
+        },
     );
     both(
         all,
@@ -116,6 +118,6 @@ pub(super) fn add(all: &mut Functions) {
         },
     );
     all.add("regexQuoteMeta", &[TEXT], |cx, args| {
-        made(cx, quote_meta(args.bytes(0)))
+        charged_string(cx, quote_meta(args.bytes(0)))
     });
 }

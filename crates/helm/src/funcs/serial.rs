@@ -1,5 +1,4 @@
-//! JSON and YAML. Helm's own `toJson` and `fromJson` take the place of
-//! sprig's.
+//! JSON and YAML functions. Helm's `toJson` and `fromJson` override Sprig's.
 
 use std::cell::{Cell, RefCell};
 use std::collections::HashMap;
@@ -10,7 +9,7 @@ use gotmpl::{Args, Context, Failure, Functions, Value};
 use yaml::FileId;
 
 use super::templates::Rendering;
-use super::{ANY, TEXT, made};
+use super::{ANY, TEXT, charged_string};
 use crate::data::Data;
 use crate::json::{self, Style};
 use crate::tree;
@@ -24,7 +23,7 @@ const PRETTY: Style = Style {
     pretty: true,
 };
 
-/// What the YAML route says before a message of JSON's.
+/// The prefix that sigs.k8s.io/yaml adds to JSON errors.
 const DECODING: &str = "error unmarshaling JSON: while decoding JSON: ";
 
 pub(super) fn add(all: &mut Functions) {
@@ -34,7 +33,7 @@ pub(super) fn add(all: &mut Functions) {
     for name in ["toRawJson", "mustToRawJson"] {
         all.add(name, &[ANY], |cx, args| {
             let text = json::write(args.get(0), Style::default())?;
-            made(cx, text)
+            charged_string(cx, text)
         });
     }
     all.add("mustFromJson", &[TEXT], |_, args| {
@@ -54,32 +53,32 @@ pub(super) fn add(all: &mut Functions) {
     });
 }
 
-/// Adds a writer that gives nothing on failure, and its `must` twin.
+/// Registers an encoder that returns an empty string on failure, and its `must` variant.
 fn writing(all: &mut Functions, name: &str, write: fn(&Value) -> Result<String, Failure>) {
     all.add(name, &[ANY], move |cx, args| {
         let text = write(args.get(0)).unwrap_or_default();
-        made(cx, text)
+        charged_string(cx, text)
     });
     let must = format!("mustT{}", name.strip_prefix('t').unwrap_or(name));
     all.add(&must, &[ANY], move |cx, args| {
         let text = write(args.get(0))?;
-        made(cx, text)
+        charged_string(cx, text)
     });
 }
 
 /// YAML as Kubernetes' tools write it.
 pub(crate) fn to_yaml(value: &Value) -> Result<String, Failure> {
-    let told = |e: yaml::Error| Failure::from(e.to_string());
+    let into_failure = |e: yaml::Error| Failure::from(e.to_string());
     let node = match tree::node(value) {
         Some(node) => node,
-        None => yaml::from_json(&json::write(value, HTML)?, FileId::NONE).map_err(told)?,
+        None => yaml::from_json(&json::write(value, HTML)?, FileId::NONE).map_err(into_failure)?,
     };
-    let text = yaml::json_to_yaml(&node).map_err(told)?;
+    let text = yaml::json_to_yaml(&node).map_err(into_failure)?;
     Ok(text.strip_suffix('\n').unwrap_or(&text).to_owned())
 }
 
-/// What a text says. Charts ask again and again for what the same helpers give:
-/// it is read once a render.
+/// Parses YAML. Cached per render, because charts often parse the same helper output
+/// repeatedly.
 fn from_yaml(cx: &Context<'_>, args: &Args) -> Result<Value, String> {
     let host = cx.host::<Rendering>();
     if let Some(host) = &host
@@ -89,7 +88,7 @@ fn from_yaml(cx: &Context<'_>, args: &Args) -> Result<Value, String> {
     }
     let node = yaml::sigs_to_json(&args.text(0), FileId::NONE, false)
         .map_err(|e| format!("error converting YAML to JSON: {e}"))?;
-    if !tree::is_within(&node, tree::DEEPEST) {
+    if !tree::is_within(&node, tree::MAX_DEPTH) {
         return json::read(&yaml::to_json(&node));
     }
     let data = tree::data(&node);
@@ -100,32 +99,32 @@ fn from_yaml(cx: &Context<'_>, args: &Args) -> Result<Value, String> {
     Ok(value)
 }
 
-/// Bytes of the texts that one render keeps what they say of.
-const KEPT: usize = 4 << 20;
+/// Maximum total size of the inputs cached during one render.
+const CACHE_LIMIT: usize = 4 << 20;
 
-/// What texts say that were read in a render.
+/// The `fromYaml` results of one render.
 #[derive(Debug, Default)]
-pub(crate) struct Read {
+pub(crate) struct YamlCache {
     known: RefCell<HashMap<Box<[u8]>, Data>>,
     bytes: Cell<usize>,
 }
 
-impl Read {
-    /// A copy of its own: templates change what they are given.
+impl YamlCache {
+    /// Returns a deep copy, because templates may mutate it.
     fn get(&self, text: &[u8]) -> Option<Value> {
         self.known.borrow().get(text).map(Data::to_value)
     }
 
     fn keep(&self, text: &[u8], data: Data) {
         let bytes = self.bytes.get() + text.len();
-        if bytes <= KEPT {
+        if bytes <= CACHE_LIMIT {
             self.bytes.set(bytes);
             self.known.borrow_mut().insert(text.into(), data);
         }
     }
 }
 
-/// What was read where a map is wanted. An error is an entry of the map.
+/// Converts a parse result to a map. An error becomes an entry of the map.
 fn object(read: Result<Value, String>, route: &str) -> Value {
     let map = Map::new(&ANY_MAP);
     let error = match read {
@@ -138,7 +137,7 @@ fn object(read: Result<Value, String>, route: &str) -> Value {
     map.into()
 }
 
-/// What was read where a list is wanted.
+/// Converts a parse result to a list.
 fn array(read: Result<Value, String>, route: &str) -> Value {
     let error = match read {
         Ok(Value::List(list)) => return list.into(),

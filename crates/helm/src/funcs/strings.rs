@@ -1,4 +1,4 @@
-//! Strings.
+//! String functions.
 
 use std::collections::BTreeMap;
 
@@ -10,7 +10,7 @@ use gotmpl::value::types::{STRING_MAP, STRING_SLICE};
 use gotmpl::value::{List, Map, Str, Type};
 use gotmpl::{Failure, Functions, Value};
 
-use super::{ANY, TEXT, elements, made, text, text_of};
+use super::{ANY, TEXT, charged_string, elements, text, text_of};
 
 pub(super) fn add(all: &mut Functions) {
     plain(all);
@@ -75,7 +75,7 @@ fn plain(all: &mut Functions) {
         Ok(Value::Bool(args.bytes(1).ends_with(args.bytes(0))))
     });
     all.add("replace", &[TEXT, TEXT, TEXT], |cx, args| {
-        made(
+        charged_string(
             cx,
             replace_bytes(args.bytes(2), args.bytes(0), args.bytes(1)),
         )
@@ -92,7 +92,9 @@ fn plain(all: &mut Functions) {
     all.add("atoi", &[TEXT], |_, args| {
         Ok(Value::int(parse_int(args.bytes(0), 10).unwrap_or_default()))
     });
-    all.add("toString", &[ANY], |cx, args| made(cx, text(args.get(0))));
+    all.add("toString", &[ANY], |cx, args| {
+        charged_string(cx, text(args.get(0)))
+    });
     all.add("toStrings", &[ANY], |_, args| {
         Ok(Value::List(texts(args.get(0))))
     });
@@ -105,7 +107,7 @@ fn quoting(all: &mut Functions) {
             .iter()
             .filter(|value| !matches!(value, Value::Nil));
         let shown: Vec<String> = shown.map(|value| quote(&text(value))).collect();
-        made(cx, shown.join(" "))
+        charged_string(cx, shown.join(" "))
     });
     all.add_variadic("squote", &[ANY], |cx, args| {
         let mut out = Vec::new();
@@ -119,7 +121,7 @@ fn quoting(all: &mut Functions) {
             }
             out.extend(sprintf(b"'%v'", std::slice::from_ref(value)));
         }
-        made(cx, out)
+        charged_string(cx, out)
     });
     all.add_variadic("cat", &[ANY], |cx, args| {
         let kept = args
@@ -128,7 +130,7 @@ fn quoting(all: &mut Functions) {
             .filter(|value| !matches!(value, Value::Nil));
         let kept: Vec<Value> = kept.cloned().collect();
         let format = vec!["%v"; kept.len()].join(" ");
-        made(cx, sprintf(format.as_bytes(), &kept))
+        charged_string(cx, sprintf(format.as_bytes(), &kept))
     });
     for (name, prefix) in [("indent", ""), ("nindent", "\n")] {
         all.add(name, &[Type::INT, TEXT], move |cx, args| {
@@ -151,7 +153,7 @@ fn quoting(all: &mut Functions) {
     }
 }
 
-/// Go panics where bounds do not fit.
+/// Slices a string, failing where Go panics on invalid bounds.
 fn part(text: &[u8], from: i64, to: i64) -> Result<Str, Failure> {
     let range = usize::try_from(from).ok().zip(usize::try_from(to).ok());
     let part = range.and_then(|(from, to)| text.get(from..to));
@@ -218,7 +220,7 @@ fn cutting(all: &mut Functions) {
     }
 }
 
-/// A text of at most `width` bytes, `...` in place of what is left out.
+/// Shortens a string to `width` bytes, marking omissions with `...`.
 fn abbreviate(text: &[u8], offset: i64, width: i64) -> Vec<u8> {
     let len = text.len() as i64;
     if width < 4 || len <= width {
@@ -247,15 +249,14 @@ fn abbreviate(text: &[u8], offset: i64, width: i64) -> Vec<u8> {
     [b"...", slice(len - (width - 3), len)].concat()
 }
 
-/// A text in lines of at most `width` bytes; words that are longer are broken
-/// if `long` says so.
+/// Wraps a string at `width` bytes. With `long`, longer words are broken.
 fn wrap(text: &[u8], width: i64, mark: &[u8], long: bool) -> Vec<u8> {
     let width = usize::try_from(width.max(1)).unwrap_or(usize::MAX);
     let mut out = Vec::with_capacity(text.len() + 16);
     let mut rest = text;
     while rest.len() > width {
-        if let Some(behind) = rest.strip_prefix(b" ") {
-            rest = behind;
+        if let Some(tail) = rest.strip_prefix(b" ") {
+            rest = tail;
             continue;
         }
         let (line, skip) = match rest
@@ -265,8 +266,8 @@ fn wrap(text: &[u8], width: i64, mark: &[u8], long: bool) -> Vec<u8> {
             Some(space) => (space, 1),
             None if long => (width, 0),
             None => {
-                let behind = rest.get(width..).unwrap_or_default();
-                match behind.iter().position(|byte| *byte == b' ') {
+                let tail = rest.get(width..).unwrap_or_default();
+                match tail.iter().position(|byte| *byte == b' ') {
                     Some(space) => (width + space, 1),
                     None => {
                         out.extend_from_slice(rest);
@@ -297,27 +298,27 @@ pub(super) fn texts(value: &Value) -> List {
     )
 }
 
-/// The parts of a text, at most `most` if that is positive.
-fn parts<'t>(text: &'t [u8], separator: &[u8], most: i64) -> Vec<&'t [u8]> {
-    if most == 0 {
+/// Splits a string like `strings.SplitN`.
+fn parts<'t>(text: &'t [u8], separator: &[u8], max: i64) -> Vec<&'t [u8]> {
+    if max == 0 {
         return Vec::new();
     }
-    let most = usize::try_from(most).unwrap_or(usize::MAX);
+    let max = usize::try_from(max).unwrap_or(usize::MAX);
     let mut parts = Vec::new();
     let mut rest = text;
     if separator.is_empty() {
-        while !rest.is_empty() && parts.len() + 1 < most {
+        while !rest.is_empty() && parts.len() + 1 < max {
             let rune = (1..rest.len()).find(|at| !matches!(rest.get(*at), Some(0x80..=0xbf)));
-            let (first, behind) = rest.split_at(rune.unwrap_or(rest.len()));
+            let (first, tail) = rest.split_at(rune.unwrap_or(rest.len()));
             parts.push(first);
-            rest = behind;
+            rest = tail;
         }
         if !rest.is_empty() {
             parts.push(rest);
         }
         return parts;
     }
-    while parts.len() + 1 < most {
+    while parts.len() + 1 < max {
         let Some(at) = find(rest, separator) else {
             break;
         };
@@ -354,7 +355,7 @@ fn splitting(all: &mut Functions) {
             }
             out.extend(text(item));
         }
-        made(cx, out)
+        charged_string(cx, out)
     });
 }
 
@@ -386,13 +387,13 @@ fn decode32(text: &[u8]) -> Result<Vec<u8>, usize> {
         .collect();
     let mut out = Vec::new();
     for (group, chunk) in text.chunks(8).enumerate() {
-        let given = chunk.iter().take_while(|byte| **byte != b'=').count();
-        if chunk.len() < 8 || !matches!(given, 2 | 4 | 5 | 7 | 8) {
-            return Err(group * 8 + given);
+        let present = chunk.iter().take_while(|byte| **byte != b'=').count();
+        if chunk.len() < 8 || !matches!(present, 2 | 4 | 5 | 7 | 8) {
+            return Err(group * 8 + present);
         }
         let mut bits = 0u64;
         for (at, byte) in chunk.iter().enumerate() {
-            let digit = match at < given {
+            let digit = match at < present {
                 true => BASE32
                     .iter()
                     .position(|digit| digit == byte)
@@ -402,13 +403,13 @@ fn decode32(text: &[u8]) -> Result<Vec<u8>, usize> {
             bits = bits << 5 | digit as u64;
         }
         let bytes = bits.to_be_bytes();
-        out.extend_from_slice(bytes.get(3..3 + given * 5 / 8).unwrap_or_default());
+        out.extend_from_slice(bytes.get(3..3 + present * 5 / 8).unwrap_or_default());
     }
     Ok(out)
 }
 
-/// What is wrong with a base64 text: Go names the byte.
-fn wrong_64(text: &[u8]) -> String {
+/// Returns Go's error for invalid base64, which names the byte offset.
+fn base64_error(text: &[u8]) -> String {
     let alphabet = |byte: &u8| byte.is_ascii_alphanumeric() || matches!(byte, b'+' | b'/');
     let digits = text.iter().take_while(|byte| alphabet(byte)).count();
     let at = match digits == text.len() {
@@ -431,7 +432,7 @@ fn encoding(all: &mut Functions) {
             .collect();
         Ok(match STANDARD.decode(&text) {
             Ok(bytes) => Value::string(bytes),
-            Err(_) => Value::from(wrong_64(&text)),
+            Err(_) => Value::from(base64_error(&text)),
         })
     });
     text_of(all, "b32enc", &[TEXT], |args| encode32(args.bytes(0)));

@@ -6,43 +6,42 @@ use std::collections::{BTreeSet, HashMap};
 use gotmpl::value::Str;
 use gotmpl::{Context, Failure, Functions, MissingKey, Value};
 
-use super::serial::Read;
+use super::serial::YamlCache;
 use super::unstable::Unstable;
-use super::{ANY, Answer, TEXT};
+use super::{ANY, FuncResult, TEXT};
 
-/// A template includes itself no more often.
-const MOST: usize = 1000;
-/// What a message of `required` and `fail` stands between, as in Helm.
+/// Maximum recursion depth of `include` per template.
+const MAX_INCLUDE_DEPTH: usize = 1000;
+/// Helm's delimiters around the messages of `required` and `fail`.
 pub(crate) const START: &str = "HELM_ERR_START";
 pub(crate) const END: &str = "HELM_ERR_END";
-/// The name of a set, and of the texts that `tpl` executes.
+/// The name of the template set and of the templates that `tpl` executes.
 pub(crate) const SET: &str = "gotpl";
 
-/// What functions share while a chart renders. It is the host of the
-/// execution.
+/// State shared by template functions during a render, passed as the execution's host.
 #[derive(Debug, Default)]
 pub struct Rendering {
-    /// Calls that are not the same in each run of Helm.
+    /// Calls to nondeterministic functions.
     pub unstable: Unstable,
-    /// A key that a map does not have is an error.
+    /// Whether a missing map key is an error.
     pub strict: bool,
-    /// `required` and `fail` only note what they miss.
+    /// Whether `required` and `fail` are ignored.
     pub lint: bool,
-    /// Placeholders do not depend on the place of the call.
+    /// Whether placeholders are independent of the call site.
     pub uniform: bool,
-    /// APIs that templates asked the cluster for.
+    /// APIs queried with `.Capabilities.APIVersions.Has`.
     pub(crate) apis: RefCell<BTreeSet<String>>,
-    /// The template that is executed has looked up an object in the cluster.
+    /// Whether the current template has called `lookup`.
     pub(crate) looked_up: Cell<bool>,
-    /// Placeholders and clock of another run.
+    /// Whether to use the placeholders and clock of a second run.
     pub again: bool,
     included: RefCell<HashMap<String, usize>>,
-    /// What `fromYaml` has read.
-    pub(super) read: Read,
+    /// The `fromYaml` cache.
+    pub(super) read: YamlCache,
 }
 
 impl Rendering {
-    /// A render that has asked for nothing yet.
+    /// Creates the state for a new render.
     pub fn new(strict: bool, lint: bool) -> Self {
         Rendering {
             strict,
@@ -88,12 +87,12 @@ fn wrapped(tag: &'static str, message: &str) -> Failure {
     Failure::tagged(tag, format!("{START}{message}{END}"))
 }
 
-fn include(cx: &mut Context<'_>, name: &str, dot: Value) -> Answer {
+fn include(cx: &mut Context<'_>, name: &str, dot: Value) -> FuncResult {
     let host = cx.host::<Rendering>();
     if let Some(host) = &host {
         let mut included = host.included.borrow_mut();
         let count = included.entry(name.to_owned()).or_default();
-        if *count > MOST {
+        if *count > MAX_INCLUDE_DEPTH {
             return Err(format!(
                 "rendering template has a nested reference name: {name}: unable to execute template"
             )
@@ -110,8 +109,8 @@ fn include(cx: &mut Context<'_>, name: &str, dot: Value) -> Answer {
     Ok(Value::String(text?))
 }
 
-fn tpl(cx: &mut Context<'_>, text: &[u8], dot: Value) -> Answer {
-    // Text without an action is itself.
+fn tpl(cx: &mut Context<'_>, text: &[u8], dot: Value) -> FuncResult {
+    // Fast path: a string without actions needs no parsing.
     if memchr::memmem::find(text, b"{{").is_none() {
         return Ok(Value::String(without_no_value(text)));
     }
@@ -125,16 +124,16 @@ fn tpl(cx: &mut Context<'_>, text: &[u8], dot: Value) -> Answer {
     set.remove(SET);
     set.parse(SET, text)
         .map_err(|e| Failure::from(e).within(&format!("cannot parse template {}: ", quoted())))?;
-    let made = cx.execute_in(&set, SET, dot).map_err(|failure| {
+    let output = cx.execute_in(&set, SET, dot).map_err(|failure| {
         failure.within(&format!(
             "error during tpl function execution for {}: ",
             quoted()
         ))
     })?;
-    Ok(Value::String(without_no_value(&made)))
+    Ok(Value::String(without_no_value(&output)))
 }
 
-/// A text without Go's mark of a missing value.
+/// Removes Go's `<no value>` markers.
 pub(crate) fn without_no_value(text: &[u8]) -> Str {
     const MARK: &[u8] = b"<no value>";
     let mut out = Vec::new();

@@ -1,5 +1,5 @@
-//! TOML as BurntSushi's library writes it: tables behind plain keys, two
-//! spaces of indentation for each table around.
+//! TOML compatible with BurntSushi/toml: plain keys before tables, indented by two spaces per
+//! level.
 
 use gostd::strconv::{FloatForm, format_float};
 use gotmpl::time::{Time, Zone};
@@ -7,25 +7,25 @@ use gotmpl::value::types::{ANY_MAP, ANY_SLICE, MapType, SliceType};
 use gotmpl::value::{List, Map, Str, Type};
 use gotmpl::{Failure, Functions, Value};
 
-use super::{ANY, TEXT, kind, made};
+use super::{ANY, TEXT, charged_string, kind};
 
-/// Values nest no deeper.
-const DEEPEST: usize = 200;
+/// Maximum nesting depth.
+const MAX_DEPTH: usize = 200;
 
-/// What an array of tables is to templates.
+/// The Go type of an array of tables.
 static TABLES: SliceType = SliceType::of("[]map[string]interface {}", Type::Map(&ANY_MAP));
 
 pub(super) fn add(all: &mut Functions) {
     all.add("toToml", &[ANY], |cx, args| {
         let text = match write(args.get(0)) {
-            Err(Refused::Told(message)) => message,
+            Err(EncodeError::Library(message)) => message,
             other => other?,
         };
-        made(cx, text)
+        charged_string(cx, text)
     });
     all.add("mustToToml", &[ANY], |cx, args| {
         let text = write(args.get(0))?;
-        made(cx, text)
+        charged_string(cx, text)
     });
     all.add("fromToml", &[TEXT], |_, args| {
         let map = Map::new(&ANY_MAP);
@@ -33,7 +33,7 @@ pub(super) fn add(all: &mut Functions) {
         match text.parse::<toml::Table>() {
             Ok(table) => return Ok(read_table(&table, &ANY_MAP).into()),
             Err(error) => {
-                let message = Value::from(told(&text, &error));
+                let message = Value::from(describe(&text, &error));
                 map.insert(Str::from_static("Error"), message);
             }
         }
@@ -41,38 +41,38 @@ pub(super) fn add(all: &mut Functions) {
     });
 }
 
-/// Why something is no TOML.
-enum Refused {
-    /// The library says so.
-    Told(String),
-    /// Go itself fails.
+/// A TOML encoding error.
+enum EncodeError {
+    /// An error that the Go library returns.
+    Library(String),
+    /// A failure that aborts the template.
     Failed(Failure),
 }
 
-impl From<Refused> for Failure {
-    fn from(refused: Refused) -> Self {
+impl From<EncodeError> for Failure {
+    fn from(refused: EncodeError) -> Self {
         match refused {
-            Refused::Told(message) => message.into(),
-            Refused::Failed(failure) => failure,
+            EncodeError::Library(message) => message.into(),
+            EncodeError::Failed(failure) => failure,
         }
     }
 }
 
-fn told_error(message: impl Into<String>) -> Refused {
-    Refused::Told(message.into())
+fn to_failure(message: impl Into<String>) -> EncodeError {
+    EncodeError::Library(message.into())
 }
 
-fn write(value: &Value) -> Result<String, Refused> {
+fn write(value: &Value) -> Result<String, EncodeError> {
     if matches!(value, Value::Nil) {
         let words = "reflect: call of reflect.Value.Type on zero Value";
-        return Err(Refused::Failed(words.into()));
+        return Err(EncodeError::Failed(words.into()));
     }
     let mut writer = Writer::default();
     writer.value(value)?;
     Ok(String::from_utf8_lossy(&writer.out).into_owned())
 }
 
-/// What a value is to TOML.
+/// The TOML category of a value.
 #[derive(Clone, Copy, PartialEq)]
 enum Shape {
     Nothing,
@@ -81,10 +81,10 @@ enum Shape {
     Tables,
 }
 
-fn shape(value: &Value, depth: usize) -> Result<Shape, Refused> {
-    if depth > DEEPEST {
+fn shape(value: &Value, depth: usize) -> Result<Shape, EncodeError> {
+    if depth > MAX_DEPTH {
         let words = "the value nests too deeply";
-        return Err(Refused::Failed(words.into()));
+        return Err(EncodeError::Failed(words.into()));
     }
     Ok(match value {
         _ if value.is_nil() => Shape::Nothing,
@@ -95,7 +95,7 @@ fn shape(value: &Value, depth: usize) -> Result<Shape, Refused> {
                 match shape(item, depth + 1)? {
                     Shape::Nothing => {
                         let words = "toml: cannot encode array with nil element";
-                        return Err(told_error(words));
+                        return Err(to_failure(words));
                     }
                     found => all_tables &= found == Shape::Table,
                 }
@@ -108,7 +108,7 @@ fn shape(value: &Value, depth: usize) -> Result<Shape, Refused> {
         Value::Object(object) if object.as_any().is::<Time>() => Shape::Plain,
         Value::Object(_) => Shape::Table,
         Value::Func(_) | Value::Complex(_) => {
-            return Err(told_error(format!("unsupported type: {}", kind(value))));
+            return Err(to_failure(format!("unsupported type: {}", kind(value))));
         }
         _ => Shape::Plain,
     })
@@ -117,7 +117,7 @@ fn shape(value: &Value, depth: usize) -> Result<Shape, Refused> {
 #[derive(Default)]
 struct Writer {
     out: Vec<u8>,
-    /// Tables around.
+    /// The keys of the enclosing tables.
     path: Vec<Vec<u8>>,
 }
 
@@ -138,8 +138,8 @@ impl Writer {
         }
     }
 
-    /// A value with the path of its key.
-    fn value(&mut self, value: &Value) -> Result<(), Refused> {
+    /// Writes a value at the current key path.
+    fn value(&mut self, value: &Value) -> Result<(), EncodeError> {
         match shape(value, self.path.len())? {
             Shape::Nothing => Ok(()),
             Shape::Plain => self.key_value(value),
@@ -152,7 +152,7 @@ impl Writer {
                 }
                 self.entries(value)
             }
-            Shape::Tables if self.path.is_empty() => Err(told_error(
+            Shape::Tables if self.path.is_empty() => Err(to_failure(
                 "toml: top-level values must be Go maps or structs",
             )),
             Shape::Tables => {
@@ -179,7 +179,7 @@ impl Writer {
         self.new_line();
     }
 
-    fn key_value(&mut self, value: &Value) -> Result<(), Refused> {
+    fn key_value(&mut self, value: &Value) -> Result<(), EncodeError> {
         let Some(key) = self.path.last().map(|key| key_text(key)) else {
             return self.element(value, 0);
         };
@@ -191,8 +191,8 @@ impl Writer {
         Ok(())
     }
 
-    fn entries(&mut self, table: &Value) -> Result<(), Refused> {
-        let (plain, tables) = parted(table, self.path.len())?;
+    fn entries(&mut self, table: &Value) -> Result<(), EncodeError> {
+        let (plain, tables) = partition(table, self.path.len())?;
         for (key, value) in plain.into_iter().chain(tables) {
             if value.is_nil() {
                 continue;
@@ -204,9 +204,9 @@ impl Writer {
         Ok(())
     }
 
-    fn element(&mut self, value: &Value, depth: usize) -> Result<(), Refused> {
+    fn element(&mut self, value: &Value, depth: usize) -> Result<(), EncodeError> {
         match value {
-            Value::Bool(truth) => self.text(if *truth { "true" } else { "false" }),
+            Value::Bool(boolean) => self.text(if *boolean { "true" } else { "false" }),
             Value::Int(number, _) => self.text(number.to_string()),
             Value::Uint(number, _) => self.text(number.to_string()),
             Value::Float(number) => self.text(float(*number, false)),
@@ -234,17 +234,17 @@ impl Writer {
             Value::Map(_) | Value::Object(_) => self.inline(value, depth)?,
             Value::Nil | Value::Func(_) | Value::Complex(_) => {
                 let words = format!("unexpected type: {}", value.type_name());
-                return Err(told_error(words));
+                return Err(to_failure(words));
             }
         }
         Ok(())
     }
 
-    fn inline(&mut self, table: &Value, depth: usize) -> Result<(), Refused> {
-        let (plain, tables) = parted(table, depth)?;
+    fn inline(&mut self, table: &Value, depth: usize) -> Result<(), EncodeError> {
+        let (plain, tables) = partition(table, depth)?;
         self.text("{");
-        let behind = !tables.is_empty();
-        for (entries, more) in [(plain, behind), (tables, false)] {
+        let tail = !tables.is_empty();
+        for (entries, more) in [(plain, tail), (tables, false)] {
             let last = entries.len();
             for (at, (key, value)) in entries.iter().enumerate() {
                 if value.is_nil() {
@@ -265,8 +265,8 @@ impl Writer {
 
 type Entries = Vec<(Str, Value)>;
 
-/// The entries of a table: plain ones, and those that are tables.
-fn parted(table: &Value, depth: usize) -> Result<(Entries, Entries), Refused> {
+/// Partitions a table's entries into plain values and tables.
+fn partition(table: &Value, depth: usize) -> Result<(Entries, Entries), EncodeError> {
     let entries: Entries = match table {
         Value::Map(map) => map.entries(),
         Value::Object(object) => {
@@ -351,7 +351,7 @@ fn read(value: &toml::Value) -> Value {
         toml::Value::String(text) => Value::from(text.as_str()),
         toml::Value::Integer(number) => Value::int64(*number),
         toml::Value::Float(number) => Value::Float(*number),
-        toml::Value::Boolean(truth) => Value::Bool(*truth),
+        toml::Value::Boolean(boolean) => Value::Bool(*boolean),
         toml::Value::Datetime(date) => read_date(date),
         toml::Value::Table(table) => read_table(table, &ANY_MAP).into(),
         toml::Value::Array(items) => {
@@ -376,9 +376,8 @@ fn read_date(date: &toml::value::Datetime) -> Value {
     Value::object(zone.map_or(time.clone(), |name| time.within(Zone::fixed(0, name))))
 }
 
-/// What the library says of a text that is no TOML. Only the line, and the
-/// commonest message, are worded alike.
-fn told(text: &str, error: &toml::de::Error) -> String {
+/// Approximates the Go library's parse error. Only the line and the most common message match.
+fn describe(text: &str, error: &toml::de::Error) -> String {
     let at = error.span().map_or(0, |span| span.start).min(text.len());
     let before = text.get(..at).unwrap_or_default();
     let line = before.matches('\n').count() + 1;
@@ -414,7 +413,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_written_is_read_back() {
+    fn values_round_trip() {
         let text = "a = 1\nb = 2020-01-02\nc = 2020-01-02T03:04:05.5Z\n\n[d]\n  e = [1.5, 2.0]\n";
         let table = text.parse().unwrap();
         let value = read_table(&table, &ANY_MAP).into();

@@ -1,5 +1,5 @@
-//! Functions that Go answers at random, by the clock or from the network.
-//! Here they give placeholders, the same in each run.
+//! Functions that depend on randomness, the clock or the network. They return deterministic
+//! placeholders.
 
 use std::cell::RefCell;
 
@@ -8,14 +8,14 @@ use gotmpl::value::types::ANY_MAP;
 use gotmpl::value::{Map, Str, Type};
 use gotmpl::{Context, Failure, Functions, Site, Value};
 
-use super::{Rendering, TEXT, made};
+use super::{Rendering, TEXT, charged_string};
 
-/// Records which calls are not the same in each run of Helm.
+/// A log of calls to nondeterministic functions.
 #[derive(Debug, Default)]
 pub struct Unstable(RefCell<Vec<(&'static str, Site)>>);
 
 impl Unstable {
-    /// The functions that were asked, and where.
+    /// Returns the function names and call sites.
     pub fn calls(&self) -> Vec<(&'static str, Site)> {
         self.0.borrow().clone()
     }
@@ -31,14 +31,13 @@ pub(super) fn record(cx: &mut Context<'_>, name: &'static str) {
     }
 }
 
-/// Placeholders depend on the function alone.
+/// Whether placeholders are independent of the call site.
 pub(super) fn is_uniform(cx: &Context<'_>) -> bool {
     cx.host::<Rendering>().is_some_and(|host| host.uniform)
 }
 
-/// The place of a call, which placeholders are made of; nothing where they
-/// depend on the function alone.
-pub(super) fn place(cx: &Context<'_>) -> String {
+/// Returns the placeholder seed for the call site, which is empty in uniform mode.
+pub(super) fn call_site(cx: &Context<'_>) -> String {
     match is_uniform(cx) {
         true => String::new(),
         false => {
@@ -53,15 +52,15 @@ fn is_again(cx: &Context<'_>) -> bool {
     cx.host::<Rendering>().is_some_and(|host| host.again)
 }
 
-/// The instant that all renders happen at: the start of 2025. Another run is some
-/// days, hours, minutes and seconds later.
+/// Returns the fixed render time, the start of 2025. In a second run, the day, hour, minute and
+/// second all differ.
 pub(super) fn now(cx: &mut Context<'_>) -> Time {
     record(cx, "now");
     let later = if is_again(cx) { 1_000_000 } else { 0 };
     Time::from_unix(1_735_689_600 + later, 0)
 }
 
-/// Letters of an alphabet that only the place of the call decides.
+/// Returns characters from `alphabet`, seeded by the call site.
 fn letters(
     cx: &mut Context<'_>,
     name: &'static str,
@@ -74,8 +73,8 @@ fn letters(
     let site = cx.site();
     let mut state = 0xcbf2_9ce4_8422_2325u64 ^ u64::from(is_again(cx));
     let uniform = cx.host::<Rendering>().is_some_and(|host| host.uniform);
-    let place = site.text.bytes().chain(site.at.to_le_bytes());
-    for byte in place.filter(|_| !uniform) {
+    let call_site = site.text.bytes().chain(site.at.to_le_bytes());
+    for byte in call_site.filter(|_| !uniform) {
         state = (state ^ u64::from(byte)).wrapping_mul(0x0100_0000_01b3);
     }
     let mut next = || {
@@ -101,13 +100,13 @@ pub(super) fn add(all: &mut Functions) {
     for (name, alphabet) in words {
         all.add(name, &[Type::INT], move |cx, args| {
             let text = letters(cx, name, alphabet, args.int(0))?;
-            made(cx, text)
+            charged_string(cx, text)
         });
     }
     all.add("randBytes", &[Type::INT], |cx, args| {
         use base64::Engine as _;
         let bytes = letters(cx, "randBytes", ALPHANUMERIC, args.int(0))?;
-        made(cx, base64::engine::general_purpose::STANDARD.encode(bytes))
+        charged_string(cx, base64::engine::general_purpose::STANDARD.encode(bytes))
     });
     all.add("randInt", &[Type::INT, Type::INT], |cx, args| {
         record(cx, "randInt");
@@ -128,7 +127,7 @@ pub(super) fn add(all: &mut Functions) {
             part(15, 18),
             part(18, 30)
         );
-        made(cx, text)
+        charged_string(cx, text)
     });
     all.add("shuffle", &[TEXT], |cx, args| {
         record(cx, "shuffle");

@@ -1,4 +1,4 @@
-//! URLs, taken apart and put together.
+//! `urlParse` and `urlJoin`.
 
 use gostd::strconv::quote;
 use gotmpl::value::types::ANY_MAP;
@@ -6,7 +6,7 @@ use gotmpl::value::{Map, Str, Type};
 use gotmpl::{Failure, Functions, Value};
 use gourl::{Url, User};
 
-use super::{TEXT, kind, made};
+use super::{TEXT, charged_string, kind};
 
 pub(super) fn add(all: &mut Functions) {
     all.add("urlParse", &[TEXT], |_, args| {
@@ -47,7 +47,7 @@ pub(super) fn add(all: &mut Functions) {
             let known = [b"proto://", user.as_slice(), b"@host"].concat();
             url.user = parsed(&known, "unable to parse userinfo in dict")?.user;
         }
-        made(cx, url.text())
+        charged_string(cx, url.text())
     });
 }
 

@@ -1,4 +1,4 @@
-//! Versions.
+//! Semantic version functions.
 
 use std::any::Any;
 
@@ -10,7 +10,7 @@ use crate::semver::{Constraint, Version};
 
 pub(super) fn add(all: &mut Functions) {
     all.add("semver", &[TEXT], |_, args| {
-        Ok(Value::object(Shown(Version::parse(&args.text(0))?)))
+        Ok(Value::object(VersionObject(Version::parse(&args.text(0))?)))
     });
     all.add("semverCompare", &[TEXT, TEXT], |_, args| {
         let constraint = Constraint::parse(&args.text(0))?;
@@ -20,14 +20,14 @@ pub(super) fn add(all: &mut Functions) {
 }
 
 /// A version as templates see it.
-struct Shown(Version);
+struct VersionObject(Version);
 
 /// The version that a method is called on.
 fn of(value: &Value) -> Option<&Version> {
     match value {
         Value::Object(object) => object
             .as_any()
-            .downcast_ref::<Shown>()
+            .downcast_ref::<VersionObject>()
             .map(|shown| &shown.0),
         _ => None,
     }
@@ -79,7 +79,7 @@ static METHODS: &[Method] = &[
 
 const TYPE: &str = "*semver.Version";
 
-impl Object for Shown {
+impl Object for VersionObject {
     fn type_name(&self) -> &'static str {
         TYPE
     }

@@ -1,4 +1,4 @@
-//! Charts that stand unpacked in a directory.
+//! Unpacked charts.
 
 use gostd::strconv::quote;
 use vfs::{Kind, Tree};
@@ -9,7 +9,7 @@ use crate::chart::File;
 
 const IGNORE: &str = ".helmignore";
 
-/// The files of a directory that `.helmignore` leaves in, by name.
+/// Returns the files that `.helmignore` does not exclude, sorted by name.
 pub(super) fn files(tree: &Tree, path: &str, limits: Limits) -> Result<Vec<File>, String> {
     let prefix = match path.trim_matches('/') {
         "" | "." => String::new(),

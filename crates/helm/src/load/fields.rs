@@ -1,6 +1,5 @@
-//! Structs as Go decodes them from YAML by way of JSON: names of fields by any
-//! case, scalars as texts where a field is one, and Go's words for what does
-//! not fit.
+//! Decodes Go structs like sigs.k8s.io/yaml: field names are case-insensitive, scalars are
+//! coerced for string fields, and type errors have Go's messages.
 
 use gostd::strconv::{FloatForm, format_float, parse_float};
 use gotmpl::time::Time;
@@ -9,20 +8,20 @@ use yaml::{Node, Tag};
 use crate::data::Data;
 use crate::tree::data;
 
-/// A struct of Go.
+/// A description of a Go struct.
 pub(super) struct Struct {
     /// The type's name.
     pub name: &'static str,
-    /// Fields by the names of JSON and of Go.
+    /// The JSON name, Go name and type of each field.
     pub fields: &'static [(&'static str, &'static str, Field)],
 }
 
-/// What a field holds.
+/// The type of a field.
 #[derive(Clone, Copy)]
 pub(super) enum Field {
     Text,
     Bool,
-    /// A moment, in RFC 3339.
+    /// An RFC 3339 timestamp.
     Time,
     Texts,
     TextMap,
@@ -32,8 +31,7 @@ pub(super) enum Field {
 }
 
 impl Struct {
-    /// The struct with no field set. Lists of structs are missing then: they
-    /// are not the same as empty ones.
+    /// Returns the zero value. Lists of structs are absent, because nil differs from empty.
     pub fn zero(&self) -> Data {
         let mut zero = Data::map();
         for (_, go, field) in self.fields {
@@ -48,22 +46,22 @@ impl Struct {
         zero
     }
 
-    /// Sets the fields that a node has, over those that are known. Fails with
-    /// Go's words where one does not fit.
+    /// Decodes `node` over the existing fields in `known`. Returns Go's message on a type
+    /// mismatch.
     pub fn decode(&'static self, node: &Node, known: Data) -> Result<Data, String> {
         let mut decoder = Decoder::default();
         let data = decoder.object(self, node, known);
-        match decoder.fault {
+        match decoder.error {
             None => Ok(data),
-            Some(fault) => Err(format!(
-                "error unmarshaling JSON: while decoding JSON: {fault}"
+            Some(error) => Err(format!(
+                "error unmarshaling JSON: while decoding JSON: {error}"
             )),
         }
     }
 }
 
 impl Struct {
-    /// The fields that are set, by the names of JSON.
+    /// Returns the fields that are set, keyed by JSON name.
     pub fn encode(&self, data: &Data) -> Data {
         let mut out = Data::map();
         for (json, go, field) in self.fields {
@@ -92,12 +90,12 @@ fn is_zero(data: &Data) -> bool {
     }
 }
 
-/// Remembers the first fault, as Go does.
+/// Decoder state. Like Go, it keeps only the first error.
 #[derive(Default)]
 struct Decoder {
-    fault: Option<String>,
-    /// The struct, and the names of fields down to its field.
-    place: Option<(&'static str, Vec<&'static str>)>,
+    error: Option<String>,
+    /// The current struct and field path.
+    field_path: Option<(&'static str, Vec<&'static str>)>,
 }
 
 impl Decoder {
@@ -106,10 +104,10 @@ impl Decoder {
             return data;
         }
         if !node.is_map() {
-            self.misfit(node, &format!("v2.{}", known.name));
+            self.type_mismatch(node, &format!("v2.{}", known.name));
             return data;
         }
-        let above = self.place.take();
+        let above = self.field_path.take();
         let path = above.as_ref().map_or(&[][..], |(_, path)| path);
         let mut entries: Vec<(&str, &Node)> = node
             .entries()
@@ -127,12 +125,12 @@ impl Decoder {
                 continue;
             };
             let path = path.iter().copied().chain([*json]).collect();
-            self.place = Some((known.name, path));
+            self.field_path = Some((known.name, path));
             let before = data.get(go).cloned().unwrap_or_default();
             let after = self.field(*field, value, before);
             data.set(go, after);
         }
-        self.place = above;
+        self.field_path = above;
         data
     }
 
@@ -141,8 +139,8 @@ impl Decoder {
             Field::Text => self.text(node, before),
             Field::Bool if node.is_null() => before,
             Field::Bool => match (&node.tag, node.as_bool()) {
-                (Tag::Bool, Some(truth)) => Data::Bool(truth),
-                _ => self.misfit(node, "bool"),
+                (Tag::Bool, Some(boolean)) => Data::Bool(boolean),
+                _ => self.type_mismatch(node, "bool"),
             },
             Field::Time => self.time(node, before),
             Field::TextMap if node.is_null() => Data::map(),
@@ -153,18 +151,18 @@ impl Decoder {
                 };
                 Data::Map(node.entries().iter().filter_map(entry).collect())
             }
-            Field::TextMap => self.misfit(node, "map[string]string"),
+            Field::TextMap => self.type_mismatch(node, "map[string]string"),
             Field::Texts | Field::List if node.is_null() => Data::List(Vec::new()),
             Field::Structs(_) if node.is_null() => Data::Null,
             Field::Texts if node.is_seq() => {
                 let items = node.items().iter();
                 Data::List(items.map(|item| self.text(item, Data::text(""))).collect())
             }
-            Field::Texts => self.misfit(node, "[]string"),
+            Field::Texts => self.type_mismatch(node, "[]string"),
             Field::List if node.is_seq() => Data::List(node.items().iter().map(data).collect()),
-            Field::List => self.misfit(node, "[]interface {}"),
+            Field::List => self.type_mismatch(node, "[]interface {}"),
             Field::Structs(known) if node.is_seq() => self.structs(known, node, before),
-            Field::Structs(known) => self.misfit(node, &format!("[]*v2.{}", known.name)),
+            Field::Structs(known) => self.type_mismatch(node, &format!("[]*v2.{}", known.name)),
         }
     }
 
@@ -189,12 +187,12 @@ impl Decoder {
         Data::List(items)
     }
 
-    /// Numbers and truths are taken as texts.
+    /// Decodes a string, coercing numbers and booleans.
     fn text(&mut self, node: &Node, before: Data) -> Data {
         let Some(text) = node.text().filter(|_| node.is_scalar()) else {
             return match node.is_null() {
                 true => before,
-                false => self.misfit(node, "string"),
+                false => self.type_mismatch(node, "string"),
             };
         };
         match node.tag {
@@ -212,18 +210,18 @@ impl Decoder {
         if node.is_null() {
             return before;
         }
-        let fault = match node.text() {
+        let error = match node.text() {
             Some(text) if node.tag == Tag::Str => match Time::parse(LAYOUT, text.as_bytes()) {
                 Ok(_) => return Data::text(text),
-                Err(fault) => fault,
+                Err(error) => error,
             },
             _ => "Time.UnmarshalJSON: input is not a JSON string".to_owned(),
         };
-        self.fault.get_or_insert(fault);
+        self.error.get_or_insert(error);
         before
     }
 
-    fn misfit(&mut self, node: &Node, wanted: &str) -> Data {
+    fn type_mismatch(&mut self, node: &Node, wanted: &str) -> Data {
         let found = match &node.tag {
             _ if node.is_map() => "object",
             _ if node.is_seq() => "array",
@@ -231,12 +229,12 @@ impl Decoder {
             Tag::Bool => "bool",
             _ => "string",
         };
-        let place = match &self.place {
+        let field_path = match &self.field_path {
             Some((name, path)) => format!("Go struct field {name}.{}", path.join(".")),
             None => "Go value".to_owned(),
         };
-        self.fault.get_or_insert_with(|| {
-            format!("json: cannot unmarshal {found} into {place} of type {wanted}")
+        self.error.get_or_insert_with(|| {
+            format!("json: cannot unmarshal {found} into {field_path} of type {wanted}")
         });
         Data::Null
     }

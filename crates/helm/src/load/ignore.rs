@@ -1,8 +1,7 @@
-//! `.helmignore`: Helm's own rules, which are fewer than git's.
+//! `.helmignore`, which supports less than `.gitignore`.
 //!
-//! Rules without a slash look at names alone. Rules are asked in order, and
-//! the first that speaks decides: one with `!` takes out all that it does not
-//! match.
+//! A rule without a slash matches base names. The first rule that applies decides. A rule with
+//! `!` excludes everything that it does not match.
 
 use gostd::path::Glob;
 
@@ -14,14 +13,14 @@ struct Rule {
     pattern: Glob,
     /// `!`
     negated: bool,
-    /// It ends with a slash.
+    /// Whether it matches only directories.
     directory: bool,
-    /// It looks at the last part of a path.
+    /// Whether it matches the base name instead of the path.
     name_only: bool,
 }
 
 impl Rules {
-    /// The rules of a file, each on its line.
+    /// Parses one rule per line.
     pub fn parse(text: &[u8]) -> Result<Self, String> {
         let text = String::from_utf8_lossy(super::plain(text));
         let mut rules = Rules::default();
@@ -31,7 +30,7 @@ impl Rules {
         Ok(rules)
     }
 
-    /// With the rule that Helm always has: hidden files among templates.
+    /// Adds Helm's default rule, which ignores hidden files in `templates/`.
     pub fn with_defaults(mut self) -> Self {
         // The rule is well formed.
         let _ = self.add("templates/.?*");
@@ -61,7 +60,7 @@ impl Rules {
             Some(rest) => (false, rest),
             None => (!rest.contains('/'), rest),
         };
-        // What became malformed by taking parts away matches nothing.
+        // If stripping left the pattern malformed, it matches nothing.
         self.0.push(Rule {
             pattern: Glob::new(rest),
             negated,
@@ -71,7 +70,7 @@ impl Rules {
         Ok(())
     }
 
-    /// The path, relative to the chart, is left out.
+    /// Whether the chart-relative path is ignored.
     pub fn ignores(&self, path: &str, directory: bool) -> bool {
         for rule in &self.0 {
             let fits = || {
@@ -115,18 +114,18 @@ mod tests {
     }
 
     #[test]
-    fn negation_takes_out_what_it_does_not_match() {
+    fn negation_excludes_non_matches() {
         assert!(!ignored("!a.yaml", "a.yaml") && ignored("!a.yaml", "b.yaml"));
         assert!(ignored("!a/", "a") && !ignored("!a/", "a/"));
     }
 
     #[test]
-    fn malformed_rules_are_faults() {
-        let fault = |text: &str| Rules::parse(text.as_bytes()).err().unwrap_or_default();
-        assert_eq!(fault("**/x"), "double-star (**) syntax is not supported");
-        assert_eq!(fault("["), "syntax error in pattern");
-        assert_eq!(fault("a["), "syntax error in pattern");
-        assert_eq!(fault("[]a]"), "syntax error in pattern");
-        assert_eq!(fault("a\\"), "syntax error in pattern");
+    fn malformed_rules_are_errors() {
+        let error = |text: &str| Rules::parse(text.as_bytes()).err().unwrap_or_default();
+        assert_eq!(error("**/x"), "double-star (**) syntax is not supported");
+        assert_eq!(error("["), "syntax error in pattern");
+        assert_eq!(error("a["), "syntax error in pattern");
+        assert_eq!(error("[]a]"), "syntax error in pattern");
+        assert_eq!(error("a\\"), "syntax error in pattern");
     }
 }

@@ -75,18 +75,18 @@ fn decode(known: &'static Struct, text: &[u8], name: &str, before: Data) -> Resu
         .map_err(|e| format!("cannot load {name}: {e}"))
 }
 
-/// The version of the format alone.
+/// Decodes only `apiVersion`.
 pub(super) fn api_version(text: &[u8]) -> Result<String, String> {
     let base = decode(&BASE, super::plain(text), "Chart.yaml", BASE.zero())?;
     Ok(base.text_at("APIVersion"))
 }
 
-/// No field is set.
+/// Returns metadata with no field set.
 pub(super) fn empty() -> Data {
     METADATA.zero()
 }
 
-/// `Chart.yaml`, over what another one has set.
+/// Decodes `Chart.yaml` over any previously decoded metadata.
 pub(super) fn read(text: &[u8], known: Option<Data>) -> Result<Data, String> {
     let known = known.unwrap_or_else(empty);
     let mut metadata = decode(&METADATA, text, "Chart.yaml", known)?;
@@ -96,12 +96,12 @@ pub(super) fn read(text: &[u8], known: Option<Data>) -> Result<Data, String> {
     Ok(metadata)
 }
 
-/// `Chart.yaml` as [`read`] reads it, by the names of JSON.
+/// Encodes `Chart.yaml`, the inverse of [`read`].
 pub(crate) fn written(metadata: &Data) -> Data {
     METADATA.encode(metadata)
 }
 
-/// `Chart.lock` in the same way.
+/// Encodes `Chart.lock`.
 pub(crate) fn written_lock(lock: &Data) -> Data {
     LOCK.encode(lock)
 }
@@ -132,7 +132,7 @@ const CLEANED: &[&str] = &[
     "KubeVersion",
 ];
 
-/// Takes out of texts what cannot be shown, and checks what must hold.
+/// Sanitises string fields and validates the metadata.
 pub(super) fn validate(metadata: &mut Data) -> Result<(), String> {
     check(metadata).map_err(|e| format!("validation: {e}"))
 }
@@ -231,13 +231,13 @@ fn clean(data: &mut Data, texts: &[&str], lists: &[&str]) {
     }
 }
 
-/// Spaces for all that is space, and nothing for what cannot be printed.
+/// Replaces whitespace with spaces and drops non-printable characters.
 fn visible(text: &str) -> String {
     let shown = |c: char| match c {
         c if c.is_whitespace() => Some(' '),
         ' '..='~' => Some(c),
         c if c.is_ascii() => None,
-        // What Go quotes as it is can be printed.
+        // A character is printable if Go does not escape it.
         c => (quote(c.encode_utf8(&mut [0; 4]).as_bytes()).chars().nth(1) == Some(c)).then_some(c),
     };
     text.chars().filter_map(shown).collect()

@@ -1,8 +1,7 @@
-//! Loading charts: from directories, and from the archives that repositories
-//! hold.
+//! Loads charts from directories and archives.
 //!
-//! Errors have Helm's text. Charts are somebody else's input: sizes, numbers
-//! and depths have limits ([`Limits`]).
+//! Errors have Helm's messages. Charts are untrusted input, so [`Limits`] bounds sizes, counts
+//! and nesting.
 
 mod archive;
 mod directory;
@@ -19,25 +18,25 @@ use vfs::Tree;
 use crate::chart::{Chart, File};
 use crate::data::Data;
 
-/// What a chart and those inside it may take.
+/// Resource limits for a chart and its subcharts.
 #[derive(Clone, Copy, Debug)]
 pub struct Limits {
     /// Bytes of one file; Helm's own limit.
     pub file: u64,
     /// Bytes of one unpacked archive; Helm's own limit.
     pub archive: u64,
-    /// Bytes of all charts in each other; Helm has no limit.
+    /// Total bytes, including nested charts; Helm has no limit.
     pub total: u64,
     /// Files of a directory, and entries of an archive; Helm has no limit.
     pub entries: usize,
-    /// Charts; Helm has no limit.
+    /// Number of charts; Helm has no limit.
     pub charts: usize,
-    /// Charts in charts; Helm has no limit.
+    /// Nesting depth of subcharts; Helm has no limit.
     pub depth: usize,
 }
 
-/// 5 MiB a file, 100 MiB an archive, 512 MiB in all, 100,000 entries, 1,000
-/// charts, 32 in each other.
+/// 5 MiB per file, 100 MiB per archive, 512 MiB in total, 100,000 entries, 1,000 charts and 32
+/// levels.
 impl Default for Limits {
     fn default() -> Self {
         Limits {
@@ -51,12 +50,12 @@ impl Default for Limits {
     }
 }
 
-/// A chart of a gzipped tar archive, whose files stand in one directory.
-/// `.helmignore` does not matter here.
+/// Loads a chart from a gzipped tar archive with one top-level directory. `.helmignore` does
+/// not apply.
 ///
 /// # Errors
 ///
-/// Where Helm refuses the archive or the chart, or a limit is reached.
+/// Fails if Helm rejects the archive or the chart, or a limit is exceeded.
 pub fn archive(bytes: &[u8]) -> Result<Chart, String> {
     archive_within(bytes, Limits::default())
 }
@@ -68,21 +67,20 @@ pub fn archive(bytes: &[u8]) -> Result<Chart, String> {
 /// As [`archive`].
 pub fn archive_within(bytes: &[u8], limits: Limits) -> Result<Chart, String> {
     let mut loader = Loader::new(limits);
-    let files = loader.unpack(bytes).map_err(|e| e.of_stream())?;
+    let files = loader.unpack(bytes).map_err(|e| e.top_level_message())?;
     let found = files.iter().find(|file| file.name == "Chart.yaml");
     let found = found.ok_or("unable to detect chart version, no Chart.yaml found")?;
     supported(&found.data)?;
     loader.chart(files, 0)
 }
 
-/// A chart that stands unpacked in a directory of a tree. What `.helmignore`
-/// names is left out.
+/// Loads a chart from a directory, applying `.helmignore`.
 ///
-/// Symbolic links count as what they lead to, where the tree follows them.
+/// Symbolic links are followed if `tree` follows them.
 ///
 /// # Errors
 ///
-/// Where Helm refuses the chart, or a limit is reached.
+/// Fails if Helm rejects the chart or a limit is exceeded.
 pub fn directory(tree: &Tree, path: &str) -> Result<Chart, String> {
     let limits = Limits::default();
     let name = match path.trim_matches('/') {
@@ -97,26 +95,25 @@ pub fn directory(tree: &Tree, path: &str) -> Result<Chart, String> {
     Loader::new(limits).chart(files, 0)
 }
 
-/// Values of a file: its documents, later ones over earlier ones.
+/// Parses a values file. Later documents override earlier ones.
 ///
 /// # Errors
 ///
-/// Helm's message about what is no map of values.
+/// Returns Helm's message if the file is not a YAML map.
 pub fn values(text: &[u8]) -> Result<Data, String> {
     values::read(text)
 }
 
-/// A chart of its files, named relative to it, in the order in which Helm's
-/// loader meets them: later ones win.
+/// Loads a chart from files with chart-relative names, in Helm's load order. Later files win.
 ///
 /// # Errors
 ///
-/// Where Helm refuses the chart, or a limit is reached.
+/// Fails if Helm rejects the chart or a limit is exceeded.
 pub fn files(files: Vec<File>) -> Result<Chart, String> {
     Loader::new(Limits::default()).chart(files, 0)
 }
 
-/// The version of charts' own format is one that Helm releases render.
+/// Checks that released versions of Helm support the chart's `apiVersion`.
 fn supported(chart_yaml: &[u8]) -> Result<(), String> {
     match &*metadata::api_version(chart_yaml)? {
         "" | "v1" | "v2" => Ok(()),
@@ -129,17 +126,17 @@ fn supported(chart_yaml: &[u8]) -> Result<(), String> {
     }
 }
 
-/// Without a byte order mark.
+/// Strips a byte order mark.
 fn plain(data: &[u8]) -> &[u8] {
     data.strip_prefix(b"\xef\xbb\xbf").unwrap_or(data)
 }
 
-/// Loads a chart and those in it.
+/// Loads a chart and its subcharts.
 struct Loader {
     limits: Limits,
-    /// Bytes that are left for unpacked archives.
+    /// The remaining byte budget for unpacked archives.
     bytes: u64,
-    /// Charts that are left.
+    /// The remaining number of charts.
     charts: usize,
 }
 
@@ -215,7 +212,7 @@ impl Loader {
     }
 }
 
-/// What the files of a chart are.
+/// A chart's files, grouped by role.
 #[derive(Default)]
 struct Parts {
     chart: Chart,
@@ -260,7 +257,7 @@ impl Parts {
         Ok(())
     }
 
-    /// Charts of the first version can read how they list dependencies.
+    /// Keeps a requirements file in `.Files`, which Helm does for `apiVersion: v1` charts.
     fn keep_old(&mut self, file: File) {
         let version = self
             .metadata

@@ -15,7 +15,7 @@ fn of(chart: &str) -> Result<Chart, String> {
     files(vec![file("Chart.yaml", chart)])
 }
 
-fn fault(chart: &str) -> String {
+fn error(chart: &str) -> String {
     of(chart).err().unwrap_or_default()
 }
 
@@ -81,39 +81,39 @@ fn charts_of_files() {
 }
 
 #[test]
-fn what_chart_yaml_must_hold() {
+fn chart_yaml_is_validated() {
     assert_eq!(
-        fault("name: a\n"),
+        error("name: a\n"),
         "validation: chart.metadata.version is required"
     );
     assert_eq!(
-        fault("version: 1\n"),
+        error("version: 1\n"),
         "validation: chart.metadata.name is required"
     );
     assert_eq!(
-        fault("name: a/b\nversion: 1\n"),
+        error("name: a/b\nversion: 1\n"),
         "validation: chart.metadata.name \"a/b\" is invalid"
     );
     assert_eq!(
-        fault("name: a\nversion: x\n"),
+        error("name: a\nversion: x\n"),
         "validation: chart.metadata.version \"x\" is invalid"
     );
     assert_eq!(
-        fault("name: a\nversion: 1\ntype: x\n"),
+        error("name: a\nversion: 1\ntype: x\n"),
         "validation: chart.metadata.type must be application or library"
     );
     assert_eq!(
-        fault(&format!(
+        error(&format!(
             "{CHART}dependencies: [{{name: b}}, {{name: c, alias: b}}]\n"
         )),
         "validation: more than one dependency with name or alias \"b\""
     );
     assert_eq!(
-        fault(&format!("{CHART}dependencies: [{{name: b, alias: b.c}}]\n")),
+        error(&format!("{CHART}dependencies: [{{name: b, alias: b.c}}]\n")),
         "validation: dependency \"b\" has disallowed characters in the alias"
     );
     assert_eq!(
-        fault(&format!("{CHART}dependencies: [null]\n")),
+        error(&format!("{CHART}dependencies: [null]\n")),
         "validation: dependencies must not contain empty or null nodes"
     );
     let chart = of(&format!("{CHART}description: \"a\\tb\\u200bc\"\n")).unwrap();
@@ -121,32 +121,32 @@ fn what_chart_yaml_must_hold() {
 }
 
 #[test]
-fn fields_that_do_not_fit() {
+fn field_type_mismatches() {
     let decoding = "cannot load Chart.yaml: error unmarshaling JSON: while decoding JSON: json: ";
     assert_eq!(
-        fault(&format!("{CHART}keywords: x\n")),
+        error(&format!("{CHART}keywords: x\n")),
         format!(
             "{decoding}cannot unmarshal string into Go struct field Metadata.keywords of type []string"
         )
     );
     assert_eq!(
-        fault(&format!("{CHART}deprecated: \"true\"\n")),
+        error(&format!("{CHART}deprecated: \"true\"\n")),
         format!(
             "{decoding}cannot unmarshal string into Go struct field Metadata.deprecated of type bool"
         )
     );
     assert_eq!(
-        fault(&format!("{CHART}dependencies: [{{name: {{}}}}]\n")),
+        error(&format!("{CHART}dependencies: [{{name: {{}}}}]\n")),
         format!(
             "{decoding}cannot unmarshal object into Go struct field Dependency.dependencies.name of type string"
         )
     );
     assert_eq!(
-        fault("- a\n"),
+        error("- a\n"),
         format!("{decoding}cannot unmarshal array into Go value of type v2.Metadata")
     );
     assert!(
-        fault("a: b: c\n")
+        error("a: b: c\n")
             .starts_with("cannot load Chart.yaml: error converting YAML to JSON: yaml: ")
     );
 }
@@ -243,7 +243,7 @@ fn names_stay_inside() {
 }
 
 #[test]
-fn limits_hold() {
+fn limits_are_enforced() {
     let limits = Limits {
         file: 1000,
         archive: 1500,

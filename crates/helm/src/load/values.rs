@@ -3,10 +3,10 @@
 use yaml::{FileId, Node, Tag};
 
 use crate::data::Data;
-use crate::given::lay_over;
+use crate::given::merge_into;
 use crate::tree::data;
 
-/// Default values: the documents of the file, later ones over earlier ones.
+/// Parses default values. Later documents override earlier ones.
 pub(super) fn read(text: &[u8]) -> Result<Data, String> {
     let mut merged = Data::map();
     for document in documents(text)? {
@@ -24,28 +24,28 @@ pub(super) fn read(text: &[u8]) -> Result<Data, String> {
                  json: cannot unmarshal {kind} into Go value of type map[string]interface {{}}"
             ));
         }
-        lay_over(&mut merged, data(&node));
+        merge_into(&mut merged, data(&node));
     }
     Ok(merged)
 }
 
-/// A YAML text as JSON has it.
+/// Converts YAML to a canonical JSON node.
 pub(super) fn parse(text: &[u8]) -> Result<Node, String> {
     let converting = |e: yaml::Error| format!("error converting YAML to JSON: {e}");
     let text = yaml::decode(text, FileId::NONE).map_err(converting)?;
     yaml::sigs_to_json(&text, FileId::NONE, false).map_err(converting)
 }
 
-/// The documents of a text, parted by lines that begin with `---`.
+/// Splits documents at lines that start with `---`.
 fn documents(text: &[u8]) -> Result<Vec<Vec<u8>>, String> {
     let mut documents = vec![Vec::new()];
     for line in text.split_inclusive(|byte| *byte == b'\n') {
-        if let Some(behind) = line.strip_prefix(b"---") {
-            let behind = String::from_utf8_lossy(behind);
-            let behind = behind.trim();
-            if !behind.is_empty() && !behind.starts_with('#') {
+        if let Some(tail) = line.strip_prefix(b"---") {
+            let tail = String::from_utf8_lossy(tail);
+            let tail = tail.trim();
+            if !tail.is_empty() && !tail.starts_with('#') {
                 return Err(format!(
-                    "error reading yaml document: invalid Yaml document separator: {behind}"
+                    "error reading yaml document: invalid Yaml document separator: {tail}"
                 ));
             }
             documents.push(Vec::new());

@@ -1,13 +1,13 @@
-//! Addresses of schemas: references, and what they are relative to.
+//! Schema URLs and reference resolution.
 
 use gostd::strconv::quote;
 
-/// Splits an address at its fragment.
+/// Splits a URL at its fragment.
 pub(super) fn split(address: &str) -> (&str, &str) {
     address.split_once('#').unwrap_or((address, ""))
 }
 
-/// The scheme of an absolute address.
+/// Returns the scheme of an absolute URL.
 pub(super) fn scheme(address: &str) -> Option<&str> {
     let (scheme, _) = address.split_once(':')?;
     let mut letters = scheme.bytes();
@@ -16,7 +16,7 @@ pub(super) fn scheme(address: &str) -> Option<&str> {
     (first && letters.all(known)).then_some(scheme)
 }
 
-/// An address as seen from another one; neither has a fragment.
+/// Resolves a reference against a base URL. Neither may have a fragment.
 pub(super) fn join(base: &str, address: &str) -> String {
     if address.is_empty() {
         return base.to_owned();
@@ -25,11 +25,11 @@ pub(super) fn join(base: &str, address: &str) -> String {
         return address.to_owned();
     }
     let scheme = scheme(base).unwrap_or_default();
-    let behind = base.get(scheme.len() + 1..).unwrap_or_default();
+    let tail = base.get(scheme.len() + 1..).unwrap_or_default();
     if let Some(rest) = address.strip_prefix("//") {
         return format!("{scheme}://{rest}");
     }
-    let (authority, path) = match behind.strip_prefix("//") {
+    let (authority, path) = match tail.strip_prefix("//") {
         Some(rest) => match rest.find('/') {
             Some(at) => rest.split_at(at),
             None => (rest, "/"),
@@ -72,11 +72,15 @@ pub(super) fn steps(pointer: &str) -> Option<Vec<String>> {
     pointer.split('/').skip(1).map(step).collect()
 }
 
-/// What Go's `url.Parse` takes.
+/// Validates a URL reference like Go's `url.Parse`.
 pub(super) fn reference(text: &str) -> Result<(), String> {
     match gourl::Url::parse(text.as_bytes()) {
         Ok(_) => Ok(()),
-        Err((fault, part)) => Err(format!("parse {}: {}", quote(part), fault.message(quote))),
+        Err((violation, part)) => Err(format!(
+            "parse {}: {}",
+            quote(part),
+            violation.message(quote)
+        )),
     }
 }
 
@@ -89,7 +93,7 @@ pub(super) fn absolute(text: &str) -> Result<(), String> {
     }
 }
 
-/// Without percent signs.
+/// Percent-decodes a string.
 pub(super) fn unescaped(text: &str) -> Option<String> {
     let mut out = Vec::with_capacity(text.len());
     let mut bytes = text.bytes();

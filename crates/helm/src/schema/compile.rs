@@ -1,4 +1,4 @@
-//! From a schema's text to its rules.
+//! Compiles a JSON Schema into rules.
 
 use std::collections::HashMap;
 
@@ -7,29 +7,29 @@ use gostd::strconv::{parse_float, quote};
 use yaml::{FileId, Node, Tag};
 
 use super::address::{join, scheme, split, steps, unescaped};
-use super::fault::single;
-use super::rule::{Demand, Id, Items, More, Number, Rule, Rules, TYPES};
-use super::{Problem, shape};
+use super::rule::{Additional, Dependency, Id, Items, Number, Rule, Rules, TYPES};
+use super::violation::single;
+use super::{Problem, metaschema};
 use crate::data::Data;
 
-/// Where Helm says that the schema is.
+/// The base URL that Helm assigns to the schema.
 pub(super) const ROOT: &str = "file:///values.schema.json";
-/// Schemas in each other.
-const DEEPEST: usize = 300;
+/// Maximum nesting depth.
+const MAX_DEPTH: usize = 300;
 
-/// Compiles what can be reached from the document.
+/// Compiles the schemas reachable from the root.
 pub(super) fn compile(text: &[u8]) -> Result<Rules, Problem> {
-    let refused = |message: String| Problem::Refused(message);
+    let rejected = |message: String| Problem::Rejected(message);
     let text = String::from_utf8_lossy(text);
     let root = yaml::from_json(&text, FileId::NONE).map_err(|e| {
-        refused(match e.cause.as_str() {
+        rejected(match e.cause.as_str() {
             "unexpected end of JSON input" if text.trim().is_empty() => "EOF".to_owned(),
             "unexpected end of JSON input" => "unexpected EOF".to_owned(),
             cause => cause.to_owned(),
         })
     })?;
     let draft = draft_of(&root)?;
-    shape::check(&root, draft).map_err(refused)?;
+    metaschema::check(&root, draft).map_err(rejected)?;
     let mut compiler = Compiler {
         draft,
         rules: Vec::new(),
@@ -45,8 +45,8 @@ pub(super) fn compile(text: &[u8]) -> Result<Rules, Problem> {
     compiler.rule(&root, "", &base);
     while let Some(todo) = compiler.todo.pop() {
         let rule = compiler.compile(&todo)?;
-        if let Some(place) = compiler.rules.get_mut(todo.id) {
-            *place = rule;
+        if let Some(node_address) = compiler.rules.get_mut(todo.id) {
+            *node_address = rule;
         }
     }
     Ok(Rules(compiler.rules))
@@ -71,8 +71,8 @@ fn draft_of(root: &Node) -> Result<u16, Problem> {
         "json-schema.org/draft-04/schema" => return Ok(4),
         _ => {}
     }
-    Err(Problem::Unjudged(format!(
-        "its own schema {named} is not fetched"
+    Err(Problem::Skipped(format!(
+        "its metaschema {named} is not fetched"
     )))
 }
 
@@ -102,7 +102,7 @@ pub(super) const MAPS: &[&str] = &[
     "dependencies",
 ];
 
-/// The schemas that stand in a schema, with the steps to them.
+/// Returns the direct subschemas with their relative paths.
 pub(super) fn inside(node: &Node) -> Vec<(Vec<String>, &Node)> {
     let mut found = Vec::new();
     for entry in node.entries() {
@@ -138,25 +138,25 @@ struct Todo<'n> {
 struct Compiler<'n> {
     draft: u16,
     rules: Vec<Rule>,
-    /// Rules by the places of their nodes in memory.
+    /// Rules keyed by the address of their node.
     known: HashMap<usize, Id>,
     todo: Vec<Todo<'n>>,
     resources: HashMap<String, &'n Node>,
     anchors: HashMap<(String, String), &'n Node>,
-    /// How often a name is a `$dynamicAnchor`.
+    /// The number of `$dynamicAnchor` declarations per name.
     dynamic: HashMap<String, usize>,
     bases: HashMap<usize, String>,
 }
 
-fn place(node: &Node) -> usize {
+fn node_address(node: &Node) -> usize {
     std::ptr::from_ref(node).addr()
 }
 
 impl<'n> Compiler<'n> {
-    /// Learns the names of a schema and of those in it; gives its address.
+    /// Indexes the IDs and anchors of a schema and its subschemas. Returns its base URL.
     fn names(&mut self, node: &'n Node, base: &str, depth: usize) -> Result<String, Problem> {
-        if depth > DEEPEST {
-            return Err(Problem::Unjudged("it nests too deeply".to_owned()));
+        if depth > MAX_DEPTH {
+            return Err(Problem::Skipped("it nests too deeply".to_owned()));
         }
         let keyword = if self.draft == 4 { "id" } else { "$id" };
         let text = |key: &str| node.get(key).and_then(Node::as_str).unwrap_or_default();
@@ -187,22 +187,25 @@ impl<'n> Compiler<'n> {
                     .or_default() += 1;
             }
         }
-        self.bases.insert(place(node), base.clone());
+        self.bases.insert(node_address(node), base.clone());
         for (_, inner) in inside(node) {
             self.names(inner, &base, depth + 1)?;
         }
         Ok(base)
     }
 
-    /// The rule of a schema, compiled later.
+    /// Returns a schema's rule ID and queues it for compilation.
     fn rule(&mut self, node: &'n Node, at: &str, base: &str) -> Id {
-        if let Some(id) = self.known.get(&place(node)) {
+        if let Some(id) = self.known.get(&node_address(node)) {
             return *id;
         }
         let id = self.rules.len();
         self.rules.push(Rule::default());
-        self.known.insert(place(node), id);
-        let base = self.bases.get(&place(node)).map_or(base, String::as_str);
+        self.known.insert(node_address(node), id);
+        let base = self
+            .bases
+            .get(&node_address(node))
+            .map_or(base, String::as_str);
         self.todo.push(Todo {
             id,
             node,
@@ -218,7 +221,7 @@ impl<'n> Compiler<'n> {
         let Some(resource) = self.resources.get(&address).copied() else {
             return match scheme(&address) {
                 Some("urn") => {
-                    // Helm takes what nobody resolves for a schema that allows all.
+                    // Helm treats an unresolved URN as a schema that allows everything.
                     let id = self.rules.len();
                     self.rules.push(Rule {
                         verdict: Some(true),
@@ -226,17 +229,17 @@ impl<'n> Compiler<'n> {
                     });
                     Ok(id)
                 }
-                Some("http" | "https") => Err(Problem::Unjudged(format!(
+                Some("http" | "https") => Err(Problem::Skipped(format!(
                     "it refers to {address}, which is not fetched"
                 ))),
                 Some("file") => {
                     let path = address.strip_prefix("file://").unwrap_or_default();
-                    Err(Problem::Refused(format!(
+                    Err(Problem::Rejected(format!(
                         "failing loading {}: open {path}: no such file or directory",
                         quote(address.as_bytes())
                     )))
                 }
-                _ => Err(Problem::Refused(format!(
+                _ => Err(Problem::Rejected(format!(
                     "failing loading {0}: no URLLoader registered for {0}",
                     quote(address.as_bytes())
                 ))),
@@ -244,7 +247,7 @@ impl<'n> Compiler<'n> {
         };
         let full = format!("{address}#{fragment}");
         let missing = |kind: &str| {
-            Problem::Refused(format!("{kind} in {} not found", quote(full.as_bytes())))
+            Problem::Rejected(format!("{kind} in {} not found", quote(full.as_bytes())))
         };
         let target = if fragment.is_empty() {
             resource
@@ -263,7 +266,7 @@ impl<'n> Compiler<'n> {
             found.ok_or_else(|| missing("anchor"))?
         };
         if !target.is_map() && target.as_bool().is_none() {
-            return Err(Problem::Refused(format!(
+            return Err(Problem::Rejected(format!(
                 "{} is not valid against metaschema",
                 quote(full.as_bytes())
             )));
@@ -283,7 +286,7 @@ impl<'n> Compiler<'n> {
         if let Some(reference) = text(todo.node, "$ref") {
             rule.reference = Some(self.refer(reference, todo)?);
             if self.draft < 2019 {
-                // All else beside a reference is left out, but for this.
+                // Siblings of `$ref` are ignored, except `const`.
                 rule.constant = self.constant(todo.node);
                 return Ok(rule);
             }
@@ -311,7 +314,7 @@ impl<'n> Compiler<'n> {
         if self.dynamic.get(name).is_some_and(|times| *times > 1)
             || self.draft == 2019 && self.resources.len() > 2
         {
-            return Err(Problem::Unjudged(format!(
+            return Err(Problem::Skipped(format!(
                 "what its {keyword} refers to depends on the way there"
             )));
         }
@@ -343,21 +346,21 @@ impl<'n> Compiler<'n> {
         .collect()
     }
 
-    fn more(&mut self, todo: &Todo<'n>, keyword: &str) -> Option<More> {
+    fn more(&mut self, todo: &Todo<'n>, keyword: &str) -> Option<Additional> {
         match todo.node.get(keyword)?.as_bool() {
-            Some(true) => Some(More::Allowed),
-            Some(false) => Some(More::Refused),
-            None => self.one(todo, keyword).map(More::Rule),
+            Some(true) => Some(Additional::Allowed),
+            Some(false) => Some(Additional::Rejected),
+            None => self.one(todo, keyword).map(Additional::Rule),
         }
     }
 
     fn constant(&self, node: &Node) -> Option<(Data, String)> {
         let constant = node.get("const").filter(|_| self.draft >= 6)?;
-        let said = match constant.is_scalar() {
+        let message = match constant.is_scalar() {
             true => format!("value must be {}", shown(constant)),
             false => "'const' failed".to_owned(),
         };
-        Some((value(constant), said))
+        Some((value(constant), message))
     }
 
     fn scalars(&mut self, rule: &mut Rule, todo: &Todo<'n>) -> Result<(), Problem> {
@@ -367,12 +370,12 @@ impl<'n> Compiler<'n> {
         if let Some(options) = node.get("enum").filter(|options| options.is_seq()) {
             let items = options.items();
             let texts: Vec<String> = items.iter().map(shown).collect();
-            let said = match items {
+            let message = match items {
                 _ if !items.iter().all(Node::is_scalar) => "'enum' failed".to_owned(),
                 [_] => format!("value must be {}", texts.concat()),
                 _ => format!("value must be one of {}", texts.join(", ")),
             };
-            rule.options = Some((items.iter().map(value).collect(), said));
+            rule.options = Some((items.iter().map(value).collect(), message));
         }
         if self.draft < 2019 {
             rule.format = text(node, "format").map(str::to_owned);
@@ -411,10 +414,10 @@ impl<'n> Compiler<'n> {
         for entry in node.get("dependencies").map_or(&[][..], Node::entries) {
             let name = entry.key.as_str().unwrap_or_default().to_owned();
             let demand = match entry.value.is_seq() {
-                true => Demand::Names(texts(Some(&entry.value))),
+                true => Dependency::Names(texts(Some(&entry.value))),
                 false => {
                     let at = format!("{}/dependencies/{name}", todo.at);
-                    Demand::Rule(self.rule(&entry.value, &at, &todo.base))
+                    Dependency::Rule(self.rule(&entry.value, &at, &todo.base))
                 }
             };
             rule.dependencies.push((name, demand));
@@ -517,7 +520,7 @@ fn types(node: Option<&Node>) -> u8 {
 
 fn regexp(pattern: &str, at: &str) -> Result<Regexp, Problem> {
     Regexp::new(pattern).map_err(|e| {
-        Problem::Refused(format!(
+        Problem::Rejected(format!(
             "invalid regex {} at {}: {e}",
             quote(pattern.as_bytes()),
             quote(format!("{ROOT}#{at}").as_bytes())

@@ -1,5 +1,4 @@
-//! Formats of texts that the older drafts demand. Faults have the words of
-//! Helm's library.
+//! The `format` keyword, which older drafts assert. Messages match Helm's validator.
 
 use std::net::Ipv6Addr;
 
@@ -8,7 +7,7 @@ use gotmpl::time::Time;
 
 type Checked = Result<(), String>;
 
-/// Checks a text. Formats that nobody knows hold for all.
+/// Checks a string against a format. Unknown formats accept everything.
 pub(super) fn check(name: &str, text: &str) -> Checked {
     match name {
         "regex" => Regexp::new(text).map(|_| ()),
@@ -25,7 +24,7 @@ pub(super) fn check(name: &str, text: &str) -> Checked {
         "time" => time(text),
         "date-time" => date_time(text),
         "uri" | "iri" => super::address::absolute(text),
-        "uri-reference" | "iri-reference" if text.contains('\\') => fault("contains \\"),
+        "uri-reference" | "iri-reference" if text.contains('\\') => violation("contains \\"),
         "uri-reference" | "iri-reference" => super::address::reference(text),
         "uri-template" => uri_template(text),
         "semver" => semver(text),
@@ -33,7 +32,7 @@ pub(super) fn check(name: &str, text: &str) -> Checked {
     }
 }
 
-fn fault<T>(message: impl Into<String>) -> Result<T, String> {
+fn violation<T>(message: impl Into<String>) -> Result<T, String> {
     Err(message.into())
 }
 
@@ -52,13 +51,13 @@ fn shown(c: char) -> String {
 
 fn json_pointer(text: &str) -> Checked {
     if !text.is_empty() && !text.starts_with('/') {
-        return fault("not starting with /");
+        return violation("not starting with /");
     }
     for step in text.split('/').skip(1) {
         let mut chars = step.chars();
         while let Some(c) = chars.next() {
             if c == '~' && !matches!(chars.next(), Some('0' | '1')) {
-                return fault("~ must be followed by 0 or 1");
+                return violation("~ must be followed by 0 or 1");
             }
         }
     }
@@ -68,8 +67,8 @@ fn json_pointer(text: &str) -> Checked {
 fn relative_json_pointer(text: &str) -> Checked {
     let rest = text.trim_start_matches(|c: char| c.is_ascii_digit());
     match text.len() - rest.len() {
-        0 => fault("must start with non-negative integer"),
-        2.. if text.starts_with('0') => fault("starts with zero"),
+        0 => violation("must start with non-negative integer"),
+        2.. if text.starts_with('0') => violation("starts with zero"),
         _ if rest == "#" => Ok(()),
         _ => json_pointer(rest),
     }
@@ -79,17 +78,17 @@ fn uuid(text: &str) -> Checked {
     const LENGTHS: [usize; 5] = [8, 4, 4, 4, 12];
     let groups: Vec<&str> = text.split('-').collect();
     if groups.len() != LENGTHS.len() {
-        return fault("must have 5 elements");
+        return violation("must have 5 elements");
     }
     for (at, (group, length)) in groups.iter().zip(LENGTHS).enumerate() {
         if group.len() != length {
-            return fault(format!(
+            return violation(format!(
                 "element {} must be {length} characters long",
                 at + 1
             ));
         }
         if let Some(c) = group.chars().find(|c| !c.is_ascii_hexdigit()) {
-            return fault(format!("non-hex character {}", shown(c)));
+            return violation(format!("non-hex character {}", shown(c)));
         }
     }
     Ok(())
@@ -97,42 +96,42 @@ fn uuid(text: &str) -> Checked {
 
 fn duration(text: &str) -> Checked {
     let Some(rest) = text.strip_prefix('P') else {
-        return fault("must start with P");
+        return violation("must start with P");
     };
     if rest.is_empty() {
-        return fault("nothing after P");
+        return violation("nothing after P");
     }
     if let Some(weeks) = rest.strip_suffix('W') {
         return match weeks {
-            "" => fault("no number in week"),
-            weeks if !weeks.bytes().all(|b| b.is_ascii_digit()) => fault("invalid week"),
+            "" => violation("no number in week"),
+            weeks if !weeks.bytes().all(|b| b.is_ascii_digit()) => violation("invalid week"),
             _ => Ok(()),
         };
     }
     for (at, mut part) in rest.split('T').enumerate() {
         let all = match at {
             0 => "YMD",
-            _ if part.is_empty() => return fault("no time elements"),
+            _ if part.is_empty() => return violation("no time elements"),
             1 => "HMS",
-            _ => return fault("more than one T"),
+            _ => return violation("more than one T"),
         };
         let mut units = all;
         while !part.is_empty() {
-            let behind = part.trim_start_matches(|c: char| c.is_ascii_digit());
-            if behind.len() == part.len() {
-                return fault("missing number");
+            let tail = part.trim_start_matches(|c: char| c.is_ascii_digit());
+            if tail.len() == part.len() {
+                return violation("missing number");
             }
-            let Some(unit) = behind.chars().next() else {
-                return fault("missing unit");
+            let Some(unit) = tail.chars().next() else {
+                return violation("missing unit");
             };
             match units.find(unit) {
                 Some(found) => units = units.get(found + 1..).unwrap_or_default(),
                 None if all.contains(unit) => {
-                    return fault(format!("unit {} out of order", shown(unit)));
+                    return violation(format!("unit {} out of order", shown(unit)));
                 }
-                None => return fault(format!("invalid unit {}", shown(unit))),
+                None => return violation(format!("invalid unit {}", shown(unit))),
             }
-            part = behind.get(unit.len_utf8()..).unwrap_or_default();
+            part = tail.get(unit.len_utf8()..).unwrap_or_default();
         }
     }
     Ok(())
@@ -140,7 +139,7 @@ fn duration(text: &str) -> Checked {
 
 fn period(text: &str) -> Checked {
     let Some((start, end)) = text.split_once('/') else {
-        return fault("missing slash");
+        return violation("missing slash");
     };
     if start.starts_with('P') {
         within("start duration", duration(start))?;
@@ -156,22 +155,22 @@ fn period(text: &str) -> Checked {
 fn ipv4(text: &str) -> Checked {
     let groups: Vec<&str> = text.split('.').collect();
     if groups.len() != 4 {
-        return fault("expected four decimals");
+        return violation("expected four decimals");
     }
     for group in groups {
         if group.len() > 1 && group.starts_with('0') {
-            return fault("leading zeros");
+            return violation("leading zeros");
         }
         let digits = group.strip_prefix(['+', '-']).unwrap_or(group);
         let quoted = gostd::strconv::quote(group.as_bytes());
         if digits.is_empty() || !digits.bytes().all(|b| b.is_ascii_digit()) {
-            return fault(format!("strconv.Atoi: parsing {quoted}: invalid syntax"));
+            return violation(format!("strconv.Atoi: parsing {quoted}: invalid syntax"));
         }
         match group.parse::<i64>() {
             Ok(0..=255) => {}
-            Ok(_) => return fault("decimal must be between 0 and 255"),
+            Ok(_) => return violation("decimal must be between 0 and 255"),
             Err(_) => {
-                return fault(format!(
+                return violation(format!(
                     "strconv.Atoi: parsing {quoted}: value out of range"
                 ));
             }
@@ -182,17 +181,17 @@ fn ipv4(text: &str) -> Checked {
 
 fn ipv6(text: &str) -> Checked {
     if !text.contains(':') {
-        return fault("missing colon");
+        return violation("missing colon");
     }
     if let Some((address, zone)) = text.split_once('%')
         && !zone.is_empty()
         && address.parse::<Ipv6Addr>().is_ok()
     {
-        return fault("zone id is not a part of ipv6 address");
+        return violation("zone id is not a part of ipv6 address");
     }
     match text.parse::<Ipv6Addr>() {
         Ok(_) => Ok(()),
-        Err(_) => fault(format!(
+        Err(_) => violation(format!(
             "ParseAddr({}): unable to parse IP",
             gostd::strconv::quote(text.as_bytes())
         )),
@@ -202,21 +201,21 @@ fn ipv6(text: &str) -> Checked {
 fn hostname(text: &str) -> Checked {
     let text = text.strip_suffix('.').unwrap_or(text);
     if text.len() > 253 {
-        return fault("more than 253 characters long");
+        return violation("more than 253 characters long");
     }
     for label in text.split('.') {
         if !(1..=63).contains(&label.len()) {
-            return fault("label must be 1 to 63 characters long");
+            return violation("label must be 1 to 63 characters long");
         }
         if label.starts_with('-') {
-            return fault("label starts with hyphen");
+            return violation("label starts with hyphen");
         }
         if label.ends_with('-') {
-            return fault("label ends with hyphen");
+            return violation("label ends with hyphen");
         }
         let allowed = |c: &char| c.is_ascii_alphanumeric() || *c == '-';
         if let Some(c) = label.chars().find(|c| !allowed(c)) {
-            return fault(format!("invalid character {}", shown(c)));
+            return violation(format!("invalid character {}", shown(c)));
         }
     }
     Ok(())
@@ -224,13 +223,13 @@ fn hostname(text: &str) -> Checked {
 
 fn email(text: &str) -> Checked {
     if text.len() > 254 {
-        return fault("more than 255 characters long");
+        return violation("more than 255 characters long");
     }
     let Some((local, domain)) = text.rsplit_once('@') else {
-        return fault("missing @");
+        return violation("missing @");
     };
     if local.len() > 64 {
-        return fault("local part more than 64 characters long");
+        return violation("local part more than 64 characters long");
     }
     match local.strip_prefix('"') {
         Some(quoted) if local.len() > 1 => {
@@ -238,7 +237,7 @@ fn email(text: &str) -> Checked {
             let mut inner = quoted.chars();
             inner.next_back();
             if inner.any(|c| matches!(c, '\\' | '"')) {
-                return fault("backslash and quote are not allowed within quoted local part");
+                return violation("backslash and quote are not allowed within quoted local part");
             }
         }
         _ => local_part(local)?,
@@ -254,17 +253,17 @@ fn email(text: &str) -> Checked {
 
 fn local_part(local: &str) -> Checked {
     if local.starts_with('.') {
-        return fault("starts with dot");
+        return violation("starts with dot");
     }
     if local.ends_with('.') {
-        return fault("ends with dot");
+        return violation("ends with dot");
     }
     if local.contains("..") {
-        return fault("consecutive dots");
+        return violation("consecutive dots");
     }
     let allowed = |c: &char| c.is_ascii_alphanumeric() || ".!#$%&'*+-/=?^_`{|}~".contains(*c);
     match local.chars().find(|c| !allowed(c)) {
-        Some(c) => fault(format!("invalid character {}", shown(c))),
+        Some(c) => violation(format!("invalid character {}", shown(c))),
         None => Ok(()),
     }
 }
@@ -275,14 +274,14 @@ fn date(text: &str) -> Checked {
 
 fn date_time(text: &str) -> Checked {
     if text.len() < 20 {
-        return fault("less than 20 characters long");
+        return violation("less than 20 characters long");
     }
     let (Some(day), Some(mark), Some(rest)) = (text.get(..10), text.get(10..11), text.get(11..))
     else {
-        return fault("11th character must be t or T");
+        return violation("11th character must be t or T");
     };
     if mark != "t" && mark != "T" {
-        return fault("11th character must be t or T");
+        return violation("11th character must be t or T");
     }
     within("date element", date(day))?;
     within("time element", time(rest))
@@ -296,28 +295,28 @@ fn numbers(text: &str) -> Option<Vec<i64>> {
 fn time(text: &str) -> Checked {
     let bytes = text.as_bytes();
     if bytes.len() < 9 {
-        return fault("less than 9 characters long");
+        return violation("less than 9 characters long");
     }
     if bytes.get(2) != Some(&b':') || bytes.get(5) != Some(&b':') {
-        return fault("missing colon in correct place");
+        return violation("missing colon in correct place");
     }
     let (Some(clock), Some(mut rest)) = (text.get(..8), text.get(8..)) else {
-        return fault("invalid hour/min/sec");
+        return violation("invalid hour/min/sec");
     };
     let Some([hour, minute, second]) = numbers(clock).and_then(|n| <[i64; 3]>::try_from(n).ok())
     else {
-        return fault("invalid hour/min/sec");
+        return violation("invalid hour/min/sec");
     };
     if hour < 0 || minute < 0 || second < 0 {
-        return fault("non-positive hour/min/sec");
+        return violation("non-positive hour/min/sec");
     }
     if hour > 23 || minute > 59 || second > 60 {
-        return fault("hour/min/sec out of range");
+        return violation("hour/min/sec out of range");
     }
     if let Some(fraction) = rest.strip_prefix('.') {
         rest = fraction.trim_start_matches(|c: char| c.is_ascii_digit());
         if rest.len() == fraction.len() {
-            return fault("no digits in second fraction");
+            return violation("no digits in second fraction");
         }
     }
     let mut minutes = hour * 60 + minute;
@@ -326,32 +325,32 @@ fn time(text: &str) -> Checked {
     }
     match second < 60 || minutes == 23 * 60 + 59 {
         true => Ok(()),
-        false => fault("invalid leap second"),
+        false => violation("invalid leap second"),
     }
 }
 
-/// Minutes to add for universal time.
+/// Parses an offset into the minutes to add to get UTC.
 fn offset(text: &str) -> Result<i64, String> {
     if text.len() != 6 {
-        return fault("offset must be 6 characters long");
+        return violation("offset must be 6 characters long");
     }
     let sign = match text.as_bytes().first() {
         Some(b'+') => -1,
         Some(b'-') => 1,
-        _ => return fault("offset must begin with plus/minus"),
+        _ => return violation("offset must begin with plus/minus"),
     };
     let rest = text.get(1..).unwrap_or_default();
     if rest.as_bytes().get(2) != Some(&b':') {
-        return fault("missing colon in offset in correct place");
+        return violation("missing colon in offset in correct place");
     }
     let Some([hour, minute]) = numbers(rest).and_then(|n| <[i64; 2]>::try_from(n).ok()) else {
-        return fault("invalid hour/min in offset");
+        return violation("invalid hour/min in offset");
     };
     if hour < 0 || minute < 0 {
-        return fault("non-positive hour/min in offset");
+        return violation("non-positive hour/min in offset");
     }
     match hour > 23 || minute > 59 {
-        true => fault("hour/min in offset out of range"),
+        true => violation("hour/min in offset out of range"),
         false => Ok(sign * (hour * 60 + minute)),
     }
 }
@@ -362,12 +361,12 @@ fn uri_template(text: &str) -> Checked {
         let mut open = false;
         for c in step.chars().filter(|c| matches!(c, '{' | '}')) {
             if open == (c == '{') {
-                return fault("nested curly braces");
+                return violation("nested curly braces");
             }
             open = !open;
         }
         if open {
-            return fault("no matching closing brace");
+            return violation("no matching closing brace");
         }
     }
     Ok(())
@@ -384,12 +383,12 @@ fn semver(text: &str) -> Checked {
     };
     let parts: Vec<&str> = core.split('.').collect();
     if parts.len() != 3 {
-        return fault("versionCore must have 3 numbers separated by dot");
+        return violation("versionCore must have 3 numbers separated by dot");
     }
     let number = |part: &str| !part.is_empty() && part.bytes().all(|b| b.is_ascii_digit());
     let padded = |part: &str| part.len() > 1 && part.starts_with('0');
     if parts.iter().any(|part| !number(part) || padded(part)) {
-        return fault("a number of the versionCore is invalid");
+        return violation("a number of the versionCore is invalid");
     }
     let word = |part: &str| {
         !part.is_empty() && part.bytes().all(|b| b.is_ascii_alphanumeric() || b == b'-')
@@ -399,10 +398,10 @@ fn semver(text: &str) -> Checked {
             .any(|part| !word(part) || number(part) && padded(part))
     };
     if pre.is_some_and(bad_pre) {
-        return fault("preRelease is invalid");
+        return violation("preRelease is invalid");
     }
     match build.is_some_and(|build| !build.split('.').all(word)) {
-        true => fault("buildMetadata is invalid"),
+        true => violation("buildMetadata is invalid"),
         false => Ok(()),
     }
 }

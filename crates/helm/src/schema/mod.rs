@@ -1,17 +1,16 @@
-//! `values.schema.json`: what a chart demands of its values.
+//! Validation against `values.schema.json`.
 //!
-//! Drafts 4, 6, 7, 2019-09 and 2020-12 as Helm's library judges them, with its
-//! words, its regular expressions (Go's) and its formats. Nothing is fetched:
-//! a schema that refers to another one on the network is not judged, which is
-//! a warning.
+//! Supports drafts 4, 6, 7, 2019-09 and 2020-12 with the messages, Go regular expressions and
+//! formats of Helm's validator. Nothing is fetched: a schema with a remote reference is skipped
+//! with a warning.
 
 mod address;
 mod compile;
-mod fault;
 mod format;
+mod metaschema;
 mod rule;
-mod shape;
 mod validate;
+mod violation;
 
 use gotmpl::value::Map;
 
@@ -19,16 +18,16 @@ use crate::chart::Chart;
 use crate::data::Data;
 use rule::Rules;
 
-/// Why a schema judges no values.
+/// The reason validation did not succeed.
 #[derive(Clone, Debug)]
 enum Problem {
-    /// Helm refuses it, in its words.
-    Refused(String),
-    /// What is missing to judge.
-    Unjudged(String),
+    /// Helm fails with this message.
+    Rejected(String),
+    /// Validation was skipped for this reason.
+    Skipped(String),
 }
 
-/// The schemas of a chart and of those that it depends on, compiled.
+/// The compiled schemas of a chart and its subcharts.
 #[derive(Debug, Default)]
 pub struct Schemas {
     name: String,
@@ -37,7 +36,7 @@ pub struct Schemas {
 }
 
 impl Schemas {
-    /// Compiles the schemas of a chart whose dependencies are settled.
+    /// Compiles the schemas of a chart whose dependencies are already resolved.
     pub fn new(chart: &Chart) -> Self {
         Schemas {
             name: chart.name(),
@@ -46,50 +45,49 @@ impl Schemas {
         }
     }
 
-    /// No chart has one.
+    /// Whether no chart has a schema.
     pub fn is_empty(&self) -> bool {
         self.own.is_none() && self.below.iter().all(Schemas::is_empty)
     }
 
-    /// Judges the values of the chart, those of the charts below it among
-    /// them. Gives which schemas were not judged, and why.
+    /// Validates the values of the chart and its subcharts. Returns the skipped schemas with
+    /// reasons.
     ///
     /// # Errors
     ///
-    /// Values that a schema refuses, and schemas that are none, in Helm's
-    /// words.
+    /// Returns Helm's message if the values or a schema are invalid.
     pub fn check(&self, values: &Map) -> Result<Vec<String>, String> {
         if self.is_empty() {
             return Ok(Vec::new());
         }
-        let (mut refused, mut warnings) = (String::new(), Vec::new());
-        self.judge(
+        let (mut rejected, mut warnings) = (String::new(), Vec::new());
+        self.validate(
             &Data::of(&values.clone().into()),
-            &mut refused,
+            &mut rejected,
             &mut warnings,
         );
-        match refused.is_empty() {
+        match rejected.is_empty() {
             true => Ok(warnings),
             false => Err(format!(
                 "values don't meet the specifications of the schema(s) in the following \
-                 chart(s):\n{refused}"
+                 chart(s):\n{rejected}"
             )),
         }
     }
 
-    fn judge(&self, values: &Data, refused: &mut String, warnings: &mut Vec<String>) {
-        let judged = match &self.own {
+    fn validate(&self, values: &Data, rejected: &mut String, warnings: &mut Vec<String>) {
+        let evaluated = match &self.own {
             None => Ok(()),
-            Some(Ok(rules)) => rules.judge(values),
+            Some(Ok(rules)) => rules.validate(values),
             Some(Err(problem)) => Err(problem.clone()),
         };
-        match judged {
+        match evaluated {
             Ok(()) => {}
-            Err(Problem::Refused(message)) => {
-                refused.push_str(&format!("{}:\n{message}", self.name));
+            Err(Problem::Rejected(message)) => {
+                rejected.push_str(&format!("{}:\n{message}", self.name));
             }
-            Err(Problem::Unjudged(why)) => warnings.push(format!(
-                "values.schema.json of chart {} is not judged: {why}",
+            Err(Problem::Skipped(why)) => warnings.push(format!(
+                "values.schema.json of chart {} was not checked: {why}",
                 self.name
             )),
         }
@@ -98,7 +96,7 @@ impl Schemas {
                 None | Some(Data::Null) => continue,
                 Some(Data::Map(_)) => {
                     if let Some(own) = values.get(&one.name) {
-                        one.judge(own, refused, warnings);
+                        one.validate(own, rejected, warnings);
                     }
                     continue;
                 }
@@ -108,7 +106,7 @@ impl Schemas {
                 Some(Data::String(_)) => "string",
                 Some(Data::List(_)) => "[]interface {}",
             };
-            refused.push_str(&format!(
+            rejected.push_str(&format!(
                 "{}:\ninvalid type for values: expected object (map), got {found}\n",
                 one.name
             ));
@@ -116,17 +114,17 @@ impl Schemas {
     }
 }
 
-/// Judges values by one schema, without a chart.
+/// Validates values against a standalone schema.
 ///
 /// # Errors
 ///
-/// As [`Schemas::check`], of the one schema alone.
+/// As [`Schemas::check`].
 pub fn check_single(schema: &[u8], values: &Data) -> Result<Option<String>, String> {
-    let judged = compile::compile(schema).and_then(|rules| rules.judge(values));
-    match judged {
+    let evaluated = compile::compile(schema).and_then(|rules| rules.validate(values));
+    match evaluated {
         Ok(()) => Ok(None),
-        Err(Problem::Unjudged(why)) => Ok(Some(why)),
-        Err(Problem::Refused(message)) => Err(message),
+        Err(Problem::Skipped(why)) => Ok(Some(why)),
+        Err(Problem::Rejected(message)) => Err(message),
     }
 }
 

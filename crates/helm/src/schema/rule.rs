@@ -4,37 +4,37 @@ use std::collections::BTreeMap;
 
 use gostd::regexp::Regexp;
 
-use super::fault::Fault;
+use super::violation::Violation;
 use crate::data::Data;
 
-/// The place of a rule among all.
+/// An index into [`Rules`].
 pub(super) type Id = usize;
 
-/// A document's rules; the first is the document's own.
+/// A document's rules, starting with the root.
 #[derive(Debug)]
 pub(super) struct Rules(pub Vec<Rule>);
 
-/// Types in the order in which they are named.
+/// Type names in the order that messages list them.
 pub(super) const TYPES: [&str; 7] = [
     "null", "boolean", "number", "integer", "string", "array", "object",
 ];
 
-/// What `additionalProperties` and `additionalItems` say.
+/// The value of `additionalProperties` or `additionalItems`.
 #[derive(Clone, Copy, Debug)]
-pub(super) enum More {
+pub(super) enum Additional {
     Allowed,
-    Refused,
+    Rejected,
     Rule(Id),
 }
 
-/// What an entry of `dependencies` demands.
+/// An entry of `dependencies`.
 #[derive(Debug)]
-pub(super) enum Demand {
+pub(super) enum Dependency {
     Names(Vec<String>),
     Rule(Id),
 }
 
-/// What `items` says of lists.
+/// The value of `items`.
 #[derive(Debug, Default)]
 pub(super) enum Items {
     #[default]
@@ -47,7 +47,7 @@ pub(super) enum Items {
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Number(pub f64);
 
-/// What a schema says. Fields have the names of their keywords.
+/// A compiled subschema. Fields are named after their keywords.
 #[derive(Debug, Default)]
 pub(super) struct Rule {
     pub draft: u16,
@@ -55,9 +55,9 @@ pub(super) struct Rule {
     pub verdict: Option<bool>,
     /// Bits of [`TYPES`].
     pub types: u8,
-    /// The value, and what is said of others.
+    /// `const` and its error message.
     pub constant: Option<(Data, String)>,
-    /// The values, and what is said of others.
+    /// `enum` and its error message.
     pub options: Option<(Vec<Data>, String)>,
     pub format: Option<String>,
     pub reference: Option<Id>,
@@ -66,10 +66,10 @@ pub(super) struct Rule {
     pub min_properties: Option<i64>,
     pub max_properties: Option<i64>,
     pub required: Vec<String>,
-    pub dependencies: Vec<(String, Demand)>,
+    pub dependencies: Vec<(String, Dependency)>,
     pub properties: BTreeMap<String, Id>,
     pub patterns: Vec<(Regexp, Id)>,
-    pub more_properties: Option<More>,
+    pub more_properties: Option<Additional>,
     pub property_names: Option<Id>,
     pub dependent_schemas: Vec<(String, Id)>,
     pub dependent_required: Vec<(String, Vec<String>)>,
@@ -77,10 +77,10 @@ pub(super) struct Rule {
     pub max_items: Option<i64>,
     pub unique: bool,
     pub items: Items,
-    pub more_items: Option<More>,
+    pub more_items: Option<Additional>,
     /// `prefixItems`
     pub prefix: Vec<Id>,
-    /// `items` behind `prefixItems`
+    /// `items` after `prefixItems`
     pub rest: Option<Id>,
     pub contains: Option<Id>,
     pub min_contains: Option<i64>,
@@ -116,7 +116,7 @@ pub(super) fn type_bit(value: &Data) -> u8 {
     }
 }
 
-/// The number that a value is.
+/// Returns the value as a number.
 pub(super) fn number(value: &Data) -> Option<f64> {
     match value {
         #[expect(clippy::cast_precision_loss, reason = "numbers of values are floats")]
@@ -126,18 +126,18 @@ pub(super) fn number(value: &Data) -> Option<f64> {
     }
 }
 
-/// What a type is refused with.
-pub(super) fn misfit(value: &Data, wanted: u8) -> String {
+/// Returns the message for a type mismatch.
+pub(super) fn type_mismatch(value: &Data, expected: u8) -> String {
     let names = |bits: u8| {
         let named = TYPES.iter().enumerate();
         let named = named.filter(move |(at, _)| bits & (1 << at) != 0);
         named.map(|(_, name)| *name).collect::<Vec<_>>()
     };
     let got = names(type_bit(value)).concat();
-    format!("got {got}, want {}", names(wanted).join(" or "))
+    format!("got {got}, want {}", names(expected).join(" or "))
 }
 
-/// Equal as JSON has it: numbers by their value.
+/// JSON equality, which compares numbers by value.
 pub(super) fn equal(one: &Data, other: &Data) -> bool {
     match (one, other) {
         (Data::Map(one), Data::Map(other)) => {
@@ -158,5 +158,5 @@ pub(super) fn equal(one: &Data, other: &Data) -> bool {
     }
 }
 
-/// Faults of a value, or none.
-pub(super) type Found = Vec<Fault>;
+/// The violations of a value.
+pub(super) type Violations = Vec<Violation>;

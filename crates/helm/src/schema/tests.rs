@@ -1,20 +1,20 @@
 use super::*;
 
-fn judge(schema: &str, values: &str) -> Result<Option<String>, String> {
+fn validate(schema: &str, values: &str) -> Result<Option<String>, String> {
     check_single(
         schema.as_bytes(),
         &Data::of(&crate::json::read(values).unwrap()),
     )
 }
 
-fn fault(schema: &str, values: &str) -> String {
-    judge(schema, values).err().unwrap_or_default()
+fn violation(schema: &str, values: &str) -> String {
+    validate(schema, values).err().unwrap_or_default()
 }
 
 #[test]
-fn faults_of_values_stand_in_a_tree() {
+fn violations_form_a_tree() {
     assert_eq!(
-        fault(
+        violation(
             r#"{"properties":{"a":{"required":["x"],"properties":{"y":{"type":"string"}},
                 "additionalProperties":false}},"required":["z"]}"#,
             r#"{"a":{"y":1,"k":2,"m":1}}"#
@@ -24,11 +24,11 @@ fn faults_of_values_stand_in_a_tree() {
          not allowed\n"
     );
     assert_eq!(
-        fault(r#"{"contains":{"type":"string"}}"#, "[1]"),
+        violation(r#"{"contains":{"type":"string"}}"#, "[1]"),
         "- at '': no items match contains schema\n  - at '/0': got number, want string\n"
     );
     assert_eq!(
-        fault(
+        violation(
             r##"{"$ref":"#/$defs/a","$defs":{"a":{"$ref":"#/$defs/b"},"b":{"type":"null"}}}"##,
             "1"
         ),
@@ -39,16 +39,16 @@ fn faults_of_values_stand_in_a_tree() {
 #[test]
 fn numbers_are_english() {
     assert_eq!(
-        fault(r#"{"minimum":2e21}"#, "1234567"),
+        violation(r#"{"minimum":2e21}"#, "1234567"),
         "- at '': minimum: got 1.234567×10⁰⁶, want 2×10²¹\n"
     );
     assert_eq!(
-        fault(r#"{"maximum":-0.5}"#, "1234.5"),
+        violation(r#"{"maximum":-0.5}"#, "1234.5"),
         "- at '': maximum: got 1,234.5, want -0.5\n"
     );
-    assert!(judge(r#"{"multipleOf":0.1}"#, "0.3").is_ok());
+    assert!(validate(r#"{"multipleOf":0.1}"#, "0.3").is_ok());
     assert!(
-        judge(
+        validate(
             r#"{"$schema":"http://json-schema.org/draft-04/schema#","type":"integer"}"#,
             "1.0"
         )
@@ -57,53 +57,53 @@ fn numbers_are_english() {
 }
 
 #[test]
-fn regular_expressions_are_gos() {
-    assert!(judge(r#"{"pattern":"^\\d\\z"}"#, "\"1\"").is_ok());
-    assert!(judge(r#"{"pattern":"^\\d$"}"#, "\"٣\"").is_err());
-    assert!(fault(r#"{"pattern":"(?!a)"}"#, "1").ends_with(
+fn patterns_use_go_syntax() {
+    assert!(validate(r#"{"pattern":"^\\d\\z"}"#, "\"1\"").is_ok());
+    assert!(validate(r#"{"pattern":"^\\d$"}"#, "\"٣\"").is_err());
+    assert!(violation(r#"{"pattern":"(?!a)"}"#, "1").ends_with(
         "\n- at '': 'allOf' failed\n  - at '/pattern': '(?!a)' is not valid regex: error parsing \
          regexp: invalid or unsupported Perl syntax: `(?!`"
     ));
 }
 
 #[test]
-fn what_is_elsewhere_is_not_judged() {
-    let why = judge(r##"{"$ref":"https://e.com/x.json#/a"}"##, "1")
+fn remote_references_skip_validation() {
+    let why = validate(r##"{"$ref":"https://e.com/x.json#/a"}"##, "1")
         .unwrap()
         .unwrap_or_default();
     assert_eq!(
         why,
         "it refers to https://e.com/x.json, which is not fetched"
     );
-    // What nothing leads to is not looked at.
+    // Unreferenced definitions are ignored.
     assert_eq!(
-        judge(r#"{"$defs":{"a":{"$ref":"https://e.com/x.json"}}}"#, "1"),
+        validate(r#"{"$defs":{"a":{"$ref":"https://e.com/x.json"}}}"#, "1"),
         Ok(None)
     );
-    assert_eq!(judge(r#"{"$ref":"urn:a:b"}"#, "1"), Ok(None));
+    assert_eq!(validate(r#"{"$ref":"urn:a:b"}"#, "1"), Ok(None));
     assert_eq!(
-        fault(r#"{"$ref":"x.json"}"#, "1"),
+        violation(r#"{"$ref":"x.json"}"#, "1"),
         "failing loading \"file:///x.json\": open /x.json: no such file or directory"
     );
     assert!(
-        judge(r#"{"$schema":"https://e.com/own"}"#, "1")
+        validate(r#"{"$schema":"https://e.com/own"}"#, "1")
             .unwrap()
             .is_some()
     );
 }
 
 #[test]
-fn schemas_that_refer_to_themselves_end() {
-    assert!(fault(r##"{"$ref":"#"}"##, "1").contains("refers to itself"));
+fn recursive_schemas_terminate() {
+    assert!(violation(r##"{"$ref":"#"}"##, "1").contains("refers to itself"));
     let tree = r##"{"properties":{"a":{"$ref":"#"}},"required":["b"]}"##;
     assert_eq!(
-        fault(tree, r#"{"b":1,"a":{"b":1,"a":{}}}"#),
+        violation(tree, r#"{"b":1,"a":{"b":1,"a":{}}}"#),
         "- at '/a/a': missing property 'b'\n"
     );
 }
 
 #[test]
-fn charts_below_are_judged_with_their_values() {
+fn subcharts_are_validated_with_their_values() {
     let chart = |name: &str, schema: Option<&str>| Chart {
         metadata: Data::of(&crate::json::read(&format!(r#"{{"Name":"{name}"}}"#)).unwrap()),
         schema: schema.map(|text| text.as_bytes().into()),

@@ -1,71 +1,74 @@
-//! Values against rules, in the order in which Helm's library asks.
+//! Validates values, evaluating keywords in the same order as Helm's validator.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use super::Problem;
-use super::fault::{Fault, Kind, count, english, single, singles, text};
 use super::format;
 use super::rule::{
-    Demand, Found, Id, Items, More, Number, Rule, Rules, equal, misfit, number, type_bit,
+    Additional, Dependency, Id, Items, Number, Rule, Rules, Violations, equal, number, type_bit,
+    type_mismatch,
 };
+use super::violation::{Kind, Violation, count, english, single, singles, text};
 use crate::data::Data;
 use crate::decimal::Decimal;
 
-/// Rules that are asked, all in all.
-const STEPS: usize = 5_000_000;
-/// Rules inside each other.
-const DEEPEST: usize = 700;
+/// Maximum number of rule evaluations.
+const MAX_STEPS: usize = 5_000_000;
+/// Maximum nesting depth of rules.
+const MAX_DEPTH: usize = 700;
 
-/// Judging takes too much.
-struct TooMuch;
+/// Validation exceeded a limit.
+struct LimitExceeded;
 
-type Judged<T> = Result<T, TooMuch>;
+type Limited<T> = Result<T, LimitExceeded>;
 
 impl Rules {
-    /// Judges a document.
-    pub fn judge(&self, values: &Data) -> Result<(), Problem> {
-        let mut judge = Judge {
+    /// Validates a document.
+    pub fn validate(&self, values: &Data) -> Result<(), Problem> {
+        let mut validator = Validator {
             rules: &self.0,
             at: Vec::new(),
             scope: Vec::new(),
-            steps: STEPS,
+            steps: MAX_STEPS,
         };
-        let mut left = match self.0.first() {
-            Some(rule) => Left::of(values, rule, false),
-            None => Left::default(),
+        let mut pending = match self.0.first() {
+            Some(rule) => Unevaluated::of(values, rule, false),
+            None => Unevaluated::default(),
         };
-        match judge.run(0, values, 0, &mut left) {
+        match validator.run(0, values, 0, &mut pending) {
             Ok(None) => Ok(()),
-            Ok(Some(fault)) => Err(Problem::Refused(format!("{}\n", text(fault)))),
-            Err(TooMuch) => Err(Problem::Unjudged("judging takes too long".to_owned())),
+            Ok(Some(violation)) => Err(Problem::Rejected(format!("{}\n", text(violation)))),
+            Err(LimitExceeded) => Err(Problem::Skipped(
+                "validation exceeds the step or depth limit".to_owned(),
+            )),
         }
     }
 }
 
-/// Keys and indexes that nothing has looked at yet; nothing where nobody asks.
+/// Unevaluated properties and items. Empty unless a rule needs them.
 #[derive(Clone, Debug, Default)]
-struct Left {
+struct Unevaluated {
     keys: BTreeSet<Arc<[u8]>>,
     items: BTreeSet<usize>,
 }
 
-impl Left {
+impl Unevaluated {
     fn is_empty(&self) -> bool {
         self.keys.is_empty() && self.items.is_empty()
     }
 
-    /// What the rule, or who asks for it, wants to know of the value.
-    fn of(value: &Data, rule: &Rule, asked: bool) -> Self {
-        let mut left = Left::default();
+    /// Starts tracking if this rule or its caller needs it.
+    fn of(value: &Data, rule: &Rule, tracked: bool) -> Self {
+        let mut pending = Unevaluated::default();
         match value {
             Data::Map(entries)
                 if rule.more_properties.is_none()
-                    && (asked || rule.unevaluated_properties.is_some()) =>
+                    && (tracked || rule.unevaluated_properties.is_some()) =>
             {
-                left.keys = entries.keys().cloned().collect();
+                pending.keys = entries.keys().cloned().collect();
             }
-            Data::List(items) if asked || rule.unevaluated_items.is_some() => {
+            Data::List(items) if tracked || rule.unevaluated_items.is_some() => {
                 let all = rule.rest.is_some()
                     || rule.more_items.is_some()
                     || matches!(rule.items, Items::All(_));
@@ -74,61 +77,61 @@ impl Left {
                     _ => rule.prefix.len(),
                 };
                 if !all {
-                    left.items = (first..items.len()).collect();
+                    pending.items = (first..items.len()).collect();
                 }
             }
             _ => {}
         }
-        left
+        pending
     }
 
-    fn merge(&mut self, other: &Left) {
+    fn merge(&mut self, other: &Unevaluated) {
         self.keys.retain(|key| other.keys.contains(key));
         self.items.retain(|at| other.items.contains(at));
     }
 }
 
-struct Judge<'r> {
+struct Validator<'r> {
     rules: &'r [Rule],
-    /// Keys and indexes down to the value.
+    /// The path to the current value.
     at: Vec<String>,
-    /// Rules that are being asked, each with the depth of its value.
+    /// The rules being evaluated, each with the depth of its value.
     scope: Vec<(Id, usize)>,
     steps: usize,
 }
 
-impl<'r> Judge<'r> {
-    /// Asks a rule of a value at a depth.
+impl<'r> Validator<'r> {
+    /// Evaluates a rule against a value.
     fn run(
         &mut self,
         id: Id,
         value: &Data,
         depth: usize,
-        left: &mut Left,
-    ) -> Judged<Option<Fault>> {
-        self.steps = self.steps.checked_sub(1).ok_or(TooMuch)?;
+        pending: &mut Unevaluated,
+    ) -> Limited<Option<Violation>> {
+        self.steps = self.steps.checked_sub(1).ok_or(LimitExceeded)?;
         let Some(rule) = self.rules.get(id) else {
             return Ok(None);
         };
-        if self.scope.len() > DEEPEST {
-            return Err(TooMuch);
+        if self.scope.len() > MAX_DEPTH {
+            return Err(LimitExceeded);
         }
         match rule.verdict {
             Some(true) => return Ok(None),
-            Some(false) => return Ok(Some(Fault::new(&self.at, "false schema"))),
+            Some(false) => return Ok(Some(Violation::new(&self.at, "false schema"))),
             None => {}
         }
         let same = self.scope.iter().rev().take_while(|(_, own)| *own == depth);
         if same.clone().any(|(own, _)| *own == id) {
-            return Ok(Some(Fault::new(
+            return Ok(Some(Violation::new(
                 &self.at,
                 "the schema refers to itself endlessly",
             )));
         }
         self.scope.push((id, depth));
-        let found = self.ask(rule, value, depth, left);
+        let found = self.ask(rule, value, depth, pending);
         self.scope.pop();
-        Ok(Fault::join(&self.at, found?))
+        Ok(Violation::join(&self.at, found?))
     }
 
     fn ask(
@@ -136,66 +139,72 @@ impl<'r> Judge<'r> {
         rule: &'r Rule,
         value: &Data,
         depth: usize,
-        left: &mut Left,
-    ) -> Judged<Found> {
-        if let Some(message) = scalar_fault(rule, value) {
-            return Ok(vec![Fault::new(&self.at, message)]);
+        pending: &mut Unevaluated,
+    ) -> Limited<Violations> {
+        if let Some(message) = scalar_violation(rule, value) {
+            return Ok(vec![Violation::new(&self.at, message)]);
         }
-        let mut found = Found::new();
+        let mut found = Violations::new();
         if let Some(id) = rule.reference {
-            found.extend(self.refer(id, value, depth, left)?);
+            found.extend(self.refer(id, value, depth, pending)?);
             if rule.draft < 2019 {
                 return Ok(found);
             }
         }
         match value {
-            Data::Map(_) => self.object(rule, value, depth, left, &mut found)?,
-            Data::List(items) => self.list(rule, items, depth, left, &mut found)?,
+            Data::Map(_) => self.object(rule, value, depth, pending, &mut found)?,
+            Data::List(items) => self.list(rule, items, depth, pending, &mut found)?,
             Data::String(text) => self.string(rule, text, &mut found),
             Data::Int(_) | Data::Float(_) => self.number(rule, value, &mut found),
             Data::Null | Data::Bool(_) => {}
         }
         if let Some(id) = rule.late_reference {
-            found.extend(self.refer(id, value, depth, left)?);
+            found.extend(self.refer(id, value, depth, pending)?);
         }
-        self.choose(rule, value, depth, left, &mut found)?;
-        self.unevaluated(rule, value, depth, left, &mut found)?;
+        self.choose(rule, value, depth, pending, &mut found)?;
+        self.unevaluated(rule, value, depth, pending, &mut found)?;
         Ok(found)
     }
 
-    /// Asks another rule of the same value.
+    /// Evaluates another rule against the same value.
     fn same(
         &mut self,
         id: Id,
         value: &Data,
         depth: usize,
-        left: &mut Left,
-    ) -> Judged<Option<Fault>> {
+        pending: &mut Unevaluated,
+    ) -> Limited<Option<Violation>> {
         let mut own = match self.rules.get(id) {
-            Some(rule) => Left::of(value, rule, !left.is_empty()),
-            None => Left::default(),
+            Some(rule) => Unevaluated::of(value, rule, !pending.is_empty()),
+            None => Unevaluated::default(),
         };
-        // A schema that is `true` has looked at nothing.
+        // A `true` schema evaluates no properties or items.
         if self
             .rules
             .get(id)
             .is_some_and(|rule| rule.verdict.is_some())
-            && !left.is_empty()
+            && !pending.is_empty()
         {
-            own = left.clone();
+            own = pending.clone();
         }
         let found = self.run(id, value, depth, &mut own)?;
         if found.is_none() {
-            left.merge(&own);
+            pending.merge(&own);
         }
         Ok(found)
     }
 
-    /// Asks a rule of a value inside.
-    fn inner(&mut self, id: Id, value: &Data, step: String, depth: usize) -> Judged<Option<Fault>> {
+    /// Evaluates a rule against a child value.
+    fn inner(
+        &mut self,
+        id: Id,
+        value: &Data,
+        step: String,
+        depth: usize,
+    ) -> Limited<Option<Violation>> {
         let mut own = match self.rules.get(id) {
-            Some(rule) => Left::of(value, rule, false),
-            None => Left::default(),
+            Some(rule) => Unevaluated::of(value, rule, false),
+            None => Unevaluated::default(),
         };
         self.at.push(step);
         let found = self.run(id, value, depth + 1, &mut own);
@@ -208,18 +217,18 @@ impl<'r> Judge<'r> {
         id: Id,
         value: &Data,
         depth: usize,
-        left: &mut Left,
-    ) -> Judged<Option<Fault>> {
-        let found = self.same(id, value, depth, left)?;
-        Ok(found.map(|fault| {
-            Fault::new(&self.at, "validation failed")
+        pending: &mut Unevaluated,
+    ) -> Limited<Option<Violation>> {
+        let found = self.same(id, value, depth, pending)?;
+        Ok(found.map(|violation| {
+            Violation::new(&self.at, "validation failed")
                 .of_kind(Kind::Reference)
-                .because(fault.parts())
+                .because(violation.parts())
         }))
     }
 
-    fn fault(&self, found: &mut Found, message: impl Into<String>) {
-        found.push(Fault::new(&self.at, message));
+    fn violation(&self, found: &mut Violations, message: impl Into<String>) {
+        found.push(Violation::new(&self.at, message));
     }
 
     fn object(
@@ -227,9 +236,9 @@ impl<'r> Judge<'r> {
         rule: &'r Rule,
         value: &Data,
         depth: usize,
-        left: &mut Left,
-        found: &mut Found,
-    ) -> Judged<()> {
+        pending: &mut Unevaluated,
+        found: &mut Violations,
+    ) -> Limited<()> {
         let Data::Map(entries) = value else {
             return Ok(());
         };
@@ -246,8 +255,8 @@ impl<'r> Judge<'r> {
         };
         match missing(&rule.required).as_slice() {
             [] => {}
-            [one] => self.fault(found, format!("missing property {}", single(one))),
-            names => self.fault(found, format!("missing properties {}", singles(names))),
+            [one] => self.violation(found, format!("missing property {}", single(one))),
+            names => self.violation(found, format!("missing properties {}", singles(names))),
         }
         let demanded = |name: &String, names: &[String]| {
             let missing = missing(names);
@@ -261,24 +270,24 @@ impl<'r> Judge<'r> {
         };
         for (name, demand) in rule.dependencies.iter().filter(|(name, _)| has(name)) {
             match demand {
-                Demand::Names(names) => {
+                Dependency::Names(names) => {
                     if let Some(message) = demanded(name, names) {
-                        self.fault(found, message);
+                        self.violation(found, message);
                     }
                 }
-                Demand::Rule(id) => found.extend(self.same(*id, value, depth, left)?),
+                Dependency::Rule(id) => found.extend(self.same(*id, value, depth, pending)?),
             }
         }
-        self.members(rule, value, depth, left, found)?;
+        self.members(rule, value, depth, pending, found)?;
         if let Some(id) = rule.property_names {
             self.property_names(id, value, found)?;
         }
         for (_, id) in rule.dependent_schemas.iter().filter(|(name, _)| has(name)) {
-            found.extend(self.same(*id, value, depth, left)?);
+            found.extend(self.same(*id, value, depth, pending)?);
         }
         for (name, names) in rule.dependent_required.iter().filter(|(name, _)| has(name)) {
             if let Some(message) = demanded(name, names) {
-                self.fault(found, message);
+                self.violation(found, message);
             }
         }
         Ok(())
@@ -289,13 +298,13 @@ impl<'r> Judge<'r> {
         rule: &'r Rule,
         value: &Data,
         depth: usize,
-        left: &mut Left,
-        found: &mut Found,
-    ) -> Judged<()> {
+        pending: &mut Unevaluated,
+        found: &mut Violations,
+    ) -> Limited<()> {
         let Data::Map(entries) = value else {
             return Ok(());
         };
-        let mut refused = Vec::new();
+        let mut rejected = Vec::new();
         for (key, item) in entries {
             let name = String::from_utf8_lossy(key).into_owned();
             let mut known = false;
@@ -312,37 +321,37 @@ impl<'r> Judge<'r> {
             if !known {
                 match rule.more_properties {
                     None => continue,
-                    Some(More::Allowed) => {}
-                    Some(More::Refused) => refused.push(name),
-                    Some(More::Rule(id)) => found.extend(self.inner(id, item, name, depth)?),
+                    Some(Additional::Allowed) => {}
+                    Some(Additional::Rejected) => rejected.push(name),
+                    Some(Additional::Rule(id)) => found.extend(self.inner(id, item, name, depth)?),
                 }
             }
-            left.keys.remove(key);
+            pending.keys.remove(key);
         }
-        if !refused.is_empty() {
-            let names = singles(&refused);
-            self.fault(found, format!("additional properties {names} not allowed"));
+        if !rejected.is_empty() {
+            let names = singles(&rejected);
+            self.violation(found, format!("additional properties {names} not allowed"));
         }
         Ok(())
     }
 
-    fn property_names(&mut self, id: Id, value: &Data, found: &mut Found) -> Judged<()> {
+    fn property_names(&mut self, id: Id, value: &Data, found: &mut Violations) -> Limited<()> {
         let Data::Map(entries) = value else {
             return Ok(());
         };
         for key in entries.keys() {
-            // A name is judged as a document of its own.
+            // A property name is validated as a separate document.
             let (at, scope) = (
                 std::mem::take(&mut self.at),
                 std::mem::take(&mut self.scope),
             );
             let name = Data::String(key.clone());
-            let fault = self.run(id, &name, 0, &mut Left::default());
+            let violation = self.run(id, &name, 0, &mut Unevaluated::default());
             (self.at, self.scope) = (at, scope);
-            if let Some(fault) = fault? {
+            if let Some(violation) = violation? {
                 let name = single(&String::from_utf8_lossy(key));
-                let whole = Fault::new(&[], format!("invalid propertyName {name}"));
-                found.push(whole.because(fault.parts()));
+                let whole = Violation::new(&[], format!("invalid propertyName {name}"));
+                found.push(whole.because(violation.parts()));
             }
         }
         Ok(())
@@ -350,19 +359,19 @@ impl<'r> Judge<'r> {
 
     fn bounds(
         &self,
-        found: &mut Found,
+        found: &mut Violations,
         got: i64,
-        (least_name, least): (&str, Option<i64>),
-        (most_name, most): (&str, Option<i64>),
+        (least_name, min): (&str, Option<i64>),
+        (most_name, max): (&str, Option<i64>),
     ) {
         let mut say = |name: &str, want: i64| {
             let message = format!("{name}: got {}, want {}", count(got), count(want));
-            self.fault(found, message);
+            self.violation(found, message);
         };
-        if let Some(want) = least.filter(|want| got < *want) {
+        if let Some(want) = min.filter(|want| got < *want) {
             say(least_name, want);
         }
-        if let Some(want) = most.filter(|want| got > *want) {
+        if let Some(want) = max.filter(|want| got > *want) {
             say(most_name, want);
         }
     }
@@ -372,9 +381,9 @@ impl<'r> Judge<'r> {
         rule: &'r Rule,
         items: &[Data],
         depth: usize,
-        left: &mut Left,
-        found: &mut Found,
-    ) -> Judged<()> {
+        pending: &mut Unevaluated,
+        found: &mut Violations,
+    ) -> Limited<()> {
         let size = i64::try_from(items.len()).unwrap_or(i64::MAX);
         self.bounds(
             found,
@@ -386,7 +395,7 @@ impl<'r> Judge<'r> {
             && let Some((one, other)) = self.duplicates(items)?
         {
             let message = format!("items at {} and {} are equal", count(one), count(other));
-            self.fault(found, message);
+            self.violation(found, message);
         }
         let first: &[Id] = match &rule.items {
             Items::Each(each) => each,
@@ -399,31 +408,37 @@ impl<'r> Judge<'r> {
         for ((at, item), id) in items.iter().enumerate().zip(first) {
             found.extend(self.inner(*id, item, at.to_string(), depth)?);
         }
-        let judged = match rule.items {
+        let evaluated = match rule.items {
             Items::All(_) => items.len(),
             _ => first.len().min(items.len()),
         };
-        // The places of these are counted from where the first ones end.
-        let behind = items.get(judged..).unwrap_or_default();
+        // Indexes of additional items are relative to the end of the tuple.
+        let tail = items.get(evaluated..).unwrap_or_default();
         match rule.more_items {
-            None | Some(More::Allowed) => {}
-            Some(More::Refused) if behind.is_empty() => {}
-            Some(More::Refused) => {
-                let message = format!("last {} additionalItem(s) not allowed", count(behind.len()));
-                self.fault(found, message);
+            None | Some(Additional::Allowed) => {}
+            Some(Additional::Rejected) if tail.is_empty() => {}
+            Some(Additional::Rejected) => {
+                let message = format!("last {} additionalItem(s) not allowed", count(tail.len()));
+                self.violation(found, message);
             }
-            Some(More::Rule(id)) => self.each(id, behind, depth, found)?,
+            Some(Additional::Rule(id)) => self.each(id, tail, depth, found)?,
         }
         if let Some(id) = rule.rest {
-            self.each(id, behind, depth, found)?;
+            self.each(id, tail, depth, found)?;
         }
         if let Some(id) = rule.contains {
-            self.contains(rule, id, items, depth, left, found)?;
+            self.contains(rule, id, items, depth, pending, found)?;
         }
         Ok(())
     }
 
-    fn each(&mut self, id: Id, items: &[Data], depth: usize, found: &mut Found) -> Judged<()> {
+    fn each(
+        &mut self,
+        id: Id,
+        items: &[Data],
+        depth: usize,
+        found: &mut Violations,
+    ) -> Limited<()> {
         for (at, item) in items.iter().enumerate() {
             found.extend(self.inner(id, item, at.to_string(), depth)?);
         }
@@ -431,9 +446,9 @@ impl<'r> Judge<'r> {
     }
 
     /// The first item that is equal to one before it.
-    fn duplicates(&mut self, items: &[Data]) -> Judged<Option<(usize, usize)>> {
+    fn duplicates(&mut self, items: &[Data]) -> Limited<Option<(usize, usize)>> {
         for (at, item) in items.iter().enumerate() {
-            self.steps = self.steps.checked_sub(at).ok_or(TooMuch)?;
+            self.steps = self.steps.checked_sub(at).ok_or(LimitExceeded)?;
             let before = items.get(..at).unwrap_or_default();
             if let Some(other) = before.iter().position(|other| equal(item, other)) {
                 return Ok(Some((other, at)));
@@ -448,17 +463,17 @@ impl<'r> Judge<'r> {
         id: Id,
         items: &[Data],
         depth: usize,
-        left: &mut Left,
-        found: &mut Found,
-    ) -> Judged<()> {
-        let (mut faults, mut fits) = (Found::new(), Vec::new());
+        pending: &mut Unevaluated,
+        found: &mut Violations,
+    ) -> Limited<()> {
+        let (mut violations, mut fits) = (Violations::new(), Vec::new());
         for (at, item) in items.iter().enumerate() {
             match self.inner(id, item, at.to_string(), depth)? {
-                Some(fault) => faults.push(fault),
+                Some(violation) => violations.push(violation),
                 None => {
                     fits.push(at);
                     if rule.draft >= 2020 {
-                        left.items.remove(&at);
+                        pending.items.remove(&at);
                     }
                 }
             }
@@ -467,32 +482,32 @@ impl<'r> Judge<'r> {
         let listed: Vec<String> = fits.iter().map(usize::to_string).collect();
         let listed = format!("matched {} items at {}", count(matched), listed.join(" "));
         let too_few = match rule.min_contains {
-            Some(least) if matched < least => {
+            Some(min) if matched < min => {
                 let got = match matched {
                     0 => "none matched".to_owned(),
                     _ => listed.clone(),
                 };
-                let least = count(least);
+                let min = count(min);
                 Some(format!(
-                    "min {least} items required to match contains schema, but {got}"
+                    "min {min} items required to match contains schema, but {got}"
                 ))
             }
             None if matched == 0 => Some("no items match contains schema".to_owned()),
             _ => None,
         };
         if let Some(message) = too_few {
-            found.push(Fault::new(&self.at, message).because(faults));
+            found.push(Violation::new(&self.at, message).because(violations));
         }
-        if let Some(most) = rule.max_contains.filter(|most| matched > *most) {
-            let most = count(most);
+        if let Some(max) = rule.max_contains.filter(|max| matched > *max) {
+            let max = count(max);
             let message =
-                format!("max {most} items required to match contains schema, but {listed}");
-            self.fault(found, message);
+                format!("max {max} items required to match contains schema, but {listed}");
+            self.violation(found, message);
         }
         Ok(())
     }
 
-    fn string(&self, rule: &Rule, value: &[u8], found: &mut Found) {
+    fn string(&self, rule: &Rule, value: &[u8], found: &mut Violations) {
         let text = String::from_utf8_lossy(value);
         if rule.min_length.is_some() || rule.max_length.is_some() {
             let length = i64::try_from(text.chars().count()).unwrap_or(i64::MAX);
@@ -511,18 +526,18 @@ impl<'r> Judge<'r> {
                 single(&text),
                 single(pattern)
             );
-            self.fault(found, message);
+            self.violation(found, message);
         }
     }
 
-    fn number(&self, rule: &Rule, value: &Data, found: &mut Found) {
+    fn number(&self, rule: &Rule, value: &Data, found: &mut Violations) {
         let Some(got) = number(value) else {
             return;
         };
         let mut check = |name: &str, bound: Option<Number>, fits: fn(f64, f64) -> bool| {
             if let Some(Number(want)) = bound.filter(|Number(want)| !fits(got, *want)) {
                 let message = format!("{name}: got {}, want {}", english(got), english(want));
-                self.fault(found, message);
+                self.violation(found, message);
             }
         };
         check("minimum", rule.minimum, |got, want| got >= want);
@@ -537,30 +552,30 @@ impl<'r> Judge<'r> {
         rule: &'r Rule,
         value: &Data,
         depth: usize,
-        left: &mut Left,
-        found: &mut Found,
-    ) -> Judged<()> {
+        pending: &mut Unevaluated,
+        found: &mut Violations,
+    ) -> Limited<()> {
         if let Some(id) = rule.not
-            && self.same(id, value, depth, left)?.is_none()
+            && self.same(id, value, depth, pending)?.is_none()
         {
-            self.fault(found, "'not' failed");
+            self.violation(found, "'not' failed");
         }
-        let mut faults = Found::new();
+        let mut violations = Violations::new();
         for id in &rule.all_of {
-            faults.extend(self.same(*id, value, depth, left)?);
+            violations.extend(self.same(*id, value, depth, pending)?);
         }
-        if !faults.is_empty() {
-            found.push(Fault::new(&self.at, "'allOf' failed").because(faults));
+        if !violations.is_empty() {
+            found.push(Violation::new(&self.at, "'allOf' failed").because(violations));
         }
-        self.any_of(rule, value, depth, left, found)?;
-        self.one_of(rule, value, depth, left, found)?;
+        self.any_of(rule, value, depth, pending, found)?;
+        self.one_of(rule, value, depth, pending, found)?;
         if let Some(id) = rule.condition {
-            let next = match self.same(id, value, depth, left)? {
+            let next = match self.same(id, value, depth, pending)? {
                 None => rule.then,
                 Some(_) => rule.otherwise,
             };
             if let Some(id) = next {
-                found.extend(self.same(id, value, depth, left)?);
+                found.extend(self.same(id, value, depth, pending)?);
             }
         }
         Ok(())
@@ -571,23 +586,23 @@ impl<'r> Judge<'r> {
         rule: &'r Rule,
         value: &Data,
         depth: usize,
-        left: &mut Left,
-        found: &mut Found,
-    ) -> Judged<()> {
-        let (mut faults, mut fits) = (Found::new(), rule.any_of.is_empty());
+        pending: &mut Unevaluated,
+        found: &mut Violations,
+    ) -> Limited<()> {
+        let (mut violations, mut fits) = (Violations::new(), rule.any_of.is_empty());
         for id in &rule.any_of {
-            match self.same(*id, value, depth, left)? {
-                Some(fault) => faults.push(fault),
+            match self.same(*id, value, depth, pending)? {
+                Some(violation) => violations.push(violation),
                 None => {
                     fits = true;
-                    if left.is_empty() {
+                    if pending.is_empty() {
                         break;
                     }
                 }
             }
         }
         if !fits {
-            found.push(Fault::new(&self.at, "'anyOf' failed").because(faults));
+            found.push(Violation::new(&self.at, "'anyOf' failed").because(violations));
         }
         Ok(())
     }
@@ -597,26 +612,26 @@ impl<'r> Judge<'r> {
         rule: &'r Rule,
         value: &Data,
         depth: usize,
-        left: &mut Left,
-        found: &mut Found,
-    ) -> Judged<()> {
-        let (mut faults, mut fits) = (Found::new(), None);
+        pending: &mut Unevaluated,
+        found: &mut Violations,
+    ) -> Limited<()> {
+        let (mut violations, mut fits) = (Violations::new(), None);
         for (at, id) in rule.one_of.iter().enumerate() {
-            match (self.same(*id, value, depth, left)?, fits) {
-                (Some(fault), None) => faults.push(fault),
+            match (self.same(*id, value, depth, pending)?, fits) {
+                (Some(violation), None) => violations.push(violation),
                 (Some(_), Some(_)) => {}
                 (None, None) => fits = Some(at),
                 (None, Some(first)) => {
                     let (first, second) = (count(first), count(at));
                     let message = format!("'oneOf' failed, subschemas {first}, {second} matched");
-                    self.fault(found, message);
+                    self.violation(found, message);
                     return Ok(());
                 }
             }
         }
         if fits.is_none() && !rule.one_of.is_empty() {
-            let whole = Fault::new(&self.at, "'oneOf' failed, none matched");
-            found.push(whole.because(faults));
+            let whole = Violation::new(&self.at, "'oneOf' failed, none matched");
+            found.push(whole.because(violations));
         }
         Ok(())
     }
@@ -626,11 +641,11 @@ impl<'r> Judge<'r> {
         rule: &'r Rule,
         value: &Data,
         depth: usize,
-        left: &mut Left,
-        found: &mut Found,
-    ) -> Judged<()> {
+        pending: &mut Unevaluated,
+        found: &mut Violations,
+    ) -> Limited<()> {
         if let (Data::Map(entries), Some(id)) = (value, rule.unevaluated_properties) {
-            for key in std::mem::take(&mut left.keys) {
+            for key in std::mem::take(&mut pending.keys) {
                 if let Some(item) = entries.get(&key) {
                     let name = String::from_utf8_lossy(&key).into_owned();
                     found.extend(self.inner(id, item, name, depth)?);
@@ -638,7 +653,7 @@ impl<'r> Judge<'r> {
             }
         }
         if let (Data::List(items), Some(id)) = (value, rule.unevaluated_items) {
-            for at in std::mem::take(&mut left.items) {
+            for at in std::mem::take(&mut pending.items) {
                 if let Some(item) = items.get(at) {
                     found.extend(self.inner(id, item, at.to_string(), depth)?);
                 }
@@ -648,31 +663,34 @@ impl<'r> Judge<'r> {
     }
 }
 
-/// What is asked first; a fault here is the only one.
-fn scalar_fault(rule: &Rule, value: &Data) -> Option<String> {
+/// Runs the first checks, whose failure suppresses all others.
+fn scalar_violation(rule: &Rule, value: &Data) -> Option<String> {
     let kind = type_bit(value);
     // A number may be an integer.
     let whole = number(value).is_some_and(|number| number.fract() == 0.0);
     let fits = rule.types & kind != 0 || rule.types & (1 << 3) != 0 && whole;
     if rule.types != 0 && !fits {
-        return Some(misfit(value, rule.types));
+        return Some(type_mismatch(value, rule.types));
     }
-    if let Some((constant, said)) = &rule.constant
+    if let Some((constant, message)) = &rule.constant
         && !equal(value, constant)
     {
-        return Some(said.clone());
+        return Some(message.clone());
     }
-    if let Some((options, said)) = &rule.options
+    if let Some((options, message)) = &rule.options
         && !options.iter().any(|option| equal(value, option))
     {
-        return Some(said.clone());
+        return Some(message.clone());
     }
     let (Some(name), Data::String(text)) = (&rule.format, value) else {
         return None;
     };
     let text = String::from_utf8_lossy(text);
-    let fault = format::check(name, &text).err()?;
-    Some(format!("{} is not valid {name}: {fault}", single(&text)))
+    let violation = format::check(name, &text).err()?;
+    Some(format!(
+        "{} is not valid {name}: {violation}",
+        single(&text)
+    ))
 }
 
 fn is_multiple(number: f64, of: f64) -> bool {

@@ -1,42 +1,41 @@
-//! Assignments of the command line, such as `--set a.b[0]=c,d={e,f}`: a name
-//! of keys and indexes, and a value that is set there.
+//! Parses command-line assignments such as `--set a.b[0]=c,d={e,f}`.
 //!
-//! Errors have Helm's text. After an error the values may hold a part of the
-//! assignments, as with Helm; a caller gives them up.
+//! Errors have Helm's messages. As in Helm, the values may be partly modified after an error
+//! and should be discarded.
 
-mod place;
+mod assigner;
 mod text;
 mod value;
 
 use std::collections::BTreeMap;
 
 use crate::data::Data;
-use place::Assigner;
+use assigner::Assigner;
 use text::Runes;
 
-/// How the values of assignments are read.
+/// The syntax of assigned values.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Form {
-    /// `--set`: whole numbers, `true`, `false` and `null` are what they look
-    /// like, all else is text; `{a,b}` is a list.
+    /// `--set`: integers, `true`, `false` and `null` are typed, `{a,b}` is a list, and anything
+    /// else is a string.
     Typed,
-    /// `--set-string`: all are texts; `{a,b}` is a list of texts.
+    /// `--set-string`: strings, or `{a,b}` for a list of strings.
     Text,
-    /// `--set-json`: JSON; nothing is null.
+    /// `--set-json`: JSON, where an empty value is null.
     Json,
     /// `--set-literal`: one assignment, whose value is the rest as it is.
     Literal,
 }
 
-/// Reads the file that stands for a value.
+/// A callback that reads a file for `--set-file`.
 pub type ReadFile<'r> = dyn FnMut(&str) -> Result<Vec<u8>, String> + 'r;
 
-/// Sets what a text assigns. Values that are no map become one.
+/// Applies assignments. If `values` is not a map, it is replaced by one.
 pub fn assign(values: &mut Data, text: &[u8], form: Form) -> Result<(), String> {
     run(values, text, form, None)
 }
 
-/// `--set-file`: values are names of files, which hold the texts to set.
+/// Applies `--set-file` assignments, whose values name files to read.
 pub fn assign_files(values: &mut Data, text: &[u8], read: &mut ReadFile<'_>) -> Result<(), String> {
     run(values, text, Form::Text, Some(read))
 }
@@ -57,8 +56,7 @@ fn run(
 }
 
 impl Data {
-    /// Sets the value at a path of `--set`'s grammar, read as `--set` reads
-    /// values. A value between quotes is a text.
+    /// Sets a value at a path, both in `--set` syntax. A quoted value is a string.
     pub fn set_at_path(&mut self, path: &str, value: &[u8]) -> Result<(), String> {
         let between = |quote: u8| value.first() == Some(&quote) && value.last() == Some(&quote);
         if !between(b'\'') && !between(b'"') {
@@ -72,7 +70,7 @@ impl Data {
         assign(self, &joined(path, value), Form::Text)
     }
 
-    /// Sets a text, as it is, at a path of `--set`'s grammar.
+    /// Sets a literal string at a path in `--set` syntax.
     pub fn set_text_at_path(&mut self, path: &str, text: &[u8]) -> Result<(), String> {
         let mut escaped = Vec::with_capacity(text.len());
         for byte in text {

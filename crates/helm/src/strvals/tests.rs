@@ -27,7 +27,7 @@ fn names_and_values() {
 }
 
 #[test]
-fn ends_are_no_faults() {
+fn end_of_input_is_not_an_error() {
     assert_eq!(typed("{}", "a[0]").unwrap(), r#"{"a":[]}"#);
     assert_eq!(typed("{}", "a[0").unwrap(), "{}");
     assert_eq!(typed("{}", "a.").unwrap(), "{}");
@@ -40,40 +40,40 @@ fn ends_are_no_faults() {
 }
 
 #[test]
-fn faults_are_helms() {
-    let fault = |text: &str| typed(r#"{"s":"x","n":null,"l":[1],"m":{}}"#, text).unwrap_err();
-    assert_eq!(fault("a"), "key \"a\" has no value");
-    assert_eq!(fault("a,b"), "key \"a\" has no value (cannot end with ,)");
-    assert_eq!(fault("a.=1"), "key map \"a\" has no value");
-    assert_eq!(fault("a={1"), "list must terminate with '}'");
+fn errors_match_helm() {
+    let error = |text: &str| typed(r#"{"s":"x","n":null,"l":[1],"m":{}}"#, text).unwrap_err();
+    assert_eq!(error("a"), "key \"a\" has no value");
+    assert_eq!(error("a,b"), "key \"a\" has no value (cannot end with ,)");
+    assert_eq!(error("a.=1"), "key map \"a\" has no value");
+    assert_eq!(error("a={1"), "list must terminate with '}'");
     assert_eq!(
-        fault("a[x]=1"),
+        error("a[x]=1"),
         "error parsing index: strconv.Atoi: parsing \"x\": invalid syntax"
     );
-    assert_eq!(fault("a[-1]=1"), "negative -1 index not allowed");
+    assert_eq!(error("a[-1]=1"), "negative -1 index not allowed");
     assert_eq!(
-        fault("a[0]b=1"),
+        error("a[0]b=1"),
         "unexpected data at end of array index: ['b']"
     );
     assert_eq!(
-        fault("a[65537]=1"),
+        error("a[65537]=1"),
         "index of 65537 is greater than maximum supported index of 65536"
     );
-    let not = |found: &str, wanted: &str| {
+    let not = |found: &str, expected: &str| {
         format!(
-            "unable to parse key: interface conversion: interface {{}} is {found}, not {wanted}"
+            "unable to parse key: interface conversion: interface {{}} is {found}, not {expected}"
         )
     };
-    assert_eq!(fault("s.a=1"), not("string", "map[string]interface {}"));
-    assert_eq!(fault("n[0]=1"), not("nil", "[]interface {}"));
+    assert_eq!(error("s.a=1"), not("string", "map[string]interface {}"));
+    assert_eq!(error("n[0]=1"), not("nil", "[]interface {}"));
     assert_eq!(
-        fault("m[0]=1"),
+        error("m[0]=1"),
         not("map[string]interface {}", "[]interface {}")
     );
-    assert_eq!(fault("l[0][0]=1"), not("float64", "[]interface {}"));
+    assert_eq!(error("l[0][0]=1"), not("float64", "[]interface {}"));
     let deep = format!("{}=1", vec!["a"; 32].join("."));
     assert_eq!(
-        fault(&deep),
+        error(&deep),
         "value name nested level is greater than maximum supported nested level of 30"
     );
 }
@@ -96,7 +96,7 @@ fn json_and_literals() {
 }
 
 #[test]
-fn files_stand_for_values() {
+fn values_from_files() {
     let mut data = Data::map();
     let mut read = |name: &str| match name {
         "missing" => Err("no such file".to_owned()),

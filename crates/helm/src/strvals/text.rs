@@ -1,8 +1,8 @@
-//! The text of assignments, rune by rune.
+//! The scanner for assignments.
 
 use gotmpl::value::Str;
 
-/// A text and how far it was read.
+/// A cursor over runes.
 pub(super) struct Runes {
     runes: Vec<char>,
     at: usize,
@@ -12,7 +12,7 @@ pub(super) struct Runes {
 pub(super) type Word = (Vec<char>, Option<char>);
 
 impl Runes {
-    /// Bytes that are no UTF-8 count as U+FFFD.
+    /// Creates a cursor, decoding invalid UTF-8 as U+FFFD.
     pub fn new(text: &[u8]) -> Self {
         let runes = Str::from(text).text().chars().collect();
         Runes { runes, at: 0 }
@@ -35,8 +35,8 @@ impl Runes {
         is
     }
 
-    /// Reads up to one of the given runes, and past it. With `escapes` a
-    /// backslash takes the meaning of the rune after it.
+    /// Consumes input through the first rune in `ends`. With `escapes`, a backslash escapes the
+    /// next rune.
     pub fn until(&mut self, ends: &str, escapes: bool) -> Word {
         let mut word = Vec::new();
         loop {
@@ -52,7 +52,7 @@ impl Runes {
         }
     }
 
-    /// All that was not read yet.
+    /// Returns the remaining input.
     pub fn rest(&self) -> String {
         self.runes
             .get(self.at..)
@@ -61,7 +61,7 @@ impl Runes {
             .collect()
     }
 
-    /// Goes past so many bytes of the rest.
+    /// Skips `bytes` bytes.
     pub fn skip_bytes(&mut self, mut bytes: usize) {
         while bytes > 0 {
             let Some(rune) = self.next() else {
@@ -71,8 +71,7 @@ impl Runes {
         }
     }
 
-    /// Reads spaces and a comma behind them: true where that was all, or the
-    /// text has ended.
+    /// Skips whitespace and a comma. Returns whether it reached a comma or the end of input.
     pub fn blank(&mut self) -> bool {
         loop {
             match self.peek() {

@@ -3,18 +3,18 @@
 use std::sync::Arc;
 
 use super::Form;
-use super::place::{Assigner, Stop};
+use super::assigner::{Assigner, Stop};
 use crate::data::Data;
 
-/// A value, and whether the text has ended before it.
+/// The result of parsing a value.
 pub(super) enum Read {
     Value(Data),
-    /// Nothing is left: the value is empty.
+    /// The input ended, so the value is empty.
     Nothing,
 }
 
 impl Assigner<'_> {
-    /// The value behind a `=`.
+    /// Parses the value after `=`.
     pub fn value(&mut self) -> Result<Read, Stop> {
         match self.form {
             Form::Literal => {
@@ -37,7 +37,7 @@ impl Assigner<'_> {
         if self.runes.blank() {
             return Ok(Data::Null);
         }
-        let (value, length) = crate::json::read_first(&self.runes.rest()).map_err(Stop::Fault)?;
+        let (value, length) = crate::json::read_first(&self.runes.rest()).map_err(Stop::Error)?;
         self.runes.skip_bytes(length);
         self.runes.blank();
         Ok(Data::of(&value))
@@ -49,7 +49,7 @@ impl Assigner<'_> {
         loop {
             let (word, end) = self.runes.until(",}", true);
             match end {
-                None => return Err(Stop::fault("list must terminate with '}'")),
+                None => return Err(Stop::error("list must terminate with '}'")),
                 Some('}') => {
                     self.runes.eat(',');
                     items.push(self.scalar(&word)?);
@@ -63,7 +63,7 @@ impl Assigner<'_> {
     fn scalar(&mut self, word: &[char]) -> Result<Data, Stop> {
         if let Some(read) = &mut self.read {
             let name: String = word.iter().collect();
-            let bytes = read(&name).map_err(Stop::Fault)?;
+            let bytes = read(&name).map_err(Stop::Error)?;
             return Ok(Data::String(Arc::from(bytes)));
         }
         match self.form {
@@ -77,7 +77,7 @@ fn text(word: &[char]) -> Data {
     Data::text(&word.iter().collect::<String>())
 }
 
-/// What a word looks like.
+/// Infers the type of a value.
 fn typed(word: &[char]) -> Data {
     let word: String = word.iter().collect();
     // Go folds the long s, too.

@@ -1,4 +1,4 @@
-//! Keys: how they compare, and when two are the same.
+//! Key decoding and duplicate detection.
 
 use rustc_hash::FxHashMap;
 
@@ -23,7 +23,7 @@ pub(super) enum Key {
 }
 
 impl Key {
-    /// The text sigs.k8s.io/yaml gives it; `None` for keys it refuses.
+    /// Converts the key to a string like sigs.k8s.io/yaml. Returns `None` for unsupported keys.
     pub(super) fn text(&self) -> Option<Text> {
         Some(match self {
             Key::Text(text) => text.clone(),
@@ -39,23 +39,23 @@ impl Key {
 #[derive(Default)]
 pub(super) struct Fields {
     pub(super) entries: Vec<(Key, Entry)>,
-    place: FxHashMap<Key, usize>,
+    index_by_key: FxHashMap<Key, usize>,
 }
 
 impl Fields {
     pub(super) fn contains(&self, key: &Key) -> bool {
-        self.place.contains_key(key)
+        self.index_by_key.contains_key(key)
     }
 
     pub(super) fn set(&mut self, key: Key, entry: Entry) {
         match self
-            .place
+            .index_by_key
             .get(&key)
             .and_then(|at| self.entries.get_mut(*at))
         {
             Some(old) => old.1 = entry,
             None => {
-                self.place.insert(key.clone(), self.entries.len());
+                self.index_by_key.insert(key.clone(), self.entries.len());
                 self.entries.push((key, entry));
             }
         }
@@ -63,8 +63,7 @@ impl Fields {
 }
 
 impl Decoder<'_> {
-    /// Reports keys that are written alike. Only the text counts, as upstream
-    /// has it, not what it resolves to.
+    /// Reports duplicate keys. Upstream compares their source text, not their resolved values.
     pub(super) fn repeats_keys(&mut self, index: u32) -> Result<bool, Error> {
         let RawKind::Mapping(children) = &self.get(index)?.kind else {
             return Ok(false);
@@ -83,10 +82,10 @@ impl Decoder<'_> {
         let mut errors = Vec::new();
         for first in &keys {
             let node = self.get(*first)?;
-            let alike = places
+            let parse_unambiguous = places
                 .get(&key_identity(node))
                 .map_or(&[][..], Vec::as_slice);
-            for again in alike.iter().filter(|again| *again > first) {
+            for again in parse_unambiguous.iter().filter(|again| *again > first) {
                 let again = self.get(*again)?;
                 let (_, text) = key_identity(again);
                 let error = format!(
@@ -119,18 +118,19 @@ impl Decoder<'_> {
         })
     }
 
-    /// A key, and the node it was read from.
-    pub(super) fn key(&mut self, index: u32, texts: bool) -> Result<(Key, Node), Error> {
+    /// Decodes a key and also returns its node.
+    pub(super) fn key(&mut self, index: u32, string_keys: bool) -> Result<(Key, Node), Error> {
         self.count(index)?;
         let node = self.get(index)?;
         let text = match &node.kind {
             RawKind::Scalar(text) => text,
             RawKind::Alias(_, target) => {
-                return self
-                    .through_alias(index, *target, |decoder, target| decoder.key(target, texts));
+                return self.through_alias(index, *target, |decoder, target| {
+                    decoder.key(target, string_keys)
+                });
             }
             RawKind::Mapping(_) | RawKind::Sequence(_) => {
-                self.collection_key(index, texts)?;
+                self.collection_key(index, string_keys)?;
                 return Ok((Key::Null, Node::null().at(node.span)));
             }
         };
@@ -138,7 +138,7 @@ impl Decoder<'_> {
         let key = match self.meaning(node, text)? {
             Meaning::Text(text) => Key::Text(text),
             Meaning::Plain(Resolved::Null) => Key::Null,
-            Meaning::Plain(_) if texts => Key::Text(text.clone()),
+            Meaning::Plain(_) if string_keys => Key::Text(text.clone()),
             Meaning::Plain(Resolved::Bool(value)) => Key::Bool(value),
             Meaning::Plain(Resolved::Int(value)) => Key::Int(value),
             Meaning::Plain(Resolved::Uint(value)) => Key::Uint(value),
@@ -148,13 +148,13 @@ impl Decoder<'_> {
         Ok((key, shell))
     }
 
-    /// Refuses a key that is a collection, unless its own keys are worse.
-    fn collection_key(&mut self, index: u32, texts: bool) -> Result<(), Error> {
+    /// Rejects a collection used as a key. Errors in its own keys take precedence.
+    fn collection_key(&mut self, index: u32, string_keys: bool) -> Result<(), Error> {
         let node = self.get(index)?;
         if self.dialect == Dialect::V3 && self.repeats_keys(index)? {
             return Ok(());
         }
-        if texts {
+        if string_keys {
             let line = self.line(node);
             let error = format!(
                 "line {line}: cannot unmarshal {} into string",

@@ -1,7 +1,7 @@
-//! Keys and values as Go shows them in messages.
+//! Formats keys and values for Go's error messages.
 
 use super::keys::Key;
-use super::refused::UNSUPPORTED_KEY;
+use super::unsupported::UNSUPPORTED_KEY;
 use crate::read::Dialect;
 use crate::scalar::number;
 use crate::{Entry, Node, Tag, Value};
@@ -29,7 +29,7 @@ pub(super) fn go_syntax(key: &Key) -> String {
     }
 }
 
-/// A value in Go's syntax, as messages show it.
+/// Formats a value in Go syntax.
 pub(super) fn go_value(node: &Node, dialect: Dialect) -> String {
     let map = match dialect {
         Dialect::V2 => "map[interface {}]interface {}",
@@ -56,7 +56,7 @@ pub(super) fn go_value(node: &Node, dialect: Dialect) -> String {
     }
 }
 
-/// A string in Go's quotes.
+/// Quotes a string like Go's `%q`.
 pub(super) fn go_quote(text: &str) -> String {
     gostd::strconv::quote(text.as_bytes())
 }

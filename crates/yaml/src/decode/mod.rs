@@ -1,10 +1,10 @@
-//! A raw tree to the generic value Go's decoders make of it, as a canonical
-//! node: keys sorted and textual, numbers as JSON prints them.
+//! Decodes a raw tree like Go's decoders do into `interface{}`. The result is a canonical node,
+//! with sorted string keys and JSON numbers.
 
 mod keys;
 mod message;
-mod refused;
 mod scalar;
+mod unsupported;
 
 use std::fmt::Write as _;
 
@@ -12,21 +12,21 @@ use rustc_hash::FxHashSet;
 
 use keys::{Fields, Key};
 use message::unsupported_key;
-pub(crate) use refused::refused_by_json;
 pub(crate) use scalar::{canonical_scalar, number_node};
+pub(crate) use unsupported::find_json_error;
 
+use crate::deep_stack::with_stack;
 use crate::read::Dialect;
-use crate::read::place::line_of;
+use crate::read::line_numbers::line_of;
 use crate::read::raw::{RawDocument, RawKind, RawNode};
-use crate::stack::with_room;
 use crate::{Entry, Error, ErrorKind, Limits, Node, Span, Tag, Text, Value};
 
-/// What a document is decoded for.
+/// The decoding target and strictness.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum How {
+pub(crate) enum DecodeMode {
     /// Any value.
     Lenient,
-    /// Any value; keys that are set twice are refused by the older reader, too.
+    /// Any value. Duplicate keys are also rejected in the v2 dialect.
     Strict,
     /// A resource: the keys of the root are strings whatever they look like.
     Resource,
@@ -34,32 +34,32 @@ pub(crate) enum How {
 
 /// Decodes a document.
 ///
-/// `text` is what the document was read from; its lines are named in messages.
+/// `text` is the document's source, used for line numbers in messages.
 ///
 /// # Errors
 ///
-/// What go-yaml's decoder or encoding/json refuses, with their words.
+/// Returns the error of go-yaml's decoder or of encoding/json.
 pub(crate) fn decode(
     document: &RawDocument,
     text: &str,
     dialect: Dialect,
-    how: How,
+    mode: DecodeMode,
 ) -> Result<Node, Error> {
-    with_room(document.depth, || {
+    with_stack(document.depth, || {
         let mut decoder = Decoder {
             document,
             text,
             dialect,
-            strict: how == How::Strict,
+            strict: mode == DecodeMode::Strict,
             errors: Vec::new(),
             active: FxHashSet::default(),
             decoded: 0,
             aliased: 0,
             alias_depth: 0,
         };
-        let root = match how {
-            How::Resource => decoder.resource()?,
-            How::Lenient | How::Strict => decoder.value(document.root)?,
+        let root = match mode {
+            DecodeMode::Resource => decoder.resource()?,
+            DecodeMode::Lenient | DecodeMode::Strict => decoder.value(document.root)?,
         };
         decoder.finish(root)
     })
@@ -70,7 +70,7 @@ struct Decoder<'a> {
     text: &'a str,
     dialect: Dialect,
     strict: bool,
-    /// Refusals that do not end the decoding.
+    /// Errors that do not stop decoding.
     errors: Vec<(String, Span)>,
     active: FxHashSet<u32>,
     decoded: u64,
@@ -99,7 +99,7 @@ impl<'a> Decoder<'a> {
             }
             return Err(Error::new(ErrorKind::Duplicate, cause, *span));
         }
-        match refused_by_json(&root) {
+        match find_json_error(&root) {
             Some(error) => Err(error),
             None => Ok(root),
         }
@@ -116,7 +116,7 @@ impl<'a> Decoder<'a> {
         self.value(index)
     }
 
-    /// Counts a decoding step and refuses documents that are mostly aliases.
+    /// Counts a decoding step and rejects excessive aliasing.
     fn count(&mut self, index: u32) -> Result<(), Error> {
         self.decoded += 1;
         if self.alias_depth > 0 {
@@ -175,32 +175,32 @@ impl<'a> Decoder<'a> {
         Ok(Node::seq(items?).at(node.span))
     }
 
-    fn mapping(&mut self, index: u32, texts: bool) -> Decoded {
+    fn mapping(&mut self, index: u32, string_keys: bool) -> Decoded {
         let node = self.get(index)?;
         let mut fields = Fields::default();
         match self.dialect {
             Dialect::V2 => self.fill_v2(index, &mut fields)?,
             Dialect::V3 => {
-                let texts = texts || self.has_text_keys(node)?;
-                self.fill_v3(index, &mut fields, texts, &mut None)?;
-                let mut made = self.settle(fields, node.span)?;
-                if !texts {
-                    made.tag = Tag::Other(Box::new(refused::MIXED_KEYS.into()));
+                let string_keys = string_keys || self.has_text_keys(node)?;
+                self.fill_v3(index, &mut fields, string_keys, &mut None)?;
+                let mut created = self.settle(fields, node.span)?;
+                if !string_keys {
+                    created.tag = Tag::Other(Box::new(unsupported::MIXED_KEYS.into()));
                 }
-                return Ok(made);
+                return Ok(created);
             }
         }
         self.settle(fields, node.span)
     }
 
-    /// Sorts the fields under their texts.
+    /// Builds the mapping, with keys converted to strings and sorted.
     fn settle(&mut self, fields: Fields, span: Span) -> Decoded {
         let mut entries = Vec::with_capacity(fields.entries.len());
         let mut unsupported = None;
         for (key, mut entry) in fields.entries {
             let text = key.text();
             if self.dialect == Dialect::V2 && text.is_none() {
-                // Another value may yet take this one's place.
+                // Defer the error, because a later duplicate key may replace this mapping.
                 unsupported.get_or_insert_with(|| unsupported_key(&key, &entry, self.dialect));
                 continue;
             }
@@ -299,7 +299,7 @@ impl<'a> Decoder<'a> {
         }
     }
 
-    /// The mappings a merge value names, in the order they are to be set.
+    /// Returns the mappings that a merge key refers to, in the order to apply them.
     fn merge_sources(&self, value: u32, backwards: bool) -> Result<Vec<u32>, Error> {
         let mut sources = match &self.get(value)?.kind {
             RawKind::Sequence(items) => items.clone(),
@@ -311,12 +311,12 @@ impl<'a> Decoder<'a> {
         Ok(sources)
     }
 
-    /// `taken` holds, inside a merge, the keys that are set already.
+    /// During a merge, `taken` contains the keys that are already set.
     fn fill_v3(
         &mut self,
         index: u32,
         fields: &mut Fields,
-        texts: bool,
+        string_keys: bool,
         taken: &mut Option<FxHashSet<Key>>,
     ) -> Result<(), Error> {
         if self.repeats_keys(index)? {
@@ -328,8 +328,8 @@ impl<'a> Decoder<'a> {
                 merge = Some(value);
                 return Ok(());
             }
-            let (name, key) = decoder.key(key, texts)?;
-            if texts && name == Key::Null {
+            let (name, key) = decoder.key(key, string_keys)?;
+            if string_keys && name == Key::Null {
                 return Ok(());
             }
             if let Some(taken) = taken
@@ -347,14 +347,14 @@ impl<'a> Decoder<'a> {
         if taken.is_none() {
             let mut own = FxHashSet::default();
             self.each_pair(index, |decoder, key, _| {
-                own.insert(decoder.key(key, texts)?.0);
+                own.insert(decoder.key(key, string_keys)?.0);
                 Ok(())
             })?;
             *taken = Some(own);
         }
         for source in self.merge_sources(merge, false)? {
             self.merge_one(source, |decoder, map| {
-                decoder.fill_v3(map, fields, texts, taken)
+                decoder.fill_v3(map, fields, string_keys, taken)
             })?;
         }
         Ok(())
@@ -368,7 +368,7 @@ pub(crate) fn mapping_node(entries: Vec<Entry>, span: Span) -> Node {
     node
 }
 
-/// Sorts entries by key as encoding/json does; of equal keys the last stays.
+/// Sorts entries by key like encoding/json. The last duplicate wins.
 pub(crate) fn sort_entries(entries: &mut Vec<Entry>) {
     let text = |entry: &Entry| entry.key.text().cloned().unwrap_or_default();
     entries.sort_by(|a, b| a.key.text().cmp(&b.key.text()));
@@ -395,7 +395,7 @@ fn allowed_alias_ratio(decoded: f64) -> f64 {
     }
 }
 
-/// Nodes a canonical tree may have before it counts as hostile.
+/// Returns the limits for canonical trees, which allow Go's full nesting depth.
 pub(crate) fn default_limits() -> Limits {
     Limits {
         depth: Limits::GO_DEPTH,

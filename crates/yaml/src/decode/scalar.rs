@@ -1,4 +1,4 @@
-//! Scalars with their tags to values.
+//! Decodes scalars according to their tags.
 
 use super::{Decoded, Decoder};
 use crate::read::Dialect;
@@ -7,7 +7,7 @@ use crate::scalar::resolve::{Resolved, resolve};
 use crate::scalar::{base64, number};
 use crate::{Error, ErrorKind, Node, Span, Style, Tag, Text};
 
-/// What a scalar with a tag means.
+/// The decoded value of a scalar.
 pub(super) enum Meaning {
     Text(Text),
     Plain(Resolved),
@@ -60,7 +60,7 @@ fn meaning(tag: Option<&Tag>, text: &Text, dialect: Dialect, span: Span) -> Resu
             return Ok(Meaning::Text(replace_invalid(&bytes)));
         }
         Tag::Bool | Tag::Int | Tag::Float | Tag::Null | Tag::Timestamp => {}
-        // A tag that is not known leaves the text alone.
+        // An unknown tag leaves the string unchanged.
         Tag::Merge | Tag::Map | Tag::Seq | Tag::Other(_) => return Ok(Meaning::Text(text.clone())),
     }
     let resolved = resolve(text, dialect, *tag == Tag::Timestamp);
@@ -76,8 +76,8 @@ fn meaning(tag: Option<&Tag>, text: &Text, dialect: Dialect, span: Span) -> Resu
     }
 }
 
-/// The canonical node of a resolved plain scalar. What JSON cannot hold keeps
-/// its tag and text and is found by [`super::refused_by_json`].
+/// Returns the canonical node for a resolved plain scalar. A value that JSON cannot represent
+/// keeps its tag and text, and [`super::find_json_error`] reports it later.
 pub(crate) fn canonical_scalar(resolved: Resolved, text: &str) -> Node {
     match resolved {
         Resolved::Null => Node::null(),
@@ -104,7 +104,7 @@ pub(crate) fn canonical_scalar(resolved: Resolved, text: &str) -> Node {
     }
 }
 
-/// A number from its JSON text: whole numbers of 64 bits are integers.
+/// Creates a node from a JSON number. Integers that fit in 64 bits are tagged as such.
 pub(crate) fn number_node(text: String) -> Node {
     let whole = gostd::strconv::parse_int(text.as_bytes(), 10).is_some()
         || gostd::strconv::parse_uint(text.as_bytes(), 10).is_some();
@@ -113,8 +113,7 @@ pub(crate) fn number_node(text: String) -> Node {
     node
 }
 
-/// Bytes as Go's encoding/json shows a string: one U+FFFD for every byte that
-/// is no text.
+/// Replaces each invalid UTF-8 byte with U+FFFD, like encoding/json.
 fn replace_invalid(bytes: &[u8]) -> Text {
     let mut text = String::with_capacity(bytes.len());
     for chunk in bytes.utf8_chunks() {

@@ -1,4 +1,4 @@
-//! What stands between tokens: blanks, comments, line breaks.
+//! Whitespace and comments between tokens.
 
 use memchr::memchr2;
 

@@ -6,7 +6,7 @@ use super::scanner::{Scan, Scanner};
 use super::token::Kind;
 use crate::Style;
 
-/// What happens to the line breaks at the end.
+/// The handling of trailing line breaks.
 #[derive(Clone, Copy, PartialEq)]
 enum Chomp {
     Strip,
@@ -15,7 +15,7 @@ enum Chomp {
 }
 
 impl Scanner<'_> {
-    /// Reads a block scalar. Tells whether it ended behind a line break.
+    /// Scans a block scalar. Returns whether it ended after a line break.
     pub(super) fn block_scalar(&mut self, literal: bool) -> Scan<bool> {
         let start = self.pos;
         let (chomp, increment) = self.block_header(start)?;
@@ -77,7 +77,7 @@ impl Scanner<'_> {
         Ok(on_break)
     }
 
-    /// Reads `|` or `>`, the indicators behind it and a comment.
+    /// Scans `|` or `>`, its indicators and an optional comment.
     fn block_header(&mut self, start: usize) -> Scan<(Chomp, i32)> {
         self.pos += 1;
         let mut chomp = self.chomp_indicator();
@@ -93,7 +93,7 @@ impl Scanner<'_> {
         }
         if !is_line_end(self.src, self.pos) {
             let problem = "did not find expected comment or line break";
-            return Err(self.refusal(Some(start), problem));
+            return Err(self.error_at(Some(start), problem));
         }
         Ok((chomp, increment))
     }
@@ -108,7 +108,7 @@ impl Scanner<'_> {
         chomp
     }
 
-    /// The digit that gives the indentation, 0 when there is none.
+    /// Scans the indentation indicator. Returns 0 if there is none.
     fn indent_indicator(&mut self, start: usize) -> Scan<i32> {
         let digit = self.here(0);
         if !digit.is_ascii_digit() {
@@ -116,14 +116,14 @@ impl Scanner<'_> {
         }
         if digit == b'0' {
             let problem = "found an indentation indicator equal to 0";
-            return Err(self.refusal(Some(start), problem));
+            return Err(self.error_at(Some(start), problem));
         }
         self.pos += 1;
         Ok(i32::from(digit - b'0'))
     }
 
-    /// Skips indentation and empty lines, and settles the indentation when it
-    /// is not known (0). Tells whether it stopped right behind a break.
+    /// Skips indentation and empty lines, detecting `indent` if it is 0. Returns whether it
+    /// stopped directly after a line break.
     fn block_breaks(&mut self, indent: &mut i32, breaks: &mut String, start: usize) -> Scan<bool> {
         let mut deepest = 0;
         let mut found = false;
@@ -136,7 +136,7 @@ impl Scanner<'_> {
             deepest = deepest.max(column);
             if (*indent == 0 || column < *indent) && self.here(0) == b'\t' {
                 let problem = "found a tab character where an indentation space is expected";
-                return Err(self.refusal(Some(start), problem));
+                return Err(self.error_at(Some(start), problem));
             }
             let len = self.break_here();
             if len == 0 {

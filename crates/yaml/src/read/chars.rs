@@ -1,7 +1,7 @@
 //! Character classes of the reader. Positions beyond the end read as NUL,
 //! which the input check keeps out of the text itself.
 
-/// The byte at `at`, NUL behind the end.
+/// Returns the byte at `at`, or NUL past the end.
 #[inline(always)]
 pub(crate) fn byte(text: &[u8], at: usize) -> u8 {
     text.get(at).copied().unwrap_or(0)
@@ -45,7 +45,7 @@ pub(crate) fn is_word(byte: u8) -> bool {
     byte.is_ascii_alphanumeric() || byte == b'_' || byte == b'-'
 }
 
-/// Bytes of the character that starts with `lead`.
+/// Returns the length of the UTF-8 sequence that starts with `lead`.
 #[inline(always)]
 pub(crate) fn width(lead: u8) -> usize {
     match lead {

@@ -1,5 +1,4 @@
-//! Which node a comment belongs to, as go-yaml v3 decides it: by blank lines,
-//! by columns and by how far it has looked ahead.
+//! Attaches comments to nodes like go-yaml v3, based on blank lines, columns and its lookahead.
 
 use std::collections::VecDeque;
 
@@ -8,11 +7,10 @@ use super::scanner::Scanner;
 use super::token::{Dialect, Kind};
 use crate::{Comments, Text};
 
-/// Blanks the comment look-ahead crosses.
+/// Maximum whitespace that the comment lookahead crosses.
 const REACH: usize = 512;
 
-/// A place in the text. Columns of comments that stand alone count from 1, others
-/// from 0.
+/// A source position. Columns count from 1 for full-line comments, otherwise from 0.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Mark {
     pub at: usize,
@@ -27,12 +25,12 @@ enum Role {
     Foot,
 }
 
-/// A comment that waits for the token it belongs to.
+/// A comment that is not yet attached to a token.
 #[derive(Clone, Debug)]
 struct Comment {
     role: Role,
     text: Text,
-    /// Where the blanks before it begin.
+    /// The start of the preceding whitespace.
     scan: usize,
     /// The token it belongs to is the first that begins here or later.
     token: usize,
@@ -40,27 +38,27 @@ struct Comment {
     end: usize,
 }
 
-/// Comments of the text so far that no node has yet.
+/// Scanned comments that are not yet attached to a node.
 #[derive(Debug, Default)]
-pub(super) struct Waiting {
-    /// Their tokens were not looked at yet.
+pub(super) struct PendingComments {
+    /// Comments whose tokens the parser has not reached.
     ahead: VecDeque<Comment>,
-    /// Those of the tokens since the last node.
+    /// Comments of the tokens since the last node.
     head: Text,
     line: Text,
     foot: Text,
-    /// One of these is not empty.
+    /// Whether `head`, `line` or `foot` is non-empty.
     any: bool,
 }
 
-impl Waiting {
-    /// Whether none waits for a token.
+impl PendingComments {
+    /// Whether every comment is attached to a token.
     #[inline]
     pub(super) fn is_empty(&self) -> bool {
         self.ahead.is_empty()
     }
 
-    /// Notes that a token is looked at, which begins at `start`.
+    /// Collects the comments of the token that begins at `start`.
     #[cold]
     pub(super) fn reach(&mut self, kind: &Kind<'_>, start: usize) {
         let start = match kind {
@@ -106,13 +104,13 @@ impl Waiting {
         )
     }
 
-    /// How long the comment before the next node is so far.
+    /// Returns the length of the pending head comment.
     pub(super) fn head_len(&self) -> usize {
         self.head.len()
     }
 
-    /// The first `len` bytes of the comment before the next node, which a
-    /// collection that begins with that node has instead.
+    /// Takes the first `len` bytes of the pending head comment, which belong to the collection
+    /// that starts with the next node.
     pub(super) fn take_stem(&mut self, len: usize) -> Comments {
         let head = std::mem::take(&mut self.head);
         let stem = head.get(..len).unwrap_or_default();
@@ -120,8 +118,8 @@ impl Waiting {
         Comments::new(stem.into(), Text::new(), Text::new())
     }
 
-    /// What of the comment before the first node belongs to the document: all
-    /// above its last empty line.
+    /// Takes the document's head comment: the part of the first comment above its last blank
+    /// line.
     pub(super) fn take_above(&mut self) -> Text {
         let head = self.head.as_str();
         let bytes = head.as_bytes();
@@ -139,7 +137,7 @@ impl Waiting {
         above
     }
 
-    /// What stands below a document.
+    /// Takes the document's foot comment.
     pub(super) fn take_below(&mut self) -> Text {
         self.any = false;
         self.line = Text::new();
@@ -148,8 +146,8 @@ impl Waiting {
         if foot.is_empty() { head } else { foot }
     }
 
-    /// Where the block ends that a comment follows: at the first of the comments
-    /// that stand as deep as the block did.
+    /// Finds the end of a block that comments follow: the first comment at the block's
+    /// indentation.
     pub(super) fn end_of_block(&self, from: usize, indent: i32) -> Option<usize> {
         let mut stop = from;
         let mut found = None;
@@ -169,8 +167,7 @@ impl Waiting {
         found
     }
 
-    /// A comment behind a key whose list begins on the next line is one before the
-    /// first item.
+    /// Turns a key's line comment into the head comment of the list item on the next line.
     pub(super) fn line_to_head(&mut self, here: Mark) {
         if let Some(comment) = self.ahead.back_mut()
             && comment.role == Role::Line
@@ -183,21 +180,21 @@ impl Waiting {
     }
 }
 
-/// Lines of comments with nothing but blanks between, as far as they are read.
+/// Scanner state for a run of comment lines separated only by whitespace.
 struct Run {
-    /// The comment that is open.
+    /// The current comment.
     text: Text,
     start: Mark,
-    /// Where the blanks before it begin.
+    /// The start of the preceding whitespace.
     scan: usize,
-    /// The token it belongs to, should it turn out to stand below one.
+    /// The token to attach to if this is a foot comment.
     token: usize,
-    /// A comment that begins in this line stands below the token.
+    /// The line on which a comment counts as the token's foot comment.
     foot_line: Option<u32>,
-    /// No empty line was met.
+    /// Whether the run has had no blank line yet.
     is_close: bool,
-    /// The line before is empty.
-    behind_empty: bool,
+    /// Whether the previous line is blank.
+    after_blank_line: bool,
 }
 
 impl Run {
@@ -209,11 +206,11 @@ impl Run {
             self.text.push('\n');
         }
         self.text.push_str(line);
-        self.behind_empty = false;
+        self.after_blank_line = false;
     }
 
-    /// A line ends before anything stands in it, or a flow collection does. Gives the
-    /// comment before if that shows it to stand below something.
+    /// Handles a blank line or the end of a flow collection. Returns the current comment if
+    /// that makes it a foot comment.
     fn end_line(
         &mut self,
         closes_flow: bool,
@@ -225,7 +222,7 @@ impl Run {
         let begins_below = Some(self.start.line) == self.foot_line;
         let is_foot = closes_flow || (self.is_close && (begins_below || dedented));
         let mut foot = None;
-        if !self.text.is_empty() && (closes_flow || !self.behind_empty) {
+        if !self.text.is_empty() && (closes_flow || !self.after_blank_line) {
             if is_foot {
                 let token = if dedented { self.start.at } else { self.token };
                 foot = self.close(Role::Foot, token, at);
@@ -234,12 +231,12 @@ impl Run {
             }
         }
         if !closes_flow && !ends_text {
-            (self.is_close, self.behind_empty) = (false, true);
+            (self.is_close, self.after_blank_line) = (false, true);
         }
         foot
     }
 
-    /// Ends the comment that is open.
+    /// Finishes the current comment.
     fn close(&mut self, role: Role, token: usize, end: usize) -> Option<Comment> {
         if self.text.is_empty() {
             return None;
@@ -266,7 +263,7 @@ impl Scanner<'_> {
         }
     }
 
-    /// Where the last token begins, but for a comma, and whether it is a `:`.
+    /// Returns the start of the last token, skipping a comma, and whether it is a `:`.
     fn token_before(&self) -> (usize, bool) {
         let mut last = self.queue.iter().rev();
         let token = match (last.next(), last.next()) {
@@ -276,8 +273,7 @@ impl Scanner<'_> {
         token.map_or((0, false), |token| (token.start, token.kind == Kind::Value))
     }
 
-    /// Settles what a comment before the position is once it is seen that content
-    /// follows.
+    /// Finalises the role of the preceding comment once content follows it.
     #[cold]
     pub(super) fn settle_comment(&mut self) {
         let mut last = self.queue.iter().rev().map(|token| &token.kind);
@@ -289,7 +285,7 @@ impl Scanner<'_> {
         }
     }
 
-    /// Line breaks since the last character that is no blank.
+    /// Counts the line breaks since the last non-whitespace character.
     fn newlines(&self) -> u32 {
         let before = self.slice(0, self.pos);
         let blank = |c: char| {
@@ -312,9 +308,8 @@ impl Scanner<'_> {
         count
     }
 
-    /// Takes the comment here and, in the newer reader, all that follow it with
-    /// nothing but blanks between. `scan` is where those before it begin, in the line
-    /// `from`.
+    /// Scans a comment and, in the v3 dialect, all that follow it across whitespace. The
+    /// preceding whitespace starts at offset `scan` on line `from`.
     pub(super) fn take_comments(&mut self, scan: usize, from: u32) {
         if self.dialect == Dialect::V2 {
             return self.skip_line_rest();
@@ -342,7 +337,7 @@ impl Scanner<'_> {
                 ahead += 1;
                 continue;
             }
-            // What stands at another depth follows something else.
+            // A comment at another indentation belongs to another node.
             if column - 1 < indent && column != run.start.column {
                 let foot = run.close(Role::Foot, run.token, at);
                 self.waiting.ahead.extend(foot);
@@ -354,7 +349,7 @@ impl Scanner<'_> {
             self.skip_line_rest();
             run.add_line(self.slice(at, self.pos), Mark { at, line, column });
             (line, column) = (self.line, 0);
-            // The break behind the comment counts for nothing.
+            // The comment's own line break is not a blank line.
             ahead = 1;
         }
         let end = (self.pos + ahead).saturating_sub(1);
@@ -362,7 +357,7 @@ impl Scanner<'_> {
         self.waiting.ahead.extend(head);
     }
 
-    /// Comment lines from here on, none of them read yet.
+    /// Starts a run at the current position.
     fn run(&mut self, scan: usize, from: u32) -> Run {
         let (token, is_value) = self.token_before();
         let newlines = self.newlines();
@@ -375,7 +370,7 @@ impl Scanner<'_> {
             token,
             foot_line: Some(foot_line).filter(|_| from > 0 && !is_value),
             is_close: newlines <= 1,
-            behind_empty: false,
+            after_blank_line: false,
         }
     }
 

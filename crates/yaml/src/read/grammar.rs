@@ -1,4 +1,4 @@
-//! Tokens to nodes: which token may follow which, and what it means.
+//! Parses tokens into nodes.
 //!
 //! The grammar keeps its own stack, so nesting costs no call stack. Nodes go
 //! to a [`Sink`] in document order.
@@ -6,18 +6,18 @@
 use std::borrow::Cow;
 
 use super::scanner::{Scan, Scanner};
-use super::token::{Dialect, Kind, Refusal};
+use super::token::{Dialect, Kind, ScanError};
 use crate::{Comments, Style, Text};
 
-/// What stands before a node: its anchor and tag.
+/// The anchor, tag and comments that precede a node.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Properties<'a> {
     pub anchor: Option<&'a str>,
     /// The tag with its handle resolved, `tag:yaml.org,2002:str`.
     pub tag: Option<Cow<'a, str>>,
-    /// The comments that belong to the node, those of a collection's end apart.
+    /// The node's comments, except those at the end of a collection.
     pub comments: Comments,
-    /// Where the node begins, properties included.
+    /// The start offset of the node, including its properties.
     pub start: usize,
 }
 
@@ -31,17 +31,17 @@ pub(crate) trait Sink<'a> {
         bytes: (usize, usize),
     ) -> Scan<()>;
     fn open(&mut self, map: bool, flow: bool, properties: Properties<'a>, at: usize) -> Scan<()>;
-    /// `comments`: those of the collection's end.
+    /// Ends a collection. `comments` are those attached to its end.
     fn close(&mut self, end: usize, comments: Comments) -> Scan<()>;
     fn alias(&mut self, name: &'a str, bytes: (usize, usize), comments: Comments) -> Scan<()>;
-    /// The document is complete; comments stand `above` and `below` it.
+    /// Ends the document, with its head and foot comments.
     fn complete(&mut self, above: Text, below: Text) {
         let _ = (above, below);
     }
 }
 
-/// What is expected next inside an open collection. The offset is where the
-/// collection began, for messages.
+/// The parser state inside an open collection. The offset is the collection's start, for
+/// errors.
 #[derive(Clone, Copy, Debug)]
 enum Expect {
     BlockItem(usize),
@@ -49,7 +49,7 @@ enum Expect {
     BlockKey(usize),
     BlockValue(usize),
     FlowItem(usize, bool),
-    /// A `key: value` that stands as an item of a flow sequence.
+    /// A `key: value` pair as an item of a flow sequence.
     PairKey,
     PairValue,
     PairEnd,
@@ -82,7 +82,7 @@ impl<'a> Grammar<'a> {
         }
     }
 
-    /// How far the text was looked at.
+    /// Returns the scanner's offset.
     pub(crate) fn position(&self) -> usize {
         self.scanner.pos
     }
@@ -120,8 +120,8 @@ impl<'a> Grammar<'a> {
         Ok(true)
     }
 
-    /// Reads what stands before a document's content. Tells whether `---`
-    /// stood there; `None` at the end of the stream.
+    /// Parses a document's prefix. Returns whether it has `---`, or `None` at the end of the
+    /// stream.
     fn document_start(&mut self) -> Scan<Option<bool>> {
         let first = !self.started;
         self.started = true;
@@ -152,7 +152,7 @@ impl<'a> Grammar<'a> {
         Ok(Some(true))
     }
 
-    /// Reads what ends a document. Gives the comment below it.
+    /// Parses the end of a document and returns its foot comment.
     fn document_end(&mut self) -> Scan<Text> {
         if self.scanner.peek()?.kind == Kind::DocumentEnd {
             self.skip()?;
@@ -202,13 +202,13 @@ impl<'a> Grammar<'a> {
         Ok(token.end)
     }
 
-    /// The comments of what begins or ends here.
+    /// Takes the comments of the node that starts or ends here.
     fn comments(&mut self) -> Comments {
         self.scanner.waiting.take()
     }
 
-    /// Takes the `-` of a list item. A comment before it is the item's, even where
-    /// that is a collection that begins with a node of its own.
+    /// Consumes the `-` of a list item. A comment before it belongs to the item, not to the
+    /// item's first child.
     fn item(&mut self) -> Scan<usize> {
         let before = self.scanner.waiting.head_len();
         let end = self.skip()?;
@@ -277,7 +277,7 @@ impl<'a> Grammar<'a> {
                 let bytes = (self.last_end, self.last_end);
                 sink.scalar(properties, Cow::Borrowed(""), Style::Plain, bytes)
             }
-            _ => Err(Refusal {
+            _ => Err(ScanError {
                 context: Some(properties.start),
                 ..problem("did not find expected node content", at)
             }),
@@ -312,7 +312,7 @@ impl<'a> Grammar<'a> {
                     tag = self.resolve_tag(handle, suffix);
                     if tag.is_none() {
                         undefined = Some(at);
-                        // Told only behind the anchor that may follow.
+                        // The error is reported only after the anchor that may follow.
                         tag = Some(Cow::Borrowed(""));
                     }
                 }
@@ -321,7 +321,7 @@ impl<'a> Grammar<'a> {
             self.skip()?;
         }
         if let Some(at) = undefined {
-            return Err(Refusal {
+            return Err(ScanError {
                 context: Some(start),
                 ..problem("found undefined tag handle", at)
             });
@@ -378,7 +378,7 @@ impl<'a> Grammar<'a> {
                 self.skip()?;
                 sink.close(self.last_end, Comments::NONE)
             }
-            _ => Err(Refusal {
+            _ => Err(ScanError {
                 context: Some(at),
                 ..problem("did not find expected '-' indicator", token.start)
             }),
@@ -413,7 +413,7 @@ impl<'a> Grammar<'a> {
                 self.skip()?;
                 sink.close(self.last_end, comments)
             }
-            _ => Err(Refusal {
+            _ => Err(ScanError {
                 context: Some(at),
                 ..problem("did not find expected key", token.start)
             }),
@@ -443,7 +443,7 @@ impl<'a> Grammar<'a> {
                     self.skip()?;
                 }
                 _ => {
-                    return Err(Refusal {
+                    return Err(ScanError {
                         context: Some(at),
                         ..problem("did not find expected ',' or ']'", token.start)
                     });
@@ -479,8 +479,8 @@ impl<'a> Grammar<'a> {
         self.stack.push(Expect::PairValue);
         match self.scanner.peek()?.kind {
             Kind::Value | Kind::Comma | Kind::FlowSequenceEnd => {
-                // Upstream takes the token that shows the key to be empty:
-                // `[? : x]` has no value left to find.
+                // Upstream consumes the token after an empty key, so `[? : x]` loses its value
+                // indicator.
                 let end = self.skip()?;
                 self.empty(sink, end)
             }
@@ -513,7 +513,7 @@ impl<'a> Grammar<'a> {
                     self.skip()?;
                 }
                 _ => {
-                    return Err(Refusal {
+                    return Err(ScanError {
                         context: Some(at),
                         ..problem("did not find expected ',' or '}'", token.start)
                     });
@@ -561,8 +561,8 @@ impl<'a> Grammar<'a> {
     }
 }
 
-fn problem(text: &'static str, at: usize) -> Refusal {
-    Refusal {
+fn problem(text: &'static str, at: usize) -> ScanError {
+    ScanError {
         problem: text.into(),
         context: None,
         at,

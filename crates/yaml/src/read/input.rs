@@ -1,20 +1,20 @@
-//! Bytes to text, and what no YAML text may hold.
+//! Input decoding and detection of forbidden characters.
 
 use std::borrow::Cow;
 
 use crate::{Error, ErrorKind, FileId, Span};
 
-/// Upstream reads its input in pieces of this many bytes; a character it
-/// refuses is met when its piece is read, not when it is reached.
-pub(super) const PIECE: usize = 512;
+/// Upstream's read buffer size. It reports a forbidden character when the chunk is loaded,
+/// before the scanner reaches it.
+pub(super) const CHUNK: usize = 512;
 const FORBIDDEN: &str = "control characters are not allowed";
 
-/// Bytes of a file as text: UTF-8, or UTF-16 with a byte order mark, which is
-/// dropped. Offsets of spans count from the text's start, behind the mark.
+/// Decodes UTF-8, or UTF-16 with a byte order mark. The mark is dropped, and span offsets start
+/// after it.
 ///
 /// # Errors
 ///
-/// When the bytes are no text, with go-yaml's words.
+/// Returns go-yaml's error for an invalid encoding.
 pub fn decode(bytes: &[u8], file: FileId) -> Result<Cow<'_, str>, Error> {
     match bytes {
         [0xFF, 0xFE, rest @ ..] => utf16(rest, u16::from_le_bytes, file),
@@ -24,7 +24,7 @@ pub fn decode(bytes: &[u8], file: FileId) -> Result<Cow<'_, str>, Error> {
     }
 }
 
-fn refused(cause: &str, file: FileId, at: usize) -> Error {
+fn failed(cause: &str, file: FileId, at: usize) -> Error {
     Error::new(ErrorKind::Input, cause, Span::new(file, at, at))
 }
 
@@ -39,15 +39,15 @@ fn utf8(bytes: &[u8], file: FileId) -> Result<Cow<'_, str>, Error> {
         Some(0xC0..=0xDF) => 2,
         Some(0xE0..=0xEF) => 3,
         Some(0xF0..=0xF7) => 4,
-        _ => return Err(refused("invalid leading UTF-8 octet", file, at)),
+        _ => return Err(failed("invalid leading UTF-8 octet", file, at)),
     };
     let trailing = rest.iter().skip(1).take(width - 1);
     let good = trailing.take_while(|byte| **byte & 0xC0 == 0x80).count();
     if rest.len() < width {
-        return Err(refused("incomplete UTF-8 octet sequence", file, at));
+        return Err(failed("incomplete UTF-8 octet sequence", file, at));
     }
     if good < width - 1 {
-        return Err(refused("invalid trailing UTF-8 octet", file, at));
+        return Err(failed("invalid trailing UTF-8 octet", file, at));
     }
     let short = match rest {
         [0xC0 | 0xC1, ..] => true,
@@ -60,7 +60,7 @@ fn utf8(bytes: &[u8], file: FileId) -> Result<Cow<'_, str>, Error> {
     } else {
         "invalid Unicode character"
     };
-    Err(refused(cause, file, at))
+    Err(failed(cause, file, at))
 }
 
 fn utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16, file: FileId) -> Result<Cow<'static, str>, Error> {
@@ -77,53 +77,51 @@ fn utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16, file: FileId) -> Result<Cow<'st
                     0xDC00.. => "unexpected low surrogate area",
                     _ => "expected low surrogate area",
                 };
-                return Err(refused(cause, file, text.len()));
+                return Err(failed(cause, file, text.len()));
             }
         }
     }
     if bytes.len() % 2 == 1 {
-        return Err(refused("incomplete UTF-16 character", file, text.len()));
+        return Err(failed("incomplete UTF-16 character", file, text.len()));
     }
     Ok(text.into())
 }
 
-/// A character that stops the reader, and up to where the text is read before
-/// that.
+/// The position of a forbidden character.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Stop {
     pub at: usize,
-    /// Start of the piece that holds it.
-    pub piece: usize,
+    /// The start of the chunk that contains it.
+    pub chunk: usize,
 }
 
 impl Stop {
     pub(crate) fn error(&self, file: FileId, base: usize) -> Error {
-        refused(FORBIDDEN, file, base + self.at)
+        failed(FORBIDDEN, file, base + self.at)
     }
 
-    /// Whether the scanner, having come to `position`, has asked for the piece.
-    /// In the middle of a token (`refused` there) it looks ahead, up to the
-    /// digits of an escape.
-    pub(crate) fn met(&self, position: usize, refused: bool) -> bool {
+    /// Whether upstream has loaded the chunk when its scanner is at `position`. If it failed
+    /// inside a token, it has looked ahead by up to the length of an escape.
+    pub(crate) fn met(&self, position: usize, failed: bool) -> bool {
         const ESCAPE: usize = 8;
-        let ahead = if refused { ESCAPE } else { 0 };
-        position + ahead >= self.piece
+        let ahead = if failed { ESCAPE } else { 0 };
+        position + ahead >= self.chunk
     }
 }
 
 /// Finds the first character YAML does not allow.
 pub(crate) fn stop(text: &str) -> Option<Stop> {
     let at = forbidden(text.as_bytes())?;
-    let mut piece = 0;
+    let mut chunk = 0;
     loop {
-        let mut next = piece + PIECE;
+        let mut next = chunk + CHUNK;
         while !text.is_char_boundary(next.min(text.len())) {
             next -= 1;
         }
         if next > at {
-            return Some(Stop { at, piece });
+            return Some(Stop { at, chunk });
         }
-        piece = next;
+        chunk = next;
     }
 }
 
@@ -132,8 +130,8 @@ fn forbidden(bytes: &[u8]) -> Option<usize> {
     let (lanes, rest) = bytes.as_chunks::<LANE>();
     let mut start = 0;
     for lane in lanes {
-        // Most lanes are plain text; only the others are looked at closely. All of a
-        // lane at once: no early end, so that one instruction takes many bytes.
+        // Most lanes are printable ASCII and need no closer check. The loop has no early exit,
+        // so that it vectorises.
         let mut odd = 0_u8;
         for byte in lane {
             odd |= u8::from(byte.wrapping_sub(b' ') > b'~' - b' ') & u8::from(*byte != b'\n');

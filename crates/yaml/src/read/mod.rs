@@ -1,4 +1,4 @@
-//! Reading: characters, tokens, grammar, and the two trees it can fill.
+//! The scanner, the parser and the two tree builders.
 
 mod blank;
 mod block;
@@ -6,7 +6,7 @@ pub(crate) mod chars;
 mod comments;
 mod grammar;
 pub(crate) mod input;
-pub(crate) mod place;
+pub(crate) mod line_numbers;
 mod property;
 pub(crate) mod raw;
 mod scalar;
@@ -16,4 +16,4 @@ mod token;
 pub(crate) mod tree;
 
 pub(crate) use grammar::{Grammar, Properties, Sink};
-pub(crate) use token::{Dialect, Refusal};
+pub(crate) use token::{Dialect, ScanError};

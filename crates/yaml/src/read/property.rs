@@ -6,7 +6,7 @@ use super::chars::{is_blank, is_blank_or_end, is_line_end, is_word, width};
 use super::scanner::{Scan, Scanner};
 use super::token::Kind;
 
-/// Characters a tag may hold besides words and `%` escapes.
+/// Characters allowed in a tag besides word characters and `%` escapes.
 const TAG_MARKS: &[u8] = b";/?:@&=+$,.!~*'()[]";
 /// Digits of a version number.
 const VERSION_DIGITS: usize = 2;
@@ -38,7 +38,7 @@ impl<'a> Scanner<'a> {
             );
         if name.is_empty() || !ended {
             let problem = "did not find expected alphabetic or numeric character";
-            return Err(self.refusal(Some(start), problem));
+            return Err(self.error_at(Some(start), problem));
         }
         let kind = if alias {
             Kind::Alias(name)
@@ -56,7 +56,7 @@ impl<'a> Scanner<'a> {
             self.pos += 2;
             let suffix = self.tag_uri("", start)?;
             if self.here(0) != b'>' {
-                return Err(self.refusal(Some(start), "did not find the expected '>'"));
+                return Err(self.error_at(Some(start), "did not find the expected '>'"));
             }
             self.pos += 1;
             ("", suffix)
@@ -65,7 +65,7 @@ impl<'a> Scanner<'a> {
         };
         if !is_blank_or_end(self.src, self.pos) {
             let problem = "did not find expected whitespace or line break";
-            return Err(self.refusal(Some(start), problem));
+            return Err(self.error_at(Some(start), problem));
         }
         let end = self.pos;
         self.scalar_token(Kind::Tag { handle, suffix }, start, end);
@@ -88,19 +88,19 @@ impl<'a> Scanner<'a> {
     /// Reads `!`, `!word` or `!word!`.
     fn tag_handle(&mut self, directive: bool, start: usize) -> Scan<&'a str> {
         if self.here(0) != b'!' {
-            return Err(self.refusal(Some(start), "did not find expected '!'"));
+            return Err(self.error_at(Some(start), "did not find expected '!'"));
         }
         let begin = self.pos;
         self.pos = self.word_end(begin + 1);
         if self.here(0) == b'!' {
             self.pos += 1;
         } else if directive && self.pos != begin + 1 {
-            return Err(self.refusal(Some(start), "did not find expected '!'"));
+            return Err(self.error_at(Some(start), "did not find expected '!'"));
         }
         Ok(self.slice(begin, self.pos))
     }
 
-    /// Reads the characters of a tag, behind those of `head` but its `!`.
+    /// Scans a tag URI and prepends `head` without its `!`.
     fn tag_uri(&mut self, head: &'a str, start: usize) -> Scan<Cow<'a, str>> {
         let begin = self.pos;
         let mut decoded: Option<Vec<u8>> = None;
@@ -121,12 +121,12 @@ impl<'a> Scanner<'a> {
             }
         }
         if self.pos == begin && head.is_empty() {
-            return Err(self.refusal(Some(start), "did not find expected tag URI"));
+            return Err(self.error_at(Some(start), "did not find expected tag URI"));
         }
         let head = head.get(1..).unwrap_or_default();
         match decoded {
             None if head.is_empty() => Ok(self.slice(begin, self.pos).into()),
-            // Head and tail are neighbours in the text.
+            // Head and tail are adjacent in the source.
             None => Ok(self.slice(begin - head.len(), self.pos).into()),
             Some(bytes) => Ok((head.to_owned() + &String::from_utf8_lossy(&bytes)).into()),
         }
@@ -138,18 +138,18 @@ impl<'a> Scanner<'a> {
         loop {
             let digit = |offset| char::from(self.here(offset)).to_digit(16);
             let (b'%', Some(high), Some(low)) = (self.here(0), digit(1), digit(2)) else {
-                return Err(self.refusal(Some(start), "did not find URI escaped octet"));
+                return Err(self.error_at(Some(start), "did not find URI escaped octet"));
             };
             let octet = u8::try_from(high * 16 + low).unwrap_or_default();
             if left == 0 {
                 left = width(octet);
                 if left == 0 {
                     let problem = "found an incorrect leading UTF-8 octet";
-                    return Err(self.refusal(Some(start), problem));
+                    return Err(self.error_at(Some(start), problem));
                 }
             } else if octet & 0xC0 != 0x80 {
                 let problem = "found an incorrect trailing UTF-8 octet";
-                return Err(self.refusal(Some(start), problem));
+                return Err(self.error_at(Some(start), problem));
             }
             into.push(octet);
             self.pos += 3;
@@ -167,16 +167,16 @@ impl<'a> Scanner<'a> {
         let name = self.slice(start + 1, end);
         self.pos = end;
         if name.is_empty() {
-            return Err(self.refusal(Some(start), "could not find expected directive name"));
+            return Err(self.error_at(Some(start), "could not find expected directive name"));
         }
         if !is_blank_or_end(self.src, end) {
             let problem = "found unexpected non-alphabetical character";
-            return Err(self.refusal(Some(start), problem));
+            return Err(self.error_at(Some(start), problem));
         }
         let kind = match name {
             "YAML" => self.version(start)?,
             "TAG" => self.tag_definition(start)?,
-            _ => return Err(self.refusal(Some(start), "found unknown directive name")),
+            _ => return Err(self.error_at(Some(start), "found unknown directive name")),
         };
         self.skip_blanks();
         if self.here(0) == b'#' {
@@ -184,7 +184,7 @@ impl<'a> Scanner<'a> {
         }
         if !is_line_end(self.src, self.pos) {
             let problem = "did not find expected comment or line break";
-            return Err(self.refusal(Some(start), problem));
+            return Err(self.error_at(Some(start), problem));
         }
         let len = self.break_here();
         if len > 0 {
@@ -198,7 +198,7 @@ impl<'a> Scanner<'a> {
         let major = self.version_number(start)?;
         if self.here(0) != b'.' {
             let problem = "did not find expected digit or '.' character";
-            return Err(self.refusal(Some(start), problem));
+            return Err(self.error_at(Some(start), problem));
         }
         self.pos += 1;
         let minor = self.version_number(start)?;
@@ -211,13 +211,13 @@ impl<'a> Scanner<'a> {
         while self.here(0).is_ascii_digit() {
             if self.pos - begin == VERSION_DIGITS {
                 let problem = "found extremely long version number";
-                return Err(self.refusal(Some(start), problem));
+                return Err(self.error_at(Some(start), problem));
             }
             value = value * 10 + (self.here(0) - b'0');
             self.pos += 1;
         }
         if self.pos == begin {
-            return Err(self.refusal(Some(start), "did not find expected version number"));
+            return Err(self.error_at(Some(start), "did not find expected version number"));
         }
         Ok(value)
     }
@@ -226,13 +226,13 @@ impl<'a> Scanner<'a> {
         self.skip_blanks();
         let handle = self.tag_handle(true, start)?;
         if !is_blank(self.here(0)) {
-            return Err(self.refusal(Some(start), "did not find expected whitespace"));
+            return Err(self.error_at(Some(start), "did not find expected whitespace"));
         }
         self.skip_blanks();
         let prefix = self.tag_uri("", start)?;
         if !is_blank_or_end(self.src, self.pos) {
             let problem = "did not find expected whitespace or line break";
-            return Err(self.refusal(Some(start), problem));
+            return Err(self.error_at(Some(start), problem));
         }
         Ok(Kind::TagHandle { handle, prefix })
     }

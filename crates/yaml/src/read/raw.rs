@@ -6,44 +6,44 @@ use rustc_hash::FxHashMap;
 
 use super::grammar::{Grammar, Properties, Sink};
 use super::input::{Stop, stop};
-use super::place;
+use super::line_numbers;
 use super::scanner::Scan;
 use super::tag::{explicit, implicit};
-use super::token::{Dialect, Refusal};
+use super::token::{Dialect, ScanError};
 use super::tree::too_deep;
 use crate::{Comments, Error, ErrorKind, FileId, Limits, Span, Style, Tag, Text};
 
-/// What a [`RawNode`] is. Children are indices into [`RawDocument::nodes`].
+/// The content of a [`RawNode`]. Children are indices into [`RawDocument::nodes`].
 #[derive(Clone, Debug, PartialEq)]
 pub enum RawKind {
     /// A scalar's text.
     Scalar(Text),
-    /// Keys and values in turn.
+    /// Alternating keys and values.
     Mapping(Vec<u32>),
     /// Items.
     Sequence(Vec<u32>),
-    /// `*name` and the node it stands for.
+    /// `*name` and the node it refers to.
     Alias(Text, u32),
 }
 
 /// A node as written.
 #[derive(Clone, Debug)]
 pub struct RawNode {
-    /// What it is.
+    /// The content.
     pub kind: RawKind,
-    /// Its tag as kyaml's reader gives it; meaningless for aliases.
+    /// The tag as resolved by kyaml. Meaningless for aliases.
     pub tag: Tag,
     /// The tag as written, `tag:yaml.org,2002:str` for `!!str`.
     pub written_tag: Option<Text>,
-    /// How it was written.
+    /// The presentation style.
     pub style: Style,
-    /// The name behind `&`.
+    /// The anchor name, without `&`.
     pub anchor: Option<Text>,
-    /// The comments that belong to it.
+    /// Attached comments.
     pub comments: Comments,
-    /// Where it begins, anchor and tag included.
+    /// The start offset, including anchor and tag.
     pub start: u32,
-    /// Its bytes, without anchor and tag.
+    /// The span, excluding anchor and tag.
     pub span: Span,
 }
 
@@ -54,7 +54,7 @@ pub struct RawDocument {
     pub nodes: Vec<RawNode>,
     /// Index of the root.
     pub root: u32,
-    /// How deep collections nest when aliases are followed.
+    /// The nesting depth with aliases expanded.
     pub depth: usize,
 }
 
@@ -64,7 +64,7 @@ impl RawDocument {
         self.nodes.get(index as usize)
     }
 
-    /// Refuses a document whose aliases nest deeper than the limit.
+    /// Rejects a document that exceeds the depth limit once aliases are expanded.
     pub(crate) fn check_depth(&self, limits: &Limits) -> Result<(), Error> {
         if self.depth <= limits.depth {
             return Ok(());
@@ -90,7 +90,7 @@ pub(crate) struct RawSink {
     open: Vec<Open>,
     heights: Vec<usize>,
     anchors: FxHashMap<Text, u32>,
-    /// An alias without anchor: its name and place.
+    /// The name and offset of an alias to an undefined anchor.
     pub unknown: Option<(Text, usize)>,
 }
 
@@ -115,8 +115,8 @@ impl RawSink {
         self.document
     }
 
-    /// Levels below a node, aliases followed; those of an anchor that is still
-    /// open are not known yet, and an alias to it is refused by who follows it.
+    /// Returns a node's height with aliases expanded. It is not yet known for an open anchor,
+    /// but expansion rejects aliases to those.
     fn height(&self, index: u32) -> usize {
         self.heights.get(index as usize).copied().unwrap_or(0)
     }
@@ -130,7 +130,7 @@ impl RawSink {
     ) -> Scan<u32> {
         let index = u32::try_from(self.document.nodes.len()).unwrap_or(u32::MAX);
         if self.document.nodes.len() >= self.limits.nodes {
-            return Err(Refusal {
+            return Err(ScanError {
                 problem: format!("document has more than {} nodes", self.limits.nodes).into(),
                 context: None,
                 at: at.0,
@@ -174,7 +174,7 @@ impl RawSink {
         is_map.then_some(node.style == Style::Flow)
     }
 
-    /// Hands a comment below what comes now to the key it belongs to.
+    /// Moves the current node's foot comment to its key.
     fn settle_foot(&mut self, comments: &mut Comments, flow: bool, first: usize) {
         let done = self.done.len();
         let children = done.saturating_sub(first);
@@ -185,7 +185,7 @@ impl RawSink {
         });
     }
 
-    /// The comments of a node that comes now.
+    /// Returns the comments that remain on the current node.
     #[inline]
     fn settled(&mut self, mut comments: Comments) -> Comments {
         if !comments.is_empty()
@@ -269,7 +269,7 @@ impl<'a> Sink<'a> for RawSink {
     fn alias(&mut self, name: &'a str, bytes: (usize, usize), comments: Comments) -> Scan<()> {
         let Some(target) = self.anchors.get(name).copied() else {
             self.unknown = Some((name.into(), bytes.0));
-            return Err(Refusal {
+            return Err(ScanError {
                 problem: format!("unknown anchor '{name}' referenced").into(),
                 context: None,
                 at: bytes.0,
@@ -313,7 +313,7 @@ impl<'a> RawReader<'a> {
         limits: &Limits,
     ) -> Self {
         let stop = stop(text);
-        let read = stop.map_or(text, |stop| text.get(..stop.piece).unwrap_or_default());
+        let read = stop.map_or(text, |stop| text.get(..stop.chunk).unwrap_or_default());
         RawReader {
             text,
             grammar: Grammar::new(read, dialect),
@@ -329,27 +329,29 @@ impl<'a> RawReader<'a> {
     ///
     /// # Errors
     ///
-    /// When the text is refused.
+    /// Fails on invalid input.
     pub(crate) fn next(&mut self) -> Result<Option<RawDocument>, Error> {
         let mut sink = RawSink::new(self.file, self.base, &self.limits);
         let result = self.grammar.document(&mut sink);
         if let Some(stop) = self.stop {
-            let refused_scanning = result.as_ref().is_err_and(|refusal| refusal.scanner);
-            if stop.met(self.grammar.position(), refused_scanning) {
+            let scanner_failed = result.as_ref().is_err_and(|error_at| error_at.scanner);
+            if stop.met(self.grammar.position(), scanner_failed) {
                 return Err(stop.error(self.file, self.base));
             }
         }
         match result {
             Ok(true) => Ok(Some(sink.finish())),
             Ok(false) => Ok(None),
-            Err(refusal) => Err(match sink.unknown.take() {
-                // Upstream names no line, here.
+            Err(error_at) => Err(match sink.unknown.take() {
+                // Upstream prints no line number for this error.
                 Some((_, at)) => Error::new(
                     ErrorKind::Alias,
-                    refusal.problem.as_ref(),
+                    error_at.problem.as_ref(),
                     Span::new(self.file, self.base + at, self.base + at),
                 ),
-                None => place::error(refusal, self.text, self.dialect, self.file, self.base),
+                None => {
+                    line_numbers::error(error_at, self.text, self.dialect, self.file, self.base)
+                }
             }),
         }
     }

@@ -4,10 +4,10 @@ use std::borrow::Cow;
 
 use super::chars::{break_len, byte, is_blank, is_blank_or_end, width};
 use super::scanner::{Scan, Scanner};
-use super::token::{Kind, Refusal};
+use super::token::{Kind, ScanError};
 use crate::Style;
 
-/// Bytes a plain scalar runs over without a second look.
+/// Bytes that never end a plain scalar.
 static PLAIN: [bool; 256] = plain_bytes();
 
 const fn plain_bytes() -> [bool; 256] {
@@ -21,8 +21,7 @@ const fn plain_bytes() -> [bool; 256] {
     table
 }
 
-/// Text of a scalar: a stretch of the source while that will do, a copy as
-/// soon as folding or an escape makes it differ.
+/// A scalar's text, borrowed from the source until folding or an escape requires a copy.
 struct Content<'a> {
     start: usize,
     end: usize,
@@ -40,8 +39,7 @@ impl<'a> Content<'a> {
         }
     }
 
-    /// Takes the source up to `end`; what was not yet taken before it counts
-    /// as content, too.
+    /// Appends the source up to `end`, including anything skipped before it.
     fn extend(&mut self, from: usize, end: usize) {
         match &mut self.copy {
             None => self.end = end,
@@ -74,7 +72,7 @@ pub(super) struct Breaks {
 }
 
 impl Breaks {
-    /// Adds the break at `at`, normalised. LS and PS stay.
+    /// Returns the normalised line break at `at`. LS and PS are preserved.
     pub(super) fn normalised(text: &[u8], at: usize) -> &'static str {
         match (byte(text, at), byte(text, at + 2)) {
             (0xE2, 0xA8) => "\u{2028}",
@@ -83,7 +81,7 @@ impl Breaks {
         }
     }
 
-    /// What the breaks become in a folded text.
+    /// Appends the line breaks in folded form.
     fn fold_into(&self, into: &mut String) {
         if self.first != "\n" {
             into.push_str(self.first);
@@ -95,7 +93,7 @@ impl Breaks {
 }
 
 impl<'a> Scanner<'a> {
-    /// Reads a plain scalar. Tells whether it ended behind a line break.
+    /// Scans a plain scalar. Returns whether it ended after a line break.
     pub(super) fn plain_scalar(&mut self) -> Scan<bool> {
         let start = self.pos;
         let indent = self.indent + 1;
@@ -116,7 +114,7 @@ impl<'a> Scanner<'a> {
                         breaks.fold_into(content.copied());
                         content.extend(begin, stop);
                     }
-                    // The blanks between belong to the text.
+                    // Inner whitespace is part of the value.
                     None => content.extend(end, stop),
                 }
                 end = stop;
@@ -171,7 +169,7 @@ impl<'a> Scanner<'a> {
             if is_blank(byte) {
                 if byte == b'\t' && breaks.is_some() && self.column() < indent {
                     let problem = "found a tab character that violates indentation";
-                    return Err(self.refusal(Some(start), problem));
+                    return Err(self.error_at(Some(start), problem));
                 }
                 self.pos += 1;
                 continue;
@@ -206,10 +204,10 @@ impl<'a> Scanner<'a> {
         let mut content = Content::new(self.text, self.pos);
         loop {
             if self.at_line_start() && self.document_marker() {
-                return Err(self.refusal(Some(start), "found unexpected document indicator"));
+                return Err(self.error_at(Some(start), "found unexpected document indicator"));
             }
             if self.here(0) == 0 {
-                return Err(self.refusal(Some(start), "found unexpected end of stream"));
+                return Err(self.error_at(Some(start), "found unexpected end of stream"));
             }
             let mut breaks = None;
             let escaped_break = self.quoted_run(single, start, &mut content)?;
@@ -236,8 +234,8 @@ impl<'a> Scanner<'a> {
         Ok(())
     }
 
-    /// Takes characters up to a blank, a break or the closing quote. Tells
-    /// whether it stopped behind an escaped line break.
+    /// Scans up to whitespace or the closing quote. Returns whether it stopped after an escaped
+    /// line break.
     fn quoted_run(&mut self, single: bool, start: usize, content: &mut Content<'a>) -> Scan<bool> {
         let mut taken = self.pos;
         loop {
@@ -290,7 +288,7 @@ impl<'a> Scanner<'a> {
                 return blanks_end;
             }
             if escaped_break && breaks.is_none() {
-                // Behind an escaped break every further one counts.
+                // After an escaped line break, all further ones are preserved.
                 *breaks = Some(Breaks::default());
             }
             self.gather_break(breaks, len);
@@ -305,7 +303,7 @@ impl<'a> Scanner<'a> {
             b'U' => 8,
             other => {
                 let Some(character) = simple_escape(other) else {
-                    return Err(self.refusal(Some(start), "found unknown escape character"));
+                    return Err(self.error_at(Some(start), "found unknown escape character"));
                 };
                 self.pos += 2;
                 return Ok(character);
@@ -315,19 +313,19 @@ impl<'a> Scanner<'a> {
         let code = self.hex(digits, start)?;
         let Some(character) = char::from_u32(code) else {
             let problem = "found invalid Unicode character escape code";
-            return Err(self.refusal(Some(start), problem));
+            return Err(self.error_at(Some(start), problem));
         };
         self.pos += digits;
         Ok(character)
     }
 
-    fn hex(&self, digits: usize, start: usize) -> Result<u32, Refusal> {
+    fn hex(&self, digits: usize, start: usize) -> Result<u32, ScanError> {
         (0..digits).try_fold(0_u32, |code, offset| {
             match char::from(self.here(offset)).to_digit(16) {
                 Some(digit) => Ok(code.wrapping_mul(16) | digit),
                 None => {
                     let problem = "did not find expected hexdecimal number";
-                    Err(self.refusal(Some(start), problem))
+                    Err(self.error_at(Some(start), problem))
                 }
             }
         })

@@ -1,34 +1,31 @@
-//! Text to tokens.
+//! The tokenizer.
 //!
-//! Two things make YAML's tokens depend on what follows them: a key is only
-//! known as one when its `:` arrives, and the reader behind kyaml looks two
-//! tokens ahead (for comments), so that an error there comes before an error
-//! of the grammar here. Both are kept: tokens wait in a queue, and the places
-//! where a key could have begun are remembered, one per flow level.
+//! Tokens depend on later input in two ways. A simple key is only recognised at its `:`, and
+//! go-yaml v3 looks two tokens ahead for comments, so a scanner error there precedes a parser
+//! error here. Tokens are therefore queued, with one candidate key per flow level.
 
 use std::collections::VecDeque;
 
 use super::chars::{break_len, byte, is_blank, is_blank_or_end};
-use super::comments::Waiting;
-use super::token::{Dialect, Kind, Refusal, Token};
+use super::comments::PendingComments;
+use super::token::{Dialect, Kind, ScanError, Token};
 
 /// A key has its `:` within this many characters, on one line.
 const KEY_REACH: usize = 1024;
-/// Nesting at which Go's scanner gives up.
+/// The nesting limit of Go's scanner.
 const MAX_NESTING: usize = crate::Limits::GO_DEPTH;
 
-/// A place where a key without `?` may have begun.
+/// The possible start of a simple key (one without `?`).
 #[derive(Clone, Copy, Debug, Default)]
 struct KeyStart {
-    /// It may still turn out to be one.
+    /// Whether it can still become a key.
     possible: bool,
-    /// Its absence is an error: it stands where block keys stand.
+    /// Whether it must become a key, because it is at the indentation of a block mapping.
     required: bool,
-    /// The queue waits for it. A flow collection that was closed without any
-    /// key of its own takes this from the level below: upstream does, and its
-    /// older reader therefore never sees that `[]: x` has a key.
+    /// Whether it blocks the token queue. As upstream, closing a flow collection without keys
+    /// clears this on the enclosing level, so go-yaml v2 misses the key in `[]: x`.
     listed: bool,
-    /// Number of its first token since the start.
+    /// The index of its first token in the stream.
     token: usize,
     at: usize,
     line: u32,
@@ -42,35 +39,35 @@ pub(crate) struct Scanner<'a> {
     pub(super) pos: usize,
     pub(super) line: u32,
     line_start: usize,
-    /// Columns count characters; in ASCII text bytes will do.
+    /// Whether the input is ASCII, so that columns can be counted in bytes.
     pub(super) ascii: bool,
-    /// The last place a column was counted for, and that column.
+    /// The most recently computed offset and column.
     counted: (usize, usize),
     pub(super) dialect: Dialect,
     pub(super) indent: i32,
     indents: Vec<i32>,
     pub(super) key_allowed: bool,
-    /// Up to where each line loses its first character: upstream looks for a byte
-    /// order mark at the start of its buffer, whatever is in front of it, so a
-    /// second mark at the start of the text takes one of every line.
+    /// The offset up to which every line loses its first character. Upstream checks for a byte
+    /// order mark at the start of its buffer instead of the current position, so a second mark
+    /// at the start of the input matches on every line.
     pub(super) eats_until: usize,
-    /// The place of a mark near the end of the text, see [`late_mark`].
+    /// The offset of a byte order mark near the end of the input, see [`late_mark`].
     late_mark: Option<usize>,
     /// One per flow level; never empty.
     keys: Vec<KeyStart>,
     pub(super) queue: VecDeque<Token<'a>>,
-    pub(super) waiting: Waiting,
-    /// Tokens handed out.
+    pub(super) waiting: PendingComments,
+    /// The number of tokens consumed.
     taken: usize,
     /// The next token is final.
     ready: bool,
 }
 
-pub(super) type Scan<T> = Result<T, Refusal>;
+pub(super) type Scan<T> = Result<T, ScanError>;
 
-/// The place of a byte order mark with two characters behind it. Where upstream
-/// wants to see more than is left, it moves what is left to the start of its
-/// buffer; a mark that stands there then takes the first character of each line.
+/// Finds a byte order mark that is followed by exactly two characters. When its lookahead
+/// passes the end, upstream moves the remaining input to the start of its buffer, where a mark
+/// makes it skip the first character of each line.
 fn late_mark(text: &str) -> Option<usize> {
     let (at, mark) = text.char_indices().rev().nth(2)?;
     (mark == '\u{FEFF}').then_some(at)
@@ -92,26 +89,26 @@ impl<'a> Scanner<'a> {
             indents: Vec::new(),
             key_allowed: true,
             eats_until: match text.get(pos..) {
-                Some(rest) if pos > 0 && rest.starts_with('\u{FEFF}') => pos + super::input::PIECE,
+                Some(rest) if pos > 0 && rest.starts_with('\u{FEFF}') => pos + super::input::CHUNK,
                 _ => 0,
             },
             late_mark: late_mark(text),
             keys: vec![KeyStart::default()],
             queue: VecDeque::with_capacity(16),
-            waiting: Waiting::default(),
+            waiting: PendingComments::default(),
             taken: 0,
             ready: false,
         }
     }
 
-    /// Notes that upstream looks four characters ahead from here.
+    /// Reproduces the effect of upstream's four-character lookahead.
     #[inline]
     pub(super) fn look_ahead(&mut self) {
         if let Some(mark) = self.late_mark
             && self.pos >= mark
         {
-            let stands_first = self.pos == mark;
-            self.eats_until = if stands_first { self.src.len() } else { 0 };
+            let is_first = self.pos == mark;
+            self.eats_until = if is_first { self.src.len() } else { 0 };
         }
     }
 
@@ -128,8 +125,8 @@ impl<'a> Scanner<'a> {
     }
 
     #[cold]
-    fn nothing(&self) -> Refusal {
-        self.refusal(None, "unknown problem parsing YAML content")
+    fn nothing(&self) -> ScanError {
+        self.error_at(None, "unknown problem parsing YAML content")
     }
 
     /// Takes the next token.
@@ -209,13 +206,13 @@ impl<'a> Scanner<'a> {
         between.iter().filter(|byte| **byte & 0xC0 != 0x80).count() <= KEY_REACH
     }
 
-    fn missing_colon(&self, key: KeyStart) -> Refusal {
-        let mut refusal = self.refusal(Some(key.at), "could not find expected ':'");
-        refusal.context = Some(key.at);
-        refusal
+    fn missing_colon(&self, key: KeyStart) -> ScanError {
+        let mut error_at = self.error_at(Some(key.at), "could not find expected ':'");
+        error_at.context = Some(key.at);
+        error_at
     }
 
-    /// Notes that a key may begin here.
+    /// Records a candidate key at the current position.
     fn note_key(&mut self) -> Scan<()> {
         if !self.key_allowed {
             return Ok(());
@@ -237,7 +234,7 @@ impl<'a> Scanner<'a> {
         Ok(())
     }
 
-    /// Gives up the key start of this flow level.
+    /// Discards the candidate key of this flow level.
     fn drop_key(&mut self) -> Scan<()> {
         let Some(key) = self.keys.last().copied() else {
             return Ok(());
@@ -255,7 +252,7 @@ impl<'a> Scanner<'a> {
         Ok(())
     }
 
-    /// How many flow collections are open.
+    /// Returns the number of open flow collections.
     pub(super) fn flow(&self) -> usize {
         self.keys.len() - 1
     }
@@ -301,8 +298,8 @@ impl<'a> Scanner<'a> {
         self.text.get(start..end).unwrap_or_default()
     }
 
-    pub(super) fn refusal(&self, context: Option<usize>, problem: &'static str) -> Refusal {
-        Refusal {
+    pub(super) fn error_at(&self, context: Option<usize>, problem: &'static str) -> ScanError {
+        ScanError {
             problem: problem.into(),
             context,
             at: self.pos,
@@ -311,17 +308,16 @@ impl<'a> Scanner<'a> {
         }
     }
 
-    /// A refusal that names the position only.
-    fn refusal_here(&self, problem: &'static str) -> Refusal {
-        self.refusal(Some(self.pos), problem)
+    /// Creates an error whose context is the current position.
+    fn error_here(&self, problem: &'static str) -> ScanError {
+        self.error_at(Some(self.pos), problem)
     }
 
     fn push(&mut self, kind: Kind<'a>, start: usize, end: usize) {
         self.queue.push_back(Token { kind, start, end });
     }
 
-    /// Puts a token before the one with number `number`, or at the end when
-    /// that one has been handed out already.
+    /// Inserts a token before token `number`, or appends it if that one was already consumed.
     fn insert(&mut self, number: Option<usize>, kind: Kind<'a>, at: usize) {
         let token = Token {
             kind,
@@ -355,10 +351,10 @@ impl<'a> Scanner<'a> {
         Ok(())
     }
 
-    fn too_deep(&self, context: Option<usize>) -> Refusal {
-        let mut refusal = self.refusal(context, "exceeded max depth of 10000");
-        refusal.limit = true;
-        refusal
+    fn too_deep(&self, context: Option<usize>) -> ScanError {
+        let mut error_at = self.error_at(context, "exceeded max depth of 10000");
+        error_at.limit = true;
+        error_at
     }
 
     /// Closes the block collections deeper than `column`.
@@ -366,7 +362,7 @@ impl<'a> Scanner<'a> {
         if self.flow() > 0 || self.indent <= column {
             return;
         }
-        // One before the first character, which no comment can stand at.
+        // One before the first character, where no comment can start.
         let mut reach = at.saturating_sub(1);
         let mut at = at;
         while self.indent > column {
@@ -407,7 +403,7 @@ impl<'a> Scanner<'a> {
                 return self.document_line(kind);
             }
         }
-        // What follows an indicator belongs to what stands before it.
+        // A comment after an indicator belongs to the preceding token.
         let indicates = match first {
             b':' => self.flow() == 0,
             b',' => self.flow() > 0,
@@ -424,7 +420,7 @@ impl<'a> Scanner<'a> {
         Ok(())
     }
 
-    /// Whether `---` or `...` stands here, alone.
+    /// Whether the input is at a `---` or `...` marker.
     pub(super) fn document_marker(&self) -> bool {
         matches!(
             (self.here(0), self.here(1), self.here(2)),
@@ -432,8 +428,7 @@ impl<'a> Scanner<'a> {
         ) && is_blank_or_end(self.src, self.pos + 3)
     }
 
-    /// Scans a token that is part of a document. Tells whether its last
-    /// character was a line break.
+    /// Scans a content token. Returns whether it ended with a line break.
     fn content_token(&mut self, first: u8, column: i32) -> Scan<bool> {
         let lone = is_blank_or_end(self.src, self.pos + 1);
         let flow = self.flow() > 0;
@@ -445,7 +440,7 @@ impl<'a> Scanner<'a> {
             b',' => self.comma()?,
             b'-' if lone => {
                 self.item(column)?;
-                // A comment behind a lone `-` belongs to what follows.
+                // A comment after a lone `-` belongs to the next node.
                 return Ok(true);
             }
             b'?' if flow || lone => self.explicit_key(column)?,
@@ -475,7 +470,7 @@ impl<'a> Scanner<'a> {
                 self.key_allowed = false;
                 return self.plain_scalar();
             }
-            _ => return Err(self.refusal_here("found character that cannot start any token")),
+            _ => return Err(self.error_here("found character that cannot start any token")),
         }
         Ok(false)
     }
@@ -493,8 +488,7 @@ impl<'a> Scanner<'a> {
     }
 
     fn end_of_stream(&mut self) -> Scan<()> {
-        // The end counts as the start of a line; an offset behind the text
-        // stands for that when lines are counted.
+        // The end of the stream starts a new line, represented by an offset past the input.
         if !self.at_line_start() {
             self.line += 1;
             self.pos = self.src.len() + 1;
@@ -577,7 +571,7 @@ impl<'a> Scanner<'a> {
         if self.flow() == 0 {
             if !self.key_allowed {
                 return Err(
-                    self.refusal_here("block sequence entries are not allowed in this context")
+                    self.error_here("block sequence entries are not allowed in this context")
                 );
             }
             self.open_block(column, None, Kind::BlockSequence, self.pos)?;
@@ -591,7 +585,7 @@ impl<'a> Scanner<'a> {
     fn explicit_key(&mut self, column: i32) -> Scan<()> {
         if self.flow() == 0 {
             if !self.key_allowed {
-                return Err(self.refusal_here("mapping keys are not allowed in this context"));
+                return Err(self.error_here("mapping keys are not allowed in this context"));
             }
             self.open_block(column, None, Kind::BlockMapping, self.pos)?;
         }
@@ -615,7 +609,7 @@ impl<'a> Scanner<'a> {
         } else {
             if level == 0 {
                 if !self.key_allowed {
-                    return Err(self.refusal_here("mapping values are not allowed in this context"));
+                    return Err(self.error_here("mapping values are not allowed in this context"));
                 }
                 self.open_block(column, None, Kind::BlockMapping, self.pos)?;
             }

@@ -18,7 +18,7 @@ pub(crate) fn short(tag: &str) -> Cow<'_, str> {
 }
 
 impl Tag {
-    /// The tag with this short text.
+    /// Parses the short form of a tag.
     pub(crate) fn from_short(text: &str) -> Tag {
         match text {
             "!!null" => Tag::Null,
@@ -35,7 +35,7 @@ impl Tag {
         }
     }
 
-    /// The short text, `!!str`.
+    /// Returns the short form, such as `!!str`.
     pub fn short(&self) -> &str {
         match self {
             Tag::Null => "!!null",
@@ -53,8 +53,7 @@ impl Tag {
     }
 }
 
-/// The tag a written tag gives; `None` for none, and for `!`, which says
-/// nothing.
+/// Resolves an explicit tag. Returns `None` if it is absent or the non-specific `!`.
 pub(crate) fn explicit(tag: Option<&str>) -> Option<Tag> {
     match tag {
         None | Some("" | "!") => None,
@@ -62,7 +61,7 @@ pub(crate) fn explicit(tag: Option<&str>) -> Option<Tag> {
     }
 }
 
-/// The tag kyaml's reader gives a scalar that has none.
+/// Resolves the tag of an untagged scalar like kyaml.
 pub(crate) fn implicit(value: &str, style: Style) -> Tag {
     match style {
         Style::Plain if value == "<<" => Tag::Merge,

@@ -1,10 +1,10 @@
-//! Tokens: what the scanner hands to the grammar.
+//! Tokens and scanner errors.
 
 use std::borrow::Cow;
 
 use crate::Style;
 
-/// What a token is.
+/// The type and payload of a token.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) enum Kind<'a> {
     StreamEnd,
@@ -21,7 +21,7 @@ pub(crate) enum Kind<'a> {
     BlockSequence,
     BlockMapping,
     BlockEnd {
-        /// Where it counts as standing for the comments before it.
+        /// The offset used to attach preceding comments.
         reach: usize,
     },
     FlowSequence,
@@ -52,25 +52,24 @@ pub(crate) struct Token<'a> {
     pub end: usize,
 }
 
-/// A refusal: where, and what was being read when. Turned into an
-/// [`crate::Error`] where the file is known.
+/// A scanner or parser error. Converted to [`crate::Error`] once the file is known.
 #[derive(Clone, Debug)]
-pub(crate) struct Refusal {
+pub(crate) struct ScanError {
     pub problem: Cow<'static, str>,
     /// Start of the construct that was being read.
     pub context: Option<usize>,
     pub at: usize,
-    /// Refused by the scanner, not by the grammar: upstream counts its lines
+    /// Whether the scanner failed rather than the parser. Upstream numbers their lines
     /// differently.
     pub scanner: bool,
     pub limit: bool,
 }
 
-/// Which of Go's two readers to be.
+/// The go-yaml version to emulate.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Dialect {
-    /// go.yaml.in/yaml/v2, behind sigs.k8s.io/yaml.
+    /// go.yaml.in/yaml/v2, used by sigs.k8s.io/yaml.
     V2,
-    /// go.yaml.in/yaml/v3, behind kyaml.
+    /// go.yaml.in/yaml/v3, used by kyaml.
     V3,
 }

@@ -1,4 +1,4 @@
-//! The fast way to a tree: documents without merge keys.
+//! Builds nodes directly from parser events, for documents without merge keys.
 
 use std::borrow::Cow;
 
@@ -8,12 +8,12 @@ use rustc_hash::FxHashMap;
 use super::grammar::{Properties, Sink};
 use super::scanner::Scan;
 use super::tag::{explicit, implicit};
-use super::token::Refusal;
+use super::token::ScanError;
 use crate::{Comments, Entry, FileId, Limits, Node, Span, Style, Tag, Tagging, Text, Value};
 
-/// A collection whose end was not seen yet.
+/// An open collection.
 struct Open<'a> {
-    /// Where its children begin among the finished nodes.
+    /// The index of its first child among the finished nodes.
     first: usize,
     map: bool,
     flow: bool,
@@ -23,24 +23,23 @@ struct Open<'a> {
     anchor: Option<&'a str>,
     /// The comment before it.
     comments: Comments,
-    /// Nodes there were before it.
+    /// The node count when it was opened.
     before: usize,
-    /// Levels below it so far, aliases followed.
+    /// Its height so far, with aliases expanded.
     height: usize,
 }
 
-/// What an anchor stands for.
+/// An anchored node.
 struct Anchored {
     node: Node,
-    /// Nodes in it, shared ones counted each time.
+    /// Its size, counting shared nodes once per use.
     size: usize,
     height: usize,
 }
 
-/// Builds nodes, aliases replaced by what they stand for. Gives up, with
-/// [`TreeSink::indirect`] set, at merge keys, at keys that merging would do
-/// something to, at aliases that cannot be followed, and where a comment may
-/// change what an alias stands for.
+/// Builds nodes with aliases expanded. Aborts and sets [`TreeSink::indirect`] on merge keys,
+/// keys that merging affects, unresolvable aliases, and comments that may change an anchored
+/// node.
 pub(crate) struct TreeSink<'a> {
     file: FileId,
     base: usize,
@@ -52,7 +51,7 @@ pub(crate) struct TreeSink<'a> {
     /// Nodes so far, shared ones counted each time.
     count: usize,
     pub indirect: bool,
-    /// No anchor, alias or tag was met.
+    /// Whether the document has had no anchor, alias or tag.
     pub bare: bool,
 }
 
@@ -84,9 +83,9 @@ impl<'a> TreeSink<'a> {
         Span::new(self.file, self.base + start, self.base + end)
     }
 
-    fn give_up(&mut self) -> Refusal {
+    fn abort(&mut self) -> ScanError {
         self.indirect = true;
-        Refusal {
+        ScanError {
             problem: "indirect".into(),
             context: None,
             at: 0,
@@ -95,11 +94,10 @@ impl<'a> TreeSink<'a> {
         }
     }
 
-    /// Hands a comment below what comes now to the key it belongs to. Gives up where
-    /// that key may be what an alias stands for.
+    /// Moves the current node's foot comment to its key. Aborts if that key may be anchored.
     fn settle_foot(&mut self, comments: &mut Comments, flow: bool, first: usize) -> Scan<()> {
         if !comments.foot().is_empty() && !self.anchors.is_empty() {
-            return Err(self.give_up());
+            return Err(self.abort());
         }
         let done = self.done.len();
         let children = done.saturating_sub(first);
@@ -110,7 +108,7 @@ impl<'a> TreeSink<'a> {
         Ok(())
     }
 
-    /// The comments of a node that comes now.
+    /// Returns the comments that remain on the current node.
     #[inline]
     fn settled(&mut self, mut comments: Comments) -> Scan<Comments> {
         if !comments.is_empty()
@@ -130,7 +128,7 @@ impl<'a> TreeSink<'a> {
         self.count = self.count.saturating_add(size);
         let depth = self.open.len() + height;
         if self.count > self.limits.nodes || depth > self.limits.depth {
-            return Err(self.give_up());
+            return Err(self.abort());
         }
         if let Some(open) = self.open.last_mut() {
             open.height = open.height.max(height);
@@ -159,7 +157,7 @@ impl<'a> Sink<'a> for TreeSink<'a> {
         let tagging = tagging(&written);
         let tag = written.unwrap_or_else(|| implicit(&value, style));
         if tag == Tag::Merge {
-            return Err(self.give_up());
+            return Err(self.abort());
         }
         let comments = self.settled(properties.comments)?;
         let node = Node {
@@ -216,8 +214,8 @@ impl<'a> Sink<'a> for TreeSink<'a> {
             self.settle_foot(&mut comments, false, open.first)?;
         }
         let mut keys = self.done.iter().skip(open.first).step_by(2);
-        if open.map && keys.any(is_odd_key) {
-            return Err(self.give_up());
+        if open.map && keys.any(is_affected_by_merge) {
+            return Err(self.abort());
         }
         let span = self.span(open.start, end.max(open.start));
         let children = self.done.drain(open.first..);
@@ -239,7 +237,7 @@ impl<'a> Sink<'a> for TreeSink<'a> {
             span,
         };
         let height = open.height + 1;
-        // A node within that has the same anchor took it over.
+        // A descendant may have redefined the anchor.
         if let Some(name) = open.anchor
             && self.anchors.get(name).is_some_and(Option::is_none)
         {
@@ -255,7 +253,7 @@ impl<'a> Sink<'a> for TreeSink<'a> {
 
     fn alias(&mut self, name: &'a str, _: (usize, usize), comments: Comments) -> Scan<()> {
         let Some(Some(anchored)) = self.anchors.get(name) else {
-            return Err(self.give_up());
+            return Err(self.abort());
         };
         let (node, size, height) = (anchored.node.clone(), anchored.size, anchored.height);
         self.settled(comments)?;
@@ -263,9 +261,9 @@ impl<'a> Sink<'a> for TreeSink<'a> {
     }
 }
 
-/// Keys that kyaml's merging does something to, even without a merge: a
-/// quoted `<<` is dropped, a null that is written out appears twice.
-fn is_odd_key(key: &Node) -> bool {
+/// Whether kyaml's merge step affects this key even without a merge: it drops a quoted `<<` and
+/// duplicates an explicit null.
+fn is_affected_by_merge(key: &Node) -> bool {
     match &key.value {
         Value::Scalar(text) => text == "<<" || (key.tag == Tag::Null && !text.is_empty()),
         Value::Sequence(_) | Value::Mapping(_) => false,
@@ -287,8 +285,8 @@ fn pairs(mut children: std::vec::Drain<'_, Node>) -> EcoVec<Entry> {
     entries
 }
 
-pub(super) fn too_deep(depth: usize, at: usize) -> Refusal {
-    Refusal {
+pub(super) fn too_deep(depth: usize, at: usize) -> ScanError {
+    ScanError {
         problem: format!("exceeded max depth of {depth}").into(),
         context: Some(at),
         at,

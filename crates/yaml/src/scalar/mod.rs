@@ -1,4 +1,4 @@
-//! Scalars: what their text means and how values are printed.
+//! Scalar resolution and formatting.
 
 pub(crate) mod base64;
 pub(crate) mod number;

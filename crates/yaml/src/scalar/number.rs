@@ -35,7 +35,7 @@ pub(crate) fn has_float_form(text: &str) -> bool {
     at == bytes.len()
 }
 
-/// The float a text of float form stands for; `None` when it is out of range.
+/// Parses a decimal float. Returns `None` if it is out of range.
 pub(crate) fn parse_float(text: &str) -> Option<f64> {
     text.parse::<f64>().ok().filter(|value| value.is_finite())
 }

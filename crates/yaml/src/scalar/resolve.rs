@@ -1,4 +1,4 @@
-//! What a scalar without tag and quotes means.
+//! Resolves the type and value of plain scalars.
 
 use std::borrow::Cow;
 
@@ -96,8 +96,7 @@ fn point(text: &str) -> Resolved {
     }
 }
 
-/// Whether every underscore stands between two digits, where Go's own floats
-/// may have one.
+/// Whether every underscore is between two digits, as Go's float syntax requires.
 fn separates_digits(text: &str) -> bool {
     let bytes = text.as_bytes();
     let digit = |at: Option<usize>| {
@@ -140,7 +139,7 @@ fn number(text: &str, dialect: Dialect, timestamps: bool) -> Resolved {
         .unwrap_or(Resolved::Str)
 }
 
-/// A sign behind the prefix, `0b-1`, which both readers take.
+/// Parses a number with a sign after its prefix (`0b-1`), which both dialects accept.
 fn prefixed(plain: &str, prefix: &str, radix: u32) -> Option<Resolved> {
     if let Some(digits) = plain.strip_prefix(prefix) {
         return match parse_int(digits.as_bytes(), radix) {

@@ -1,6 +1,6 @@
-//! Which styles a scalar may be written in.
+//! Determines the styles in which a scalar can be emitted.
 
-/// What was found in a scalar's text.
+/// The styles that a scalar's content allows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Analysis {
     pub multiline: bool,
@@ -24,7 +24,7 @@ fn is_blank(c: char) -> bool {
     c == ' ' || c == '\t'
 }
 
-/// Characters of plain words: none of them means anything inside a scalar.
+/// Bytes with no special meaning inside a scalar.
 static WORD: [bool; 256] = word_bytes();
 
 const fn word_bytes() -> [bool; 256] {
@@ -38,7 +38,7 @@ const fn word_bytes() -> [bool; 256] {
     table
 }
 
-/// Whether a text is nothing but words, so that every style will do.
+/// Whether `text` consists of plain words, which allow every style.
 fn is_words(text: &str) -> bool {
     let bytes = text.as_bytes();
     let starts = matches!(
@@ -51,8 +51,8 @@ fn is_words(text: &str) -> bool {
     starts && bytes.last() != Some(&b' ') && bytes.iter().all(|byte| WORD[usize::from(*byte)])
 }
 
-/// Looks a scalar over. A tab rules out block scalars in the older emitter
-/// only (`tabs_in_blocks` is false there).
+/// Analyses a scalar. `tabs_in_blocks` is false for go-yaml v2, where a tab rules out block
+/// style.
 pub(crate) fn analyze(text: &str, tabs_in_blocks: bool) -> Analysis {
     if text.is_empty() {
         return Analysis {
@@ -96,7 +96,7 @@ pub(crate) fn analyze(text: &str, tabs_in_blocks: bool) -> Analysis {
 
 #[derive(Default)]
 struct Seen {
-    /// Characters that mean something in flow, or block, context.
+    /// Whether it contains flow or block indicators.
     flow: bool,
     block: bool,
     breaks: bool,

@@ -1,5 +1,5 @@
-//! Comments on their way into the text. go-yaml v3 keeps those of a node until it
-//! comes to a place where it writes such ones, which is not always the node's own.
+//! Emits comments. go-yaml v3 buffers each comment until the next position that accepts its
+//! kind, which may belong to another node.
 
 use super::out::Out;
 use crate::{Comments, Text};
@@ -10,14 +10,14 @@ pub(super) struct Pending {
     pub head: Text,
     pub line: Text,
     pub foot: Text,
-    /// What stands below the key before and all of its value.
+    /// The previous key's foot comment, emitted after its value.
     pub tail: Text,
-    /// What stands behind a key.
+    /// A key's line comment.
     pub key_line: Text,
 }
 
 impl Pending {
-    /// Notes the comments of a node that begins. A scalar begins and ends at once.
+    /// Buffers the comments at the start of a node, and for a scalar also those at its end.
     pub(super) fn begin(&mut self, comments: &Comments, is_scalar: bool) {
         set(&mut self.head, comments.head());
         if is_scalar {
@@ -25,18 +25,18 @@ impl Pending {
         }
     }
 
-    /// Notes the comments of a node that ends.
+    /// Buffers the comments at the end of a node.
     pub(super) fn end(&mut self, comments: &Comments) {
         set(&mut self.line, comments.line());
         set(&mut self.foot, comments.foot());
     }
 
-    /// Notes what stands below the key before and its value.
+    /// Buffers the previous key's foot comment.
     pub(super) fn tail(&mut self, tail: &str) {
         set(&mut self.tail, tail);
     }
 
-    /// Whether something is to stand behind what comes next.
+    /// Whether a comment will follow the next node.
     pub(super) fn follows(&self) -> bool {
         !(self.line.is_empty() && self.foot.is_empty() && self.tail.is_empty())
     }
@@ -49,8 +49,8 @@ fn set(into: &mut Text, text: &str) {
 }
 
 impl Out {
-    /// Writes what stands above what comes next.
-    pub(super) fn comment_above(&mut self, indent: i32) {
+    /// Writes the pending tail and head comments.
+    pub(super) fn head_comment(&mut self, indent: i32) {
         let tail = std::mem::take(&mut self.pending.tail);
         if !tail.is_empty() {
             self.indent(indent);
@@ -64,8 +64,8 @@ impl Out {
         }
     }
 
-    /// Writes what stands behind what was written. Tells whether there was any.
-    pub(super) fn comment_behind(&mut self, indent: i32) -> bool {
+    /// Writes the pending line comment. Returns whether there was one.
+    pub(super) fn line_comment(&mut self, indent: i32) -> bool {
         let line = std::mem::take(&mut self.pending.line);
         if line.is_empty() {
             return false;
@@ -75,8 +75,8 @@ impl Out {
         true
     }
 
-    /// Writes what stands below what was written.
-    pub(super) fn comment_below(&mut self, indent: i32) {
+    /// Writes the pending foot comment.
+    pub(super) fn foot_comment(&mut self, indent: i32) {
         let foot = std::mem::take(&mut self.pending.foot);
         if !foot.is_empty() {
             self.indent(indent);

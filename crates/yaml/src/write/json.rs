@@ -7,8 +7,8 @@ use crate::scalar::number::{format_json, parse_float};
 use crate::scalar::resolve::{Resolved, resolve};
 use crate::{Entry, Node, Tag, Value};
 
-/// The JSON text of a canonical node: keys sorted by bytes, `<`, `>` and `&`
-/// escaped, no spaces.
+/// Encodes a canonical node as compact JSON, with keys in byte order and `<`, `>` and `&`
+/// escaped.
 pub fn to_json(node: &Node) -> String {
     let mut out = String::new();
     write(node, &mut out);
@@ -69,7 +69,7 @@ fn scalar(node: &Node, text: &str, out: &mut String) {
     }
 }
 
-/// A canonical number is JSON already; others are brought into its form.
+/// Converts a number to JSON syntax. Canonical numbers are unchanged.
 fn number(text: &str) -> String {
     match resolve(text, Dialect::V3, false) {
         Resolved::Int(0) if text == "-0" => text.into(),

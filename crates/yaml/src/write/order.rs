@@ -26,7 +26,7 @@ pub(super) fn sorted(entries: &[Entry]) -> Vec<&Entry> {
     sorted
 }
 
-/// Merges two sorted runs that stand side by side, the first `width` long.
+/// Merges two adjacent sorted runs, the first of length `width`.
 fn merge<'a>(run: &mut [&'a Entry], width: usize) {
     let Some((first, second)) = run.split_at_checked(width) else {
         return;
@@ -51,10 +51,9 @@ fn key(entry: &Entry) -> &str {
     entry.key.text().map_or("", |text| text)
 }
 
-/// Compares two keys as go-yaml v2 sorts them: letters behind everything else,
-/// runs of digits by their value.
+/// Compares keys like go-yaml v2: letters sort last, and runs of digits numerically.
 fn compare(a: &str, b: &str) -> Ordering {
-    // Two keys that agree up to a place are decided there.
+    // Skip the common prefix.
     let shared = a.bytes().zip(b.bytes()).take_while(|(x, y)| x == y).count();
     let mut at = shared;
     while !a.is_char_boundary(at) || !b.is_char_boundary(at) {
@@ -87,7 +86,7 @@ fn compare(a: &str, b: &str) -> Ordering {
         .then(ca.cmp(&cb))
 }
 
-/// Where the decimal digits of other scripts begin; ten each.
+/// The zero digits of non-ASCII scripts, each followed by the other nine.
 const ZEROS: &[u32] = &[
     0x660, 0x6F0, 0x7C0, 0x966, 0x9E6, 0xA66, 0xAE6, 0xB66, 0xBE6, 0xC66, 0xCE6, 0xD66, 0xDE6,
     0xE50, 0xED0, 0xF20, 0x1040, 0x1090, 0x17E0, 0x1810, 0x1946, 0x19D0, 0x1A80, 0x1A90, 0x1B50,
@@ -97,7 +96,7 @@ const ZEROS: &[u32] = &[
     0x1D7CE, 0x1D7D8, 0x1D7E2, 0x1D7EC, 0x1D7F6, 0x1E140, 0x1E2F0, 0x1E950, 0x1FBF0,
 ];
 
-/// A letter: what Unicode calls alphabetic, but for letter-like numbers.
+/// Whether the character is alphabetic, excluding letter-like numbers.
 fn is_letter(c: char) -> bool {
     c.is_alphabetic() && !c.is_numeric()
 }

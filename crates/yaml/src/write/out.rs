@@ -1,41 +1,40 @@
-//! Text in the making: columns, indentation, and the five ways to write a
-//! scalar.
+//! The emitters' output buffer: columns, indentation and the five scalar styles.
 
 use super::analyze::{Analysis, is_break, is_printable};
 use super::comments::Pending;
 use crate::Style;
 
-/// Steps of indentation.
+/// Spaces per indentation level.
 pub(crate) const STEP: i32 = 2;
 
-/// The text so far and what the last thing written was.
+/// The output and the state of its last line.
 pub(crate) struct Out {
     pub text: String,
     pub column: usize,
-    /// The last thing written separates.
+    /// Whether the output ends with whitespace or a separator.
     pub whitespace: bool,
-    /// Only indentation and indicators stand on the line.
+    /// Whether the line contains only indentation and indicators.
     pub indention: bool,
-    /// Scalars fold behind this column.
+    /// The column after which scalars are folded.
     width: usize,
-    /// Newer emitter: a line break alone makes a line count as indentation.
-    newer: bool,
-    /// Comments that are not written yet: of the newer emitter only.
+    /// Whether to emulate v3, where a line break alone counts as indentation.
+    is_v3: bool,
+    /// Buffered comments (v3 only).
     pub(super) pending: Pending,
-    /// The indentation of the comment below something that was written last; a line
-    /// as deep is set off from it.
+    /// The indentation of a foot comment just written. A blank line precedes the next line at
+    /// that indentation.
     pub(super) foot_indent: Option<i32>,
 }
 
 impl Out {
-    pub(crate) fn new(width: usize, newer: bool) -> Self {
+    pub(crate) fn new(width: usize, is_v3: bool) -> Self {
         Out {
             text: String::new(),
             column: 0,
             whitespace: true,
             indention: true,
             width,
-            newer,
+            is_v3,
             pending: Pending::default(),
             foot_indent: None,
         }
@@ -49,7 +48,7 @@ impl Out {
     pub(super) fn put_break(&mut self) {
         self.text.push('\n');
         self.column = 0;
-        if self.newer {
+        if self.is_v3 {
             self.indention = true;
         }
     }
@@ -76,7 +75,7 @@ impl Out {
             self.put(' ');
         }
         self.whitespace = true;
-        if !self.newer {
+        if !self.is_v3 {
             self.indention = true;
         }
     }
@@ -136,11 +135,11 @@ impl Out {
     }
 
     fn plain(&mut self, text: &str, indent: i32, breaks: bool) {
-        if !self.newer || !text.is_empty() {
+        if !self.is_v3 || !text.is_empty() {
             self.separate();
         }
         self.folding(text, indent, breaks, false);
-        if !self.newer || !text.is_empty() {
+        if !self.is_v3 || !text.is_empty() {
             self.whitespace = false;
         }
         self.indention = false;
@@ -268,7 +267,7 @@ impl Out {
         self.put(short);
     }
 
-    /// What stands behind `|` or `>`.
+    /// Writes the indentation and chomping indicators after `|` or `>`.
     fn hints(&mut self, text: &str, indent: i32) {
         if text.starts_with(|c| c == ' ' || is_break(c)) {
             self.indicator("2", false, false, false);
@@ -284,7 +283,7 @@ impl Out {
         if !hint.is_empty() {
             self.indicator(hint, false, false, false);
         }
-        if !self.comment_behind(indent) {
+        if !self.line_comment(indent) {
             self.put_break();
         }
         self.indention = true;
@@ -313,8 +312,8 @@ impl Out {
     fn folded(&mut self, text: &str, indent: i32) {
         self.indicator(">", true, false, false);
         self.hints(text, indent);
-        // Upstream decides about every break by what follows the breaks at
-        // the start of the text.
+        // For every line break, upstream checks the first non-break character of the whole
+        // scalar.
         let first = text.chars().find(|c| !is_break(*c));
         let starts_blank = first.is_none_or(|c| c == ' ' || c == '\t' || c == '\0');
         let mut at_start = true;
@@ -345,7 +344,7 @@ impl Out {
     }
 }
 
-/// Where a scalar stands.
+/// The syntactic context of a scalar.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Context {
     /// Inside `{…}` or `[…]`.
@@ -354,9 +353,9 @@ pub(crate) struct Context {
     pub simple_key: bool,
 }
 
-/// The style a scalar is written in when `wanted` was asked for.
-pub(crate) fn choose(wanted: Style, text: &str, found: Analysis, context: Context) -> Style {
-    let mut style = match wanted {
+/// Returns the requested style, or a fallback if the content or context rules it out.
+pub(crate) fn choose(requested: Style, text: &str, found: Analysis, context: Context) -> Style {
+    let mut style = match requested {
         Style::Flow => Style::Plain,
         other => other,
     };

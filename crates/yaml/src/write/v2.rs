@@ -1,4 +1,4 @@
-//! sigs.k8s.io/yaml's output: what `kustomize build` prints.
+//! The emitter of sigs.k8s.io/yaml, used by `kustomize build`.
 
 use std::borrow::Cow;
 
@@ -10,7 +10,7 @@ use crate::scalar::number::format_g;
 use crate::scalar::resolve::{Resolved, resolve};
 use crate::{Entry, Node, Span, Style, Tag, Value};
 
-/// Column behind which scalars fold.
+/// The column after which scalars are folded.
 const WIDTH: usize = 80;
 /// Length up to which a key needs no `?`.
 const SIMPLE_KEY: usize = 128;
@@ -24,11 +24,10 @@ pub fn emit_v2(node: &Node) -> String {
     writer.out.text
 }
 
-/// Where the scalars of a written text came from: start and end in the text,
-/// and the span of the node; sorted by place.
+/// The start and end of each scalar in the output, with its source span. Sorted by start.
 pub type Places = Vec<(u32, u32, Span)>;
 
-/// [`emit_v2`], and where every scalar stands, keys included.
+/// Like [`emit_v2`], but also returns the position of every scalar and key.
 pub fn emit_v2_mapped(node: &Node) -> (String, Places) {
     let mut writer = Writer::new(true);
     writer.document(node);
@@ -40,9 +39,9 @@ struct Writer {
     map: Option<Places>,
 }
 
-/// What a node stands in.
+/// The position of a node in its parent.
 #[derive(Clone, Copy, PartialEq)]
-enum Place {
+enum Position {
     Root,
     Item,
     Mapping,
@@ -57,17 +56,17 @@ impl Writer {
     }
 
     fn document(&mut self, node: &Node) {
-        self.node(node, -1, Place::Root);
+        self.node(node, -1, Position::Root);
         self.out.indent(-1);
     }
 
-    fn node(&mut self, node: &Node, indent: i32, place: Place) {
+    fn node(&mut self, node: &Node, indent: i32, position: Position) {
         match &node.value {
             Value::Scalar(text) => self.scalar(node, text, indent, false),
             Value::Mapping(entries) if entries.is_empty() => self.empty("{", "}"),
             Value::Sequence(items) if items.is_empty() => self.empty("[", "]"),
             Value::Mapping(entries) => self.mapping(entries, indent),
-            Value::Sequence(items) => self.sequence(items, indent, place),
+            Value::Sequence(items) => self.sequence(items, indent, position),
         }
     }
 
@@ -76,13 +75,13 @@ impl Writer {
         self.out.indicator(close, false, false, false);
     }
 
-    fn sequence(&mut self, items: &[Node], indent: i32, place: Place) {
-        let flush = place == Place::Mapping && !self.out.indention;
+    fn sequence(&mut self, items: &[Node], indent: i32, position: Position) {
+        let flush = position == Position::Mapping && !self.out.indention;
         let indent = deeper(indent, flush);
         for item in items {
             self.out.indent(indent);
             self.out.indicator("-", true, false, true);
-            self.node(item, indent, Place::Item);
+            self.node(item, indent, Position::Item);
         }
     }
 
@@ -99,22 +98,22 @@ impl Writer {
                 self.out.indicator(":", false, false, false);
             } else {
                 self.out.indicator("?", true, false, true);
-                self.node(key, indent, Place::Mapping);
+                self.node(key, indent, Position::Mapping);
                 self.out.indent(indent);
                 self.out.indicator(":", true, false, true);
             }
-            self.node(value, indent, Place::Mapping);
+            self.node(value, indent, Position::Mapping);
         }
     }
 
     fn scalar(&mut self, node: &Node, text: &str, indent: i32, simple_key: bool) {
-        let (text, wanted) = presentation(node, text);
+        let (text, requested) = presentation(node, text);
         let indent = if indent < 0 { STEP } else { indent + STEP };
         let context = Context {
             flow: false,
             simple_key,
         };
-        let style = choose(wanted, &text, analyze(&text, false), context);
+        let style = choose(requested, &text, analyze(&text, false), context);
         self.out.separate();
         self.out.whitespace = true;
         let start = self.out.text.len();
@@ -153,7 +152,7 @@ fn presentation<'a>(node: &Node, text: &'a str) -> (Cow<'a, str>, Style) {
     }
 }
 
-/// A JSON number as YAML: what cannot be an integer is a float.
+/// Formats a JSON number as a YAML integer if possible, otherwise as a float.
 fn number(text: &str) -> String {
     match resolve(text, Dialect::V2, false) {
         Resolved::Int(value) => value.to_string(),

@@ -1,4 +1,4 @@
-//! kyaml's output: what its nodes print as.
+//! The emitter of kyaml and go-yaml v3.
 
 use std::borrow::Cow;
 
@@ -11,15 +11,13 @@ use crate::{Comments, Entry, Node, Style, Tag, Tagging, Value};
 /// Length up to which a key needs no `?`.
 const SIMPLE_KEY: usize = 128;
 
-/// The text kyaml's `RNode.String` gives: order, quotes, block scalars, flow
-/// collections and comments as they were, two spaces of indentation, sequences not
-/// indented below their key, no folding.
+/// Emits a node like kyaml's `RNode.String`. Preserves key order, styles and comments, and
+/// indents by two spaces. Does not indent sequences below their key or fold lines.
 pub fn emit_v3(node: &Node) -> String {
     emit(node, true)
 }
 
-/// [`emit_v3`] with sequences indented below their key, as go-yaml v3 writes
-/// them unless it is told otherwise.
+/// Like [`emit_v3`], but indents sequences below their key, which is go-yaml v3's default.
 pub fn emit_v3_indented(node: &Node) -> String {
     emit(node, false)
 }
@@ -42,9 +40,9 @@ struct Writer {
     compact: bool,
 }
 
-/// Where a node stands.
+/// The position of a node in its parent.
 #[derive(Clone, Copy, PartialEq)]
-enum Place {
+enum Position {
     Root,
     /// In a block sequence.
     Item,
@@ -61,22 +59,22 @@ impl Writer {
         let comments = &node.comments;
         if !comments.above().is_empty() {
             self.out.pending.head = comments.above().into();
-            self.out.comment_above(-1);
+            self.out.head_comment(-1);
             self.out.put_break();
         }
         self.begin(node);
-        self.out.comment_above(-1);
-        self.node(node, -1, Place::Root);
+        self.out.head_comment(-1);
+        self.node(node, -1, Position::Root);
         if !comments.below().is_empty() {
             self.out.pending.foot = comments.below().into();
         }
         self.out.foot_indent = Some(0);
-        self.out.comment_below(-1);
+        self.out.foot_comment(-1);
         self.out.foot_indent = None;
         self.out.indent(-1);
     }
 
-    /// Notes the comments of a node that is to be written.
+    /// Buffers a node's comments before it is written.
     fn begin(&mut self, node: &Node) {
         if !node.comments.is_empty() {
             let is_scalar = node.is_scalar();
@@ -84,18 +82,17 @@ impl Writer {
         }
     }
 
-    /// Writes a node, and the comments that wait once it is written. In a collection
-    /// those come before what it holds.
-    fn node(&mut self, node: &Node, indent: i32, place: Place) {
+    /// Writes a node and its pending comments. For a collection, they precede the contents.
+    fn node(&mut self, node: &Node, indent: i32, position: Position) {
         let tag = shown_tag(node);
         match &node.value {
             Value::Scalar(text) => {
                 self.scalar(node, text, indent, false);
-                self.comments(indent, place);
+                self.comments(indent, position);
             }
             Value::Mapping(entries) => {
                 self.tag(tag);
-                self.comments(indent, place);
+                self.comments(indent, position);
                 if self.flow > 0 || node.style == Style::Flow || entries.is_empty() {
                     self.flow_mapping(entries, &node.comments, indent);
                 } else {
@@ -104,27 +101,27 @@ impl Writer {
             }
             Value::Sequence(items) => {
                 self.tag(tag);
-                self.comments(indent, place);
+                self.comments(indent, position);
                 if self.flow > 0 || node.style == Style::Flow || items.is_empty() {
                     self.flow_sequence(items, &node.comments, indent);
                 } else {
-                    self.sequence(items, &node.comments, indent, place);
+                    self.sequence(items, &node.comments, indent, position);
                 }
             }
         }
     }
 
-    /// Writes the comments that wait behind and below a node.
-    fn comments(&mut self, indent: i32, place: Place) {
-        match place {
-            Place::Key => return,
-            Place::Flow if self.out.pending.follows() => {
+    /// Writes the pending line and foot comments.
+    fn comments(&mut self, indent: i32, position: Position) {
+        match position {
+            Position::Key => return,
+            Position::Flow if self.out.pending.follows() => {
                 self.out.indicator(",", false, false, false);
             }
-            Place::Root | Place::Item | Place::Value | Place::Flow => {}
+            Position::Root | Position::Item | Position::Value | Position::Flow => {}
         }
-        self.out.comment_behind(indent);
-        self.out.comment_below(indent);
+        self.out.line_comment(indent);
+        self.out.foot_comment(indent);
     }
 
     fn tag(&mut self, tag: Option<&str>) {
@@ -133,8 +130,8 @@ impl Writer {
         }
     }
 
-    fn sequence(&mut self, items: &[Node], end: &Comments, indent: i32, place: Place) {
-        let in_mapping = matches!(place, Place::Key | Place::Value);
+    fn sequence(&mut self, items: &[Node], end: &Comments, indent: i32, position: Position) {
+        let in_mapping = matches!(position, Position::Key | Position::Value);
         let flush = self.compact && in_mapping && (self.out.column == 0 || !self.out.indention);
         let indent = match indent {
             ..0 => 0,
@@ -143,10 +140,10 @@ impl Writer {
         };
         for item in items {
             self.begin(item);
-            self.out.comment_above(indent);
+            self.out.head_comment(indent);
             self.out.indent(indent);
             self.out.indicator("-", true, false, true);
-            self.node(item, indent, Place::Item);
+            self.node(item, indent, Position::Item);
         }
         self.out.pending.end(end);
     }
@@ -158,7 +155,7 @@ impl Writer {
             let below = key.comments.foot();
             let key = &*self.key(key, tail);
             tail = below;
-            self.out.comment_above(indent);
+            self.out.head_comment(indent);
             self.out.indent(indent);
             let behind = std::mem::take(&mut self.out.pending.line);
             if !behind.is_empty() {
@@ -170,23 +167,23 @@ impl Writer {
                 self.out.indicator(":", false, false, false);
             } else {
                 self.out.indicator("?", true, false, true);
-                self.node(key, indent, Place::Key);
+                self.node(key, indent, Position::Key);
                 self.begin(value);
                 self.out.indent(indent);
                 self.out.indicator(":", true, false, true);
             }
             if !self.out.pending.key_line.is_empty() {
-                self.comment_behind_key(value, indent);
+                self.key_line_comment(value, indent);
             }
-            self.node(value, indent, Place::Value);
+            self.node(value, indent, Position::Value);
         }
         self.out.pending.tail(tail);
         self.out.pending.end(end);
-        self.out.comment_above(indent);
+        self.out.head_comment(indent);
     }
 
-    /// Notes the comments of a key and gives it without the one below, which comes once
-    /// its value is written, as `tail` does, which stands below the key before.
+    /// Buffers a key's comments and returns it without its foot comment, which is written after
+    /// the value. `tail` is the previous key's foot comment.
     fn key<'n>(&mut self, key: &'n Node, tail: &str) -> Cow<'n, Node> {
         self.out.pending.tail(tail);
         let key = match key.comments.foot() {
@@ -200,9 +197,9 @@ impl Writer {
         key
     }
 
-    /// A comment behind a key goes behind a scalar that is its value; before a block
-    /// it is written at once, whether that turns out to be empty or not.
-    fn comment_behind_key(&mut self, value: &Node, indent: i32) {
+    /// Places a key's line comment after a scalar value, or immediately before a block value,
+    /// even an empty one.
+    fn key_line_comment(&mut self, value: &Node, indent: i32) {
         let pending = &mut self.out.pending;
         if value.is_scalar() {
             if pending.line.is_empty() {
@@ -211,7 +208,7 @@ impl Writer {
         } else if value.style != Style::Flow {
             let own = std::mem::take(&mut pending.line);
             pending.line = std::mem::take(&mut pending.key_line);
-            self.out.comment_behind(indent);
+            self.out.line_comment(indent);
             self.out.pending.line = own;
         }
     }
@@ -224,7 +221,7 @@ impl Writer {
         for item in items {
             self.begin(item);
             self.flow_start(&mut separated, inner);
-            self.node(item, inner, Place::Flow);
+            self.node(item, inner, Position::Flow);
         }
         self.flow -= 1;
         self.out.pending.end(end);
@@ -232,17 +229,17 @@ impl Writer {
             self.out.indent(indent);
         }
         self.out.indicator("]", false, false, false);
-        self.out.comment_behind(indent);
-        self.out.comment_below(indent);
+        self.out.line_comment(indent);
+        self.out.foot_comment(indent);
     }
 
-    /// Begins what comes next in a flow collection, behind a comma unless there is
-    /// one. Notes whether the comments behind it bring the next comma.
+    /// Starts the next item of a flow collection, writing a comma if needed. Records whether
+    /// its trailing comments will write the next comma.
     fn flow_start(&mut self, separated: &mut bool, indent: i32) {
         if !*separated {
             self.out.indicator(",", false, false, false);
         }
-        self.out.comment_above(indent);
+        self.out.head_comment(indent);
         if self.out.column == 0 {
             self.out.indent(indent);
         }
@@ -266,12 +263,12 @@ impl Writer {
                 self.out.indicator(":", false, false, false);
             } else {
                 self.out.indicator("?", true, false, false);
-                self.node(key, inner, Place::Key);
+                self.node(key, inner, Position::Key);
                 self.begin(value);
                 self.out.indicator(":", true, false, false);
             }
             separated = self.out.pending.follows();
-            self.node(value, inner, Place::Flow);
+            self.node(value, inner, Position::Flow);
         }
         self.out.pending.tail(tail);
         self.out.pending.end(end);
@@ -281,18 +278,18 @@ impl Writer {
         if waits && !separated {
             self.out.indicator(",", false, false, false);
         }
-        self.out.comment_above(inner);
+        self.out.head_comment(inner);
         self.flow -= 1;
         self.out.indicator("}", false, false, false);
-        self.out.comment_behind(indent);
-        self.out.comment_below(indent);
+        self.out.line_comment(indent);
+        self.out.foot_comment(indent);
     }
 
     fn simple_key(&mut self, key: &Node, indent: i32) {
         match &key.value {
             Value::Scalar(text) => self.scalar(key, text, indent, true),
             // Only empty collections are simple.
-            _ => self.node(key, indent, Place::Key),
+            _ => self.node(key, indent, Position::Key),
         }
     }
 
@@ -302,7 +299,12 @@ impl Writer {
             flow: self.flow > 0,
             simple_key,
         };
-        let style = choose(wanted_style(node, text), text, analyze(text, true), context);
+        let style = choose(
+            requested_style(node, text),
+            text,
+            analyze(text, true),
+            context,
+        );
         self.tag(tag);
         self.out
             .scalar(text, style, scalar_indent(indent), !simple_key);
@@ -313,7 +315,7 @@ fn scalar_indent(indent: i32) -> i32 {
     if indent < 0 { STEP } else { indent + STEP }
 }
 
-/// The tag that has to be written for the node to be read as what it is.
+/// Returns the tag to emit, if the node needs one to round-trip.
 fn shown_tag(node: &Node) -> Option<&str> {
     let tag = node.tag.short();
     if node.tagging == Tagging::Written {
@@ -329,7 +331,7 @@ fn shown_tag(node: &Node) -> Option<&str> {
     (!implied).then_some(tag)
 }
 
-fn wanted_style(node: &Node, text: &str) -> Style {
+fn requested_style(node: &Node, text: &str) -> Style {
     match node.style {
         Style::Plain | Style::Flow => {}
         quoted => return quoted,

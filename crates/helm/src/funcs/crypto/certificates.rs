@@ -1,4 +1,4 @@
-//! Certificates as sprig makes them, with placeholder keys.
+//! Sprig's certificate functions, with placeholder keys.
 
 use std::any::Any;
 use std::net::IpAddr;
@@ -12,9 +12,9 @@ use sha1::{Digest, Sha1};
 
 use super::der::{self, Reader, bits, integer, sequence, value};
 use super::keys::{self, Key};
-use crate::funcs::{Answer, TEXT, unstable};
+use crate::funcs::{FuncResult, TEXT, unstable};
 
-/// What the functions give: a certificate and its key, in PEM.
+/// A PEM-encoded certificate and its key.
 struct Certificate {
     cert: String,
     key: String,
@@ -77,8 +77,8 @@ pub(super) fn add(all: &mut Functions) {
     });
 }
 
-/// What a certificate says.
-struct Wanted {
+/// The fields of a certificate to generate.
+struct CertificateSpec {
     name: String,
     serial: Vec<u8>,
     addresses: Vec<IpAddr>,
@@ -87,22 +87,30 @@ struct Wanted {
     is_ca: bool,
 }
 
-fn key_of(given: Option<&str>) -> Result<Key, String> {
-    match given {
-        Some(text) => Key::of_pem(text).map_err(|e| format!("parsing private key: {e}")),
+fn key_of(key_pem: Option<&str>) -> Result<Key, String> {
+    match key_pem {
+        Some(text) => Key::from_pem(text).map_err(|e| format!("parsing private key: {e}")),
         None => keys::usual().ok_or_else(|| "error generating rsa key".to_owned()),
     }
 }
 
 fn begin(cx: &mut Context<'_>, function: &'static str) -> Result<Vec<u8>, Failure> {
     unstable::record(cx, function);
-    // Signing takes as long as so many actions.
+    // Charge the cost of signing to the step limit.
     cx.steps(20_000)?;
-    Ok(keys::expand(&format!("serial {}", unstable::place(cx)), 15))
+    Ok(keys::expand(
+        &format!("serial {}", unstable::call_site(cx)),
+        15,
+    ))
 }
 
-fn ca(cx: &mut Context<'_>, function: &'static str, args: &Args<'_>, key: Option<&str>) -> Answer {
-    let wanted = Wanted {
+fn ca(
+    cx: &mut Context<'_>,
+    function: &'static str,
+    args: &Args<'_>,
+    key: Option<&str>,
+) -> FuncResult {
+    let wanted = CertificateSpec {
         serial: begin(cx, function)?,
         name: args.text(0).into_owned(),
         addresses: Vec::new(),
@@ -120,12 +128,12 @@ fn signed(
     args: &Args<'_>,
     ca: Option<&Value>,
     key: Option<&str>,
-) -> Answer {
+) -> FuncResult {
     let serial = begin(cx, function)?;
     let uniform = unstable::is_uniform(cx);
     let key = key_of(key.filter(|_| !uniform))?;
     let signer = ca.filter(|_| !uniform).map(Signer::of).transpose()?;
-    let wanted = Wanted {
+    let wanted = CertificateSpec {
         serial,
         name: args.text(0).into_owned(),
         addresses: addresses(args.list(1))?,
@@ -136,10 +144,15 @@ fn signed(
     finish(cx, wanted, &key, signer.as_ref())
 }
 
-fn finish(cx: &mut Context<'_>, wanted: Wanted, key: &Key, by: Option<&Signer>) -> Answer {
+fn finish(
+    cx: &mut Context<'_>,
+    wanted: CertificateSpec,
+    key: &Key,
+    by: Option<&Signer>,
+) -> FuncResult {
     let now = unstable::now(cx);
     let wanted = match unstable::is_uniform(cx) {
-        true => Wanted {
+        true => CertificateSpec {
             name: "placeholder".to_owned(),
             addresses: Vec::new(),
             hosts: Vec::new(),
@@ -157,12 +170,12 @@ fn finish(cx: &mut Context<'_>, wanted: Wanted, key: &Key, by: Option<&Signer>) 
     Ok(Value::object(Certificate { cert, key }))
 }
 
-/// Who signs a certificate that does not sign itself.
+/// The issuer of a certificate that is not self-signed.
 struct Signer {
     key: Key,
-    /// Its subject, as it stands in its certificate.
+    /// The subject, as encoded in its certificate.
     subject: Vec<u8>,
-    /// What its certificate calls its key.
+    /// The subject key identifier.
     key_id: Option<Vec<u8>>,
 }
 
@@ -177,7 +190,7 @@ impl Signer {
         let parsed = parse(&bytes).ok_or(
             "error parsing certificate: decodedSignerCert.Bytes: x509: malformed certificate",
         )?;
-        let key = Key::of_pem(key).map_err(|e| format!("error parsing private key: {e}"))?;
+        let key = Key::from_pem(key).map_err(|e| format!("error parsing private key: {e}"))?;
         Ok(Signer {
             key,
             subject: parsed.0,
@@ -186,7 +199,7 @@ impl Signer {
     }
 }
 
-/// The subject of a certificate, and what it calls its key.
+/// Returns a certificate's subject and subject key identifier.
 fn parse(bytes: &[u8]) -> Option<(Vec<u8>, Option<Vec<u8>>)> {
     let mut inside = Reader::inside(Reader::inside(bytes)?.next()?.2)?;
     let (tag, ..) = inside.next()?;
@@ -232,7 +245,7 @@ fn extension(id: &[u8], critical: bool, content: &[u8]) -> Vec<u8> {
     sequence(&parts)
 }
 
-impl Wanted {
+impl CertificateSpec {
     fn certificate(&self, now: &Time, key: &Key, by: Option<&Signer>) -> Option<Vec<u8>> {
         let signing = by.map_or(key, |by| &by.key);
         let algorithm = signing.algorithm()?;
@@ -310,7 +323,7 @@ impl Wanted {
     }
 }
 
-/// Dates until 2049 have two digits of their year.
+/// Encodes a date, with a two-digit year through 2049.
 fn date(time: &Time) -> Vec<u8> {
     let year = time.format(b"2006");
     let is_short = matches!(year.as_slice(), [b'2', b'0', b'0'..=b'4', _])
@@ -349,7 +362,7 @@ fn hosts(list: Option<&List>) -> Result<Vec<String>, String> {
     texts(list, "processing alternate dns name").collect()
 }
 
-fn custom(_: &mut Context<'_>, args: &Args<'_>) -> Answer {
+fn custom(_: &mut Context<'_>, args: &Args<'_>) -> FuncResult {
     let text = |at: usize, what: &str| {
         let bytes = STANDARD.decode(args.bytes(at));
         let bytes = bytes.map_err(|_| format!("unable to decode base64 {what}"))?;
@@ -359,6 +372,6 @@ fn custom(_: &mut Context<'_>, args: &Args<'_>) -> Answer {
     let (_, bytes) = der::unpem(&cert).ok_or("unable to decode certificate")?;
     parse(&bytes)
         .ok_or("error parsing certificate: decodedCert.Bytes: x509: malformed certificate")?;
-    Key::of_pem(&key).map_err(|e| format!("error parsing private key: {e}"))?;
+    Key::from_pem(&key).map_err(|e| format!("error parsing private key: {e}"))?;
     Ok(Value::object(Certificate { cert, key }))
 }

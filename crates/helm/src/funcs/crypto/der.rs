@@ -1,4 +1,4 @@
-//! DER, the form of keys and certificates, and PEM around it.
+//! DER and PEM encoding.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -10,7 +10,7 @@ pub(super) const OID: u8 = 0x06;
 pub(super) const SEQUENCE: u8 = 0x30;
 pub(super) const SET: u8 = 0x31;
 
-/// A value: its tag, length and content.
+/// Encodes a tag, length and content.
 pub(super) fn value(tag: u8, content: &[u8]) -> Vec<u8> {
     let mut out = vec![tag];
     let length = content.len();
@@ -32,7 +32,7 @@ pub(super) fn sequence(parts: &[Vec<u8>]) -> Vec<u8> {
     value(SEQUENCE, &parts.concat())
 }
 
-/// A number that is not negative, of its bytes.
+/// Encodes a non-negative big-endian integer.
 pub(super) fn integer(bytes: &[u8]) -> Vec<u8> {
     let mut content: Vec<u8> = bytes
         .iter()
@@ -45,7 +45,7 @@ pub(super) fn integer(bytes: &[u8]) -> Vec<u8> {
     value(INTEGER, &content)
 }
 
-/// Whole bytes as bits.
+/// Encodes a BIT STRING with no unused bits.
 pub(super) fn bits(content: &[u8]) -> Vec<u8> {
     value(BITS, &[&[0], content].concat())
 }
@@ -54,12 +54,12 @@ pub(super) fn bits(content: &[u8]) -> Vec<u8> {
 pub(super) struct Reader<'a>(&'a [u8]);
 
 impl<'a> Reader<'a> {
-    /// Of values that follow each other.
+    /// Reads consecutive values.
     pub(super) fn new(bytes: &'a [u8]) -> Self {
         Reader(bytes)
     }
 
-    /// Inside the sequence that the bytes are.
+    /// Reads the contents of an encoded SEQUENCE.
     pub(super) fn inside(bytes: &'a [u8]) -> Option<Self> {
         let content = Reader(bytes).take(SEQUENCE)?;
         Some(Reader(content))
@@ -83,7 +83,7 @@ impl<'a> Reader<'a> {
         Some((tag, content, whole))
     }
 
-    /// The next value's content, if it has a tag.
+    /// Returns the next value's content if its tag is `tag`.
     pub(super) fn take(&mut self, tag: u8) -> Option<&'a [u8]> {
         match self.next()? {
             (found, content, _) if found == tag => Some(content),
@@ -91,7 +91,7 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// The next values, all numbers.
+    /// Reads `N` integers.
     pub(super) fn integers<const N: usize>(&mut self) -> Option<[&'a [u8]; N]> {
         let mut numbers: [&[u8]; N] = [&[]; N];
         for number in &mut numbers {
@@ -107,10 +107,10 @@ pub(super) fn pem(label: &str, bytes: &[u8]) -> String {
     let mut out = format!("-----BEGIN {label}-----\n");
     let mut rest = text.as_str();
     while !rest.is_empty() {
-        let (line, behind) = rest.split_at_checked(64).unwrap_or((rest, ""));
+        let (line, tail) = rest.split_at_checked(64).unwrap_or((rest, ""));
         out.push_str(line);
         out.push('\n');
-        rest = behind;
+        rest = tail;
     }
     out.push_str(&format!("-----END {label}-----\n"));
     out
@@ -118,9 +118,9 @@ pub(super) fn pem(label: &str, bytes: &[u8]) -> String {
 
 /// The label and bytes of the first block of PEM.
 pub(super) fn unpem(text: &str) -> Option<(String, Vec<u8>)> {
-    let (_, behind) = text.split_once("-----BEGIN ")?;
-    let (label, behind) = behind.split_once("-----")?;
-    let (body, _) = behind.split_once(&format!("-----END {label}-----"))?;
+    let (_, tail) = text.split_once("-----BEGIN ")?;
+    let (label, tail) = tail.split_once("-----")?;
+    let (body, _) = tail.split_once(&format!("-----END {label}-----"))?;
     // Headers end at an empty line.
     let body = match body.contains(": ") {
         true => body.split_once("\n\n")?.1,

@@ -1,10 +1,8 @@
-//! Private keys: placeholders, those that a chart's values hold, and what
-//! they sign.
+//! Private keys: generating placeholders, parsing keys from values, and signing.
 //!
-//! Making keys of RSA takes long, so all places share the same ones. Nobody
-//! keeps them secret: their primes are texts of this file, hashed. The one of
-//! certificates is short, where Go's has 2048 bits: signing is ten times
-//! faster, and no server takes it for a real one.
+//! RSA key generation is slow, so all call sites share fixed keys. They are not secret: their
+//! primes are hashes of strings in this file. The certificate key has 1024 bits instead of Go's
+//! 2048, so it signs ten times faster and no server accepts it as a real key.
 
 use std::sync::LazyLock;
 
@@ -33,11 +31,11 @@ pub(super) enum Key {
     /// On the curve P-256.
     Ec(Box<ecdsa::SigningKey>),
     Ed25519(Box<ed25519_dalek::SigningKey>),
-    /// One that signs no certificates here.
+    /// A key type that is not supported for signing.
     Other,
 }
 
-/// Bytes that a text stands for.
+/// Derives `count` bytes from a seed string.
 pub(super) fn expand(text: &str, count: usize) -> Vec<u8> {
     let block = |at: u32| Sha512::digest([text.as_bytes(), &at.to_be_bytes()].concat());
     let mut out = Vec::new();
@@ -50,8 +48,8 @@ pub(super) fn expand(text: &str, count: usize) -> Vec<u8> {
     out
 }
 
-/// A number of a text whose last four bytes were searched so that it is what
-/// it is used as.
+/// Derives a number from a seed string. `last` sets its final four bytes, which were searched
+/// offline to make it a valid key parameter.
 fn searched(text: &str, count: usize, last: u32) -> Vec<u8> {
     let mut bytes = expand(&format!("fluxlint placeholder {text}"), count - 4);
     if let Some(first) = bytes.first_mut() {
@@ -94,23 +92,23 @@ static RSA_4096: LazyLock<Option<Key>> = LazyLock::new(|| {
 static PEM_1024: LazyLock<Option<String>> =
     LazyLock::new(|| RSA_1024.as_ref().and_then(Key::to_pem));
 
-/// The key of certificates that are asked for without one.
+/// Returns the default certificate key.
 pub(super) fn usual() -> Option<Key> {
     RSA_1024.clone()
 }
 
-/// A key of a type in PEM, for a place; nothing for types there are not.
-pub(super) fn placeholder(ty: &str, place: &str) -> Option<String> {
+/// Returns a PEM placeholder key for a call site, or `None` for an unknown key type.
+pub(super) fn placeholder(ty: &str, call_site: &str) -> Option<String> {
     match ty {
         "" | "rsa" => RSA_4096.as_ref()?.to_pem(),
-        "dsa" => Some(der::pem("DSA PRIVATE KEY", &dsa(place))),
+        "dsa" => Some(der::pem("DSA PRIVATE KEY", &dsa(call_site))),
         "ecdsa" => {
-            let mut attempts = (0..8).map(|at| expand(&format!("{place} {at}"), 32));
+            let mut attempts = (0..8).map(|at| expand(&format!("{call_site} {at}"), 32));
             let key = attempts.find_map(|secret| ecdsa::SigningKey::from_slice(&secret).ok());
             Key::Ec(Box::new(key?)).to_pem()
         }
         "ed25519" => {
-            let seed = expand(place, 32).try_into().ok()?;
+            let seed = expand(call_site, 32).try_into().ok()?;
             let key = ed25519_dalek::SigningKey::from_bytes(&seed);
             Key::Ed25519(Box::new(key)).to_pem()
         }
@@ -118,13 +116,13 @@ pub(super) fn placeholder(ty: &str, place: &str) -> Option<String> {
     }
 }
 
-/// A key of DSA: `p` is a multiple of `q` and one.
-fn dsa(place: &str) -> Vec<u8> {
+/// Generates a DSA key with `p = k * q + 1`.
+fn dsa(call_site: &str) -> Vec<u8> {
     let q = number(&searched("dsa q", 32, 111));
     let k = number(&searched("dsa k", 224, 20));
     let one = BoxedUint::one();
     let p = q.concatenating_mul(&k).wrapping_add(&one);
-    let x = number(&expand(place, 31));
+    let x = number(&expand(call_site, 31));
     let Some(modulus) = Odd::new(p.clone()).into_option() else {
         return Vec::new();
     };
@@ -142,8 +140,8 @@ fn dsa(place: &str) -> Vec<u8> {
 }
 
 impl Key {
-    /// Reads a key, with the words sprig refuses others in.
-    pub(super) fn of_pem(text: &str) -> Result<Self, String> {
+    /// Parses a PEM key. The error is Sprig's message.
+    pub(super) fn from_pem(text: &str) -> Result<Self, String> {
         if PEM_1024.as_deref() == Some(text)
             && let Some(key) = usual()
         {
@@ -166,7 +164,7 @@ impl Key {
         key.ok_or_else(|| format!("parsing {kind} private key from PEM: asn1: structure error"))
     }
 
-    /// The key in PEM; nothing for those that are only read.
+    /// Encodes the key as PEM. Returns `None` for key types that are only parsed.
     pub(super) fn to_pem(&self) -> Option<String> {
         match self {
             Key::Rsa(key) => {
@@ -209,7 +207,7 @@ impl Key {
         }
     }
 
-    /// The public key as certificates hold it, and its bits.
+    /// Returns the SubjectPublicKeyInfo and the raw public key.
     pub(super) fn public(&self) -> Option<(Vec<u8>, Vec<u8>)> {
         let (algorithm, key) = match self {
             Key::Rsa(key) => (
@@ -242,7 +240,7 @@ impl Key {
         })
     }
 
-    /// Signs what stands in a certificate.
+    /// Signs the body of a certificate.
     pub(super) fn sign(&self, bytes: &[u8]) -> Option<Vec<u8>> {
         match self {
             Key::Rsa(key) => {
@@ -309,18 +307,18 @@ mod tests {
     fn keys_are_read_back() {
         for ty in ["rsa", "ecdsa", "ed25519"] {
             let text = placeholder(ty, "here").unwrap();
-            let key = Key::of_pem(&text).unwrap();
+            let key = Key::from_pem(&text).unwrap();
             assert_eq!(key.to_pem().as_deref(), Some(text.as_str()), "{ty}");
             assert!(key.sign(b"text").is_some(), "{ty}");
         }
-        assert!(Key::of_pem(&placeholder("dsa", "here").unwrap()).is_ok());
+        assert!(Key::from_pem(&placeholder("dsa", "here").unwrap()).is_ok());
         assert_eq!(placeholder("bad", "here"), None);
         assert_ne!(placeholder("ecdsa", "a"), placeholder("ecdsa", "b"));
     }
 
     #[test]
-    fn texts_that_are_no_keys() {
-        let error = |text: &str| Key::of_pem(text).err().unwrap_or_default();
+    fn invalid_keys() {
+        let error = |text: &str| Key::from_pem(text).err().unwrap_or_default();
         assert_eq!(error("x"), "no PEM data in input");
         assert_eq!(
             error(&der::pem("CERTIFICATE", b"x")),

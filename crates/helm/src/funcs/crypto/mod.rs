@@ -1,5 +1,5 @@
-//! Keys, certificates and passwords. What Go makes at random is a placeholder
-//! of the place that asks, valid for those who read it.
+//! Keys, certificates and passwords. Random values are replaced by well-formed placeholders
+//! derived from the call site.
 
 mod certificates;
 mod der;
@@ -8,16 +8,16 @@ mod passwords;
 
 use gotmpl::{Functions, Value};
 
-use super::{TEXT, made, unstable};
+use super::{TEXT, charged_string, unstable};
 
 pub(super) fn add(all: &mut Functions) {
     all.add("genPrivateKey", &[TEXT], |cx, args| {
         let ty = args.text(0).into_owned();
         unstable::record(cx, "genPrivateKey");
         cx.steps(20_000)?;
-        let place = format!("key {}", unstable::place(cx));
-        match keys::placeholder(&ty, &place) {
-            Some(text) => made(cx, text),
+        let call_site = format!("key {}", unstable::call_site(cx));
+        match keys::placeholder(&ty, &call_site) {
+            Some(text) => charged_string(cx, text),
             None => Ok(Value::from(format!("Unknown type {ty}"))),
         }
     });

@@ -1,4 +1,4 @@
-//! Passwords: derived, hashed, and as keys of AES.
+//! Password derivation, password hashing and AES encryption.
 
 use aes::Aes256;
 use base64::Engine as _;
@@ -11,12 +11,12 @@ use hmac::{Hmac, KeyInit, Mac};
 use sha2::Sha256;
 
 use super::keys::expand;
-use crate::funcs::{TEXT, made, unstable};
+use crate::funcs::{TEXT, charged_string, unstable};
 
 pub(super) fn add(all: &mut Functions) {
     all.add("bcrypt", &[TEXT], |cx, args| {
         let text = hashed(cx, "bcrypt", args.bytes(0));
-        made(cx, text)
+        charged_string(cx, text)
     });
     all.add("htpasswd", &[TEXT, TEXT], |cx, args| {
         let user = args.text(0);
@@ -24,7 +24,7 @@ pub(super) fn add(all: &mut Functions) {
             true => format!("invalid username: {user}"),
             false => format!("{user}:{}", hashed(cx, "htpasswd", args.bytes(1))),
         };
-        made(cx, text)
+        charged_string(cx, text)
     });
     let counter = Type::Uint(UintKind::Uint32);
     let params = [counter, TEXT, TEXT, TEXT, TEXT];
@@ -33,7 +33,7 @@ pub(super) fn add(all: &mut Functions) {
             Value::Uint(number, _) => u32::try_from(*number).unwrap_or_default(),
             _ => 0,
         };
-        // It is made to take long.
+        // scrypt is slow by design.
         cx.steps(1_000_000)?;
         let of = Derived {
             counter,
@@ -42,20 +42,19 @@ pub(super) fn add(all: &mut Functions) {
             site: args.bytes(4),
         };
         let text = of.text(&args.text(1));
-        made(cx, text)
+        charged_string(cx, text)
     });
     all.add("encryptAES", &[TEXT, TEXT], |cx, args| {
         let text = encrypt(cx, args.bytes(0), args.bytes(1))?;
-        made(cx, text)
+        charged_string(cx, text)
     });
     all.add("decryptAES", &[TEXT, TEXT], |cx, args| {
         let text = decrypt(args.bytes(0), args.bytes(1))?;
-        made(cx, text)
+        charged_string(cx, text)
     });
 }
 
-/// What a hash of bcrypt looks like. It is none: nobody checks placeholders,
-/// and making one takes long.
+/// Returns a placeholder in bcrypt's format. A real hash would be slow and is never verified.
 fn hashed(cx: &mut Context<'_>, function: &'static str, password: &[u8]) -> String {
     unstable::record(cx, function);
     if password.len() > 72 {
@@ -63,13 +62,13 @@ fn hashed(cx: &mut Context<'_>, function: &'static str, password: &[u8]) -> Stri
             .to_owned();
     }
     const LETTERS: &[u8] = b"./ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789";
-    let bytes = expand(&format!("bcrypt {}", unstable::place(cx)), 53);
+    let bytes = expand(&format!("bcrypt {}", unstable::call_site(cx)), 53);
     let letter = |byte: &u8| LETTERS.get(usize::from(byte % 64)).copied();
     let letters = bytes.iter().filter_map(letter).map(char::from);
     format!("$2a$10${}", letters.collect::<String>())
 }
 
-/// The characters of the letters of a pattern.
+/// The character class for each letter of a pattern.
 const CLASSES: &[(u8, &str)] = &[
     (b'V', "AEIOU"),
     (b'C', "BCDFGHJKLMNPQRSTVWXYZ"),
@@ -85,8 +84,7 @@ const CLASSES: &[(u8, &str)] = &[
     ),
 ];
 
-/// Patterns of the types of passwords, as the Master Password algorithm has
-/// them.
+/// The Master Password algorithm's patterns for each password type.
 const PATTERNS: &[(&str, &str)] = &[
     ("maximum", "anoxxxxxxxxxxxxxxxxx axxxxxxxxxxxxxxxxxno"),
     (
@@ -103,7 +101,7 @@ const PATTERNS: &[(&str, &str)] = &[
     ("pin", "nnnn"),
 ];
 
-/// What a password is derived of.
+/// The inputs of `derivePassword`.
 struct Derived<'a> {
     counter: u32,
     password: &'a [u8],
@@ -147,7 +145,7 @@ impl Derived<'_> {
     }
 }
 
-/// The first 32 bytes of a password, filled up with zeros.
+/// Truncates or zero-pads a password to 32 bytes.
 fn key_of(password: &[u8]) -> [u8; 32] {
     let mut key = [0; 32];
     for (to, from) in key.iter_mut().zip(password) {
@@ -161,7 +159,7 @@ fn encrypt(cx: &mut Context<'_>, password: &[u8], text: &[u8]) -> Result<String,
         return Ok(String::new());
     }
     unstable::record(cx, "encryptAES");
-    let start = expand(&format!("iv {}", unstable::place(cx)), 16);
+    let start = expand(&format!("iv {}", unstable::call_site(cx)), 16);
     let password = if unstable::is_uniform(cx) {
         b""
     } else {
@@ -212,7 +210,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn derived_passwords_are_sprigs() {
+    fn derived_passwords_match_sprig() {
         let text = |counter, ty| {
             let of = Derived {
                 counter,

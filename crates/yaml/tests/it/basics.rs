@@ -46,7 +46,7 @@ metadata:
 }
 
 #[test]
-fn of_two_nodes_with_one_anchor_the_one_that_began_last_counts() {
+fn the_last_anchor_definition_wins() {
     let text = "a: &n\n  b: &n {c: 1}\nd: *n\n";
     let json = r#"{"a":{"b":{"c":1}},"d":{"c":1}}"#;
     assert_eq!(
@@ -78,7 +78,7 @@ fn yaml_1_1_has_more_booleans() {
 }
 
 #[test]
-fn refusals_name_the_cause_and_the_place() {
+fn errors_have_a_cause_and_a_span() {
     let error = parse("a: b: c\n", FileId(0), &Limits::default()).unwrap_err();
     assert_eq!(
         error.to_string(),

@@ -26,7 +26,7 @@ fn render(package: &Package, values: &Data) -> Result<Output, helm::Error> {
             api_versions: vec!["v1".to_owned()],
             helm_version: "v4.2.1".to_owned(),
         },
-        // Limits that end tests soon.
+        // Low limits keep the tests fast.
         options: &Options {
             limits: Limits {
                 steps: 2_000_000,
@@ -115,7 +115,7 @@ fn threads_share_a_package() {
 }
 
 #[test]
-fn a_chart_says_which_clusters_it_fits() {
+fn kube_version_is_checked() {
     let chart = |range: &str| {
         let metadata = format!("apiVersion: v2\nname: a\nversion: 1.0.0\nkubeVersion: '{range}'\n");
         render(&package(&[("Chart.yaml", &metadata)]), &Data::map())
@@ -128,7 +128,7 @@ fn a_chart_says_which_clusters_it_fits() {
 }
 
 #[test]
-fn what_was_rendered_is_kept_when_it_is_no_yaml() {
+fn invalid_yaml_output_is_kept() {
     let chart = [
         ("Chart.yaml", "apiVersion: v2\nname: a\nversion: 1.0.0\n"),
         ("templates/x.yaml", "a: b: c"),
@@ -198,7 +198,7 @@ fn deep_values_take_no_stack() {
         "include \"x\" $d",
         "set $d \"x\" $d | len",
     ] {
-        // Each gives a text or an error, and returns.
+        // Each must terminate, with output or an error.
         let text = format!("{{{{ define \"x\" }}}}{{{{ end }}}}{deep}a: {{{{ {use_of} }}}}\n");
         let _ = render_template(&text);
     }
@@ -213,7 +213,7 @@ fn nesting_is_as_deep_as_helms() {
 }
 
 #[test]
-fn values_that_do_not_fit_are_told_in_helms_words() {
+fn type_mismatches_have_helm_warnings() {
     let package = package(&[
         ("Chart.yaml", "apiVersion: v2\nname: c\nversion: 1.0.0\n"),
         (

@@ -1,10 +1,10 @@
-//! URLs, and what Go 1.26 makes of them.
+//! Compares URL parsing with results recorded from Go 1.26.
 
 use gourl::{Url, User};
 
 /// Scheme, opaque part, user, host, host without port, path, query, fragment, and
 /// how it is written again.
-const READ: [(&str, &str); 26] = [
+const VALID: [(&str, &str); 26] = [
     (
         "https://user:p%40ss@Host.example.com:8443/a%2Fb/c%20d?x=1&y#frag%20ment",
         "https||user:p%40ss|Host.example.com:8443|Host.example.com|/a/b/c d|x=1&y|frag ment|https://user:p%40ss@Host.example.com:8443/a%2Fb/c%20d?x=1&y#frag%20ment",
@@ -45,7 +45,7 @@ const READ: [(&str, &str); 26] = [
     ("http://h/a+b%2B", "http|||h|h|/a+b+|||http://h/a+b%2B"),
 ];
 
-const REFUSED: [(&str, &str); 14] = [
+const INVALID: [(&str, &str); 14] = [
     ("1a:b", "first path segment in URL cannot contain colon"),
     (":x", "missing protocol scheme"),
     ("http://[1.2.3.4]/", "invalid IP-literal"),
@@ -67,8 +67,8 @@ fn quote(text: &[u8]) -> String {
 }
 
 #[test]
-fn urls_are_taken_apart_and_written_again() {
-    for (text, expected) in READ {
+fn urls_round_trip() {
+    for (text, expected) in VALID {
         let url = Url::parse(text.as_bytes()).unwrap();
         let user = url.user.as_ref().map(User::text).unwrap_or_default();
         let parts = [
@@ -88,15 +88,15 @@ fn urls_are_taken_apart_and_written_again() {
 }
 
 #[test]
-fn what_is_wrong_is_told_as_go_does() {
-    for (text, expected) in REFUSED {
-        let (fault, _) = Url::parse(text.as_bytes()).unwrap_err();
-        assert_eq!(fault.message(quote), expected, "{text}");
+fn errors_match_go() {
+    for (text, expected) in INVALID {
+        let (error, _) = Url::parse(text.as_bytes()).unwrap_err();
+        assert_eq!(error.message(quote), expected, "{text}");
     }
 }
 
 #[test]
-fn parts_are_put_together() {
+fn builds_urls_from_components() {
     let text = |url: Url| String::from_utf8(url.text()).unwrap();
     let mut url = Url::default();
     url.scheme = b"https".to_vec();

@@ -1,5 +1,4 @@
-//! Comments: whose they are, and where they are printed. What is expected is what
-//! kyaml's nodes print.
+//! Comment attachment and output. The expected strings are kyaml's.
 
 use yaml::{FileId, Limits, Node, Style, canonical, disturbing_comment, emit_v3, parse};
 
@@ -56,7 +55,7 @@ fn comments_are_printed_where_kyaml_prints_them() {
 }
 
 #[test]
-fn a_node_has_the_comments_before_behind_and_below_it() {
+fn nodes_have_head_line_and_foot_comments() {
     let root = read("# above\n\n# head\na: # key\n  b: 1 # value\n# foot\n");
     assert_eq!(root.comments.above(), "# above");
     let a = &root.entries()[0];
@@ -66,9 +65,9 @@ fn a_node_has_the_comments_before_behind_and_below_it() {
     assert_eq!(a.key.comments.foot(), "# foot");
 }
 
-/// The comment is printed behind the key and `{}` below it, in no depth at all.
+/// The comment is emitted after the key, and `{}` unindented on the next line.
 #[test]
-fn a_comment_behind_the_key_of_what_was_emptied_cannot_be_read_again() {
+fn a_comment_on_an_emptied_mapping_breaks_reparsing() {
     let mut object = read("kind: A\nspec: # note\n  size: 3\n");
     assert!(canonical(&object).is_ok());
     object.get_mut("spec").unwrap().remove("size");

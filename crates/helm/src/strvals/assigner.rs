@@ -1,4 +1,4 @@
-//! Where assignments put their values.
+//! Parses the path of an assignment and stores its value.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -12,42 +12,42 @@ use super::value::Read;
 use super::{Form, ReadFile};
 use crate::data::Data;
 
-/// Helm's limit of keys in each other.
-const KEYS: usize = 30;
-/// Helm's limit of an index.
-const INDEX: i64 = 65_536;
-/// Steps of a name. Helm has no limit for indexes.
-const STEPS: usize = 256;
-/// Items that all assignments of a text may make room for. Helm has no limit.
-const ROOM: usize = 1 << 20;
+/// Helm's limit on nested keys.
+const MAX_KEYS: usize = 30;
+/// Helm's limit on a list index.
+const MAX_INDEX: i64 = 65_536;
+/// Maximum path length. Helm does not limit nested indexes.
+const MAX_STEPS: usize = 256;
+/// Maximum number of list items that one input may allocate. Helm has no limit.
+const MAX_ITEMS: usize = 1 << 20;
 
 /// Why an assignment ended.
 pub(super) enum Stop {
-    /// The text has ended, which is no fault.
+    /// The normal end of input.
     End,
-    /// A fault, in Helm's words.
-    Fault(String),
+    /// An error with Helm's message.
+    Error(String),
 }
 
 impl Stop {
-    pub fn fault(message: impl Into<String>) -> Self {
-        Stop::Fault(message.into())
+    pub fn error(message: impl Into<String>) -> Self {
+        Stop::Error(message.into())
     }
 }
 
 /// The keys of a map.
 type Entries = BTreeMap<Arc<[u8]>, Data>;
 
-/// Reads assignments and does them.
+/// Parses and applies assignments.
 pub(super) struct Assigner<'a> {
     pub runes: Runes,
     pub form: Form,
     pub read: Option<&'a mut ReadFile<'a>>,
-    /// Room that is left for items.
-    room: usize,
+    /// The remaining budget of list items.
+    budget: usize,
 }
 
-/// How deep a name has come.
+/// The depth of the current path.
 #[derive(Clone, Copy, Default)]
 struct Depth {
     keys: usize,
@@ -57,9 +57,9 @@ struct Depth {
 impl Depth {
     fn step(self) -> Result<Self, Stop> {
         let steps = self.steps + 1;
-        if steps > STEPS {
-            return Err(Stop::fault(format!(
-                "a name has more than {STEPS} keys and indexes"
+        if steps > MAX_STEPS {
+            return Err(Stop::error(format!(
+                "a name has more than {MAX_STEPS} keys and indexes"
             )));
         }
         Ok(Depth { steps, ..self })
@@ -67,9 +67,9 @@ impl Depth {
 
     fn key(self) -> Result<Self, Stop> {
         let keys = self.keys + 1;
-        if keys > KEYS {
-            return Err(Stop::fault(format!(
-                "value name nested level is greater than maximum supported nested level of {KEYS}"
+        if keys > MAX_KEYS {
+            return Err(Stop::error(format!(
+                "value name nested level is greater than maximum supported nested level of {MAX_KEYS}"
             )));
         }
         Depth { keys, ..self }.step()
@@ -78,23 +78,23 @@ impl Depth {
 
 impl<'a> Assigner<'a> {
     pub fn new(runes: Runes, form: Form, read: Option<&'a mut ReadFile<'_>>) -> Self {
-        // A shorter life of the reader's own borrows is enough.
+        // Shorten the lifetime of the callback's borrows.
         let read = read.map(shortened);
         Assigner {
             runes,
             form,
             read,
-            room: ROOM,
+            budget: MAX_ITEMS,
         }
     }
 
-    /// All assignments of the text.
+    /// Applies all assignments.
     pub fn all(mut self, map: &mut Entries) -> Result<(), String> {
         loop {
             match self.entry(map, Depth::default()) {
                 Ok(()) => {}
                 Err(Stop::End) => return Ok(()),
-                Err(Stop::Fault(message)) => return Err(message),
+                Err(Stop::Error(message)) => return Err(message),
             }
         }
     }
@@ -103,7 +103,7 @@ impl<'a> Assigner<'a> {
         self.runes.until(ends, self.form != Form::Literal)
     }
 
-    /// A name from one of its keys on, and its value.
+    /// Parses the rest of an assignment, starting at a key.
     fn entry(&mut self, map: &mut Entries, depth: Depth) -> Result<(), Stop> {
         let ends = match self.form {
             Form::Literal => "=[.",
@@ -114,7 +114,7 @@ impl<'a> Assigner<'a> {
         let shown = || quote(key.as_bytes());
         match end {
             None if key.is_empty() => Err(Stop::End),
-            None => Err(Stop::fault(format!("key {} has no value", shown()))),
+            None => Err(Stop::error(format!("key {} has no value", shown()))),
             Some('=') => match self.value()? {
                 Read::Value(value) => {
                     put(map, &key, value);
@@ -127,14 +127,14 @@ impl<'a> Assigner<'a> {
             },
             Some('[') => self.below_index(map, &key, depth),
             Some('.') => self.below_key(map, &key, depth.key()?),
-            Some(_) => Err(Stop::fault(format!(
+            Some(_) => Err(Stop::error(format!(
                 "key {} has no value (cannot end with ,)",
                 shown()
             ))),
         }
     }
 
-    /// Behind `key[`.
+    /// Continues after `key[`.
     fn below_index(&mut self, map: &mut Entries, key: &str, depth: Depth) -> Result<(), Stop> {
         let index = self.index()?;
         let (known, mut list) = match map.remove(key.as_bytes()) {
@@ -149,7 +149,7 @@ impl<'a> Assigner<'a> {
         done
     }
 
-    /// Behind `key.`.
+    /// Continues after `key.`.
     fn below_key(&mut self, map: &mut Entries, key: &str, depth: Depth) -> Result<(), Stop> {
         let (known, mut inner) = match map.remove(key.as_bytes()) {
             None => (false, Entries::new()),
@@ -159,7 +159,7 @@ impl<'a> Assigner<'a> {
         let done = self.entry(&mut inner, depth);
         if done.is_ok() && inner.is_empty() {
             let key = quote(key.as_bytes());
-            return Err(Stop::fault(format!("key map {key} has no value")));
+            return Err(Stop::error(format!("key map {key} has no value")));
         }
         if known || !inner.is_empty() && !key.is_empty() {
             map.insert(Arc::from(key.as_bytes()), Data::Map(inner));
@@ -174,21 +174,21 @@ impl<'a> Assigner<'a> {
             return Err(Stop::End);
         }
         let word: String = word.iter().collect();
-        atoi(&word).map_err(|e| Stop::fault(format!("error parsing index: {e}")))
+        atoi(&word).map_err(|e| Stop::error(format!("error parsing index: {e}")))
     }
 
-    /// Behind `[index]`: what is set to an item of a list, or below it.
+    /// Continues after `[index]`, setting the item or something inside it.
     fn item(&mut self, list: &mut Vec<Data>, index: i64, depth: Depth) -> Result<(), Stop> {
         let at = usize::try_from(index)
-            .map_err(|_| Stop::fault(format!("negative {index} index not allowed")))?;
+            .map_err(|_| Stop::error(format!("negative {index} index not allowed")))?;
         let (word, end) = self.word("[.=");
         if !word.is_empty() {
             let shown = quoted_runes(&word);
-            return Err(Stop::fault(format!(
+            return Err(Stop::error(format!(
                 "unexpected data at end of array index: {shown}"
             )));
         }
-        let made = match end {
+        let built = match end {
             None => return Err(Stop::End),
             Some('=') => match self.value()? {
                 Read::Value(value) => value,
@@ -219,21 +219,23 @@ impl<'a> Assigner<'a> {
                 Data::Map(inner)
             }
         };
-        self.put_item(list, index, made)
+        self.put_item(list, index, built)
     }
 
     fn put_item(&mut self, list: &mut Vec<Data>, index: i64, item: Data) -> Result<(), Stop> {
-        if index > INDEX {
-            return Err(Stop::fault(format!(
-                "index of {index} is greater than maximum supported index of {INDEX}"
+        if index > MAX_INDEX {
+            return Err(Stop::error(format!(
+                "index of {index} is greater than maximum supported index of {MAX_INDEX}"
             )));
         }
         let at = usize::try_from(index).unwrap_or_default();
         let more = (at + 1).saturating_sub(list.len());
-        let Some(room) = self.room.checked_sub(more) else {
-            return Err(Stop::fault(format!("lists get more than {ROOM} items")));
+        let Some(budget) = self.budget.checked_sub(more) else {
+            return Err(Stop::error(format!(
+                "lists get more than {MAX_ITEMS} items"
+            )));
         };
-        self.room = room;
+        self.budget = budget;
         if more > 0 {
             list.resize(at + 1, Data::Null);
         }
@@ -248,15 +250,15 @@ fn shortened<'a>(read: &'a mut ReadFile<'_>) -> &'a mut ReadFile<'a> {
     read
 }
 
-/// Sets an entry. What has no name is not set.
+/// Sets an entry, unless the key is empty.
 fn put(map: &mut Entries, key: &str, value: Data) {
     if !key.is_empty() {
         map.insert(Arc::from(key.as_bytes()), value);
     }
 }
 
-/// A name goes through a value that has nothing below it.
-fn no_such(found: &Data, wanted: &str) -> Stop {
+/// Returns the error for a path through a value of the wrong type.
+fn no_such(found: &Data, expected: &str) -> Stop {
     let found = match found {
         Data::Null => "nil",
         Data::Bool(_) => "bool",
@@ -266,20 +268,20 @@ fn no_such(found: &Data, wanted: &str) -> Stop {
         Data::List(_) => "[]interface {}",
         Data::Map(_) => "map[string]interface {}",
     };
-    Stop::fault(format!(
-        "unable to parse key: interface conversion: interface {{}} is {found}, not {wanted}"
+    Stop::error(format!(
+        "unable to parse key: interface conversion: interface {{}} is {found}, not {expected}"
     ))
 }
 
 /// Go's `strconv.Atoi`.
 fn atoi(word: &str) -> Result<i64, String> {
     let digits = word.strip_prefix(['+', '-']).unwrap_or(word);
-    let fault = match digits.is_empty() || !digits.bytes().all(|byte| byte.is_ascii_digit()) {
+    let error = match digits.is_empty() || !digits.bytes().all(|byte| byte.is_ascii_digit()) {
         true => "invalid syntax",
         false => "value out of range",
     };
     word.parse()
-        .map_err(|_| format!("strconv.Atoi: parsing {}: {fault}", quote(word.as_bytes())))
+        .map_err(|_| format!("strconv.Atoi: parsing {}: {error}", quote(word.as_bytes())))
 }
 
 /// As Go prints a list of runes with `%q`.

@@ -1,8 +1,8 @@
-//! Texts that are refused, with upstream's words and the true place.
+//! Invalid input: upstream's messages and accurate spans.
 
 use yaml::{ErrorKind, FileId, Limits, Node, decode, parse, parse_with_duplicates, sigs_to_json};
 
-fn refused(text: &str) -> (String, u32) {
+fn failed(text: &str) -> (String, u32) {
     let error = parse(text, FileId(0), &Limits::default()).unwrap_err();
     (error.to_string(), error.span.start)
 }
@@ -52,7 +52,7 @@ fn syntax() {
         ("a: \u{7f}\n", "control characters are not allowed", 3),
         ("a: !e!x y\n", "found undefined tag handle", 3),
     ] {
-        let (found, place) = refused(text);
+        let (found, place) = failed(text);
         assert_eq!(
             found,
             format!("MalformedYAMLError: yaml: {message}"),
@@ -63,8 +63,8 @@ fn syntax() {
 }
 
 #[test]
-fn an_empty_flow_collection_is_no_key_to_the_older_reader() {
-    // It ends the document there, and no one reads on.
+fn an_empty_flow_collection_is_not_a_key_in_v2() {
+    // go-yaml v2 ends the document there and ignores the rest.
     let node = sigs_to_json("[]: x\n", FileId(0), false).unwrap();
     assert_eq!(node, Node::seq([]));
     assert!(parse("[]: x\n", FileId(0), &Limits::default()).is_ok());
@@ -72,7 +72,7 @@ fn an_empty_flow_collection_is_no_key_to_the_older_reader() {
 
 #[test]
 fn lines_count_from_the_part() {
-    let (found, place) = refused("a: 1\n---\nb: 1\nc: d: e\n");
+    let (found, place) = failed("a: 1\n---\nb: 1\nc: d: e\n");
     assert!(
         found.ends_with("line 2: mapping values are not allowed in this context"),
         "{found}"
@@ -81,8 +81,8 @@ fn lines_count_from_the_part() {
 }
 
 #[test]
-fn separators_with_something_behind_them() {
-    let (found, _) = refused("a: 1\n--- b: 2\nc: 3\n");
+fn separators_with_trailing_content() {
+    let (found, _) = failed("a: 1\n--- b: 2\nc: 3\n");
     assert_eq!(found, "invalid document separator: --- b: 2");
 }
 
@@ -104,7 +104,7 @@ fn merges() {
         ("b: {<<: {a: 1}, <<: {b: 1}}\n", "duplicate merge key"),
         ("a: &a {b: *a}\n", "anchor 'a' value contains itself"),
     ] {
-        let (found, _) = refused(text);
+        let (found, _) = failed(text);
         assert_eq!(found, message, "{text:?}");
     }
 }
@@ -142,15 +142,15 @@ fn limits() {
 }
 
 #[test]
-fn duplicates_are_kept_and_told() {
+fn duplicates_are_kept_and_reported() {
     let text = "a: 1\nb:\n  c: 1\n  c: 2\na: 3\n";
     let parsed = parse_with_duplicates(text, FileId(0), &Limits::default()).unwrap();
-    let told: Vec<(&str, u32, u32)> = parsed
+    let reported: Vec<(&str, u32, u32)> = parsed
         .duplicates
         .iter()
         .map(|d| (d.key.as_str(), d.first.start, d.again.start))
         .collect();
-    assert_eq!(told, [("a", 0, 22), ("c", 10, 17)]);
+    assert_eq!(reported, [("a", 0, 22), ("c", 10, 17)]);
     assert_eq!(parsed.documents[0].entries().len(), 3);
 }
 
@@ -178,10 +178,10 @@ fn bytes() {
     }
 }
 
-/// Upstream drops one byte order mark, and takes a second one for the start of every
-/// line, whose first character it skips.
+/// Upstream drops one byte order mark. A second one makes it skip the first character of every
+/// line.
 #[test]
-fn a_second_byte_order_mark_eats() {
+fn a_second_bom_skips_characters() {
     let read = |text: &str| {
         let node = yaml::sigs_to_json(text, FileId(0), false);
         node.map(|node| yaml::to_json(&node)).map_err(|e| e.cause)
@@ -196,9 +196,9 @@ fn a_second_byte_order_mark_eats() {
     assert_eq!(read("\n\u{feff}: a\n").unwrap(), "{\"\u{feff}\":\"a\"}");
 }
 
-/// A key that has no text only matters where it stays.
+/// An unsupported key is only an error if its mapping is not overwritten.
 #[test]
-fn what_is_replaced_may_have_null_keys() {
+fn overwritten_mappings_may_have_null_keys() {
     let read = |text: &str| {
         let node = yaml::sigs_to_json(text, FileId(0), false);
         node.map(|node| yaml::to_json(&node)).map_err(|e| e.cause)
@@ -208,10 +208,10 @@ fn what_is_replaced_may_have_null_keys() {
     assert!(error.starts_with("unsupported map key of type"), "{error}");
 }
 
-/// Near its end a text is moved to the start of upstream's buffer, where a byte
-/// order mark takes the first character of each line that follows.
+/// Upstream moves the end of the input to the start of its buffer, where a byte order mark
+/// makes it skip the first character of each following line.
 #[test]
-fn a_mark_near_the_end_takes_what_begins_the_last_line() {
+fn a_bom_near_the_end_skips_a_character() {
     for (text, taken) in [
         ("a: \u{FEFF}\na", true),
         ("- \u{FEFF}\na", true),

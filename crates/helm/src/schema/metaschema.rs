@@ -1,11 +1,11 @@
-//! Whether a schema is one: what the drafts' own schemas demand of keywords.
+//! Validates a schema against its draft's metaschema.
 
 use gostd::regexp::Regexp;
 use yaml::{Node, Tag};
 
 use super::compile::{LISTS, MAPS, ONE, ROOT, float, inside, value};
-use super::fault::{Fault, single, text};
-use super::rule::{TYPES, equal, misfit};
+use super::rule::{TYPES, equal, type_mismatch};
+use super::violation::{Violation, single, text};
 use crate::data::Data;
 
 const NULL: u8 = 0;
@@ -19,7 +19,7 @@ const OBJECT: u8 = 1 << 6;
 /// Checks a document and the schemas in it.
 pub(super) fn check(root: &Node, draft: u16) -> Result<(), String> {
     let mut at = Vec::new();
-    let Some(fault) = schema(root, draft, &mut at) else {
+    let Some(violation) = schema(root, draft, &mut at) else {
         return Ok(());
     };
     let name = match draft {
@@ -32,52 +32,52 @@ pub(super) fn check(root: &Node, draft: u16) -> Result<(), String> {
     Err(format!(
         "\"{ROOT}#\" is not valid against metaschema: jsonschema validation failed with \
          '{name}'\n{}",
-        text(fault)
+        text(violation)
     ))
 }
 
-/// Schemas nest deeper only to do harm; compiling says so.
-const DEEPEST: usize = 300;
+/// Maximum nesting depth. The compiler reports deeper schemas.
+const MAX_DEPTH: usize = 300;
 
-fn schema(node: &Node, draft: u16, at: &mut Vec<String>) -> Option<Fault> {
+fn schema(node: &Node, draft: u16, at: &mut Vec<String>) -> Option<Violation> {
     let kinds = if draft == 4 { OBJECT } else { BOOL | OBJECT };
     if let Some(message) = wrong(node, kinds) {
-        return Some(Fault::new(at, message));
+        return Some(Violation::new(at, message));
     }
-    if at.len() > DEEPEST {
+    if at.len() > MAX_DEPTH {
         return None;
     }
-    let mut faults = Vec::new();
+    let mut violations = Vec::new();
     for entry in node.entries() {
         let key = entry.key.as_str().unwrap_or_default();
         at.push(key.to_owned());
-        faults.extend(keyword(key, &entry.value, draft, at));
+        violations.extend(keyword(key, &entry.value, draft, at));
         at.pop();
     }
     for (steps, inner) in inside(node) {
         let key = steps.first().map_or("", String::as_str);
-        // These two were true or false before all schemas could be.
+        // These two keywords accepted booleans before boolean schemas existed.
         let flag = key.starts_with("additional") && inner.as_bool().is_some();
         if flag || !known(key, draft) {
             continue;
         }
         let length = at.len();
         at.extend(steps);
-        faults.extend(schema(inner, draft, at));
+        violations.extend(schema(inner, draft, at));
         at.truncate(length);
     }
-    match faults.is_empty() {
+    match violations.is_empty() {
         true => None,
-        // The newer drafts are made of parts that must all hold.
-        false if draft >= 2019 => Some(Fault::new(at, "'allOf' failed").because(faults)),
-        false => Fault::join(at, faults),
+        // Newer metaschemas are an `allOf` of vocabularies.
+        false if draft >= 2019 => Some(Violation::new(at, "'allOf' failed").because(violations)),
+        false => Violation::join(at, violations),
     }
 }
 
-/// The value is none of the types.
+/// Returns a message if the node has none of the allowed types.
 fn wrong(node: &Node, kinds: u8) -> Option<String> {
     let data = match node.tag {
-        // A number that no float holds is one, too.
+        // An out-of-range number is still a number.
         Tag::Int | Tag::Float => Data::Float(float(Some(node)).unwrap_or(f64::MAX)),
         _ if node.is_map() => Data::map(),
         _ if node.is_seq() => Data::List(Vec::new()),
@@ -93,7 +93,7 @@ fn wrong(node: &Node, kinds: u8) -> Option<String> {
         Data::List(_) => ARRAY,
         Data::Map(_) => OBJECT,
     };
-    (is & kinds == 0).then(|| misfit(&data, kinds))
+    (is & kinds == 0).then(|| type_mismatch(&data, kinds))
 }
 
 const STRINGS: &[&str] = &[
@@ -123,7 +123,7 @@ const COUNTS: &[&str] = &[
 ];
 const FLAGS: &[&str] = &["uniqueItems", "readOnly", "writeOnly", "deprecated"];
 
-/// Whether a draft knows a keyword.
+/// Whether a draft defines a keyword.
 fn known(key: &str, draft: u16) -> bool {
     let since = match key {
         "const" | "contains" | "propertyNames" | "examples" => 6,
@@ -145,15 +145,14 @@ fn known(key: &str, draft: u16) -> bool {
     draft >= since
 }
 
-/// What is wrong with a keyword's own value; schemas in it are looked at for
-/// themselves.
-fn keyword(key: &str, node: &Node, draft: u16, at: &mut Vec<String>) -> Vec<Fault> {
+/// Checks a keyword's own value. Subschemas are checked separately.
+fn keyword(key: &str, node: &Node, draft: u16, at: &mut Vec<String>) -> Vec<Violation> {
     if !known(key, draft) {
         return Vec::new();
     }
-    let plain = |kinds: u8| -> Vec<Fault> {
-        let fault = wrong(node, kinds).map(|message| Fault::new(at, message));
-        fault.into_iter().collect()
+    let plain = |kinds: u8| -> Vec<Violation> {
+        let violation = wrong(node, kinds).map(|message| Violation::new(at, message));
+        violation.into_iter().collect()
     };
     match key {
         "pattern" if node.tag == Tag::Str => regex(node, at),
@@ -165,20 +164,20 @@ fn keyword(key: &str, node: &Node, draft: u16, at: &mut Vec<String>) -> Vec<Faul
         "exclusiveMinimum" | "exclusiveMaximum" if draft == 4 => plain(BOOL),
         "minimum" | "maximum" | "exclusiveMinimum" | "exclusiveMaximum" => plain(NUMBER),
         "multipleOf" => match float(Some(node)) {
-            Some(number) if number <= 0.0 => vec![Fault::new(
+            Some(number) if number <= 0.0 => vec![Violation::new(
                 at,
                 format!(
                     "exclusiveMinimum: got {}, want 0",
-                    super::fault::english(number)
+                    super::violation::english(number)
                 ),
             )],
             _ => plain(NUMBER),
         },
         "required" => names(node, draft == 4, at),
         "enum" if draft <= 7 && node.is_seq() => {
-            let mut faults = not_empty(node, true, at);
-            faults.extend(repeated(node, at));
-            faults
+            let mut violations = not_empty(node, true, at);
+            violations.extend(repeated(node, at));
+            violations
         }
         "enum" | "examples" => plain(ARRAY),
         "type" => types(node, at),
@@ -186,10 +185,10 @@ fn keyword(key: &str, node: &Node, draft: u16, at: &mut Vec<String>) -> Vec<Faul
         "items" if node.is_seq() && draft != 2020 => not_empty(node, draft < 2019 && draft > 4, at),
         "dependencies" | "dependentRequired" => dependencies(key, node, at),
         key if LISTS.contains(&key) && key != "items" => {
-            let faults = plain(ARRAY);
-            match faults.is_empty() {
+            let violations = plain(ARRAY);
+            match violations.is_empty() {
                 true => not_empty(node, true, at),
-                false => faults,
+                false => violations,
             }
         }
         "patternProperties" if node.is_map() && draft > 4 => pattern_names(node),
@@ -199,122 +198,122 @@ fn keyword(key: &str, node: &Node, draft: u16, at: &mut Vec<String>) -> Vec<Faul
     }
 }
 
-fn regex(node: &Node, at: &[String]) -> Vec<Fault> {
+fn regex(node: &Node, at: &[String]) -> Vec<Violation> {
     let pattern = node.as_str().unwrap_or_default();
     match Regexp::new(pattern) {
         Ok(_) => Vec::new(),
-        Err(fault) => vec![Fault::new(
+        Err(violation) => vec![Violation::new(
             at,
-            format!("{} is not valid regex: {fault}", single(pattern)),
+            format!("{} is not valid regex: {violation}", single(pattern)),
         )],
     }
 }
 
-fn pattern_names(node: &Node) -> Vec<Fault> {
+fn pattern_names(node: &Node) -> Vec<Violation> {
     let names = node.entries().iter().filter_map(|entry| entry.key.as_str());
-    let fault = |name: &str| {
-        let fault = Regexp::new(name).err()?;
-        let cause = format!("{} is not valid regex: {fault}", single(name));
-        let whole = Fault::new(&[], format!("invalid propertyName {}", single(name)));
-        Some(whole.because(vec![Fault::new(&[], cause)]))
+    let violation = |name: &str| {
+        let violation = Regexp::new(name).err()?;
+        let cause = format!("{} is not valid regex: {violation}", single(name));
+        let whole = Violation::new(&[], format!("invalid propertyName {}", single(name)));
+        Some(whole.because(vec![Violation::new(&[], cause)]))
     };
-    names.filter_map(fault).collect()
+    names.filter_map(violation).collect()
 }
 
-fn at_least(node: &Node, kinds: u8, least: f64, at: &[String]) -> Vec<Fault> {
+fn at_least(node: &Node, kinds: u8, min: f64, at: &[String]) -> Vec<Violation> {
     if let Some(message) = wrong(node, kinds) {
-        return vec![Fault::new(at, message)];
+        return vec![Violation::new(at, message)];
     }
     match float(Some(node)) {
-        Some(number) if number < least => vec![Fault::new(
+        Some(number) if number < min => vec![Violation::new(
             at,
-            format!("minimum: got {}, want 0", super::fault::english(number)),
+            format!("minimum: got {}, want 0", super::violation::english(number)),
         )],
         _ => Vec::new(),
     }
 }
 
-fn not_empty(node: &Node, demanded: bool, at: &[String]) -> Vec<Fault> {
+fn not_empty(node: &Node, demanded: bool, at: &[String]) -> Vec<Violation> {
     match demanded && node.items().is_empty() {
-        true => vec![Fault::new(at, "minItems: got 0, want 1")],
+        true => vec![Violation::new(at, "minItems: got 0, want 1")],
         false => Vec::new(),
     }
 }
 
-/// A list of texts, each once.
-fn names(node: &Node, filled: bool, at: &mut Vec<String>) -> Vec<Fault> {
+/// Checks a list of unique strings.
+fn names(node: &Node, filled: bool, at: &mut Vec<String>) -> Vec<Violation> {
     if let Some(message) = wrong(node, ARRAY) {
-        return vec![Fault::new(at, message)];
+        return vec![Violation::new(at, message)];
     }
-    let mut faults = not_empty(node, filled, at);
-    faults.extend(repeated(node, at));
+    let mut violations = not_empty(node, filled, at);
+    violations.extend(repeated(node, at));
     for (index, item) in node.items().iter().enumerate() {
         if let Some(message) = wrong(item, STRING) {
             at.push(index.to_string());
-            faults.push(Fault::new(at, message));
+            violations.push(Violation::new(at, message));
             at.pop();
         }
     }
-    faults
+    violations
 }
 
-fn repeated(node: &Node, at: &[String]) -> Option<Fault> {
+fn repeated(node: &Node, at: &[String]) -> Option<Violation> {
     let items: Vec<Data> = node.items().iter().map(value).collect();
     let found = items.iter().enumerate().find_map(|(at, item)| {
         let before = items.get(..at)?;
         Some((before.iter().position(|other| equal(item, other))?, at))
     });
     let (one, other) = found?;
-    Some(Fault::new(
+    Some(Violation::new(
         at,
         format!("items at {one} and {other} are equal"),
     ))
 }
 
-fn types(node: &Node, at: &mut Vec<String>) -> Vec<Fault> {
+fn types(node: &Node, at: &mut Vec<String>) -> Vec<Violation> {
     let one = |node: &Node, at: &[String]| {
         let is = node.tag == Tag::Str && node.as_str().is_some_and(|name| TYPES.contains(&name));
         let mut sorted = TYPES;
         sorted.sort_unstable();
         let listed: Vec<String> = sorted.iter().map(|name| single(name)).collect();
-        (!is).then(|| Fault::new(at, format!("value must be one of {}", listed.join(", "))))
+        (!is).then(|| Violation::new(at, format!("value must be one of {}", listed.join(", "))))
     };
     if !node.is_seq() {
         let Some(first) = one(node, at) else {
             return Vec::new();
         };
-        let second = wrong(node, ARRAY).map(|message| Fault::new(at, message));
+        let second = wrong(node, ARRAY).map(|message| Violation::new(at, message));
         let causes = std::iter::once(first).chain(second).collect();
-        return vec![Fault::new(at, "'anyOf' failed").because(causes)];
+        return vec![Violation::new(at, "'anyOf' failed").because(causes)];
     }
-    let mut faults = not_empty(node, true, at);
-    faults.extend(repeated(node, at));
+    let mut violations = not_empty(node, true, at);
+    violations.extend(repeated(node, at));
     for (index, item) in node.items().iter().enumerate() {
         at.push(index.to_string());
-        faults.extend(one(item, at));
+        violations.extend(one(item, at));
         at.pop();
     }
-    match Fault::join(at, faults) {
+    match Violation::join(at, violations) {
         None => Vec::new(),
-        Some(fault) => {
-            let mut causes: Vec<Fault> = one(node, at).into_iter().collect();
-            causes.push(fault);
-            vec![Fault::new(at, "'anyOf' failed").because(causes)]
+        Some(violation) => {
+            let mut causes: Vec<Violation> = one(node, at).into_iter().collect();
+            causes.push(violation);
+            vec![Violation::new(at, "'anyOf' failed").because(causes)]
         }
     }
 }
 
-fn dependencies(key: &str, node: &Node, at: &mut Vec<String>) -> Vec<Fault> {
+fn dependencies(key: &str, node: &Node, at: &mut Vec<String>) -> Vec<Violation> {
     if let Some(message) = wrong(node, OBJECT) {
-        return vec![Fault::new(at, message)];
+        return vec![Violation::new(at, message)];
     }
-    let mut faults = Vec::new();
+    let mut violations = Vec::new();
     for entry in node.entries() {
         if key == "dependentRequired" || entry.value.is_seq() {
             at.push(entry.key.as_str().unwrap_or_default().to_owned());
-            faults.extend(names(&entry.value, false, at));
+            violations.extend(names(&entry.value, false, at));
             at.pop();
         }
     }
-    faults
+    violations
 }

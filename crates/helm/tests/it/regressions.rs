@@ -1,5 +1,4 @@
-//! What random charts showed to differ from Helm's library, one small template
-//! of each kind, with Helm's text or the end of its error.
+//! Regressions found by differential testing, each with Helm's output or the end of its error.
 
 use helm::chart::File;
 use helm::{Capabilities, Data, Options, Package, Release, Request, load};
@@ -66,7 +65,7 @@ fn render(template: &str) -> Result<String, String> {
 }
 
 #[test]
-fn found_differences_stay_mended() {
+fn regressions_match_helm() {
     for (template, expected) in FOUND {
         let got = render(template);
         let same = match (&got, expected) {

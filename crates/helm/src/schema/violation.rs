@@ -1,30 +1,30 @@
-//! What values are refused for, as Helm prints it.
+//! Schema violations, formatted like Helm's.
 
 use gostd::strconv::{FloatForm, format_float, quote};
 
-/// How a fault is shown.
+/// The presentation of a violation.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(super) enum Kind {
     Plain,
-    /// Several faults of one schema.
+    /// Several violations of one schema.
     Group,
-    /// Faults of a schema that is referred to: not shown where there is one.
+    /// Violations of a referenced schema. The wrapper is omitted if there is only one.
     Reference,
 }
 
-/// Why a value was refused.
+/// A schema violation.
 #[derive(Clone, Debug)]
-pub(super) struct Fault {
+pub(super) struct Violation {
     pub kind: Kind,
-    /// Keys and indexes down to the value.
+    /// The path to the value.
     pub at: Vec<String>,
     pub message: String,
-    pub causes: Vec<Fault>,
+    pub causes: Vec<Violation>,
 }
 
-impl Fault {
+impl Violation {
     pub fn new(at: &[String], message: impl Into<String>) -> Self {
-        Fault {
+        Violation {
             kind: Kind::Plain,
             at: at.to_vec(),
             message: message.into(),
@@ -32,7 +32,7 @@ impl Fault {
         }
     }
 
-    pub fn because(mut self, causes: Vec<Fault>) -> Self {
+    pub fn because(mut self, causes: Vec<Violation>) -> Self {
         self.causes = causes;
         self
     }
@@ -42,20 +42,20 @@ impl Fault {
         self
     }
 
-    /// One fault for all of a schema.
-    pub fn join(at: &[String], mut faults: Vec<Fault>) -> Option<Self> {
-        match faults.len() {
-            0 | 1 => faults.pop(),
+    /// Combines the violations of one schema.
+    pub fn join(at: &[String], mut violations: Vec<Violation>) -> Option<Self> {
+        match violations.len() {
+            0 | 1 => violations.pop(),
             _ => Some(
-                Fault::new(at, "validation failed")
+                Violation::new(at, "validation failed")
                     .of_kind(Kind::Group)
-                    .because(faults),
+                    .because(violations),
             ),
         }
     }
 
-    /// The faults of a group, or the fault.
-    pub fn parts(self) -> Vec<Fault> {
+    /// Unwraps a group into its violations.
+    pub fn parts(self) -> Vec<Violation> {
         match self.kind {
             Kind::Group => self.causes,
             _ => vec![self],
@@ -84,29 +84,29 @@ impl Fault {
     }
 }
 
-/// Faults of a whole document.
-pub(super) fn text(fault: Fault) -> String {
+/// Formats the violations of a whole document.
+pub(super) fn text(violation: Violation) -> String {
     let mut lines = Vec::new();
-    for part in fault.parts() {
+    for part in violation.parts() {
         part.show(0, &mut lines);
     }
     lines.join("\n")
 }
 
-/// Between single quotes.
+/// Quotes with single quotes.
 pub(super) fn single(text: &str) -> String {
     let quoted = quote(text.as_bytes());
     let inner = quoted.get(1..quoted.len() - 1).unwrap_or_default();
     format!("'{}'", inner.replace("\\\"", "\"").replace('\'', "\\'"))
 }
 
-/// Names between quotes.
+/// Formats a list of single-quoted names.
 pub(super) fn singles(names: &[String]) -> String {
     let names: Vec<String> = names.iter().map(|name| single(name)).collect();
     names.join(", ")
 }
 
-/// A number as English has it: `1,234.5`, `1.5×10²²`.
+/// Formats a number for the English locale: `1,234.5`, `1.5×10²²`.
 pub(super) fn english(number: f64) -> String {
     let text = format_float(number, FloatForm::General, None, false);
     if let Some((mantissa, exponent)) = text.split_once('e') {
@@ -129,7 +129,7 @@ pub(super) fn english(number: f64) -> String {
     format!("{sign}{}{rest}", grouped(whole))
 }
 
-/// A count as English has it.
+/// Formats an integer with thousands separators.
 pub(super) fn count(number: impl std::fmt::Display) -> String {
     let text = number.to_string();
     match text.strip_prefix('-') {

@@ -1,17 +1,16 @@
-//! The short way to a document that is nothing but maps, lists and scalars: no
-//! anchors, aliases, tags and merges. Most are. What is not, and what is refused,
-//! goes the long way, which knows every case and has upstream's words.
+//! Fast path for documents without anchors, aliases, tags or merge keys. Other documents and
+//! invalid input fall back to the full decoder, which has upstream's error messages.
 
 use memchr::{memchr2, memmem};
 
 use crate::decode::canonical_scalar;
+use crate::deep_stack::SHALLOW;
 use crate::read::{Dialect, Grammar, input::stop, tree::TreeSink};
 use crate::scalar::resolve::{Resolved, resolve};
-use crate::stack::SHALLOW;
 use crate::{Entry, FileId, Limits, Mapping, Node, Style, Tag, Text, Value};
 
-/// What sigs.k8s.io/yaml makes of a text's first document; `None` where the
-/// long way has to tell.
+/// Decodes the first document like sigs.k8s.io/yaml. Returns `None` if the full decoder is
+/// needed.
 pub(crate) fn first_document(text: &str, file: FileId, limits: &Limits) -> Option<Node> {
     match read(text, Dialect::V2, file, limits)? {
         None => Some(Node::null()),
@@ -22,14 +21,15 @@ pub(crate) fn first_document(text: &str, file: FileId, limits: &Limits) -> Optio
     }
 }
 
-/// What [`crate::parse`] gives for a text of one document, if
-/// [`crate::sigs_to_json`] is certain to take the text as well, and to find the
-/// same below the same keys: numbers, truths and words like `yes` apart, for which
-/// ask [`is_text_to_both`]. `None` where that is not certain.
-pub fn alike(text: &str, file: FileId) -> Option<Vec<Node>> {
+/// Returns the result of [`crate::parse`] for a single document, provided that
+/// [`crate::sigs_to_json`] is certain to accept it and to produce the same structure.
+///
+/// Numbers, booleans and words such as `yes` may still differ: see
+/// [`is_string_in_both_dialects`].
+pub fn parse_unambiguous(text: &str, file: FileId) -> Option<Vec<Node>> {
     let bytes = text.as_bytes();
-    // Tabs before comments, and returns, are not the same to both readers; other
-    // documents and what is said of them are read by one of them only.
+    // The dialects differ on carriage returns and on tabs before comments, and only one of them
+    // reads further documents and their directives.
     let begins = ["---", "...", "%", "\u{FEFF}"];
     if memchr2(b'\t', b'\r', bytes).is_some()
         || begins.iter().any(|mark| text.starts_with(mark))
@@ -44,12 +44,12 @@ pub fn alike(text: &str, file: FileId) -> Option<Vec<Node>> {
     }
     let node = read(text, Dialect::V3, file, &limits)?;
     let node = node.filter(|node| !node.is_null());
-    let certain = node.as_ref().is_none_or(|node| is_alike(node, 0));
+    let certain = node.as_ref().is_none_or(|node| is_unambiguous(node, 0));
     certain.then(|| node.into_iter().collect())
 }
 
-/// Whether a scalar that [`alike`] read is the same text to both readers.
-pub fn is_text_to_both(node: &Node) -> bool {
+/// Whether a scalar from [`parse_unambiguous`] is the same string in go-yaml v2 and v3.
+pub fn is_string_in_both_dialects(node: &Node) -> bool {
     match (&node.value, node.style) {
         (Value::Scalar(text), Style::Plain) => node.tag == Tag::Str && is_text(text),
         (Value::Scalar(_), _) => node.tag == Tag::Str,
@@ -62,7 +62,7 @@ pub(crate) fn is_text(text: &str) -> bool {
     matches!(resolved, Resolved::Str | Resolved::Timestamp(_))
 }
 
-/// The first document, if there is one, of a text that goes the short way.
+/// Parses the first document, if any. The outer `None` means that the fast path does not apply.
 fn read(text: &str, dialect: Dialect, file: FileId, limits: &Limits) -> Option<Option<Node>> {
     if stop(text).is_some() {
         return None;
@@ -77,7 +77,7 @@ fn read(text: &str, dialect: Dialect, file: FileId, limits: &Limits) -> Option<O
     bare.then_some(Some(node))
 }
 
-/// A scalar in the form that JSON has; `None` where it has none.
+/// Converts a scalar to its canonical form. Returns `None` if JSON cannot represent it.
 pub(crate) fn settled(text: Text, style: Style) -> Option<Node> {
     let mut node = Node::string(text);
     node.style = style;
@@ -85,7 +85,7 @@ pub(crate) fn settled(text: Text, style: Style) -> Option<Node> {
     Some(node)
 }
 
-/// Brings a node to the form that JSON has.
+/// Converts a node to its canonical form in place.
 fn settle(node: &mut Node, depth: usize) -> Option<()> {
     if depth > SHALLOW {
         return None;
@@ -101,9 +101,9 @@ fn settle(node: &mut Node, depth: usize) -> Option<()> {
                 Resolved::Float(number) if !number.is_finite() => return None,
                 Resolved::Int(_) if is_decimal(text) => node.tag = Tag::Int,
                 resolved => {
-                    let made = canonical_scalar(resolved, text);
-                    node.value = made.value;
-                    node.tag = made.tag;
+                    let created = canonical_scalar(resolved, text);
+                    node.value = created.value;
+                    node.tag = created.tag;
                 }
             }
         }
@@ -135,14 +135,14 @@ fn settle_entries(entries: &mut Mapping, depth: usize) -> Option<()> {
     let by_key = |a: &Entry, b: &Entry| a.key.text().cmp(&b.key.text());
     let entries = entries.make_mut();
     entries.sort_by(by_key);
-    // Which of two counts the long way knows.
+    // Duplicate keys are left to the full decoder.
     let twice = entries
         .windows(2)
         .any(|pair| matches!(pair, [a, b] if a.key.text() == b.key.text()));
     (!twice).then_some(())
 }
 
-/// The text of a key that is a string to both readers.
+/// Returns the key if it is a string in both dialects.
 fn key(node: &Node) -> Option<&Text> {
     match &node.value {
         Value::Scalar(text) if node.style != Style::Plain || is_text(text) => Some(text),
@@ -150,7 +150,7 @@ fn key(node: &Node) -> Option<&Text> {
     }
 }
 
-/// Digits, as few as the number needs.
+/// Whether `text` is a decimal number without leading zeros.
 fn is_decimal(text: &str) -> bool {
     match text.as_bytes() {
         b"0" => true,
@@ -159,8 +159,8 @@ fn is_decimal(text: &str) -> bool {
     }
 }
 
-/// Whether both readers take a node, which the newer one read.
-fn is_alike(node: &Node, depth: usize) -> bool {
+/// Whether go-yaml v2 also accepts a node that v3 parsed.
+fn is_unambiguous(node: &Node, depth: usize) -> bool {
     if depth > SHALLOW {
         return false;
     }
@@ -169,10 +169,10 @@ fn is_alike(node: &Node, depth: usize) -> bool {
             node.tag != Tag::Float
                 || matches!(resolve(text, Dialect::V2, true), Resolved::Float(number) if number.is_finite())
         }
-        Value::Sequence(items) => items.iter().all(|item| is_alike(item, depth + 1)),
+        Value::Sequence(items) => items.iter().all(|item| is_unambiguous(item, depth + 1)),
         Value::Mapping(entries) => entries
             .iter()
-            .all(|entry| key(&entry.key).is_some() && is_alike(&entry.value, depth + 1)),
+            .all(|entry| key(&entry.key).is_some() && is_unambiguous(&entry.value, depth + 1)),
     }
 }
 
@@ -180,19 +180,19 @@ fn is_alike(node: &Node, depth: usize) -> bool {
 mod tests {
     use super::*;
     use crate::Error;
-    use crate::decode::{How, decode};
+    use crate::decode::{DecodeMode, decode};
     use crate::read::raw::RawReader;
 
-    fn the_long_way(text: &str) -> Result<Node, Error> {
+    fn full_decoder(text: &str) -> Result<Node, Error> {
         let limits = Limits::default();
         let mut reader = RawReader::new(text, Dialect::V2, FileId::NONE, 0, &limits);
         match reader.next()? {
-            Some(document) => decode(&document, text, Dialect::V2, How::Lenient),
+            Some(document) => decode(&document, text, Dialect::V2, DecodeMode::Lenient),
             None => Ok(Node::null()),
         }
     }
 
-    fn the_short_way(text: &str) -> Option<Node> {
+    fn fast_decoder(text: &str) -> Option<Node> {
         first_document(text, FileId::NONE, &Limits::default())
     }
 
@@ -226,25 +226,25 @@ mod tests {
     ];
 
     #[test]
-    fn the_short_way_leads_to_the_same_place() {
+    fn fast_path_matches_the_full_decoder() {
         for text in BARE {
-            let (long, short) = (the_long_way(text).unwrap(), the_short_way(text));
-            let short = short.unwrap_or_else(|| panic!("{text:?} goes the long way"));
+            let (long, short) = (full_decoder(text).unwrap(), fast_decoder(text));
+            let short = short.unwrap_or_else(|| panic!("{text:?} misses the fast path"));
             assert_eq!(format!("{long:?}"), format!("{short:?}"), "{text:?}");
         }
     }
 
     #[test]
-    fn what_is_odd_goes_the_long_way() {
+    fn unusual_documents_fall_back() {
         for text in ODD {
-            assert!(the_short_way(text).is_none(), "{text:?}");
+            assert!(fast_decoder(text).is_none(), "{text:?}");
         }
     }
 
     #[test]
-    fn documents_that_both_readers_take() {
+    fn unambiguous_documents() {
         for text in BARE.iter().filter(|text| !text.contains("---")) {
-            let both = alike(text, FileId::NONE).unwrap();
+            let both = parse_unambiguous(text, FileId::NONE).unwrap();
             let newer = crate::parse(text, FileId::NONE, &Limits::default()).unwrap();
             assert_eq!(format!("{both:?}"), format!("{newer:?}"), "{text:?}");
         }
@@ -254,13 +254,13 @@ mod tests {
             .chain(&more)
             .filter(|text| !text.contains("a: 2"))
         {
-            assert!(alike(text, FileId::NONE).is_none(), "{text:?}");
+            assert!(parse_unambiguous(text, FileId::NONE).is_none(), "{text:?}");
         }
-        let read = alike("a: yes\nb: no way\nc: 'yes'\nd: 1\n", FileId::NONE).unwrap();
+        let read = parse_unambiguous("a: yes\nb: no way\nc: 'yes'\nd: 1\n", FileId::NONE).unwrap();
         let texts: Vec<bool> = read[0]
             .entries()
             .iter()
-            .map(|entry| is_text_to_both(&entry.value))
+            .map(|entry| is_string_in_both_dialects(&entry.value))
             .collect();
         assert_eq!(texts, [false, true, true, false]);
     }

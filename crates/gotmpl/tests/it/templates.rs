@@ -68,7 +68,7 @@ fn ranges_over_iterators() {
 }
 
 #[test]
-fn branches_go_on() {
+fn branches_chain() {
     prints("{{with 0}}a{{else with 2}}{{.}}{{else}}c{{end}}", "2");
     prints("{{with print nil}}{{.}}{{end}}", "<nil>");
     prints("{{if 0}}a{{else if 0}}b{{else}}c{{end}}", "c");
@@ -127,7 +127,7 @@ fn missing_keys() {
 }
 
 #[test]
-fn errors_name_the_place() {
+fn errors_have_locations() {
     fails(
         "a\n  {{ .s.x.y }}",
         "template: t:2:7: executing \"t\" at <.s.x.y>: can't evaluate field x in type interface {}",
@@ -267,7 +267,7 @@ fn functions_execute_templates() {
 }
 
 #[test]
-fn limits_end_what_does_not_end() {
+fn limits_stop_runaway_templates() {
     let limits = |change: fn(&mut Limits)| {
         let mut limits = Limits::default();
         change(&mut limits);
@@ -302,7 +302,7 @@ fn limits_end_what_does_not_end() {
 }
 
 #[test]
-fn deep_texts_are_refused_or_read() {
+fn deep_templates_do_not_overflow() {
     let parens = format!("{{{{{}1{}}}}}", "(".repeat(5000), ")".repeat(5000));
     assert_eq!(
         run(&parens, Value::Nil).unwrap_err(),
@@ -317,7 +317,7 @@ fn deep_texts_are_refused_or_read() {
 }
 
 #[test]
-fn maps_that_hold_themselves_print() {
+fn cyclic_maps_print() {
     let map = Map::new(&ANY_MAP);
     map.insert(Str::from("me"), Value::Map(map.clone()));
     let text = run("{{.}}", Value::Map(map.clone())).unwrap();
@@ -342,7 +342,7 @@ fn pieces_of_output_are_traced() {
 }
 
 #[test]
-fn hosts_are_asked() {
+fn functions_access_host_state() {
     let mut functions = Functions::new();
     functions.add("name", &[], |cx, _| {
         let name = cx.host::<String>().ok_or("no host")?;

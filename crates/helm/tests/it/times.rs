@@ -1,4 +1,4 @@
-//! Methods of times, as Helm 4.2.1 answers them.
+//! Methods of `time.Time`, compared with output recorded from Helm 4.2.1.
 
 use helm::chart::File;
 use helm::{Capabilities, Data, Options, Package, Release, Request};
@@ -8,8 +8,8 @@ const TIMES: &str = r#"{{- $t := toDate "2006-01-02 15:04:05" "2020-03-04 05:06:
 {{- $f := toDate "2006-01-02T15:04:05Z07:00" "2021-12-31T01:02:03+02:00" }}
 "#;
 
-/// What an expression gives, and what Helm gives for it.
-const ASKED: &[(&str, &str)] = &[
+/// Templates and Helm's output.
+const CASES: &[(&str, &str)] = &[
     (
         "{{ $t.Year }} {{ $t.Month }} {{ $t.Day }} {{ $t.Weekday }} {{ $t.YearDay }} {{ $t.Hour }} {{ $t.Minute }} {{ $t.Second }}",
         "2020 March 4 Wednesday 64 5 6 7",
@@ -57,8 +57,8 @@ const ASKED: &[(&str, &str)] = &[
 ];
 
 #[test]
-fn times_have_gos_methods() {
-    for (expression, expected) in ASKED {
+fn time_methods_match_go() {
+    for (expression, expected) in CASES {
         let template = format!("{TIMES}{expression}");
         let files = [
             ("Chart.yaml", "apiVersion: v2\nname: t\nversion: 1.0.0\n"),

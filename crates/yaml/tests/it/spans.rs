@@ -1,6 +1,6 @@
-//! Every node stands where it was written.
+//! Every node's span points to its source.
 
-use yaml::{FileId, Limits, Node, Sources, Style, Value, canonical, emit_v2_mapped, parse};
+use yaml::{FileId, Limits, Node, SourceMap, Style, Value, canonical, emit_v2_mapped, parse};
 
 const TEXT: &str = "\
 # a file
@@ -50,13 +50,13 @@ fn spans_are_the_tokens() {
         "{x: 1, y: [2, 3]}"
     );
     assert_eq!(shown(TEXT, documents[0].get("tagged").unwrap()), "12");
-    // An alias stands where its anchor was defined.
+    // An alias has the span of its anchor.
     assert_eq!(shown(TEXT, documents[0].get("alias").unwrap()), "{k: v}");
     assert_eq!(shown(TEXT, documents[1].get("unicode").unwrap()), "äöü");
     assert_eq!(shown(TEXT, documents[1].get("after").unwrap()), "x");
 }
 
-/// Children lie inside their parent, and tokens look like their style.
+/// Checks that child spans are inside their parent's, and that the source matches the style.
 fn check(text: &str, node: &Node) {
     let bytes = shown(text, node);
     match (&node.value, node.style) {
@@ -79,7 +79,7 @@ fn check(text: &str, node: &Node) {
 }
 
 #[test]
-fn children_lie_inside_their_parents() {
+fn child_spans_are_nested() {
     let text = TEXT.replace("*a", "b");
     for document in parse(&text, FileId(0), &Limits::default()).unwrap() {
         check(&text, &document);
@@ -87,7 +87,7 @@ fn children_lie_inside_their_parents() {
 }
 
 #[test]
-fn carriage_returns_move_nothing() {
+fn carriage_returns_preserve_spans() {
     let text = TEXT.replace("*a", "b").replace('\n', "\r\n");
     for document in parse(&text, FileId(0), &Limits::default()).unwrap() {
         assert_eq!(document.span.file, FileId(0));
@@ -97,7 +97,7 @@ fn carriage_returns_move_nothing() {
 }
 
 #[test]
-fn the_canonical_tree_keeps_places() {
+fn the_canonical_tree_keeps_spans() {
     let text = "b: 0123\na: \"x\"\nc: >\n  folded\n  text\n";
     let documents = parse(text, FileId(3), &Limits::default()).unwrap();
     let node = canonical(&documents[0]).unwrap();
@@ -108,7 +108,7 @@ fn the_canonical_tree_keeps_places() {
 }
 
 #[test]
-fn printed_scalars_know_where_they_came_from() {
+fn emitted_scalars_map_to_their_source() {
     let text = "b: [1, two]\na: |\n  x\n  y\n";
     let documents = parse(text, FileId(0), &Limits::default()).unwrap();
     let (printed, map) = emit_v2_mapped(&canonical(&documents[0]).unwrap());
@@ -134,7 +134,7 @@ fn printed_scalars_know_where_they_came_from() {
 #[test]
 fn lines_of_a_block_scalar_lead_back_to_the_file() {
     let text = "a:\n  b: |\n    first\n    second: x\n";
-    let sources = Sources::new();
+    let sources = SourceMap::new();
     let file = sources.add("f.yaml", text);
     let documents = parse(text, file, &Limits::default()).unwrap();
     let scalar = documents[0].path(&["a", "b"]).unwrap();

@@ -1,4 +1,4 @@
-//! Scalars: what they mean to each reader, and how numbers are printed.
+//! Scalar resolution in both dialects, and number formatting.
 
 use yaml::{
     FileId, Limits, Node, Tag, canonical, emit_v2, from_json, json_to_yaml, numbers_as_floats,
@@ -65,7 +65,7 @@ fn resources_read_like_yaml_1_2_but_for_octals_and_dates() {
 }
 
 #[test]
-fn the_older_reader_has_more_booleans_and_no_dates() {
+fn v2_has_more_booleans_and_no_dates() {
     for (text, expected) in [
         ("yes", "true"),
         ("Off", "false"),
@@ -79,7 +79,7 @@ fn the_older_reader_has_more_booleans_and_no_dates() {
 }
 
 #[test]
-fn what_json_cannot_hold_is_refused() {
+fn non_json_values_are_rejected() {
     for (text, cause) in [
         ("v: .nan\n", "json: unsupported value: NaN"),
         ("v: -.inf\n", "json: unsupported value: -Inf"),
@@ -104,7 +104,7 @@ fn what_json_cannot_hold_is_refused() {
 }
 
 #[test]
-fn strict_reading_refuses_what_is_set_twice() {
+fn strict_mode_rejects_duplicate_keys() {
     let error = sigs_to_json("a: 1\nb: 2\na: 3\n", FileId(0), true).unwrap_err();
     assert_eq!(
         error.cause,
@@ -127,14 +127,14 @@ fn floats_are_printed_as_go_prints_them() {
     assert_eq!(float("0.0001"), "0.0001");
     assert_eq!(float("123456.5"), "123456.5");
     assert_eq!(float("1234567.5"), "1.2345675e+06");
-    // Between two forms that are equally near, the even one.
+    // Ties round to even.
     assert_eq!(float("900000000000000.25"), "9.000000000000002e+14");
     assert_eq!(float("900000000000000.2"), "9.000000000000002e+14");
 }
 
-/// Keys that are floats are printed with 32 bits, there too with the even digit.
+/// Float keys are formatted as `float32`, where ties also round to even.
 #[test]
-fn keys_are_printed_with_half_the_digits() {
+fn float_keys_use_single_precision() {
     for (key, expected) in [
         ("17000.312", "17000.312"),
         ("17000.313", "17000.312"),
@@ -148,9 +148,9 @@ fn keys_are_printed_with_half_the_digits() {
     }
 }
 
-/// The way through JSON text that odd strings and long keys need changes no number.
+/// The JSON round trip required by special characters and long keys preserves numbers.
 #[test]
-fn numbers_print_alike_beside_odd_strings() {
+fn json_round_trip_preserves_numbers() {
     let long = "k".repeat(200);
     for text in [
         "[\"\u{85}\",3e8]".to_owned(),

@@ -1,20 +1,19 @@
-//! Room for recursion.
+//! Runs deep recursion on a larger stack.
 
 use crate::{Error, ErrorKind, Span};
 
-/// Nesting that any thread's stack takes.
+/// A nesting depth that is safe on any thread's stack.
 pub(crate) const SHALLOW: usize = 100;
-/// Stack one level may need, without optimisation.
+/// Stack bytes per level in an unoptimised build.
 const PER_LEVEL: usize = 16 << 10;
 
-/// Runs `work`, which recurses `depth` levels, on a thread of its own when
-/// that may be more than the caller's stack takes. Documents that deep are
-/// rare, so the thread costs nothing in practice.
+/// Runs `work`, which recurses `depth` levels, on a separate thread if it might overflow the
+/// caller's stack. Such documents are rare.
 ///
 /// # Errors
 ///
-/// When there is no memory for such a thread; else what `work` returns.
-pub(crate) fn with_room<T: Send>(
+/// Fails if the thread cannot be spawned or `work` fails.
+pub(crate) fn with_stack<T: Send>(
     depth: usize,
     work: impl FnOnce() -> Result<T, Error> + Send,
 ) -> Result<T, Error> {

@@ -1,0 +1,6 @@
+//! Integration tests.
+#![cfg(test)]
+
+mod package;
+mod regressions;
+mod times;

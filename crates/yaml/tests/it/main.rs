@@ -1,0 +1,9 @@
+//! Integration tests.
+#![cfg(test)]
+
+mod basics;
+mod comments;
+mod depth;
+mod errors;
+mod numbers;
+mod spans;
