@@ -1,118 +1,115 @@
-//! Why something could not be had.
+//! Fetch errors.
 
 use std::fmt;
 
 use ecow::{EcoString, eco_format};
 
-/// Why something could not be had. Its text names no credentials.
+/// A failure to fetch a source. Messages never contain credentials.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Error {
-    /// It is not in the cache, and no network is to be used.
+    /// The item is not cached and network access is disabled.
     Offline(EcoString),
-    /// The host did not answer: no such name, no route, refused, no answer in
-    /// time.
+    /// The connection failed: unknown host, no route, connection refused or timeout.
     Unreachable {
-        /// Name and port.
+        /// The host and port.
         host: EcoString,
-        /// What happened.
+        /// The cause.
         why: EcoString,
     },
-    /// The host is in a private network, and those are not to be used.
+    /// The host is on a private network and access to those is disabled.
     PrivateNetwork {
-        /// Name and port.
+        /// The host and port.
         host: EcoString,
     },
-    /// The host wants to know who asks (nothing was sent), or did not accept
-    /// what was sent.
+    /// The server requires credentials, or rejected those that were sent.
     Unauthorized {
-        /// Address without query.
+        /// The URL without its query.
         at: EcoString,
-        /// Whether credentials were sent, and where they come from.
+        /// The origin of the credentials, if any were sent.
         sent: Option<EcoString>,
     },
-    /// The host wants a login that a cloud gives its own machines, which is not
-    /// asked for here, and took none that this machine has.
+    /// The source uses cloud provider authentication, which is not supported, and no local
+    /// credentials were accepted.
     Provider {
-        /// Address without query.
+        /// The URL without its query.
         at: EcoString,
-        /// The cloud, as `spec.provider` names it.
+        /// The value of `spec.provider`.
         provider: EcoString,
     },
-    /// There is no such repository or file.
+    /// The repository or file does not exist.
     RepositoryMissing(EcoString),
     /// The repository exists, and has no such tag, version, branch, commit or
     /// chart.
     ReferenceMissing {
-        /// What was asked for, such as `version 1.2.3 of chart app`.
+        /// The requested item, such as `version 1.2.3 of chart app`.
         what: EcoString,
-        /// The repository's address.
+        /// The repository URL.
         at: EcoString,
-        /// What there is instead, nearest first.
+        /// Existing alternatives, closest first.
         nearest: Vec<EcoString>,
     },
-    /// The host cannot prove who it is, or speaks no TLS.
+    /// Certificate or host key verification failed, or the host does not support TLS.
     Tls {
-        /// Name and port.
+        /// The host and port.
         host: EcoString,
-        /// What is wrong.
+        /// The cause.
         why: EcoString,
     },
-    /// What came is not what the digest names.
+    /// The downloaded content does not match its digest.
     Digest {
-        /// Address.
+        /// The URL.
         at: EcoString,
-        /// The digest it should have.
+        /// The expected digest.
         wanted: EcoString,
-        /// The digest it has.
+        /// The actual digest.
         found: EcoString,
     },
-    /// More than is allowed.
+    /// The download exceeds a size limit.
     TooLarge {
-        /// Address.
+        /// The URL.
         at: EcoString,
         /// The limit, in bytes.
         limit: u64,
     },
-    /// It comes too slowly to wait for.
+    /// The download timed out or fell below the minimum transfer rate.
     TooSlow {
-        /// Address.
+        /// The URL.
         at: EcoString,
-        /// What was waited for.
+        /// The limit that was hit.
         why: EcoString,
     },
-    /// The host asks to come back later than is worth waiting for, or again and
-    /// again.
+    /// The host rate-limited every attempt, or its `Retry-After` delay is too long.
     RateLimited {
-        /// Name and port.
+        /// The host and port.
         host: EcoString,
-        /// Seconds it asked for at last, if it did.
+        /// The last `Retry-After` delay in seconds, if any.
         after: Option<u64>,
     },
-    /// The host answered with a status that says no more.
+    /// The server returned an unexpected HTTP status.
     Status {
-        /// Address.
+        /// The URL.
         at: EcoString,
-        /// The status.
+        /// The status code.
         status: u16,
     },
-    /// The address is not understood, or is of a kind that is not fetched.
+    /// The URL is invalid or unsupported.
     Address(EcoString),
-    /// The answer makes no sense.
+    /// The response is invalid.
     Answer {
-        /// Address.
+        /// The URL.
         at: EcoString,
-        /// What is wrong.
+        /// The cause.
         why: EcoString,
     },
     /// The cache cannot be read or written.
     Cache(EcoString),
-    /// The run ends before its time.
+    /// The run was cancelled.
     Stopped,
 }
 
 impl Error {
-    /// That an answer makes no sense.
+    /// Creates an error for an invalid response.
     pub fn answer(at: impl fmt::Display, why: impl fmt::Display) -> Self {
         Error::Answer {
             at: eco_format!("{at}"),
@@ -120,20 +117,18 @@ impl Error {
         }
     }
 
-    /// Whether it is sure that what was asked for does not exist: the place was
-    /// reached and said so.
+    /// Whether the server confirmed that the requested reference does not exist.
     pub fn is_missing(&self) -> bool {
         matches!(self, Error::ReferenceMissing { .. })
     }
 
-    /// Whether it is a host's answer that something is not there, and no failure
-    /// to ask it. A repository that is not there may only be hidden from whoever
-    /// asks.
+    /// Whether the server responded with "not found". Unlike [`Error::is_missing`], this
+    /// includes missing repositories, which may only be hidden from this client.
     pub fn is_answer(&self) -> bool {
         self.is_missing() || matches!(self, Error::RepositoryMissing(_))
     }
 
-    /// The class of the failure in a word or two, for programs.
+    /// Returns a machine-readable error class.
     pub fn class(&self) -> &'static str {
         match self {
             Error::Offline(_) => "offline",
@@ -163,25 +158,25 @@ impl fmt::Display for Error {
         match self {
             Error::Offline(what) => write!(
                 f,
-                "{what} is not in the cache, and --offline forbids to fetch it"
+                "{what} is not in the cache and cannot be fetched with --offline"
             ),
             Error::Unreachable { host, why } => write!(f, "{host} is unreachable: {why}"),
             Error::PrivateNetwork { host } => write!(
                 f,
-                "{host} is in a private network, and --no-private-network forbids to ask it"
+                "{host} is in a private network, which --no-private-network blocks"
             ),
             Error::Unauthorized { at, sent: None } => write!(
                 f,
-                "{at} requires authentication, and this machine has no credentials for it"
+                "{at} requires authentication, but no credentials were found"
             ),
             Error::Unauthorized {
                 at,
                 sent: Some(whence),
-            } => write!(f, "{at} refused the credentials of {whence}"),
+            } => write!(f, "{at} rejected the credentials from {whence}"),
             Error::Provider { at, provider } => write!(
                 f,
-                "{at} requires authentication, and `provider: {provider}` logs in as only machines \
-                 of that provider can; log this machine in to it in another way, such as by a \
+                "{at} requires authentication, but `provider: {provider}` login only works inside \
+                 that cloud; configure local credentials instead, for example with a \
                  credential helper"
             ),
             Error::RepositoryMissing(at) => write!(f, "{at} does not exist"),
@@ -189,43 +184,42 @@ impl fmt::Display for Error {
                 write!(f, "{at} has no {what}")?;
                 match nearest.as_slice() {
                     [] => Ok(()),
-                    [one] => write!(f, "; nearest is {one}"),
-                    many => write!(f, "; nearest are {}", many.join(", ")),
+                    [one] => write!(f, "; closest match: {one}"),
+                    many => write!(f, "; closest matches: {}", many.join(", ")),
                 }
             }
-            Error::Tls { host, why } => write!(f, "no secure connection to {host}: {why}"),
+            Error::Tls { host, why } => {
+                write!(f, "cannot establish a secure connection to {host}: {why}")
+            }
             Error::Digest { at, wanted, found } => write!(
                 f,
-                "{at} is not what its digest names: {wanted} was promised, {found} came"
+                "digest mismatch for {at}: expected {wanted}, got {found}"
             ),
             Error::TooLarge { at, limit } => {
                 write!(f, "{at} is larger than the limit of {}", Bytes(*limit))
             }
-            Error::TooSlow { at, why } => write!(f, "{at} comes too slowly: {why}"),
+            Error::TooSlow { at, why } => write!(f, "timed out fetching {at}: {why}"),
             Error::RateLimited { host, after } => {
-                write!(f, "{host} limits how often it may be asked")?;
+                write!(f, "{host} is rate limiting requests")?;
                 match after {
-                    // The same for all who ask within a while: it is one reason.
-                    Some(seconds) => write!(
-                        f,
-                        " and wants to be left alone for {} min",
-                        seconds.div_ceil(60)
-                    ),
+                    // Rounded to minutes so that concurrent requests fail with the same message
+                    // and are reported together.
+                    Some(seconds) => write!(f, "; retry in {} min", seconds.div_ceil(60)),
                     None => Ok(()),
                 }
             }
-            Error::Status { at, status } => write!(f, "{at} answered with status {status}"),
+            Error::Status { at, status } => write!(f, "{at} returned HTTP status {status}"),
             Error::Address(why) => write!(f, "{why}"),
-            Error::Answer { at, why } => write!(f, "the answer of {at} makes no sense: {why}"),
+            Error::Answer { at, why } => write!(f, "invalid response from {at}: {why}"),
             Error::Cache(why) => write!(f, "the cache cannot be used: {why}"),
-            Error::Stopped => write!(f, "the run was ended"),
+            Error::Stopped => write!(f, "the run was cancelled"),
         }
     }
 }
 
 impl std::error::Error for Error {}
 
-/// A size as people read it.
+/// A human-readable size.
 struct Bytes(u64);
 
 impl fmt::Display for Bytes {

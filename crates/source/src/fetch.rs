@@ -1,4 +1,4 @@
-//! Each thing once: from this run, from the cache, from the network.
+//! Deduplicated fetching: from memory, then the disk cache, then the network.
 
 use std::collections::HashMap;
 use std::path::PathBuf;
@@ -10,107 +10,107 @@ use ecow::EcoString;
 use crate::auth::{Access, Credentials, Environment, Login};
 use crate::cache::{Absence, Cache, Entry, Facts, InUse, Record, now};
 use crate::helm::Index;
-use crate::http::{Client, Patience, Traffic};
-use crate::list::{Dated, Edition};
-use crate::phases::{Phase, Phases, Spent};
-use crate::{Busy, Error, Instead, Stop, lock};
+use crate::http::{Client, NetworkLimits, Traffic};
+use crate::listing::{Generation, Timestamped};
+use crate::timings::{Phase, PhaseTimers, PhaseTimes};
+use crate::{BusyGuard, Cancellation, Error, UrlRewrites, lock};
 
-/// How sources are had.
+/// Options for a [`Fetcher`].
 pub struct Options {
-    /// Directory of the cache. Made when something is first kept.
+    /// The cache directory, created on the first write.
     pub cache: PathBuf,
-    /// Use no network.
+    /// Disables network access.
     pub offline: bool,
-    /// Ask anew what things stand for that can move: branches, tags, indexes.
+    /// Resolves mutable references again: branches, tags and indexes.
     pub refresh: bool,
-    /// Reach no host of a private network.
+    /// Blocks requests to private networks.
     pub no_private_network: bool,
-    /// How long to wait.
-    pub patience: Patience,
-    /// What is asked instead of addresses that fetched content names.
-    pub instead: Instead,
-    /// Where the machine's credentials are looked for.
+    /// Timeouts, retries and concurrency.
+    pub patience: NetworkLimits,
+    /// Rewrites for URLs found in fetched content, such as those of submodules.
+    pub instead: UrlRewrites,
+    /// The environment used to locate local credentials.
     pub environment: Environment,
-    /// Ends what is under way.
-    pub stop: Stop,
-    /// Told what happens. Called from many threads.
+    /// Cancels fetches in progress.
+    pub stop: Cancellation,
+    /// The progress callback, called from multiple threads.
     pub progress: Option<Progress>,
 }
 
-/// Is told what happens.
+/// A callback for progress events.
 pub type Progress = Arc<dyn Fn(Event<'_>) + Send + Sync>;
 
 impl Options {
-    /// A cache in a directory, and defaults.
+    /// Creates default options with the given cache directory.
     pub fn new(cache: PathBuf) -> Self {
         Options {
             cache,
             offline: false,
             refresh: false,
             no_private_network: false,
-            patience: Patience::default(),
-            instead: Instead::default(),
+            patience: NetworkLimits::default(),
+            instead: UrlRewrites::default(),
             environment: Arc::new(|name| std::env::var_os(name)),
-            stop: Stop::default(),
+            stop: Cancellation::default(),
             progress: None,
         }
     }
 }
 
-/// Something that happens while sources are had, for a progress display.
+/// A progress event.
 #[derive(Clone, Copy, Debug)]
 #[non_exhaustive]
 pub enum Event<'a> {
-    /// Something is fetched now.
+    /// A fetch started.
     Fetching(&'a str),
-    /// It came, or failed to.
+    /// A fetch succeeded or failed.
     Fetched(&'a str),
 }
 
-/// What a run had of what kind.
+/// Cache and network statistics of a run.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Statistics {
-    /// Distinct things asked for that the cache had.
+    /// The number of distinct items found in the cache.
     pub cached: u64,
-    /// Distinct things fetched.
+    /// The number of distinct items fetched.
     pub fetched: u64,
-    /// Their bytes, as they are kept.
+    /// The size of the fetched items as stored in the cache.
     pub fetched_bytes: u64,
-    /// Distinct things of which the server said that they are as they were.
+    /// The number of distinct items that the server reported as not modified.
     pub unchanged: u64,
-    /// Distinct things that could not be had.
+    /// The number of distinct items that were unavailable.
     pub failed: u64,
-    /// What that took.
+    /// Network traffic.
     pub traffic: Traffic,
-    /// And how long.
-    pub spent: Spent,
+    /// Time spent per phase.
+    pub spent: PhaseTimes,
 }
 
-/// The sources of a run.
-pub struct Sources {
+/// Fetches and caches the sources of one run.
+pub struct Fetcher {
     pub(crate) cache: Cache,
-    pub(crate) stop: Stop,
+    pub(crate) stop: Cancellation,
     pub(crate) client: Arc<Client>,
     pub(crate) credentials: Credentials,
-    pub(crate) instead: Instead,
-    /// Tokens of registries, by host and repository.
+    pub(crate) instead: UrlRewrites,
+    /// Registry tokens by host and repository.
     pub(crate) tokens: Mutex<HashMap<(EcoString, EcoString), Login>>,
-    pub(crate) indexes: Mutex<HashMap<(EcoString, Edition), Parsed>>,
-    /// How the machine has git run ssh.
+    pub(crate) indexes: Mutex<HashMap<(EcoString, Generation), IndexSlot>>,
+    /// The SSH command that the local Git configuration uses.
     pub(crate) ssh: OnceLock<String>,
     in_use: OnceLock<InUse>,
     offline: bool,
     refresh: bool,
     started: u64,
-    slots: Mutex<HashMap<(EcoString, Lasts), Slot>>,
+    slots: Mutex<HashMap<(EcoString, Validity), Slot>>,
     progress: Option<Progress>,
     counts: Counts,
-    pub(crate) phases: Phases,
+    pub(crate) phases: PhaseTimers,
 }
 
 type Slot = Arc<OnceLock<Result<Record, Error>>>;
-/// An index, read once.
-pub(crate) type Parsed = Arc<OnceLock<Result<Dated<Arc<Index>>, Error>>>;
+/// A chart index, parsed at most once.
+pub(crate) type IndexSlot = Arc<OnceLock<Result<Timestamped<Arc<Index>>, Error>>>;
 
 #[derive(Default)]
 struct Counts {
@@ -121,61 +121,61 @@ struct Counts {
     failed: AtomicU64,
 }
 
-/// Something to be had.
-pub(crate) struct Wanted {
-    /// Its key in the cache.
+/// An item to look up in the cache or fetch.
+pub(crate) struct Lookup {
+    /// The cache key.
     pub key: EcoString,
-    /// What people call it.
+    /// A description for messages.
     pub what: EcoString,
-    /// How long its key stands for what it stood for.
-    pub lasts: Lasts,
-    /// Another key, whose content this one's may be.
-    pub like: Option<EcoString>,
+    /// The period for which a cached entry is valid.
+    pub validity: Validity,
+    /// A key whose record is used for a conditional request if `key` has none.
+    pub fallback_key: Option<EcoString>,
 }
 
-impl Wanted {
-    /// Something that is like nothing else.
-    pub fn new(key: EcoString, what: EcoString, lasts: Lasts) -> Self {
-        let like = None;
-        Wanted {
+impl Lookup {
+    /// Creates a lookup without a fallback key.
+    pub fn new(key: EcoString, what: EcoString, validity: Validity) -> Self {
+        let fallback_key = None;
+        Lookup {
             key,
             what,
-            lasts,
-            like,
+            validity,
+            fallback_key,
         }
     }
 }
 
-/// How long what is kept counts. That something is not there counts in the run
-/// that asked, and where there is nobody to ask.
+/// The period for which a cached entry is valid. Negative entries are valid only in the run
+/// that recorded them, and in offline mode.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub(crate) enum Lasts {
-    /// The key names its content.
-    ForGood,
-    /// The key may stand for something else tomorrow.
+pub(crate) enum Validity {
+    /// The key identifies immutable content.
+    Permanent,
+    /// The key is a mutable reference, valid until a refresh is requested.
     UntilRefresh,
-    /// It is asked for to learn what is new.
+    /// The item must be fetched in the current run.
     ThisRun,
 }
 
-/// What asking brought.
-pub(crate) enum Answer {
-    /// This.
+/// The result of a conditional fetch.
+pub(crate) enum FetchOutcome {
+    /// The server sent new content.
     New(Fetched),
-    /// What is known has not changed.
-    Same,
+    /// The cached content is still current.
+    NotModified,
 }
 
-/// What came.
+/// Downloaded content and its metadata.
 pub(crate) struct Fetched {
     pub bytes: Vec<u8>,
     pub facts: Facts,
 }
 
-impl Sources {
-    /// Sources as the options say.
+impl Fetcher {
+    /// Creates a fetcher.
     pub fn new(options: Options) -> Self {
-        Sources {
+        Fetcher {
             cache: Cache::stoppable(&options.cache, options.stop.clone()),
             stop: options.stop,
             client: Arc::new(Client::new(options.patience, options.no_private_network)),
@@ -191,84 +191,86 @@ impl Sources {
             slots: Mutex::default(),
             progress: options.progress,
             counts: Counts::default(),
-            phases: Phases::default(),
+            phases: PhaseTimers::default(),
         }
     }
 
-    /// Says how the sources at an address are to be asked. Counts for what is
-    /// asked afterwards; the first word about an address counts.
-    pub fn tell(&self, address: &str, access: Access) {
-        self.credentials.tell(address, access);
+    /// Registers connection settings for later requests to a URL. See
+    /// [`Credentials::register_access`] for precedence.
+    pub fn register_access(&self, address: &str, access: Access) {
+        self.credentials.register_access(address, access);
     }
 
-    /// What the run had so far.
+    /// Returns the statistics so far.
     pub fn statistics(&self) -> Statistics {
-        let of = |count: &AtomicU64| count.load(Ordering::Relaxed);
+        let load = |count: &AtomicU64| count.load(Ordering::Relaxed);
         Statistics {
-            cached: of(&self.counts.cached),
-            fetched: of(&self.counts.fetched),
-            fetched_bytes: of(&self.counts.fetched_bytes),
-            unchanged: of(&self.counts.unchanged),
-            failed: of(&self.counts.failed),
+            cached: load(&self.counts.cached),
+            fetched: load(&self.counts.fetched),
+            fetched_bytes: load(&self.counts.fetched_bytes),
+            unchanged: load(&self.counts.unchanged),
+            failed: load(&self.counts.failed),
             traffic: self.client.traffic(),
             spent: self.phases.spent(),
         }
     }
 
-    /// Keeps a run from being ended by [`Stop`] until it is dropped: something
-    /// is under way.
-    pub fn busy(&self) -> Busy {
+    /// Delays [`Cancellation`] until the guard is dropped.
+    pub fn busy(&self) -> BusyGuard {
         self.stop.busy()
     }
 
-    /// What is wanted, and what is known of it. `fetch` is called at most once
-    /// a run for a key, and by one process at a time.
+    /// Returns an item's content and record. `fetch` is called at most once per run and key,
+    /// and by one process at a time.
     pub(crate) fn content(
         &self,
-        wanted: &Wanted,
+        lookup: &Lookup,
         fetch: impl Fn() -> Result<Fetched, Error>,
     ) -> Result<(Arc<[u8]>, Record), Error> {
-        self.content_since(wanted, |_| fetch().map(Answer::New))
+        self.content_conditional(lookup, |_| fetch().map(FetchOutcome::New))
     }
 
-    /// As [`Sources::content`], for what can be asked whether it has changed:
-    /// `fetch` is given what is known of it.
-    pub(crate) fn content_since(
+    /// Like [`Fetcher::content`], but passes the cached record to `fetch` for a conditional
+    /// request.
+    pub(crate) fn content_conditional(
         &self,
-        wanted: &Wanted,
-        fetch: impl Fn(Option<&Record>) -> Result<Answer, Error>,
+        lookup: &Lookup,
+        fetch: impl Fn(Option<&Record>) -> Result<FetchOutcome, Error>,
     ) -> Result<(Arc<[u8]>, Record), Error> {
         let slot = lock(&self.slots)
-            .entry((wanted.key.clone(), wanted.lasts))
+            .entry((lookup.key.clone(), lookup.validity))
             .or_default()
             .clone();
-        let record = slot.get_or_init(|| self.resolve(wanted, &fetch)).clone()?;
-        if let Some(bytes) = self.blob_of(&record) {
+        let record = slot.get_or_init(|| self.resolve(lookup, &fetch)).clone()?;
+        if let Some(bytes) = self.read_blob(&record) {
             return Ok((bytes, record));
         }
-        // Damaged, or removed by hand: once more, for whoever finds it first.
-        let record = self.resolve(wanted, &fetch)?;
-        let bytes = self
-            .blob_of(&record)
-            .ok_or_else(|| Error::Cache(ecow::eco_format!("{} vanished from it", wanted.what)))?;
+        // The blob is corrupt or was deleted. The first thread to notice fetches it again.
+        let record = self.resolve(lookup, &fetch)?;
+        let bytes = self.read_blob(&record).ok_or_else(|| {
+            Error::Cache(ecow::eco_format!(
+                "{} was removed while in use",
+                lookup.what
+            ))
+        })?;
         Ok((bytes, record))
     }
 
-    fn blob_of(&self, record: &Record) -> Option<Arc<[u8]>> {
+    fn read_blob(&self, record: &Record) -> Option<Arc<[u8]>> {
         let read = || self.cache.blob(&record.digest);
         self.phases.time(Phase::Read, read)
     }
 
     fn resolve(
         &self,
-        wanted: &Wanted,
-        fetch: &impl Fn(Option<&Record>) -> Result<Answer, Error>,
+        lookup: &Lookup,
+        fetch: &impl Fn(Option<&Record>) -> Result<FetchOutcome, Error>,
     ) -> Result<Record, Error> {
-        // Where nothing is, and nothing comes, there is nothing to protect.
+        // An offline run without a cache has nothing to protect from garbage collection.
         if !self.offline || self.cache.directory().exists() {
             self.in_use.get_or_init(|| self.cache.in_use());
         }
-        let result = self.resolve_uncounted(wanted, fetch);
+        let result = self.resolve_uncounted(lookup, fetch);
         if result.is_err() {
             self.counts.failed.fetch_add(1, Ordering::Relaxed);
         }
@@ -277,98 +279,101 @@ impl Sources {
 
     fn resolve_uncounted(
         &self,
-        wanted: &Wanted,
-        fetch: &impl Fn(Option<&Record>) -> Result<Answer, Error>,
+        lookup: &Lookup,
+        fetch: &impl Fn(Option<&Record>) -> Result<FetchOutcome, Error>,
     ) -> Result<Record, Error> {
-        if let Some(known) = self.phases.time(Phase::Look, || self.usable(wanted)) {
+        if let Some(known) = self.phases.time(Phase::Lookup, || self.usable(lookup)) {
             return known;
         }
         if self.offline {
-            return Err(Error::Offline(wanted.what.clone()));
+            return Err(Error::Offline(lookup.what.clone()));
         }
-        self.phases.time(Phase::Fetch, || self.fetch(wanted, fetch))
+        self.phases.time(Phase::Fetch, || self.fetch(lookup, fetch))
     }
 
     fn fetch(
         &self,
-        wanted: &Wanted,
-        fetch: &impl Fn(Option<&Record>) -> Result<Answer, Error>,
+        lookup: &Lookup,
+        fetch: &impl Fn(Option<&Record>) -> Result<FetchOutcome, Error>,
     ) -> Result<Record, Error> {
-        let _lock = self.cache.lock(&wanted.key)?;
+        let _lock = self.cache.lock(&lookup.key)?;
         // Another process may have fetched it meanwhile.
-        if let Some(known) = self.usable(wanted) {
+        if let Some(known) = self.usable(lookup) {
             return known;
         }
-        let known = self.kept(&wanted.key);
-        let known = known.or_else(|| self.kept(wanted.like.as_ref()?));
-        self.event(Event::Fetching(&wanted.what));
+        let known = self.cached_record(&lookup.key);
+        let known = known.or_else(|| self.cached_record(lookup.fallback_key.as_ref()?));
+        self.event(Event::Fetching(&lookup.what));
         let answer = fetch(known.as_ref());
-        self.event(Event::Fetched(&wanted.what));
+        self.event(Event::Fetched(&lookup.what));
         if let Err(error) = &answer
-            && let Some(absence) = Absence::new(&wanted.key, error)
+            && let Some(absence) = Absence::new(&lookup.key, error)
         {
             self.cache.put_absence(&absence)?;
         }
         let record = match (answer?, known) {
-            (Answer::New(fetched), _) => {
-                let digest = self.cache.keep(&fetched.bytes)?;
+            (FetchOutcome::New(fetched), _) => {
+                let digest = self.cache.store(&fetched.bytes)?;
                 let bytes = fetched.bytes.len() as u64;
                 self.counts.fetched.fetch_add(1, Ordering::Relaxed);
                 self.counts
                     .fetched_bytes
                     .fetch_add(bytes, Ordering::Relaxed);
-                Record::new(&wanted.key, digest, fetched.facts)
+                Record::new(&lookup.key, digest, fetched.facts)
             }
-            (Answer::Same, Some(known)) => {
+            (FetchOutcome::NotModified, Some(known)) => {
                 self.counts.unchanged.fetch_add(1, Ordering::Relaxed);
-                Record::new(&wanted.key, known.digest, known.facts)
+                Record::new(&lookup.key, known.digest, known.facts)
             }
-            (Answer::Same, None) => {
-                return Err(Error::answer(&wanted.what, "nothing was there to change"));
+            (FetchOutcome::NotModified, None) => {
+                return Err(Error::answer(
+                    &lookup.what,
+                    "the server reported no change, but nothing is cached",
+                ));
             }
         };
         self.cache.put(&record)?;
         Ok(record)
     }
 
-    fn kept(&self, key: &str) -> Option<Record> {
+    fn cached_record(&self, key: &str) -> Option<Record> {
         let known = self.cache.record(key)?;
-        self.cache.holds(&known.digest).then_some(known)
+        self.cache.contains(&known.digest).then_some(known)
     }
 
-    /// What the cache knows, if it counts today.
-    fn usable(&self, wanted: &Wanted) -> Option<Result<Record, Error>> {
-        match self.cache.entry(&wanted.key)? {
+    /// Returns the cached result if it is still valid.
+    fn usable(&self, lookup: &Lookup) -> Option<Result<Record, Error>> {
+        match self.cache.entry(&lookup.key)? {
             Entry::Content(record) => {
-                let is_old = self.is_old(wanted.lasts, record.fetched);
-                if is_old || !self.cache.holds(&record.digest) {
+                let is_stale = self.is_stale(lookup.validity, record.fetched);
+                if is_stale || !self.cache.contains(&record.digest) {
                     return None;
                 }
-                self.cache.touch(&wanted.key);
+                self.cache.touch(&lookup.key);
                 self.counts.cached.fetch_add(1, Ordering::Relaxed);
                 Some(Ok(record))
             }
             Entry::Absent(absence) => {
-                let counts = self.offline || self.is_of_this_run(absence.answered);
+                let counts = self.offline || self.is_from_this_run(absence.answered);
                 counts.then(|| {
-                    self.cache.touch(&wanted.key);
+                    self.cache.touch(&lookup.key);
                     Err(absence.error)
                 })
             }
         }
     }
 
-    fn is_old(&self, lasts: Lasts, fetched: u64) -> bool {
-        !self.is_of_this_run(fetched)
-            && match lasts {
-                Lasts::ForGood => false,
-                Lasts::UntilRefresh => self.refresh,
-                Lasts::ThisRun => true,
+    fn is_stale(&self, validity: Validity, fetched: u64) -> bool {
+        !self.is_from_this_run(fetched)
+            && match validity {
+                Validity::Permanent => false,
+                Validity::UntilRefresh => self.refresh,
+                Validity::ThisRun => true,
             }
     }
 
-    /// Whether something was learnt since this run began, by whomever.
-    pub(crate) fn is_of_this_run(&self, when: u64) -> bool {
+    /// Whether a timestamp, written by any process, is from after the start of this run.
+    pub(crate) fn is_from_this_run(&self, when: u64) -> bool {
         when >= self.started
     }
 
@@ -376,8 +381,9 @@ impl Sources {
         self.offline
     }
 
-    /// An error of a source, with what its object says of how to log in.
-    pub(crate) fn explained(&self, address: &str, error: Error) -> Error {
+    /// Turns an authentication error into [`Error::Provider`] if the source sets
+    /// `spec.provider`.
+    pub(crate) fn with_provider_hint(&self, address: &str, error: Error) -> Error {
         let Error::Unauthorized { at, .. } = &error else {
             return error;
         };

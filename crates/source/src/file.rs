@@ -1,39 +1,39 @@
-//! Single files on servers: what kustomizations name by address.
+//! Remote files that kustomizations reference by URL.
 
 use std::sync::Arc;
 
 use crate::cache::key;
-use crate::fetch::{Answer, Fetched, Lasts, Sources, Wanted};
-use crate::http::Ask;
+use crate::fetch::{FetchOutcome, Fetched, Fetcher, Lookup, Validity};
+use crate::http::Request;
 use crate::url::Url;
-use crate::{Error, validator};
+use crate::{Error, conditional};
 
-/// Bytes of one file.
+/// The maximum file size in bytes.
 const MAX_FILE: u64 = 64 << 20;
 
-impl Sources {
-    /// The content of a file at an `http` or `https` address.
+impl Fetcher {
+    /// Fetches a file from an `http` or `https` URL.
     pub fn file(&self, address: &str) -> Result<Arc<[u8]>, Error> {
         let url = Url::parse(address)?;
-        let whole = url.wire();
-        let lasts = match is_pinned(&whole) {
-            true => Lasts::ForGood,
-            false => Lasts::UntilRefresh,
+        let whole = url.request_uri();
+        let validity = match is_pinned(&whole) {
+            true => Validity::Permanent,
+            false => Validity::UntilRefresh,
         };
-        let wanted = Wanted::new(key("file", &[&whole]), url.bare(), lasts);
-        let (bytes, _) = self.content_since(&wanted, |known| {
-            let login = self.credentials.of_server(&url);
-            let reply = self.client.send(&Ask {
+        let lookup = Lookup::new(key("file", &[&whole]), url.bare(), validity);
+        let (bytes, _) = self.content_conditional(&lookup, |known| {
+            let login = self.credentials.login_for_server(&url);
+            let reply = self.client.send(&Request {
                 login: login.as_ref(),
-                headers: &validator::questions(known),
-                ..Ask::new(&url, MAX_FILE)
+                headers: &conditional::request_headers(known),
+                ..Request::new(&url, MAX_FILE)
             })?;
-            if validator::is_same(&reply, known) {
-                return Ok(Answer::Same);
+            if conditional::is_not_modified(&reply, known) {
+                return Ok(FetchOutcome::NotModified);
             }
             match reply.is_success() {
-                true => Ok(Answer::New(Fetched {
-                    facts: validator::facts(&reply),
+                true => Ok(FetchOutcome::New(Fetched {
+                    facts: conditional::facts(&reply),
                     bytes: reply.body,
                 })),
                 false => Err(reply.failure(url.bare(), login.as_ref())),
@@ -43,7 +43,7 @@ impl Sources {
     }
 }
 
-/// Whether a part of the path is a commit or one version.
+/// Whether the URL contains a commit hash or an exact version.
 fn is_pinned(address: &str) -> bool {
     let path = address.split_once("://").map_or(address, |(_, rest)| rest);
     let mut parts = path.split(['/', '?', '&', '=']).skip(1);
@@ -61,7 +61,7 @@ mod tests {
     use super::is_pinned;
 
     #[test]
-    fn commits_and_versions_pin() {
+    fn detects_pinned_urls() {
         for pinned in [
             "https://h/o/r/v1.2.3/crds.yaml",
             "https://h/o/r/releases/download/1.2.3-rc.1/crds.yaml",

@@ -1,52 +1,53 @@
-//! What a Flux repository points at: charts of Helm repositories, OCI artifacts
-//! and files, fetched once, checked, and kept on disk.
+//! Fetches, verifies and caches Flux sources: Git repositories, Helm charts, OCI artifacts,
+//! buckets and remote files.
 //!
-//! [`Sources`] answers what a run asks. Everything is looked up in the
-//! [`Cache`] first; what is not there is fetched, once for all who ask at the
-//! same time, in this process and in others. With [`Options::offline`] nothing
-//! is fetched.
+//! [`Fetcher`] is the entry point. It checks the [`Cache`] first and deduplicates concurrent
+//! fetches across threads and processes. [`Options::offline`] disables fetching.
 //!
-//! Whatever is fetched is somebody else's: sizes, times, redirects and
-//! archives have limits, credentials go nowhere but where they belong.
+//! Remote content is untrusted. Sizes, durations, redirects and archives are limited, and
+//! credentials are sent only to the server that they belong to.
 
 #![forbid(unsafe_code)]
 
 pub mod auth;
 mod bucket;
 pub mod cache;
+mod cancellation;
+mod compat;
+mod conditional;
 mod error;
 mod fetch;
 mod file;
 mod git;
 mod helm;
 pub mod http;
-mod instead;
-mod list;
+mod listing;
 mod nearest;
 mod oci;
 mod oci_auth;
 mod oci_manifest;
-mod phases;
-mod stop;
+mod rewrite;
+mod timings;
 pub mod url;
-mod validator;
 
 use std::sync::{Condvar, Mutex, MutexGuard};
 
 pub use auth::{Access, Login};
 pub use bucket::Bucket;
 pub use cache::Cache;
+pub use cancellation::{BusyGuard, Cancellation};
+#[allow(deprecated)]
+pub use compat::{Busy, Instead, Sources, Spent, Stop};
 pub use error::Error;
-pub use fetch::{Event, Options, Sources, Statistics};
+pub use fetch::{Event, Fetcher, Options, Statistics};
 pub use git::{Checkout, Choose};
 pub use helm::{Index, IndexEntry};
-pub use instead::Instead;
 pub use nearest::nearest;
-pub use phases::Spent;
-pub use stop::{Busy, Stop};
+pub use rewrite::UrlRewrites;
+pub use timings::PhaseTimes;
 
-/// Takes a lock. What a panicking thread left behind is whole here: no value is
-/// changed in several steps.
+/// Locks a mutex and ignores poisoning. No value in this crate is updated in several steps, so
+/// a panic cannot leave one inconsistent.
 pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     match mutex.lock() {
         Ok(guard) => guard,
@@ -54,7 +55,7 @@ pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     }
 }
 
-/// Waits for a change.
+/// Waits on a condition variable and ignores poisoning.
 pub(crate) fn wait<'a, T>(changed: &Condvar, guard: MutexGuard<'a, T>) -> MutexGuard<'a, T> {
     match changed.wait(guard) {
         Ok(guard) => guard,

@@ -1,19 +1,18 @@
-//! What there is near something that is not there.
+//! Suggestions for a missing version, tag or name.
 
 use ecow::EcoString;
 
-/// How many are named.
+/// The maximum number of suggestions.
 const COUNT: usize = 3;
 
-/// The existing versions, tags or names nearest to one that does not exist,
-/// nearest first. Versions are compared by their numbers; of a range, the
-/// newest versions are named.
+/// Returns the existing values closest to `wanted`, best first. Versions are compared
+/// numerically. For a range, returns the newest versions.
 pub fn nearest<'a>(existing: impl IntoIterator<Item = &'a str>, wanted: &str) -> Vec<EcoString> {
     let mut existing: Vec<&str> = existing.into_iter().collect();
     existing.sort_unstable();
     existing.dedup();
     match numbers(wanted) {
-        Some(numbers) => return beside(&existing, wanted, &numbers),
+        Some(numbers) => return neighbours(&existing, wanted, &numbers),
         None if is_range(wanted) => {
             existing.sort_by_cached_key(|version| {
                 let found = numbers(version);
@@ -22,8 +21,8 @@ pub fn nearest<'a>(existing: impl IntoIterator<Item = &'a str>, wanted: &str) ->
             });
         }
         None => existing.sort_by_cached_key(|name| {
-            let likeness = strsim::normalized_damerau_levenshtein(name, wanted);
-            std::cmp::Reverse((likeness * 1000.0) as u32)
+            let similarity = strsim::normalized_damerau_levenshtein(name, wanted);
+            std::cmp::Reverse((similarity * 1000.0) as u32)
         }),
     }
     existing
@@ -33,18 +32,18 @@ pub fn nearest<'a>(existing: impl IntoIterator<Item = &'a str>, wanted: &str) ->
         .collect()
 }
 
-/// The versions on both sides of one, in turn, from the side that is nearer.
-fn beside(existing: &[&str], wanted: &str, asked: &[u64; 3]) -> Vec<EcoString> {
+/// Returns the adjacent versions, alternating between sides and starting with the closer one.
+fn neighbours(existing: &[&str], wanted: &str, target: &[u64; 3]) -> Vec<EcoString> {
     let mut versions: Vec<([u64; 3], &str)> = existing
         .iter()
         .filter(|version| !version.contains('-') || wanted.contains('-'))
         .filter_map(|version| Some((numbers(version)?, *version)))
         .collect();
     versions.sort_unstable();
-    let split = versions.partition_point(|(numbers, _)| numbers < asked);
+    let split = versions.partition_point(|(numbers, _)| numbers < target);
     let (below, above) = versions.split_at(split);
     let (mut below, mut above) = (below.iter().rev().peekable(), above.iter().peekable());
-    let apart = |found: Option<&&([u64; 3], &str)>| found.map(|found| distance(&found.0, asked));
+    let apart = |found: Option<&&([u64; 3], &str)>| found.map(|found| distance(&found.0, target));
     let mut upwards = match (apart(below.peek()), apart(above.peek())) {
         (Some(below), Some(above)) => above < below,
         (below, _) => below.is_none(),
@@ -62,7 +61,7 @@ fn beside(existing: &[&str], wanted: &str, asked: &[u64; 3]) -> Vec<EcoString> {
     near
 }
 
-/// The numbers of a version; `None` when it is none.
+/// Parses the major, minor and patch numbers of a version.
 fn numbers(version: &str) -> Option<[u64; 3]> {
     let version = version.trim();
     let version = version.strip_prefix('v').unwrap_or(version);

@@ -1,8 +1,7 @@
 //! OCI registries: tags, manifests and layers.
 //!
-//! The few requests that reading takes are written here and not taken from a
-//! registry library: all of them go through one [`Client`](crate::http::Client),
-//! whose limits and manners hold for them, too.
+//! Pulling needs only a few requests. They are implemented without a registry library so that
+//! they go through the shared [`Client`](crate::http::Client) and obey its limits.
 
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -13,36 +12,36 @@ use vfs::{ArchiveLimits, Tree, unpack_tar_gz};
 
 use crate::auth::Access;
 use crate::cache::{Digest, Facts, key};
-use crate::fetch::{Fetched, Lasts, Sources, Wanted};
+use crate::fetch::{Fetched, Fetcher, Lookup, Validity};
 use crate::helm::check_digest;
 use crate::http::Reply;
-use crate::list::{Dated, Edition};
+use crate::listing::{Generation, Timestamped};
 use crate::oci_manifest::{ACCEPT, Descriptor, HELM_CHART, Manifest};
-use crate::phases::Phase;
-use crate::url::{Url, shown};
+use crate::timings::Phase;
+use crate::url::{Url, redacted};
 use crate::{Error, nearest};
 
-/// Bytes of a manifest.
+/// The maximum manifest size in bytes.
 const MAX_MANIFEST: u64 = 4 << 20;
-/// Bytes of a layer: what source-controller unpacks at most.
+/// The maximum layer size in bytes, equal to source-controller's extraction limit.
 const MAX_LAYER: u64 = 100 << 20;
-/// Bytes of a page of tags, and pages.
+/// The maximum size of one page of tags, in bytes.
 const MAX_TAGS: u64 = 16 << 20;
 const MAX_PAGES: usize = 1_000;
 
 /// A repository in a registry.
-pub(crate) struct Place {
-    /// Where requests go.
+pub(crate) struct OciRepository {
+    /// The base URL for requests.
     pub server: Url,
-    /// The registry as people write it.
+    /// The registry as written in the source.
     pub registry: EcoString,
     pub repository: EcoString,
     pub access: Access,
 }
 
-impl Place {
-    /// The address as people write it.
-    pub fn shown(&self) -> EcoString {
+impl OciRepository {
+    /// Returns the `oci://` URL for messages and cache keys.
+    pub fn redacted(&self) -> EcoString {
         eco_format!("oci://{}/{}", self.registry, self.repository)
     }
 }
@@ -53,38 +52,46 @@ struct Tags {
     tags: Option<Vec<String>>,
 }
 
-impl Sources {
-    /// The tags of a repository (`oci://…`).
+impl Fetcher {
+    /// Lists the tags of a repository (`oci://…`).
     pub fn tags(&self, address: &str) -> Result<Vec<EcoString>, Error> {
-        let tags = || Ok(self.list_tags(&self.place(address)?, Edition::Kept)?.0);
-        tags().map_err(|error| self.explained(address, error))
+        let tags = || {
+            Ok(self
+                .list_tags(&self.oci_repository(address)?, Generation::Pinned)?
+                .0)
+        };
+        tags().map_err(|error| self.with_provider_hint(address, error))
     }
 
-    /// The tag that a choice takes of those of a repository. `asked` says what it
-    /// goes by, for the error when there is none.
+    /// Returns the tag that `choose` selects. `constraint` is only used in the error if there
+    /// is none.
     pub fn oci_tag(
         &self,
         address: &str,
-        asked: &str,
+        constraint: &str,
         choose: &dyn Fn(&[EcoString]) -> Option<EcoString>,
     ) -> Result<EcoString, Error> {
         let found = || {
-            let place = self.place(address)?;
-            let list = |edition| self.list_tags(&place, edition);
-            let (found, tags) = self.search(&tags_key(&place), list, |tags| choose(tags))?;
-            found.ok_or_else(|| no_tag(&place, asked, &tags))
+            let repo = self.oci_repository(address)?;
+            let list = |generation| self.list_tags(&repo, generation);
+            let (found, tags) = self.search(&tags_key(&repo), list, |tags| choose(tags))?;
+            found.ok_or_else(|| no_tag(&repo, constraint, &tags))
         };
-        found().map_err(|error| self.explained(address, error))
+        found().map_err(|error| self.with_provider_hint(address, error))
     }
 
-    fn list_tags(&self, place: &Place, edition: Edition) -> Result<Dated<Vec<EcoString>>, Error> {
-        let what = eco_format!("the tags of {}", place.shown());
-        let wanted = edition.wanted(tags_key(place), what);
-        let (bytes, record) = self.content(&wanted, || {
-            let tags = self.fetch_tags(place)?;
+    fn list_tags(
+        &self,
+        repo: &OciRepository,
+        generation: Generation,
+    ) -> Result<Timestamped<Vec<EcoString>>, Error> {
+        let what = eco_format!("the tag list of {}", repo.redacted());
+        let lookup = generation.lookup(tags_key(repo), what);
+        let (bytes, record) = self.content(&lookup, || {
+            let tags = self.fetch_tags(repo)?;
             let bytes = serde_json::to_vec(&tags);
             Ok(Fetched {
-                bytes: bytes.map_err(|error| Error::answer(place.shown(), error))?,
+                bytes: bytes.map_err(|error| Error::answer(repo.redacted(), error))?,
                 facts: Facts::new(),
             })
         })?;
@@ -94,46 +101,45 @@ impl Sources {
         Ok((tags.collect(), record.fetched))
     }
 
-    fn fetch_tags(&self, place: &Place) -> Result<Vec<String>, Error> {
+    fn fetch_tags(&self, repo: &OciRepository) -> Result<Vec<String>, Error> {
         let mut all = Vec::new();
-        let path = format!("/v2/{}/tags/list?n=1000", place.repository);
-        let mut next = Some(place.server.with_path(&path));
+        let path = format!("/v2/{}/tags/list?n=1000", repo.repository);
+        let mut next = Some(repo.server.with_path(&path));
         for _ in 0..MAX_PAGES {
             let Some(url) = next.take() else { break };
-            let reply = self.ask_registry_at(place, &url, "application/json", MAX_TAGS)?;
+            let reply = self.registry_get_url(repo, &url, "application/json", MAX_TAGS)?;
             if !reply.is_success() {
-                return Err(reply.failure(place.shown(), None));
+                return Err(reply.failure(repo.redacted(), None));
             }
             let page: Tags = serde_json::from_slice(&reply.body)
-                .map_err(|error| Error::answer(place.shown(), error))?;
+                .map_err(|error| Error::answer(repo.redacted(), error))?;
             all.extend(page.tags.unwrap_or_default());
-            next = next_page(&reply)?.filter(|next| next.same_server(&place.server));
+            next = next_page(&reply)?.filter(|next| next.same_server(&repo.server));
         }
         Ok(all)
     }
 
-    /// The digest that a tag stands for.
+    /// Resolves a tag to a digest.
     pub fn digest(&self, address: &str, reference: &str) -> Result<EcoString, Error> {
-        let place = self.place(address)?;
-        let digest = self.manifest(&place, reference);
-        let (_, digest) = digest.map_err(|error| self.explained(address, error))?;
+        let repo = self.oci_repository(address)?;
+        let digest = self.manifest(&repo, reference);
+        let (_, digest) = digest.map_err(|error| self.with_provider_hint(address, error))?;
         Ok(eco_format!("{digest}"))
     }
 
-    /// The archive of a chart in a registry, at a tag or digest.
+    /// Fetches a chart archive by tag or digest.
     pub fn oci_chart(&self, address: &str, reference: &str) -> Result<Arc<[u8]>, Error> {
         let chart = || {
-            let place = self.place(address)?;
-            let manifest = self.image(&place, reference)?;
-            // That of any other artifact is its first.
+            let repo = self.oci_repository(address)?;
+            let manifest = self.image(&repo, reference)?;
+            // Without a chart layer, use the first layer.
             let layer = manifest.layer(Some(HELM_CHART)).or(manifest.layer(None));
-            self.blob(&place, layer.ok_or_else(|| no_layer(&place))?)
+            self.blob(&repo, layer.ok_or_else(|| no_layer(&repo))?)
         };
-        chart().map_err(|error| self.explained(address, error))
+        chart().map_err(|error| self.with_provider_hint(address, error))
     }
 
-    /// A layer of an artifact, at a tag or digest: the first of a media type, or
-    /// the first of all.
+    /// Fetches the first layer of an artifact, or the first with `media_type` if that is set.
     pub fn oci_layer(
         &self,
         address: &str,
@@ -141,21 +147,20 @@ impl Sources {
         media_type: Option<&str>,
     ) -> Result<Arc<[u8]>, Error> {
         let layer = || {
-            let place = self.place(address)?;
-            let manifest = self.image(&place, reference)?;
+            let repo = self.oci_repository(address)?;
+            let manifest = self.image(&repo, reference)?;
             let Some(layer) = manifest.layer(media_type) else {
                 return Err(match media_type {
-                    Some(wanted) => no_such_layer(&place, reference, wanted, &manifest),
-                    None => no_layer(&place),
+                    Some(wanted) => no_such_layer(&repo, reference, wanted, &manifest),
+                    None => no_layer(&repo),
                 });
             };
-            self.blob(&place, layer)
+            self.blob(&repo, layer)
         };
-        layer().map_err(|error| self.explained(address, error))
+        layer().map_err(|error| self.with_provider_hint(address, error))
     }
 
-    /// The files of an artifact, at a tag or digest: those of a layer, as
-    /// [`Sources::oci_layer`] chooses it.
+    /// Fetches and unpacks the layer that [`Fetcher::oci_layer`] selects.
     pub fn oci_tree(
         &self,
         address: &str,
@@ -166,121 +171,128 @@ impl Sources {
         let unpack = || unpack_tar_gz(&bytes, ArchiveLimits::default());
         match self.phases.time(Phase::Unpack, unpack) {
             Ok(files) => Ok(Tree::new(files)),
-            Err(error) => Err(Error::answer(shown(address), error)),
+            Err(error) => Err(Error::answer(redacted(address), error)),
         }
     }
 
-    /// The chart at an address with its tag or digest.
+    /// Fetches a chart from a URL that includes a tag or digest.
     pub(crate) fn oci_chart_at(&self, address: &str) -> Result<Arc<[u8]>, Error> {
         let rest = address.strip_prefix("oci://").unwrap_or(address);
         let split = match rest.split_once('@') {
             Some(parts) => Some(parts),
-            // Behind the last slash: a port is no tag.
+            // A colon before the last slash introduces a port, not a tag.
             None => rest.rsplit_once(':').filter(|(_, tag)| !tag.contains('/')),
         };
         match split {
             Some((name, reference)) => self.oci_chart(&format!("oci://{name}"), reference),
             None => Err(Error::Address(eco_format!(
-                "`{}` names no tag",
-                shown(address)
+                "`{}` has no tag or digest",
+                redacted(address)
             ))),
         }
     }
 
-    /// The manifest with layers: of an index, that of the usual platform.
-    fn image(&self, place: &Place, reference: &str) -> Result<Manifest, Error> {
-        let (manifest, _) = self.manifest(place, reference)?;
+    /// Fetches an image manifest. For an image index, selects the default platform.
+    fn image(&self, repo: &OciRepository, reference: &str) -> Result<Manifest, Error> {
+        let (manifest, _) = self.manifest(repo, reference)?;
         match manifest.platform() {
             Some(platform) if manifest.layers.is_empty() => {
                 let digest = platform.digest.clone();
-                Ok(self.manifest(place, &digest)?.0)
+                Ok(self.manifest(repo, &digest)?.0)
             }
             _ => Ok(manifest),
         }
     }
 
-    fn manifest(&self, place: &Place, reference: &str) -> Result<(Manifest, Digest), Error> {
+    fn manifest(&self, repo: &OciRepository, reference: &str) -> Result<(Manifest, Digest), Error> {
         if reference
             .chars()
             .any(|c| c.is_control() || "/?#".contains(c))
         {
-            let why = eco_format!("`{reference:?}` is no tag and no digest");
+            let why = eco_format!("`{reference:?}` is not a valid tag or digest");
             return Err(Error::Address(why));
         }
         let digest = Digest::parse(reference).filter(|_| reference.contains(':'));
-        let joint = if digest.is_some() { '@' } else { ':' };
-        let name = eco_format!("{}{joint}{reference}", place.shown());
-        let lasts = match digest {
-            Some(_) => Lasts::ForGood,
-            None => Lasts::UntilRefresh,
+        let separator = if digest.is_some() { '@' } else { ':' };
+        let name = eco_format!("{}{separator}{reference}", repo.redacted());
+        let validity = match digest {
+            Some(_) => Validity::Permanent,
+            None => Validity::UntilRefresh,
         };
-        let wanted = Wanted::new(key("oci-manifest", &[&name]), name, lasts);
-        let (bytes, record) = self.content(&wanted, || {
-            self.fetch_manifest(place, reference, digest.as_ref())
+        let lookup = Lookup::new(key("oci-manifest", &[&name]), name, validity);
+        let (bytes, record) = self.content(&lookup, || {
+            self.fetch_manifest(repo, reference, digest.as_ref())
         })?;
         let manifest = Manifest::read(&bytes);
-        let manifest = manifest.map_err(|error| Error::answer(place.shown(), error))?;
+        let manifest = manifest.map_err(|error| Error::answer(repo.redacted(), error))?;
         Ok((manifest, record.digest))
     }
 
     fn fetch_manifest(
         &self,
-        place: &Place,
+        repo: &OciRepository,
         reference: &str,
         digest: Option<&Digest>,
     ) -> Result<Fetched, Error> {
         let path = format!("manifests/{reference}");
-        let reply = self.ask_registry(place, &path, ACCEPT, MAX_MANIFEST)?;
+        let reply = self.registry_get(repo, &path, ACCEPT, MAX_MANIFEST)?;
         if reply.status == 404 {
-            return Err(self.missing(place, reference, &reply));
+            return Err(self.missing(repo, reference, &reply));
         }
         if !reply.is_success() {
-            return Err(reply.failure(place.shown(), place.access.login.as_ref()));
+            return Err(reply.failure(repo.redacted(), repo.access.login.as_ref()));
         }
-        let said = reply
+        let advertised = reply
             .header("docker-content-digest")
             .and_then(Digest::parse);
-        check_digest(&reply.body, digest.or(said.as_ref()), &place.shown())?;
+        check_digest(
+            &reply.body,
+            digest.or(advertised.as_ref()),
+            &repo.redacted(),
+        )?;
         Ok(Fetched {
             bytes: reply.body,
             facts: Facts::new(),
         })
     }
 
-    /// That a repository is not there, or has no such tag.
-    fn missing(&self, place: &Place, reference: &str, reply: &Reply) -> Error {
-        let says = String::from_utf8_lossy(&reply.body);
-        if says.contains("NAME_UNKNOWN") {
-            return Error::RepositoryMissing(place.shown());
+    /// Builds the error for a missing repository or tag.
+    fn missing(&self, repo: &OciRepository, reference: &str, reply: &Reply) -> Error {
+        let body = String::from_utf8_lossy(&reply.body);
+        if body.contains("NAME_UNKNOWN") {
+            return Error::RepositoryMissing(repo.redacted());
         }
-        // What else there is, is only a hint: any list of it will do.
-        match self.list_tags(place, Edition::Kept) {
+        // The tags are only suggestions, so a stale listing is good enough.
+        match self.list_tags(repo, Generation::Pinned) {
             Err(Error::RepositoryMissing(at)) => Error::RepositoryMissing(at),
-            Ok((tags, _)) => no_tag(place, reference, &tags),
-            Err(_) => no_tag(place, reference, &[]),
+            Ok((tags, _)) => no_tag(repo, reference, &tags),
+            Err(_) => no_tag(repo, reference, &[]),
         }
     }
 
-    fn blob(&self, place: &Place, layer: &Descriptor) -> Result<Arc<[u8]>, Error> {
+    fn blob(&self, repo: &OciRepository, layer: &Descriptor) -> Result<Arc<[u8]>, Error> {
         let Some(digest) = Digest::parse(&layer.digest) else {
-            let why = eco_format!("`{}` is no SHA-256 digest", layer.digest.escape_default());
-            return Err(Error::answer(place.shown(), why));
+            let why = eco_format!(
+                "`{}` is not a SHA-256 digest",
+                layer.digest.escape_default()
+            );
+            return Err(Error::answer(repo.redacted(), why));
         };
         if layer.size > MAX_LAYER {
             return Err(Error::TooLarge {
-                at: place.shown(),
+                at: repo.redacted(),
                 limit: MAX_LAYER,
             });
         }
-        let what = eco_format!("{}@{digest}", place.shown());
-        let wanted = Wanted::new(key("oci-blob", &[digest.hex()]), what, Lasts::ForGood);
-        let (bytes, _) = self.content(&wanted, || {
+        let what = eco_format!("{}@{digest}", repo.redacted());
+        let lookup = Lookup::new(key("oci-blob", &[digest.hex()]), what, Validity::Permanent);
+        let (bytes, _) = self.content(&lookup, || {
             let path = format!("blobs/{digest}");
-            let reply = self.ask_registry(place, &path, "*/*", MAX_LAYER)?;
+            let reply = self.registry_get(repo, &path, "*/*", MAX_LAYER)?;
             if !reply.is_success() {
-                return Err(reply.failure(place.shown(), place.access.login.as_ref()));
+                return Err(reply.failure(repo.redacted(), repo.access.login.as_ref()));
             }
-            check_digest(&reply.body, Some(&digest), &place.shown())?;
+            check_digest(&reply.body, Some(&digest), &repo.redacted())?;
             Ok(Fetched {
                 bytes: reply.body,
                 facts: Facts::new(),
@@ -289,17 +301,23 @@ impl Sources {
         Ok(bytes)
     }
 
-    fn place(&self, address: &str) -> Result<Place, Error> {
-        let refuse = || Error::Address(eco_format!("`{}` is no oci:// address", shown(address)));
-        let rest = address.trim().strip_prefix("oci://").ok_or_else(refuse)?;
+    fn oci_repository(&self, address: &str) -> Result<OciRepository, Error> {
+        let reject = || {
+            Error::Address(eco_format!(
+                "`{}` is not a valid oci:// URL",
+                redacted(address)
+            ))
+        };
+        let rest = address.trim().strip_prefix("oci://").ok_or_else(reject)?;
         let (registry, repository) = rest
             .trim_end_matches('/')
             .split_once('/')
-            .ok_or_else(refuse)?;
-        let fits = |c: char| c.is_ascii_alphanumeric() || "-_./".contains(c);
-        if !repository.chars().all(fits) || repository.split('/').any(|p| p.is_empty() || p == "..")
+            .ok_or_else(reject)?;
+        let is_allowed = |c: char| c.is_ascii_alphanumeric() || "-_./".contains(c);
+        if !repository.chars().all(is_allowed)
+            || repository.split('/').any(|p| p.is_empty() || p == "..")
         {
-            return Err(refuse());
+            return Err(reject());
         }
         let access = self.credentials.access(address);
         let hub = ["docker.io", "index.docker.io", "registry-1.docker.io"];
@@ -312,7 +330,7 @@ impl Sources {
         };
         let insecure = access.insecure || is_loopback(host);
         let scheme = if insecure { "http" } else { "https" };
-        Ok(Place {
+        Ok(OciRepository {
             server: Url::parse(&format!("{scheme}://{host}/"))?,
             registry: registry.into(),
             repository,
@@ -321,12 +339,12 @@ impl Sources {
     }
 }
 
-fn tags_key(place: &Place) -> EcoString {
-    key("oci-tags", &[&place.shown()])
+fn tags_key(repo: &OciRepository) -> EcoString {
+    key("oci-tags", &[&repo.redacted()])
 }
 
-/// That a repository has no such tag, or none that a range takes.
-fn no_tag(place: &Place, reference: &str, tags: &[EcoString]) -> Error {
+/// Builds the error for a missing tag or digest, or an unsatisfied range.
+fn no_tag(repo: &OciRepository, reference: &str, tags: &[EcoString]) -> Error {
     let what = match reference.contains(':') {
         true => eco_format!("digest {reference}"),
         false => eco_format!("tag {reference}"),
@@ -334,28 +352,33 @@ fn no_tag(place: &Place, reference: &str, tags: &[EcoString]) -> Error {
     let others = tags.iter().filter(|tag| *tag != reference);
     Error::ReferenceMissing {
         what,
-        at: place.shown(),
+        at: repo.redacted(),
         nearest: nearest(others.map(EcoString::as_str), reference),
     }
 }
 
-fn no_layer(place: &Place) -> Error {
-    Error::answer(place.shown(), "its manifest has no layer")
+fn no_layer(repo: &OciRepository) -> Error {
+    Error::answer(repo.redacted(), "the manifest has no layers")
 }
 
-fn no_such_layer(place: &Place, reference: &str, wanted: &str, manifest: &Manifest) -> Error {
+fn no_such_layer(
+    repo: &OciRepository,
+    reference: &str,
+    wanted: &str,
+    manifest: &Manifest,
+) -> Error {
     let kinds = manifest
         .layers
         .iter()
         .map(|layer| layer.media_type.as_str());
     Error::ReferenceMissing {
         what: eco_format!("layer of media type {wanted} at {reference}"),
-        at: place.shown(),
+        at: repo.redacted(),
         nearest: nearest(kinds, wanted),
     }
 }
 
-/// Registries on this machine speak plain HTTP, as for all OCI tools.
+/// Whether a registry is on loopback, where OCI tools default to plain HTTP.
 fn is_loopback(registry: &str) -> bool {
     let Ok(url) = Url::parse(&format!("https://{registry}/")) else {
         return false;
@@ -367,7 +390,7 @@ fn is_loopback(registry: &str) -> bool {
     }
 }
 
-/// The address of the next page: `<…>; rel="next"`.
+/// Returns the next page's URL from the `Link` header: `<…>; rel="next"`.
 fn next_page(reply: &Reply) -> Result<Option<Url>, Error> {
     let Some(link) = reply.header("link") else {
         return Ok(None);

@@ -1,19 +1,19 @@
-//! How a registry is told who asks.
+//! OCI registry authentication.
 
 use ecow::{EcoString, eco_format};
 use serde::Deserialize;
 
 use crate::auth::Login;
-use crate::fetch::Sources;
-use crate::http::{Ask, Reply};
-use crate::oci::Place;
+use crate::fetch::Fetcher;
+use crate::http::{Reply, Request};
+use crate::oci::OciRepository;
 use crate::url::Url;
 use crate::{Error, lock};
 
-/// Bytes of a token's answer.
+/// The maximum size of a token response in bytes.
 const MAX_TOKEN: u64 = 1 << 20;
 
-/// What a `WWW-Authenticate` header asks for.
+/// A parsed `WWW-Authenticate` header.
 #[derive(Debug, PartialEq, Eq)]
 enum Challenge {
     Basic,
@@ -25,55 +25,56 @@ enum Challenge {
 }
 
 #[derive(Deserialize)]
-struct Answer {
+struct TokenResponse {
     token: Option<String>,
     access_token: Option<String>,
 }
 
-impl Sources {
-    /// Asks a registry, and says who asks when it wants to know. The answer
-    /// may have any status but 401.
-    pub(crate) fn ask_registry(
+impl Fetcher {
+    /// Sends a request to a registry and authenticates if challenged. The response may have any
+    /// status except 401.
+    pub(crate) fn registry_get(
         &self,
-        place: &Place,
+        repo: &OciRepository,
         path: &str,
         accept: &str,
         limit: u64,
     ) -> Result<Reply, Error> {
-        let url = place
+        let url = repo
             .server
-            .with_path(&format!("/v2/{}/{path}", place.repository));
-        self.ask_registry_at(place, &url, accept, limit)
+            .with_path(&format!("/v2/{}/{path}", repo.repository));
+        self.registry_get_url(repo, &url, accept, limit)
     }
 
-    pub(crate) fn ask_registry_at(
+    pub(crate) fn registry_get_url(
         &self,
-        place: &Place,
+        repo: &OciRepository,
         url: &Url,
         accept: &str,
         limit: u64,
     ) -> Result<Reply, Error> {
         let headers = [("accept", accept)];
         let send = |login: Option<&Login>| {
-            self.client.send(&Ask {
+            self.client.send(&Request {
                 headers: &headers,
                 login,
-                tls: place.access.tls.as_ref(),
-                proxy: place.access.proxy.as_ref(),
-                ..Ask::new(url, limit)
+                tls: repo.access.tls.as_ref(),
+                proxy: repo.access.proxy.as_ref(),
+                ..Request::new(url, limit)
             })
         };
-        let slot = (place.registry.clone(), place.repository.clone());
+        let slot = (repo.registry.clone(), repo.repository.clone());
         let known = lock(&self.tokens).get(&slot).cloned();
         let reply = send(known.as_ref())?;
         if reply.status != 401 {
             return Ok(reply);
         }
-        let own = place.access.login.clone();
-        let own = own.or_else(|| self.credentials.of_registry(&place.registry));
+        let credentials = repo.access.login.clone();
+        let credentials =
+            credentials.or_else(|| self.credentials.login_for_registry(&repo.registry));
         let refused = |sent: bool| Error::Unauthorized {
-            at: place.shown(),
-            sent: own
+            at: repo.redacted(),
+            sent: credentials
                 .as_ref()
                 .filter(|_| sent)
                 .map(|login| login.whence.clone()),
@@ -85,11 +86,16 @@ impl Sources {
                 service,
                 scope,
             }) => {
-                let scope =
-                    scope.unwrap_or_else(|| format!("repository:{}:pull", place.repository));
-                self.token(place, &realm, service.as_deref(), &scope, own.as_ref())?
+                let scope = scope.unwrap_or_else(|| format!("repository:{}:pull", repo.repository));
+                self.token(
+                    repo,
+                    &realm,
+                    service.as_deref(),
+                    &scope,
+                    credentials.as_ref(),
+                )?
             }
-            Some(Challenge::Basic) | None => own.clone().ok_or_else(|| refused(false))?,
+            Some(Challenge::Basic) | None => credentials.clone().ok_or_else(|| refused(false))?,
         };
         let reply = send(Some(&login))?;
         if matches!(reply.status, 401 | 403) {
@@ -99,25 +105,25 @@ impl Sources {
         Ok(reply)
     }
 
-    /// A token for reading a repository.
+    /// Requests a pull token for a repository.
     fn token(
         &self,
-        place: &Place,
+        repo: &OciRepository,
         realm: &str,
         service: Option<&str>,
         scope: &str,
-        own: Option<&Login>,
+        credentials: Option<&Login>,
     ) -> Result<Login, Error> {
-        let realm = place.server.join(realm)?;
-        if own.is_some() && place.server.is_secure() && !realm.is_secure() {
+        let realm = repo.server.join(realm)?;
+        if credentials.is_some() && repo.server.is_secure() && !realm.is_secure() {
             let why = eco_format!(
-                "it asks for credentials to be sent to the insecure {}",
+                "the registry requests credentials at the insecure URL {}",
                 realm.bare()
             );
-            return Err(Error::answer(place.shown(), why));
+            return Err(Error::answer(repo.redacted(), why));
         }
-        let exchanged = own.and_then(Login::identity_token);
-        let reply = match exchanged {
+        let identity_token = credentials.and_then(Login::identity_token);
+        let reply = match identity_token {
             Some(refresh) => {
                 let form = [
                     ("grant_type", "refresh_token"),
@@ -127,37 +133,51 @@ impl Sources {
                     ("refresh_token", refresh),
                 ];
                 let form = query(form);
-                self.client.send(&Ask {
+                self.client.send(&Request {
                     content: Some(("application/x-www-form-urlencoded", form.as_bytes())),
-                    proxy: place.access.proxy.as_ref(),
-                    ..Ask::new(&realm, MAX_TOKEN)
+                    proxy: repo.access.proxy.as_ref(),
+                    ..Request::new(&realm, MAX_TOKEN)
                 })?
             }
             None => {
                 let service = service.map(|service| ("service", service));
-                let asked = service.into_iter().chain([("scope", scope)]);
-                let joint = if realm.wire().contains('?') { '&' } else { '?' };
-                let url = Url::parse(&format!("{}{joint}{}", realm.wire(), query(asked)))?;
-                self.client.send(&Ask {
-                    login: own,
-                    proxy: place.access.proxy.as_ref(),
-                    ..Ask::new(&url, MAX_TOKEN)
+                let params = service.into_iter().chain([("scope", scope)]);
+                let separator = if realm.request_uri().contains('?') {
+                    '&'
+                } else {
+                    '?'
+                };
+                let url = Url::parse(&format!(
+                    "{}{separator}{}",
+                    realm.request_uri(),
+                    query(params)
+                ))?;
+                self.client.send(&Request {
+                    login: credentials,
+                    proxy: repo.access.proxy.as_ref(),
+                    ..Request::new(&url, MAX_TOKEN)
                 })?
             }
         };
         if !reply.is_success() {
-            return Err(reply.failure(place.shown(), own));
+            return Err(reply.failure(repo.redacted(), credentials));
         }
-        let wrong = || Error::answer(realm.bare(), "it holds no token");
-        let answer: Answer = serde_json::from_slice(&reply.body).map_err(|_| wrong())?;
-        let token = answer.token.or(answer.access_token);
-        let token = token.filter(|token| !token.is_empty()).ok_or_else(wrong)?;
-        let whence = own.map_or_else(|| EcoString::from("nobody"), |own| own.whence.clone());
+        let no_token = || Error::answer(realm.bare(), "the token is missing");
+        let response: TokenResponse =
+            serde_json::from_slice(&reply.body).map_err(|_| no_token())?;
+        let token = response.token.or(response.access_token);
+        let token = token
+            .filter(|token| !token.is_empty())
+            .ok_or_else(no_token)?;
+        let whence = credentials.map_or_else(
+            || EcoString::from("anonymous access"),
+            |credentials| credentials.whence.clone(),
+        );
         Ok(Login::bearer(&token, whence))
     }
 }
 
-/// `a=b&c=d`, escaped.
+/// Builds a percent-encoded query string.
 fn query<'a>(pairs: impl IntoIterator<Item = (&'a str, &'a str)>) -> String {
     let pairs = pairs.into_iter().map(|(key, value)| {
         let value: String = value

@@ -2,26 +2,26 @@
 
 use serde::Deserialize;
 
-/// Media types of manifests that are understood.
+/// The supported manifest media types.
 pub(crate) const ACCEPT: &str = "application/vnd.oci.image.manifest.v1+json, \
     application/vnd.docker.distribution.manifest.v2+json, \
     application/vnd.oci.image.index.v1+json, \
     application/vnd.docker.distribution.manifest.list.v2+json";
-/// The archive of a chart.
+/// The media type of a chart layer.
 pub(crate) const HELM_CHART: &str = "application/vnd.cncf.helm.chart.content.v1.tar+gzip";
 
-/// What an artifact is made of, or the artifacts for each platform.
+/// An image manifest or an image index.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct Manifest {
     #[serde(default)]
     pub layers: Vec<Descriptor>,
-    /// Of an index.
+    /// The per-platform manifests of an index.
     #[serde(default)]
     pub manifests: Vec<Descriptor>,
 }
 
-/// One piece of content.
+/// A reference to a layer or manifest.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct Descriptor {
@@ -47,7 +47,8 @@ impl Manifest {
         serde_json::from_slice(bytes)
     }
 
-    /// Of an index: the manifest that the controllers take.
+    /// Returns the entry of an index that the controllers use: `linux/amd64`, or else the
+    /// first.
     pub fn platform(&self) -> Option<&Descriptor> {
         let is_usual = |found: &&Descriptor| {
             let platform = found.platform.as_ref();
@@ -57,7 +58,7 @@ impl Manifest {
         usual.or_else(|| self.manifests.first())
     }
 
-    /// The layer of a media type; without one the first.
+    /// Returns the first layer, or the first with `media_type` if that is set.
     pub fn layer(&self, media_type: Option<&str>) -> Option<&Descriptor> {
         match media_type {
             Some(wanted) => self.layers.iter().find(|layer| layer.media_type == wanted),

@@ -1,12 +1,14 @@
-//! Addresses of things on HTTP servers.
+//! HTTP URLs.
 
 use std::fmt;
 
 use ecow::{EcoString, eco_format};
 
 use crate::Error;
+#[allow(deprecated)]
+pub use crate::compat::shown;
 
-/// An `http` or `https` address. It is shown without credentials.
+/// An `http` or `https` URL. `Display` and `Debug` omit credentials.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub struct Url {
     secure: bool,
@@ -15,34 +17,33 @@ pub struct Url {
     port: u16,
     /// Path and query; begins with a slash.
     path: EcoString,
-    /// User and password of the address itself.
+    /// The user name and password embedded in the URL.
     user: Option<(EcoString, EcoString)>,
 }
 
 impl Url {
-    /// Reads an address. Fails when it is no `http` or `https` address, has no
-    /// host or holds control characters.
+    /// Parses a URL. Fails on other schemes, a missing host or control characters.
     pub fn parse(text: &str) -> Result<Url, Error> {
         let text = text.trim();
-        let refuse = |why: &str| Error::Address(eco_format!("`{}` {why}", shown(text)));
+        let reject = |why: &str| Error::Address(eco_format!("`{}` {why}", redacted(text)));
         let (scheme, rest) = text
             .split_once("://")
-            .ok_or_else(|| refuse("has no scheme"))?;
+            .ok_or_else(|| reject("has no scheme"))?;
         let secure = match scheme.to_ascii_lowercase().as_str() {
             "https" => true,
             "http" => false,
-            _ => return Err(refuse("is no http or https address")),
+            _ => return Err(reject("is not an http or https URL")),
         };
         if text.chars().any(char::is_control) {
-            return Err(refuse("holds control characters"));
+            return Err(reject("contains control characters"));
         }
         let end = rest.find(['/', '?', '#']).unwrap_or(rest.len());
         let (authority, path) = rest.split_at(end);
-        let (user, place) = match authority.rsplit_once('@') {
-            Some((user, place)) => (Some(user), place),
+        let (user, host_port) = match authority.rsplit_once('@') {
+            Some((user, host_port)) => (Some(user), host_port),
             None => (None, authority),
         };
-        let (host, port) = host_and_port(place).ok_or_else(|| refuse("has no valid host"))?;
+        let (host, port) = host_and_port(host_port).ok_or_else(|| reject("has no valid host"))?;
         Ok(Url {
             secure,
             host,
@@ -52,8 +53,7 @@ impl Url {
         })
     }
 
-    /// Where a reference found at this address leads: another address, a path,
-    /// or a path beside this one.
+    /// Resolves an absolute or relative reference against this URL.
     pub fn join(&self, reference: &str) -> Result<Url, Error> {
         let reference = reference.trim();
         if is_absolute(reference) {
@@ -64,34 +64,33 @@ impl Url {
             return Url::parse(&format!("{scheme}://{rest}"));
         }
         if reference.chars().any(char::is_control) {
-            let why = eco_format!("a reference found at {self} holds control characters");
+            let why = eco_format!("a reference found at {self} contains control characters");
             return Err(Error::Address(why));
         }
-        let own = self.path.split(['?', '#']).next().unwrap_or("/");
+        let base = self.path.split(['?', '#']).next().unwrap_or("/");
         let path = match reference {
-            "" => own.to_owned(),
+            "" => base.to_owned(),
             rooted if rooted.starts_with('/') => rooted.to_owned(),
-            query if query.starts_with('?') => format!("{own}{query}"),
-            beside => {
-                let directory = own.rsplit_once('/').map_or("", |(directory, _)| directory);
-                format!("{directory}/{beside}")
+            query if query.starts_with('?') => format!("{base}{query}"),
+            relative => {
+                let directory = base.rsplit_once('/').map_or("", |(directory, _)| directory);
+                format!("{directory}/{relative}")
             }
         };
         Ok(self.with_path(&path))
     }
 
-    /// An address below this one, which is taken for a directory. Its query
-    /// stays.
+    /// Appends a path, treating this URL as a directory. Preserves the query.
     pub fn below(&self, path: &str) -> Url {
-        let own = self.path.split('#').next().unwrap_or("/");
-        let (own, query) = match own.split_once('?') {
-            Some((own, query)) => (own, format!("?{query}")),
-            None => (own, String::new()),
+        let base = self.path.split('#').next().unwrap_or("/");
+        let (base, query) = match base.split_once('?') {
+            Some((base, query)) => (base, format!("?{query}")),
+            None => (base, String::new()),
         };
-        self.with_path(&format!("{}/{path}{query}", own.trim_end_matches('/')))
+        self.with_path(&format!("{}/{path}{query}", base.trim_end_matches('/')))
     }
 
-    /// The same server with another path and query.
+    /// Replaces the path and query.
     pub fn with_path(&self, path: &str) -> Url {
         Url {
             path: rooted(path),
@@ -104,12 +103,12 @@ impl Url {
         self.secure
     }
 
-    /// Name or IP address, in lower case.
+    /// Returns the host name or IP address in lower case.
     pub fn host(&self) -> &str {
         &self.host
     }
 
-    /// Name and port; the port is left out where the scheme says it.
+    /// Returns the host and port, omitting the scheme's default port.
     pub fn authority(&self) -> EcoString {
         match (self.secure, self.port) {
             (true, 443) | (false, 80) => self.host.clone(),
@@ -117,27 +116,26 @@ impl Url {
         }
     }
 
-    /// Whether two addresses are of one server: scheme, host and port.
+    /// Whether two URLs have the same scheme, host and port.
     pub fn same_server(&self, other: &Url) -> bool {
         (self.secure, &self.host, self.port) == (other.secure, &other.host, other.port)
     }
 
-    /// User and password that the address itself names.
+    /// Returns the user name and password embedded in the URL.
     pub fn user(&self) -> Option<(&str, &str)> {
         let (user, password) = self.user.as_ref()?;
         Some((user, password))
     }
 
-    /// The address without query, as messages show it: a query may hold a
-    /// token.
+    /// Returns the URL for messages. Omits the query, which may contain a token.
     pub fn bare(&self) -> EcoString {
         let whole = eco_format!("{self}");
         let end = whole.find(['?', '#']).unwrap_or(whole.len());
         whole.get(..end).unwrap_or_default().into()
     }
 
-    /// What goes over the wire; without fragment and credentials.
-    pub(crate) fn wire(&self) -> String {
+    /// Returns the percent-encoded URL without fragment and credentials.
+    pub(crate) fn request_uri(&self) -> String {
         let whole = format!("{self}");
         let end = whole.find('#').unwrap_or(whole.len());
         let whole = whole.get(..end).unwrap_or_default();
@@ -158,7 +156,7 @@ impl Url {
     }
 }
 
-/// Without credentials.
+/// Omits the credentials.
 impl fmt::Display for Url {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let scheme = if self.secure { "https" } else { "http" };
@@ -188,20 +186,20 @@ fn rooted(path: &str) -> EcoString {
     }
 }
 
-fn host_and_port(place: &str) -> Option<(EcoString, Option<u16>)> {
-    let (host, port) = match place.strip_prefix('[') {
+fn host_and_port(host_port: &str) -> Option<(EcoString, Option<u16>)> {
+    let (host, port) = match host_port.strip_prefix('[') {
         Some(rest) => {
             let (address, port) = rest.split_once(']')?;
             address.parse::<std::net::Ipv6Addr>().ok()?;
             (format!("[{address}]"), port.strip_prefix(':'))
         }
-        None => match place.split_once(':') {
+        None => match host_port.split_once(':') {
             Some((host, port)) => (host.to_owned(), Some(port)),
-            None => (place.to_owned(), None),
+            None => (host_port.to_owned(), None),
         },
     };
-    let fits = |c: char| c.is_ascii_alphanumeric() || "-._[]:".contains(c);
-    if host.is_empty() || !host.chars().all(fits) {
+    let is_allowed = |c: char| c.is_ascii_alphanumeric() || "-._[]:".contains(c);
+    if host.is_empty() || !host.chars().all(is_allowed) {
         return None;
     }
     let port = match port {
@@ -216,7 +214,7 @@ fn user_and_password(user: &str) -> (EcoString, EcoString) {
     (unescaped(user), unescaped(password))
 }
 
-/// `%41` is `A`.
+/// Decodes percent-encoding.
 fn unescaped(text: &str) -> EcoString {
     let mut bytes = Vec::new();
     let mut rest = text.as_bytes();
@@ -240,9 +238,9 @@ fn hex(digit: u8) -> Option<u8> {
         .and_then(|digit| u8::try_from(digit).ok())
 }
 
-/// An address of any kind as messages show it: without user, password, query
-/// and control characters.
-pub fn shown(text: &str) -> EcoString {
+/// Removes the credentials, query and control characters from a URL of any scheme, for use in
+/// messages.
+pub fn redacted(text: &str) -> EcoString {
     let end = text.find(['?', '#']).unwrap_or(text.len());
     let text = text.get(..end).unwrap_or_default();
     let clean = |text: &str| -> EcoString { text.chars().filter(|c| !c.is_control()).collect() };
@@ -264,8 +262,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn addresses_are_read_and_shown_without_credentials() {
-        for (text, shown, wire) in [
+    fn parses_and_redacts_urls() {
+        for (text, redacted, request_uri) in [
             (
                 "https://Example.com",
                 "https://example.com/",
@@ -288,13 +286,13 @@ mod tests {
             ),
         ] {
             let url = Url::parse(text).unwrap();
-            assert_eq!(url.to_string(), shown);
-            assert_eq!(url.wire(), wire);
+            assert_eq!(url.to_string(), redacted);
+            assert_eq!(url.request_uri(), request_uri);
         }
         let url = Url::parse("https://u:p%40ss@h/").unwrap();
         assert_eq!(url.user(), Some(("u", "p@ss")));
         assert_eq!(format!("{url:?}"), "https://h/");
-        for wrong in [
+        for invalid in [
             "h/x",
             "ftp://h/x",
             "https://",
@@ -302,9 +300,9 @@ mod tests {
             "https://h:x/",
             "https://h\n/",
         ] {
-            assert!(Url::parse(wrong).is_err(), "{wrong}");
+            assert!(Url::parse(invalid).is_err(), "{invalid}");
         }
-        assert_eq!(shown("oci://u:secret@h/x?token=1"), "oci://h/x");
+        assert_eq!(redacted("oci://u:secret@h/x?token=1"), "oci://h/x");
     }
 
     #[test]

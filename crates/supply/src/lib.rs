@@ -1,17 +1,20 @@
-//! Where a walk gets what lies elsewhere.
+//! Provides remote sources to the renderer, and vendors them.
 //!
-//! [`Network`] answers from the cache or from the network, [`Replaced`] asks
-//! other addresses than were written. [`Noted`] keeps a [`Book`] of what was
-//! given, of which [`vendor`] makes a copy that needs no network.
+//! [`Network`] resolves sources from the cache or the network, and [`Rewriting`] redirects
+//! lookups to other URLs. [`Recording`] writes results to a [`LookupLog`], from which
+//! [`vendor`] builds a directory for offline use.
 
 #![forbid(unsafe_code)]
 
-mod ahead;
-mod book;
+mod compat;
+mod log;
 mod network;
-mod replaced;
+mod prefetch;
+mod rewrite;
 pub mod vendor;
 
-pub use book::{Book, Entries, Held, Noted};
+#[allow(deprecated)]
+pub use compat::{Book, Held, Noted, Replaced};
+pub use log::{Content, Entries, LookupLog, Recording};
 pub use network::Network;
-pub use replaced::Replaced;
+pub use rewrite::Rewriting;

@@ -1,5 +1,4 @@
-//! The network as a place where sources are looked up, behind the directories
-//! of the configuration.
+//! Resolves sources from the cache or the network when no configured directory provides them.
 
 use std::sync::Arc;
 
@@ -9,30 +8,29 @@ use flux::{
 };
 use source::auth::{SshKey, docker_login};
 use source::http::{Proxy, TlsFiles};
-use source::{Access, Bucket, Checkout, Error, Login, Sources};
+use source::{Access, Bucket, Checkout, Error, Fetcher, Login};
 use vfs::Tree;
 
-use crate::ahead::Ahead;
+use crate::prefetch::Prefetcher;
 
-/// What is fetched, or was.
+/// A [`Mirror`] backed by a [`Fetcher`].
 pub struct Network {
-    sources: Option<Arc<Sources>>,
-    ahead: Ahead,
+    fetcher: Option<Arc<Fetcher>>,
+    prefetch: Prefetcher,
 }
 
 impl Network {
-    /// What these sources have. Without any, everything is absent: no place for
-    /// a cache is known.
-    pub fn new(sources: Option<Arc<Sources>>) -> Self {
+    /// Wraps a fetcher. Pass `None` if there is no cache directory; every lookup then fails.
+    pub fn new(fetcher: Option<Arc<Fetcher>>) -> Self {
         Network {
-            sources,
-            ahead: Ahead::default(),
+            fetcher,
+            prefetch: Prefetcher::default(),
         }
     }
 
-    fn sources(&self) -> Result<&Arc<Sources>, Error> {
-        self.sources.as_ref().ok_or_else(|| {
-            let why = "it has no place: name a directory with --cache-dir or FLUXLINT_CACHE_DIR";
+    fn fetcher(&self) -> Result<&Arc<Fetcher>, Error> {
+        self.fetcher.as_ref().ok_or_else(|| {
+            let why = "no cache directory found; set --cache-dir or FLUXLINT_CACHE_DIR";
             Error::Cache(why.into())
         })
     }
@@ -40,37 +38,37 @@ impl Network {
 
 impl Mirror for Network {
     fn git(&self, url: &str, reference: &str) -> Option<Tree> {
-        let sources = self.sources().ok()?;
-        tree(sources, url, reference, None).ok()
+        let fetcher = self.fetcher().ok()?;
+        tree(fetcher, url, reference, None).ok()
     }
 
     fn checkout(&self, url: &str, reference: &str, checkout: flux::Checkout) -> Option<Tree> {
-        let sources = self.sources().ok()?;
-        tree(sources, url, reference, Some(checkout)).ok()
+        let fetcher = self.fetcher().ok()?;
+        tree(fetcher, url, reference, Some(checkout)).ok()
     }
 
     fn oci(&self, url: &str, tag: &str) -> Option<Tree> {
-        let sources = self.sources().ok()?;
-        let tag = tag_of(sources, url, tag).ok()?;
-        sources.oci_tree(url, &tag, None).ok()
+        let fetcher = self.fetcher().ok()?;
+        let tag = resolve_tag(fetcher, url, tag).ok()?;
+        fetcher.oci_tree(url, &tag, None).ok()
     }
 
     fn oci_layer(&self, url: &str, tag: &str, media_type: &str) -> Option<Tree> {
-        let sources = self.sources().ok()?;
-        let tag = tag_of(sources, url, tag).ok()?;
-        sources.oci_tree(url, &tag, Some(media_type)).ok()
+        let fetcher = self.fetcher().ok()?;
+        let tag = resolve_tag(fetcher, url, tag).ok()?;
+        fetcher.oci_tree(url, &tag, Some(media_type)).ok()
     }
 
     fn bucket(&self, bucket: &BucketAddress) -> Option<Tree> {
-        self.sources().ok()?.bucket(&of_bucket(bucket)).ok()
+        self.fetcher().ok()?.bucket(&to_bucket(bucket)).ok()
     }
 
     fn file(&self, url: &str) -> Option<Arc<[u8]>> {
-        self.sources().ok()?.file(url).ok()
+        self.fetcher().ok()?.file(url).ok()
     }
 
     fn chart_versions(&self, url: &str, chart: &str) -> Vec<EcoString> {
-        let index = self.sources().and_then(|sources| sources.index(url));
+        let index = self.fetcher().and_then(|fetcher| fetcher.index(url));
         let versions = index.map(|index| {
             let versions = index.versions(chart).iter();
             versions
@@ -81,42 +79,44 @@ impl Mirror for Network {
     }
 
     fn choose_version(&self, url: &str, chart: &str, choose: Choose<'_>) -> Option<EcoString> {
-        let version = self.sources().ok()?.chart_version(url, chart, "", choose);
+        let version = self.fetcher().ok()?.chart_version(url, chart, "", choose);
         version.ok()
     }
 
     fn chart(&self, url: &str, chart: &str, version: &str) -> Option<ChartContent> {
-        let archive = self.sources().ok()?.chart(url, chart, version);
+        let archive = self.fetcher().ok()?.chart(url, chart, version);
         archive.ok().map(ChartContent::Archive)
     }
 
     fn tags(&self, url: &str) -> Vec<EcoString> {
-        let tags = self.sources().and_then(|sources| sources.tags(url));
+        let tags = self.fetcher().and_then(|fetcher| fetcher.tags(url));
         tags.unwrap_or_default()
     }
 
     fn choose_tag(&self, url: &str, choose: Choose<'_>) -> Option<EcoString> {
-        self.sources().ok()?.oci_tag(url, "", choose).ok()
+        self.fetcher().ok()?.oci_tag(url, "", choose).ok()
     }
 
     fn oci_chart(&self, url: &str, reference: &str) -> Option<ChartContent> {
-        let archive = self.sources().ok()?.oci_chart(url, reference);
+        let archive = self.fetcher().ok()?.oci_chart(url, reference);
         archive.ok().map(ChartContent::Archive)
     }
 
     fn commit(&self, url: &str, reference: &str) -> Option<EcoString> {
-        let sources = self.sources().ok()?;
-        let commit = sources.git_commit(url, reference, &flux::artifact_tag);
+        let fetcher = self.fetcher().ok()?;
+        let commit = fetcher.git_commit(url, reference, &flux::artifact_tag);
         commit.ok()
     }
 
     fn digest(&self, url: &str, tag: &str) -> Option<EcoString> {
-        self.sources().ok()?.digest(url, tag).ok()
+        self.fetcher().ok()?.digest(url, tag).ok()
     }
 
-    fn absence(&self, asked: &Asked<'_>) -> Option<Absence> {
-        // Asking again is free: a run keeps its answers.
-        let result = self.sources().and_then(|sources| ask(sources, asked));
+    fn absence(&self, request: &Asked<'_>) -> Option<Absence> {
+        // Repeating the request is cheap because the fetcher memoizes results.
+        let result = self
+            .fetcher()
+            .and_then(|fetcher| fetch_request(fetcher, request));
         let error = result.err()?;
         Some(Absence {
             reason: eco_format!("{error}"),
@@ -129,15 +129,15 @@ impl Mirror for Network {
         })
     }
 
-    fn expect(&self, asked: &Asked<'_>) -> bool {
-        if let Some(sources) = &self.sources {
-            self.ahead.fetch(sources, asked);
+    fn expect(&self, request: &Asked<'_>) -> bool {
+        if let Some(fetcher) = &self.fetcher {
+            self.prefetch.fetch(fetcher, request);
         }
         true
     }
 
     fn introduce(&self, source: &Introduction<'_>) {
-        let Ok(sources) = self.sources() else { return };
+        let Ok(fetcher) = self.fetcher() else { return };
         let access = Access {
             insecure: source.insecure,
             pass_credentials: source.pass_credentials,
@@ -153,39 +153,39 @@ impl Mirror for Network {
                 provider => Some(provider.into()),
             },
         };
-        sources.tell(source.url, access);
+        fetcher.register_access(source.url, access);
     }
 }
 
-/// Has something, or says why not.
-pub(crate) fn ask(sources: &Sources, asked: &Asked<'_>) -> Result<(), Error> {
-    match asked {
-        Asked::Git(url, reference) => tree(sources, url, reference, None).map(|_| ()),
+/// Fetches a requested item into the cache.
+pub(crate) fn fetch_request(fetcher: &Fetcher, request: &Asked<'_>) -> Result<(), Error> {
+    match request {
+        Asked::Git(url, reference) => tree(fetcher, url, reference, None).map(|_| ()),
         Asked::Checkout(url, reference, checkout) => {
-            tree(sources, url, reference, Some(*checkout)).map(|_| ())
+            tree(fetcher, url, reference, Some(*checkout)).map(|_| ())
         }
         Asked::Layer(url, reference, media_type) => {
-            let tag = tag_of(sources, url, reference)?;
-            let layer = sources.oci_layer(url, &tag, Some(media_type));
+            let tag = resolve_tag(fetcher, url, reference)?;
+            let layer = fetcher.oci_layer(url, &tag, Some(media_type));
             layer.map(|_| ())
         }
-        Asked::Bucket(bucket) => sources.bucket(&of_bucket(bucket)).map(|_| ()),
+        Asked::Bucket(bucket) => fetcher.bucket(&to_bucket(bucket)).map(|_| ()),
         Asked::Oci(url, reference) => {
-            let tag = tag_of(sources, url, reference)?;
-            sources.oci_chart(url, &tag).map(|_| ())
+            let tag = resolve_tag(fetcher, url, reference)?;
+            fetcher.oci_chart(url, &tag).map(|_| ())
         }
-        Asked::File(url) => sources.file(url).map(|_| ()),
+        Asked::File(url) => fetcher.file(url).map(|_| ()),
         Asked::Chart(url, chart, version) => {
             let choose = |versions: &[EcoString]| flux::chart_version(versions, version);
-            let version = sources.chart_version(url, chart, version, &choose)?;
-            sources.chart(url, chart, &version).map(|_| ())
+            let version = fetcher.chart_version(url, chart, version, &choose)?;
+            fetcher.chart(url, chart, &version).map(|_| ())
         }
     }
 }
 
-/// The files of a Git repository: those of an artifact, or more.
+/// Fetches a Git tree as a Flux artifact has it, plus any extras that `checkout` selects.
 fn tree(
-    sources: &Sources,
+    fetcher: &Fetcher,
     url: &str,
     reference: &str,
     checkout: Option<flux::Checkout>,
@@ -194,10 +194,10 @@ fn tree(
         submodules: checkout.is_some(),
         links: checkout == Some(flux::Checkout::Clone),
     };
-    sources.git(url, reference, checkout, &flux::artifact_tag)
+    fetcher.git(url, reference, checkout, &flux::artifact_tag)
 }
 
-fn of_bucket(bucket: &BucketAddress) -> Bucket {
+fn to_bucket(bucket: &BucketAddress) -> Bucket {
     Bucket {
         endpoint: bucket.endpoint.clone(),
         name: bucket.name.clone(),
@@ -207,8 +207,8 @@ fn of_bucket(bucket: &BucketAddress) -> Bucket {
     }
 }
 
-/// The tag that a reference means: itself, or the highest that a range takes.
-fn tag_of(sources: &Sources, url: &str, reference: &str) -> Result<EcoString, Error> {
+/// Resolves a reference to a tag. A semver range selects the highest match.
+fn resolve_tag(fetcher: &Fetcher, url: &str, reference: &str) -> Result<EcoString, Error> {
     let Some(range) = reference.strip_prefix("semver:") else {
         let tag = if reference.is_empty() {
             "latest"
@@ -217,10 +217,10 @@ fn tag_of(sources: &Sources, url: &str, reference: &str) -> Result<EcoString, Er
         };
         return Ok(tag.into());
     };
-    sources.oci_tag(url, range, &|tags| flux::artifact_tag(tags, range))
+    fetcher.oci_tag(url, range, &|tags| flux::artifact_tag(tags, range))
 }
 
-/// What a Secret of a source says about who asks.
+/// Reads credentials from a source's Secret.
 fn login(secret: &HeldSecret, url: &str) -> Option<Login> {
     let whence = format!("Secret {}", secret.name);
     let text = |key: &str| std::str::from_utf8(secret.get(key)?).ok();
@@ -237,7 +237,7 @@ fn login(secret: &HeldSecret, url: &str) -> Option<Login> {
     docker_login(secret.get(".dockerconfigjson")?, registry, &whence)
 }
 
-/// The key for SSH of a Secret. Flux takes none without the hosts it is for.
+/// Reads an SSH key from a Secret. Flux ignores a key without `known_hosts`.
 fn ssh_key(secret: &HeldSecret) -> Option<SshKey> {
     let filled = |key: &str| secret.get(key).filter(|value| !value.is_empty());
     let passphrase = filled("password").and_then(|text| std::str::from_utf8(text).ok());
@@ -249,14 +249,14 @@ fn ssh_key(secret: &HeldSecret) -> Option<SshKey> {
     })
 }
 
-/// The proxy that a Secret names.
+/// Reads proxy settings from a Secret.
 fn proxy(secret: &HeldSecret) -> Option<Proxy> {
     let text = |key: &str| std::str::from_utf8(secret.get(key)?).ok();
     let user = text("username").zip(text("password"));
     Some(Proxy::new(text("address")?, user))
 }
 
-/// The certificates of a Secret, by their names of today or of old.
+/// Reads certificates from a Secret, under the current or the deprecated keys.
 fn certificates(secret: &HeldSecret) -> Option<TlsFiles> {
     let file = |names: [&str; 2]| {
         let found = names.iter().find_map(|name| secret.get(name))?;

@@ -1,4 +1,4 @@
-//! Copies of trees on disk, for programs to read.
+//! Temporary copies of file trees for external programs to read.
 
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -7,11 +7,10 @@ use ecow::{EcoString, eco_format};
 use tempfile::TempDir;
 use vfs::{Kind, Tree};
 
-/// Copies of trees. A copy is lent to one user at a time, so that files can be
-/// put into it; as many of a tree are made as there are users at once.
+/// A pool of checkouts. Callers modify files, so each concurrent caller gets its own copy.
 #[derive(Default)]
 pub(crate) struct Checkouts {
-    /// Copies nobody uses now, each with its tree.
+    /// Checkouts that are not in use.
     idle: Mutex<Vec<Checkout>>,
 }
 
@@ -22,11 +21,11 @@ pub(crate) struct Checkout {
 }
 
 impl Checkouts {
-    /// Lends a copy of a tree. It comes back unchanged.
-    pub fn lend<R>(
+    /// Runs `action` with exclusive use of a checkout, which it must leave unchanged.
+    pub fn with_checkout<R>(
         &self,
         tree: &Tree,
-        using: impl FnOnce(&Checkout) -> Result<R, EcoString>,
+        action: impl FnOnce(&Checkout) -> Result<R, EcoString>,
     ) -> Result<R, EcoString> {
         let known = {
             let mut idle = self.idle();
@@ -35,9 +34,9 @@ impl Checkouts {
         };
         let checkout = match known {
             Some(checkout) => checkout,
-            None => Checkout::make(tree)?,
+            None => Checkout::create(tree)?,
         };
-        let result = using(&checkout);
+        let result = action(&checkout);
         self.idle().push(checkout);
         result
     }
@@ -48,27 +47,28 @@ impl Checkouts {
 }
 
 impl Checkout {
-    fn make(tree: &Tree) -> Result<Checkout, EcoString> {
-        let dir = TempDir::with_prefix("fluxlint-").map_err(|error| not_made(&error))?;
-        let mut fault = None;
+    fn create(tree: &Tree) -> Result<Checkout, EcoString> {
+        let dir = TempDir::with_prefix("fluxlint-").map_err(|error| copy_error(&error))?;
+        let mut first_error = None;
         let walked = tree.walk("", &mut |path, kind| {
             let to = dir.path().join(path);
-            let made = match kind {
+            let result = match kind {
                 Kind::Directory => std::fs::create_dir_all(&to),
                 Kind::File => match tree.read(path) {
                     Ok(bytes) => std::fs::write(&to, &bytes),
-                    // What cannot be read here is not there for the program either.
+                    // Files that the native renderer cannot read are hidden from the program
+                    // too.
                     Err(_) => Ok(()),
                 },
             };
-            if let Err(error) = made {
-                fault.get_or_insert(not_made(&error));
+            if let Err(error) = result {
+                first_error.get_or_insert(copy_error(&error));
             }
-            fault.is_none()
+            first_error.is_none()
         });
         walked.map_err(|error| eco_format!("{error}"))?;
-        match fault {
-            Some(fault) => Err(fault),
+        match first_error {
+            Some(first_error) => Err(first_error),
             None => Ok(Checkout {
                 tree: tree.clone(),
                 dir,
@@ -76,7 +76,7 @@ impl Checkout {
         }
     }
 
-    /// Where a path of the tree is.
+    /// Returns the location on disk of a path in the tree.
     pub fn path(&self, path: &str) -> PathBuf {
         match path {
             "" => self.dir.path().to_path_buf(),
@@ -84,38 +84,38 @@ impl Checkout {
         }
     }
 
-    /// Has `file` in `dir` hold a text, and `others` beside it not be there, while
-    /// `using` runs.
+    /// Writes `file` to `dir` and removes `others`, runs `action`, then restores the original
+    /// files.
     pub fn with_file<R>(
         &self,
         dir: &str,
         (file, text): (&str, &str),
         others: &[&str],
-        using: impl FnOnce(&Path) -> R,
+        action: impl FnOnce(&Path) -> R,
     ) -> Result<R, EcoString> {
         let to = self.path(dir);
         for name in others.iter().chain([&file]) {
-            // Most are not there.
+            // Most of these files do not exist.
             let _ = std::fs::remove_file(to.join(name));
         }
-        std::fs::write(to.join(file), text).map_err(|error| not_made(&error))?;
-        let result = using(&to);
-        std::fs::remove_file(to.join(file)).map_err(|error| not_made(&error))?;
+        std::fs::write(to.join(file), text).map_err(|error| copy_error(&error))?;
+        let result = action(&to);
+        std::fs::remove_file(to.join(file)).map_err(|error| copy_error(&error))?;
         for name in others.iter().chain([&file]) {
             let path = match dir {
                 "" => (*name).to_owned(),
                 dir => format!("{dir}/{name}"),
             };
             if let Ok(bytes) = self.tree.read(&path) {
-                std::fs::write(to.join(name), &bytes).map_err(|error| not_made(&error))?;
+                std::fs::write(to.join(name), &bytes).map_err(|error| copy_error(&error))?;
             }
         }
         Ok(result)
     }
 }
 
-fn not_made(error: &std::io::Error) -> EcoString {
-    eco_format!("cannot copy the files for the program: {error}")
+fn copy_error(error: &std::io::Error) -> EcoString {
+    eco_format!("cannot copy the files to a temporary directory: {error}")
 }
 
 #[cfg(test)]
@@ -124,7 +124,7 @@ mod tests {
     use vfs::Memory;
 
     #[test]
-    fn a_copy_comes_back_unchanged() {
+    fn checkout_is_restored_after_use() {
         let files = [
             ("a/kustomization.yml", b"x: 1\n".to_vec()),
             ("b", b"2".to_vec()),
@@ -132,8 +132,8 @@ mod tests {
         let tree = Tree::new(Memory::new(files).unwrap());
         let checkouts = Checkouts::default();
         let names = ["kustomization.yml", "Kustomization"];
-        let place = |checkout: &Checkout| checkout.path("");
-        let first = checkouts.lend(&tree, |checkout| {
+        let root = |checkout: &Checkout| checkout.path("");
+        let first = checkouts.with_checkout(&tree, |checkout| {
             let seen = checkout.with_file("a", ("kustomization.yaml", "y"), &names, |dir| {
                 let names = std::fs::read_dir(dir).unwrap();
                 names
@@ -141,16 +141,16 @@ mod tests {
                     .collect::<Vec<_>>()
             })?;
             assert_eq!(seen, ["kustomization.yaml"]);
-            Ok(place(checkout))
+            Ok(root(checkout))
         });
-        let again = checkouts.lend(&tree, |checkout| {
+        let again = checkouts.with_checkout(&tree, |checkout| {
             let text = std::fs::read(checkout.path("a/kustomization.yml")).unwrap();
             assert_eq!(text, b"x: 1\n");
             assert!(!checkout.path("a/kustomization.yaml").exists());
-            // Another user at the same time gets another copy.
-            let other = checkouts.lend(&tree, |other| Ok(place(other)))?;
-            assert_ne!(other, place(checkout));
-            Ok(place(checkout))
+            // A concurrent caller gets a separate copy.
+            let other = checkouts.with_checkout(&tree, |other| Ok(root(other)))?;
+            assert_ne!(other, root(checkout));
+            Ok(root(checkout))
         });
         assert_eq!(first, again);
     }

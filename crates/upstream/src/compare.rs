@@ -1,48 +1,47 @@
-//! Where two lists of objects differ.
+//! Compares two lists of objects.
 
 use ecow::{EcoString, eco_format};
 use rustc_hash::FxHashMap;
 use yaml::{Node, Value};
 
-/// Places that are told of one object.
+/// The maximum number of changes reported per object.
 const MAX_CHANGES: usize = 20;
 
-/// A difference between what two renderers make of the same input.
+/// A difference between the output of the native renderer and the upstream program.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Difference {
-    /// Only the native renderer makes this object.
+    /// Only the native renderer produces this object.
     OnlyNative(EcoString),
-    /// Only the program makes this object.
+    /// Only the upstream program produces this object.
     OnlyUpstream(EcoString),
-    /// Both make this object, with other content.
+    /// Both produce this object, with different content.
     Content {
         /// The object.
         object: EcoString,
-        /// Where, at most twenty places.
+        /// The differing fields, at most twenty.
         changes: Vec<Change>,
     },
-    /// Both make the same objects, but from here on in another order: the native
-    /// renderer's object, the program's.
+    /// Only the order differs. Contains the native and the upstream object at the first
+    /// mismatch.
     Order(EcoString, EcoString),
-    /// The program refuses the input, in these words; the native renderer does not.
+    /// Only the upstream program fails, with this message.
     OnlyUpstreamRefuses(EcoString),
-    /// The native renderer refuses the input, in these words; the program does not.
+    /// Only the native renderer fails, with this message.
     OnlyNativeRefuses(EcoString),
 }
 
-/// A place in an object.
+/// A field whose value differs.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Change {
-    /// The fields that lead there: `spec.template.spec.containers[0].image`.
+    /// The field path, such as `spec.template.spec.containers[0].image`.
     pub path: EcoString,
-    /// What the native renderer has there, as JSON; `None` for nothing.
+    /// The native value as JSON; `None` if the field is absent.
     pub native: Option<EcoString>,
-    /// What the program has there.
+    /// The upstream value as JSON; `None` if the field is absent.
     pub upstream: Option<EcoString>,
 }
 
-/// The differences between two lists of objects. Values of Secrets are not part
-/// of the result.
+/// Compares two lists of objects. Secret values are redacted.
 pub(crate) fn objects(native: &[&Node], upstream: &[Node]) -> Vec<Difference> {
     let ours: Vec<EcoString> = native.iter().map(|node| name(node)).collect();
     let theirs: Vec<EcoString> = upstream.iter().map(name).collect();
@@ -79,7 +78,7 @@ pub(crate) fn objects(native: &[&Node], upstream: &[Node]) -> Vec<Difference> {
     found
 }
 
-/// What an object is called: `apps/v1 Deployment namespace/name`.
+/// Formats an object's identity: `apps/v1 Deployment namespace/name`.
 fn name(node: &Node) -> EcoString {
     let text = |path: &[&str]| node.str_at(path).unwrap_or_default();
     let (version, kind) = (text(&["apiVersion"]), text(&["kind"]));
@@ -90,7 +89,7 @@ fn name(node: &Node) -> EcoString {
     }
 }
 
-/// Where two objects of one name differ.
+/// Returns the fields that differ between two versions of an object.
 pub(crate) fn changes(native: &Node, upstream: &Node) -> Vec<Change> {
     let mut found = Vec::new();
     let secret = native.str_at(&["kind"]) == Some("Secret");
@@ -187,7 +186,7 @@ mod tests {
     }
 
     #[test]
-    fn content_is_told_by_its_place() {
+    fn reports_changed_field_paths() {
         let found = compared(A, &A.replace("'1'", "'2'"));
         let [Difference::Content { object, changes }] = &found[..] else {
             panic!("{found:?}");
@@ -199,7 +198,7 @@ mod tests {
     }
 
     #[test]
-    fn values_of_secrets_are_not_told() {
+    fn redacts_secret_values() {
         let secret = A.replace("ConfigMap", "Secret");
         let found = compared(&secret, &secret.replace("l: b", "l: hunter2"));
         assert!(!format!("{found:?}").contains("hunter2"));
@@ -207,7 +206,7 @@ mod tests {
     }
 
     #[test]
-    fn missing_objects_and_other_orders_are_told() {
+    fn reports_missing_and_reordered_objects() {
         let both = format!("{A}---\n{B}");
         assert_eq!(
             compared(&both, A),

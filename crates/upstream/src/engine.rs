@@ -1,4 +1,4 @@
-//! The engine: asks the programs whenever the native renderers have rendered.
+//! Runs the upstream programs after each native render.
 
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -14,51 +14,51 @@ use crate::compare::{self, Difference};
 use crate::program::{Program, Programs};
 use crate::{flux_program, helm_program, kustomize_program, objects};
 
-/// What becomes of what a program makes.
+/// The use of an upstream program's output.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Role {
-    /// It is compared with what the native renderer makes, which counts.
+    /// Compare it with the native output, and use the native output.
     Compare,
-    /// It counts. Where it is what the native renderer makes, the places of its
-    /// values are known; elsewhere only the place of the object is.
+    /// Use it instead of the native output. Objects equal to the native ones keep their field
+    /// spans; others have only the object's span.
     Replace,
 }
 
-/// The upstream programs as an engine. See [`flux::Engine`].
+/// A [`flux::Engine`] that runs the upstream programs.
 pub struct Engine {
     programs: Programs,
     role: Role,
     checkouts: Checkouts,
-    /// By component and directory: of several builds the last counts.
+    /// The last comparison for each component and directory.
     seen: Mutex<BTreeMap<(ComponentKey, EcoString), Comparison>>,
 }
 
-/// A component that was rendered by a program, too.
+/// The comparison of one component's native and upstream output.
 #[derive(Clone, Debug)]
 pub struct Comparison {
     /// The component.
     pub component: ComponentKey,
     /// The program and its version.
     pub program: EcoString,
-    /// What came of it.
+    /// The result.
     pub verdict: Verdict,
 }
 
-/// What comparing gave.
+/// The result of a comparison.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Verdict {
-    /// Both make this many objects, all equal.
+    /// The outputs are equal and have this many objects.
     Equal(usize),
-    /// Both refuse the input.
+    /// Both renderers reject the input.
     BothRefuse,
-    /// They differ.
+    /// The outputs differ.
     Differs(Vec<Difference>),
-    /// They could not be compared, for this reason.
+    /// The comparison was skipped for this reason.
     NotCompared(EcoString),
 }
 
 impl Engine {
-    /// An engine of the programs.
+    /// Creates an engine.
     pub fn new(programs: Programs, role: Role) -> Self {
         Engine {
             programs,
@@ -68,17 +68,17 @@ impl Engine {
         }
     }
 
-    /// The programs.
+    /// Returns the programs in use.
     pub fn programs(&self) -> &Programs {
         &self.programs
     }
 
-    /// What was rendered so far, by component.
+    /// Returns the comparisons so far, sorted by component.
     pub fn comparisons(&self) -> Vec<Comparison> {
         self.seen().values().cloned().collect()
     }
 
-    fn remember(&self, component: &ComponentKey, dir: &str, program: &Program, verdict: Verdict) {
+    fn record(&self, component: &ComponentKey, dir: &str, program: &Program, verdict: Verdict) {
         let comparison = Comparison {
             component: component.clone(),
             program: eco_format!("{program}"),
@@ -102,25 +102,27 @@ impl flux::Engine for Engine {
         let Some(program) = &self.programs.kustomize else {
             return native;
         };
-        let made = match remote(&native) {
+        let upstream = match remote(&native) {
             Some(reason) => Err(reason),
             None => kustomize_program::build(program, &self.checkouts, build),
         };
-        let (verdict, counts) = match made {
+        let (verdict, effective) = match upstream {
             Err(reason) => (Verdict::NotCompared(reason), native),
-            Ok(mut made) => {
-                if let (true, Ok(made), Ok(native)) = (program.is_flux(), &mut made, &native) {
-                    flux_program::unmask(made, &native.resources);
+            Ok(mut upstream) => {
+                if let (true, Ok(upstream), Ok(native)) =
+                    (program.is_flux(), &mut upstream, &native)
+                {
+                    flux_program::unmask(upstream, &native.resources);
                 }
-                let verdict = judge(&native, &made);
+                let verdict = compare_builds(&native, &upstream);
                 match self.role {
                     Role::Compare => (verdict, native),
-                    Role::Replace => (verdict, replaced(native, made)),
+                    Role::Replace => (verdict, to_native_output(native, upstream)),
                 }
             }
         };
-        self.remember(build.component, build.dir, program, verdict);
-        counts
+        self.record(build.component, build.dir, program, verdict);
+        effective
     }
 
     fn helm(
@@ -131,57 +133,56 @@ impl flux::Engine for Engine {
         let Some(program) = &self.programs.helm else {
             return native;
         };
-        // A schema that refers to another server is not judged here, and the program
-        // would fetch it.
-        let judged = native
+        // The native renderer skips schemas with remote references, and helm would fetch them.
+        let validate_schema = native
             .as_ref()
             .map_or(true, |output| output.unjudged.is_empty());
-        let (verdict, counts) = match helm_program::render(program, render, judged) {
+        let (verdict, effective) = match helm_program::render(program, render, validate_schema) {
             Err(reason) => (Verdict::NotCompared(reason), native),
-            Ok(made) => {
-                let verdict = judge_chart(&native, &made);
-                let counts = match (self.role, made) {
+            Ok(upstream) => {
+                let verdict = compare_charts(&native, &upstream);
+                let effective = match (self.role, upstream) {
                     (Role::Compare, _) => native,
-                    (Role::Replace, Err(words)) => Err(words),
-                    (Role::Replace, Ok(made)) => Ok(helm::Output {
-                        manifests: made.documents.manifests,
-                        hooks: made.documents.hooks,
+                    (Role::Replace, Err(message)) => Err(message),
+                    (Role::Replace, Ok(upstream)) => Ok(helm::Output {
+                        manifests: upstream.documents.manifests,
+                        hooks: upstream.documents.hooks,
                         ..native.unwrap_or_default()
                     }),
                 };
-                (verdict, counts)
+                (verdict, effective)
             }
         };
-        self.remember(render.component, "", program, verdict);
-        counts
+        self.record(render.component, "", program, verdict);
+        effective
     }
 }
 
-/// What Helm installs and runs, as objects in order.
+/// Parses a chart's manifests and hooks, in order.
 fn objects_of(output: &helm::Output) -> Result<Vec<Node>, EcoString> {
     let manifests = output.manifests.iter().map(|manifest| &manifest.text);
     let hooks = output.hooks.iter().map(|hook| &hook.text);
     let mut objects = Vec::new();
     for text in manifests.chain(hooks) {
-        // Helm ends each with a line's end, which a text at its end may hold.
+        // Helm appends a newline, which becomes part of a trailing block scalar.
         objects.extend(objects::read(&format!("{text}\n"))?);
     }
     Ok(objects)
 }
 
-/// What comparing a chart's renders gives.
-fn judge_chart(
+/// Compares two renders of a chart.
+fn compare_charts(
     native: &Result<helm::Output, EcoString>,
-    made: &Result<helm_program::Made, EcoString>,
+    upstream: &Result<helm_program::RenderedChart, EcoString>,
 ) -> Verdict {
-    let (output, made) = match (native, made) {
-        (Ok(output), Ok(made)) => (output, made),
+    let (output, upstream) = match (native, upstream) {
+        (Ok(output), Ok(upstream)) => (output, upstream),
         (Err(_), Err(_)) => return Verdict::BothRefuse,
-        (Ok(_), Err(words)) => {
-            return Verdict::Differs(vec![Difference::OnlyUpstreamRefuses(words.clone())]);
+        (Ok(_), Err(message)) => {
+            return Verdict::Differs(vec![Difference::OnlyUpstreamRefuses(message.clone())]);
         }
-        (Err(words), Ok(_)) => {
-            return Verdict::Differs(vec![Difference::OnlyNativeRefuses(words.clone())]);
+        (Err(message), Ok(_)) => {
+            return Verdict::Differs(vec![Difference::OnlyNativeRefuses(message.clone())]);
         }
     };
     let ours = match objects_of(output) {
@@ -189,47 +190,50 @@ fn judge_chart(
         Err(reason) => return Verdict::NotCompared(reason),
     };
     let ours: Vec<&Node> = ours.iter().collect();
-    let mut found = compare::objects(&ours, &made.objects);
-    // Go walks the keys of a map in another order each time, and so do charts that
-    // make an object a key.
+    let mut found = compare::objects(&ours, &upstream.objects);
+    // Go randomizes map iteration, so a chart that emits one object per key has no stable
+    // order.
     found.retain(|difference| !matches!(difference, Difference::Order(..)));
     if found.is_empty() {
-        return Verdict::Equal(made.objects.len());
+        return Verdict::Equal(upstream.objects.len());
     }
     let mut unstable: Vec<&str> = output.unstable.iter().map(|(name, _)| *name).collect();
     unstable.sort_unstable();
     unstable.dedup();
     match unstable.is_empty() {
         true => Verdict::Differs(found),
-        // Nobody's two renders are equal.
+        // Even two runs of the same renderer would differ.
         false => Verdict::NotCompared(eco_format!(
-            "its templates use {}, which gives something else each time",
+            "its templates use non-deterministic functions: {}",
             unstable.join(", ")
         )),
     }
 }
 
-/// Why a program is not asked: it would use the network.
+/// Returns a reason to skip the program if it would access the network.
 fn remote(native: &Result<Output, Error>) -> Option<EcoString> {
     let url = match native {
         Ok(output) => output.remotes.first().map(|remote| &remote.url),
         Err(error) => error.remote.as_ref(),
     };
-    url.map(|url| eco_format!("it has a remote base, {url}, that the program would fetch"))
+    url.map(|url| eco_format!("the upstream program would fetch the remote base {url}"))
 }
 
-fn judge(native: &Result<Output, Error>, made: &Result<Vec<Node>, EcoString>) -> Verdict {
-    let differences = match (native, made) {
-        (Ok(output), Ok(made)) => {
+fn compare_builds(
+    native: &Result<Output, Error>,
+    upstream: &Result<Vec<Node>, EcoString>,
+) -> Verdict {
+    let differences = match (native, upstream) {
+        (Ok(output), Ok(upstream)) => {
             let ours: Vec<&Node> = output.resources.iter().map(Resource::node).collect();
-            let found = compare::objects(&ours, made);
+            let found = compare::objects(&ours, upstream);
             if found.is_empty() {
-                return Verdict::Equal(made.len());
+                return Verdict::Equal(upstream.len());
             }
             found
         }
         (Err(_), Err(_)) => return Verdict::BothRefuse,
-        (Ok(_), Err(refusal)) => vec![Difference::OnlyUpstreamRefuses(refusal.clone())],
+        (Ok(_), Err(message)) => vec![Difference::OnlyUpstreamRefuses(message.clone())],
         (Err(error), Ok(_)) => {
             vec![Difference::OnlyNativeRefuses(eco_format!("{error}"))]
         }
@@ -237,25 +241,25 @@ fn judge(native: &Result<Output, Error>, made: &Result<Vec<Node>, EcoString>) ->
     Verdict::Differs(differences)
 }
 
-/// What the program makes, in the native form.
-fn replaced(
+/// Converts the upstream result to the native type, preserving spans where possible.
+fn to_native_output(
     native: Result<Output, Error>,
-    made: Result<Vec<Node>, EcoString>,
+    upstream: Result<Vec<Node>, EcoString>,
 ) -> Result<Output, Error> {
-    let made = match (made, &native) {
-        (Ok(made), _) => made,
-        // The same refusal in the native words has a place.
+    let upstream = match (upstream, &native) {
+        (Ok(upstream), _) => upstream,
+        // Prefer the native error, which has a location.
         (Err(_), Err(_)) => return native,
-        (Err(refusal), Ok(_)) => return Err(Error::new(refusal)),
+        (Err(message), Ok(_)) => return Err(Error::new(message)),
     };
     let mut output = native.unwrap_or_default();
     let mut ours: Vec<Option<Resource>> = output.resources.into_iter().map(Some).collect();
-    output.resources = made
+    output.resources = upstream
         .into_iter()
         .map(|node| {
             let same = |known: &Option<Resource>| {
                 let known = known.as_ref().map(Resource::node);
-                known.is_some_and(|known| objects::are_same(known, &node))
+                known.is_some_and(|known| objects::same_identity(known, &node))
             };
             let known = ours
                 .iter_mut()
@@ -265,7 +269,7 @@ fn replaced(
                 Some(known) if *known.node() == node => known,
                 Some(mut known) => {
                     let span = known.node().span;
-                    *known.node_mut() = placed(node, span);
+                    *known.node_mut() = with_span(node, span);
                     known
                 }
                 None => Resource::new(node),
@@ -275,18 +279,18 @@ fn replaced(
     Ok(output)
 }
 
-/// A node all of which stands at one place.
-fn placed(mut node: Node, span: yaml::Span) -> Node {
+/// Sets the span of a node and all its descendants.
+fn with_span(mut node: Node, span: yaml::Span) -> Node {
     node.span = span;
     if let Some(entries) = node.entries_mut() {
         for entry in entries.make_mut() {
             entry.key.span = span;
-            entry.value = placed(std::mem::replace(&mut entry.value, Node::null()), span);
+            entry.value = with_span(std::mem::replace(&mut entry.value, Node::null()), span);
         }
     }
     if let Some(items) = node.items_mut() {
         for item in items.make_mut() {
-            *item = placed(std::mem::replace(item, Node::null()), span);
+            *item = with_span(std::mem::replace(item, Node::null()), span);
         }
     }
     node

@@ -1,9 +1,8 @@
-//! `flux build kustomization` as a program that builds with kustomize.
+//! Runs kustomize through `flux build kustomization`.
 //!
-//! It merges a Kustomization's spec into the kustomization file, builds, and
-//! substitutes variables. What it is given here is merged already, so its
-//! Kustomization holds a path and nothing else: what it makes is what kustomize,
-//! as Flux brings it, makes.
+//! The command merges a Kustomization's spec into the kustomization file, builds it and
+//! substitutes variables. Our input is already merged, so the Kustomization sets only a path,
+//! and the output is that of the kustomize version embedded in Flux.
 
 use std::ffi::OsStr;
 use std::path::Path;
@@ -17,11 +16,11 @@ use yaml::Node;
 use crate::objects;
 use crate::program::{Failure, Program};
 
-/// Labels by which Flux knows what it has applied.
+/// The labels with which Flux tracks the objects it applies.
 const NAME: &str = "kustomize.toolkit.fluxcd.io/name";
 const NAMESPACE: &str = "kustomize.toolkit.fluxcd.io/namespace";
 
-/// Runs it on a directory of a checkout: what it prints.
+/// Builds a directory of a checkout and returns stdout.
 pub(crate) fn run(
     program: &Program,
     component: &ComponentKey,
@@ -55,17 +54,17 @@ pub(crate) fn run(
     program.run(&arguments, dir)
 }
 
-/// What Flux masks when it prints: encrypted texts, and how they are encrypted.
+/// The fields that Flux masks in its output: encrypted data and SOPS metadata.
 const MASKED: [&str; 3] = ["data", "stringData", "sops"];
 
-/// Gives Secrets the content back that they have here, so that it is not compared.
-pub(crate) fn unmask(made: &mut [Node], native: &[Resource]) {
-    let secrets = made
+/// Copies the masked fields from the native Secrets, which excludes them from the comparison.
+pub(crate) fn unmask(upstream: &mut [Node], native: &[Resource]) {
+    let secrets = upstream
         .iter_mut()
         .filter(|object| object.str_at(&["kind"]) == Some("Secret"));
     for secret in secrets {
         let mut known = native.iter().map(Resource::node);
-        let Some(known) = known.find(|known| objects::are_same(known, secret)) else {
+        let Some(known) = known.find(|known| objects::same_identity(known, secret)) else {
             continue;
         };
         for field in MASKED {
@@ -79,7 +78,7 @@ pub(crate) fn unmask(made: &mut [Node], native: &[Resource]) {
     }
 }
 
-/// Takes the labels off that it adds to each object.
+/// Removes the ownership labels that Flux adds to each object.
 pub(crate) fn without_labels(object: &mut Node, component: &ComponentKey) {
     let (name, namespace) = owner(component);
     let Some(metadata) = object.get_mut("metadata") else {
@@ -98,7 +97,7 @@ pub(crate) fn without_labels(object: &mut Node, component: &ComponentKey) {
     }
 }
 
-/// The Kustomization's name and namespace. The program insists on both.
+/// Returns the Kustomization's name and namespace, both of which the command requires.
 fn owner(component: &ComponentKey) -> (EcoString, EcoString) {
     let or = |text: &EcoString, other: &str| match text.is_empty() {
         true => other.into(),
@@ -115,7 +114,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn own_labels_go_and_others_stay() {
+    fn removes_only_ownership_labels() {
         let component = ComponentKey {
             kind: model::ComponentKind::Kustomization,
             namespace: "ns".into(),

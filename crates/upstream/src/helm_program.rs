@@ -1,4 +1,4 @@
-//! `helm template` as a program.
+//! Runs `helm template`.
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
@@ -13,58 +13,57 @@ use yaml::Node;
 use crate::objects;
 use crate::program::{Failure, Program};
 
-/// What the program says of a chart that lacks a dependency, even one that is
-/// switched off.
-const INCOMPLETE: &str = "missing in charts/ directory";
+/// Part of helm's error for a missing dependency, even a disabled one.
+const MISSING_DEPENDENCY: &str = "missing in charts/ directory";
 
-/// What the program makes of a chart.
-pub(crate) struct Made {
+/// The output of `helm template`.
+pub(crate) struct RenderedChart {
     /// The objects, in the order in which they are printed: hooks come last.
     pub objects: Vec<Node>,
-    /// The same as documents.
+    /// The same output as manifests and hooks.
     pub documents: Documents,
 }
 
-/// What the program makes of a chart, or its refusal, with schemas of values
-/// `judged` or not. Fails when it could not be asked.
+/// Renders a chart. The inner error is helm's own; the outer one means that there is no result
+/// to compare.
 pub(crate) fn render(
     program: &Program,
     render: &ChartRender<'_>,
-    judged: bool,
-) -> Result<Result<Made, EcoString>, EcoString> {
-    let dir = written(render).map_err(|e| eco_format!("cannot write the chart: {e}"))?;
+    validate_schema: bool,
+) -> Result<Result<RenderedChart, EcoString>, EcoString> {
+    let dir = write_chart(render).map_err(|e| eco_format!("cannot write the chart: {e}"))?;
     let chart = dir.path().join("chart");
     let mut arguments = arguments(render, &chart, dir.path());
-    if render.skip_schema || !judged {
+    if render.skip_schema || !validate_schema {
         arguments.push("--skip-schema-validation".into());
     }
     match program.run(&arguments, dir.path()) {
         Ok(text) => {
-            let documents = manifest::documents(&texts(&text));
-            Ok(Ok(Made {
+            let documents = manifest::documents(&by_template(&text));
+            Ok(Ok(RenderedChart {
                 objects: objects::read(&text)?,
                 documents: documents
                     .map_err(|error| eco_format!("cannot read the output: {error}"))?,
             }))
         }
-        Err(Failure::Refused(words)) if words.contains(INCOMPLETE) => Err(eco_format!(
-            "the command line insists on every dependency of a chart, the controller does not: {}",
-            words.lines().last().unwrap_or_default()
+        Err(Failure::Refused(message)) if message.contains(MISSING_DEPENDENCY) => Err(eco_format!(
+            "the helm CLI requires every chart dependency, but helm-controller does not: {}",
+            message.lines().last().unwrap_or_default()
         )),
-        Err(Failure::Refused(words)) => {
-            // Where the copy lies means nothing to a reader.
-            let place = dir.path().display().to_string();
-            Ok(Err(words.replace(&place, "")))
+        Err(Failure::Refused(message)) => {
+            // The temporary path means nothing to the user.
+            let root = dir.path().display().to_string();
+            Ok(Err(message.replace(&root, "")))
         }
-        Err(Failure::NotRun(why)) => Err(why),
+        Err(Failure::NotRun(reason)) => Err(reason),
     }
 }
 
-/// The chart as its source delivers it, and the values.
-fn written(render: &ChartRender<'_>) -> std::io::Result<TempDir> {
+/// Writes the chart and its values to a temporary directory.
+fn write_chart(render: &ChartRender<'_>) -> std::io::Result<TempDir> {
     let dir = TempDir::with_prefix("fluxlint-")?;
     for file in helm::save::files(render.chart) {
-        // Names are paths inside of the chart: the loader refuses others.
+        // The loader has already rejected paths outside the chart.
         let Ok(name) = vfs::normalize(&file.name) else {
             continue;
         };
@@ -99,20 +98,19 @@ fn arguments(render: &ChartRender<'_>, chart: &Path, dir: &Path) -> Vec<OsString
     arguments
 }
 
-/// The texts by their templates' paths: the program prints a document after the
-/// other, each behind a separator and a comment with the path.
-fn texts(printed: &str) -> BTreeMap<String, String> {
+/// Groups the output by template path, using the `# Source:` comment before each document.
+fn by_template(stdout: &str) -> BTreeMap<String, String> {
     const MARK: &str = "---\n# Source: ";
-    let mut texts: BTreeMap<String, String> = BTreeMap::new();
-    let printed = format!("\n{printed}");
-    for part in printed.split(&format!("\n{MARK}")).skip(1) {
+    let mut by_template: BTreeMap<String, String> = BTreeMap::new();
+    let stdout = format!("\n{stdout}");
+    for part in stdout.split(&format!("\n{MARK}")).skip(1) {
         let (path, document) = part.split_once('\n').unwrap_or((part, ""));
-        let text = texts.entry(path.to_owned()).or_default();
+        let text = by_template.entry(path.to_owned()).or_default();
         text.push_str("---\n");
         text.push_str(document);
         text.push('\n');
     }
-    texts
+    by_template
 }
 
 #[cfg(test)]
@@ -121,12 +119,12 @@ mod tests {
 
     #[test]
     fn documents_are_found_by_their_templates() {
-        let printed = "---\n# Source: c/templates/a.yaml\nkind: A\n---\n# Source: c/templates/b.yaml\nkind: B\n---\n# Source: c/templates/a.yaml\nkind: C\n";
-        let texts = texts(printed);
+        let stdout = "---\n# Source: c/templates/a.yaml\nkind: A\n---\n# Source: c/templates/b.yaml\nkind: B\n---\n# Source: c/templates/a.yaml\nkind: C\n";
+        let by_template = by_template(stdout);
         assert_eq!(
-            texts["c/templates/a.yaml"],
+            by_template["c/templates/a.yaml"],
             "---\nkind: A\n---\nkind: C\n\n"
         );
-        assert_eq!(texts.len(), 2);
+        assert_eq!(by_template.len(), 2);
     }
 }

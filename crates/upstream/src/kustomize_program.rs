@@ -1,4 +1,4 @@
-//! `kustomize build` as a program, or another that builds with kustomize.
+//! Runs `kustomize build` or an equivalent command.
 
 use std::ffi::OsStr;
 
@@ -10,22 +10,22 @@ use crate::checkout::Checkouts;
 use crate::program::{Failure, Program};
 use crate::{flux_program, objects};
 
-/// The names a kustomization file may have, besides the one that is written.
+/// The alternative names of `kustomization.yaml`.
 const OTHER_NAMES: [&str; 2] = ["kustomization.yml", "Kustomization"];
 
-/// What the program makes of a build's input: its objects in order, or its
-/// refusal. Fails when it could not be asked.
+/// Runs a build and returns its objects in order. The inner error is the program's own; the
+/// outer one means that there is no result to compare.
 pub(crate) fn build(
     program: &Program,
     checkouts: &Checkouts,
     build: &KustomizeBuild<'_>,
 ) -> Result<Result<Vec<Node>, EcoString>, EcoString> {
     let tree = build.documents.tree();
-    let text = yaml::emit_v2(&in_order(build.kustomization));
-    let printed = checkouts.lend(tree, |checkout| {
+    let text = yaml::emit_v2(&with_fifo_order(build.kustomization));
+    let stdout = checkouts.with_checkout(tree, |checkout| {
         let file = ("kustomization.yaml", text.as_str());
         checkout.with_file(build.dir, file, &OTHER_NAMES, |dir| {
-            let printed = match program.is_flux() {
+            let stdout = match program.is_flux() {
                 true => flux_program::run(program, build.component, dir),
                 false => {
                     let flags = ["--load-restrictor", "LoadRestrictionsNone"].map(OsStr::new);
@@ -34,16 +34,16 @@ pub(crate) fn build(
                 }
             };
             let root = checkout.path("").display().to_string();
-            // Where the copy lies means nothing to a reader.
+            // The temporary path means nothing to the user.
             let without_root = |text: EcoString| text.replace(&root, "");
-            match printed {
+            match stdout {
                 Ok(text) => Ok(Ok(text)),
                 Err(Failure::Refused(text)) => Ok(Err(without_root(text))),
-                Err(Failure::NotRun(why)) => Err(why),
+                Err(Failure::NotRun(reason)) => Err(reason),
             }
         })
     })??;
-    match printed {
+    match stdout {
         Ok(text) => {
             let mut objects = objects::read(&text)?;
             if program.is_flux() {
@@ -53,13 +53,13 @@ pub(crate) fn build(
             }
             Ok(Ok(objects))
         }
-        Err(refusal) => Ok(Err(refusal)),
+        Err(message) => Ok(Err(message)),
     }
 }
 
-/// The programs sort by kind unless the file says otherwise; the controllers do
-/// not.
-fn in_order(kustomization: &Node) -> Node {
+/// Disables sorting unless the file configures it. The CLIs sort by kind by default, but the
+/// controllers do not.
+fn with_fifo_order(kustomization: &Node) -> Node {
     let mut node = kustomization.clone();
     if node.get("sortOptions").is_none() {
         let order = Node::map([("order", Node::string("fifo"))]);

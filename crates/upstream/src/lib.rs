@@ -1,9 +1,8 @@
-//! The upstream programs on `PATH`, beside the native renderers.
+//! Compares the native renderers with the upstream programs on `PATH`.
 //!
-//! An [`Engine`] gives the programs what the native renderers are given, and
-//! either compares what they make of it, object by object, or has it count
-//! instead. Nothing of a repository is executed: programs are found on `PATH`
-//! alone, and read copies of the files.
+//! An [`Engine`] runs kustomize and helm on the same input as the native renderers. It either
+//! compares the output object by object or substitutes the upstream output. Nothing from the
+//! repository is executed: programs come only from `PATH` and read copies of the files.
 
 #![forbid(unsafe_code)]
 

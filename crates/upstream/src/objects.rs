@@ -1,9 +1,9 @@
-//! Objects as programs print them.
+//! Parsing of the programs' output.
 
 use ecow::{EcoString, eco_format};
 use yaml::{FileId, Node};
 
-/// The objects of a text.
+/// Parses a YAML stream into canonical objects.
 pub(crate) fn read(text: &str) -> Result<Vec<Node>, EcoString> {
     let parsed = kustomize::objects(text, FileId::NONE);
     let parsed = parsed.map_err(|error| eco_format!("cannot read the output: {error}"))?;
@@ -13,8 +13,8 @@ pub(crate) fn read(text: &str) -> Result<Vec<Node>, EcoString> {
     canonical.collect()
 }
 
-/// Whether two objects are one, maybe with other content.
-pub(crate) fn are_same(a: &Node, b: &Node) -> bool {
+/// Whether two objects have the same API version, kind, namespace and name.
+pub(crate) fn same_identity(a: &Node, b: &Node) -> bool {
     let fields: [&[&str]; 4] = [
         &["apiVersion"],
         &["kind"],

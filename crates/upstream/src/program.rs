@@ -1,4 +1,4 @@
-//! Programs: where they are, which version they have, and how they are run.
+//! Locates and runs the upstream programs.
 
 use std::ffi::OsStr;
 use std::fs::File;
@@ -8,27 +8,27 @@ use std::time::{Duration, Instant};
 
 use ecow::{EcoString, eco_format};
 
-/// How long a program may take for one component.
-const LIMIT: Duration = Duration::from_secs(120);
+/// The time limit for rendering one component.
+const TIMEOUT: Duration = Duration::from_secs(120);
 
-/// What one run may print.
+/// The maximum output size in bytes.
 const MAX_OUTPUT: u64 = 1 << 30;
 
-/// Flux's own way to build.
+/// The name of the Flux CLI's build command.
 const FLUX: &str = "flux build kustomization";
 
 /// The programs that were found.
 #[derive(Clone, Debug, Default)]
 pub struct Programs {
-    /// `kustomize`, else `flux build kustomization`, else `kubectl kustomize`, which
-    /// brings an older kustomize.
+    /// The first available of `kustomize`, `flux build kustomization` and `kubectl kustomize`
+    /// (which embeds an older kustomize).
     pub kustomize: Option<Program>,
     /// `helm`
     pub helm: Option<Program>,
 }
 
 impl Programs {
-    /// Looks for them in the directories of `PATH`.
+    /// Searches `PATH` for the programs.
     pub fn on_path() -> Self {
         Programs {
             kustomize: Program::kustomize(),
@@ -37,15 +37,15 @@ impl Programs {
     }
 }
 
-/// A program of upstream's.
+/// An upstream program.
 #[derive(Clone, Debug)]
 pub struct Program {
-    /// What it is called: `kustomize`, `flux build kustomization`, `kubectl kustomize`.
+    /// The display name, such as `kustomize` or `kubectl kustomize`.
     pub name: &'static str,
-    /// The version it says it has; empty where it does not say.
+    /// The version that the program reports; empty if unknown.
     pub version: EcoString,
     file: PathBuf,
-    first: &'static [&'static str],
+    subcommand: &'static [&'static str],
 }
 
 /// Prints as its name and version.
@@ -60,65 +60,69 @@ impl std::fmt::Display for Program {
 
 impl Program {
     fn kustomize() -> Option<Program> {
-        let alone = find("kustomize").map(|file| {
-            let version = said(&file, &["version"]).unwrap_or_default();
+        let standalone = find("kustomize").map(|file| {
+            let version = capture_stdout(&file, &["version"]).unwrap_or_default();
             Program {
                 name: "kustomize",
                 version: version.trim().into(),
                 file,
-                first: &["build"],
+                subcommand: &["build"],
             }
         });
-        alone.or_else(Program::flux).or_else(|| {
+        standalone.or_else(Program::flux).or_else(|| {
             let file = find("kubectl")?;
-            let text = said(&file, &["version", "--client", "-o", "json"]).unwrap_or_default();
+            let text =
+                capture_stdout(&file, &["version", "--client", "-o", "json"]).unwrap_or_default();
             let version = serde_json::from_str::<serde_json::Value>(&text).ok();
             let version = version.as_ref().and_then(|v| v.get("kustomizeVersion"));
             Some(Program {
                 name: "kubectl kustomize",
                 version: version.and_then(|v| v.as_str()).unwrap_or_default().into(),
                 file,
-                first: &["kustomize"],
+                subcommand: &["kustomize"],
             })
         })
     }
 
     fn flux() -> Option<Program> {
         let file = find("flux")?;
-        let said = said(&file, &["--version"]).unwrap_or_default();
+        let stdout = capture_stdout(&file, &["--version"]).unwrap_or_default();
         Some(Program {
             name: FLUX,
-            version: said.split_whitespace().last().unwrap_or_default().into(),
+            version: stdout.split_whitespace().last().unwrap_or_default().into(),
             file,
-            first: &["build", "kustomization"],
+            subcommand: &["build", "kustomization"],
         })
     }
 
-    /// It is asked in Flux's terms.
+    /// Whether this is the Flux CLI, which takes different arguments.
     pub(crate) fn is_flux(&self) -> bool {
         self.name == FLUX
     }
 
     fn helm() -> Option<Program> {
         let file = find("helm")?;
-        let version = said(&file, &["version", "--template", "{{.Version}}"]).unwrap_or_default();
+        let version =
+            capture_stdout(&file, &["version", "--template", "{{.Version}}"]).unwrap_or_default();
         Some(Program {
             name: "helm",
             version: version.trim().into(),
             file,
-            first: &["template"],
+            subcommand: &["template"],
         })
     }
 
-    /// Runs it in a directory and gives what it prints, or why it failed: what it
-    /// printed as an error, or that it could not be run at all.
+    /// Runs the program in a directory and returns its stdout.
     pub(crate) fn run(
         &self,
         arguments: &[impl AsRef<OsStr>],
         dir: &Path,
     ) -> Result<String, Failure> {
         let mut command = Command::new(&self.file);
-        command.args(self.first).args(arguments).current_dir(dir);
+        command
+            .args(self.subcommand)
+            .args(arguments)
+            .current_dir(dir);
         let (status, out, err) = run(command).map_err(Failure::NotRun)?;
         match status.success() {
             true => Ok(out),
@@ -127,20 +131,20 @@ impl Program {
     }
 }
 
-/// Why there is no output.
+/// A failed run.
 pub(crate) enum Failure {
-    /// The program ran and says this.
+    /// The program exited unsuccessfully with this stderr.
     Refused(EcoString),
-    /// It could not be run to its end.
+    /// The program could not be run to completion.
     NotRun(EcoString),
 }
 
-/// The file of a program in the directories of `PATH`.
+/// Searches `PATH` for an executable.
 fn find(name: &str) -> Option<PathBuf> {
     let path = std::env::var_os("PATH")?;
     let name = format!("{name}{}", std::env::consts::EXE_SUFFIX);
     std::env::split_paths(&path)
-        // A relative directory may lie in the repository.
+        // A relative directory could be inside the untrusted repository.
         .filter(|dir| dir.is_absolute())
         .map(|dir| dir.join(&name))
         .find(|file| is_executable(file))
@@ -158,15 +162,14 @@ fn is_executable(file: &Path) -> bool {
     file.is_file()
 }
 
-fn said(file: &Path, arguments: &[&str]) -> Option<String> {
+fn capture_stdout(file: &Path, arguments: &[&str]) -> Option<String> {
     let mut command = Command::new(file);
     command.args(arguments);
     let (status, out, _) = run(command).ok()?;
     status.success().then_some(out)
 }
 
-/// Runs a command within its limits. Output goes through files: nobody has to
-/// read while it runs.
+/// Runs a command with time and size limits. Output goes to files, so no pipes need draining.
 fn run(mut command: Command) -> Result<(ExitStatus, String, String), EcoString> {
     let name = command.get_program().to_string_lossy().into_owned();
     let failed = |error: std::io::Error| eco_format!("cannot run {name}: {error}");
@@ -183,12 +186,12 @@ fn run(mut command: Command) -> Result<(ExitStatus, String, String), EcoString> 
         if let Some(status) = child.try_wait().map_err(failed)? {
             break status;
         }
-        if started.elapsed() > LIMIT {
+        if started.elapsed() > TIMEOUT {
             let _ = child.kill();
             let _ = child.wait();
             return Err(eco_format!(
-                "{name} did not end within {} s",
-                LIMIT.as_secs()
+                "{name} timed out after {} s",
+                TIMEOUT.as_secs()
             ));
         }
         std::thread::sleep(pause);
@@ -204,9 +207,9 @@ fn run(mut command: Command) -> Result<(ExitStatus, String, String), EcoString> 
 fn text(file: &File, path: &Path) -> Result<String, EcoString> {
     let length = file.metadata().map_or(0, |meta| meta.len());
     if length > MAX_OUTPUT {
-        return Err(eco_format!("the output has {length} bytes"));
+        return Err(eco_format!("the output is too large ({length} bytes)"));
     }
     let bytes =
         std::fs::read(path).map_err(|error| eco_format!("cannot read the output: {error}"))?;
-    String::from_utf8(bytes).map_err(|_| "the output is no UTF-8".into())
+    String::from_utf8(bytes).map_err(|_| "the output is not valid UTF-8".into())
 }

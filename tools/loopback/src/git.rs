@@ -1,4 +1,4 @@
-//! Git's smart HTTP, by the program that Git brings for it.
+//! Git's smart HTTP protocol, served by `git http-backend`.
 
 use std::io::Write;
 use std::path::Path;
@@ -6,13 +6,13 @@ use std::process::{Command, Stdio};
 
 use crate::{Request, Response};
 
-/// Answers a request with `git http-backend`. `path` is that of the repository,
-/// below `root`, and what is asked of it. Fails when the program does.
+/// Handles a request with `git http-backend`. `path` is the repository under `root` followed by
+/// the endpoint. Fails if git cannot be run.
 pub fn backend(root: &Path, path: &str, request: &Request) -> std::io::Result<Response> {
     let mut command = Command::new("git");
     command
         .args(["-c", "uploadpack.allowAnySHA1InWant=true"])
-        // Whoever made the repositories.
+        // The repositories may belong to another user.
         .args(["-c", "safe.directory=*"])
         .arg("http-backend")
         .env("GIT_PROJECT_ROOT", root)
@@ -40,14 +40,14 @@ pub fn backend(root: &Path, path: &str, request: &Request) -> std::io::Result<Re
     if let Some(mut stdin) = child.stdin.take() {
         stdin.write_all(&request.body)?;
     }
-    let printed = child.wait_with_output()?.stdout;
-    Ok(read(&printed))
+    let stdout = child.wait_with_output()?.stdout;
+    Ok(read(&stdout))
 }
 
-/// What a CGI program printed: headers, an empty line, content.
-fn read(printed: &[u8]) -> Response {
+/// Parses CGI output: headers, an empty line and the body.
+fn read(stdout: &[u8]) -> Response {
     let mut response = Response::ok(Vec::new());
-    let mut rest = printed;
+    let mut rest = stdout;
     while let Some(end) = rest.iter().position(|byte| *byte == b'\n') {
         let (line, after) = rest.split_at(end);
         rest = after.get(1..).unwrap_or_default();

@@ -7,10 +7,10 @@ use std::time::Duration;
 
 use crate::{Body, Response};
 
-/// Bytes of a request's content.
-const MAX_CONTENT: u64 = 64 << 20;
+/// The maximum size of a request body in bytes.
+const MAX_BODY: u64 = 64 << 20;
 
-/// A request as it came.
+/// A received request.
 #[derive(Clone, Debug)]
 pub struct Request {
     /// `GET`, `POST`.
@@ -19,7 +19,7 @@ pub struct Request {
     pub target: String,
     /// Headers by lower-case name.
     pub headers: Vec<(String, String)>,
-    /// Content.
+    /// The body.
     pub body: Vec<u8>,
 }
 
@@ -31,12 +31,12 @@ impl Request {
             .map_or(&*self.target, |(path, _)| path)
     }
 
-    /// What is behind the `?`.
+    /// Returns the query string.
     pub fn query(&self) -> &str {
         self.target.split_once('?').map_or("", |(_, query)| query)
     }
 
-    /// The first header of a lower-case name.
+    /// Returns the first header with the given lower-case name.
     pub fn header(&self, name: &str) -> Option<&str> {
         let mut headers = self.headers.iter();
         let found = headers.find(|(known, _)| known == name)?;
@@ -44,35 +44,35 @@ impl Request {
     }
 }
 
-/// A request, and the status of the answer.
+/// A logged request and the status of its response.
 #[derive(Clone, Debug)]
 pub struct Exchange {
-    /// What was asked.
+    /// The request.
     pub request: Request,
-    /// How it was answered.
+    /// The response status.
     pub status: u16,
 }
 
-/// A server that runs as long as the program.
+/// A server that runs until the process exits.
 pub struct Server {
     port: u16,
     log: Arc<Mutex<Vec<Exchange>>>,
 }
 
 impl Server {
-    /// Starts a server that answers with `answer`, from many threads.
+    /// Starts a server that calls `handler` on one thread per connection.
     pub fn start(
-        answer: impl Fn(&Request) -> Response + Send + Sync + 'static,
+        handler: impl Fn(&Request) -> Response + Send + Sync + 'static,
     ) -> io::Result<Server> {
         let listener = TcpListener::bind("127.0.0.1:0")?;
         let port = listener.local_addr()?.port();
         let log: Arc<Mutex<Vec<Exchange>>> = Arc::default();
-        let answer = Arc::new(answer);
+        let handler = Arc::new(handler);
         let seen = log.clone();
         std::thread::spawn(move || {
             for stream in listener.incoming().flatten() {
-                let (answer, seen) = (answer.clone(), seen.clone());
-                std::thread::spawn(move || serve(&stream, &*answer, &seen));
+                let (handler, seen) = (handler.clone(), seen.clone());
+                std::thread::spawn(move || serve(&stream, &*handler, &seen));
             }
         });
         Ok(Server { port, log })
@@ -93,7 +93,7 @@ impl Server {
         self.port
     }
 
-    /// What was asked so far.
+    /// Returns the requests received so far.
     pub fn requests(&self) -> Vec<Request> {
         let log = lock(&self.log);
         log.iter()
@@ -101,14 +101,14 @@ impl Server {
             .collect()
     }
 
-    /// How many requests had a text in their path or query.
+    /// Counts the requests whose path or query contains `part`.
     pub fn count(&self, part: &str) -> usize {
         let log = lock(&self.log);
-        let fits = |exchange: &&Exchange| exchange.request.target.contains(part);
-        log.iter().filter(fits).count()
+        let matches = |exchange: &&Exchange| exchange.request.target.contains(part);
+        log.iter().filter(matches).count()
     }
 
-    /// What was asked since the last call.
+    /// Returns and clears the log.
     pub fn take(&self) -> Vec<Exchange> {
         std::mem::take(&mut *lock(&self.log))
     }
@@ -121,21 +121,24 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     }
 }
 
-fn serve(stream: &TcpStream, answer: &dyn Fn(&Request) -> Response, seen: &Mutex<Vec<Exchange>>) {
-    conversation(stream, |request| {
-        let response = answer(&request);
+fn serve(stream: &TcpStream, handler: &dyn Fn(&Request) -> Response, seen: &Mutex<Vec<Exchange>>) {
+    serve_connection(stream, |request| {
+        let response = handler(&request);
         let status = response.status;
         lock(seen).push(Exchange { request, status });
         response
     });
 }
 
-/// Answers one request after the other until the other side ends.
-pub(crate) fn conversation(stream: impl Read + Write, mut answer: impl FnMut(Request) -> Response) {
+/// Handles requests until the client closes the connection.
+pub(crate) fn serve_connection(
+    stream: impl Read + Write,
+    mut handler: impl FnMut(Request) -> Response,
+) {
     let mut stream = BufReader::new(stream);
     while let Some(request) = read(&mut stream) {
         let is_head = request.method == "HEAD";
-        let response = answer(request);
+        let response = handler(request);
         if write(stream.get_mut(), &response, is_head).is_err() {
             return;
         }
@@ -166,12 +169,12 @@ pub(crate) fn read(reader: &mut BufReader<impl Read>) -> Option<Request> {
     let length = request.header("content-length");
     let length: u64 = length.and_then(|text| text.parse().ok()).unwrap_or(0);
     let mut body = Vec::new();
-    let read = reader.take(length.min(MAX_CONTENT)).read_to_end(&mut body);
+    let read = reader.take(length.min(MAX_BODY)).read_to_end(&mut body);
     request.body = body;
     (read.ok()? as u64 == length).then_some(request)
 }
 
-/// Fails when the connection ends.
+/// Writes a response. An error closes the connection.
 fn write(stream: &mut impl Write, response: &Response, is_head: bool) -> io::Result<()> {
     let mut head = format!("HTTP/1.1 {} X\r\n", response.status);
     for (name, value) in &response.headers {

@@ -1,21 +1,21 @@
-//! Servers on this machine's loopback, for tests and benchmarks of sources.
+//! Loopback servers for tests and benchmarks of source fetching.
 //!
-//! They are as small as what asks them allows: HTTP/1.1, and Git by the system's
-//! `git http-backend`. The feature `proxy` adds one that stands for hosts which
-//! are reached by HTTPS.
+//! They implement minimal HTTP/1.1, and Git through the installed `git http-backend`. The
+//! `proxy` feature adds a proxy that simulates HTTPS hosts.
 
 #![forbid(unsafe_code)]
 
-mod answer;
 mod full;
 mod git;
 mod http;
 #[cfg(feature = "proxy")]
 mod proxy;
+mod response;
+pub mod testing;
 
-pub use answer::{Body, Response};
 pub use full::Full;
 pub use git::backend;
 pub use http::{Exchange, Request, Server};
 #[cfg(feature = "proxy")]
 pub use proxy::Proxy;
+pub use response::{Body, Response};

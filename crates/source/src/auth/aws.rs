@@ -1,35 +1,35 @@
-//! The keys that a machine has for buckets, as Amazon's tools read them.
+//! Local AWS credentials for buckets, read as the AWS CLI reads them.
 
 use ecow::EcoString;
 
 use super::{Variables, home, read_small, variable, whence};
 use crate::url::Url;
 
-/// What requests to a bucket are signed with.
+/// The keys that sign requests to a bucket.
 #[derive(Clone, PartialEq, Eq)]
 pub(crate) struct Keys {
     pub access: EcoString,
     pub secret: EcoString,
     pub session: Option<EcoString>,
-    /// Where they come from, as messages name it.
+    /// The origin of the keys, for messages.
     pub whence: EcoString,
 }
 
-/// The keys of the environment, else those of the credentials file. They are
-/// for Amazon's servers, and for the one that the environment names instead.
+/// Returns the keys from the environment, or else from the credentials file. They apply only to
+/// AWS endpoints and to an endpoint configured in the environment.
 pub(super) fn keys(environment: Variables<'_>, server: &Url) -> Option<Keys> {
-    if !is_theirs(environment, server) {
+    if !is_aws_endpoint(environment, server) {
         return None;
     }
-    of_environment(environment).or_else(|| of_file(environment))
+    keys_from_env(environment).or_else(|| keys_from_file(environment))
 }
 
-fn is_theirs(environment: Variables<'_>, server: &Url) -> bool {
+fn is_aws_endpoint(environment: Variables<'_>, server: &Url) -> bool {
     let host = server.host();
-    let named = ["AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"];
-    let named = named.iter().find_map(|name| text(environment, name));
-    let named = named.and_then(|url| Url::parse(&url).ok());
-    named.is_some_and(|named| named.same_server(server))
+    let configured = ["AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"];
+    let configured = configured.iter().find_map(|name| text(environment, name));
+    let configured = configured.and_then(|url| Url::parse(&url).ok());
+    configured.is_some_and(|configured| configured.same_server(server))
         || [".amazonaws.com", ".amazonaws.com.cn"]
             .iter()
             .any(|suffix| host.ends_with(suffix))
@@ -40,7 +40,7 @@ fn text(environment: Variables<'_>, name: &str) -> Option<EcoString> {
     (!value.is_empty()).then(|| value.into())
 }
 
-fn of_environment(environment: Variables<'_>) -> Option<Keys> {
+fn keys_from_env(environment: Variables<'_>) -> Option<Keys> {
     Some(Keys {
         access: text(environment, "AWS_ACCESS_KEY_ID")?,
         secret: text(environment, "AWS_SECRET_ACCESS_KEY")?,
@@ -49,7 +49,7 @@ fn of_environment(environment: Variables<'_>) -> Option<Keys> {
     })
 }
 
-fn of_file(environment: Variables<'_>) -> Option<Keys> {
+fn keys_from_file(environment: Variables<'_>) -> Option<Keys> {
     let path = variable(environment, "AWS_SHARED_CREDENTIALS_FILE")
         .or_else(|| Some(home(environment)?.join(".aws/credentials")))?;
     let file = String::from_utf8(read_small(&path)?).ok()?;
@@ -60,11 +60,11 @@ fn of_file(environment: Variables<'_>) -> Option<Keys> {
         session: None,
         whence: whence(&path),
     };
-    let mut here = false;
+    let mut in_profile = false;
     for line in file.lines().map(str::trim) {
         if let Some(name) = line.strip_prefix('[') {
-            here = name.trim_end_matches(']').trim() == profile;
-        } else if let Some((name, value)) = line.split_once('=').filter(|_| here) {
+            in_profile = name.trim_end_matches(']').trim() == profile;
+        } else if let Some((name, value)) = line.split_once('=').filter(|_| in_profile) {
             let value: EcoString = value.trim().into();
             match name.trim() {
                 "aws_access_key_id" => keys.access = value,
@@ -92,7 +92,7 @@ mod tests {
     }
 
     #[test]
-    fn keys_are_for_their_servers() {
+    fn keys_apply_only_to_aws_endpoints() {
         let directory = tempfile::tempdir().unwrap();
         let file = directory.path().join("credentials");
         let text = "[default]\naws_access_key_id = a\naws_secret_access_key=b\n[ci]\n\
@@ -114,9 +114,9 @@ mod tests {
         ] {
             assert_eq!(found(&[file], other), None, "{other}");
         }
-        let named = ("AWS_ENDPOINT_URL_S3", "https://minio.example.com");
+        let configured = ("AWS_ENDPOINT_URL_S3", "https://minio.example.com");
         assert_eq!(
-            found(&[file, named], "https://minio.example.com"),
+            found(&[file, configured], "https://minio.example.com"),
             pair("a", "b")
         );
     }

@@ -1,5 +1,5 @@
-//! Docker's `config.json` and those that look like it: who asks which
-//! registry, written there or told by a helper program.
+//! Registry credentials from Docker's `config.json` and compatible files, either inline or from
+//! a credential helper.
 
 use std::io::Write;
 use std::path::PathBuf;
@@ -10,10 +10,10 @@ use serde_json::Value;
 
 use super::{Login, Variables, decoded_pair, home, read_small, variable, whence};
 
-/// The name Docker's own registry has in such files.
+/// The key that these files use for Docker Hub.
 const DOCKER_HUB: &str = "https://index.docker.io/v1/";
 
-/// The files, the first of which counts.
+/// The configuration files, in order of precedence.
 #[derive(Default)]
 pub(super) struct DockerConfig {
     files: Vec<(EcoString, Value)>,
@@ -21,10 +21,9 @@ pub(super) struct DockerConfig {
 }
 
 impl DockerConfig {
-    /// Reads the files that the environment names, and those in their usual
-    /// places: Docker's, Podman's, Helm's.
+    /// Reads the files set in the environment and the default files of Docker, Podman and Helm.
     pub fn open(environment: Variables<'_>) -> Self {
-        let files = places(environment).into_iter().filter_map(|path| {
+        let files = config_paths(environment).into_iter().filter_map(|path| {
             let value = serde_json::from_slice(&read_small(&path)?).ok()?;
             Some((whence(&path), value))
         });
@@ -38,14 +37,14 @@ impl DockerConfig {
         let mut files = self.files.iter();
         files.find_map(|(whence, file)| {
             helper(file, registry)
-                .and_then(|name| self.ask_helper(&name, registry))
-                .or_else(|| written(file, registry, whence))
+                .and_then(|name| self.run_helper(&name, registry))
+                .or_else(|| inline_login(file, registry, whence))
         })
     }
 
-    /// What `docker-credential-<name> get` says.
-    fn ask_helper(&self, name: &str, registry: &str) -> Option<Login> {
-        // A name is a part of a program's name, not a path.
+    /// Runs `docker-credential-<name> get`.
+    fn run_helper(&self, name: &str, registry: &str) -> Option<Login> {
+        // The name becomes part of a program name, so it must not be a path.
         let is_name = |c: char| c.is_ascii_alphanumeric() || "-_.".contains(c);
         if name.is_empty() || !name.chars().all(is_name) {
             return None;
@@ -66,12 +65,12 @@ impl DockerConfig {
             .spawn()
             .ok()?;
         child.stdin.take()?.write_all(server.as_bytes()).ok()?;
-        let said = child.wait_with_output().ok()?;
-        if !said.status.success() {
+        let output = child.wait_with_output().ok()?;
+        if !output.status.success() {
             return None;
         }
-        let said: Value = serde_json::from_slice(&said.stdout).ok()?;
-        let text = |key: &str| said.get(key).and_then(Value::as_str);
+        let output: Value = serde_json::from_slice(&output.stdout).ok()?;
+        let text = |key: &str| output.get(key).and_then(Value::as_str);
         let (user, secret) = (text("Username")?, text("Secret")?);
         let whence = eco_format!("the credential helper {name}");
         Some(match user {
@@ -81,25 +80,25 @@ impl DockerConfig {
     }
 }
 
-fn places(environment: Variables<'_>) -> Vec<PathBuf> {
-    let mut places = Vec::new();
+fn config_paths(environment: Variables<'_>) -> Vec<PathBuf> {
+    let mut config_paths = Vec::new();
     let home = home(environment);
     let config = variable(environment, "XDG_CONFIG_HOME")
         .or_else(|| home.as_ref().map(|home| home.join(".config")));
-    places.extend(variable(environment, "DOCKER_CONFIG").map(|dir| dir.join("config.json")));
-    places.extend(variable(environment, "REGISTRY_AUTH_FILE"));
-    places.extend(home.map(|home| home.join(".docker/config.json")));
+    config_paths.extend(variable(environment, "DOCKER_CONFIG").map(|dir| dir.join("config.json")));
+    config_paths.extend(variable(environment, "REGISTRY_AUTH_FILE"));
+    config_paths.extend(home.map(|home| home.join(".docker/config.json")));
     let runtime = variable(environment, "XDG_RUNTIME_DIR");
-    places.extend(runtime.map(|dir| dir.join("containers/auth.json")));
-    places.extend(variable(environment, "HELM_REGISTRY_CONFIG"));
+    config_paths.extend(runtime.map(|dir| dir.join("containers/auth.json")));
+    config_paths.extend(variable(environment, "HELM_REGISTRY_CONFIG"));
     if let Some(config) = config {
-        places.push(config.join("containers/auth.json"));
-        places.push(config.join("helm/registry/config.json"));
+        config_paths.push(config.join("containers/auth.json"));
+        config_paths.push(config.join("helm/registry/config.json"));
     }
-    places
+    config_paths
 }
 
-/// The helper program that a registry's credentials are with.
+/// Returns the name of the credential helper for a registry.
 fn helper(file: &Value, registry: &str) -> Option<String> {
     let own = file.get("credHelpers").and_then(Value::as_object);
     let own = own.and_then(|helpers| {
@@ -113,8 +112,8 @@ fn helper(file: &Value, registry: &str) -> Option<String> {
     name.filter(|name| !name.is_empty()).map(str::to_owned)
 }
 
-/// Credentials written into a file.
-fn written(file: &Value, registry: &str, whence: &EcoString) -> Option<Login> {
+/// Returns the credentials in a file's `auths` section.
+fn inline_login(file: &Value, registry: &str, whence: &EcoString) -> Option<Login> {
     let servers = file.get("auths")?.as_object()?;
     let mut found = servers.iter();
     let (_, entry) = found.find(|(server, _)| is_server(server, registry))?;
@@ -134,8 +133,7 @@ fn written(file: &Value, registry: &str, whence: &EcoString) -> Option<Login> {
     Some(Login::basic(&user, &password, whence.clone()))
 }
 
-/// Whether an entry's name stands for a registry: its host, with a scheme and a
-/// path or not.
+/// Whether an entry's key matches a registry, ignoring any scheme and path.
 fn is_server(name: &str, registry: &str) -> bool {
     let bare = name.split_once("://").map_or(name, |(_, rest)| rest);
     let host = bare.split('/').next().unwrap_or_default();
@@ -148,9 +146,9 @@ fn is_docker_hub(host: &str) -> bool {
 }
 
 /// The credentials of a Secret of type `kubernetes.io/dockerconfigjson`.
-pub(super) fn of_secret(json: &[u8], registry: &str, whence: &EcoString) -> Option<Login> {
+pub(super) fn login_from_secret(json: &[u8], registry: &str, whence: &EcoString) -> Option<Login> {
     let file: Value = serde_json::from_slice(json).ok()?;
-    written(&file, registry, whence)
+    inline_login(&file, registry, whence)
 }
 
 #[cfg(test)]
@@ -158,7 +156,7 @@ mod tests {
     use super::*;
 
     fn login(json: &str, registry: &str) -> Option<Login> {
-        of_secret(json.as_bytes(), registry, &"file".into())
+        login_from_secret(json.as_bytes(), registry, &"file".into())
     }
 
     #[test]
@@ -183,7 +181,7 @@ mod tests {
 
     #[cfg(unix)]
     #[test]
-    fn a_helper_is_asked() {
+    fn runs_credential_helper() {
         use std::os::unix::fs::PermissionsExt;
         let directory = tempfile::tempdir().unwrap();
         let program = directory.path().join("docker-credential-test");

@@ -1,4 +1,4 @@
-//! Helm's `repositories.yaml`: who asks which chart repository.
+//! Chart repository credentials from Helm's `repositories.yaml`.
 
 use std::path::Path;
 
@@ -9,7 +9,7 @@ use super::{Login, Variables, home, read_small, variable, whence};
 use crate::http::TlsFiles;
 use crate::url::Url;
 
-/// The chart repositories that the machine's Helm knows.
+/// The chart repositories in the local Helm configuration.
 #[derive(Default)]
 pub(super) struct HelmRepositories(Vec<Entry>);
 
@@ -20,8 +20,7 @@ struct Entry {
 }
 
 impl HelmRepositories {
-    /// Reads the file that `HELM_REPOSITORY_CONFIG` names, else that of the
-    /// user's configuration.
+    /// Reads `$HELM_REPOSITORY_CONFIG`, or else the file in the user's configuration directory.
     pub fn open(environment: Variables<'_>) -> Self {
         let path = variable(environment, "HELM_REPOSITORY_CONFIG").or_else(|| {
             let config = variable(environment, "HELM_CONFIG_HOME");
@@ -42,22 +41,22 @@ impl HelmRepositories {
     }
 
     pub fn login(&self, url: &Url) -> Option<Login> {
-        let mut entries = self.of(url);
+        let mut entries = self.matching(url);
         entries.find_map(|entry| entry.login.clone())
     }
 
     pub fn tls(&self, url: &Url) -> Option<TlsFiles> {
-        let mut entries = self.of(url);
+        let mut entries = self.matching(url);
         entries.find_map(|entry| entry.tls.clone())
     }
 
-    /// Entries whose address is the same or above.
-    fn of<'a>(&'a self, url: &'a Url) -> impl Iterator<Item = &'a Entry> {
-        let asked = url.bare();
+    /// Returns the entries whose URL is `url` or a parent of it.
+    fn matching<'a>(&'a self, url: &'a Url) -> impl Iterator<Item = &'a Entry> {
+        let requested = url.bare();
         self.0.iter().filter(move |entry| {
             let known = entry.url.bare();
             let known = known.trim_end_matches('/');
-            let rest = asked.strip_prefix(known);
+            let rest = requested.strip_prefix(known);
             rest.is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
         })
     }

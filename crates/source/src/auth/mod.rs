@@ -1,7 +1,7 @@
-//! Who asks: the credentials that this machine or the repository has.
+//! Credentials from the local machine and from Secrets in the repository.
 //!
-//! Nothing here is shown or stored. What is read is read when the first server
-//! is asked, and kept for the run.
+//! Credentials are never printed or cached. Local files are read on first use and stay in
+//! memory for the run.
 
 #[cfg(feature = "bucket")]
 mod aws;
@@ -30,14 +30,14 @@ use helm::HelmRepositories;
 use netrc::Netrc;
 pub use ssh::SshKey;
 
-/// Files of credentials are small.
+/// The maximum size of a credentials file, in bytes.
 const MAX_FILE: u64 = 4 << 20;
 
-/// Credentials, and where they come from.
+/// Credentials and their origin.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Login {
     secret: Secret,
-    /// Where they come from, as messages name it.
+    /// The origin of the credentials, for messages.
     pub whence: EcoString,
 }
 
@@ -45,12 +45,12 @@ pub struct Login {
 enum Secret {
     Basic(EcoString, EcoString),
     Bearer(EcoString),
-    /// Exchanged for a token where registries ask for one.
+    /// A refresh token, exchanged for an access token when a registry requires one.
     Identity(EcoString),
 }
 
 impl Login {
-    /// A name and a password.
+    /// Creates credentials for basic authentication.
     pub fn basic(user: &str, password: &str, whence: impl Into<EcoString>) -> Self {
         Login {
             secret: Secret::Basic(user.into(), password.into()),
@@ -58,7 +58,7 @@ impl Login {
         }
     }
 
-    /// A token.
+    /// Creates credentials from a bearer token.
     pub fn bearer(token: &str, whence: impl Into<EcoString>) -> Self {
         Login {
             secret: Secret::Bearer(token.into()),
@@ -73,7 +73,7 @@ impl Login {
         }
     }
 
-    /// The token to be exchanged, if it is one.
+    /// Returns the identity token, if these credentials are one.
     pub(crate) fn identity_token(&self) -> Option<&str> {
         match &self.secret {
             Secret::Identity(token) => Some(token),
@@ -81,7 +81,7 @@ impl Login {
         }
     }
 
-    /// The name and the password, if it is such a pair.
+    /// Returns the user name and password of basic credentials.
     #[cfg(feature = "bucket")]
     pub(crate) fn pair(&self) -> Option<(&str, &str)> {
         match &self.secret {
@@ -101,109 +101,107 @@ impl Login {
     }
 }
 
-/// Without what is secret.
+/// Omits the secret.
 impl fmt::Debug for Login {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "Login({})", self.whence)
     }
 }
 
-/// How a source is to be asked: what its object in the repository says.
+/// Connection settings from a source object and the Secrets it references.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Access {
-    /// Credentials the repository holds readably.
+    /// Credentials from an unencrypted Secret.
     pub login: Option<Login>,
-    /// Certificates the repository holds readably.
+    /// Certificates from an unencrypted Secret.
     pub tls: Option<TlsFiles>,
-    /// A key for SSH the repository holds readably.
+    /// An SSH key from an unencrypted Secret.
     pub ssh: Option<SshKey>,
-    /// Credentials of a chart repository also go to other hosts that its
-    /// index names.
+    /// Whether to send a chart repository's credentials to other hosts listed in its index.
     pub pass_credentials: bool,
-    /// The registry speaks plain HTTP.
+    /// Whether the registry uses plain HTTP.
     pub insecure: bool,
-    /// Through which requests go.
+    /// The proxy for requests to this source.
     pub proxy: Option<Proxy>,
-    /// A cloud whose own way of logging in the source asks for, by its name in
-    /// `spec.provider`. It is not gone here.
+    /// The cloud provider in `spec.provider`. Provider authentication is not supported, so this
+    /// only affects error messages.
     pub provider: Option<EcoString>,
 }
 
 impl Access {
-    /// Whether it says who asks.
-    fn names_who_asks(&self) -> bool {
+    /// Whether there is a login, an SSH key or a client certificate.
+    fn has_credentials(&self) -> bool {
         let certificate = self.tls.as_ref().is_some_and(|tls| tls.client.is_some());
         self.login.is_some() || self.ssh.is_some() || certificate
     }
 }
 
-/// The environment of a process.
+/// A function that looks up environment variables.
 pub type Environment = Arc<dyn Fn(&str) -> Option<OsString> + Send + Sync>;
 
-/// The credentials of a machine and of the repository.
+/// Local credentials and those registered from the repository.
 pub struct Credentials {
     environment: Environment,
     netrc: OnceLock<Netrc>,
     docker: OnceLock<DockerConfig>,
     helm: OnceLock<HelmRepositories>,
-    told: Mutex<HashMap<EcoString, Access>>,
+    registered: Mutex<HashMap<EcoString, Access>>,
 }
 
 impl Credentials {
-    /// Those of the machine, as environment variables name their places.
+    /// Creates a store that locates local credentials through `environment`.
     pub fn new(environment: Environment) -> Self {
         Credentials {
             environment,
             netrc: OnceLock::new(),
             docker: OnceLock::new(),
             helm: OnceLock::new(),
-            told: Mutex::default(),
+            registered: Mutex::default(),
         }
     }
 
-    /// Says how sources at an address are to be asked. The first word counts,
-    /// and the first that names credentials.
-    pub fn tell(&self, address: &str, access: Access) {
-        let mut told = lock(&self.told);
-        let known = told.entry(address_key(address)).or_default();
-        let says_more = access.names_who_asks() && !known.names_who_asks();
-        if *known == Access::default() || says_more {
+    /// Registers the settings for a source URL. The first registration wins, unless it lacks
+    /// credentials and a later one has them.
+    pub fn register_access(&self, address: &str, access: Access) {
+        let mut registered = lock(&self.registered);
+        let known = registered.entry(address_key(address)).or_default();
+        let adds_credentials = access.has_credentials() && !known.has_credentials();
+        if *known == Access::default() || adds_credentials {
             *known = access;
         }
     }
 
-    /// How an address is to be asked: as is said of it, or of the nearest
-    /// address above.
+    /// Returns the settings registered for a URL or for its closest parent.
     pub fn access(&self, address: &str) -> Access {
-        let told = lock(&self.told);
+        let registered = lock(&self.registered);
         let key = address_key(address);
-        let mut above = Some(key.as_str());
-        while let Some(address) = above {
-            if let Some(access) = told.get(address) {
+        let mut candidate = Some(key.as_str());
+        while let Some(address) = candidate {
+            if let Some(access) = registered.get(address) {
                 return access.clone();
             }
             let parent = address.rsplit_once('/').map(|(parent, _)| parent);
-            above = parent.filter(|parent| !parent.ends_with('/'));
+            candidate = parent.filter(|parent| !parent.ends_with('/'));
         }
         Access::default()
     }
 
-    /// Who asks a server: the address itself says it, or Helm's or curl's
-    /// configuration.
-    pub fn of_server(&self, url: &Url) -> Option<Login> {
+    /// Returns credentials from the URL itself, Helm's configuration or `.netrc`, in that
+    /// order.
+    pub fn login_for_server(&self, url: &Url) -> Option<Login> {
         if let Some((user, password)) = url.user() {
-            return Some(Login::basic(user, password, "the address itself"));
+            return Some(Login::basic(user, password, "the URL"));
         }
         self.helm().login(url).or_else(|| self.netrc().login(url))
     }
 
-    /// The certificates that Helm's configuration has for a chart repository.
-    pub fn tls_of_server(&self, url: &Url) -> Option<TlsFiles> {
+    /// Returns the certificates for a chart repository from Helm's configuration.
+    pub fn tls_for_server(&self, url: &Url) -> Option<TlsFiles> {
         self.helm().tls(url)
     }
 
-    /// Who asks a registry.
-    pub fn of_registry(&self, registry: &str) -> Option<Login> {
+    /// Returns registry credentials from Docker-style configuration or `.netrc`.
+    pub fn login_for_registry(&self, registry: &str) -> Option<Login> {
         let docker = || DockerConfig::open(&*self.environment);
         let found = self.docker.get_or_init(docker).login(registry);
         found.or_else(|| {
@@ -212,9 +210,9 @@ impl Credentials {
         })
     }
 
-    /// Who asks a bucket at a server.
+    /// Returns the local keys for an S3 endpoint.
     #[cfg(feature = "bucket")]
-    pub(crate) fn of_bucket(&self, server: &Url) -> Option<Keys> {
+    pub(crate) fn keys_for_bucket(&self, server: &Url) -> Option<Keys> {
         aws::keys(&*self.environment, server)
     }
 
@@ -228,10 +226,10 @@ impl Credentials {
     }
 }
 
-/// Addresses that differ in a slash at the end, or in who asks, are one.
+/// Normalizes a URL by removing credentials, the query and trailing slashes.
 fn address_key(address: &str) -> EcoString {
-    let shown = crate::url::shown(address);
-    shown.trim_end_matches('/').into()
+    let redacted = crate::url::redacted(address);
+    redacted.trim_end_matches('/').into()
 }
 
 type Variables<'a> = &'a dyn Fn(&str) -> Option<OsString>;
@@ -255,7 +253,7 @@ fn read_small(path: &Path) -> Option<Vec<u8>> {
 }
 
 fn whence(path: &Path) -> EcoString {
-    // Names of users are nobody's business in a report.
+    // The full path would leak the user's name into reports.
     let name = path.file_name().and_then(|name| name.to_str());
     match name {
         Some("config.json") => "Docker's config.json".into(),
@@ -265,13 +263,13 @@ fn whence(path: &Path) -> EcoString {
     }
 }
 
-/// The credentials for a registry in Docker's form, as a Secret of type
-/// `kubernetes.io/dockerconfigjson` has it.
+/// Returns the credentials for a registry from the JSON in a Secret of type
+/// `kubernetes.io/dockerconfigjson`.
 pub fn docker_login(json: &[u8], registry: &str, whence: &str) -> Option<Login> {
-    docker::of_secret(json, registry, &whence.into())
+    docker::login_from_secret(json, registry, &whence.into())
 }
 
-/// `user:password` in Base64.
+/// Decodes Base64-encoded `user:password`.
 fn decoded_pair(text: &str) -> Option<(EcoString, EcoString)> {
     let bytes = STANDARD.decode(text.trim()).ok()?;
     let text = String::from_utf8(bytes).ok()?;

@@ -1,4 +1,4 @@
-//! `.netrc`: who asks which host, as curl and Git read it.
+//! Per-host credentials from `.netrc`, read as curl and Git read it.
 
 use ecow::EcoString;
 
@@ -14,17 +14,17 @@ pub(super) struct Netrc {
 
 #[derive(Default)]
 struct Entry {
-    /// `None` stands for any host.
+    /// `None` for the `default` entry, which matches any host.
     host: Option<EcoString>,
     user: EcoString,
     password: EcoString,
 }
 
 impl Netrc {
-    /// Reads the file that `NETRC` names, else that of the home directory.
+    /// Reads `$NETRC`, or else the file in the home directory.
     pub fn open(environment: Variables<'_>) -> Netrc {
-        let named = variable(environment, "NETRC");
-        let path = named.or_else(|| {
+        let configured = variable(environment, "NETRC");
+        let path = configured.or_else(|| {
             let home = home(environment)?;
             let names = [home.join(".netrc"), home.join("_netrc")];
             names.into_iter().find(|path| path.is_file())
@@ -40,11 +40,11 @@ impl Netrc {
     }
 
     pub fn login(&self, url: &Url) -> Option<Login> {
-        let of = |entry: &&Entry| match &entry.host {
+        let matching = |entry: &&Entry| match &entry.host {
             Some(host) => host.eq_ignore_ascii_case(url.host()) || *host == url.authority(),
             None => true,
         };
-        let entry = self.entries.iter().find(of)?;
+        let entry = self.entries.iter().find(matching)?;
         Some(Login::basic(
             &entry.user,
             &entry.password,
@@ -80,7 +80,7 @@ fn entries(text: &str) -> Vec<Entry> {
     entries
 }
 
-/// The words of a file. A macro goes on to the next empty line.
+/// Splits a file into tokens and skips macros, which end at the next empty line.
 fn without_macros(text: &str) -> Vec<EcoString> {
     let mut words = Vec::new();
     let mut in_macro = false;

@@ -8,7 +8,7 @@ use ecow::eco_format;
 use flate2::Compression;
 use flate2::write::GzEncoder;
 use object_store::aws::{AmazonS3, AmazonS3Builder};
-use object_store::list::{PaginatedListOptions, PaginatedListStore};
+use object_store::listing::{PaginatedListOptions, PaginatedListStore};
 use object_store::path::Path;
 use object_store::{ObjectStoreExt, RetryConfig};
 
@@ -16,17 +16,18 @@ use super::Bucket;
 use super::service::{Service, block_on};
 use crate::auth::{Keys, Login};
 use crate::cache::Facts;
-use crate::fetch::{Fetched, Sources};
+use crate::fetch::{Fetched, Fetcher};
 use crate::url::Url;
 use crate::{Error, lock};
 
-/// Bytes of one object; larger ones are no manifests and are left out.
+/// The maximum object size in bytes. Larger objects are unlikely to be manifests and are
+/// skipped.
 const MAX_OBJECT: u64 = 64 << 20;
-/// Bytes of all objects.
+/// The maximum total size in bytes.
 const MAX_ALL: u64 = 512 << 20;
-/// Objects.
+/// The maximum number of objects.
 const MAX_OBJECTS: usize = 100_000;
-/// Objects that are fetched at once; the client has limits for each host.
+/// The number of concurrent downloads. The client's per-host limit also applies.
 const PARALLEL: usize = 6;
 
 type Builder = tar::Builder<GzEncoder<Vec<u8>>>;
@@ -38,7 +39,7 @@ struct Reader<'a> {
     service: Service,
 }
 
-impl Sources {
+impl Fetcher {
     pub(super) fn fetch_bucket(&self, bucket: &Bucket, server: &Url) -> Result<Fetched, Error> {
         let reader = self.reader(bucket, server)?;
         let objects = reader.list()?;
@@ -51,7 +52,7 @@ impl Sources {
 
     fn reader<'a>(&self, bucket: &'a Bucket, server: &Url) -> Result<Reader<'a>, Error> {
         let access = self.credentials.access(&bucket.address());
-        let own = access.login.as_ref().and_then(|login| {
+        let secret_keys = access.login.as_ref().and_then(|login| {
             let (name, secret) = login.pair()?;
             Some(Keys {
                 access: name.into(),
@@ -60,7 +61,7 @@ impl Sources {
                 whence: login.whence.clone(),
             })
         });
-        let keys = own.or_else(|| self.credentials.of_bucket(server));
+        let keys = secret_keys.or_else(|| self.credentials.keys_for_bucket(server));
         let service = Service {
             client: self.client.clone(),
             tls: access.tls,
@@ -78,11 +79,11 @@ impl Sources {
             region => region,
         };
         let mut builder = AmazonS3Builder::new()
-            .with_endpoint(server.wire().trim_end_matches('/'))
+            .with_endpoint(server.request_uri().trim_end_matches('/'))
             .with_bucket_name(bucket.name.as_str())
             .with_region(region)
             .with_allow_http(bucket.insecure)
-            // The client tries again itself.
+            // Our HTTP client already retries.
             .with_retry(RetryConfig {
                 max_retries: 0,
                 ..RetryConfig::default()
@@ -107,7 +108,7 @@ impl Sources {
 }
 
 impl Reader<'_> {
-    /// The keys of the objects that count, sorted, and their sizes.
+    /// Lists the objects to download with their sizes, sorted by key.
     fn list(&self) -> Result<Vec<(Path, u64)>, Error> {
         let prefix = Some(self.bucket.prefix.as_str()).filter(|prefix| !prefix.is_empty());
         let mut objects = Vec::new();
@@ -122,7 +123,7 @@ impl Reader<'_> {
             let found = page.result.objects.into_iter();
             objects.extend(found.map(|object| (object.location, object.size)));
             if objects.len() > MAX_OBJECTS {
-                let why = eco_format!("it has more than {MAX_OBJECTS} objects");
+                let why = eco_format!("the bucket has more than {MAX_OBJECTS} objects");
                 return Err(Error::answer(self.bucket.address(), why));
             }
             token = page.page_token;
@@ -134,27 +135,27 @@ impl Reader<'_> {
         objects.sort();
         objects.dedup();
         let objects = without_directories(objects);
-        let all = objects
+        let total = objects
             .iter()
-            .fold(0u64, |all, (_, size)| all.saturating_add(*size));
-        match all > MAX_ALL {
+            .fold(0u64, |total, (_, size)| total.saturating_add(*size));
+        match total > MAX_ALL {
             true => Err(self.too_large()),
             false => Ok(objects),
         }
     }
 
-    /// The objects as a gzipped tar file, in their order.
+    /// Downloads the objects into a gzipped tar archive, in order.
     fn pack(&self, objects: &[(Path, u64)]) -> Result<Vec<u8>, Error> {
         let failed = |error: io::Error| Error::answer(self.bucket.address(), error);
         let mut archive = Builder::new(GzEncoder::new(Vec::new(), Compression::fast()));
-        let mut all = 0u64;
-        for some in objects.chunks(PARALLEL) {
-            for (path, bytes) in some.iter().map(|(path, _)| path).zip(self.get(some)?) {
-                // An object that is gone since it was listed.
+        let mut total = 0u64;
+        for batch in objects.chunks(PARALLEL) {
+            for (path, bytes) in batch.iter().map(|(path, _)| path).zip(self.get(batch)?) {
+                // The object was deleted after it was listed.
                 let Some(bytes) = bytes else { continue };
-                all = all.saturating_add(bytes.len() as u64);
-                // What was listed may be a lie.
-                if all > MAX_ALL {
+                total = total.saturating_add(bytes.len() as u64);
+                // The sizes in the listing cannot be trusted.
+                if total > MAX_ALL {
                     return Err(self.too_large());
                 }
                 append(&mut archive, path.as_ref(), &bytes).map_err(failed)?;
@@ -164,11 +165,11 @@ impl Reader<'_> {
         packed.map_err(failed)
     }
 
-    /// A few objects at once, in their order.
-    fn get(&self, some: &[(Path, u64)]) -> Result<Vec<Option<Vec<u8>>>, Error> {
-        let got: Vec<Mutex<Option<Vec<u8>>>> = some.iter().map(|_| Mutex::default()).collect();
+    /// Downloads a batch of objects concurrently and returns them in order.
+    fn get(&self, batch: &[(Path, u64)]) -> Result<Vec<Option<Vec<u8>>>, Error> {
+        let fetched: Vec<Mutex<Option<Vec<u8>>>> = batch.iter().map(|_| Mutex::default()).collect();
         let results: Vec<Result<(), Error>> = std::thread::scope(|scope| {
-            let threads = some.iter().zip(&got).map(|((path, _), slot)| {
+            let threads = batch.iter().zip(&fetched).map(|((path, _), slot)| {
                 scope.spawn(move || {
                     *lock(slot) = self.object(path)?;
                     Ok(())
@@ -177,17 +178,20 @@ impl Reader<'_> {
             let threads: Vec<_> = threads.collect();
             let joined = threads.into_iter().map(|thread| match thread.join() {
                 Ok(result) => result,
-                Err(_) => Err(Error::answer(self.bucket.address(), "a request was lost")),
+                Err(_) => Err(Error::answer(
+                    self.bucket.address(),
+                    "a download thread panicked",
+                )),
             });
             joined.collect()
         });
         results.into_iter().collect::<Result<Vec<()>, Error>>()?;
-        Ok(got.into_iter().map(|slot| lock(&slot).take()).collect())
+        Ok(fetched.into_iter().map(|slot| lock(&slot).take()).collect())
     }
 
     fn object(&self, path: &Path) -> Result<Option<Vec<u8>>, Error> {
-        let got = block_on(async { self.store.get(path).await?.bytes().await });
-        match got {
+        let fetched = block_on(async { self.store.get(path).await?.bytes().await });
+        match fetched {
             Ok(bytes) => Ok(Some(bytes.to_vec())),
             Err(object_store::Error::NotFound { .. }) => Ok(None),
             Err(error) => Err(self.failure(&error)),
@@ -201,12 +205,12 @@ impl Reader<'_> {
         }
     }
 
-    /// What the client saw, else what the library says.
+    /// Returns the HTTP client's last error, or else converts the library's.
     fn failure(&self, error: &object_store::Error) -> Error {
         if let Some(error) = lock(&self.service.failure).take() {
             return error;
         }
-        // Its text holds the server's answer, which may be anything.
+        // The message includes the untrusted response body.
         let text: String = error
             .to_string()
             .chars()
@@ -219,7 +223,7 @@ impl Reader<'_> {
     }
 }
 
-/// Without the empty objects that some programs write for directories.
+/// Removes the empty objects that some tools create as directory markers.
 fn without_directories(objects: Vec<(Path, u64)>) -> Vec<(Path, u64)> {
     let directories: BTreeSet<String> = objects
         .iter()

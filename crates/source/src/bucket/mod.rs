@@ -1,8 +1,8 @@
-//! Buckets of servers that speak Amazon's S3 protocol.
+//! S3-compatible buckets.
 //!
-//! The library that knows the protocol is behind the feature `bucket`: it brings
-//! an asynchronous runtime with it, which is never started, because all requests
-//! go through the one [`Client`](crate::http::Client) and wait there.
+//! The `object_store` dependency is behind the `bucket` feature because it pulls in an async
+//! runtime. That runtime is never started: all requests go through the blocking
+//! [`Client`](crate::http::Client).
 
 #[cfg(feature = "bucket")]
 mod fetch;
@@ -14,59 +14,62 @@ use vfs::{ArchiveLimits, Tree, unpack_tar_gz};
 
 use crate::Error;
 use crate::cache::key;
-use crate::fetch::{Lasts, Sources, Wanted};
-use crate::url::{Url, shown};
+use crate::fetch::{Fetcher, Lookup, Validity};
+use crate::url::{Url, redacted};
 
-/// A bucket and what is asked of it.
+/// A bucket and the key prefix to fetch from it.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Bucket {
     /// Host and port of the server.
     pub endpoint: EcoString,
-    /// Its name.
+    /// The bucket name.
     pub name: EcoString,
-    /// What the keys that count begin with; empty for all.
+    /// The key prefix; empty for all objects.
     pub prefix: EcoString,
-    /// Where it lies; empty for the default.
+    /// The region; empty for the default.
     pub region: EcoString,
-    /// The server speaks plain HTTP.
+    /// Whether the server uses plain HTTP.
     pub insecure: bool,
 }
 
 impl Bucket {
-    /// The address that people know it by, and that [`Sources::tell`] takes.
+    /// Returns `endpoint/name`, as used in messages and by [`Fetcher::register_access`].
     pub fn address(&self) -> EcoString {
         eco_format!("{}/{}", self.endpoint, self.name)
     }
 
     fn server(&self) -> Result<Url, Error> {
         let scheme = if self.insecure { "http" } else { "https" };
-        let fits = |c: char| c.is_ascii_alphanumeric() || "-_.".contains(c);
-        if self.name.is_empty() || !self.name.chars().all(fits) || self.name.starts_with('.') {
+        let is_allowed = |c: char| c.is_ascii_alphanumeric() || "-_.".contains(c);
+        if self.name.is_empty()
+            || !self.name.chars().total(is_allowed)
+            || self.name.starts_with('.')
+        {
             let address = self.address();
-            let why = eco_format!("`{}` is no address of a bucket", shown(&address));
+            let why = eco_format!("`{}` is not a valid bucket address", redacted(&address));
             return Err(Error::Address(why));
         }
         Url::parse(&format!("{scheme}://{}/", self.endpoint))
     }
 }
 
-impl Sources {
-    /// The objects of a bucket as files.
+impl Fetcher {
+    /// Fetches the objects of a bucket as a file tree.
     pub fn bucket(&self, bucket: &Bucket) -> Result<Tree, Error> {
         let files = || {
             let server = bucket.server()?;
-            let parts = [&server.wire(), bucket.name.as_str(), &bucket.prefix];
+            let parts = [&server.request_uri(), bucket.name.as_str(), &bucket.prefix];
             if bucket.prefix.chars().any(char::is_control) {
                 let why = eco_format!(
-                    "the prefix of {} holds control characters",
+                    "the prefix of {} contains control characters",
                     bucket.address()
                 );
                 return Err(Error::Address(why));
             }
             let what = eco_format!("the bucket {}", bucket.address());
-            let wanted = Wanted::new(key("bucket", &parts), what, Lasts::UntilRefresh);
-            let (bytes, _) = self.content(&wanted, || self.fetch_bucket(bucket, &server))?;
-            // It was packed here: how much it was compressed is nobody's attack.
+            let lookup = Lookup::new(key("bucket", &parts), what, Validity::UntilRefresh);
+            let (bytes, _) = self.content(&lookup, || self.fetch_bucket(bucket, &server))?;
+            // We created this archive, so it needs no limit on the compression ratio.
             let limits = ArchiveLimits {
                 ratio: u64::MAX,
                 total: 1 << 30,
@@ -75,14 +78,14 @@ impl Sources {
             let files = unpack_tar_gz(&bytes, limits);
             files.map_err(|error| Error::answer(bucket.address(), error))
         };
-        let files = files().map_err(|error| self.explained(&bucket.address(), error));
+        let files = files().map_err(|error| self.with_provider_hint(&bucket.address(), error));
         Ok(Tree::new(files?))
     }
 
     #[cfg(not(feature = "bucket"))]
     fn fetch_bucket(&self, bucket: &Bucket, _: &Url) -> Result<crate::fetch::Fetched, Error> {
         Err(Error::Address(eco_format!(
-            "{}: this program was built without buckets",
+            "{}: fluxlint was built without Bucket support",
             bucket.address()
         )))
     }

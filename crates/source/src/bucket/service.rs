@@ -1,4 +1,4 @@
-//! The library's requests, sent by the client that sends all others.
+//! Routes `object_store` requests through the shared HTTP client.
 
 use std::future::Future;
 use std::pin::Pin;
@@ -15,7 +15,7 @@ use object_store::client::{
 use ureq::http::{Method, Response, header};
 
 use crate::auth::Login;
-use crate::http::{Ask, Client, Proxy, TlsFiles};
+use crate::http::{Client, Proxy, Request, TlsFiles};
 use crate::url::Url;
 use crate::{Error, lock};
 
@@ -25,13 +25,13 @@ pub(super) struct Service {
     pub client: Arc<Client>,
     pub tls: Option<TlsFiles>,
     pub proxy: Option<Proxy>,
-    /// Bytes of an answer.
+    /// The maximum response size in bytes.
     pub limit: u64,
-    /// The address that messages name.
+    /// The bucket's address, for messages.
     pub at: EcoString,
-    /// Whose keys sign the requests, if they are signed.
+    /// The credentials that sign the requests, if any.
     pub login: Option<Login>,
-    /// What went wrong last. The library's own errors do not always tell.
+    /// The last failure. The library's own errors do not always preserve the cause.
     pub failure: Arc<Mutex<Option<Error>>>,
 }
 
@@ -45,36 +45,39 @@ impl Service {
     fn send(&self, request: &HttpRequest) -> Result<HttpResponse, Error> {
         let url = Url::parse(&request.uri().to_string())?;
         if request.method() != Method::GET {
-            return Err(Error::answer(url.bare(), "buckets are only read"));
+            return Err(Error::answer(
+                url.bare(),
+                "only GET requests are supported for buckets",
+            ));
         }
         let headers = request.headers().iter().filter(|(name, _)| {
-            // The client's own business.
+            // The client sets these itself.
             ![header::HOST, header::CONTENT_LENGTH, header::USER_AGENT].contains(name)
         });
         let headers: Vec<(&str, &str)> = headers
             .filter_map(|(name, value)| Some((name.as_str(), value.to_str().ok()?)))
             .collect();
-        let reply = self.client.send(&Ask {
+        let reply = self.client.send(&Request {
             headers: &headers,
             tls: self.tls.as_ref(),
             proxy: self.proxy.as_ref(),
             stays: true,
-            ..Ask::new(&url, self.limit)
+            ..Request::new(&url, self.limit)
         })?;
-        // An object may be gone since it was listed.
-        let is_object = !url.wire().contains("list-type=");
+        // An object may have been deleted after it was listed.
+        let is_object = !url.request_uri().contains("list-type=");
         if !(reply.is_success() || (reply.status == 404 && is_object)) {
             let failure = reply.failure(self.at.clone(), self.login.as_ref());
             *lock(&self.failure) = Some(failure);
         }
         let mut response = Response::builder().status(reply.status);
-        let kept = reply.headers.iter().filter(|(name, _)| {
+        let forwarded = reply.headers.iter().filter(|(name, _)| {
             !matches!(
                 name.as_str(),
                 "content-length" | "transfer-encoding" | "connection"
             )
         });
-        for (name, value) in kept {
+        for (name, value) in forwarded {
             response = response.header(name, value);
         }
         response
@@ -93,7 +96,7 @@ impl HttpService for Service {
         'life0: 'async_trait,
         Self: 'async_trait,
     {
-        // Waits here, not in a runtime.
+        // Blocks the calling thread, so no runtime is needed.
         let result = self.send(&request).map_err(|error| {
             let known = HttpError::new(HttpErrorKind::Unknown, error.clone());
             *lock(&self.failure) = Some(error);
@@ -109,7 +112,7 @@ impl HttpConnector for Service {
     }
 }
 
-/// Runs what never has to wait for a runtime.
+/// Runs a future that needs no async runtime to completion.
 pub(super) fn block_on<F: Future>(future: F) -> F::Output {
     struct Unpark(Thread);
     impl Wake for Unpark {

@@ -1,4 +1,4 @@
-//! What a host answered that it does not have.
+//! Negative cache entries: recorded "not found" responses.
 
 use ecow::EcoString;
 use serde::{Deserialize, Serialize};
@@ -6,30 +6,30 @@ use serde::{Deserialize, Serialize};
 use super::now;
 use crate::Error;
 
-/// An entry without content: what was asked for, and that it is not there.
+/// A cache entry that records that the requested item does not exist.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Absence {
-    /// What was asked for.
+    /// The cache key.
     pub key: EcoString,
-    /// What the host said, with the nearest that it has.
+    /// The "not found" error, including the closest matches.
     pub error: Error,
-    /// Milliseconds since 1970.
+    /// The time of the response, in milliseconds since the Unix epoch.
     pub answered: u64,
 }
 
-/// The form on disk.
+/// The on-disk format.
 #[derive(Serialize, Deserialize)]
-struct Written {
+struct Stored {
     key: String,
-    absent: Answer,
+    absent: NotFound,
     answered: u64,
 }
 
-/// A host's answer. Other failures say nothing of what there is.
+/// A "not found" response. Other failures are not cached, because the item may exist.
 #[derive(Serialize, Deserialize)]
-struct Answer {
+struct NotFound {
     at: String,
-    /// Of a repository that does not exist, nothing.
+    /// The missing reference; `None` if the whole repository is missing.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     what: Option<String>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -37,8 +37,8 @@ struct Answer {
 }
 
 impl Absence {
-    /// That something is not there, as of now; `None` when an error is no answer
-    /// of that kind.
+    /// Creates an entry with the current time. Returns `None` unless `error` is a "not found"
+    /// response.
     pub fn new(key: &str, error: &Error) -> Option<Self> {
         error.is_answer().then(|| Absence {
             key: key.into(),
@@ -47,9 +47,9 @@ impl Absence {
         })
     }
 
-    /// Reads the form on disk; `None` when it is something else.
+    /// Parses the on-disk format. Returns `None` for any other data.
     pub(super) fn read(bytes: &[u8]) -> Option<Self> {
-        let Written {
+        let Stored {
             key,
             absent,
             answered,
@@ -70,22 +70,22 @@ impl Absence {
         })
     }
 
-    /// The form on disk; `None` when the error is no answer of a host.
+    /// Serializes the entry. Returns `None` unless the error is a "not found" response.
     pub(super) fn to_bytes(&self) -> Option<Vec<u8>> {
         let absent = match &self.error {
-            Error::RepositoryMissing(at) => Answer {
+            Error::RepositoryMissing(at) => NotFound {
                 at: at.to_string(),
                 what: None,
                 nearest: Vec::new(),
             },
-            Error::ReferenceMissing { what, at, nearest } => Answer {
+            Error::ReferenceMissing { what, at, nearest } => NotFound {
                 at: at.to_string(),
                 what: Some(what.to_string()),
                 nearest: nearest.iter().map(ToString::to_string).collect(),
             },
             _ => return None,
         };
-        let written = Written {
+        let written = Stored {
             key: self.key.to_string(),
             absent,
             answered: self.answered,
@@ -99,7 +99,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn answers_are_read_as_written_and_failures_are_none() {
+    fn only_not_found_errors_round_trip() {
         let missing = Error::ReferenceMissing {
             what: "tag 1".into(),
             at: "oci://h/x".into(),

@@ -1,5 +1,4 @@
-//! Looking after the cache: what it holds, and removing what was not fetched or
-//! used for long.
+//! Cache usage statistics and garbage collection.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -9,80 +8,79 @@ use std::time::{Duration, SystemTime};
 use super::{Cache, Digest, Entry};
 use crate::Error;
 
-/// What a cache holds.
+/// The size of a cache.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Usage {
-    /// Keys with content, or that a host has nothing for.
+    /// The number of keys, including negative entries.
     pub keys: usize,
-    /// Distinct contents.
+    /// The number of distinct blobs.
     pub blobs: usize,
-    /// Bytes of the contents.
+    /// The total size of the blobs.
     pub bytes: u64,
 }
 
-/// What cleaning did.
+/// The result of a garbage collection.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Collected {
-    /// What was removed.
+    /// The removed entries.
     pub removed: Usage,
-    /// What is left.
+    /// The remaining entries.
     pub left: Usage,
 }
 
 impl Cache {
-    /// What it holds.
+    /// Measures the cache.
     pub fn usage(&self) -> Usage {
         let mut usage = Usage {
-            keys: files(&self.place("keys")).len(),
+            keys: files(&self.subdir("keys")).len(),
             ..Usage::default()
         };
-        for file in files(&self.place("blobs")) {
+        for file in files(&self.subdir("blobs")) {
             usage.blobs += 1;
             usage.bytes += file.bytes;
         }
         usage
     }
 
-    /// Removes keys whose content was not fetched or asked for since so long,
-    /// content that no key names, and what killed processes left behind.
-    /// `None` when another process uses the cache.
+    /// Removes keys unused for `older_than`, unreferenced blobs and files left by killed
+    /// processes. Returns `None` if another process is using the cache.
     pub fn collect(&self, older_than: Duration) -> Result<Option<Collected>, Error> {
-        let Some(_alone) = self.alone()? else {
+        let Some(_exclusive) = self.try_lock_exclusive()? else {
             return Ok(None);
         };
-        let mut done = Collected::default();
-        let mut named = BTreeSet::new();
-        for file in files(&self.place("keys")) {
+        let mut stats = Collected::default();
+        let mut referenced = BTreeSet::new();
+        for file in files(&self.subdir("keys")) {
             let entry = fs::read(&file.path).ok().and_then(|b| Entry::read(&b));
             match entry.filter(|_| file.age < older_than) {
-                Some(Entry::Content(record)) if self.holds(&record.digest) => {
-                    named.insert(record.digest);
-                    done.left.keys += 1;
+                Some(Entry::Content(record)) if self.contains(&record.digest) => {
+                    referenced.insert(record.digest);
+                    stats.left.keys += 1;
                 }
-                Some(Entry::Absent(_)) => done.left.keys += 1,
-                _ => done.removed.keys += remove(&file.path),
+                Some(Entry::Absent(_)) => stats.left.keys += 1,
+                _ => stats.removed.keys += remove(&file.path),
             }
         }
-        for file in files(&self.place("blobs")) {
+        for file in files(&self.subdir("blobs")) {
             let name = file.path.file_name().and_then(|name| name.to_str());
             let digest = name.and_then(Digest::parse);
-            if digest.is_some_and(|digest| named.contains(&digest)) {
-                done.left.blobs += 1;
-                done.left.bytes += file.bytes;
+            if digest.is_some_and(|digest| referenced.contains(&digest)) {
+                stats.left.blobs += 1;
+                stats.left.bytes += file.bytes;
             } else if remove(&file.path) == 1 {
-                done.removed.blobs += 1;
-                done.removed.bytes += file.bytes;
+                stats.removed.blobs += 1;
+                stats.removed.bytes += file.bytes;
             }
         }
         for kind in ["tmp", "locks"] {
-            // What cannot be removed now is removed another time.
-            let _ = fs::remove_dir_all(self.place(kind));
+            // On failure, the next collection tries again.
+            let _ = fs::remove_dir_all(self.subdir(kind));
         }
-        Ok(Some(done))
+        Ok(Some(stats))
     }
 
-    /// Notes that a key was asked for, so that it is not removed as old. At
-    /// most once an hour a key.
+    /// Marks a key as recently used so that it is not collected. Writes at most once per hour
+    /// and key.
     pub(crate) fn touch(&self, key: &str) {
         let path = self.key_path(key);
         let Ok(file) = fs::File::options().append(true).open(&path) else {
@@ -90,13 +88,13 @@ impl Cache {
         };
         let age = file.metadata().ok().map(|found| age(&found));
         if age.is_some_and(|age| age > Duration::from_secs(3600)) {
-            // What cannot be noted is fetched again one day.
+            // On failure, the entry is merely collected early and fetched again.
             let _ = file.set_modified(SystemTime::now());
         }
     }
 }
 
-struct Found {
+struct CacheFile {
     path: PathBuf,
     bytes: u64,
     age: Duration,
@@ -108,8 +106,8 @@ fn age(found: &fs::Metadata) -> Duration {
     elapsed.unwrap_or(Duration::ZERO)
 }
 
-/// The files of a directory and those below it. Links are not followed.
-fn files(directory: &Path) -> Vec<Found> {
+/// Lists files recursively without following symlinks.
+fn files(directory: &Path) -> Vec<CacheFile> {
     let mut found = Vec::new();
     let mut open = vec![directory.to_path_buf()];
     while let Some(directory) = open.pop() {
@@ -120,7 +118,7 @@ fn files(directory: &Path) -> Vec<Found> {
             if metadata.is_dir() {
                 open.push(entry.path());
             } else if metadata.is_file() {
-                found.push(Found {
+                found.push(CacheFile {
                     path: entry.path(),
                     bytes: metadata.len(),
                     age: age(&metadata),
@@ -141,18 +139,18 @@ mod tests {
     use super::*;
 
     #[test]
-    fn old_and_unnamed_content_goes() {
+    fn collects_old_and_unreferenced_blobs() {
         let directory = tempfile::tempdir().unwrap();
         let cache = Cache::new(directory.path());
-        let kept = cache.keep(b"kept").unwrap();
+        let kept = cache.store(b"kept").unwrap();
         cache
             .put(&Record::new("kept", kept.clone(), Facts::new()))
             .unwrap();
-        let old = cache.keep(b"old").unwrap();
+        let old = cache.store(b"old").unwrap();
         cache
             .put(&Record::new("old", old.clone(), Facts::new()))
             .unwrap();
-        let unnamed = cache.keep(b"unnamed").unwrap();
+        let unreferenced = cache.store(b"unnamed").unwrap();
         let absent = Error::RepositoryMissing("https://h/x".into());
         cache
             .put_absence(&Absence::new("absent", &absent).unwrap())
@@ -163,34 +161,34 @@ mod tests {
             .open(cache.key_path("old"))
             .unwrap();
         file.set_modified(long_ago).unwrap();
-        fs::create_dir_all(cache.place("tmp")).unwrap();
-        fs::write(cache.place("tmp").join("left"), b"half").unwrap();
+        fs::create_dir_all(cache.subdir("tmp")).unwrap();
+        fs::write(cache.subdir("tmp").join("left"), b"half").unwrap();
 
-        let done = cache.collect(Duration::from_secs(3600)).unwrap().unwrap();
-        assert_eq!((done.removed.keys, done.removed.blobs), (1, 2));
+        let stats = cache.collect(Duration::from_secs(3600)).unwrap().unwrap();
+        assert_eq!((stats.removed.keys, stats.removed.blobs), (1, 2));
         assert_eq!(
-            (done.left.keys, done.left.blobs, done.left.bytes),
+            (stats.left.keys, stats.left.blobs, stats.left.bytes),
             (2, 1, 4)
         );
-        assert!(cache.holds(&kept) && !cache.holds(&old) && !cache.holds(&unnamed));
-        assert_eq!(cache.usage(), done.left);
+        assert!(cache.contains(&kept) && !cache.contains(&old) && !cache.contains(&unreferenced));
+        assert_eq!(cache.usage(), stats.left);
 
         let _in_use = cache.in_use();
         assert_eq!(cache.collect(Duration::ZERO).unwrap(), None);
     }
 
     #[test]
-    fn what_is_asked_for_stays() {
+    fn keeps_recently_used_keys() {
         let directory = tempfile::tempdir().unwrap();
         let cache = Cache::new(directory.path());
-        let digest = cache.keep(b"x").unwrap();
+        let digest = cache.store(b"x").unwrap();
         cache.put(&Record::new("x", digest, Facts::new())).unwrap();
         let path = cache.key_path("x");
         let long_ago = SystemTime::now() - Duration::from_secs(7200);
         let file = fs::File::options().append(true).open(&path).unwrap();
         file.set_modified(long_ago).unwrap();
         cache.touch("x");
-        let done = cache.collect(Duration::from_secs(3600)).unwrap().unwrap();
-        assert_eq!(done.left.keys, 1);
+        let stats = cache.collect(Duration::from_secs(3600)).unwrap().unwrap();
+        assert_eq!(stats.left.keys, 1);
     }
 }

@@ -1,16 +1,16 @@
-//! SHA-256, the name of content.
+//! SHA-256 digests for content addressing.
 
 use std::fmt;
 
 use ecow::EcoString;
 use sha2::{Digest as _, Sha256};
 
-/// The SHA-256 of something.
+/// A SHA-256 digest.
 #[derive(Clone, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct Digest(EcoString);
 
 impl Digest {
-    /// The digest of bytes.
+    /// Computes the digest of `bytes`.
     pub fn of(bytes: &[u8]) -> Digest {
         let mut text = String::with_capacity(64);
         for byte in Sha256::digest(bytes) {
@@ -21,14 +21,14 @@ impl Digest {
         Digest(text.into())
     }
 
-    /// Reads `sha256:<hex>` or bare hex; `None` when it is no SHA-256.
+    /// Parses `sha256:<hex>` or bare hex. Returns `None` for anything else.
     pub fn parse(text: &str) -> Option<Digest> {
         let hex = text.trim().strip_prefix("sha256:").unwrap_or(text.trim());
         let is_hex = hex.bytes().all(|byte| byte.is_ascii_hexdigit());
         (hex.len() == 64 && is_hex).then(|| Digest(hex.to_ascii_lowercase().into()))
     }
 
-    /// 64 digits.
+    /// Returns the 64 hexadecimal digits.
     pub fn hex(&self) -> &str {
         &self.0
     }

@@ -1,18 +1,17 @@
-//! What was fetched once, kept on disk.
+//! The content-addressed disk cache.
 //!
 //! ```text
-//! <directory>/CACHEDIR.TAG         backup programs leave it out
-//! <directory>/v1/blobs/ab/<hex>    content; its name is its SHA-256
-//! <directory>/v1/keys/ab/<hex>     which content stands for a key, or that
-//!                                  its host has none, as JSON
+//! <directory>/CACHEDIR.TAG         excludes the cache from backups
+//! <directory>/v1/blobs/ab/<hex>    content, named by its SHA-256
+//! <directory>/v1/keys/ab/<hex>     a JSON record that maps a key to a blob
+//!                                  or to a "not found" response
 //! <directory>/v1/locks/<hex>       held while one process fetches a key
 //! <directory>/v1/tmp/<name>        being written
 //! ```
 //!
-//! Every file appears under its name by a rename, whole. Content is checked
-//! against its name whenever it is read; what does not fit is removed and
-//! fetched again. Nothing names a place on the machine, so the directory can be
-//! moved or copied.
+//! Files are written atomically by renaming. A blob is verified against its digest on every
+//! read, and a corrupt one is removed and fetched again. Entries do not refer to the cache's
+//! location, so the directory can be moved or copied.
 
 mod absence;
 mod collect;
@@ -33,31 +32,31 @@ pub use collect::{Collected, Usage};
 pub use digest::Digest;
 pub use record::{Facts, Record};
 
-use crate::{Busy, Error, Stop};
+use crate::{BusyGuard, Cancellation, Error};
 
-/// The layout; another layout lies beside it.
+/// The layout version. Each version has its own subdirectory.
 const LAYOUT: &str = "v1";
 const TAG: &str = "Signature: 8a477f597d28d172789f06886806bc55\n\
     # What fluxlint fetched. It may be removed at any time.\n";
-/// A record is a few hundred bytes.
+/// The maximum record size in bytes. A typical record has a few hundred.
 const MAX_RECORD: u64 = 1 << 20;
 
-/// A directory with what was fetched. Made when something is first kept.
+/// A cache directory, created on the first write.
 #[derive(Debug)]
 pub struct Cache {
     root: PathBuf,
-    /// Makes names of temporary files differ.
-    made: AtomicU64,
-    /// Waits for what is being written.
-    stop: Stop,
+    /// A counter that makes temporary file names unique.
+    temp_counter: AtomicU64,
+    /// Delays cancellation until pending writes finish.
+    stop: Cancellation,
 }
 
-/// What is known of a key.
+/// The cached result for a key.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Entry {
-    /// This stands for it.
+    /// The item was fetched.
     Content(Record),
-    /// Its host has nothing for it.
+    /// The server reported that the item does not exist.
     Absent(Absence),
 }
 
@@ -75,61 +74,60 @@ impl Entry {
     }
 }
 
-/// Says that this process fetches a key; others wait until it is dropped. A
-/// killed process holds nothing.
+/// An exclusive lock for fetching one key, released on drop or when the process dies.
 #[derive(Debug)]
 pub struct Lock {
     _file: File,
 }
 
-/// Says that this process uses the cache: nothing is removed meanwhile.
+/// A shared lock that prevents garbage collection.
 #[derive(Debug)]
 pub struct InUse {
     _file: Option<File>,
 }
 
-/// An empty directory, gone when it is dropped.
+/// A temporary directory, removed on drop.
 #[derive(Debug)]
-pub(crate) struct Workplace {
+pub(crate) struct ScratchDir {
     path: PathBuf,
-    /// Behind the path: it is gone before the run ends.
-    _busy: Busy,
+    /// Delays cancellation until the directory is removed.
+    _busy: BusyGuard,
 }
 
-impl Workplace {
+impl ScratchDir {
     pub fn path(&self) -> &Path {
         &self.path
     }
 }
 
-impl Drop for Workplace {
+impl Drop for ScratchDir {
     fn drop(&mut self) {
-        // What stays is removed when the cache is cleaned.
+        // Garbage collection removes any leftovers.
         let _ = fs::remove_dir_all(&self.path);
     }
 }
 
 impl Cache {
-    /// A cache in a directory, which need not exist.
+    /// Opens a cache. The directory need not exist.
     pub fn new(directory: &Path) -> Self {
-        Cache::stoppable(directory, Stop::default())
+        Cache::stoppable(directory, Cancellation::default())
     }
 
-    /// A cache that has what is being written written before the run ends.
-    pub fn stoppable(directory: &Path, stop: Stop) -> Self {
+    /// Opens a cache whose pending writes finish before `stop` ends the run.
+    pub fn stoppable(directory: &Path, stop: Cancellation) -> Self {
         Cache {
             root: directory.to_path_buf(),
-            made: AtomicU64::new(0),
+            temp_counter: AtomicU64::new(0),
             stop,
         }
     }
 
-    /// The directory.
+    /// Returns the root directory.
     pub fn directory(&self) -> &Path {
         &self.root
     }
 
-    /// What is known of a key; `None` when nothing is, or nothing usable.
+    /// Returns the entry for a key, or `None` if it is missing or corrupt.
     pub fn entry(&self, key: &str) -> Option<Entry> {
         let mut bytes = Vec::new();
         let file = File::open(self.key_path(key)).ok()?;
@@ -137,7 +135,7 @@ impl Cache {
         Entry::read(&bytes).filter(|entry| entry.key() == key)
     }
 
-    /// The content that is kept under a key; `None` when there is none.
+    /// Returns the record for a key, ignoring negative entries.
     pub fn record(&self, key: &str) -> Option<Record> {
         match self.entry(key)? {
             Entry::Content(record) => Some(record),
@@ -145,43 +143,42 @@ impl Cache {
         }
     }
 
-    /// Content by its digest; `None` when it is not kept. Content that is not
-    /// what its name says is removed.
+    /// Reads a blob, or returns `None` if it is not cached. Removes a blob that does not match
+    /// its digest.
     pub fn blob(&self, digest: &Digest) -> Option<Arc<[u8]>> {
         let path = self.blob_path(digest);
         let bytes = fs::read(&path).ok()?;
         if Digest::of(&bytes) == *digest {
             return Some(bytes.into());
         }
-        // Somebody else may have done so already.
+        // Another process may have removed it already.
         let _ = fs::remove_file(&path);
         None
     }
 
-    /// Whether content is kept, without reading it.
-    pub fn holds(&self, digest: &Digest) -> bool {
+    /// Whether a blob exists. Does not read or verify it.
+    pub fn contains(&self, digest: &Digest) -> bool {
         self.blob_path(digest).is_file()
     }
 
-    /// Keeps content and returns its digest.
-    pub fn keep(&self, bytes: &[u8]) -> Result<Digest, Error> {
+    /// Stores a blob and returns its digest.
+    pub fn store(&self, bytes: &[u8]) -> Result<Digest, Error> {
         let digest = Digest::of(bytes);
         let path = self.blob_path(&digest);
         let same_size = |found: fs::Metadata| found.len() == bytes.len() as u64;
-        // One of the same size may be damaged all the same; it is checked when
-        // it is read.
+        // A file of the right size may still be corrupt; reading it verifies the digest.
         if !fs::metadata(&path).is_ok_and(same_size) || self.blob(&digest).is_none() {
             self.write(&path, bytes)?;
         }
         Ok(digest)
     }
 
-    /// Says what stands for a key.
+    /// Stores a record under its key.
     pub fn put(&self, record: &Record) -> Result<(), Error> {
         self.write(&self.key_path(&record.key), &record.to_bytes())
     }
 
-    /// Says that a key's host has nothing for it.
+    /// Stores a negative entry under its key.
     pub fn put_absence(&self, absence: &Absence) -> Result<(), Error> {
         match absence.to_bytes() {
             Some(bytes) => self.write(&self.key_path(&absence.key), &bytes),
@@ -189,16 +186,16 @@ impl Cache {
         }
     }
 
-    /// Waits until no other process fetches a key, and keeps them from it.
+    /// Locks a key for fetching, blocking while another process has the lock.
     pub fn lock(&self, key: &str) -> Result<Lock, Error> {
-        let path = self.place("locks").join(Digest::of(key.as_bytes()).hex());
+        let path = self.subdir("locks").join(Digest::of(key.as_bytes()).hex());
         let file = self.lock_file(&path)?;
-        file.lock().map_err(|error| broken(&path, &error))?;
+        file.lock().map_err(|error| io_error(&path, &error))?;
         Ok(Lock { _file: file })
     }
 
-    /// Says that the cache is in use. Waits while another process cleans it. A
-    /// cache that cannot be written is cleaned by nobody.
+    /// Marks the cache as in use, blocking during garbage collection. A read-only cache cannot
+    /// be collected and needs no lock.
     pub fn in_use(&self) -> InUse {
         let path = self.root.join(LAYOUT).join("in-use");
         let file = self.lock_file(&path).ok();
@@ -206,94 +203,94 @@ impl Cache {
         InUse { _file: file }
     }
 
-    /// Keeps all others from using the cache; `None` while somebody does.
-    fn alone(&self) -> Result<Option<File>, Error> {
+    /// Locks the whole cache. Returns `None` if it is in use.
+    fn try_lock_exclusive(&self) -> Result<Option<File>, Error> {
         let path = self.root.join(LAYOUT).join("in-use");
         let file = self.lock_file(&path)?;
         match file.try_lock() {
             Ok(()) => Ok(Some(file)),
             Err(TryLockError::WouldBlock) => Ok(None),
-            Err(TryLockError::Error(error)) => Err(broken(&path, &error)),
+            Err(TryLockError::Error(error)) => Err(io_error(&path, &error)),
         }
     }
 
     fn lock_file(&self, path: &Path) -> Result<File, Error> {
-        self.prepare(path)?;
+        self.create_parent(path)?;
         OpenOptions::new()
             .create(true)
             .truncate(false)
             .write(true)
             .open(path)
-            .map_err(|error| broken(path, &error))
+            .map_err(|error| io_error(path, &error))
     }
 
-    /// Where what lasts no longer than a fetch lies.
-    pub(crate) fn temporaries(&self) -> PathBuf {
-        self.place("tmp")
+    /// Returns the directory for temporary files.
+    pub(crate) fn temp_root(&self) -> PathBuf {
+        self.subdir("tmp")
     }
 
-    /// An empty directory for the time of a fetch.
-    pub(crate) fn workplace(&self) -> Result<Workplace, Error> {
+    /// Creates an empty directory for the duration of a fetch.
+    pub(crate) fn scratch_dir(&self) -> Result<ScratchDir, Error> {
         let busy = self.stop.busy();
-        let path = self.temporary();
-        fs::create_dir_all(&path).map_err(|error| broken(&path, &error))?;
-        Ok(Workplace { path, _busy: busy })
+        let path = self.temp_path();
+        fs::create_dir_all(&path).map_err(|error| io_error(&path, &error))?;
+        Ok(ScratchDir { path, _busy: busy })
     }
 
-    /// A path that nothing and nobody else uses.
-    fn temporary(&self) -> PathBuf {
-        let count = self.made.fetch_add(1, Ordering::Relaxed);
+    /// Returns a path that is unique across threads and processes.
+    fn temp_path(&self) -> PathBuf {
+        let count = self.temp_counter.fetch_add(1, Ordering::Relaxed);
         let since = SystemTime::now().duration_since(UNIX_EPOCH);
         let nanos = since.unwrap_or(Duration::ZERO).as_nanos();
         let name = format!("{}-{nanos}-{count}", std::process::id());
-        self.temporaries().join(name)
+        self.temp_root().join(name)
     }
 
-    /// Writes a file that is there only once it is complete.
+    /// Writes a file atomically.
     fn write(&self, path: &Path, bytes: &[u8]) -> Result<(), Error> {
         let _busy = self.stop.busy();
-        self.prepare(path)?;
-        let temporary = self.temporary();
-        self.prepare(&temporary)?;
-        let written = write_all(&temporary, bytes).and_then(|()| fs::rename(&temporary, path));
+        self.create_parent(path)?;
+        let temp_path = self.temp_path();
+        self.create_parent(&temp_path)?;
+        let written = write_all(&temp_path, bytes).and_then(|()| fs::rename(&temp_path, path));
         written.map_err(|error| {
-            let _ = fs::remove_file(&temporary);
-            broken(path, &error)
+            let _ = fs::remove_file(&temp_path);
+            io_error(path, &error)
         })
     }
 
-    fn prepare(&self, path: &Path) -> Result<(), Error> {
+    fn create_parent(&self, path: &Path) -> Result<(), Error> {
         let Some(directory) = path.parent() else {
             return Ok(());
         };
         if directory.is_dir() {
             return Ok(());
         }
-        fs::create_dir_all(directory).map_err(|error| broken(directory, &error))?;
+        fs::create_dir_all(directory).map_err(|error| io_error(directory, &error))?;
         let tag = self.root.join("CACHEDIR.TAG");
         if !tag.exists() {
-            // Only a courtesy to backup programs.
+            // The tag is only a hint for backup tools.
             let _ = fs::write(tag, TAG);
         }
         Ok(())
     }
 
-    fn place(&self, kind: &str) -> PathBuf {
+    fn subdir(&self, kind: &str) -> PathBuf {
         self.root.join(LAYOUT).join(kind)
     }
 
     fn key_path(&self, key: &str) -> PathBuf {
-        self.fanned_out("keys", &Digest::of(key.as_bytes()))
+        self.sharded_path("keys", &Digest::of(key.as_bytes()))
     }
 
     fn blob_path(&self, digest: &Digest) -> PathBuf {
-        self.fanned_out("blobs", digest)
+        self.sharded_path("blobs", digest)
     }
 
-    /// Directories of many thousand files are slow on some file systems.
-    fn fanned_out(&self, kind: &str, digest: &Digest) -> PathBuf {
+    /// Shards by digest prefix, because large directories are slow on some file systems.
+    fn sharded_path(&self, kind: &str, digest: &Digest) -> PathBuf {
         let hex = digest.hex();
-        self.place(kind)
+        self.subdir(kind)
             .join(hex.get(..2).unwrap_or("00"))
             .join(hex)
     }
@@ -304,11 +301,11 @@ fn write_all(path: &Path, bytes: &[u8]) -> io::Result<()> {
     file.write_all(bytes)
 }
 
-fn broken(path: &Path, error: &io::Error) -> Error {
+fn io_error(path: &Path, error: &io::Error) -> Error {
     Error::Cache(eco_format!("{}: {error}", path.display()))
 }
 
-/// Milliseconds since 1970.
+/// Returns the current time in milliseconds since the Unix epoch.
 pub(crate) fn now() -> u64 {
     let since = SystemTime::now().duration_since(UNIX_EPOCH);
     since.map_or(0, |since| {
@@ -316,9 +313,8 @@ pub(crate) fn now() -> u64 {
     })
 }
 
-/// The directory a cache lies in by default: `FLUXLINT_CACHE_DIR`, else
-/// `fluxlint` in the user's cache directory. `None` when the machine does not
-/// say where that is.
+/// Returns `$FLUXLINT_CACHE_DIR`, or else `fluxlint` in the user's cache directory. Returns
+/// `None` if the environment specifies neither.
 pub fn default_directory() -> Option<PathBuf> {
     let of = |name: &str| std::env::var_os(name).filter(|value| !value.is_empty());
     if let Some(directory) = of("FLUXLINT_CACHE_DIR") {
@@ -337,10 +333,9 @@ pub fn default_directory() -> Option<PathBuf> {
     Some(base.join("fluxlint"))
 }
 
-/// A key of the cache: the kind of thing and what names it.
+/// Builds a cache key from the kind of item and the parts that identify it.
 pub(crate) fn key(kind: &str, parts: &[&str]) -> EcoString {
-    // No part holds a line break: addresses and references are refused when
-    // they do.
+    // The separator is unambiguous: URLs and references with newlines are rejected.
     eco_format!("{kind}\n{}", parts.join("\n"))
 }
 
@@ -355,10 +350,10 @@ mod tests {
     }
 
     #[test]
-    fn what_is_kept_is_found_again_and_elsewhere() {
+    fn entries_survive_moving_the_cache() {
         let (directory, cache) = cache();
         assert!(cache.record("a").is_none());
-        let digest = cache.keep(b"content").unwrap();
+        let digest = cache.store(b"content").unwrap();
         cache
             .put(&Record::new("a", digest.clone(), Facts::new()))
             .unwrap();
@@ -372,26 +367,26 @@ mod tests {
             &*moved.blob(&moved.record("a").unwrap().digest).unwrap(),
             b"content"
         );
-        let left = fs::read_dir(moved.place("tmp")).unwrap().count();
+        let left = fs::read_dir(moved.subdir("tmp")).unwrap().count();
         assert_eq!(left, 0, "temporary files are gone");
     }
 
     #[test]
     fn damaged_content_is_not_used() {
         let (_directory, cache) = cache();
-        let digest = cache.keep(b"content").unwrap();
+        let digest = cache.store(b"content").unwrap();
         for damage in [&b"contenu"[..], b"", b"cont"] {
             fs::write(cache.blob_path(&digest), damage).unwrap();
             assert_eq!(cache.blob(&digest), None);
-            assert!(!cache.holds(&digest), "it is removed");
-            cache.keep(b"content").unwrap();
+            assert!(!cache.contains(&digest), "it is removed");
+            cache.store(b"content").unwrap();
             assert!(cache.blob(&digest).is_some());
         }
         fs::write(cache.blob_path(&digest), b"contenu").unwrap();
-        cache.keep(b"content").unwrap();
+        cache.store(b"content").unwrap();
         assert!(
             cache.blob(&digest).is_some(),
-            "kept anew over damage of the same size"
+            "a corrupt blob of the same size is replaced"
         );
         cache.put(&Record::new("a", digest, Facts::new())).unwrap();
         fs::write(cache.key_path("a"), b"{\"key\":").unwrap();
@@ -399,7 +394,7 @@ mod tests {
     }
 
     #[test]
-    fn one_at_a_time_fetches_a_key() {
+    fn key_lock_is_exclusive() {
         let (_directory, cache) = cache();
         let lock = cache.lock("a").unwrap();
         let other = cache.lock("b").unwrap();

@@ -1,4 +1,4 @@
-//! Which content stands for a key.
+//! Cache records, which map keys to blobs.
 
 use std::collections::BTreeMap;
 
@@ -7,26 +7,25 @@ use serde::{Deserialize, Serialize};
 
 use super::{Digest, now};
 
-/// What else is known of content, by name: a commit, the digest a registry
-/// knows it by.
+/// Metadata about a blob, such as its commit or HTTP validators.
 pub type Facts = BTreeMap<String, String>;
 
-/// An entry: what was asked for and what came.
+/// A cache entry for a fetched item.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Record {
-    /// What was asked for.
+    /// The cache key.
     pub key: EcoString,
-    /// The content.
+    /// The digest of the blob.
     pub digest: Digest,
-    /// Milliseconds since 1970.
+    /// The time of the fetch, in milliseconds since the Unix epoch.
     pub fetched: u64,
-    /// What else is known.
+    /// Additional metadata.
     pub facts: Facts,
 }
 
-/// The form on disk.
+/// The on-disk format.
 #[derive(Serialize, Deserialize)]
-struct Written {
+struct Stored {
     key: String,
     sha256: String,
     fetched: u64,
@@ -35,7 +34,7 @@ struct Written {
 }
 
 impl Record {
-    /// An entry of now.
+    /// Creates a record with the current time.
     pub fn new(key: &str, digest: Digest, facts: Facts) -> Self {
         Record {
             key: key.into(),
@@ -45,9 +44,9 @@ impl Record {
         }
     }
 
-    /// Reads the form on disk; `None` when it is something else.
+    /// Parses the on-disk format. Returns `None` for any other data.
     pub(super) fn read(bytes: &[u8]) -> Option<Record> {
-        let written: Written = serde_json::from_slice(bytes).ok()?;
+        let written: Stored = serde_json::from_slice(bytes).ok()?;
         Some(Record {
             digest: Digest::parse(&written.sha256)?,
             key: written.key.into(),
@@ -57,13 +56,13 @@ impl Record {
     }
 
     pub(super) fn to_bytes(&self) -> Vec<u8> {
-        let written = Written {
+        let written = Stored {
             key: self.key.to_string(),
             sha256: self.digest.hex().into(),
             fetched: self.fetched,
             facts: self.facts.clone(),
         };
-        // Text and numbers always have a JSON form.
+        // Serializing strings and integers cannot fail.
         serde_json::to_vec(&written).unwrap_or_default()
     }
 }

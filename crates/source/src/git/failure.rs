@@ -1,14 +1,19 @@
-//! What `git` says when it fails, told apart.
+//! Classification of `git` failures.
 
 use ecow::{EcoString, eco_format};
 
 use crate::Error;
 
-/// The error behind what git wrote in its own language-neutral locale. `sent`
-/// says where credentials came from that were handed to it.
-pub(super) fn of(said: &str, at: &EcoString, host: &EcoString, sent: Option<EcoString>) -> Error {
-    let has = |words: &[&str]| words.iter().any(|word| said.contains(word));
-    let why = first_line(said);
+/// Classifies git's stderr, printed in the C locale. `sent` is the origin of any credentials
+/// passed to git.
+pub(super) fn classify(
+    stderr: &str,
+    at: &EcoString,
+    host: &EcoString,
+    sent: Option<EcoString>,
+) -> Error {
+    let has = |words: &[&str]| words.iter().any(|word| stderr.contains(word));
+    let why = first_line(stderr);
     if has(&[
         "Could not resolve host",
         "Failed to connect",
@@ -40,7 +45,7 @@ pub(super) fn of(said: &str, at: &EcoString, host: &EcoString, sent: Option<EcoS
             why,
         };
     }
-    if let Some(status) = redirect(said) {
+    if let Some(status) = redirect(stderr) {
         let at = at.clone();
         return Error::Status { at, status };
     }
@@ -82,16 +87,16 @@ pub(super) fn of(said: &str, at: &EcoString, host: &EcoString, sent: Option<EcoS
     Error::answer(at, why)
 }
 
-/// The status with which a server sends whoever asks elsewhere.
-fn redirect(said: &str) -> Option<u16> {
-    let (_, rest) = said.split_once("requested URL returned error: 3")?;
+/// Returns the status code of a redirect that git did not follow.
+fn redirect(stderr: &str) -> Option<u16> {
+    let (_, rest) = stderr.split_once("requested URL returned error: 3")?;
     let digits = rest.get(..2)?;
     format!("3{digits}").parse().ok()
 }
 
-/// Whether it may go better another time.
-pub(super) fn may_pass(error: &Error, said: &str) -> bool {
-    let server = (500..=504).any(|status| said.contains(&format!("returned error: {status}")));
+/// Whether a retry may succeed.
+pub(super) fn is_transient(error: &Error, stderr: &str) -> bool {
+    let server = (500..=504).any(|status| stderr.contains(&format!("returned error: {status}")));
     let broken = [
         "early EOF",
         "hung up unexpectedly",
@@ -100,20 +105,20 @@ pub(super) fn may_pass(error: &Error, said: &str) -> bool {
     ];
     matches!(error, Error::RateLimited { .. })
         || (matches!(error, Error::Answer { .. })
-            && (server || broken.iter().any(|word| said.contains(word))))
+            && (server || broken.iter().any(|word| stderr.contains(word))))
 }
 
-/// The line that says most, without addresses that may hold credentials.
-fn first_line(said: &str) -> EcoString {
-    let mut lines = said.lines().map(str::trim);
-    let telling = lines
+/// Returns the most informative line, with URLs redacted.
+fn first_line(stderr: &str) -> EcoString {
+    let mut lines = stderr.lines().map(str::trim);
+    let relevant = lines
         .clone()
         .find(|line| line.starts_with("fatal:") || line.starts_with("ssh:"))
         .or_else(|| lines.find(|line| !line.is_empty()));
-    let line = telling.unwrap_or("git failed");
+    let line = relevant.unwrap_or("git failed");
     let line = line.strip_prefix("fatal: ").unwrap_or(line);
     let words = line.split(' ').map(|word| match word.contains("://") {
-        true => crate::url::shown(word.trim_matches(['\'', '"', ':', ','])),
+        true => crate::url::redacted(word.trim_matches(['\'', '"', ':', ','])),
         false => word.chars().filter(|c| !c.is_control()).collect(),
     });
     let words: Vec<EcoString> = words.collect();
@@ -125,9 +130,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn failures_are_told_apart_and_hide_credentials() {
-        let of = |said: &str| of(said, &"https://h/x".into(), &"h".into(), None);
-        for (said, class) in [
+    fn classifies_failures_and_redacts_credentials() {
+        let classify = |stderr: &str| classify(stderr, &"https://h/x".into(), &"h".into(), None);
+        for (stderr, class) in [
             (
                 "fatal: unable to access 'https://h/x/': Could not resolve host: h",
                 "unreachable",
@@ -150,10 +155,11 @@ mod tests {
             ),
             ("fatal: the moon is full", "answer"),
         ] {
-            assert_eq!(of(said).class(), class, "{said}");
+            assert_eq!(classify(stderr).class(), class, "{stderr}");
         }
-        let error =
-            of("fatal: unable to access 'https://u:secret@h/x?token=secret': Failed to connect");
+        let error = classify(
+            "fatal: unable to access 'https://u:secret@h/x?token=secret': Failed to connect",
+        );
         assert!(!error.to_string().contains("secret"), "{error}");
     }
 }

@@ -1,14 +1,13 @@
-//! Git repositories, fetched by the machine's own `git`.
+//! Git repositories, fetched with the installed `git`.
 //!
-//! The program brings what people have set up for it: credential helpers,
-//! `insteadOf`, `.netrc`, proxies, SSH. It is asked for the names of a
-//! repository once a run, and for one commit without its history. What is kept
-//! is the commit's files, so a second repository never lies in the cache.
+//! Running `git` honours the user's setup: credential helpers, `insteadOf`, `.netrc`, proxies
+//! and SSH. Refs are listed once per run and commits are fetched without history. The cache
+//! stores only a commit's files, never a repository.
 
 mod failure;
-mod handed;
 mod program;
 mod refs;
+mod secret_dir;
 mod settings;
 mod ssh;
 mod submodule;
@@ -19,36 +18,35 @@ use ecow::{EcoString, eco_format};
 use vfs::{Kind, Mapped, Tree, unpack_tar_gz, unpack_with_links};
 
 use crate::cache::{Facts, Record, key};
-use crate::fetch::{Fetched, Lasts, Sources, Wanted};
-use crate::list::{Dated, Edition};
-use crate::phases::Phase;
+use crate::fetch::{Fetched, Fetcher, Lookup, Validity};
+use crate::listing::{Generation, Timestamped};
+use crate::timings::Phase;
 use crate::{Error, nearest};
 use program::Git;
 use refs::{Refs, is_commit};
 
-/// Submodules in submodules: as many as the controller's Git library follows.
+/// The maximum nesting of submodules, as in source-controller's Git library.
 const MAX_DEPTH: usize = 10;
-/// Submodules of one repository, those in each other included.
+/// The maximum number of submodules per repository, including nested ones.
 const MAX_SUBMODULES: usize = 500;
 
-/// Chooses one of several tags by a range.
+/// Selects a tag that satisfies a semver range.
 pub type Choose<'a> = &'a dyn Fn(&[EcoString], &str) -> Option<EcoString>;
 
-/// What belongs to the files of a commit besides its own.
+/// Options for checking out a commit.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Checkout {
-    /// The files of its submodules, and of theirs.
+    /// Includes submodules recursively.
     pub submodules: bool,
-    /// What symbolic links inside of it lead to, under the links' names.
-    /// Artifacts of Flux leave links out; a clone has them.
+    /// Resolves symlinks within the repository. Flux artifacts omit symlinks, but a clone has
+    /// them.
     pub links: bool,
 }
 
-impl Sources {
-    /// The files of a Git repository at a reference: a full name
-    /// (`refs/heads/main`), a commit, a range of tags (`semver:1.x`, by
-    /// `choose`), a tag or branch by its short name, or nothing for what the
-    /// repository itself takes for its main branch.
+impl Fetcher {
+    /// Fetches the files of a Git repository. `reference` is a full ref (`refs/heads/main`), a
+    /// commit, a tag range (`semver:1.x`, resolved by `choose`), a short tag or branch name, or
+    /// empty for the default branch.
     pub fn git(
         &self,
         address: &str,
@@ -58,11 +56,11 @@ impl Sources {
     ) -> Result<Tree, Error> {
         let tree = || {
             let git = Git::new(self, address)?;
-            let commit = self.commit_of(&git, reference, choose)?;
-            let mut left = MAX_SUBMODULES;
-            self.checkout(&git, &commit, checkout, 0, &mut left)
+            let commit = self.resolve_commit(&git, reference, choose)?;
+            let mut remaining = MAX_SUBMODULES;
+            self.checkout(&git, &commit, checkout, 0, &mut remaining)
         };
-        tree().map_err(|error| self.explained(address, error))
+        tree().map_err(|error| self.with_provider_hint(address, error))
     }
 
     fn checkout(
@@ -71,72 +69,76 @@ impl Sources {
         commit: &str,
         checkout: Checkout,
         depth: usize,
-        left: &mut usize,
+        remaining: &mut usize,
     ) -> Result<Tree, Error> {
-        let what = eco_format!("{} at {commit}", git.shown);
-        let files = key("git-files", &[&git.shown, commit]);
-        let wanted = Wanted::new(files, what, Lasts::ForGood);
-        let (bytes, record) = self.content(&wanted, || self.fetch_tree(git, commit))?;
+        let what = eco_format!("{} at {commit}", git.redacted);
+        let files = key("git-files", &[&git.redacted, commit]);
+        let lookup = Lookup::new(files, what, Validity::Permanent);
+        let (bytes, record) = self.content(&lookup, || self.fetch_tree(git, commit))?;
         let unpack = || match checkout.links {
             true => unpack_with_links(&bytes, tree::LIMITS),
             false => unpack_tar_gz(&bytes, tree::LIMITS),
         };
         let files = self.phases.time(Phase::Unpack, unpack);
-        let files = files.map_err(|error| Error::answer(&git.shown, error))?;
-        let own = Tree::new(files);
+        let files = files.map_err(|error| Error::answer(&git.redacted, error))?;
+        let parent_tree = Tree::new(files);
         if !checkout.submodules {
-            return Ok(own);
+            return Ok(parent_tree);
         }
-        self.with_submodules(git, own, &record, checkout, depth, left)
+        self.with_submodules(git, parent_tree, &record, checkout, depth, remaining)
     }
 
-    /// A tree with the files of its submodules in their places.
+    /// Adds the files of each submodule to a tree.
     fn with_submodules(
         &self,
         git: &Git<'_>,
-        own: Tree,
+        parent_tree: Tree,
         record: &Record,
         checkout: Checkout,
         depth: usize,
-        left: &mut usize,
+        remaining: &mut usize,
     ) -> Result<Tree, Error> {
         let commits = tree::submodules(&record.facts);
         let listed = match commits.is_empty() {
             true => None,
-            false => own.read(".gitmodules").ok(),
+            false => parent_tree.read(".gitmodules").ok(),
         };
-        let Some(listed) = listed else { return Ok(own) };
-        let named = submodule::read(&String::from_utf8_lossy(&listed));
+        let Some(listed) = listed else {
+            return Ok(parent_tree);
+        };
+        let declared = submodule::read(&String::from_utf8_lossy(&listed));
         let mut all = Mapped::new();
-        place(&own, "", &mut all).map_err(|error| Error::answer(&git.shown, error))?;
+        copy_tree(&parent_tree, "", &mut all)
+            .map_err(|error| Error::answer(&git.redacted, error))?;
         for (path, commit) in &commits {
-            let Some(named) = named.iter().find(|named| named.path == *path) else {
+            let Some(declared) = declared.iter().find(|declared| declared.path == *path) else {
                 continue;
             };
-            if depth >= MAX_DEPTH || *left == 0 {
-                let why = "it has too many submodules, or too many in each other";
-                return Err(Error::answer(&git.shown, why));
+            if depth >= MAX_DEPTH || *remaining == 0 {
+                let why = "submodules are too numerous or too deeply nested";
+                return Err(Error::answer(&git.redacted, why));
             }
-            *left -= 1;
-            let address = submodule::address(&git.shown, &named.url);
-            let inner = git.submodule(&self.instead.of(&address))?;
-            let tree = self.checkout(&inner, commit, checkout, depth + 1, left)?;
-            place(&tree, path, &mut all).map_err(|error| Error::answer(&inner.shown, error))?;
+            *remaining -= 1;
+            let address = submodule::address(&git.redacted, &declared.url);
+            let inner = git.submodule(&self.instead.rewrite(&address))?;
+            let tree = self.checkout(&inner, commit, checkout, depth + 1, remaining)?;
+            copy_tree(&tree, path, &mut all)
+                .map_err(|error| Error::answer(&inner.redacted, error))?;
         }
         Ok(all.into_tree())
     }
 
-    /// The commit that a reference of a repository stands for.
+    /// Resolves a reference to a commit.
     pub fn git_commit(
         &self,
         address: &str,
         reference: &str,
         choose: Choose<'_>,
     ) -> Result<EcoString, Error> {
-        self.commit_of(&Git::new(self, address)?, reference, choose)
+        self.resolve_commit(&Git::new(self, address)?, reference, choose)
     }
 
-    fn commit_of(
+    fn resolve_commit(
         &self,
         git: &Git<'_>,
         reference: &str,
@@ -145,7 +147,7 @@ impl Sources {
         if is_commit(reference) {
             return Ok(reference.to_ascii_lowercase().into());
         }
-        let names = key("git-refs", &[&git.shown]);
+        let names = key("git-refs", &[&git.redacted]);
         let find = |refs: &Refs| match reference.strip_prefix("semver:") {
             Some(range) => {
                 let tag = choose(&refs.short("refs/tags/"), range)?;
@@ -153,15 +155,24 @@ impl Sources {
             }
             None => refs.commit(reference),
         };
-        let (found, refs) = self.search(&names, |edition| self.refs(git, &names, edition), find)?;
+        let (found, refs) = self.search(
+            &names,
+            |generation| self.refs(git, &names, generation),
+            find,
+        )?;
         found.ok_or_else(|| no_reference(git, &refs, reference))
     }
 
-    /// The names of a repository.
-    fn refs(&self, git: &Git<'_>, key: &EcoString, edition: Edition) -> Result<Dated<Refs>, Error> {
-        let what = eco_format!("the branches and tags of {}", git.shown);
-        let wanted = edition.wanted(key.clone(), what);
-        let (bytes, record) = self.content(&wanted, || {
+    /// Lists the refs of a repository.
+    fn refs(
+        &self,
+        git: &Git<'_>,
+        key: &EcoString,
+        generation: Generation,
+    ) -> Result<Timestamped<Refs>, Error> {
+        let what = eco_format!("the branch and tag list of {}", git.redacted);
+        let lookup = generation.lookup(key.clone(), what);
+        let (bytes, record) = self.content(&lookup, || {
             Ok(Fetched {
                 bytes: git.list()?,
                 facts: Facts::new(),
@@ -172,16 +183,16 @@ impl Sources {
     }
 
     fn fetch_tree(&self, git: &Git<'_>, commit: &str) -> Result<Fetched, Error> {
-        let place = self.cache.workplace()?;
-        git.fetch(place.path(), commit)?;
-        let packed = tree::pack(place.path(), commit);
-        let (bytes, facts) = packed.map_err(|why| Error::answer(&git.shown, why))?;
+        let scratch = self.cache.scratch_dir()?;
+        git.fetch(scratch.path(), commit)?;
+        let packed = tree::pack(scratch.path(), commit);
+        let (bytes, facts) = packed.map_err(|why| Error::answer(&git.redacted, why))?;
         Ok(Fetched { bytes, facts })
     }
 }
 
-/// Puts all files of a tree below a path.
-fn place(tree: &Tree, below: &str, all: &mut Mapped) -> Result<(), vfs::Error> {
+/// Copies all files of a tree under a path prefix.
+fn copy_tree(tree: &Tree, prefix: &str, all: &mut Mapped) -> Result<(), vfs::Error> {
     let mut files: Vec<EcoString> = Vec::new();
     tree.walk("", &mut |path, kind| {
         if kind == Kind::File {
@@ -190,7 +201,7 @@ fn place(tree: &Tree, below: &str, all: &mut Mapped) -> Result<(), vfs::Error> {
         true
     })?;
     for file in files {
-        all.copy(tree, &file, &vfs::join(below, &file)?)?;
+        all.copy(tree, &file, &vfs::join(prefix, &file)?)?;
     }
     Ok(())
 }
@@ -200,11 +211,11 @@ fn no_reference(git: &Git<'_>, refs: &Refs, reference: &str) -> Error {
         let tags = refs.short("refs/tags/");
         return Error::ReferenceMissing {
             what: eco_format!("tag that satisfies {range}"),
-            at: git.shown.clone(),
+            at: git.redacted.clone(),
             nearest: nearest(tags.iter().map(EcoString::as_str), range),
         };
     }
-    let (kind, place, name) = match (
+    let (kind, prefix, name) = match (
         reference.strip_prefix("refs/heads/"),
         reference.strip_prefix("refs/tags/"),
     ) {
@@ -213,16 +224,16 @@ fn no_reference(git: &Git<'_>, refs: &Refs, reference: &str) -> Error {
         _ if reference.starts_with("refs/") => ("reference", "refs/", reference),
         _ => ("branch or tag", "refs/", reference),
     };
-    let known = match place {
+    let known = match prefix {
         "refs/" => [refs.short("refs/heads/"), refs.short("refs/tags/")].concat(),
-        place => refs.short(place),
+        prefix => refs.short(prefix),
     };
     Error::ReferenceMissing {
         what: match name {
-            "" => "branch at all".into(),
+            "" => "default branch".into(),
             name => eco_format!("{kind} {name}"),
         },
-        at: git.shown.clone(),
+        at: git.redacted.clone(),
         nearest: nearest(known.iter().map(EcoString::as_str), name),
     }
 }

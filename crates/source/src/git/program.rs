@@ -1,4 +1,4 @@
-//! Running `git` so that it asks nobody, waits for nothing and touches nothing.
+//! Runs `git` without prompts, unbounded waits or side effects.
 
 use std::net::{IpAddr, ToSocketAddrs};
 use std::path::Path;
@@ -7,31 +7,31 @@ use std::process::{Command, Stdio};
 use ecow::{EcoString, eco_format};
 
 use super::failure;
-use super::handed::Handed;
+use super::secret_dir::SecretDir;
 use super::settings::Settings;
 use super::ssh::{self, KeyFiles, Pinned};
 use super::watch::{self, Watch};
 use crate::Error;
 use crate::auth::{Access, Login, SshKey};
-use crate::fetch::Sources;
-use crate::http::{Ask, Trust, is_private_address};
-use crate::url::{Url, shown};
+use crate::fetch::Fetcher;
+use crate::http::{Request, Trust, is_private_address};
+use crate::url::{Url, redacted};
 
-/// Bytes of the answer that tells where a server redirects to.
+/// The maximum response size when probing for a redirect, in bytes.
 const MAX_PROBE: u64 = 64 << 20;
 
-/// The one address of a host that may be asked.
-struct Guard {
+/// The checked IP address that git must use for a host.
+struct PinnedHost {
     name: EcoString,
     port: u16,
     address: IpAddr,
 }
 
-/// A repository and how it is asked.
+/// A remote repository and its connection settings.
 pub(super) struct Git<'a> {
-    sources: &'a Sources,
-    /// The address without credentials.
-    pub shown: EcoString,
+    fetcher: &'a Fetcher,
+    /// The URL without credentials.
+    pub redacted: EcoString,
     host: EcoString,
     transport: Transport,
     login: Option<Login>,
@@ -46,22 +46,21 @@ enum Transport {
 }
 
 impl<'a> Git<'a> {
-    /// Reads an address: `https://`, `http://`, `ssh://`, `file://` or
-    /// `user@host:path`.
-    pub fn new(sources: &'a Sources, address: &str) -> Result<Self, Error> {
+    /// Parses a URL: `https://`, `http://`, `ssh://`, `file://` or `user@host:path`.
+    pub fn new(fetcher: &'a Fetcher, address: &str) -> Result<Self, Error> {
         let address = address.trim();
-        let refuse = |why: &str| Err(Error::Address(eco_format!("{} {why}", shown(address))));
+        let reject = |why: &str| Err(Error::Address(eco_format!("{} {why}", redacted(address))));
         if address.starts_with('-') || address.chars().any(|c| c.is_control() || c == ' ') {
-            return refuse("is no address of a Git repository");
+            return reject("is not a valid Git URL");
         }
         let (transport, rest) = match address.split_once("://") {
             Some(("http" | "https", rest)) => (Transport::Http, rest),
             Some(("ssh" | "git+ssh", rest)) => (Transport::Ssh, rest),
             Some(("file", rest)) => (Transport::File, rest),
-            Some(_) => return refuse("is of a kind that is not fetched"),
+            Some(_) => return reject("has an unsupported URL scheme"),
             None => match address.split_once(':') {
                 Some((host, _)) if !host.contains('/') => (Transport::Ssh, host),
-                _ => return refuse("is no address of a Git repository"),
+                _ => return reject("is not a valid Git URL"),
             },
         };
         let authority = rest.split('/').next().unwrap_or_default();
@@ -69,24 +68,24 @@ impl<'a> Git<'a> {
             .rsplit_once('@')
             .map_or(authority, |(_, host)| host);
         if host.starts_with('-') {
-            return refuse("has no valid host");
+            return reject("has no valid host");
         }
-        let mut access = sources.credentials.access(address);
-        let (shown, login) = match transport {
+        let mut access = fetcher.credentials.access(address);
+        let (redacted, login) = match transport {
             Transport::Http => {
                 let url = Url::parse(address)?;
                 let own = url
                     .user()
-                    .map(|(user, password)| Login::basic(user, password, "the address itself"));
+                    .map(|(user, password)| Login::basic(user, password, "the URL"));
                 (eco_format!("{url}"), access.login.take().or(own))
             }
-            // A user of SSH is part of the address, and no secret.
+            // An SSH user name is part of the URL and is not secret.
             Transport::Ssh => (address.into(), None),
-            Transport::File => (shown(address), None),
+            Transport::File => (redacted(address), None),
         };
         Ok(Git {
-            sources,
-            shown,
+            fetcher,
+            redacted,
             host: host.into(),
             transport,
             login,
@@ -94,20 +93,16 @@ impl<'a> Git<'a> {
         })
     }
 
-    /// A submodule of this repository. Who asks this one asks the other, where
-    /// that is on the same host; nobody's submodule is a directory of this
-    /// machine.
+    /// Returns the remote of a submodule, which inherits credentials on the same host. Fails if
+    /// a remote repository has a submodule at a local path.
     pub fn submodule(&self, address: &str) -> Result<Git<'a>, Error> {
-        let mut inner = Git::new(self.sources, address)?;
+        let mut inner = Git::new(self.fetcher, address)?;
         if inner.transport == Transport::File && self.transport != Transport::File {
-            let why = eco_format!(
-                "it has a submodule at {}, which is of this machine",
-                inner.shown
-            );
-            return Err(Error::answer(&self.shown, why));
+            let why = eco_format!("submodule URL {} is a local path", inner.redacted);
+            return Err(Error::answer(&self.redacted, why));
         }
-        let alike = inner.host == self.host && inner.transport == self.transport;
-        if alike && (inner.is_secure() || !self.is_secure()) {
+        let same_host = inner.host == self.host && inner.transport == self.transport;
+        if same_host && (inner.is_secure() || !self.is_secure()) {
             inner.login = inner.login.or_else(|| self.login.clone());
             if inner.access == Access::default() {
                 inner.access = self.access.clone();
@@ -117,109 +112,108 @@ impl<'a> Git<'a> {
     }
 
     fn is_secure(&self) -> bool {
-        !self.shown.starts_with("http:")
+        !self.redacted.starts_with("http:")
     }
 
-    /// The names of the repository and their commits.
+    /// Lists the refs and their commits.
     pub fn list(&self) -> Result<Vec<u8>, Error> {
-        self.where_it_leads(|git| {
-            let arguments = ["ls-remote", "--quiet", "--", git.shown.as_str()];
+        self.following_redirects(|git| {
+            let arguments = ["ls-remote", "--quiet", "--", git.redacted.as_str()];
             git.run(None, &arguments)
         })
     }
 
-    /// Fetches a commit into an empty directory, without its history where the
-    /// server lets it.
+    /// Fetches a commit into an empty directory, without history if the server allows it.
     pub fn fetch(&self, into: &Path, commit: &str) -> Result<(), Error> {
         let format = match commit.len() {
             64 => "--object-format=sha256",
             _ => "--object-format=sha1",
         };
-        self.run_here(into, &["init", "--quiet", "--bare", format, "."])?;
-        self.where_it_leads(|git| git.fetch_into(into, commit))
+        self.run_local(into, &["init", "--quiet", "--bare", format, "."])?;
+        self.following_redirects(|git| git.fetch_into(into, commit))
     }
 
     fn fetch_into(&self, into: &Path, commit: &str) -> Result<(), Error> {
-        let address = self.shown.as_str();
+        let address = self.redacted.as_str();
         let common = ["fetch", "--quiet", "--no-tags", "--no-write-fetch-head"];
         let shallow = [&common[..], &["--depth=1", "--", address, commit]].concat();
         let all = "+refs/heads/*:refs/heads/*";
         let tags = "+refs/tags/*:refs/tags/*";
         match self.run(Some(into), &shallow) {
-            // Servers may refuse what no name stands for.
+            // Servers may reject requests for unadvertised commits.
             Err(Error::Answer { .. }) => {
                 let whole = [&common[..], &["--", address, all, tags]].concat();
                 self.run(Some(into), &whole)?;
-                self.require(into, commit)
+                self.require_commit(into, commit)
             }
             result => result.map(|_| ()),
         }
     }
 
-    fn require(&self, repository: &Path, commit: &str) -> Result<(), Error> {
+    fn require_commit(&self, repository: &Path, commit: &str) -> Result<(), Error> {
         let object = format!("{commit}^{{commit}}");
-        let found = self.run_here(repository, &["cat-file", "-e", &object]);
+        let found = self.run_local(repository, &["cat-file", "-e", &object]);
         found.map_err(|_| Error::ReferenceMissing {
             what: eco_format!("commit {commit}"),
-            at: self.shown.clone(),
+            at: self.redacted.clone(),
             nearest: Vec::new(),
         })
     }
 
-    /// Runs a git that asks nobody.
-    fn run_here(&self, directory: &Path, arguments: &[&str]) -> Result<(), Error> {
+    /// Runs a git command that needs no network.
+    fn run_local(&self, directory: &Path, arguments: &[&str]) -> Result<(), Error> {
         let result = self.run_once(Some(directory), arguments, false)?;
         result.map(|_| ()).map_err(|(error, _)| error)
     }
 
-    /// Runs git, again when it may help, and returns what it printed.
+    /// Runs git, retrying transient failures, and returns its stdout.
     fn run(&self, directory: Option<&Path>, arguments: &[&str]) -> Result<Vec<u8>, Error> {
-        let client = &self.sources.client;
-        let patience = client.patience();
-        let mut pause = patience.pause;
-        for tried in 1.. {
+        let client = &self.fetcher.client;
+        let limits = client.limits();
+        let mut pause = limits.pause;
+        for attempt in 1.. {
             let proxy = self.access.proxy.as_ref();
             let result = client.guard(&self.host, self.trust(), proxy, || {
                 self.run_once(directory, arguments, true)
             });
-            let again = match &result {
-                Ok(Err((error, said))) => failure::may_pass(error, said),
+            let should_retry = match &result {
+                Ok(Err((error, stderr))) => failure::is_transient(error, stderr),
                 _ => false,
             };
-            if !again || tried >= patience.tries {
+            if !should_retry || attempt >= limits.tries {
                 return result?.map_err(|(error, _)| error);
             }
-            if !self.sources.stop.sleep(pause) {
+            if !self.fetcher.stop.sleep(pause) {
                 return Err(Error::Stopped);
             }
-            pause = pause.saturating_mul(2).min(patience.longest_pause);
+            pause = pause.saturating_mul(2).min(limits.longest_pause);
         }
-        Err(Error::answer(&self.shown, "it was never asked"))
+        Err(Error::answer(&self.redacted, "no request was sent"))
     }
 
-    /// Outside: errors of the host. Inside: git's own, with its words. `asks` says
-    /// whether it asks the host at all.
+    /// Runs git once. The outer error concerns the host; the inner one is git's own, with its
+    /// stderr. `is_remote` is true if the command contacts the host.
     fn run_once(
         &self,
         directory: Option<&Path>,
         arguments: &[&str],
-        asks: bool,
+        is_remote: bool,
     ) -> Result<Result<Vec<u8>, (Error, String)>, Error> {
-        // A git that is left alone would go on.
-        let _busy = self.sources.busy();
+        // Cancellation must wait, or the child process would outlive us.
+        let _busy = self.fetcher.busy();
         let guard = self.guard()?;
         let mut settings = self.settings(guard.as_ref());
         let mut command = self.command(arguments);
-        // A git that asks nobody needs no secret.
-        let _handed = match asks {
+        // Local commands need no secrets.
+        let _secret_dir = match is_remote {
             true => Some((
-                self.certificates(&mut settings, &mut command)?,
-                self.secure_shell(guard.as_ref(), &mut command)?,
+                self.configure_tls(&mut settings, &mut command)?,
+                self.configure_ssh(guard.as_ref(), &mut command)?,
             )),
             false => None,
         };
-        settings.hand_to(&mut command);
-        let connects = asks && self.transport == Transport::Http;
+        settings.apply_to(&mut command);
+        let connects = is_remote && self.transport == Transport::Http;
         if connects {
             command.envs(watch::TRACE);
         }
@@ -228,32 +222,37 @@ impl<'a> Git<'a> {
         }
         let child = command.spawn().map_err(|error| {
             Error::Address(eco_format!(
-                "{}: Git repositories are fetched by the program git, which does not run: {error}",
-                self.shown
+                "{}: cannot run git, which is required to fetch Git repositories: {error}",
+                self.redacted
             ))
         })?;
         let watch = Watch {
-            at: &self.shown,
+            at: &self.redacted,
             host: &self.host,
-            patience: self.sources.client.patience(),
-            stop: &self.sources.stop,
+            limits: self.fetcher.client.limits(),
+            stop: &self.fetcher.stop,
             directory,
             connects,
         };
         let done = watch.watch(child)?;
         if done.success {
-            return Ok(Ok(done.printed));
+            return Ok(Ok(done.stdout));
         }
-        let said = String::from_utf8_lossy(&done.said).into_owned();
-        let error = failure::of(&said, &self.shown, &self.host, self.sent());
+        let stderr = String::from_utf8_lossy(&done.stderr).into_owned();
+        let error = failure::classify(
+            &stderr,
+            &self.redacted,
+            &self.host,
+            self.credential_origin(),
+        );
         match error {
             Error::Unreachable { .. } | Error::Tls { .. } => Err(error),
-            error => Ok(Err((error, said))),
+            error => Ok(Err((error, stderr))),
         }
     }
 
-    /// Where the credentials come from that are handed to git.
-    fn sent(&self) -> Option<EcoString> {
+    /// Returns the origin of the credentials passed to git.
+    fn credential_origin(&self) -> Option<EcoString> {
         let login = self.login.as_ref().map(|login| &login.whence);
         let key = self.key().map(|key| &key.whence);
         login.or(key).cloned()
@@ -266,27 +265,27 @@ impl<'a> Git<'a> {
 
     fn trust(&self) -> Trust {
         match self.access.tls.is_some() || self.key().is_some() {
-            true => Trust::Own,
-            false => Trust::Machine,
+            true => Trust::Custom,
+            false => Trust::System,
         }
     }
 
     fn command(&self, arguments: &[&str]) -> Command {
-        let patience = self.sources.client.patience();
+        let limits = self.fetcher.client.limits();
         let mut command = Command::new("git");
         let settings = [
             "core.hooksPath=/dev/null".to_owned(),
             "gc.auto=0".to_owned(),
             "maintenance.auto=false".to_owned(),
             "credential.interactive=false".to_owned(),
-            format!("http.lowSpeedLimit={}", patience.least),
-            format!("http.lowSpeedTime={}", patience.idle.as_secs().max(1)),
+            format!("http.lowSpeedLimit={}", limits.least),
+            format!("http.lowSpeedTime={}", limits.idle.as_secs().max(1)),
         ];
         for setting in settings {
             command.args(["-c", &setting]);
         }
         command.args(arguments);
-        // What hooks of the repository that is checked have set for it.
+        // When run from a Git hook, these point at the repository being checked.
         for name in [
             "GIT_DIR",
             "GIT_WORK_TREE",
@@ -309,8 +308,8 @@ impl<'a> Git<'a> {
         command
     }
 
-    /// What git is told besides: who asks, whom to trust, and through what.
-    fn settings(&self, guard: Option<&Guard>) -> Settings {
+    /// Returns the Git settings for credentials, the proxy, host pinning and redirects.
+    fn settings(&self, guard: Option<&PinnedHost>) -> Settings {
         let mut settings = Settings::default();
         if let Some(login) = &self.login {
             let header = format!("Authorization: {}", login.header());
@@ -320,7 +319,7 @@ impl<'a> Git<'a> {
             settings.set("http.proxy", proxy.address());
         }
         if let Some(guard) = guard {
-            let Guard {
+            let PinnedHost {
                 name,
                 port,
                 address,
@@ -333,66 +332,66 @@ impl<'a> Git<'a> {
         settings
     }
 
-    /// Has git trust the authorities, and show the certificate, that the
-    /// repository names: in files that are gone when the result is dropped.
-    fn certificates(
+    /// Configures the source's CA and client certificates, in files that are removed when the
+    /// result is dropped.
+    fn configure_tls(
         &self,
         settings: &mut Settings,
         command: &mut Command,
-    ) -> Result<Option<Handed>, Error> {
+    ) -> Result<Option<SecretDir>, Error> {
         let tls = self.access.tls.as_ref();
         let Some(tls) = tls.filter(|_| self.transport == Transport::Http) else {
             return Ok(None);
         };
-        let sources = self.sources;
-        let handed = Handed::new(&sources.cache.temporaries(), &sources.stop)?;
-        // The machine's variables would win over settings.
-        let mut hand = |setting: String, variable: &str, name: &str, bytes: &[u8]| {
-            let file = handed.write(name, bytes)?;
+        let fetcher = self.fetcher;
+        let secret_dir = SecretDir::new(&fetcher.cache.temp_root(), &fetcher.stop)?;
+        // Environment variables would override the settings.
+        let mut set_file = |setting: String, variable: &str, name: &str, bytes: &[u8]| {
+            let file = secret_dir.write(name, bytes)?;
             settings.set(setting, file.to_string_lossy());
             command.env_remove(variable);
             Ok::<(), Error>(())
         };
         if let Some(trusted) = tls.trusted() {
             let setting = "http.sslCAInfo".to_owned();
-            hand(setting, "GIT_SSL_CAINFO", "ca.pem", &trusted)?;
+            set_file(setting, "GIT_SSL_CAINFO", "ca.pem", &trusted)?;
         }
         if let Some((certificate, key)) = &tls.client {
-            // Other servers that this one redirects to are not shown it.
+            // Scoped to this server so that redirect targets do not receive the certificate.
             let server = self.server();
             let setting = format!("http.{server}.sslCert");
-            hand(setting, "GIT_SSL_CERT", "client.pem", certificate)?;
+            set_file(setting, "GIT_SSL_CERT", "client.pem", certificate)?;
             let setting = format!("http.{server}.sslKey");
-            hand(setting, "GIT_SSL_KEY", "client.key", key)?;
+            set_file(setting, "GIT_SSL_KEY", "client.key", key)?;
         }
-        Ok(Some(handed))
+        Ok(Some(secret_dir))
     }
 
-    /// Has git run ssh so that it asks nobody, with the key that the repository
-    /// names: in files that are gone when the result is dropped.
-    fn secure_shell(
+    /// Configures non-interactive SSH with the source's key, in files that are removed when the
+    /// result is dropped.
+    fn configure_ssh(
         &self,
-        guard: Option<&Guard>,
+        guard: Option<&PinnedHost>,
         command: &mut Command,
     ) -> Result<Option<KeyFiles>, Error> {
         if self.transport == Transport::File {
             return Ok(None);
         }
-        let sources = self.sources;
-        let place = sources.cache.temporaries();
+        let fetcher = self.fetcher;
+        let place = fetcher.cache.temp_root();
         let key = self.key();
-        let key = key.map(|key| KeyFiles::new(key, &self.shown, &place, &sources.stop));
+        let key = key.map(|key| KeyFiles::new(key, &self.redacted, &place, &fetcher.stop));
         let key = key.transpose()?;
         if let Some(key) = &key {
-            key.hand_to(command);
+            key.apply_to(command);
         }
         let pinned = guard.map(|guard| Pinned {
             name: &guard.name,
             port: guard.port,
             address: guard.address,
         });
-        let seconds = sources.client.patience().connect.as_secs().max(1);
-        let own = sources.ssh.get_or_init(ssh::own_command);
+        let seconds = fetcher.client.limits().connect.as_secs().max(1);
+        let own = fetcher.ssh.get_or_init(ssh::base_command);
         let whole = ssh::command(own, seconds, pinned.as_ref(), key.as_ref());
         command.env("GIT_SSH_COMMAND", whole);
         Ok(key)
@@ -400,10 +399,10 @@ impl<'a> Git<'a> {
 
     /// Scheme and host.
     fn server(&self) -> &str {
-        let start = self.shown.find("://").map_or(0, |at| at + 3);
-        let path = self.shown.get(start..).and_then(|rest| rest.find('/'));
-        let end = path.map_or(self.shown.len(), |path| start + path);
-        self.shown.get(..end).unwrap_or_default()
+        let start = self.redacted.find("://").map_or(0, |at| at + 3);
+        let path = self.redacted.get(start..).and_then(|rest| rest.find('/'));
+        let end = path.map_or(self.redacted.len(), |path| start + path);
+        self.redacted.get(..end).unwrap_or_default()
     }
 
     fn protocols(&self) -> &'static str {
@@ -414,17 +413,17 @@ impl<'a> Git<'a> {
         }
     }
 
-    /// The address of the host, which is in no private network; `None` when any
-    /// may be asked.
-    fn guard(&self) -> Result<Option<Guard>, Error> {
-        if !self.sources.client.no_private_network() {
+    /// Resolves the host and fails if it is on a private network. Returns `None` if private
+    /// networks are allowed.
+    fn guard(&self) -> Result<Option<PinnedHost>, Error> {
+        if !self.fetcher.client.no_private_network() {
             return Ok(None);
         }
-        let refuse = || Error::PrivateNetwork {
+        let reject = || Error::PrivateNetwork {
             host: self.host.clone(),
         };
         if self.transport == Transport::File {
-            return Err(refuse());
+            return Err(reject());
         }
         let port = match (self.transport, self.is_secure()) {
             (Transport::Ssh, _) => 22,
@@ -440,56 +439,65 @@ impl<'a> Git<'a> {
             .to_socket_addrs()
             .map_err(|_| Error::Unreachable {
                 host: self.host.clone(),
-                why: "there is no host of that name".into(),
+                why: "no such host".into(),
             })?;
         let addresses: Vec<IpAddr> = found.map(|address| address.ip()).collect();
         match addresses.first() {
-            Some(first) if !addresses.iter().any(|ip| is_private_address(*ip)) => Ok(Some(Guard {
-                name: name.into(),
-                port,
-                address: *first,
-            })),
-            _ => Err(refuse()),
+            Some(first) if !addresses.iter().any(|ip| is_private_address(*ip)) => {
+                Ok(Some(PinnedHost {
+                    name: name.into(),
+                    port,
+                    address: *first,
+                }))
+            }
+            _ => Err(reject()),
         }
     }
 
-    /// Asks a server, and where that redirects to. Git does not follow redirects
-    /// itself where it is given credentials, which it would send along, or where
-    /// a redirect might lead into a private network.
-    fn where_it_leads<T>(&self, ask: impl Fn(&Git<'_>) -> Result<T, Error>) -> Result<T, Error> {
-        match ask(self) {
-            Err(Error::Status { status, .. }) if is_redirect(status) => ask(&self.redirected()?),
+    /// Runs an operation and repeats it at the redirect target, if any. Git's own redirect
+    /// handling is disabled when it could leak credentials or reach a private network.
+    fn following_redirects<T>(
+        &self,
+        operation: impl Fn(&Git<'_>) -> Result<T, Error>,
+    ) -> Result<T, Error> {
+        match operation(self) {
+            Err(Error::Status { status, .. }) if is_redirect(status) => {
+                operation(&self.redirected()?)
+            }
             result => result,
         }
     }
 
-    /// The repository at the end of the server's redirects.
+    /// Follows the server's redirects and returns the final remote.
     fn redirected(&self) -> Result<Git<'a>, Error> {
         const PROBE: &str = "/info/refs?service=git-upload-pack";
-        let own = Url::parse(&self.shown)?;
-        let probe = Url::parse(&format!("{}{PROBE}", own.wire().trim_end_matches('/')))?;
-        let reply = self.sources.client.send(&Ask {
+        let own = Url::parse(&self.redacted)?;
+        let probe = Url::parse(&format!(
+            "{}{PROBE}",
+            own.request_uri().trim_end_matches('/')
+        ))?;
+        let reply = self.fetcher.client.send(&Request {
             login: self.login.as_ref(),
             tls: self.access.tls.as_ref(),
             proxy: self.access.proxy.as_ref(),
-            ..Ask::new(&probe, MAX_PROBE)
+            ..Request::new(&probe, MAX_PROBE)
         })?;
         let found = eco_format!("{}", reply.url);
         let Some(found) = found.strip_suffix(PROBE) else {
             let why = eco_format!(
-                "it redirects to {}, which is no repository",
+                "the server redirects to {}, which is not a Git repository",
                 reply.url.bare()
             );
-            return Err(Error::answer(&self.shown, why));
+            return Err(Error::answer(&self.redacted, why));
         };
-        let mut there = Git::new(self.sources, found)?;
+        let mut target = Git::new(self.fetcher, found)?;
         if own.same_server(&reply.url) {
-            there.login = self.login.clone();
-            there.access = self.access.clone();
-        } else if there.access == Access::default() {
-            there.access.proxy = self.access.proxy.clone();
+            target.login = self.login.clone();
+            target.access = self.access.clone();
+        } else if target.access == Access::default() {
+            target.access.proxy = self.access.proxy.clone();
         }
-        Ok(there)
+        Ok(target)
     }
 }
 

@@ -1,13 +1,13 @@
-//! The names of a repository and the commits they stand for.
+//! The refs of a remote repository.
 
 use ecow::{EcoString, eco_format};
 
-/// What `git ls-remote` says.
+/// The parsed output of `git ls-remote`.
 pub(super) struct Refs(Vec<(EcoString, EcoString)>);
 
 impl Refs {
-    /// Reads lines of `<commit>\t<name>`. An annotated tag has a second line,
-    /// with `^{}` behind the name, that says its commit.
+    /// Parses lines of `<commit>\t<name>`. An annotated tag has a second line, with the suffix
+    /// `^{}`, that gives its commit.
     pub fn read(text: &str) -> Refs {
         let pairs = text.lines().filter_map(|line| {
             let (commit, name) = line.split_once('\t')?;
@@ -16,8 +16,8 @@ impl Refs {
         Refs(pairs.collect())
     }
 
-    /// The commit of a full name, or of a short one: a tag counts before a
-    /// branch. Nothing stands for the main branch.
+    /// Resolves a full or short ref name. Tags take precedence over branches, and an empty name
+    /// means the default branch.
     pub fn commit(&self, reference: &str) -> Option<EcoString> {
         if reference.is_empty() {
             return self.exact("HEAD");
@@ -35,7 +35,7 @@ impl Refs {
         self.peeled(&eco_format!("refs/tags/{tag}"))
     }
 
-    /// Names without what they begin with.
+    /// Returns the names that start with `prefix`, with the prefix removed.
     pub fn short(&self, prefix: &str) -> Vec<EcoString> {
         let names = self.0.iter().filter(|(name, _)| !name.ends_with("^{}"));
         let names = names.filter_map(|(name, _)| name.strip_prefix(prefix));
@@ -53,7 +53,7 @@ impl Refs {
     }
 }
 
-/// Whether a text is a whole commit id: SHA-1 or SHA-256.
+/// Whether a string is a full SHA-1 or SHA-256 commit hash.
 pub(super) fn is_commit(text: &str) -> bool {
     matches!(text.len(), 40 | 64) && text.bytes().all(|byte| byte.is_ascii_hexdigit())
 }
@@ -63,7 +63,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_are_looked_up() {
+    fn resolves_refs() {
         let id = |digit: &str| digit.repeat(40);
         let text = format!(
             "{}\tHEAD\n{}\trefs/heads/main\n{}\trefs/tags/v1\n{}\trefs/tags/v1^{{}}\n{}\trefs/pull/1/head\nx\ty\n",

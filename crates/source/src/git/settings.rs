@@ -1,19 +1,19 @@
-//! Settings of git that are not for all to see.
+//! Git settings that may contain secrets.
 
 use std::process::Command;
 
-/// Settings handed over in the environment: arguments are for all to see.
+/// Settings passed through the environment, because arguments are visible to other users.
 #[derive(Default)]
 pub(super) struct Settings(Vec<(String, String)>);
 
 impl Settings {
-    /// Adds one.
+    /// Adds a setting.
     pub fn set(&mut self, name: impl Into<String>, value: impl Into<String>) {
         self.0.push((name.into(), value.into()));
     }
 
-    /// Hands them to a command. Settings that the environment has already stay.
-    pub fn hand_to(&self, command: &mut Command) {
+    /// Applies the settings to a command, preserving those already in the environment.
+    pub fn apply_to(&self, command: &mut Command) {
         if self.0.is_empty() {
             return;
         }

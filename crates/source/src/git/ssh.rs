@@ -1,5 +1,4 @@
-//! How git runs `ssh`: so that it asks nobody, and with a key of the repository
-//! where there is one.
+//! Builds a non-interactive `ssh` command for git, with the source's key if it has one.
 
 use std::fmt::Write as _;
 use std::net::IpAddr;
@@ -8,16 +7,16 @@ use std::process::{Command, Stdio};
 
 use ecow::EcoString;
 
-use super::handed::Handed;
+use super::secret_dir::SecretDir;
 use crate::auth::SshKey;
-use crate::{Error, Stop};
+use crate::{Cancellation, Error};
 
-/// Prints what a key is encrypted with, for whoever runs ssh.
+/// An `SSH_ASKPASS` script that prints the key's passphrase.
 const ASKPASS: &str = "#!/bin/sh\nexec cat \"$FLUXLINT_PASSPHRASE\"\n";
 
-/// The command that the machine has git run for SSH, as a shell takes it: that of
-/// `GIT_SSH_COMMAND`, `GIT_SSH` or `core.sshCommand`, else `ssh`.
-pub(super) fn own_command() -> String {
+/// Returns the shell command from `GIT_SSH_COMMAND`, `GIT_SSH` or `core.sshCommand`, or else
+/// `ssh`.
+pub(super) fn base_command() -> String {
     let variable = |name: &str| {
         let value = std::env::var_os(name)?.into_string().ok()?;
         (!value.is_empty()).then_some(value)
@@ -28,21 +27,22 @@ pub(super) fn own_command() -> String {
     if let Some(program) = variable("GIT_SSH") {
         return quoted(&program);
     }
-    let asked = Command::new("git")
+    let output = Command::new("git")
         .args(["config", "--get", "core.sshCommand"])
         .current_dir(std::env::temp_dir())
         .stdin(Stdio::null())
         .stderr(Stdio::null())
         .output();
-    let said = asked
+    let configured = output
         .ok()
         .and_then(|done| String::from_utf8(done.stdout).ok());
-    let said = said.map(|said| said.trim().to_owned());
-    said.filter(|said| !said.is_empty())
+    let configured = configured.map(|configured| configured.trim().to_owned());
+    configured
+        .filter(|configured| !configured.is_empty())
         .unwrap_or_else(|| "ssh".to_owned())
 }
 
-/// Whether a command is that of OpenSSH, which takes its options.
+/// Whether a command runs OpenSSH and therefore accepts its options.
 fn is_openssh(command: &str) -> bool {
     let program = command.trim_start();
     let program = match program.strip_prefix(['\'', '"']) {
@@ -53,7 +53,7 @@ fn is_openssh(command: &str) -> bool {
     matches!(name, Some("ssh" | "ssh.exe"))
 }
 
-/// The one address of a host that may be asked.
+/// The checked IP address that ssh must use for a host.
 pub(super) struct Pinned<'a> {
     pub name: &'a str,
     pub port: u16,
@@ -64,28 +64,32 @@ pub(super) struct Pinned<'a> {
 pub(super) struct KeyFiles {
     identity: PathBuf,
     known_hosts: PathBuf,
-    /// The address says who logs in; else it is `git`, as in source-controller.
-    names_user: bool,
+    /// Whether the URL has a user name. The default is `git`, as in source-controller.
+    has_user: bool,
     /// The file of the passphrase, and the program that prints it.
     passphrase: Option<(PathBuf, PathBuf)>,
-    _handed: Handed,
-    _program: Option<Handed>,
+    _secret_dir: SecretDir,
+    _program: Option<SecretDir>,
 }
 
 impl KeyFiles {
-    /// Writes the files for an address; `program_in` is where programs can be run
-    /// from.
-    pub fn new(key: &SshKey, address: &str, program_in: &Path, stop: &Stop) -> Result<Self, Error> {
-        let handed = Handed::new(program_in, stop)?;
+    /// Writes the key files for a URL. `exec_dir` must allow executables.
+    pub fn new(
+        key: &SshKey,
+        address: &str,
+        exec_dir: &Path,
+        stop: &Cancellation,
+    ) -> Result<Self, Error> {
+        let secret_dir = SecretDir::new(exec_dir, stop)?;
         let passphrase = key.passphrase.as_ref();
         let mut program = None;
         let passphrase = match passphrase {
             Some(passphrase) => {
-                // Places in memory may run no programs.
-                let place = Handed::on_disk(program_in, stop)?;
-                let file = handed.write("passphrase", passphrase.as_bytes())?;
-                let path = place.write_program("askpass", ASKPASS.as_bytes())?;
-                program = Some(place);
+                // Memory-backed file systems may be mounted `noexec`.
+                let dir = SecretDir::on_disk(exec_dir, stop)?;
+                let file = secret_dir.write("passphrase", passphrase.as_bytes())?;
+                let path = dir.write_program("askpass", ASKPASS.as_bytes())?;
+                program = Some(dir);
                 Some((file, path))
             }
             None => None,
@@ -93,17 +97,17 @@ impl KeyFiles {
         let authority = address.split_once("://").map_or(address, |(_, rest)| rest);
         let authority = authority.split('/').next().unwrap_or_default();
         Ok(KeyFiles {
-            names_user: authority.contains('@'),
-            identity: handed.write("identity", &lines(&key.identity))?,
-            known_hosts: handed.write("known_hosts", &lines(&key.known_hosts))?,
+            has_user: authority.contains('@'),
+            identity: secret_dir.write("identity", &lines(&key.identity))?,
+            known_hosts: secret_dir.write("known_hosts", &lines(&key.known_hosts))?,
             passphrase,
-            _handed: handed,
+            _secret_dir: secret_dir,
             _program: program,
         })
     }
 
-    /// Has ssh be told the passphrase.
-    pub fn hand_to(&self, command: &mut Command) {
+    /// Makes the passphrase available to ssh.
+    pub fn apply_to(&self, command: &mut Command) {
         if let Some((file, program)) = &self.passphrase {
             command
                 .env("FLUXLINT_PASSPHRASE", file)
@@ -113,7 +117,7 @@ impl KeyFiles {
     }
 }
 
-/// What OpenSSH reads: lines that end as Unix has it, the last one, too.
+/// Converts to Unix line endings with a final newline, as OpenSSH requires.
 fn lines(text: &[u8]) -> Vec<u8> {
     let mut lines: Vec<u8> = text.iter().copied().filter(|byte| *byte != b'\r').collect();
     if lines.last().is_some_and(|last| *last != b'\n') {
@@ -122,15 +126,15 @@ fn lines(text: &[u8]) -> Vec<u8> {
     lines
 }
 
-/// The whole command for git.
+/// Builds the value of `GIT_SSH_COMMAND`.
 pub(super) fn command(
-    own: &str,
+    base: &str,
     seconds: u64,
     pinned: Option<&Pinned<'_>>,
     key: Option<&KeyFiles>,
 ) -> String {
-    let mut command = own.to_owned();
-    if !is_openssh(own) {
+    let mut command = base.to_owned();
+    if !is_openssh(base) {
         return command;
     }
     let mut option = |name: &str, value: &str| {
@@ -139,14 +143,14 @@ pub(super) fn command(
     option("ConnectTimeout", &seconds.to_string());
     if let Some(pinned) = pinned {
         option("HostName", &pinned.address.to_string());
-        option("HostKeyAlias", &known_as(pinned));
+        option("HostKeyAlias", &host_key_alias(pinned));
     }
     let Some(key) = key else {
         option("BatchMode", "yes");
         return command;
     };
     match key.passphrase {
-        // Asks for it, and for nothing else.
+        // Allow exactly one prompt, for the passphrase.
         Some(_) => option("NumberOfPasswordPrompts", "1"),
         None => option("BatchMode", "yes"),
     }
@@ -156,8 +160,8 @@ pub(super) fn command(
     option("IdentityAgent", "none");
     option("AddKeysToAgent", "no");
     option("ControlPath", "none");
-    if !key.names_user {
-        // It would win over the address.
+    if !key.has_user {
+        // This option would override a user name in the URL.
         option("User", "git");
     }
     option("UserKnownHostsFile", &path(&key.known_hosts));
@@ -167,15 +171,15 @@ pub(super) fn command(
     command
 }
 
-/// How a host stands in a file of known hosts.
-fn known_as(pinned: &Pinned<'_>) -> EcoString {
+/// Returns the host's name in `known_hosts` format.
+fn host_key_alias(pinned: &Pinned<'_>) -> EcoString {
     match pinned.port {
         22 => pinned.name.into(),
         port => ecow::eco_format!("[{}]:{port}", pinned.name),
     }
 }
 
-/// A path as ssh's configuration takes it.
+/// Quotes a path for an ssh option.
 fn path(path: &Path) -> String {
     let path = path.to_string_lossy();
     let mut escaped = String::from("\"");
@@ -190,7 +194,7 @@ fn path(path: &Path) -> String {
     escaped
 }
 
-/// One word of a shell.
+/// Quotes a shell argument.
 fn quoted(word: &str) -> String {
     format!("'{}'", word.replace('\'', "'\\''"))
 }
@@ -200,24 +204,24 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_openssh_takes_its_options() {
-        for own in [
+    fn adds_options_only_for_openssh() {
+        for base in [
             "ssh",
             "/usr/bin/ssh -i key",
             "'/opt/my ssh/ssh' -v",
             "ssh.exe",
         ] {
-            let whole = command(own, 10, None, None);
-            assert!(whole.starts_with(own), "{whole}");
-            assert!(whole.contains("'-oBatchMode=yes'"), "{whole}");
+            let full = command(base, 10, None, None);
+            assert!(full.starts_with(base), "{full}");
+            assert!(full.contains("'-oBatchMode=yes'"), "{full}");
         }
-        for own in ["plink -batch", "my-ssh", "sshpass ssh"] {
-            assert_eq!(command(own, 10, None, None), own);
+        for base in ["plink -batch", "my-ssh", "sshpass ssh"] {
+            assert_eq!(command(base, 10, None, None), base);
         }
     }
 
     #[test]
-    fn a_pinned_host_is_known_by_its_name() {
+    fn pinned_host_uses_host_key_alias() {
         let of = |port| {
             let address = IpAddr::from([192, 0, 2, 1]);
             let name = "git.example.com";
@@ -233,7 +237,7 @@ mod tests {
     }
 
     #[test]
-    fn words_and_paths_stay_whole() {
+    fn quotes_arguments_and_paths() {
         assert_eq!(quoted("it's"), "'it'\\''s'");
         assert_eq!(path(Path::new("/a b/%h")), "\"/a b/%%h\"");
         assert_eq!(lines(b"a\r\nb"), b"a\nb\n");

@@ -1,24 +1,23 @@
-//! Where a repository's submodules come from: `.gitmodules`.
+//! Parsing of `.gitmodules`.
 
 use ecow::{EcoString, eco_format};
 
-/// A submodule that a repository names.
+/// A submodule declaration.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(super) struct Named {
-    /// Where it lies in the repository.
+pub(super) struct Submodule {
+    /// The path in the parent repository.
     pub path: EcoString,
-    /// Its address as written.
+    /// The URL as written.
     pub url: EcoString,
 }
 
-/// Reads a `.gitmodules` file. Entries without a path or an address are left
-/// out, as Git leaves them out.
-pub(super) fn read(text: &str) -> Vec<Named> {
-    let mut found: Vec<Named> = Vec::new();
+/// Parses a `.gitmodules` file. Like Git, skips entries without a path or URL.
+pub(super) fn read(text: &str) -> Vec<Submodule> {
+    let mut found: Vec<Submodule> = Vec::new();
     for line in text.lines() {
         let line = line.trim();
         if line.starts_with('[') {
-            found.push(Named::default());
+            found.push(Submodule::default());
             continue;
         }
         let (Some(last), Some((name, value))) = (found.last_mut(), line.split_once('=')) else {
@@ -52,30 +51,29 @@ fn unquoted(value: &str) -> EcoString {
     }
 }
 
-/// The address of a submodule of the repository at another: `./` and `../` are
-/// seen from there.
+/// Resolves a submodule URL that starts with `./` or `../` against the parent's URL.
 pub(super) fn address(base: &str, url: &str) -> EcoString {
     if !url.starts_with("./") && !url.starts_with("../") {
         return url.into();
     }
     let mut base = base.trim_end_matches('/');
-    let (mut rest, mut joint) = (url, "/");
+    let (mut rest, mut separator) = (url, "/");
     loop {
-        if let Some(behind) = rest.strip_prefix("../") {
-            rest = behind;
+        if let Some(tail) = rest.strip_prefix("../") {
+            rest = tail;
             match base.rsplit_once('/') {
-                // Not into the address's scheme or host.
+                // Never strip the scheme or the host.
                 Some((above, _)) if !above.ends_with('/') => base = above,
                 Some(_) => {}
                 None => {
                     base = base.split_once(':').map_or(base, |(host, _)| host);
-                    joint = ":";
+                    separator = ":";
                 }
             }
-        } else if let Some(behind) = rest.strip_prefix("./") {
-            rest = behind;
+        } else if let Some(tail) = rest.strip_prefix("./") {
+            rest = tail;
         } else {
-            return eco_format!("{base}{joint}{rest}");
+            return eco_format!("{base}{separator}{rest}");
         }
     }
 }
@@ -85,7 +83,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_file_is_read() {
+    fn parses_gitmodules() {
         let text = "# c\n[submodule \"a\"]\n\tpath = vendor/a\n\turl = ../a.git # x\n\
                     [submodule \"b\"]\n\turl = \"https://h/b \\\"\"\n\tPath = ./b/\n\tbranch = main\n\
                     [submodule \"c\"]\n\tpath = c\n[submodule \"d\"]\n\tpath = ../d\n\turl = x\n";
@@ -98,7 +96,7 @@ mod tests {
     }
 
     #[test]
-    fn addresses_are_seen_from_the_repository() {
+    fn resolves_relative_urls() {
         for (base, url, expected) in [
             (
                 "https://h/team/fleet.git",

@@ -1,5 +1,5 @@
-//! The files of a commit as they are kept: a gzipped tar file of files and
-//! symbolic links, and the commits of its submodules beside it.
+//! The cached form of a commit: a gzipped tar archive of its files and symlinks, with submodule
+//! commits as metadata.
 
 use std::io;
 use std::path::Path;
@@ -11,17 +11,17 @@ use vfs::{ArchiveLimits, GitRepository, Kind, Tree};
 
 use crate::cache::Facts;
 
-/// Bytes of one file; larger ones are no manifests and are left out.
+/// The maximum file size in bytes. Larger files are unlikely to be manifests and are skipped.
 const MAX_FILE: u64 = 64 << 20;
-/// Bytes of all files.
+/// The maximum total size in bytes.
 const MAX_TREE: u64 = 512 << 20;
-/// Files and links.
+/// The maximum number of files and symlinks.
 const MAX_FILES: usize = 100_000;
-/// The name of the fact that tells submodules.
+/// The metadata key for submodules.
 const SUBMODULES: &str = "submodules";
 
-/// What [`pack`] makes holds to the limits above; how much it was compressed is
-/// nobody's attack.
+/// Limits for unpacking the output of [`pack`]. We create the archive, so it needs no limit on
+/// the compression ratio.
 pub(super) const LIMITS: ArchiveLimits = ArchiveLimits {
     entries: 2 * MAX_FILES,
     file: MAX_FILE,
@@ -32,7 +32,7 @@ pub(super) const LIMITS: ArchiveLimits = ArchiveLimits {
 
 type Builder = tar::Builder<GzEncoder<Vec<u8>>>;
 
-/// A commit's files, and what else is known of them.
+/// Returns the archive and metadata of a commit.
 pub(super) fn pack(repository: &Path, commit: &str) -> Result<(Vec<u8>, Facts), EcoString> {
     let failed = |error: &dyn std::fmt::Display| eco_format!("{error}");
     let repository = GitRepository::open(repository).map_err(|error| failed(&error))?;
@@ -69,7 +69,7 @@ fn add_files(archive: &mut Builder, tree: &Tree, links: usize) -> Result<(), Eco
     })
     .map_err(|error| failed(&error))?;
     if files.len() + links > MAX_FILES {
-        return Err(eco_format!("it has more than {MAX_FILES} files"));
+        return Err(eco_format!("the commit has more than {MAX_FILES} files"));
     }
     let mut total = 0;
     for path in &files {
@@ -81,7 +81,9 @@ fn add_files(archive: &mut Builder, tree: &Tree, links: usize) -> Result<(), Eco
         total += bytes.len() as u64;
         if total > MAX_TREE {
             let limit = MAX_TREE >> 20;
-            return Err(eco_format!("its files are larger than {limit} MiB"));
+            return Err(eco_format!(
+                "the commit's files are larger than {limit} MiB"
+            ));
         }
         file(archive, path, &bytes).map_err(|error| failed(&error))?;
     }
@@ -103,7 +105,7 @@ fn link(archive: &mut Builder, path: &str, target: &str) -> io::Result<()> {
     archive.append_link(&mut header, path, target)
 }
 
-/// The submodules that facts tell: where each lies, and its commit.
+/// Returns the path and commit of each submodule in the metadata.
 pub(super) fn submodules(facts: &Facts) -> Vec<(EcoString, EcoString)> {
     let text = facts.get(SUBMODULES).map_or("[]", String::as_str);
     let found: Vec<(String, String)> = serde_json::from_str(text).unwrap_or_default();

@@ -1,4 +1,4 @@
-//! Waiting for a running git, within limits of time and size.
+//! Enforces time and size limits on a git process.
 
 use std::io::{BufRead, BufReader, Read};
 use std::path::Path;
@@ -10,69 +10,68 @@ use std::time::{Duration, Instant};
 
 use ecow::{EcoString, eco_format};
 
-use crate::http::Patience;
-use crate::{Error, Stop};
+use crate::http::NetworkLimits;
+use crate::{Cancellation, Error};
 
-/// Bytes of a list of names.
+/// The maximum size of a ref listing in bytes.
 const MAX_LIST: u64 = 64 << 20;
-/// Bytes of what git says to people.
-const MAX_SAID: usize = 64 << 10;
-/// Bytes of what is fetched, packed.
+/// The maximum number of bytes captured from stderr.
+const MAX_STDERR: usize = 64 << 10;
+/// The maximum size of the fetched packs in bytes.
 const MAX_FETCHED: u64 = 1 << 30;
-/// How often a running git is looked at.
-const STEP: Duration = Duration::from_millis(10);
-/// How often its directory is measured.
-const MEASURE: Duration = Duration::from_secs(1);
+/// The interval between checks of the process.
+const POLL_INTERVAL: Duration = Duration::from_millis(10);
+/// The interval between checks of the directory size.
+const SIZE_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
-/// Has git tell of its connections: it has no limit of its own for how long it
-/// waits for one.
+/// Makes git trace its connections, because it has no connect timeout of its own.
 pub(super) const TRACE: [(&str, &str); 3] = [
     ("GIT_TRACE_CURL", "1"),
     ("GIT_TRACE_CURL_NO_DATA", "1"),
     ("GIT_TRACE_REDACT", "1"),
 ];
 
-/// What is known of a git that runs.
+/// The context for supervising a git process.
 pub(super) struct Watch<'a> {
-    /// The address it asks.
+    /// The remote URL.
     pub at: &'a EcoString,
     pub host: &'a EcoString,
-    pub patience: &'a Patience,
-    pub stop: &'a Stop,
-    /// What it fills.
+    pub limits: &'a NetworkLimits,
+    pub stop: &'a Cancellation,
+    /// The directory that git writes to.
     pub directory: Option<&'a Path>,
-    /// It is to connect to the host, and [tells](TRACE) of that.
+    /// Whether git is expected to connect to the host and to [trace](TRACE) it.
     pub connects: bool,
 }
 
-/// What a git did.
-pub(super) struct Done {
+/// The result of a git process.
+pub(super) struct Output {
     pub success: bool,
-    pub printed: Vec<u8>,
-    /// What it said to people.
-    pub said: Vec<u8>,
+    pub stdout: Vec<u8>,
+    /// Stderr without trace lines.
+    pub stderr: Vec<u8>,
 }
 
 impl Watch<'_> {
-    /// Waits until it has ended, or ends it.
-    pub fn watch(&self, mut child: Child) -> Result<Done, Error> {
+    /// Waits for the process to exit. Kills it on cancellation or if it exceeds a limit.
+    pub fn watch(&self, mut child: Child) -> Result<Output, Error> {
         let connected = Arc::new(AtomicBool::new(!self.connects));
-        let printed = reader(child.stdout.take());
-        let said = listener(child.stderr.take(), connected.clone());
+        let stdout = capture_stdout(child.stdout.take());
+        let stderr = capture_stderr(child.stderr.take(), connected.clone());
         let waited = self.wait(&mut child, &connected);
         if waited.is_err() {
             let _ = child.kill();
             let _ = child.wait();
         }
         let success = waited?;
-        let printed = printed.join().unwrap_or_default();
-        if printed.len() as u64 >= MAX_LIST {
+        let stdout = stdout.join().unwrap_or_default();
+        if stdout.len() as u64 >= MAX_LIST {
             return Err(self.too_large(MAX_LIST));
         }
-        Ok(Done {
+        Ok(Output {
             success,
-            printed,
-            said: said.join().unwrap_or_default(),
+            stdout,
+            stderr: stderr.join().unwrap_or_default(),
         })
     }
 
@@ -88,7 +87,7 @@ impl Watch<'_> {
                 return Err(Error::Stopped);
             }
             self.check_time(started.elapsed(), connected.load(Ordering::Relaxed))?;
-            if measured.elapsed() > MEASURE {
+            if measured.elapsed() > SIZE_CHECK_INTERVAL {
                 measured = Instant::now();
                 if self
                     .directory
@@ -97,12 +96,12 @@ impl Watch<'_> {
                     return Err(self.too_large(MAX_FETCHED));
                 }
             }
-            std::thread::sleep(STEP);
+            std::thread::sleep(POLL_INTERVAL);
         }
     }
 
     fn check_time(&self, since: Duration, connected: bool) -> Result<(), Error> {
-        let Patience { connect, whole, .. } = *self.patience;
+        let NetworkLimits { connect, whole, .. } = *self.limits;
         if !connected && since > connect {
             return Err(Error::Unreachable {
                 host: self.host.clone(),
@@ -112,7 +111,7 @@ impl Watch<'_> {
         if since > whole {
             return Err(Error::TooSlow {
                 at: self.at.clone(),
-                why: eco_format!("not done within {} s", whole.as_secs()),
+                why: eco_format!("not finished within {} s", whole.as_secs()),
             });
         }
         Ok(())
@@ -126,23 +125,22 @@ impl Watch<'_> {
     }
 }
 
-/// Reads what is printed to its end, in a thread of its own, and keeps so much of
-/// it as is allowed.
-fn reader(stream: Option<impl Read + Send + 'static>) -> JoinHandle<Vec<u8>> {
+/// Drains stdout on a separate thread and keeps at most [`MAX_LIST`] bytes.
+fn capture_stdout(stream: Option<impl Read + Send + 'static>) -> JoinHandle<Vec<u8>> {
     std::thread::spawn(move || {
         let mut kept = Vec::new();
         if let Some(mut stream) = stream {
             let _ = stream.by_ref().take(MAX_LIST).read_to_end(&mut kept);
-            // A full pipe would stop git.
+            // A full pipe would block git.
             let _ = std::io::copy(&mut stream, &mut std::io::sink());
         }
         kept
     })
 }
 
-/// The same for what is said: keeps what is meant for people, and notes when
-/// there is a connection.
-fn listener(
+/// Drains stderr on a separate thread. Filters out trace lines and sets `connected` when one
+/// shows a connection.
+fn capture_stderr(
     stream: Option<impl Read + Send + 'static>,
     connected: Arc<AtomicBool>,
 ) -> JoinHandle<Vec<u8>> {
@@ -155,23 +153,23 @@ fn listener(
             line.clear();
             let read = stream
                 .by_ref()
-                .take(MAX_SAID as u64)
+                .take(MAX_STDERR as u64)
                 .read_until(b'\n', &mut line);
             if !read.is_ok_and(|bytes| bytes > 0) {
                 return kept;
             }
             if is_trace(&line) {
-                if says_connected(&line) {
+                if is_connect_trace(&line) {
                     connected.store(true, Ordering::Relaxed);
                 }
-            } else if kept.len() + line.len() <= MAX_SAID {
+            } else if kept.len() + line.len() <= MAX_STDERR {
                 kept.extend_from_slice(&line);
             }
         }
     })
 }
 
-/// Whether a line is one that [`TRACE`] asks for: `12:34:56.789012 http.c:725 …`.
+/// Whether a line is [`TRACE`] output: `12:34:56.789012 http.c:725 …`.
 fn is_trace(line: &[u8]) -> bool {
     let Some((time, rest)) = line.split_at_checked(15) else {
         return false;
@@ -181,15 +179,15 @@ fn is_trace(line: &[u8]) -> bool {
         && rest.starts_with(b" http.c:")
 }
 
-/// Whether it tells of a connection. The words of curl change with its versions;
-/// those of git come behind them.
-fn says_connected(line: &[u8]) -> bool {
+/// Whether a trace line shows a connection. curl's wording varies by version, so git's later
+/// "Send header" line is a fallback.
+fn is_connect_trace(line: &[u8]) -> bool {
     let line = String::from_utf8_lossy(line);
     let words = ["Connected to", "Established connection", "=> Send header"];
     words.iter().any(|words| line.contains(words))
 }
 
-/// Bytes of the files below a directory.
+/// Returns the total size of the files under a directory.
 fn size(directory: &Path) -> u64 {
     let entries = std::fs::read_dir(directory).into_iter().flatten().flatten();
     entries
@@ -206,15 +204,15 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_said_is_told_from_what_is_traced() {
+    fn separates_trace_lines_from_stderr() {
         let text = "09:45:09.763136 http.c:725    == Info:   Trying 127.0.0.1:1...\n\
                     fatal: unable to access\n\
                     09:45:09.763136 http.c:725    == Info: Connected to h port 1\n\
                     remote: 09:45:09.763136 no\n";
         let connected = Arc::new(AtomicBool::new(false));
-        let said = listener(Some(text.as_bytes()), connected.clone()).join();
+        let stderr = capture_stderr(Some(text.as_bytes()), connected.clone()).join();
         let expected = "fatal: unable to access\nremote: 09:45:09.763136 no\n";
-        assert_eq!(said.unwrap(), expected.as_bytes());
+        assert_eq!(stderr.unwrap(), expected.as_bytes());
         assert!(connected.load(Ordering::Relaxed));
     }
 }

@@ -1,7 +1,7 @@
-//! What an `index.yaml` says that matters.
+//! Parsing of a chart repository's `index.yaml`.
 //!
-//! An index may be larger than all else that is fetched, and only a small part
-//! of it is kept. So it is read in passing, where that is possible.
+//! An index can be larger than all other downloads together, and only a few fields are needed,
+//! so it is parsed as a stream where possible.
 
 use std::collections::BTreeMap;
 
@@ -9,13 +9,13 @@ use ecow::{EcoString, eco_format};
 use serde::{Deserialize, Serialize};
 use yaml::{Event, FileId, Node, Step};
 
-/// Versions of all charts together: more than any index of its largest size
-/// holds that Helm wrote.
+/// The maximum number of versions across all charts. An index written by Helm reaches the size
+/// limit first.
 const MAX_VERSIONS: usize = 400_000;
-/// Bytes of an index that is read as a whole when it cannot be in passing.
-const MAX_WHOLE: usize = 4 << 20;
+/// The maximum size of an index that cannot be streamed, in bytes.
+const MAX_TREE_BYTES: usize = 4 << 20;
 
-/// What a repository's index says that matters: by chart, in its order.
+/// The versions of each chart in a repository, in index order.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Index {
     charts: BTreeMap<String, Vec<IndexEntry>>,
@@ -27,7 +27,7 @@ pub struct IndexEntry {
     /// The version.
     #[serde(rename = "v")]
     pub version: String,
-    /// Where the archive is; relative to the repository or absolute.
+    /// The archive URL, absolute or relative to the repository.
     #[serde(rename = "u", default, skip_serializing_if = "Option::is_none")]
     pub url: Option<String>,
     /// The archive's digest, as written.
@@ -49,32 +49,36 @@ impl Index {
     /// Reads an `index.yaml`.
     pub(super) fn read(text: &str) -> Result<Index, EcoString> {
         let mut reader = Reader::default();
-        let mut visit = |path: &[Step<'_>], event: Event| reader.meet(path, event);
-        let in_passing = yaml::events(text, FileId::NONE, &mut visit);
-        match in_passing.map_err(|error| eco_format!("{error}"))? {
+        let mut visit = |path: &[Step<'_>], event: Event| reader.on_event(path, event);
+        let streamed = yaml::events(text, FileId::NONE, &mut visit);
+        match streamed.map_err(|error| eco_format!("{error}"))? {
             true => reader.finish(),
-            false if text.len() <= MAX_WHOLE => read_whole(text),
+            false if text.len() <= MAX_TREE_BYTES => read_tree(text),
             false => {
-                Err("it has anchors, tags or odd keys, and is too large to follow them".into())
+                Err("the index uses YAML anchors, tags or complex keys and is too large to resolve them".into())
             }
         }
     }
 }
 
-/// Reads an index of any form, with many times its size in memory.
-fn read_whole(text: &str) -> Result<Index, EcoString> {
+/// Parses any index into a tree, which needs many times its size in memory.
+fn read_tree(text: &str) -> Result<Index, EcoString> {
     let root =
         yaml::sigs_to_json(text, FileId::NONE, false).map_err(|error| eco_format!("{error}"))?;
     let mut reader = Reader::default();
-    tell(&root, &mut Vec::new(), &mut |path, event| {
-        reader.meet(path, event);
+    emit_events(&root, &mut Vec::new(), &mut |path, event| {
+        reader.on_event(path, event);
     });
     reader.finish()
 }
 
-/// Goes through a tree as [`yaml::events`] goes through a text. No deeper than
-/// anything matters.
-fn tell<'a>(node: &'a Node, path: &mut Vec<Step<'a>>, visit: &mut dyn FnMut(&[Step<'a>], Event)) {
+/// Emits the same events as [`yaml::events`] from a tree, down to the depth that [`Reader`]
+/// needs.
+fn emit_events<'a>(
+    node: &'a Node,
+    path: &mut Vec<Step<'a>>,
+    visit: &mut dyn FnMut(&[Step<'a>], Event),
+) {
     if node.is_scalar() {
         return visit(path, Event::Scalar(node.clone()));
     }
@@ -82,19 +86,19 @@ fn tell<'a>(node: &'a Node, path: &mut Vec<Step<'a>>, visit: &mut dyn FnMut(&[St
     if path.len() < 5 {
         for entry in node.entries() {
             path.push(Step::Key(entry.key.text().map_or("", |key| key.as_str())));
-            tell(&entry.value, path, visit);
+            emit_events(&entry.value, path, visit);
             path.pop();
         }
         for (at, item) in node.items().iter().enumerate() {
             path.push(Step::Index(at));
-            tell(item, path, visit);
+            emit_events(item, path, visit);
             path.pop();
         }
     }
     visit(path, Event::Close);
 }
 
-/// Takes what matters from what is met.
+/// Builds an index from parser events.
 #[derive(Default)]
 struct Reader {
     has_api_version: bool,
@@ -105,8 +109,8 @@ struct Reader {
 }
 
 impl Reader {
-    /// Of what is told twice, the last counts: it begins anew.
-    fn meet(&mut self, path: &[Step<'_>], event: Event) {
+    /// Handles an event. A duplicate key replaces the earlier value.
+    fn on_event(&mut self, path: &[Step<'_>], event: Event) {
         use Step::{Index as At, Key};
         match path {
             [Key("apiVersion")] => self.has_api_version = text(event).is_some(),
@@ -143,12 +147,14 @@ impl Reader {
     }
 
     fn finish(self) -> Result<Index, EcoString> {
-        // Helm refuses it, too: an error page is YAML of some kind.
+        // Helm checks this too, because an error page often parses as YAML.
         if !self.has_api_version {
-            return Err("it is no index of a chart repository: it has no apiVersion".into());
+            return Err("not a chart repository index: apiVersion is missing".into());
         }
         if self.versions > MAX_VERSIONS {
-            return Err(eco_format!("it has more than {MAX_VERSIONS} versions"));
+            return Err(eco_format!(
+                "the index has more than {MAX_VERSIONS} versions"
+            ));
         }
         Ok(self.index)
     }
@@ -179,7 +185,7 @@ mod tests {
         assert_eq!(versions[1].digest, None);
         let json = serde_json::to_vec(&index).unwrap();
         assert_eq!(serde_json::from_slice::<Index>(&json).unwrap(), index);
-        for wrong in [
+        for invalid in [
             "",
             "<html>",
             "entries: {}",
@@ -187,12 +193,12 @@ mod tests {
             "null",
             "apiVersion: ''",
         ] {
-            assert!(Index::read(wrong).is_err(), "{wrong}");
+            assert!(Index::read(invalid).is_err(), "{invalid}");
         }
     }
 
     #[test]
-    fn reading_in_passing_gives_the_same_as_reading_it_all() {
+    fn streaming_matches_tree_parser() {
         for text in [
             PLAIN,
             "{\"apiVersion\": \"v1\", \"entries\": {\"a\": [{\"version\": \"1\", \"urls\": [\"x\"]}]}}",
@@ -206,16 +212,16 @@ mod tests {
             "entries:\n  a: [{version: 1}]\napiVersion: v1\nentries:\n  b: [{version: 2}]\n",
             "apiVersion: v1\nentries:\n  a:\n  - version: 2001-01-01\n    dependencies: [{version: 9, urls: [y]}]\n",
         ] {
-            assert_eq!(Index::read(text), read_whole(text), "{text}");
+            assert_eq!(Index::read(text), read_tree(text), "{text}");
         }
     }
 
     #[test]
-    fn what_has_anchors_is_read_too() {
+    fn parses_index_with_anchors() {
         let text = "apiVersion: v1\nentries:\n  a: &a\n  - version: 1.0.0\n  b: *a\n";
         let index = Index::read(text).unwrap();
         assert_eq!(index.versions("b"), index.versions("a"));
-        let large = format!("{text}#{}\n", "x".repeat(MAX_WHOLE));
+        let large = format!("{text}#{}\n", "x".repeat(MAX_TREE_BYTES));
         assert!(Index::read(&large).is_err());
     }
 

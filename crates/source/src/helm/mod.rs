@@ -1,4 +1,4 @@
-//! Chart repositories over HTTP: an index, and the archives it names.
+//! HTTP chart repositories: indexes and chart archives.
 
 mod index;
 
@@ -10,19 +10,19 @@ pub use index::{Index, IndexEntry};
 
 use crate::auth::Access;
 use crate::cache::{Digest, Facts, Record, key};
-use crate::fetch::{Answer, Fetched, Lasts, Sources, Wanted};
-use crate::http::{Ask, Proxy, TlsFiles};
-use crate::list::{Dated, Edition};
-use crate::phases::Phase;
+use crate::fetch::{FetchOutcome, Fetched, Fetcher, Lookup, Validity};
+use crate::http::{Proxy, Request, TlsFiles};
+use crate::listing::{Generation, Timestamped};
+use crate::timings::Phase;
 use crate::url::Url;
-use crate::{Error, Login, lock, nearest, validator};
+use crate::{Error, Login, conditional, lock, nearest};
 
-/// Bytes of an index: source-controller's `--helm-index-max-size`.
+/// The maximum index size in bytes: source-controller's `--helm-index-max-size`.
 const MAX_INDEX: u64 = 50 << 20;
-/// Bytes of a chart: source-controller's `--helm-chart-max-size`.
+/// The maximum chart size in bytes: source-controller's `--helm-chart-max-size`.
 const MAX_CHART: u64 = 10 << 20;
 
-/// A repository and how it is asked.
+/// A chart repository and its connection settings.
 struct Repository {
     url: Url,
     login: Option<Login>,
@@ -31,25 +31,25 @@ struct Repository {
     pass_credentials: bool,
 }
 
-impl Sources {
-    /// The index of a chart repository at an `http` or `https` address.
+impl Fetcher {
+    /// Fetches the index of the chart repository at an `http` or `https` URL.
     pub fn index(&self, address: &str) -> Result<Arc<Index>, Error> {
         let url = Url::parse(address)?;
-        Ok(self.edition(address, &url, Edition::Kept)?.0)
+        Ok(self.generation(address, &url, Generation::Pinned)?.0)
     }
 
-    /// An edition of it, read once.
-    fn edition(
+    /// Returns one generation of the index, parsed at most once.
+    fn generation(
         &self,
         address: &str,
         url: &Url,
-        edition: Edition,
-    ) -> Result<Dated<Arc<Index>>, Error> {
+        generation: Generation,
+    ) -> Result<Timestamped<Arc<Index>>, Error> {
         let slot = lock(&self.indexes)
-            .entry((index_key(url), edition))
+            .entry((index_key(url), generation))
             .or_default()
             .clone();
-        slot.get_or_init(|| self.read_index(address, url, edition))
+        slot.get_or_init(|| self.read_index(address, url, generation))
             .clone()
     }
 
@@ -57,11 +57,11 @@ impl Sources {
         &self,
         address: &str,
         url: &Url,
-        edition: Edition,
-    ) -> Result<Dated<Arc<Index>>, Error> {
+        generation: Generation,
+    ) -> Result<Timestamped<Arc<Index>>, Error> {
         let what = eco_format!("the index of {}", url.bare());
-        let wanted = edition.wanted(index_key(url), what);
-        let (bytes, record) = self.content_since(&wanted, |known| {
+        let lookup = generation.lookup(index_key(url), what);
+        let (bytes, record) = self.content_conditional(&lookup, |known| {
             let repository = self.repository(address, url.clone());
             self.fetch_index(&repository, known)
         })?;
@@ -71,24 +71,24 @@ impl Sources {
         Ok((Arc::new(index), record.fetched))
     }
 
-    /// Looks something up in the index; says the newest that is known, too.
+    /// Searches the index. Also returns the last index searched.
     fn in_index<T>(
         &self,
         address: &str,
         url: &Url,
         find: impl Fn(&Index) -> Option<T>,
     ) -> Result<(Option<T>, Arc<Index>), Error> {
-        let edition = |edition| self.edition(address, url, edition);
-        self.search(&index_key(url), edition, |index| find(index))
+        let generation = |generation| self.generation(address, url, generation);
+        self.search(&index_key(url), generation, |index| find(index))
     }
 
-    /// The version that a choice takes of those of a chart. `asked` says what it
-    /// goes by, for the error when there is none.
+    /// Returns the chart version that `choose` selects. `constraint` is only used in the error
+    /// if there is none.
     pub fn chart_version(
         &self,
         address: &str,
         chart: &str,
-        asked: &str,
+        constraint: &str,
         choose: &dyn Fn(&[EcoString]) -> Option<EcoString>,
     ) -> Result<EcoString, Error> {
         let url = Url::parse(address)?;
@@ -97,45 +97,45 @@ impl Sources {
             let versions: Vec<EcoString> = versions.map(|v| v.version.as_str().into()).collect();
             choose(&versions)
         })?;
-        found.ok_or_else(|| no_version(&url, &index, chart, asked))
+        found.ok_or_else(|| no_version(&url, &index, chart, constraint))
     }
 
     fn fetch_index(
         &self,
         repository: &Repository,
         known: Option<&Record>,
-    ) -> Result<Answer, Error> {
+    ) -> Result<FetchOutcome, Error> {
         let at = repository.url.below("index.yaml");
-        let reply = self.client.send(&Ask {
-            headers: &validator::questions(known),
+        let reply = self.client.send(&Request {
+            headers: &conditional::request_headers(known),
             login: repository.login.as_ref(),
             tls: repository.tls.as_ref(),
             proxy: repository.proxy.as_ref(),
-            ..Ask::new(&at, MAX_INDEX)
+            ..Request::new(&at, MAX_INDEX)
         })?;
-        if validator::is_same(&reply, known) {
-            return Ok(Answer::Same);
+        if conditional::is_not_modified(&reply, known) {
+            return Ok(FetchOutcome::NotModified);
         }
         if !reply.is_success() {
-            let place = repository.url.bare();
-            return Err(match reply.failure(place, repository.login.as_ref()) {
+            let location = repository.url.bare();
+            return Err(match reply.failure(location, repository.login.as_ref()) {
                 Error::RepositoryMissing(_) => Error::RepositoryMissing(at.bare()),
                 other => other,
             });
         }
-        let facts = validator::facts(&reply);
+        let facts = conditional::facts(&reply);
         let text = String::from_utf8(reply.body)
-            .map_err(|_| Error::answer(at.bare(), "it is not UTF-8 text"))?;
+            .map_err(|_| Error::answer(at.bare(), "the index is not valid UTF-8"))?;
         let index = Index::read(&text).map_err(|why| Error::answer(at.bare(), why))?;
         drop(text);
         let bytes = serde_json::to_vec(&index);
-        Ok(Answer::New(Fetched {
+        Ok(FetchOutcome::New(Fetched {
             bytes: bytes.map_err(|error| Error::answer(at.bare(), error))?,
             facts,
         }))
     }
 
-    /// The archive of a version of a chart, as the repository publishes it.
+    /// Fetches the published archive of a chart version.
     pub fn chart(&self, address: &str, chart: &str, version: &str) -> Result<Arc<[u8]>, Error> {
         let url = Url::parse(address)?;
         let (entry, index) = self.in_index(address, &url, |index| {
@@ -146,7 +146,7 @@ impl Sources {
             return Err(no_version(&url, &index, chart, version));
         };
         let Some(archive) = &entry.url else {
-            let why = eco_format!("its index names no address for {chart} {version}");
+            let why = eco_format!("the index has no URL for {chart} {version}");
             return Err(Error::answer(url.bare(), why));
         };
         if archive.starts_with("oci://") {
@@ -158,12 +158,12 @@ impl Sources {
         };
         let digest = entry.digest.as_deref().and_then(Digest::parse);
         let hex = digest.as_ref().map_or("", Digest::hex);
-        let wanted = Wanted::new(
-            key("helm-chart", &[&url.wire(), chart, version, hex]),
+        let lookup = Lookup::new(
+            key("helm-chart", &[&url.request_uri(), chart, version, hex]),
             eco_format!("chart {chart} {version} of {}", url.bare()),
-            Lasts::ForGood,
+            Validity::Permanent,
         );
-        let (bytes, _) = self.content(&wanted, || {
+        let (bytes, _) = self.content(&lookup, || {
             let repository = self.repository(address, url.clone());
             self.fetch_archive(&repository, &at, digest.as_ref())
         })?;
@@ -178,21 +178,23 @@ impl Sources {
     ) -> Result<Fetched, Error> {
         let known = digest.and_then(|digest| self.cache.blob(digest));
         if let Some(bytes) = known {
-            // Another repository had the very same archive.
+            // The same archive was already fetched from another repository.
             return Ok(Fetched {
                 bytes: bytes.to_vec(),
                 facts: Facts::new(),
             });
         }
         let is_own = repository.url.same_server(at) || repository.pass_credentials;
-        let of_server = (!is_own).then(|| self.credentials.of_server(at)).flatten();
+        let login_for_server = (!is_own)
+            .then(|| self.credentials.login_for_server(at))
+            .flatten();
         let login = repository.login.as_ref().filter(|_| is_own);
-        let login = login.or(of_server.as_ref());
-        let reply = self.client.send(&Ask {
+        let login = login.or(login_for_server.as_ref());
+        let reply = self.client.send(&Request {
             login,
             tls: repository.tls.as_ref().filter(|_| is_own),
             proxy: repository.proxy.as_ref(),
-            ..Ask::new(at, MAX_CHART)
+            ..Request::new(at, MAX_CHART)
         })?;
         if !reply.is_success() {
             return Err(reply.failure(at.bare(), login));
@@ -213,8 +215,8 @@ impl Sources {
             ..
         } = self.credentials.access(address);
         Repository {
-            login: login.or_else(|| self.credentials.of_server(&url)),
-            tls: tls.or_else(|| self.credentials.tls_of_server(&url)),
+            login: login.or_else(|| self.credentials.login_for_server(&url)),
+            tls: tls.or_else(|| self.credentials.tls_for_server(&url)),
             proxy,
             pass_credentials,
             url,
@@ -222,7 +224,7 @@ impl Sources {
     }
 }
 
-/// Fails when bytes are not what a digest names.
+/// Fails if `bytes` do not match the expected digest.
 pub(crate) fn check_digest(
     bytes: &[u8],
     digest: Option<&Digest>,
@@ -240,10 +242,10 @@ pub(crate) fn check_digest(
 }
 
 fn index_key(url: &Url) -> EcoString {
-    key("helm-index", &[url.wire().trim_end_matches('/')])
+    key("helm-index", &[url.request_uri().trim_end_matches('/')])
 }
 
-/// That a chart has no such version, or none that a range takes.
+/// Builds the error for a missing chart, a missing version or an unsatisfied range.
 fn no_version(url: &Url, index: &Index, chart: &str, version: &str) -> Error {
     let versions = index.versions(chart);
     let (what, nearest) = match versions {

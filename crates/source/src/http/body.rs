@@ -1,4 +1,4 @@
-//! Reading an answer within limits of size and time.
+//! Reads response bodies within size and time limits.
 
 use std::io::Read;
 use std::time::Instant;
@@ -6,50 +6,55 @@ use std::time::Instant;
 use ecow::eco_format;
 use ureq::Body;
 
-use super::Patience;
+use super::NetworkLimits;
 use crate::Error;
 use crate::url::Url;
 
-const PIECE: usize = 64 << 10;
+const CHUNK_SIZE: usize = 64 << 10;
 
-/// All of an answer's content.
+/// Reads a complete response body.
 pub(super) fn read(
     body: Body,
     limit: u64,
     at: &Url,
-    patience: &Patience,
+    limits: &NetworkLimits,
 ) -> Result<Vec<u8>, Error> {
     let too_large = || Error::TooLarge {
         at: at.bare(),
         limit,
     };
-    let promised = body.content_length().unwrap_or(0);
-    if promised > limit {
+    let content_length = body.content_length().unwrap_or(0);
+    if content_length > limit {
         return Err(too_large());
     }
     let mut whole = Vec::new();
-    let mut piece = vec![0; PIECE];
+    let mut chunk = vec![0; CHUNK_SIZE];
     let mut reader = body.into_reader();
     let started = Instant::now();
     loop {
         let count = reader
-            .read(&mut piece)
-            .map_err(|error| broken(&error, at))?;
+            .read(&mut chunk)
+            .map_err(|error| read_error(&error, at))?;
         if count == 0 {
             return Ok(whole);
         }
-        whole.extend_from_slice(piece.get(..count).unwrap_or_default());
+        whole.extend_from_slice(chunk.get(..count).unwrap_or_default());
         if whole.len() as u64 > limit {
             return Err(too_large());
         }
-        check_pace(whole.len() as u64, started, at, patience)?;
+        check_throughput(whole.len() as u64, started, at, limits)?;
     }
 }
 
-fn check_pace(bytes: u64, started: Instant, at: &Url, patience: &Patience) -> Result<(), Error> {
+fn check_throughput(
+    bytes: u64,
+    started: Instant,
+    at: &Url,
+    limits: &NetworkLimits,
+) -> Result<(), Error> {
     let elapsed = started.elapsed();
-    let least = patience.least as f64 * elapsed.as_secs_f64();
-    if elapsed < patience.grace || bytes as f64 >= least {
+    let least = limits.least as f64 * elapsed.as_secs_f64();
+    if elapsed < limits.grace || bytes as f64 >= least {
         return Ok(());
     }
     Err(Error::TooSlow {
@@ -58,7 +63,7 @@ fn check_pace(bytes: u64, started: Instant, at: &Url, patience: &Patience) -> Re
     })
 }
 
-fn broken(error: &std::io::Error, at: &Url) -> Error {
+fn read_error(error: &std::io::Error, at: &Url) -> Error {
     let timeout = error
         .get_ref()
         .and_then(|inner| inner.downcast_ref::<ureq::Error>())
@@ -66,8 +71,11 @@ fn broken(error: &std::io::Error, at: &Url) -> Error {
     if timeout || error.kind() == std::io::ErrorKind::TimedOut {
         return Error::TooSlow {
             at: at.bare(),
-            why: "it stopped in the middle".into(),
+            why: "the transfer stalled".into(),
         };
     }
-    Error::answer(at.bare(), eco_format!("it broke off: {error}"))
+    Error::answer(
+        at.bare(),
+        eco_format!("the transfer was interrupted: {error}"),
+    )
 }

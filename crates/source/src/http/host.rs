@@ -1,15 +1,14 @@
-//! What is known of one host during a run: whether it can be reached, how many
-//! ask it, and until when it wants to be left alone.
+//! Per-host state during a run: reachability, concurrency and backoff.
 
 use std::sync::{Condvar, Mutex};
 use std::time::{Duration, Instant};
 
 use ecow::EcoString;
 
-use super::failure::concerns_host;
+use super::failure::is_host_error;
 use crate::{Error, lock, wait};
 
-/// One host.
+/// The state shared by all requests to a host.
 pub(super) struct Host {
     name: EcoString,
     parallel: usize,
@@ -19,34 +18,34 @@ pub(super) struct Host {
 
 #[derive(Default)]
 struct State {
-    reached: Reached,
-    asking: usize,
-    welcome: Option<Instant>,
+    reachability: Reachability,
+    in_flight: usize,
+    retry_at: Option<Instant>,
 }
 
 #[derive(Default)]
-enum Reached {
-    /// Nobody tried.
+enum Reachability {
+    /// No request has been sent.
     #[default]
     Unknown,
-    /// Somebody tries for the first time; the others wait for the outcome.
-    Trying,
-    Yes,
-    /// It is not tried again.
-    No(Error),
+    /// The first request is in flight, and others wait for its outcome.
+    Probing,
+    Reachable,
+    /// Later requests fail with this error without connecting.
+    Unreachable(Error),
 }
 
-/// Whom an asker trusts.
+/// The trust roots of a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Trust {
-    /// Those the machine trusts.
-    Machine,
-    /// Those that the source's object names.
-    Own,
+    /// The system's trust roots.
+    System,
+    /// Trust roots from the source object.
+    Custom,
 }
 
-/// One of the requests a host gets at once.
-pub(super) struct Turn<'a>(&'a Host);
+/// A slot in the host's concurrency limit, released on drop.
+pub(super) struct Permit<'a>(&'a Host);
 
 impl Host {
     pub fn new(name: EcoString, parallel: usize) -> Self {
@@ -58,28 +57,27 @@ impl Host {
         }
     }
 
-    /// Waits until few enough ask.
-    pub fn turn(&self) -> Turn<'_> {
+    /// Blocks until a slot is free.
+    pub fn acquire(&self) -> Permit<'_> {
         let mut state = lock(&self.state);
-        while state.asking >= self.parallel {
+        while state.in_flight >= self.parallel {
             state = wait(&self.changed, state);
         }
-        state.asking += 1;
-        Turn(self)
+        state.in_flight += 1;
+        Permit(self)
     }
 
-    /// Leaves the host alone for a while.
-    pub fn hold(&self, pause: Duration) {
+    /// Pauses all requests to the host.
+    pub fn back_off(&self, pause: Duration) {
         let mut state = lock(&self.state);
         let until = Instant::now() + pause;
-        state.welcome = Some(state.welcome.map_or(until, |known| known.max(until)));
+        state.retry_at = Some(state.retry_at.map_or(until, |known| known.max(until)));
     }
 
-    /// Waits until the host wants to be asked again. Fails when that is too
-    /// long.
-    pub fn wait_until_welcome(&self, longest: Duration) -> Result<(), Error> {
-        let welcome = lock(&self.state).welcome;
-        let Some(left) = welcome.and_then(|at| at.checked_duration_since(Instant::now())) else {
+    /// Waits for the backoff to end. Fails if that would take more than `longest`.
+    pub fn wait_for_backoff(&self, longest: Duration) -> Result<(), Error> {
+        let retry_at = lock(&self.state).retry_at;
+        let Some(left) = retry_at.and_then(|at| at.checked_duration_since(Instant::now())) else {
             return Ok(());
         };
         if left > longest {
@@ -92,24 +90,23 @@ impl Host {
         Ok(())
     }
 
-    /// Runs a request. The first one to a host runs alone: when it finds that
-    /// the host cannot be reached, the others need not try. Whether the host
-    /// proves who it is depends on whom the asker trusts: that is learnt, and
-    /// believed, only by those who trust as the machine does.
+    /// Runs a request. The first request to a host runs alone, so that the others can fail fast
+    /// if it is unreachable. TLS failures depend on the trust roots, so only requests with
+    /// [`Trust::System`] share them.
     pub fn try_reach<T>(
         &self,
         trust: Trust,
-        ask: impl FnOnce() -> Result<T, Error>,
+        send: impl FnOnce() -> Result<T, Error>,
     ) -> Result<T, Error> {
         if !self.begin(trust)? {
-            return ask();
+            return send();
         }
-        let result = ask();
+        let result = send();
         let mut state = lock(&self.state);
-        state.reached = match &result {
-            Err(Error::Tls { .. }) if trust == Trust::Own => Reached::Unknown,
-            Err(error) if concerns_host(error) => Reached::No(error.clone()),
-            _ => Reached::Yes,
+        state.reachability = match &result {
+            Err(Error::Tls { .. }) if trust == Trust::Custom => Reachability::Unknown,
+            Err(error) if is_host_error(error) => Reachability::Unreachable(error.clone()),
+            _ => Reachability::Reachable,
         };
         drop(state);
         self.changed.notify_all();
@@ -121,23 +118,25 @@ impl Host {
     fn begin(&self, trust: Trust) -> Result<bool, Error> {
         let mut state = lock(&self.state);
         loop {
-            match &state.reached {
-                Reached::Unknown => {
-                    state.reached = Reached::Trying;
+            match &state.reachability {
+                Reachability::Unknown => {
+                    state.reachability = Reachability::Probing;
                     return Ok(true);
                 }
-                Reached::Trying => state = wait(&self.changed, state),
-                Reached::Yes => return Ok(false),
-                Reached::No(Error::Tls { .. }) if trust == Trust::Own => return Ok(false),
-                Reached::No(error) => return Err(error.clone()),
+                Reachability::Probing => state = wait(&self.changed, state),
+                Reachability::Reachable => return Ok(false),
+                Reachability::Unreachable(Error::Tls { .. }) if trust == Trust::Custom => {
+                    return Ok(false);
+                }
+                Reachability::Unreachable(error) => return Err(error.clone()),
             }
         }
     }
 }
 
-impl Drop for Turn<'_> {
+impl Drop for Permit<'_> {
     fn drop(&mut self) {
-        lock(&self.0.state).asking -= 1;
+        lock(&self.0.state).in_flight -= 1;
         self.0.changed.notify_all();
     }
 }
@@ -150,7 +149,7 @@ mod tests {
     #[test]
     fn an_unreachable_host_is_tried_once() {
         let host = Host::new("h".into(), 4);
-        let tried = AtomicUsize::new(0);
+        let attempt = AtomicUsize::new(0);
         let unreachable = Error::Unreachable {
             host: "h".into(),
             why: "no".into(),
@@ -158,9 +157,9 @@ mod tests {
         std::thread::scope(|scope| {
             for _ in 0..8 {
                 scope.spawn(|| {
-                    let _turn = host.turn();
-                    let result: Result<(), Error> = host.try_reach(Trust::Machine, || {
-                        tried.fetch_add(1, Ordering::Relaxed);
+                    let _permit = host.acquire();
+                    let result: Result<(), Error> = host.try_reach(Trust::System, || {
+                        attempt.fetch_add(1, Ordering::Relaxed);
                         std::thread::sleep(Duration::from_millis(20));
                         Err(unreachable.clone())
                     });
@@ -168,11 +167,11 @@ mod tests {
                 });
             }
         });
-        assert_eq!(tried.into_inner(), 1);
+        assert_eq!(attempt.into_inner(), 1);
     }
 
     #[test]
-    fn trust_is_everybodys_own() {
+    fn tls_failures_are_not_shared_with_custom_trust() {
         let host = Host::new("h".into(), 4);
         let untrusted = Error::Tls {
             host: "h".into(),
@@ -182,27 +181,27 @@ mod tests {
             let result: Result<(), Error> = host.try_reach(trust, || Err(untrusted.clone()));
             assert_eq!(result, Err(untrusted.clone()));
         };
-        refused(Trust::Own);
-        refused(Trust::Machine);
-        assert_eq!(host.try_reach(Trust::Machine, || Ok(1)), Err(untrusted));
-        assert_eq!(host.try_reach(Trust::Own, || Ok(2)), Ok(2));
+        refused(Trust::Custom);
+        refused(Trust::System);
+        assert_eq!(host.try_reach(Trust::System, || Ok(1)), Err(untrusted));
+        assert_eq!(host.try_reach(Trust::Custom, || Ok(2)), Ok(2));
     }
 
     #[test]
-    fn few_ask_at_once() {
+    fn limits_concurrency() {
         let host = Host::new("h".into(), 2);
-        let (now, most) = (AtomicUsize::new(0), AtomicUsize::new(0));
+        let (now, peak) = (AtomicUsize::new(0), AtomicUsize::new(0));
         std::thread::scope(|scope| {
             for _ in 0..8 {
                 scope.spawn(|| {
-                    let _turn = host.turn();
-                    let asking = now.fetch_add(1, Ordering::SeqCst) + 1;
-                    most.fetch_max(asking, Ordering::SeqCst);
+                    let _permit = host.acquire();
+                    let in_flight = now.fetch_add(1, Ordering::SeqCst) + 1;
+                    peak.fetch_max(in_flight, Ordering::SeqCst);
                     std::thread::sleep(Duration::from_millis(5));
                     now.fetch_sub(1, Ordering::SeqCst);
                 });
             }
         });
-        assert_eq!(most.into_inner(), 2);
+        assert_eq!(peak.into_inner(), 2);
     }
 }

@@ -1,9 +1,8 @@
-//! Asking servers politely and carefully.
+//! An HTTP client with rate, size and network limits.
 //!
-//! One [`Client`] serves a whole run. Whatever is fetched goes through it, so
-//! its limits hold for all: how many requests a host gets at once, how often a
-//! request is tried again and when, how much and how long an answer may be,
-//! which networks may be reached, and where credentials go.
+//! One [`Client`] handles all fetches of a run. It enforces per-host concurrency, the retry
+//! policy, response size and time limits, the private network policy and the scope of
+//! credentials.
 
 mod body;
 mod failure;
@@ -22,6 +21,8 @@ use ecow::{EcoString, eco_format};
 use ureq::Agent;
 use ureq::unversioned::transport::DefaultConnector;
 
+#[allow(deprecated)]
+pub use crate::compat::{Ask, Patience};
 pub(crate) use private::is_private as is_private_address;
 pub use proxy::Proxy;
 pub use tls::{Pem, TlsFiles};
@@ -31,40 +32,40 @@ use crate::url::Url;
 use crate::{Error, lock};
 use host::Host;
 pub(crate) use host::Trust;
-use private::Guarded;
+use private::FilteringResolver;
 
-/// Redirects of one request.
+/// The maximum number of redirects per request.
 const MAX_REDIRECTS: usize = 10;
 const USER_AGENT: &str = concat!("fluxlint/", env!("CARGO_PKG_VERSION"));
 
-/// How long to wait for what, and how often to try.
+/// Timeouts, retries and concurrency.
 #[derive(Clone, Copy, Debug)]
-pub struct Patience {
-    /// Until a connection stands, names included.
+pub struct NetworkLimits {
+    /// The timeout for DNS resolution and for connecting.
     pub connect: Duration,
-    /// Until the head of an answer is there.
+    /// The timeout for the response headers.
     pub answer: Duration,
-    /// Between two pieces of an answer.
+    /// The timeout between two reads.
     pub idle: Duration,
-    /// From when on an answer must have come with [`Patience::least`].
+    /// The time after which [`NetworkLimits::least`] is enforced.
     pub grace: Duration,
-    /// Bytes a second that an answer must come with on average.
+    /// The minimum average transfer rate, in bytes per second.
     pub least: u64,
-    /// For a whole answer.
+    /// The timeout for the complete response.
     pub whole: Duration,
-    /// Tries of one request.
+    /// The maximum number of attempts per request.
     pub tries: u32,
-    /// Wait before the second try; doubles with each.
+    /// The delay before the first retry, doubled for each further one.
     pub pause: Duration,
-    /// The longest wait that is waited at all.
+    /// The maximum delay before a retry.
     pub longest_pause: Duration,
-    /// Requests to one host at once.
+    /// The maximum number of concurrent requests per host.
     pub parallel: usize,
 }
 
-impl Default for Patience {
+impl Default for NetworkLimits {
     fn default() -> Self {
-        Patience {
+        NetworkLimits {
             connect: Duration::from_secs(10),
             answer: Duration::from_secs(60),
             idle: Duration::from_secs(30),
@@ -79,32 +80,31 @@ impl Default for Patience {
     }
 }
 
-/// A request.
+/// An HTTP request.
 #[derive(Clone, Debug)]
-pub struct Ask<'a> {
-    /// Where.
+pub struct Request<'a> {
+    /// The URL.
     pub url: &'a Url,
-    /// `GET` or, with content, `POST`.
+    /// The content type and body of a `POST`; `None` for a `GET`.
     pub content: Option<(&'a str, &'a [u8])>,
-    /// Further headers. None of them may hold credentials, unless the request
-    /// [stays](Ask::stays).
+    /// Additional headers. They must not contain credentials unless [`Request::stays`] is set.
     pub headers: &'a [(&'a str, &'a str)],
-    /// Who asks. Not sent to other servers a redirect leads to.
+    /// Credentials, dropped on a redirect to another server.
     pub login: Option<&'a Login>,
-    /// Certificates to be used instead of the machine's.
+    /// Certificates that override the system's.
     pub tls: Option<&'a TlsFiles>,
-    /// A proxy to be used instead of the machine's.
+    /// A proxy that overrides the system's.
     pub proxy: Option<&'a Proxy>,
-    /// Only this server is asked: redirects to another are an error.
+    /// Makes a redirect to another server an error.
     pub stays: bool,
-    /// Bytes of the answer.
+    /// The maximum response size in bytes.
     pub limit: u64,
 }
 
-impl<'a> Ask<'a> {
-    /// A plain request.
+impl<'a> Request<'a> {
+    /// Creates an anonymous `GET` request.
     pub fn new(url: &'a Url, limit: u64) -> Self {
-        Ask {
+        Request {
             url,
             content: None,
             headers: &[],
@@ -117,33 +117,33 @@ impl<'a> Ask<'a> {
     }
 }
 
-/// An answer.
+/// An HTTP response.
 #[derive(Debug)]
 pub struct Reply {
-    /// Its status.
+    /// The status code.
     pub status: u16,
     /// Headers by lower-case name.
     pub headers: Vec<(String, String)>,
-    /// Content, whole.
+    /// The complete body.
     pub body: Vec<u8>,
-    /// Where it came from in the end.
+    /// The final URL after redirects.
     pub url: Url,
 }
 
 impl Reply {
-    /// The first header of a name, in lower case.
+    /// Returns the first header with the given lower-case name.
     pub fn header(&self, name: &str) -> Option<&str> {
         let mut headers = self.headers.iter();
         let found = headers.find(|(known, _)| known == name)?;
         Some(&found.1)
     }
 
-    /// Whether it is what was asked for.
+    /// Whether the status is 2xx.
     pub fn is_success(&self) -> bool {
         (200..300).contains(&self.status)
     }
 
-    /// What a status that is no success says of a thing at an address.
+    /// Converts an unsuccessful status into an error about the URL `at`.
     pub fn failure(&self, at: EcoString, login: Option<&Login>) -> Error {
         match self.status {
             401 | 403 => Error::Unauthorized {
@@ -156,40 +156,40 @@ impl Reply {
     }
 }
 
-/// Counts of a run.
+/// Traffic counters of a run.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Traffic {
-    /// Requests sent, repeated and redirected ones included.
+    /// Requests sent, including retries and redirects.
     pub requests: u64,
-    /// Bytes of content received.
+    /// Body bytes received.
     pub bytes: u64,
 }
 
-/// Scheme, name and port of a host, and the proxy behind which it is.
-type Place = (EcoString, Option<Proxy>);
+/// The scheme, host and port of a server, and the proxy used to reach it.
+type HostKey = (EcoString, Option<Proxy>);
 
-/// How a server is reached.
+/// The settings that require a separate connection pool.
 #[derive(PartialEq, Eq, Hash)]
-struct Way {
+struct AgentKey {
     tls: Option<TlsFiles>,
     proxy: Option<Proxy>,
 }
 
-/// Asks servers.
+/// A blocking HTTP client.
 pub struct Client {
-    patience: Patience,
+    limits: NetworkLimits,
     no_private_network: bool,
-    agents: Mutex<HashMap<Way, Agent>>,
-    hosts: Mutex<HashMap<Place, Arc<Host>>>,
+    agents: Mutex<HashMap<AgentKey, Agent>>,
+    hosts: Mutex<HashMap<HostKey, Arc<Host>>>,
     requests: AtomicU64,
     bytes: AtomicU64,
 }
 
 impl Client {
-    /// A client that waits so long and, if told, refuses private networks.
-    pub fn new(patience: Patience, no_private_network: bool) -> Self {
+    /// Creates a client. `no_private_network` blocks requests to private networks.
+    pub fn new(limits: NetworkLimits, no_private_network: bool) -> Self {
         Client {
-            patience,
+            limits,
             no_private_network,
             agents: Mutex::default(),
             hosts: Mutex::default(),
@@ -198,7 +198,7 @@ impl Client {
         }
     }
 
-    /// What was asked and received so far.
+    /// Returns the traffic so far.
     pub fn traffic(&self) -> Traffic {
         Traffic {
             requests: self.requests.load(Ordering::Relaxed),
@@ -206,82 +206,83 @@ impl Client {
         }
     }
 
-    /// Sends a request and follows redirects. Any status that is no redirect
-    /// is an answer.
-    pub fn send(&self, ask: &Ask<'_>) -> Result<Reply, Error> {
-        let mut ask = ask.clone();
-        let mut at = ask.url.clone();
-        let trust = ask.tls.map(TlsFiles::without_client);
+    /// Sends a request and follows redirects. A status that is not retried is returned as a
+    /// [`Reply`], even if it is unsuccessful.
+    pub fn send(&self, request: &Request<'_>) -> Result<Reply, Error> {
+        let mut request = request.clone();
+        let mut at = request.url.clone();
+        let trust = request.tls.map(TlsFiles::without_client);
         for _ in 0..=MAX_REDIRECTS {
-            let reply = self.send_patiently(&ask, &at)?;
+            let reply = self.send_with_retries(&request, &at)?;
             let Some(next) = redirect(&reply)? else {
                 return Ok(reply);
             };
             if !at.same_server(&next) {
-                if ask.stays {
-                    let why = format!("it redirects to {}", next.bare());
+                if request.stays {
+                    let why = format!("the server redirects to {}", next.bare());
                     return Err(Error::answer(at.bare(), why));
                 }
-                ask.login = None;
-                ask.tls = trust.as_ref();
+                request.login = None;
+                request.tls = trust.as_ref();
             }
-            if ask.content.is_some() && !matches!(reply.status, 307 | 308) {
-                ask.content = None;
+            if request.content.is_some() && !matches!(reply.status, 307 | 308) {
+                request.content = None;
             }
             at = next;
         }
         let why = format!("more than {MAX_REDIRECTS} redirects");
-        Err(Error::answer(ask.url.bare(), why))
+        Err(Error::answer(request.url.bare(), why))
     }
 
-    /// Sends a request until there is an answer other than "later".
-    fn send_patiently(&self, ask: &Ask<'_>, at: &Url) -> Result<Reply, Error> {
-        let host = self.host(at, ask.proxy);
-        let trust = match ask.tls {
-            Some(_) => Trust::Own,
-            None => Trust::Machine,
+    /// Sends a request and retries transient failures.
+    fn send_with_retries(&self, request: &Request<'_>, at: &Url) -> Result<Reply, Error> {
+        let host = self.host(at, request.proxy);
+        let trust = match request.tls {
+            Some(_) => Trust::Custom,
+            None => Trust::System,
         };
-        for tried in 1.. {
-            host.wait_until_welcome(self.patience.longest_pause)?;
+        for attempt in 1.. {
+            host.wait_for_backoff(self.limits.longest_pause)?;
             let result = {
-                let _turn = host.turn();
-                host.try_reach(trust, || self.send_once(ask, at))
+                let _permit = host.acquire();
+                host.try_reach(trust, || self.send_once(request, at))
             };
-            let last = tried >= self.patience.tries;
-            match retry::verdict(&result, last, tried, &self.patience) {
-                retry::Verdict::Done => return result,
-                retry::Verdict::GiveUp { after } => {
-                    return Err(retry::given_up(result, at, after));
+            let last = attempt >= self.limits.tries;
+            match retry::decide(&result, last, attempt, &self.limits) {
+                retry::Decision::Done => return result,
+                retry::Decision::GiveUp { after } => {
+                    return Err(retry::final_error(result, at, after));
                 }
-                retry::Verdict::Again { pause, for_all } => {
-                    if for_all {
-                        host.hold(pause);
+                retry::Decision::Retry { pause, host_wide } => {
+                    if host_wide {
+                        host.back_off(pause);
                     } else {
                         std::thread::sleep(pause);
                     }
                 }
             }
         }
-        Err(Error::answer(at.bare(), "it was never asked"))
+        Err(Error::answer(at.bare(), "no request was sent"))
     }
 
-    fn send_once(&self, ask: &Ask<'_>, at: &Url) -> Result<Reply, Error> {
+    fn send_once(&self, request: &Request<'_>, at: &Url) -> Result<Reply, Error> {
         if self.no_private_network && private::is_private_name(at.host()) {
             return Err(Error::PrivateNetwork {
                 host: at.authority(),
             });
         }
-        let agent = self.agent(ask, at)?;
+        let agent = self.agent(request, at)?;
         self.requests.fetch_add(1, Ordering::Relaxed);
         let started = Instant::now();
-        let answer = run(&agent, ask, at).map_err(|error| failure::of(error, at, started))?;
+        let answer =
+            run(&agent, request, at).map_err(|error| failure::classify(error, at, started))?;
         let status = answer.status().as_u16();
         let headers = answer.headers().iter().map(|(name, value)| {
             let value = String::from_utf8_lossy(value.as_bytes()).into_owned();
             (name.as_str().to_owned(), value)
         });
         let headers = headers.collect();
-        let body = body::read(answer.into_body(), ask.limit, at, &self.patience)?;
+        let body = body::read(answer.into_body(), request.limit, at, &self.limits)?;
         self.bytes.fetch_add(body.len() as u64, Ordering::Relaxed);
         Ok(Reply {
             status,
@@ -291,25 +292,25 @@ impl Client {
         })
     }
 
-    /// Runs something else that asks a host, as politely: not too many at once,
-    /// and not at all when the host cannot be reached.
+    /// Runs an external operation, such as `git`, under the host's concurrency limit. Fails
+    /// fast if the host is known to be unreachable.
     pub(crate) fn guard<T>(
         &self,
         host: &str,
         trust: Trust,
         proxy: Option<&Proxy>,
-        ask: impl FnOnce() -> Result<T, Error>,
+        request: impl FnOnce() -> Result<T, Error>,
     ) -> Result<T, Error> {
         let host = self.host_of("other", host.into(), proxy);
-        let _turn = host.turn();
+        let _permit = host.acquire();
         host.try_reach(trust, || {
             self.requests.fetch_add(1, Ordering::Relaxed);
-            ask()
+            request()
         })
     }
 
-    pub(crate) fn patience(&self) -> &Patience {
-        &self.patience
+    pub(crate) fn limits(&self) -> &NetworkLimits {
+        &self.limits
     }
 
     pub(crate) fn no_private_network(&self) -> bool {
@@ -321,24 +322,24 @@ impl Client {
         self.host_of(scheme, at.authority(), proxy)
     }
 
-    /// A host as it is reached: through another proxy it is another one.
+    /// Returns the state of a host, which is tracked separately for each proxy.
     fn host_of(&self, scheme: &str, name: EcoString, proxy: Option<&Proxy>) -> Arc<Host> {
         let key = (eco_format!("{scheme} {name}"), proxy.cloned());
         let mut hosts = lock(&self.hosts);
-        let new = || Arc::new(Host::new(name, self.patience.parallel));
+        let new = || Arc::new(Host::new(name, self.limits.parallel));
         hosts.entry(key).or_insert_with(new).clone()
     }
 
-    fn agent(&self, ask: &Ask<'_>, at: &Url) -> Result<Agent, Error> {
-        let way = Way {
-            tls: ask.tls.cloned(),
-            proxy: ask.proxy.cloned(),
+    fn agent(&self, request: &Request<'_>, at: &Url) -> Result<Agent, Error> {
+        let agent_key = AgentKey {
+            tls: request.tls.cloned(),
+            proxy: request.proxy.cloned(),
         };
         let mut agents = lock(&self.agents);
-        if let Some(agent) = agents.get(&way) {
+        if let Some(agent) = agents.get(&agent_key) {
             return Ok(agent.clone());
         }
-        let proxy = match &way.proxy {
+        let proxy = match &agent_key.proxy {
             Some(proxy) => Some(proxy.open()?),
             None => ureq::Proxy::try_from_env(),
         };
@@ -347,63 +348,66 @@ impl Client {
             .max_redirects(0)
             .max_redirects_will_error(false)
             .user_agent(USER_AGENT)
-            .tls_config(tls::config(ask.tls, at)?)
+            .tls_config(tls::config(request.tls, at)?)
             .proxy(proxy)
-            .timeout_resolve(Some(self.patience.connect))
-            .timeout_connect(Some(self.patience.connect))
-            .timeout_recv_response(Some(self.patience.answer))
-            .timeout_per_read(Some(self.patience.idle))
-            .timeout_global(Some(self.patience.whole))
-            .max_idle_connections_per_host(self.patience.parallel)
+            .timeout_resolve(Some(self.limits.connect))
+            .timeout_connect(Some(self.limits.connect))
+            .timeout_recv_response(Some(self.limits.answer))
+            .timeout_per_read(Some(self.limits.idle))
+            .timeout_global(Some(self.limits.whole))
+            .max_idle_connections_per_host(self.limits.parallel)
             .build();
-        let own_proxy = way.proxy.is_none();
-        let resolver = Guarded::new(self.no_private_network, own_proxy);
+        let system_proxy = agent_key.proxy.is_none();
+        let resolver = FilteringResolver::new(self.no_private_network, system_proxy);
         let agent = Agent::with_parts(config, DefaultConnector::default(), resolver);
-        agents.insert(way, agent.clone());
+        agents.insert(agent_key, agent.clone());
         Ok(agent)
     }
 }
 
-type Answer = ureq::http::Response<ureq::Body>;
+type RawResponse = ureq::http::Response<ureq::Body>;
 
-fn run(agent: &Agent, ask: &Ask<'_>, at: &Url) -> Result<Answer, ureq::Error> {
-    let mut headers: Vec<(&str, String)> = ask
+fn run(agent: &Agent, request: &Request<'_>, at: &Url) -> Result<RawResponse, ureq::Error> {
+    let mut headers: Vec<(&str, String)> = request
         .headers
         .iter()
         .map(|(name, value)| (*name, (*value).to_owned()))
         .collect();
-    if let Some(login) = ask.login {
+    if let Some(login) = request.login {
         headers.push(("authorization", login.header()));
     }
-    match ask.content {
+    match request.content {
         None => {
-            let mut request = agent.get(at.wire());
+            let mut builder = agent.get(at.request_uri());
             for (name, value) in headers {
-                request = request.header(name, value);
+                builder = builder.header(name, value);
             }
-            request.call()
+            builder.call()
         }
         Some((kind, content)) => {
-            let mut request = agent.post(at.wire()).header("content-type", kind);
+            let mut builder = agent.post(at.request_uri()).header("content-type", kind);
             for (name, value) in headers {
-                request = request.header(name, value);
+                builder = builder.header(name, value);
             }
-            request.send(content)
+            builder.send(content)
         }
     }
 }
 
-/// Where an answer sends whoever asked.
+/// Returns the redirect target, if any. Rejects a downgrade to HTTP.
 fn redirect(reply: &Reply) -> Result<Option<Url>, Error> {
     if !matches!(reply.status, 301 | 302 | 303 | 307 | 308) {
         return Ok(None);
     }
     let Some(location) = reply.header("location") else {
-        return Err(Error::answer(reply.url.bare(), "a redirect to nowhere"));
+        return Err(Error::answer(
+            reply.url.bare(),
+            "redirect without a Location header",
+        ));
     };
     let next = reply.url.join(location)?;
     if reply.url.is_secure() && !next.is_secure() {
-        let why = format!("it redirects to the insecure {}", next.bare());
+        let why = format!("the server redirects to the insecure URL {}", next.bare());
         return Err(Error::answer(reply.url.bare(), why));
     }
     Ok(Some(next))

@@ -1,4 +1,4 @@
-//! Networks that are nobody else's business: loopback, private, link-local.
+//! Detection and blocking of loopback, private and link-local addresses.
 
 use std::fmt;
 use std::io;
@@ -9,27 +9,27 @@ use ureq::http::Uri;
 use ureq::unversioned::resolver::{DefaultResolver, ResolvedSocketAddrs, Resolver};
 use ureq::unversioned::transport::NextTimeout;
 
-/// Looks names up and leaves out addresses in private networks, if told. The
-/// address of the machine's own proxy is always taken: its owner chose it.
+/// A DNS resolver that can filter out private addresses. The system proxy is always allowed,
+/// because the user configured it.
 #[derive(Debug)]
-pub(super) struct Guarded {
+pub(super) struct FilteringResolver {
     inner: DefaultResolver,
-    refuse: bool,
-    own_proxy: bool,
+    reject: bool,
+    system_proxy: bool,
 }
 
-impl Guarded {
-    /// `own_proxy`: the proxy, if there is one, is the machine's.
-    pub fn new(refuse: bool, own_proxy: bool) -> Self {
-        Guarded {
+impl FilteringResolver {
+    /// Creates a resolver. `system_proxy` is false if the proxy comes from a source object.
+    pub fn new(reject: bool, system_proxy: bool) -> Self {
+        FilteringResolver {
             inner: DefaultResolver::default(),
-            refuse,
-            own_proxy,
+            reject,
+            system_proxy,
         }
     }
 }
 
-/// That a name stands for private addresses only.
+/// The error for a name that resolves only to private addresses.
 #[derive(Debug)]
 struct Refused;
 
@@ -41,12 +41,12 @@ impl fmt::Display for Refused {
 
 impl std::error::Error for Refused {}
 
-/// Whether an error is this resolver's refusal.
+/// Whether an error comes from the filter.
 pub(super) fn is_refusal(error: &io::Error) -> bool {
     error.get_ref().is_some_and(|inner| inner.is::<Refused>())
 }
 
-impl Resolver for Guarded {
+impl Resolver for FilteringResolver {
     fn resolve(
         &self,
         uri: &Uri,
@@ -57,7 +57,7 @@ impl Resolver for Guarded {
         let is_proxy = config
             .proxy()
             .is_some_and(|proxy| Some(proxy.host()) == uri.host());
-        if !self.refuse || (is_proxy && self.own_proxy) {
+        if !self.reject || (is_proxy && self.system_proxy) {
             return Ok(found);
         }
         let mut public = self.inner.empty();
@@ -71,8 +71,8 @@ impl Resolver for Guarded {
     }
 }
 
-/// Whether a host name is a private address, or one that can be nothing else.
-/// Through a proxy no name is looked up here, so this is all there is.
+/// Whether a host is a private IP address or a name reserved for private use. With a proxy,
+/// names are not resolved locally, so this is the only check.
 pub(super) fn is_private_name(host: &str) -> bool {
     let address = host.trim_start_matches('[').trim_end_matches(']');
     match address.parse::<IpAddr>() {
@@ -141,7 +141,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn private_networks_are_known() {
+    fn detects_private_hosts() {
         for host in [
             "127.0.0.1",
             "10.1.2.3",

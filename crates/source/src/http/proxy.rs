@@ -1,11 +1,11 @@
-//! A proxy that a source names.
+//! Per-source proxies.
 
 use ecow::{EcoString, eco_format};
 
 use crate::Error;
-use crate::url::shown;
+use crate::url::redacted;
 
-/// A proxy, and who asks it.
+/// A proxy and its credentials.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub struct Proxy {
     address: EcoString,
@@ -13,7 +13,7 @@ pub struct Proxy {
 }
 
 impl Proxy {
-    /// A proxy at an address.
+    /// Creates a proxy from a URL and an optional user name and password.
     pub fn new(address: &str, user: Option<(&str, &str)>) -> Self {
         Proxy {
             address: address.trim().into(),
@@ -21,7 +21,7 @@ impl Proxy {
         }
     }
 
-    /// The address with who asks. It is not for messages.
+    /// Returns the URL including credentials. Never use it in messages.
     pub(crate) fn address(&self) -> String {
         match (&self.user, self.address.split_once("://")) {
             (Some((name, password)), Some((scheme, rest))) => {
@@ -34,18 +34,16 @@ impl Proxy {
 
     pub(super) fn open(&self) -> Result<ureq::Proxy, Error> {
         ureq::Proxy::new(&self.address()).map_err(|_| {
-            let shown = shown(&self.address);
-            Error::Address(eco_format!(
-                "the proxy's address `{shown}` is not understood"
-            ))
+            let redacted = redacted(&self.address);
+            Error::Address(eco_format!("invalid proxy URL `{redacted}`"))
         })
     }
 }
 
-/// Without who asks.
+/// Omits the credentials.
 impl std::fmt::Debug for Proxy {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "Proxy({})", shown(&self.address))
+        write!(f, "Proxy({})", redacted(&self.address))
     }
 }
 
@@ -63,7 +61,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn who_asks_is_escaped_and_not_shown() {
+    fn credentials_are_escaped_and_redacted() {
         let proxy = Proxy::new("http://proxy.example.com:3128", Some(("me", "p@ss:w")));
         assert_eq!(
             proxy.address(),

@@ -1,60 +1,64 @@
-//! When a request is sent again.
+//! The retry policy.
 
 use std::time::{Duration, SystemTime};
 
-use super::{Patience, Reply};
+use super::{NetworkLimits, Reply};
 use crate::Error;
 use crate::url::Url;
 
-/// What becomes of a request.
-pub(super) enum Verdict {
-    /// Its result stands.
+/// The action to take after an attempt.
+pub(super) enum Decision {
+    /// Return the result.
     Done,
-    /// It was sent often enough, or the host wants to wait too long.
+    /// Fail, because no attempts remain or the requested delay is too long.
     GiveUp {
-        /// What the host asked for.
+        /// The `Retry-After` delay.
         after: Option<Duration>,
     },
-    /// It is sent again.
-    Again {
-        /// After this.
+    /// Send the request again.
+    Retry {
+        /// The delay before the retry.
         pause: Duration,
-        /// Others wait, too.
-        for_all: bool,
+        /// Whether the delay applies to all requests to the host.
+        host_wide: bool,
     },
 }
 
-/// Judges the result of the `tried`th try.
-pub(super) fn verdict(
+/// Decides whether to retry. `attempt` starts at 1.
+pub(super) fn decide(
     result: &Result<Reply, Error>,
     last: bool,
-    tried: u32,
-    patience: &Patience,
-) -> Verdict {
-    let pause = backoff(tried, patience);
+    attempt: u32,
+    limits: &NetworkLimits,
+) -> Decision {
+    let pause = backoff(attempt, limits);
     match result {
-        Ok(reply) if is_later(reply.status) => {
-            let after = reply.header("retry-after").and_then(wished);
+        Ok(reply) if is_retryable(reply.status) => {
+            let after = reply.header("retry-after").and_then(parse_retry_after);
             let pause = after.map_or(pause, |after| after.max(pause));
-            match last || pause > patience.longest_pause {
-                true => Verdict::GiveUp { after },
-                false => Verdict::Again {
+            match last || pause > limits.longest_pause {
+                true => Decision::GiveUp { after },
+                false => Decision::Retry {
                     pause,
-                    for_all: reply.status == 429 || after.is_some(),
+                    host_wide: reply.status == 429 || after.is_some(),
                 },
             }
         }
-        // Broken off on the way: the next time may do.
-        Err(Error::Answer { .. }) if !last => Verdict::Again {
+        // An interrupted transfer may succeed on retry.
+        Err(Error::Answer { .. }) if !last => Decision::Retry {
             pause,
-            for_all: false,
+            host_wide: false,
         },
-        _ => Verdict::Done,
+        _ => Decision::Done,
     }
 }
 
-/// The error of a request that is not sent again.
-pub(super) fn given_up(result: Result<Reply, Error>, at: &Url, after: Option<Duration>) -> Error {
+/// Returns the error for a request that will not be retried.
+pub(super) fn final_error(
+    result: Result<Reply, Error>,
+    at: &Url,
+    after: Option<Duration>,
+) -> Error {
     match result {
         Err(error) => error,
         Ok(reply) if reply.status == 429 => Error::RateLimited {
@@ -68,20 +72,20 @@ pub(super) fn given_up(result: Result<Reply, Error>, at: &Url, after: Option<Dur
     }
 }
 
-fn is_later(status: u16) -> bool {
+fn is_retryable(status: u16) -> bool {
     matches!(status, 429 | 500 | 502 | 503 | 504)
 }
 
-fn backoff(tried: u32, patience: &Patience) -> Duration {
+fn backoff(attempt: u32, limits: &NetworkLimits) -> Duration {
     let factor = 1u32
-        .checked_shl(tried.saturating_sub(1))
+        .checked_shl(attempt.saturating_sub(1))
         .unwrap_or(u32::MAX);
-    let pause = patience.pause.saturating_mul(factor);
-    pause.min(patience.longest_pause)
+    let pause = limits.pause.saturating_mul(factor);
+    pause.min(limits.longest_pause)
 }
 
-/// What a `Retry-After` header asks for: seconds, or a date.
-fn wished(value: &str) -> Option<Duration> {
+/// Parses a `Retry-After` value, either seconds or a date.
+fn parse_retry_after(value: &str) -> Option<Duration> {
     let value = value.trim();
     if let Ok(seconds) = value.parse::<u64>() {
         return Some(Duration::from_secs(seconds));
@@ -93,7 +97,7 @@ fn wished(value: &str) -> Option<Duration> {
     Some(Duration::from_secs(at).saturating_sub(now))
 }
 
-/// Seconds since 1970 of `Sun, 06 Nov 1994 08:49:37 GMT`.
+/// Parses a date such as `Sun, 06 Nov 1994 08:49:37 GMT` into Unix seconds.
 fn http_date(text: &str) -> Option<u64> {
     const MONTHS: &str = "JanFebMarAprMayJunJulAugSepOctNovDec";
     let mut words = text.split_once(", ")?.1.split(' ');
@@ -108,7 +112,7 @@ fn http_date(text: &str) -> Option<u64> {
     if !(1970..10_000).contains(&year) || words.next() != Some("GMT") {
         return None;
     }
-    // Years begin in March here: the leap day is their last.
+    // Start the year in March so that the leap day comes last.
     let (year, month) = match month {
         0 | 1 => (year - 1, month + 10),
         _ => (year, month - 2),
@@ -134,19 +138,19 @@ mod tests {
             Some(1_835_481_599)
         );
         assert_eq!(http_date("tomorrow"), None);
-        assert_eq!(wished(" 120 "), Some(Duration::from_secs(120)));
+        assert_eq!(parse_retry_after(" 120 "), Some(Duration::from_secs(120)));
         assert_eq!(
-            wished("Sun, 06 Nov 1994 08:49:37 GMT"),
+            parse_retry_after("Sun, 06 Nov 1994 08:49:37 GMT"),
             Some(Duration::ZERO)
         );
     }
 
     #[test]
-    fn pauses_grow_to_a_limit() {
-        let patience = Patience::default();
+    fn backoff_is_exponential_and_capped() {
+        let limits = NetworkLimits::default();
         let pauses: Vec<u128> = [1, 2, 3, 40]
             .into_iter()
-            .map(|tried| backoff(tried, &patience).as_millis())
+            .map(|attempt| backoff(attempt, &limits).as_millis())
             .collect();
         assert_eq!(pauses, [500, 1000, 2000, 60_000]);
     }

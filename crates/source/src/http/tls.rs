@@ -1,4 +1,4 @@
-//! Whom to trust, and how to prove who asks.
+//! Trust roots and client certificates.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -15,17 +15,16 @@ pub type Pem = Arc<[u8]>;
 /// Certificates and a key in PEM form.
 #[derive(Clone, PartialEq, Eq, Hash, Default)]
 pub struct TlsFiles {
-    /// Authorities to trust besides the machine's, as source-controller does;
-    /// `None` stands for the machine's.
+    /// CA certificates to trust in addition to the system's, as in source-controller.
     pub authority: Option<Pem>,
-    /// Those alone are trusted, as Helm does.
+    /// Trusts only `authority`, as Helm does.
     pub alone: bool,
-    /// What proves who asks, with its key.
+    /// The client certificate and its key.
     pub client: Option<(Pem, Pem)>,
 }
 
 impl TlsFiles {
-    /// The same trust, without what proves who asks.
+    /// Returns a copy without the client certificate.
     pub(super) fn without_client(&self) -> TlsFiles {
         TlsFiles {
             client: None,
@@ -35,13 +34,13 @@ impl TlsFiles {
 }
 
 impl TlsFiles {
-    /// All authorities to trust; `None` stands for the machine's. Of a machine
-    /// that keeps its own in no file, they are not among them.
+    /// Returns the complete CA bundle, or `None` to use the system's. System roots are included
+    /// only if they are available as a file.
     pub(crate) fn trusted(&self) -> Option<Vec<u8>> {
         let mut trusted = self.authority.as_deref()?.to_vec();
         if !self.alone
             && !certificates(&trusted).is_empty()
-            && let Some(bundle) = machine_bundle()
+            && let Some(bundle) = system_bundle()
         {
             trusted.push(b'\n');
             trusted.extend(bundle);
@@ -50,7 +49,7 @@ impl TlsFiles {
     }
 }
 
-/// Says what there is, not what it is.
+/// Shows which files are present, but not their contents.
 impl std::fmt::Debug for TlsFiles {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         let client = self.client.is_some();
@@ -62,7 +61,7 @@ impl std::fmt::Debug for TlsFiles {
     }
 }
 
-/// Where systems keep the authorities they trust.
+/// Common locations of the system CA bundle.
 const BUNDLES: [&str; 6] = [
     "/etc/ssl/certs/ca-certificates.crt",
     "/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem",
@@ -71,11 +70,11 @@ const BUNDLES: [&str; 6] = [
     "/etc/ssl/cert.pem",
     "/usr/local/share/certs/ca-root-nss.crt",
 ];
-/// A bundle has a few hundred certificates.
+/// The maximum bundle size in bytes. A typical bundle has a few hundred certificates.
 const MAX_BUNDLE: u64 = 16 << 20;
 
 pub(super) fn config(files: Option<&TlsFiles>, at: &Url) -> Result<TlsConfig, Error> {
-    let refuse = |why: &str| Error::Tls {
+    let reject = |why: &str| Error::Tls {
         host: at.authority(),
         why: eco_format!("{why}"),
     };
@@ -83,15 +82,16 @@ pub(super) fn config(files: Option<&TlsFiles>, at: &Url) -> Result<TlsConfig, Er
         Some(pem) => {
             let found = certificates(&pem);
             if found.is_empty() {
-                return Err(refuse("the file of authorities holds no certificate"));
+                return Err(reject("the CA file contains no certificates"));
             }
             RootCerts::new_with_certs(&found)
         }
-        None => machine_roots(),
+        None => system_roots(),
     };
     let client = match files.and_then(|files| files.client.as_ref()) {
         Some((chain, key)) => {
-            let key = PrivateKey::from_pem(key).map_err(|_| refuse("the key is no PEM key"))?;
+            let key = PrivateKey::from_pem(key)
+                .map_err(|_| reject("the client key is not a valid PEM key"))?;
             Some(ClientCert::new_with_certs(&certificates(chain), key))
         }
         None => None,
@@ -102,9 +102,9 @@ pub(super) fn config(files: Option<&TlsFiles>, at: &Url) -> Result<TlsConfig, Er
         .build())
 }
 
-/// `SSL_CERT_FILE`, else what the system trusts, else Mozilla's list.
-fn machine_roots() -> RootCerts {
-    let bundle = machine_bundle();
+/// Returns the roots from `SSL_CERT_FILE`, the system bundle or Mozilla's list, in that order.
+fn system_roots() -> RootCerts {
+    let bundle = system_bundle();
     let found = bundle.map(|pem| certificates(&pem)).unwrap_or_default();
     match found.is_empty() {
         true => RootCerts::WebPki,
@@ -112,7 +112,7 @@ fn machine_roots() -> RootCerts {
     }
 }
 
-fn machine_bundle() -> Option<Vec<u8>> {
+fn system_bundle() -> Option<Vec<u8>> {
     let named = std::env::var_os("SSL_CERT_FILE").filter(|name| !name.is_empty());
     match &named {
         Some(name) => read(Path::new(name)),

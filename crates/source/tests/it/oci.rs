@@ -1,14 +1,12 @@
 //! OCI registries.
 
-mod common;
-
 use std::io::Write;
 
-use common::{Request, Response, Server, environment, ok, options, serve, sources, status};
+use crate::common::{Request, Response, Server, environment, fetcher, ok, options, serve, status};
 use flate2::Compression;
 use flate2::write::GzEncoder;
 use source::cache::Digest;
-use source::{Error, Sources};
+use source::{Error, Fetcher};
 
 /// A gzipped tar file with one file.
 fn archive(name: &str, content: &[u8]) -> Vec<u8> {
@@ -40,9 +38,8 @@ fn manifest(layers: &[(&str, &[u8])]) -> String {
 const HELM: &str = "application/vnd.cncf.helm.chart.content.v1.tar+gzip";
 const FLUX: &str = "application/vnd.cncf.flux.content.v1.tar+gzip";
 
-/// A registry with a chart and an artifact; what it lies about is up to the
-/// caller.
-fn registry(lies: impl Fn(&str) -> Option<Response> + Send + Sync + 'static) -> Server {
+/// Starts a registry with a chart and an artifact. `overrides` can replace any response.
+fn registry(overrides: impl Fn(&str) -> Option<Response> + Send + Sync + 'static) -> Server {
     let chart = archive("app/Chart.yaml", b"name: app\n");
     let files = archive("./deploy/a.yaml", b"a: 1\n");
     let of_chart = manifest(&[
@@ -58,8 +55,8 @@ fn registry(lies: impl Fn(&str) -> Option<Response> + Send + Sync + 'static) -> 
     );
     serve(move |request| {
         let path = request.target.as_str();
-        if let Some(lie) = lies(path) {
-            return lie;
+        if let Some(corrupt) = overrides(path) {
+            return corrupt;
         }
         let found =
             |bytes: &[u8]| ok(bytes).with("docker-content-digest", Digest::of(bytes).to_string());
@@ -87,20 +84,23 @@ fn registry(lies: impl Fn(&str) -> Option<Response> + Send + Sync + 'static) -> 
 }
 
 #[test]
-fn charts_and_artifacts_are_had_once() {
+fn charts_and_artifacts_are_fetched_once() {
     let directory = tempfile::tempdir().unwrap();
     let server = registry(|_| None);
     let (chart, artifact) = (server.oci("/charts/app"), server.oci("/flux/manifests"));
-    let digest = sources(directory.path()).digest(&chart, "1.2.0").unwrap();
+    let digest = fetcher(directory.path()).digest(&chart, "1.2.0").unwrap();
     let pinned = archive("./deploy/a.yaml", b"a: 1\n");
     let by_digest = Digest::of(manifest(&[(FLUX, &pinned)]).as_bytes()).to_string();
-    for sources in [sources(directory.path()), common::offline(directory.path())] {
-        let bytes = sources.oci_chart(&chart, "1.2.0").unwrap();
+    for fetcher in [
+        fetcher(directory.path()),
+        crate::common::offline(directory.path()),
+    ] {
+        let bytes = fetcher.oci_chart(&chart, "1.2.0").unwrap();
         assert_eq!(&*bytes, archive("app/Chart.yaml", b"name: app\n"));
-        assert_eq!(sources.digest(&chart, "1.2.0").unwrap(), digest.as_str());
-        assert_eq!(sources.tags(&chart).unwrap(), ["1.0.0", "1.1.0", "1.2.0"]);
+        assert_eq!(fetcher.digest(&chart, "1.2.0").unwrap(), digest.as_str());
+        assert_eq!(fetcher.tags(&chart).unwrap(), ["1.0.0", "1.1.0", "1.2.0"]);
         for reference in ["v2.6.0", "many", by_digest.as_str()] {
-            let tree = sources.oci_tree(&artifact, reference, None).unwrap();
+            let tree = fetcher.oci_tree(&artifact, reference, None).unwrap();
             assert_eq!(&*tree.read("deploy/a.yaml").unwrap(), b"a: 1\n");
         }
     }
@@ -110,40 +110,40 @@ fn charts_and_artifacts_are_had_once() {
 }
 
 #[test]
-fn what_is_missing_is_told_apart() {
+fn classifies_missing_items() {
     let directory = tempfile::tempdir().unwrap();
     let server = registry(|_| None);
-    let sources = sources(directory.path());
+    let fetcher = fetcher(directory.path());
     let chart = server.oci("/charts/app");
-    let error = sources.oci_chart(&chart, "1.3.0").unwrap_err();
+    let error = fetcher.oci_chart(&chart, "1.3.0").unwrap_err();
     assert_eq!(
         error.to_string(),
-        format!("{chart} has no tag 1.3.0; nearest are 1.2.0, 1.1.0, 1.0.0")
+        format!("{chart} has no tag 1.3.0; closest matches: 1.2.0, 1.1.0, 1.0.0")
     );
-    let error = sources
+    let error = fetcher
         .oci_chart(&server.oci("/charts/none"), "1.0.0")
         .unwrap_err();
     assert_eq!(
         error,
         Error::RepositoryMissing(server.oci("/charts/none").into())
     );
-    let error = sources.oci_tag(&chart, ">=2", &|_| None).unwrap_err();
+    let error = fetcher.oci_tag(&chart, ">=2", &|_| None).unwrap_err();
     assert!(error.is_missing(), "{error}");
     for wrong in ["https://h/x", "oci://h", "oci://h/a/../b", "oci://h/a b"] {
         assert!(
-            matches!(sources.tags(wrong), Err(Error::Address(_))),
+            matches!(fetcher.tags(wrong), Err(Error::Address(_))),
             "{wrong}"
         );
     }
     assert!(matches!(
-        sources.oci_chart(&chart, "../../x"),
+        fetcher.oci_chart(&chart, "../../x"),
         Err(Error::Address(_))
     ));
 }
 
 #[test]
-fn lies_are_found() {
-    for (part, lie) in [
+fn rejects_invalid_registry_responses() {
+    for (part, corrupt) in [
         ("/blobs/", "other bytes"),
         ("/manifests/1.2.0", "{\"layers\": []}"),
     ] {
@@ -151,22 +151,22 @@ fn lies_are_found() {
         let server = registry(move |path| {
             let digest = Digest::of(b"what it should be").to_string();
             path.contains(part)
-                .then(|| ok(lie).with("docker-content-digest", digest))
+                .then(|| ok(corrupt).with("docker-content-digest", digest))
         });
-        let error = sources(directory.path())
+        let error = fetcher(directory.path())
             .oci_chart(&server.oci("/charts/app"), "1.2.0")
             .unwrap_err();
         assert!(matches!(error, Error::Digest { .. }), "{error}");
     }
     for (body, what) in [
         ("{}", "no layer"),
-        ("nothing", "makes no sense"),
+        ("nothing", "invalid response"),
         (r#"{"layers": [{"digest": "sha512:00"}]}"#, "no SHA-256"),
         (r#"{"layers": [{"digest": "../../../etc"}]}"#, "no SHA-256"),
     ] {
         let directory = tempfile::tempdir().unwrap();
         let server = registry(move |path| path.contains("/manifests/").then(|| ok(body)));
-        let error = sources(directory.path())
+        let error = fetcher(directory.path())
             .oci_chart(&server.oci("/charts/app"), "1.2.0")
             .unwrap_err();
         assert!(error.to_string().contains(what), "{body}: {error}");
@@ -177,15 +177,15 @@ fn lies_are_found() {
         Digest::of(b"")
     );
     let server = registry(move |path| path.contains("/manifests/").then(|| ok(huge.clone())));
-    let error = sources(directory.path())
+    let error = fetcher(directory.path())
         .oci_tree(&server.oci("/charts/app"), "1.2.0", None)
         .map(|_| ())
         .unwrap_err();
     assert!(matches!(error, Error::TooLarge { .. }), "{error}");
 }
 
-/// A registry that wants a token, which another server gives to whom it knows.
-fn guarded(known: &'static str) -> (Server, Server) {
+/// Starts a registry that requires a token, and the server that issues it.
+fn with_auth(known: &'static str) -> (Server, Server) {
     let tokens = serve(move |request: &Request| {
         let asks = request.target == "/token?service=test&scope=repository:charts/app:pull";
         match request.header("authorization").unwrap_or_default() == known && asks {
@@ -202,7 +202,7 @@ fn guarded(known: &'static str) -> (Server, Server) {
         if request.header("authorization") != Some("Bearer t0ken") {
             return status(401, "").with("www-authenticate", challenge.clone());
         }
-        // What it has lies elsewhere, as with registries that store at others.
+        // Redirect to another server, like a registry with external storage.
         status(307, "").with(
             "location",
             format!("http://127.0.0.1:{port}{}", request.target),
@@ -213,10 +213,10 @@ fn guarded(known: &'static str) -> (Server, Server) {
 }
 
 #[test]
-fn a_token_is_asked_for_once() {
+fn token_is_requested_once() {
     let directory = tempfile::tempdir().unwrap();
-    let (server, tokens) = guarded("");
-    let anybody = sources(directory.path());
+    let (server, tokens) = with_auth("");
+    let anybody = fetcher(directory.path());
     anybody
         .oci_chart(&server.oci("/charts/app"), "1.2.0")
         .unwrap();
@@ -224,11 +224,11 @@ fn a_token_is_asked_for_once() {
 }
 
 #[test]
-fn credentials_of_docker_are_used_and_kept_nowhere() {
+fn docker_credentials_are_used_but_not_cached() {
     let directory = tempfile::tempdir().unwrap();
     // `me:s3cret`
-    let (server, tokens) = guarded("Basic bWU6czNjcmV0");
-    let error = sources(directory.path())
+    let (server, tokens) = with_auth("Basic bWU6czNjcmV0");
+    let error = fetcher(directory.path())
         .oci_chart(&server.oci("/charts/app"), "1.2.0")
         .unwrap_err();
     assert!(
@@ -246,20 +246,23 @@ fn credentials_of_docker_are_used_and_kept_nowhere() {
         .unwrap();
     let mut options = options(directory.path());
     options.environment = environment(&[("DOCKER_CONFIG", directory.path())]);
-    Sources::new(options)
+    Fetcher::new(options)
         .oci_chart(&server.oci("/charts/app"), "1.2.0")
         .unwrap();
     assert_eq!(tokens.requests().len(), 2);
     let cache = directory.path().join("cache");
     for secret in ["s3cret", "bWU6czNjcmV0", "t0ken"] {
-        assert!(!common::holds(&cache, secret), "{secret}");
+        assert!(
+            !crate::common::any_file_contains(&cache, secret),
+            "{secret}"
+        );
     }
     let outside = server
         .requests()
         .iter()
         .filter(|r| r.header("authorization").is_some())
         .count();
-    assert_eq!(outside, 2, "the registry gets its token, once a request");
+    assert_eq!(outside, 2, "the registry gets its token, once per request");
 }
 
 #[test]
@@ -267,12 +270,15 @@ fn layers_are_chosen_by_media_type() {
     let directory = tempfile::tempdir().unwrap();
     let server = registry(|_| None);
     let chart = server.oci("/charts/app");
-    for sources in [sources(directory.path()), common::offline(directory.path())] {
-        let bytes = sources.oci_layer(&chart, "1.2.0", Some(HELM)).unwrap();
+    for fetcher in [
+        fetcher(directory.path()),
+        crate::common::offline(directory.path()),
+    ] {
+        let bytes = fetcher.oci_layer(&chart, "1.2.0", Some(HELM)).unwrap();
         assert_eq!(&*bytes, archive("app/Chart.yaml", b"name: app\n"));
-        let tree = sources.oci_tree(&chart, "1.2.0", Some(HELM)).unwrap();
+        let tree = fetcher.oci_tree(&chart, "1.2.0", Some(HELM)).unwrap();
         assert_eq!(&*tree.read("app/Chart.yaml").unwrap(), b"name: app\n");
-        let error = sources.oci_layer(&chart, "1.2.0", Some(FLUX)).unwrap_err();
+        let error = fetcher.oci_layer(&chart, "1.2.0", Some(FLUX)).unwrap_err();
         assert!(error.is_missing(), "{error}");
         assert!(
             error
@@ -281,23 +287,23 @@ fn layers_are_chosen_by_media_type() {
         );
     }
     assert_eq!(server.count("/blobs/"), 1);
-    // Without one the first counts: here it is no archive.
-    let first = sources(directory.path()).oci_tree(&chart, "1.2.0", None);
+    // Without a media type the first layer is used, which here is not an archive.
+    let first = fetcher(directory.path()).oci_tree(&chart, "1.2.0", None);
     assert!(first.is_err());
 }
 
 #[test]
-fn a_cloud_that_logs_in_is_named() {
+fn error_mentions_cloud_provider() {
     let directory = tempfile::tempdir().unwrap();
-    let (server, _tokens) = guarded("Basic bWU6czNjcmV0");
-    let sources = sources(directory.path());
+    let (server, _tokens) = with_auth("Basic bWU6czNjcmV0");
+    let fetcher = fetcher(directory.path());
     let chart = server.oci("/charts/app");
     let access = source::Access {
         provider: Some("aws".into()),
         ..source::Access::default()
     };
-    sources.tell(&chart, access);
-    let error = sources.oci_chart(&chart, "1.2.0").unwrap_err();
+    fetcher.register_access(&chart, access);
+    let error = fetcher.oci_chart(&chart, "1.2.0").unwrap_err();
     assert_eq!(error.class(), "authentication-required");
     assert!(error.to_string().contains("`provider: aws`"), "{error}");
 }

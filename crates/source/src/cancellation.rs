@@ -1,4 +1,4 @@
-//! Ending a run before its time, with nothing left half-done.
+//! Graceful cancellation of a run.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Condvar, Mutex};
@@ -6,9 +6,9 @@ use std::time::{Duration, Instant};
 
 use crate::lock;
 
-/// Lets whoever catches a signal end a run. Clones are one and the same.
+/// A handle that lets a signal handler cancel a run. Clones share their state.
 #[derive(Clone, Debug, Default)]
-pub struct Stop(Arc<Inner>);
+pub struct Cancellation(Arc<Inner>);
 
 #[derive(Debug, Default)]
 struct Inner {
@@ -17,24 +17,24 @@ struct Inner {
     changed: Condvar,
 }
 
-/// Something is under way that would be left half-done. Let it end.
+/// Delays cancellation while an operation that needs cleanup is in progress.
 #[derive(Debug)]
-pub struct Busy(Arc<Inner>);
+pub struct BusyGuard(Arc<Inner>);
 
-impl Stop {
-    /// Whether the run is to end.
+impl Cancellation {
+    /// Whether cancellation was requested.
     pub fn is_stopped(&self) -> bool {
         self.0.stopped.load(Ordering::SeqCst)
     }
 
-    /// Says that something is under way, until it is dropped. Begins even when
-    /// the run is to end: it may be part of what is under way.
-    pub fn busy(&self) -> Busy {
+    /// Marks an operation as in progress until the guard is dropped. This also works after
+    /// cancellation, because operations can be nested.
+    pub fn busy(&self) -> BusyGuard {
         *lock(&self.0.busy) += 1;
-        Busy(self.0.clone())
+        BusyGuard(self.0.clone())
     }
 
-    /// Waits, but not longer than the run. Whether the run goes on.
+    /// Sleeps for `pause`. Returns `false` early if the run is cancelled.
     pub fn sleep(&self, pause: Duration) -> bool {
         let until = Instant::now() + pause;
         let mut guard = lock(&self.0.busy);
@@ -51,8 +51,8 @@ impl Stop {
         false
     }
 
-    /// Tells all that the run is to end, waits until nothing is under way, but
-    /// not for ever, and calls `end` while nothing can begin.
+    /// Requests cancellation, waits up to `longest` for operations in progress, then calls
+    /// `end` while new operations are blocked.
     pub fn stop<T>(&self, longest: Duration, end: impl FnOnce() -> T) -> T {
         self.0.stopped.store(true, Ordering::SeqCst);
         let until = Instant::now() + longest;
@@ -72,7 +72,7 @@ impl Stop {
     }
 }
 
-impl Drop for Busy {
+impl Drop for BusyGuard {
     fn drop(&mut self) {
         *lock(&self.0.busy) -= 1;
         self.0.changed.notify_all();
@@ -84,13 +84,16 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_end_waits_for_what_is_under_way() {
-        let stop = Stop::default();
+    fn stop_waits_for_busy_guards() {
+        let stop = Cancellation::default();
         let busy = stop.busy();
         let done = Arc::new(AtomicBool::new(false));
         let (other, seen) = (stop.clone(), done.clone());
         let worker = std::thread::spawn(move || {
-            assert!(!other.sleep(Duration::from_secs(60)), "woken by the end");
+            assert!(
+                !other.sleep(Duration::from_secs(60)),
+                "cancellation interrupts the sleep"
+            );
             seen.store(true, Ordering::SeqCst);
             drop(busy);
         });
@@ -100,8 +103,8 @@ mod tests {
     }
 
     #[test]
-    fn the_end_does_not_wait_for_ever() {
-        let stop = Stop::default();
+    fn stop_times_out() {
+        let stop = Cancellation::default();
         let _busy = stop.busy();
         stop.stop(Duration::from_millis(5), || ());
         assert!(stop.is_stopped());

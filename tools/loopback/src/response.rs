@@ -1,36 +1,36 @@
-//! What a server says: an answer, or what only hostile ones send.
+//! HTTP responses, including deliberately broken ones.
 
 use std::sync::Arc;
 use std::time::Duration;
 
-/// What is answered.
+/// An HTTP response.
 #[derive(Clone, Debug)]
 pub struct Response {
     /// The status.
     pub status: u16,
-    /// Headers but the length.
+    /// Headers other than `Content-Length`.
     pub headers: Vec<(String, String)>,
-    /// Content.
+    /// The body.
     pub body: Body,
 }
 
-/// The content of an answer.
+/// A response body.
 #[derive(Clone, Debug)]
 pub enum Body {
-    /// All of it.
+    /// A complete body.
     Whole(Arc<[u8]>),
-    /// A byte, again and again, with pauses.
+    /// One byte per interval, indefinitely.
     Drip(Duration),
-    /// Zeros without end, in chunks.
+    /// An endless chunked stream of zeros.
     Endless,
-    /// Less than was promised.
+    /// A body shorter than its `Content-Length`.
     Cut(Vec<u8>),
-    /// The head, and then nothing.
+    /// No data after the headers.
     Silence,
 }
 
 impl Response {
-    /// A status and content.
+    /// Creates a response.
     pub fn new(status: u16, body: impl Into<Body>) -> Self {
         Response {
             status,
@@ -39,7 +39,7 @@ impl Response {
         }
     }
 
-    /// What was asked for.
+    /// Creates a response with status 200.
     pub fn ok(body: impl Into<Body>) -> Self {
         Response::new(200, body)
     }
@@ -50,7 +50,7 @@ impl Response {
         self
     }
 
-    /// With other content.
+    /// Replaces the body.
     pub fn body(mut self, body: impl Into<Body>) -> Self {
         self.body = body.into();
         self

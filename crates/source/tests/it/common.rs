@@ -1,35 +1,21 @@
-//! Sources and what they ask, for tests.
-#![allow(dead_code)]
-
-pub mod git;
+//! Fetchers and servers for tests.
 
 use std::ffi::OsString;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
+pub use loopback::testing::{any_file_contains, backend, ok, serve, status};
 pub use loopback::{Body, Request, Response, Server};
-use source::http::Patience;
-use source::{Options, Sources};
+use source::http::NetworkLimits;
+use source::{Fetcher, Options};
+pub use testkit::git;
 
-/// A server that runs until the test ends.
-pub fn serve(answer: impl Fn(&Request) -> Response + Send + Sync + 'static) -> Server {
-    Server::start(answer).unwrap()
-}
-
-pub fn ok(body: impl Into<Body>) -> Response {
-    Response::ok(body)
-}
-
-pub fn status(status: u16, body: impl Into<Body>) -> Response {
-    Response::new(status, body)
-}
-
-/// Options with a cache in a directory, short waits and a home of its own.
+/// Returns options with short timeouts, and a cache and home under `directory`.
 pub fn options(directory: &Path) -> Options {
     let home = directory.join("home").into_os_string();
     let mut options = Options::new(directory.join("cache"));
-    options.patience = Patience {
+    options.patience = NetworkLimits {
         connect: Duration::from_secs(2),
         answer: Duration::from_secs(2),
         idle: Duration::from_millis(400),
@@ -45,14 +31,14 @@ pub fn options(directory: &Path) -> Options {
     options
 }
 
-pub fn sources(directory: &Path) -> Sources {
-    Sources::new(options(directory))
+pub fn fetcher(directory: &Path) -> Fetcher {
+    Fetcher::new(options(directory))
 }
 
-pub fn offline(directory: &Path) -> Sources {
+pub fn offline(directory: &Path) -> Fetcher {
     let mut options = options(directory);
     options.offline = true;
-    Sources::new(options)
+    Fetcher::new(options)
 }
 
 pub fn environment(pairs: &[(&str, &Path)]) -> source::auth::Environment {
@@ -65,20 +51,5 @@ pub fn environment(pairs: &[(&str, &Path)]) -> source::auth::Environment {
         pairs
             .find(|(known, _)| known == name)
             .map(|(_, value)| value.clone())
-    })
-}
-
-/// Whether any file below a directory holds a text.
-pub fn holds(directory: &Path, text: &str) -> bool {
-    let entries = std::fs::read_dir(directory).unwrap().flatten();
-    entries.into_iter().any(|entry| {
-        let path = entry.path();
-        if path.is_dir() {
-            return holds(&path, text);
-        }
-        let bytes = std::fs::read(&path).unwrap_or_default();
-        bytes
-            .windows(text.len())
-            .any(|window| window == text.as_bytes())
     })
 }

@@ -1,13 +1,13 @@
 //! Chart repositories over HTTP.
 
-mod common;
-
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
-use common::{Body, Request, Response, Server, environment, ok, options, serve, sources, status};
+use crate::common::{
+    Body, Request, Response, Server, environment, fetcher, ok, options, serve, status,
+};
 use source::cache::Digest;
-use source::{Access, Error, Login, Sources};
+use source::{Access, Error, Fetcher, Login};
 
 const CHART: &[u8] = b"the archive of a chart";
 
@@ -32,11 +32,11 @@ fn repository() -> Server {
 }
 
 #[test]
-fn a_chart_is_fetched_once_and_then_had_offline() {
+fn chart_is_cached_for_offline_runs() {
     let directory = tempfile::tempdir().unwrap();
     let server = repository();
     let address = server.http("/charts");
-    let first = sources(directory.path());
+    let first = fetcher(directory.path());
     std::thread::scope(|scope| {
         for _ in 0..8 {
             scope.spawn(|| {
@@ -48,37 +48,40 @@ fn a_chart_is_fetched_once_and_then_had_offline() {
     assert_eq!(first.statistics().fetched, 2);
     let versions = first.index(&address).unwrap();
     assert_eq!(versions.versions("app").len(), 3);
-    for sources in [sources(directory.path()), common::offline(directory.path())] {
-        assert_eq!(&*sources.chart(&address, "app", "1.2.0").unwrap(), CHART);
-        assert_eq!(sources.statistics().traffic.requests, 0);
+    for fetcher in [
+        fetcher(directory.path()),
+        crate::common::offline(directory.path()),
+    ] {
+        assert_eq!(&*fetcher.chart(&address, "app", "1.2.0").unwrap(), CHART);
+        assert_eq!(fetcher.statistics().traffic.requests, 0);
     }
     assert_eq!((server.count("index.yaml"), server.count("tgz")), (1, 1));
 }
 
 #[test]
-fn without_network_nothing_is_asked() {
+fn offline_sends_no_requests() {
     let directory = tempfile::tempdir().unwrap();
     let server = repository();
-    let sources = common::offline(directory.path());
-    let error = sources.index(&server.http("/charts")).unwrap_err();
+    let fetcher = crate::common::offline(directory.path());
+    let error = fetcher.index(&server.http("/charts")).unwrap_err();
     assert!(matches!(error, Error::Offline(_)), "{error}");
     assert_eq!(server.requests().len(), 0);
 }
 
 #[test]
-fn only_what_moves_is_refreshed() {
+fn refreshes_only_mutable_items() {
     let directory = tempfile::tempdir().unwrap();
     let server = repository();
     let address = server.http("/charts");
-    sources(directory.path())
+    fetcher(directory.path())
         .chart(&address, "app", "1.2.0")
         .unwrap();
     std::thread::sleep(Duration::from_millis(5));
     let mut options = options(directory.path());
     options.refresh = true;
-    let sources = Sources::new(options);
+    let fetcher = Fetcher::new(options);
     for _ in 0..3 {
-        sources.chart(&address, "app", "1.2.0").unwrap();
+        fetcher.chart(&address, "app", "1.2.0").unwrap();
     }
     assert_eq!((server.count("index.yaml"), server.count("tgz")), (2, 1));
 }
@@ -88,7 +91,7 @@ fn damaged_content_is_fetched_again() {
     let directory = tempfile::tempdir().unwrap();
     let server = repository();
     let address = server.http("/charts");
-    sources(directory.path())
+    fetcher(directory.path())
         .chart(&address, "app", "1.2.0")
         .unwrap();
     let digest = Digest::of(CHART);
@@ -98,18 +101,18 @@ fn damaged_content_is_fetched_again() {
         .join(&digest.hex()[..2])
         .join(digest.hex());
     std::fs::write(&blob, "damaged").unwrap();
-    let again = sources(directory.path());
+    let again = fetcher(directory.path());
     assert_eq!(&*again.chart(&address, "app", "1.2.0").unwrap(), CHART);
     assert_eq!(server.count("tgz"), 2);
     std::fs::write(&blob, "damaged").unwrap();
-    let error = common::offline(directory.path())
+    let error = crate::common::offline(directory.path())
         .chart(&address, "app", "1.2.0")
         .unwrap_err();
     assert!(matches!(error, Error::Offline(_)), "{error}");
 }
 
-/// Answers those who know the password.
-fn guarded(answer: impl Fn(&Request) -> Response + Send + Sync + 'static) -> Server {
+/// Starts a server that requires basic authentication.
+fn with_auth(answer: impl Fn(&Request) -> Response + Send + Sync + 'static) -> Server {
     serve(move |request| match request.header("authorization") {
         // `me:s3cret`
         Some("Basic bWU6czNjcmV0") => answer(request),
@@ -117,8 +120,8 @@ fn guarded(answer: impl Fn(&Request) -> Response + Send + Sync + 'static) -> Ser
     })
 }
 
-fn guarded_repository() -> Server {
-    guarded(|request| match request.target.as_str() {
+fn authenticated_repository() -> Server {
+    with_auth(|request| match request.target.as_str() {
         "/index.yaml" => ok(one_chart("app-1.2.0.tgz", "''")),
         "/app-1.2.0.tgz" => ok(CHART),
         _ => status(404, "no"),
@@ -126,11 +129,11 @@ fn guarded_repository() -> Server {
 }
 
 #[test]
-fn credentials_come_from_the_machine_and_are_kept_nowhere() {
+fn local_credentials_are_used_but_not_cached() {
     let directory = tempfile::tempdir().unwrap();
-    let server = guarded_repository();
+    let server = authenticated_repository();
     let address = server.http("");
-    let error = sources(directory.path()).index(&address).unwrap_err();
+    let error = fetcher(directory.path()).index(&address).unwrap_err();
     assert!(
         matches!(error, Error::Unauthorized { sent: None, .. }),
         "{error}"
@@ -141,11 +144,11 @@ fn credentials_come_from_the_machine_and_are_kept_nowhere() {
     let with_netrc = || {
         let mut options = options(directory.path());
         options.environment = environment(&[("NETRC", &netrc)]);
-        Sources::new(options)
+        Fetcher::new(options)
     };
     let error = with_netrc().index(&address).unwrap_err();
     let expected = format!(
-        "http://127.0.0.1:{}/ refused the credentials of netrc",
+        "http://127.0.0.1:{}/ rejected the credentials from netrc",
         server.port()
     );
     assert_eq!(error.to_string(), expected);
@@ -155,9 +158,12 @@ fn credentials_come_from_the_machine_and_are_kept_nowhere() {
         &*with_netrc().chart(&address, "app", "1.2.0").unwrap(),
         CHART
     );
-    assert!(!common::holds(&directory.path().join("cache"), "s3cret"));
+    assert!(!crate::common::any_file_contains(
+        &directory.path().join("cache"),
+        "s3cret"
+    ));
     assert_eq!(
-        &*common::offline(directory.path())
+        &*crate::common::offline(directory.path())
             .chart(&address, "app", "1.2.0")
             .unwrap(),
         CHART
@@ -167,31 +173,31 @@ fn credentials_come_from_the_machine_and_are_kept_nowhere() {
 #[test]
 fn credentials_come_from_helm_the_address_and_the_repository() {
     let directory = tempfile::tempdir().unwrap();
-    let server = guarded_repository();
+    let server = authenticated_repository();
     let address = server.http("");
     let file = directory.path().join("repositories.yaml");
     let text = format!("repositories:\n- url: {address}\n  username: me\n  password: s3cret\n");
     std::fs::write(&file, text).unwrap();
     let mut with_helm = options(&directory.path().join("a"));
     with_helm.environment = environment(&[("HELM_REPOSITORY_CONFIG", &file)]);
-    Sources::new(with_helm)
+    Fetcher::new(with_helm)
         .chart(&address, "app", "1.2.0")
         .unwrap();
 
     let named = format!("http://me:s3cret@127.0.0.1:{}", server.port());
-    let place = directory.path().join("b");
-    sources(&place).chart(&named, "app", "1.2.0").unwrap();
-    assert!(!common::holds(&place, "s3cret"));
+    let dir = directory.path().join("b");
+    fetcher(&dir).chart(&named, "app", "1.2.0").unwrap();
+    assert!(!crate::common::any_file_contains(&dir, "s3cret"));
 
-    let told = sources(&directory.path().join("c"));
-    told.tell(
+    let with_credentials = fetcher(&directory.path().join("c"));
+    with_credentials.register_access(
         &format!("{address}/"),
         Access {
             login: Some(Login::basic("me", "s3cret", "Secret flux-system/x")),
             ..Access::default()
         },
     );
-    told.chart(&address, "app", "1.2.0").unwrap();
+    with_credentials.chart(&address, "app", "1.2.0").unwrap();
 }
 
 #[test]
@@ -200,15 +206,15 @@ fn credentials_stay_with_their_host() {
     let other = serve(|_| ok(CHART));
     let target = other.http("/x.tgz");
     let archive = target.clone();
-    let server = guarded(move |request| match request.target.as_str() {
-        // One chart is elsewhere, the other is redirected there.
+    let server = with_auth(move |request| match request.target.as_str() {
+        // One chart is on another host, and the other redirects to that host.
         "/index.yaml" => ok(index(&format!(
             "  app:\n  - version: 1.0.0\n    urls: ['{archive}']\n  - version: 2.0.0\n    urls: [b.tgz]\n"
         ))),
         _ => status(302, "").with("location", target.clone()),
     });
     let named = format!("http://me:s3cret@127.0.0.1:{}", server.port());
-    let own = sources(&directory.path().join("a"));
+    let own = fetcher(&directory.path().join("a"));
     own.chart(&named, "app", "1.0.0").unwrap();
     own.chart(&named, "app", "2.0.0").unwrap();
     assert_eq!(other.requests().len(), 2);
@@ -219,13 +225,13 @@ fn credentials_stay_with_their_host() {
             .all(|request| request.header("authorization").is_none())
     );
 
-    let passing = sources(&directory.path().join("b"));
+    let passing = fetcher(&directory.path().join("b"));
     let access = Access {
         login: Some(Login::basic("me", "s3cret", "x")),
         pass_credentials: true,
         ..Access::default()
     };
-    passing.tell(&server.http(""), access);
+    passing.register_access(&server.http(""), access);
     passing.chart(&server.http(""), "app", "1.0.0").unwrap();
     assert!(
         other
@@ -238,49 +244,51 @@ fn credentials_stay_with_their_host() {
 }
 
 #[test]
-fn what_is_missing_is_told_apart() {
+fn classifies_missing_items() {
     let directory = tempfile::tempdir().unwrap();
     let server = repository();
-    let sources = sources(directory.path());
+    let fetcher = fetcher(directory.path());
     let address = server.http("/charts");
-    let error = sources.chart(&address, "app", "1.3.0").unwrap_err();
+    let error = fetcher.chart(&address, "app", "1.3.0").unwrap_err();
     assert_eq!(
         error.to_string(),
-        format!("{address} has no version 1.3.0 of chart app; nearest are 1.2.0, 2.0.0, 1.1.0")
+        format!(
+            "{address} has no version 1.3.0 of chart app; closest matches: 1.2.0, 2.0.0, 1.1.0"
+        )
     );
     assert!(error.is_missing());
-    let error = sources.chart(&address, "ap", "1.2.0").unwrap_err();
+    let error = fetcher.chart(&address, "ap", "1.2.0").unwrap_err();
     assert_eq!(
         error.to_string(),
-        format!("{address} has no chart ap; nearest is app")
+        format!("{address} has no chart ap; closest match: app")
     );
-    let error = sources.index(&server.http("/other")).unwrap_err();
+    let error = fetcher.index(&server.http("/other")).unwrap_err();
     assert!(matches!(error, Error::RepositoryMissing(_)), "{error}");
-    let error = sources.chart(&address, "app", "1.1.0").unwrap_err();
+    let error = fetcher.chart(&address, "app", "1.1.0").unwrap_err();
     assert!(matches!(error, Error::RepositoryMissing(_)), "{error}");
 }
 
 #[test]
-fn a_host_that_is_not_there_is_tried_once() {
+fn unreachable_host_is_tried_once() {
     let directory = tempfile::tempdir().unwrap();
-    // Nobody listens where somebody just did.
+    // The port is closed once the listener is dropped.
     let port = std::net::TcpListener::bind("127.0.0.1:0")
         .unwrap()
         .local_addr()
         .unwrap()
         .port();
-    let sources = sources(directory.path());
+    let fetcher = fetcher(directory.path());
     for repository in 0..20 {
-        let error = sources
+        let error = fetcher
             .index(&format!("http://127.0.0.1:{port}/{repository}"))
             .unwrap_err();
         assert!(matches!(error, Error::Unreachable { .. }), "{error}");
     }
-    assert_eq!(sources.statistics().traffic.requests, 1);
+    assert_eq!(fetcher.statistics().traffic.requests, 1);
 }
 
 #[test]
-fn a_busy_host_is_asked_again_when_it_says() {
+fn honours_retry_after() {
     let directory = tempfile::tempdir().unwrap();
     let asked = AtomicUsize::new(0);
     let server = serve(move |request| {
@@ -294,12 +302,12 @@ fn a_busy_host_is_asked_again_when_it_says() {
             _ => status(429, "").with("retry-after", "3600"),
         }
     });
-    let sources = sources(directory.path());
+    let fetcher = fetcher(directory.path());
     let started = Instant::now();
-    sources.index(&server.http("")).unwrap();
+    fetcher.index(&server.http("")).unwrap();
     assert!(started.elapsed() >= Duration::from_secs(1));
     assert_eq!(server.requests().len(), 3);
-    let error = sources.chart(&server.http(""), "app", "1.2.0").unwrap_err();
+    let error = fetcher.chart(&server.http(""), "app", "1.2.0").unwrap_err();
     assert!(
         matches!(
             error,
@@ -314,7 +322,7 @@ fn a_busy_host_is_asked_again_when_it_says() {
 }
 
 #[test]
-fn answers_have_limits() {
+fn enforces_response_limits() {
     let directory = tempfile::tempdir().unwrap();
     let server = serve(|request| match request.target.as_str() {
         "/huge/index.yaml" => ok("").body(Body::Endless),
@@ -326,8 +334,8 @@ fn answers_have_limits() {
         "/lost/index.yaml" => status(302, ""),
         path => status(302, "").with("location", format!("{path}x")),
     });
-    let sources = sources(directory.path());
-    let error = |path: &str| sources.index(&server.http(path)).unwrap_err();
+    let fetcher = fetcher(directory.path());
+    let error = |path: &str| fetcher.index(&server.http(path)).unwrap_err();
     let started = Instant::now();
     assert!(matches!(error("/huge"), Error::TooLarge { limit, .. } if limit == 50 << 20));
     assert!(
@@ -360,7 +368,7 @@ fn answers_have_limits() {
             .to_string()
             .contains("more than 10 redirects")
     );
-    assert_eq!(server.count("/cut"), 3, "what broke off is tried again");
+    assert_eq!(server.count("/cut"), 3, "interrupted transfers are retried");
     assert_eq!(server.count("/broken"), 3);
     assert!(
         started.elapsed() < Duration::from_secs(15),
@@ -376,10 +384,10 @@ fn a_wrong_digest_is_refused() {
         "/index.yaml" => ok(one_chart("app.tgz", Digest::of(b"something else").hex())),
         _ => ok(CHART),
     });
-    let sources = sources(directory.path());
-    let error = sources.chart(&server.http(""), "app", "1.2.0").unwrap_err();
+    let fetcher = fetcher(directory.path());
+    let error = fetcher.chart(&server.http(""), "app", "1.2.0").unwrap_err();
     assert!(matches!(error, Error::Digest { .. }), "{error}");
-    assert!(!common::holds(
+    assert!(!crate::common::any_file_contains(
         &directory.path().join("cache"),
         "the archive"
     ));
@@ -391,9 +399,9 @@ fn private_networks_can_be_refused() {
     let server = repository();
     let mut options = options(directory.path());
     options.no_private_network = true;
-    let sources = Sources::new(options);
+    let fetcher = Fetcher::new(options);
     for host in ["127.0.0.1", "localhost", "[::1]", "2130706433"] {
-        let error = sources
+        let error = fetcher
             .index(&format!("http://{host}:{}/charts", server.port()))
             .unwrap_err();
         assert!(

@@ -1,14 +1,11 @@
-//! What belongs to a checkout besides a commit's own files: submodules, and what
-//! links lead to. Whom a redirect may take credentials to.
-
-mod common;
+//! Submodules, symlinks, and the scope of credentials on redirects.
 
 use std::path::Path;
 
-use common::git::{backend, git};
-use common::{Request, Response, Server, offline, options, serve, sources, status};
+use crate::common::{Request, Response, Server, fetcher, offline, options, serve, status};
+use crate::common::{backend, git};
 use ecow::EcoString;
-use source::{Access, Checkout, Error, Instead, Login, Sources};
+use source::{Access, Checkout, Error, Fetcher, Login, UrlRewrites};
 use vfs::Tree;
 
 const NONE: Checkout = Checkout {
@@ -28,8 +25,8 @@ fn first(tags: &[EcoString], _: &str) -> Option<EcoString> {
     tags.first().cloned()
 }
 
-fn tree(sources: &Sources, address: &str, checkout: Checkout) -> Result<Tree, Error> {
-    sources.git(address, "main", checkout, &first)
+fn tree(fetcher: &Fetcher, address: &str, checkout: Checkout) -> Result<Tree, Error> {
+    fetcher.git(address, "main", checkout, &first)
 }
 
 fn read(tree: &Tree, path: &str) -> Option<String> {
@@ -37,7 +34,7 @@ fn read(tree: &Tree, path: &str) -> Option<String> {
     Some(String::from_utf8(bytes.to_vec()).unwrap())
 }
 
-/// A bare repository `<name>.git` with files, links and submodules; its commit.
+/// Creates the bare repository `<name>.git` and returns its commit.
 fn bare(
     root: &Path,
     name: &str,
@@ -72,13 +69,13 @@ fn bare(
         git(&work, &["add", name.file_name().to_str().unwrap()]);
     }
     git(&work, &["commit", "--quiet", "-m", "x"]);
-    let place = root.join(format!("{name}.git"));
-    let (work, place) = (work.to_str().unwrap(), place.to_str().unwrap());
-    git(root, &["clone", "--quiet", "--bare", work, place]);
-    git(root, &["-C", place, "rev-parse", "HEAD"])
+    let dir = root.join(format!("{name}.git"));
+    let (work, dir) = (work.to_str().unwrap(), dir.to_str().unwrap());
+    git(root, &["clone", "--quiet", "--bare", work, dir]);
+    git(root, &["-C", dir, "rev-parse", "HEAD"])
 }
 
-/// Three repositories in each other, and links in all directions.
+/// Creates three nested repositories with various symlinks.
 fn nested(root: &Path) {
     let deep = bare(root, "deep", &[("d.yaml", "d: 1\n")], &[], &[]);
     let base = bare(
@@ -107,23 +104,23 @@ fn serving(root: &Path) -> Server {
 }
 
 #[test]
-fn submodules_and_links_are_had_when_they_are_asked_for() {
+fn includes_submodules_and_symlinks_on_request() {
     let directory = tempfile::tempdir().unwrap();
     nested(directory.path());
     let server = serving(directory.path());
     let address = server.http("/fleet.git");
     let cache = directory.path().join("c");
     let mut asked = 0;
-    for sources in [sources(&cache), offline(&cache)] {
-        let artifact = tree(&sources, &address, NONE).unwrap();
+    for fetcher in [fetcher(&cache), offline(&cache)] {
+        let artifact = tree(&fetcher, &address, NONE).unwrap();
         assert_eq!(read(&artifact, "apps/a.yaml").unwrap(), "a: 1\n");
         assert_eq!(read(&artifact, "vendor/base/b.yaml"), None);
         assert_eq!(read(&artifact, "overlay/apps/a.yaml"), None);
-        let with = tree(&sources, &address, SUBMODULES).unwrap();
+        let with = tree(&fetcher, &address, SUBMODULES).unwrap();
         assert_eq!(read(&with, "vendor/base/b.yaml").unwrap(), "b: 1\n");
         assert_eq!(read(&with, "vendor/base/deep/d.yaml").unwrap(), "d: 1\n");
         assert_eq!(read(&with, "vendor/base/link.yaml"), None);
-        let clone = tree(&sources, &address, CLONE).unwrap();
+        let clone = tree(&fetcher, &address, CLONE).unwrap();
         assert_eq!(read(&clone, "vendor/base/link.yaml").unwrap(), "b: 1\n");
         assert_eq!(read(&clone, "overlay/apps/a.yaml").unwrap(), "a: 1\n");
         for outside in ["overlay/passwd", "overlay/out/passwd", "overlay/out"] {
@@ -131,13 +128,13 @@ fn submodules_and_links_are_had_when_they_are_asked_for() {
         }
         match asked {
             0 => asked = server.requests().len(),
-            before => assert_eq!(server.requests().len(), before, "nothing is asked again"),
+            before => assert_eq!(server.requests().len(), before, "no repeated requests"),
         }
     }
 }
 
 #[test]
-fn a_mirror_stands_for_the_hosts_of_submodules() {
+fn rewrites_submodule_urls() {
     let directory = tempfile::tempdir().unwrap();
     let root = directory.path();
     let inner = bare(root, "inner", &[("b.yaml", "b: 1\n")], &[], &[]);
@@ -155,9 +152,9 @@ fn a_mirror_stands_for_the_hosts_of_submodules() {
         "https://git.example.invalid/team/".to_owned(),
         server.http(""),
     );
-    options.instead = Instead::new([mirror]);
+    options.instead = UrlRewrites::new([mirror]);
     let tree = tree(
-        &Sources::new(options),
+        &Fetcher::new(options),
         &server.http("/outer.git"),
         SUBMODULES,
     );
@@ -165,7 +162,7 @@ fn a_mirror_stands_for_the_hosts_of_submodules() {
 }
 
 #[test]
-fn a_submodule_that_cannot_be_had_is_named() {
+fn error_identifies_unavailable_submodule() {
     let directory = tempfile::tempdir().unwrap();
     let root = directory.path();
     let none = "1".repeat(40);
@@ -187,9 +184,9 @@ fn a_submodule_that_cannot_be_had_is_named() {
     let local = format!("file://{}/inner.git", root.display());
     bare(root, "local", &[("a", "")], &[], &[("x", &local, &inner)]);
     let server = serving(root);
-    let sources = sources(&root.join("c"));
+    let fetcher = fetcher(&root.join("c"));
     let failed = |name: &str| {
-        let result = tree(&sources, &server.http(&format!("/{name}.git")), SUBMODULES);
+        let result = tree(&fetcher, &server.http(&format!("/{name}.git")), SUBMODULES);
         result.map(|_| ()).unwrap_err()
     };
     let error = failed("gone");
@@ -203,23 +200,23 @@ fn a_submodule_that_cannot_be_had_is_named() {
         "{error}"
     );
     let error = failed("local").to_string();
-    assert!(error.contains("of this machine"), "{error}");
+    assert!(error.contains("is a local path"), "{error}");
 }
 
-/// Credentials `me:s3cret`, told of an address.
-fn told(directory: &Path, address: &str) -> Sources {
-    let sources = sources(directory);
-    sources.tell(
+/// Returns a fetcher with `me:s3cret` registered for a URL.
+fn with_credentials(directory: &Path, address: &str) -> Fetcher {
+    let fetcher = fetcher(directory);
+    fetcher.register_access(
         address,
         Access {
             login: Some(Login::basic("me", "s3cret", "Secret flux-system/x")),
             ..Access::default()
         },
     );
-    sources
+    fetcher
 }
 
-fn guarded(request: &Request, answer: impl FnOnce() -> Response) -> Response {
+fn with_auth(request: &Request, answer: impl FnOnce() -> Response) -> Response {
     match request.header("authorization") {
         Some("Basic bWU6czNjcmV0") => answer(),
         _ => status(401, "").with("www-authenticate", "Basic realm=\"x\""),
@@ -249,13 +246,18 @@ fn credentials_are_for_submodules_of_the_same_host() {
     ];
     bare(&root, "fleet", &[("a", "")], &[], &submodules);
     let served = root.clone();
-    let server = serve(move |request| guarded(request, || backend(&served, request)));
+    let server = serve(move |request| with_auth(request, || backend(&served, request)));
     let address = server.http("/fleet.git");
-    let with = tree(&told(&root.join("c"), &address), &address, SUBMODULES).unwrap();
+    let with = tree(
+        &with_credentials(&root.join("c"), &address),
+        &address,
+        SUBMODULES,
+    )
+    .unwrap();
     assert_eq!(read(&with, "same/s.yaml").unwrap(), "s: 1\n");
     assert_eq!(read(&with, "far/o.yaml").unwrap(), "o: 1\n");
     assert_eq!(known(&others), 0);
-    assert!(!common::holds(&root.join("c"), "s3cret"));
+    assert!(!crate::common::any_file_contains(&root.join("c"), "s3cret"));
 }
 
 #[test]
@@ -266,18 +268,18 @@ fn redirects_take_no_credentials_to_another_host() {
     let there = serving(root);
     let target = there.http("");
     let here = serve(move |request| {
-        guarded(request, || {
+        with_auth(request, || {
             status(301, "").with("location", format!("{target}{}", request.target))
         })
     });
     let address = here.http("/fleet.git");
-    let moved = tree(&told(&root.join("c"), &address), &address, NONE).unwrap();
+    let moved = tree(&with_credentials(&root.join("c"), &address), &address, NONE).unwrap();
     assert_eq!(read(&moved, "apps/a.yaml").unwrap(), "a: 1\n");
     assert!(known(&here) > 0 && !there.requests().is_empty());
     assert_eq!(known(&there), 0, "the other host gets none");
-    let circle = serve(|request| status(302, "").with("location", request.target.clone()));
-    let address = circle.http("/x.git");
-    let error = tree(&told(&root.join("d"), &address), &address, NONE).map(|_| ());
+    let redirect_loop = serve(|request| status(302, "").with("location", request.target.clone()));
+    let address = redirect_loop.http("/x.git");
+    let error = tree(&with_credentials(&root.join("d"), &address), &address, NONE).map(|_| ());
     let error = error.unwrap_err().to_string();
     assert!(error.contains("more than 10 redirects"), "{error}");
 }

@@ -1,4 +1,4 @@
-//! What mirrors gave, and what none of them had.
+//! Records the results of source lookups.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard};
@@ -10,42 +10,42 @@ use flux::{
 };
 use vfs::Tree;
 
-/// Everything that was given in answer to an address and a reference.
+/// A thread-safe log of lookup results.
 #[derive(Default)]
-pub struct Book(Mutex<Entries>);
+pub struct LookupLog(Mutex<Entries>);
 
-/// The entries of a [`Book`]. Addresses and references are as written.
+/// The entries of a [`LookupLog`]. URLs and references are not normalized.
 #[derive(Clone, Default)]
 pub struct Entries {
-    /// Trees of Git repositories, by address and reference.
+    /// Git trees by URL and reference.
     pub git: BTreeMap<(EcoString, EcoString), Tree>,
-    /// Commits of references, where they are known.
+    /// Resolved commits by URL and reference, where known.
     pub commits: BTreeMap<(EcoString, EcoString), EcoString>,
-    /// Artifacts and charts of registries, by address and tag or digest.
-    pub oci: BTreeMap<(EcoString, EcoString), Held>,
-    /// Digests of registries' tags.
+    /// OCI artifacts and charts by URL and tag or digest.
+    pub oci: BTreeMap<(EcoString, EcoString), Content>,
+    /// Resolved OCI digests by URL and tag.
     pub digests: BTreeMap<(EcoString, EcoString), EcoString>,
-    /// Charts of Helm repositories, by address, chart and version.
-    pub helm: BTreeMap<(EcoString, EcoString, EcoString), Held>,
+    /// Charts from Helm repositories by URL, name and version.
+    pub helm: BTreeMap<(EcoString, EcoString, EcoString), Content>,
     /// Buckets, by address and prefix.
     pub buckets: BTreeMap<(EcoString, EcoString), Tree>,
-    /// Files, by address.
+    /// Remote files by URL.
     pub http: BTreeMap<EcoString, Arc<[u8]>>,
-    /// Why something could not be had.
+    /// Failed lookups.
     pub absent: BTreeMap<Name, Absence>,
 }
 
-/// Content in the form it came in.
+/// Content in the form in which it was provided.
 #[derive(Clone)]
-pub enum Held {
+pub enum Content {
     /// A gzipped tar archive.
     Archive(Arc<[u8]>),
-    /// Files.
+    /// A file tree.
     Files(Tree),
 }
 
-impl Book {
-    /// What it holds now.
+impl LookupLog {
+    /// Returns a snapshot of the entries.
     pub fn entries(&self) -> Entries {
         self.lock().clone()
     }
@@ -58,25 +58,25 @@ impl Book {
     }
 }
 
-impl From<ChartContent> for Held {
+impl From<ChartContent> for Content {
     fn from(content: ChartContent) -> Self {
         match content {
-            ChartContent::Archive(bytes) => Held::Archive(bytes),
-            ChartContent::Directory(tree) => Held::Files(tree),
+            ChartContent::Archive(bytes) => Content::Archive(bytes),
+            ChartContent::Directory(tree) => Content::Files(tree),
         }
     }
 }
 
-/// A mirror whose answers are noted.
-pub struct Noted {
+/// A [`Mirror`] that records the results of another.
+pub struct Recording {
     inner: Arc<dyn Mirror>,
-    book: Arc<Book>,
+    log: Arc<LookupLog>,
 }
 
-impl Noted {
-    /// Notes in `book` what `inner` answers.
-    pub fn new(inner: Arc<dyn Mirror>, book: Arc<Book>) -> Self {
-        Noted { inner, book }
+impl Recording {
+    /// Wraps `inner` and records its results in `log`.
+    pub fn new(inner: Arc<dyn Mirror>, log: Arc<LookupLog>) -> Self {
+        Recording { inner, log }
     }
 }
 
@@ -84,16 +84,16 @@ fn pair(url: &str, reference: &str) -> (EcoString, EcoString) {
     (url.into(), reference.into())
 }
 
-impl Mirror for Noted {
+impl Mirror for Recording {
     fn git(&self, url: &str, reference: &str) -> Option<Tree> {
         let tree = self.inner.git(url, reference)?;
         let commit = self.inner.commit(url, reference);
-        let mut book = self.book.lock();
+        let mut log = self.log.lock();
         if let Some(commit) = commit {
-            book.commits.insert(pair(url, reference), commit);
+            log.commits.insert(pair(url, reference), commit);
         }
-        // With submodules it is the better copy.
-        book.git
+        // Do not replace a checkout that includes submodules.
+        log.git
             .entry(pair(url, reference))
             .or_insert_with(|| tree.clone());
         Some(tree)
@@ -102,40 +102,40 @@ impl Mirror for Noted {
     fn checkout(&self, url: &str, reference: &str, checkout: Checkout) -> Option<Tree> {
         let tree = self.inner.checkout(url, reference, checkout)?;
         let commit = self.inner.commit(url, reference);
-        let mut book = self.book.lock();
+        let mut log = self.log.lock();
         if let Some(commit) = commit {
-            book.commits.insert(pair(url, reference), commit);
+            log.commits.insert(pair(url, reference), commit);
         }
-        book.git.insert(pair(url, reference), tree.clone());
+        log.git.insert(pair(url, reference), tree.clone());
         Some(tree)
     }
 
     fn oci(&self, url: &str, tag: &str) -> Option<Tree> {
         let tree = self.inner.oci(url, tag)?;
-        let mut book = self.book.lock();
-        let held = || Held::Files(tree.clone());
-        // The archive, where it was asked for, too, is the better copy.
-        book.oci.entry(pair(url, tag)).or_insert_with(held);
+        let mut log = self.log.lock();
+        let stored = || Content::Files(tree.clone());
+        // Do not replace the original archive if that was requested too.
+        log.oci.entry(pair(url, tag)).or_insert_with(stored);
         Some(tree)
     }
 
     fn oci_layer(&self, url: &str, tag: &str, media_type: &str) -> Option<Tree> {
         let tree = self.inner.oci_layer(url, tag, media_type)?;
         let at = pair(url, &IndexMirror::layer(tag, media_type));
-        self.book.lock().oci.insert(at, Held::Files(tree.clone()));
+        self.log.lock().oci.insert(at, Content::Files(tree.clone()));
         Some(tree)
     }
 
     fn bucket(&self, bucket: &BucketAddress) -> Option<Tree> {
         let tree = self.inner.bucket(bucket)?;
         let at = (bucket.address(), bucket.prefix.clone());
-        self.book.lock().buckets.insert(at, tree.clone());
+        self.log.lock().buckets.insert(at, tree.clone());
         Some(tree)
     }
 
     fn file(&self, url: &str) -> Option<Arc<[u8]>> {
         let bytes = self.inner.file(url)?;
-        self.book.lock().http.insert(url.into(), bytes.clone());
+        self.log.lock().http.insert(url.into(), bytes.clone());
         Some(bytes)
     }
 
@@ -150,7 +150,7 @@ impl Mirror for Noted {
     fn chart(&self, url: &str, chart: &str, version: &str) -> Option<ChartContent> {
         let content = self.inner.chart(url, chart, version)?;
         let at = (url.into(), chart.into(), version.into());
-        self.book.lock().helm.insert(at, content.clone().into());
+        self.log.lock().helm.insert(at, content.clone().into());
         Some(content)
     }
 
@@ -164,9 +164,8 @@ impl Mirror for Noted {
 
     fn oci_chart(&self, url: &str, reference: &str) -> Option<ChartContent> {
         let content = self.inner.oci_chart(url, reference)?;
-        let mut book = self.book.lock();
-        book.oci
-            .insert(pair(url, reference), content.clone().into());
+        let mut log = self.log.lock();
+        log.oci.insert(pair(url, reference), content.clone().into());
         Some(content)
     }
 
@@ -176,15 +175,15 @@ impl Mirror for Noted {
 
     fn digest(&self, url: &str, tag: &str) -> Option<EcoString> {
         let digest = self.inner.digest(url, tag)?;
-        let mut book = self.book.lock();
-        book.digests.insert(pair(url, tag), digest.clone());
+        let mut log = self.log.lock();
+        log.digests.insert(pair(url, tag), digest.clone());
         Some(digest)
     }
 
-    fn absence(&self, asked: &Asked<'_>) -> Option<Absence> {
-        let absence = self.inner.absence(asked)?;
-        let mut book = self.book.lock();
-        let known = book.absent.entry(asked.name());
+    fn absence(&self, request: &Asked<'_>) -> Option<Absence> {
+        let absence = self.inner.absence(request)?;
+        let mut log = self.log.lock();
+        let known = log.absent.entry(request.name());
         let known = known.or_insert_with(|| absence.clone());
         if known.grounds <= absence.grounds {
             known.clone_from(&absence);
@@ -192,8 +191,8 @@ impl Mirror for Noted {
         Some(absence)
     }
 
-    fn expect(&self, asked: &Asked<'_>) -> bool {
-        self.inner.expect(asked)
+    fn expect(&self, request: &Asked<'_>) -> bool {
+        self.inner.expect(request)
     }
 
     fn introduce(&self, source: &Introduction<'_>) {
@@ -201,8 +200,8 @@ impl Mirror for Noted {
     }
 }
 
-/// An address without a password in it.
-pub(crate) fn without_user(url: &str) -> EcoString {
+/// Removes credentials from a URL.
+pub(crate) fn without_credentials(url: &str) -> EcoString {
     let Some((scheme, rest)) = url.split_once("://") else {
         return url.into();
     };
@@ -211,7 +210,7 @@ pub(crate) fn without_user(url: &str) -> EcoString {
         None => (rest, ""),
     };
     match authority.rsplit_once('@') {
-        // The user of SSH is part of the address.
+        // An SSH user name is part of the URL and is not secret.
         Some((user, _)) if scheme.contains("ssh") && !user.contains(':') => url.into(),
         Some((_, host)) => eco_format!("{scheme}://{host}{path}"),
         None => url.into(),

@@ -1,18 +1,16 @@
-//! What moves is asked whether it has changed.
-
-mod common;
+//! Conditional requests on refresh.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
-use common::{Response, Server, ok, options, serve, sources, status};
-use source::Sources;
-use source::http::Patience;
+use crate::common::{Response, Server, fetcher, ok, options, serve, status};
+use source::Fetcher;
+use source::http::NetworkLimits;
 
 const TEXT: &str = "apiVersion: v1\nentries:\n  app:\n  - version: 1.0.0\n    urls: [app.tgz]\n";
 
-/// An index and a file whose tag is the number of their version.
+/// Serves an index and a file with `version` as their ETag.
 fn server(version: Arc<AtomicUsize>) -> Server {
     serve(move |request| {
         let now = version.load(Ordering::SeqCst);
@@ -38,25 +36,25 @@ fn server(version: Arc<AtomicUsize>) -> Server {
 }
 
 #[test]
-fn what_has_not_changed_is_not_sent_again() {
+fn unchanged_content_is_not_downloaded_again() {
     let directory = tempfile::tempdir().unwrap();
     let version = Arc::new(AtomicUsize::new(1));
     let server = server(version.clone());
-    let had = |sources: &Sources| {
-        let index = sources.index(&server.http("")).unwrap();
-        let file = sources.file(&server.http("/file.yaml")).unwrap();
+    let had = |fetcher: &Fetcher| {
+        let index = fetcher.index(&server.http("")).unwrap();
+        let file = fetcher.file(&server.http("/file.yaml")).unwrap();
         let version = index.versions("app")[0].version.clone();
         (version, String::from_utf8(file.to_vec()).unwrap())
     };
     let asking = |refresh: bool| {
         let mut options = options(directory.path());
         options.refresh = refresh;
-        // Nothing here is slow on purpose; the machine may be.
-        options.patience = Patience::default();
-        Sources::new(options)
+        // Allow for a slow machine; timeouts are not under test.
+        options.patience = NetworkLimits::default();
+        Fetcher::new(options)
     };
     let anew = || {
-        // What came in the millisecond a run began in counts as new.
+        // An entry from the millisecond in which a run starts belongs to that run.
         std::thread::sleep(Duration::from_millis(5));
         asking(true)
     };
@@ -71,17 +69,17 @@ fn what_has_not_changed_is_not_sent_again() {
     assert_eq!(had(&other), ("1.2.0".into(), "n: 2\n".into()));
     let counts = other.statistics();
     assert_eq!((counts.fetched, counts.unchanged), (2, 0));
-    // What has gone from the cache is asked for as if for the first time.
+    // A blob that is missing from the cache is requested unconditionally.
     std::fs::remove_dir_all(directory.path().join("cache/v1/blobs")).unwrap();
     assert_eq!(had(&anew()), ("1.2.0".into(), "n: 2\n".into()));
     assert_eq!(server.requests().len(), 8);
 }
 
 #[test]
-fn not_modified_without_a_question_is_no_answer() {
+fn rejects_unsolicited_not_modified() {
     let directory = tempfile::tempdir().unwrap();
     let server = serve(|_| status(304, ""));
-    let sources = sources(directory.path());
-    assert!(sources.index(&server.http("")).is_err());
-    assert!(sources.file(&server.http("/x")).is_err());
+    let fetcher = fetcher(directory.path());
+    assert!(fetcher.index(&server.http("")).is_err());
+    assert!(fetcher.file(&server.http("/x")).is_err());
 }

@@ -1,9 +1,7 @@
-//! Hostile archives and servers: each ends with a clear error, in little memory.
+//! Malicious archives and servers must cause a clear error with bounded memory use.
 //!
-//! Every case runs in a process of its own, whose memory the kernel counts.
+//! Each case runs in a child process so that its peak memory can be measured.
 #![cfg(target_os = "linux")]
-
-mod common;
 
 use std::io::Write;
 use std::path::Path;
@@ -11,31 +9,30 @@ use std::process::Command;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use common::{Body, Request, Response, ok, options, serve, status};
+use crate::common::{Body, Request, Response, ok, options, serve, status};
 use flate2::Compression;
 use flate2::write::GzEncoder;
 use source::cache::Digest;
-use source::http::Patience;
-use source::{Checkout, Error, Sources};
+use source::http::NetworkLimits;
+use source::{Checkout, Error, Fetcher};
 use vfs::Tree;
 
-/// Set for the processes that tests start: the cache's directory, the server's
-/// port and what is done.
+/// Environment variables for the child process: cache directory, server port and action.
 const DIRECTORY: &str = "FLUXLINT_TEST_DIRECTORY";
 const PORT: &str = "FLUXLINT_TEST_PORT";
 const ACTION: &str = "FLUXLINT_TEST_ACTION";
 
-/// What a process reports.
+/// The result reported by a child process.
 struct Outcome {
     text: String,
-    /// MiB that it used at most.
+    /// Peak memory in MiB.
     peak: u64,
     took: Duration,
 }
 
-/// This is what the started processes run; alone it does nothing.
+/// The entry point of child processes. Does nothing when run directly.
 #[test]
-fn a_process() {
+fn child_process() {
     let Ok(action) = std::env::var(ACTION) else {
         return;
     };
@@ -43,22 +40,22 @@ fn a_process() {
     let port = std::env::var(PORT).unwrap();
     let mut options = options(Path::new(&directory));
     if action == "large index" {
-        // Much is sent, and nobody is slow on purpose.
-        options.patience = Patience::default();
+        // These cases transfer a lot of data and do not test timeouts.
+        options.patience = NetworkLimits::default();
     }
-    let sources = Sources::new(options);
-    let result = act(&sources, &port, &action);
-    let said = match &result {
+    let fetcher = Fetcher::new(options);
+    let result = act(&fetcher, &port, &action);
+    let output = match &result {
         Ok(text) => format!("ok {text}"),
         Err(error) => format!("{} {error}", error.class()),
     };
-    std::fs::write(Path::new(&directory).join("said"), said).unwrap();
+    std::fs::write(Path::new(&directory).join("said"), output).unwrap();
     let state = std::fs::read_to_string("/proc/self/status").unwrap();
     let peak = state.lines().find_map(|line| line.strip_prefix("VmHWM:"));
     std::fs::write(Path::new(&directory).join("peak"), peak.unwrap()).unwrap();
 }
 
-fn act(sources: &Sources, port: &str, action: &str) -> Result<String, Error> {
+fn act(fetcher: &Fetcher, port: &str, action: &str) -> Result<String, Error> {
     let oci = format!("oci://127.0.0.1:{port}/app");
     let http = format!("http://127.0.0.1:{port}");
     let names = |tree: Tree| {
@@ -71,17 +68,17 @@ fn act(sources: &Sources, port: &str, action: &str) -> Result<String, Error> {
         names.join(" ")
     };
     match action {
-        "layer" => sources.oci_tree(&oci, "1.0.0", None).map(names),
-        "tags" => sources.tags(&oci).map(|tags| tags.len().to_string()),
+        "layer" => fetcher.oci_tree(&oci, "1.0.0", None).map(names),
+        "tags" => fetcher.tags(&oci).map(|tags| tags.len().to_string()),
         "index" | "large index" => {
-            let index = sources.index(&http)?;
+            let index = fetcher.index(&http)?;
             Ok(index.charts().count().to_string())
         }
-        "chart" => sources.chart(&http, "app", "1.0.0").map(|_| String::new()),
-        "file" => sources.file(&format!("{http}/x")).map(|_| String::new()),
+        "chart" => fetcher.chart(&http, "app", "1.0.0").map(|_| String::new()),
+        "file" => fetcher.file(&format!("{http}/x")).map(|_| String::new()),
         "git" => {
             let address = format!("{http}/x.git");
-            let tree = sources.git(&address, "", Checkout::default(), &|_, _| None);
+            let tree = fetcher.git(&address, "", Checkout::default(), &|_, _| None);
             tree.map(names)
         }
         other => panic!("{other}"),
@@ -93,7 +90,7 @@ fn run(action: &str, answer: impl Fn(&Request) -> Response + Send + Sync + 'stat
     let server = serve(answer);
     let started = Instant::now();
     let done = Command::new(std::env::current_exe().unwrap())
-        .args(["--exact", "a_process"])
+        .args(["--exact", "hostile::child_process"])
         .env(DIRECTORY, directory.path())
         .env(PORT, server.port().to_string())
         .env(ACTION, action)
@@ -149,7 +146,7 @@ impl Packer {
         Packer(tar::Builder::new(encoder))
     }
 
-    /// An entry with a name as it is, wherever that leads.
+    /// Appends an entry without validating its path.
     fn add(&mut self, name: &str, kind: tar::EntryType, target: &str, size: u64) -> &mut Self {
         let mut header = tar::Header::new_ustar();
         let bytes = header.as_mut_bytes();
@@ -197,9 +194,9 @@ fn archives_cannot_reach_outside() {
 }
 
 #[test]
-fn bombs_do_not_go_off() {
+fn rejects_archive_bombs() {
     const TOO_MUCH: &str = "unpacks to more than is allowed";
-    // By ratio: 60 MiB of zeros in 60 KiB; by all files together; by one.
+    // Compression ratio (60 MiB of zeros in 60 KiB), total size and file size.
     let mut packer = Packer::new();
     packer.file("a", 60 << 20);
     run("layer", layer(packer.done())).check("answer", TOO_MUCH, 150);
@@ -211,13 +208,13 @@ fn bombs_do_not_go_off() {
     let mut packer = Packer::new();
     packer.file("a", 65 << 20);
     run("layer", layer(packer.done())).check("answer", "too large", 100);
-    // By count.
+    // Number of entries.
     let mut packer = Packer::new();
     for at in 0..100_001 {
         packer.file(&format!("{at}"), 0);
     }
     run("layer", layer(packer.done())).check("answer", "more than 100000 entries", 200);
-    // By depth.
+    // Directory depth.
     let mut packer = Packer::new();
     packer.file(&format!("{}a", "a/".repeat(48)), 1);
     let deep = format!("{}a", "a/".repeat(101));
@@ -225,12 +222,12 @@ fn bombs_do_not_go_off() {
     header.set_size(1);
     packer.0.append_data(&mut header, deep, &b"x"[..]).unwrap();
     run("layer", layer(packer.done())).check("answer", "too many directories", 100);
-    // By the name of an entry, which is no content.
+    // An oversized entry name, which does not count as content.
     let mut packer = Packer::new();
     packer.add("././@LongLink", tar::EntryType::GNULongName, "", 300 << 20);
     packer.file("a", 1);
     run("layer", layer(packer.done())).check("answer", TOO_MUCH, 150);
-    // One archive in the other: what is unpacked once is a file.
+    // Nested archives are not unpacked recursively.
     let inner = {
         let mut packer = Packer::new();
         packer.file("a", 10 << 20);
@@ -247,7 +244,7 @@ fn bombs_do_not_go_off() {
 }
 
 #[test]
-fn servers_cannot_fill_or_hold_up() {
+fn rejects_oversized_and_stalled_responses() {
     let endless = |_: &Request| ok("").body(Body::Endless);
     for (action, limit, mib) in [
         ("index", "50 MiB", 250),
@@ -269,7 +266,7 @@ fn servers_cannot_fill_or_hold_up() {
     let outcome = run("chart", chart(drip));
     outcome.check("too-slow", "bytes in", 80);
     assert!(outcome.took < Duration::from_secs(15), "{:?}", outcome.took);
-    run("chart", chart(|| Body::Silence)).check("too-slow", "stopped in the middle", 80);
+    run("chart", chart(|| Body::Silence)).check("too-slow", "transfer stalled", 80);
     let round = |request: &Request| status(302, "").with("location", request.target.clone());
     for action in ["index", "file", "layer"] {
         run(action, round).check("answer", "more than 10 redirects", 80);
@@ -277,16 +274,16 @@ fn servers_cannot_fill_or_hold_up() {
     let mut wrong = Packer::new();
     wrong.file("a", 1);
     let right = layer(wrong.done());
-    let lies = move |request: &Request| match request.target.contains("/blobs/") {
+    let overrides = move |request: &Request| match request.target.contains("/blobs/") {
         true => ok("something else"),
         false => right(request),
     };
-    run("layer", lies).check("digest-mismatch", "was promised", 80);
+    run("layer", overrides).check("digest-mismatch", "was promised", 80);
 }
 
-/// A large index takes a few times its size: of 49 MiB, 101.
+/// Memory use is a small multiple of the index size: 101 MiB for 49 MiB.
 #[test]
-fn a_huge_index_is_read_in_bounds() {
+fn large_index_uses_bounded_memory() {
     const LARGE: usize = 12 << 20;
     const LARGEST: usize = 49 << 20;
     let mut text = Vec::from("apiVersion: v1\nentries:\n");
@@ -308,7 +305,7 @@ fn a_huge_index_is_read_in_bounds() {
     let text: Arc<[u8]> = text.into();
     let outcome = run("large index", move |_| ok(text.clone()));
     outcome.check("ok", &format!("{charts}"), 60);
-    // As many versions as bytes allow, and as much of something else.
+    // Fill the size limit with versions, then with other data.
     let mut text = Vec::from("apiVersion: v1\nentries:\n  a: [");
     text.extend(b"{},".repeat(LARGEST / 3));
     text.push(b']');
@@ -319,8 +316,8 @@ fn a_huge_index_is_read_in_bounds() {
     text.resize(LARGEST, b'\n');
     let text: Arc<[u8]> = text.into();
     let outcome = run("large index", move |_| ok(text.clone()));
-    outcome.check("answer", "too large to follow them", 250);
-    // Names that stand for one another.
+    outcome.check("answer", "too large to resolve them", 250);
+    // YAML aliases that expand to other aliases.
     let mut bomb = String::from("apiVersion: v1\nx0: &x0 [1]\n");
     for at in 1..30 {
         let (a, b) = (at - 1, at);

@@ -1,15 +1,12 @@
-//! Many processes on one cache.
-
-mod common;
+//! Concurrent processes that share a cache.
 
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 
-use common::{Server, ok, serve, status};
+use crate::common::{Server, ok, serve, status};
 
-/// Set for the processes that tests start: the cache's directory and the
-/// server's address.
+/// Environment variables for the child process: cache directory and server URL.
 const DIRECTORY: &str = "FLUXLINT_TEST_DIRECTORY";
 const ADDRESS: &str = "FLUXLINT_TEST_ADDRESS";
 const CHARTS: usize = 12;
@@ -40,23 +37,23 @@ fn repository() -> Server {
     })
 }
 
-/// This is what the started processes run; alone it does nothing.
+/// The entry point of child processes. Does nothing when run directly.
 #[test]
-fn a_process() {
+fn child_process() {
     let (Some(directory), Ok(address)) = (std::env::var_os(DIRECTORY), std::env::var(ADDRESS))
     else {
         return;
     };
-    let sources = common::sources(Path::new(&directory));
+    let fetcher = crate::common::fetcher(Path::new(&directory));
     for at in 0..CHARTS {
-        let chart = sources.chart(&address, &format!("c{at}"), "1.0.0").unwrap();
+        let chart = fetcher.chart(&address, &format!("c{at}"), "1.0.0").unwrap();
         assert_eq!(&*chart, content(at));
     }
 }
 
 fn start(directory: &Path, address: &str) -> Child {
     Command::new(std::env::current_exe().unwrap())
-        .args(["--exact", "a_process"])
+        .args(["--exact", "processes::child_process"])
         .env(DIRECTORY, directory)
         .env(ADDRESS, address)
         .stdout(Stdio::null())
@@ -66,7 +63,7 @@ fn start(directory: &Path, address: &str) -> Child {
 }
 
 #[test]
-fn twenty_processes_fetch_each_thing_once() {
+fn concurrent_processes_fetch_each_item_once() {
     let directory = tempfile::tempdir().unwrap();
     let server = repository();
     let address = server.http("");
@@ -86,14 +83,14 @@ fn killed_processes_leave_a_usable_cache() {
     let mut fetched = 0;
     let mut directory = tempfile::tempdir().unwrap();
     for kill in 0..KILLS {
-        // Anew now and then: a full cache has nothing left to break.
+        // Clear the cache periodically, because a full one has no writes to interrupt.
         if kill % 10 == 0 {
             check(directory.path(), &address);
             fetched += server.count("tgz");
             directory = tempfile::tempdir().unwrap();
         }
         let mut process = start(directory.path(), &address);
-        // Spread over the whole run of a process, without a clock to seed it.
+        // Spread the kills deterministically over the lifetime of a process.
         std::thread::sleep(Duration::from_micros(kill * 7919 % 40_000));
         process.kill().unwrap();
         process.wait().unwrap();
@@ -102,20 +99,19 @@ fn killed_processes_leave_a_usable_cache() {
     assert!(fetched > 0);
 }
 
-/// Everything can be had, and what was left behind is cleaned up.
+/// Asserts that every chart is available and that leftovers are collected.
 fn check(directory: &Path, address: &str) {
-    let sources = common::sources(directory);
+    let fetcher = crate::common::fetcher(directory);
     for at in 0..CHARTS {
-        let chart = sources.chart(address, &format!("c{at}"), "1.0.0").unwrap();
+        let chart = fetcher.chart(address, &format!("c{at}"), "1.0.0").unwrap();
         assert_eq!(&*chart, content(at));
     }
-    drop(sources);
-    let offline = common::offline(directory);
+    drop(fetcher);
+    let offline = crate::common::offline(directory);
     assert_eq!(&*offline.chart(address, "c0", "1.0.0").unwrap(), content(0));
     drop(offline);
     let cache = source::Cache::new(&directory.join("cache"));
-    // A process that another test is just starting has its files open, until it
-    // runs its own program.
+    // A process forked by another test inherits our lock files until it calls exec.
     let tries = (0..100).find_map(|_| {
         let cleaned = cache.collect(Duration::from_secs(3600)).unwrap();
         if cleaned.is_none() {

@@ -1,7 +1,4 @@
-//! Secure connections, with `openssl s_server` at the other end; skipped where
-//! there is no such program.
-
-mod common;
+//! TLS, tested against `openssl s_server`. Skipped if it is not installed.
 
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
@@ -25,7 +22,7 @@ fn openssl(directory: &Path, arguments: &str) -> Option<()> {
     Some(())
 }
 
-/// A server of the files of a directory; ended when it is dropped.
+/// A static file server, killed on drop.
 struct Server {
     child: Child,
     port: u16,
@@ -69,7 +66,7 @@ fn serve(directory: &Path, more: &[&str]) -> Server {
     Server { child, port }
 }
 
-/// An authority, a server and a client that it vouches for, and an index.
+/// Creates a CA, server and client certificates, and an index.
 fn prepare(directory: &Path) -> Option<()> {
     let san = "subjectAltName=DNS:localhost,IP:127.0.0.1\n";
     std::fs::write(directory.join("server.ext"), san).unwrap();
@@ -109,56 +106,56 @@ fn file(directory: &Path, name: &str) -> Arc<[u8]> {
 }
 
 #[test]
-fn a_server_must_prove_who_it_is() {
+fn verifies_certificates() {
     let directory = tempfile::tempdir().unwrap();
-    let place = directory.path();
-    if prepare(place).is_none() {
-        println!("skipped: no openssl");
+    let dir = directory.path();
+    if prepare(dir).is_none() {
+        testkit::skip("openssl is not available");
         return;
     }
-    let server = serve(place, &[]);
+    let server = serve(dir, &[]);
     let address = format!("https://localhost:{}", server.port);
-    let unknown = common::sources(&place.join("a"));
+    let unknown = crate::common::fetcher(&dir.join("a"));
     let error = unknown.index(&address).unwrap_err();
     assert!(matches!(error, Error::Tls { .. }), "{error}");
 
-    let known = common::sources(&place.join("b"));
+    let known = crate::common::fetcher(&dir.join("b"));
     let tls = TlsFiles {
-        authority: Some(file(place, "ca.crt")),
+        authority: Some(file(dir, "ca.crt")),
         ..TlsFiles::default()
     };
     let access = Access {
         tls: Some(tls.clone()),
         ..Access::default()
     };
-    known.tell(&address, access);
+    known.register_access(&address, access);
     known.index(&address).unwrap();
 
     let strict = serve(
-        place,
+        dir,
         &["-Verify", "1", "-verify_return_error", "-CAfile", "ca.crt"],
     );
     let address = format!("https://localhost:{}", strict.port);
-    let nobody = common::sources(&place.join("c"));
+    let anonymous = crate::common::fetcher(&dir.join("c"));
     let access = Access {
         tls: Some(tls.clone()),
         ..Access::default()
     };
-    nobody.tell(&address, access);
-    assert!(nobody.index(&address).is_err());
-    let somebody = common::sources(&place.join("d"));
-    let client = Some((file(place, "client.crt"), file(place, "client.key")));
+    anonymous.register_access(&address, access);
+    assert!(anonymous.index(&address).is_err());
+    let somebody = crate::common::fetcher(&dir.join("d"));
+    let client = Some((file(dir, "client.crt"), file(dir, "client.key")));
     let access = Access {
         tls: Some(TlsFiles { client, ..tls }),
         ..Access::default()
     };
-    somebody.tell(&address, access);
+    somebody.register_access(&address, access);
     somebody.index(&address).unwrap();
 }
 
-/// Puts a repository there that can be fetched as plain files.
+/// Creates a repository that can be served over Git's dumb HTTP protocol.
 fn repository(directory: &Path) {
-    use common::git::git;
+    use crate::common::git;
     let work = directory.join("work");
     std::fs::create_dir_all(&work).unwrap();
     git(&work, &["init", "--quiet", "--initial-branch=main", "."]);
@@ -177,69 +174,72 @@ fn repository(directory: &Path) {
 }
 
 #[test]
-fn git_shows_the_certificate_of_a_secret() {
+fn git_presents_client_certificate() {
     let directory = tempfile::tempdir().unwrap();
-    let place = directory.path();
-    if prepare(place).is_none() {
-        println!("skipped: no openssl");
+    let dir = directory.path();
+    if prepare(dir).is_none() {
+        testkit::skip("openssl is not available");
         return;
     }
-    repository(place);
+    repository(dir);
     let strict = serve(
-        place,
+        dir,
         &["-Verify", "1", "-verify_return_error", "-CAfile", "ca.crt"],
     );
     let address = format!("https://localhost:{}/fleet.git", strict.port);
     let trusting = TlsFiles {
-        authority: Some(file(place, "ca.crt")),
+        authority: Some(file(dir, "ca.crt")),
         ..TlsFiles::default()
     };
-    let client = Some((file(place, "client.crt"), file(place, "client.key")));
+    let client = Some((file(dir, "client.crt"), file(dir, "client.key")));
     let known = TlsFiles {
         client,
         ..trusting.clone()
     };
     let ask = |name: &str, tls: Option<TlsFiles>| {
-        let sources = common::sources(&place.join(name));
+        let fetcher = crate::common::fetcher(&dir.join(name));
         let access = Access {
             tls,
             ..Access::default()
         };
-        sources.tell(&address, access);
-        let tree = sources.git(&address, "main", Checkout::default(), &|_, _| None);
+        fetcher.register_access(&address, access);
+        let tree = fetcher.git(&address, "main", Checkout::default(), &|_, _| None);
         tree.map(|tree| tree.read("a.yaml").unwrap().to_vec())
     };
     let error = ask("a", None).unwrap_err();
     assert!(matches!(error, Error::Tls { .. }), "{error}");
     assert!(ask("b", Some(trusting)).is_err());
     assert_eq!(ask("c", Some(known)).as_deref(), Ok(&b"a: 1\n"[..]));
-    assert!(!common::holds(&place.join("c"), "PRIVATE KEY"));
+    assert!(!crate::common::any_file_contains(
+        &dir.join("c"),
+        "PRIVATE KEY"
+    ));
 }
 
 #[test]
-fn an_authority_is_trusted_besides_the_machines() {
+fn custom_ca_extends_system_roots() {
     let machine = tempfile::tempdir().unwrap();
     let other = tempfile::tempdir().unwrap();
     if prepare(machine.path()).and(prepare(other.path())).is_none() {
-        println!("skipped: no openssl");
+        testkit::skip("openssl is not available");
         return;
     }
     let server = serve(machine.path(), &[]);
     let address = format!("https://localhost:{}", server.port);
     let done = Command::new(std::env::current_exe().unwrap())
-        .args(["--exact", "trusts"])
+        .args(["--exact", "tls::child_process"])
         .env("SSL_CERT_FILE", machine.path().join("ca.crt"))
         .env("FLUXLINT_TEST_AT", address)
         .env("FLUXLINT_TEST_CA", other.path().join("ca.crt"))
         .output()
         .unwrap();
-    let said = String::from_utf8_lossy(&done.stdout).into_owned();
-    assert!(done.status.success(), "{said}");
+    let output = String::from_utf8_lossy(&done.stdout).into_owned();
+    assert!(done.status.success(), "{output}");
 }
 
-/// What the test above starts; alone it does nothing.
+/// The entry point of the child process above. Does nothing when run directly.
 #[test]
-fn trusts() {
+fn child_process() {
     let at = std::env::var("FLUXLINT_TEST_AT");
     let authority = std::env::var_os("FLUXLINT_TEST_CA");
     let Some((at, authority)) = at.ok().zip(authority) else {
@@ -248,19 +248,19 @@ fn trusts() {
     let authority: Option<Arc<[u8]>> = Some(std::fs::read(authority).unwrap().into());
     for (alone, trusted) in [(false, true), (true, false)] {
         let directory = tempfile::tempdir().unwrap();
-        let sources = common::sources(directory.path());
+        let fetcher = crate::common::fetcher(directory.path());
         let tls = Some(TlsFiles {
             authority: authority.clone(),
             alone,
             client: None,
         });
-        sources.tell(
+        fetcher.register_access(
             &at,
             Access {
                 tls,
                 ..Access::default()
             },
         );
-        assert_eq!(sources.index(&at).is_ok(), trusted, "alone: {alone}");
+        assert_eq!(fetcher.index(&at).is_ok(), trusted, "alone: {alone}");
     }
 }

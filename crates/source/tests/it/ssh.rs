@@ -1,19 +1,16 @@
-//! Keys for SSH that Secrets hold, with `sshd` at the other end; skipped where
-//! there is no such program.
+//! SSH keys from Secrets, tested against `sshd`. Skipped if it is not installed.
 #![cfg(unix)]
-
-mod common;
 
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 
-use common::git::git;
-use common::{options, sources};
+use crate::common::git;
+use crate::common::{fetcher, options};
 use source::auth::SshKey;
-use source::{Access, Checkout, Error, Sources};
+use source::{Access, Checkout, Error, Fetcher};
 
-/// A server that lets in whoever has one of its keys; ended when it is dropped.
+/// An `sshd` with public key authentication, killed on drop.
 struct Server {
     child: Child,
     port: u16,
@@ -36,27 +33,27 @@ fn keygen(path: &Path, passphrase: &str) -> Option<()> {
     done.status.success().then_some(())
 }
 
-/// The server; `None` where there is none to start.
-fn serve(place: &Path) -> Option<Server> {
+/// Starts the server, or returns `None` if it is unavailable.
+fn serve(dir: &Path) -> Option<Server> {
     let program = ["/usr/sbin/sshd", "/usr/local/sbin/sshd"];
     let program = program.iter().find(|path| Path::new(path).exists())?;
-    keygen(&place.join("host"), "")?;
+    keygen(&dir.join("host"), "")?;
     for (name, passphrase) in [("plain", ""), ("locked", "open sesame"), ("stranger", "")] {
-        keygen(&place.join(name), passphrase)?;
+        keygen(&dir.join(name), passphrase)?;
     }
-    let known = ["plain.pub", "locked.pub"].map(|name| read(place, name));
-    std::fs::write(place.join("authorized"), known.concat()).unwrap();
+    let known = ["plain.pub", "locked.pub"].map(|name| read(dir, name));
+    std::fs::write(dir.join("authorized"), known.concat()).unwrap();
     let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
     let port = listener.local_addr().unwrap().port();
     drop(listener);
-    let path = |name: &str| place.join(name).display().to_string();
+    let path = |name: &str| dir.join(name).display().to_string();
     let settings = format!(
         "ListenAddress 127.0.0.1\nPort {port}\nHostKey {}\nAuthorizedKeysFile {}\nPidFile none\n\
          StrictModes no\nUsePAM no\nPermitRootLogin yes\nPasswordAuthentication no\n",
         path("host"),
         path("authorized"),
     );
-    std::fs::write(place.join("settings"), settings).unwrap();
+    std::fs::write(dir.join("settings"), settings).unwrap();
     let child = Command::new(program)
         .args(["-D", "-f", &path("settings"), "-E", &path("log")])
         .stdin(Stdio::null())
@@ -75,8 +72,8 @@ fn serve(place: &Path) -> Option<Server> {
     None
 }
 
-fn read(place: &Path, name: &str) -> String {
-    std::fs::read_to_string(place.join(name)).unwrap()
+fn read(dir: &Path, name: &str) -> String {
+    std::fs::read_to_string(dir.join(name)).unwrap()
 }
 
 /// A bare repository.
@@ -91,27 +88,31 @@ fn fleet(root: &Path) -> PathBuf {
     root.join("fleet.git")
 }
 
-fn me() -> String {
+fn current_user() -> String {
     let done = Command::new("id").arg("-un").output().unwrap();
     String::from_utf8(done.stdout).unwrap().trim().to_owned()
 }
 
 #[test]
 fn keys_of_secrets_are_used_and_leave_no_trace() {
-    let place = tempfile::tempdir().unwrap();
-    let place = place.path();
-    let Some(server) = serve(place) else {
-        println!("skipped: no sshd");
+    let dir = tempfile::tempdir().unwrap();
+    let dir = dir.path();
+    let Some(server) = serve(dir) else {
+        testkit::skip("sshd is not available");
         return;
     };
-    let repository = fleet(place);
+    let repository = fleet(dir);
     let port = server.port;
-    let address = format!("ssh://{}@127.0.0.1:{port}{}", me(), repository.display());
-    let host = format!("[127.0.0.1]:{port} {}", read(place, "host.pub"));
-    let other = format!("[127.0.0.1]:{port} {}", read(place, "plain.pub"));
+    let address = format!(
+        "ssh://{}@127.0.0.1:{port}{}",
+        current_user(),
+        repository.display()
+    );
+    let host = format!("[127.0.0.1]:{port} {}", read(dir, "host.pub"));
+    let other = format!("[127.0.0.1]:{port} {}", read(dir, "plain.pub"));
     let key = |name: &str, passphrase: Option<&str>, known_hosts: &str| SshKey {
-        // As editors leave it.
-        identity: read(place, name)
+        // Simulate whitespace changes made by an editor.
+        identity: read(dir, name)
             .trim_end()
             .replace('\n', "\r\n")
             .as_bytes()
@@ -120,27 +121,30 @@ fn keys_of_secrets_are_used_and_leave_no_trace() {
         passphrase: passphrase.map(Into::into),
         whence: "Secret flux-system/fleet".into(),
     };
-    let ask = |sources: &Sources, ssh: SshKey| {
+    let ask = |fetcher: &Fetcher, ssh: SshKey| {
         let ssh = Some(ssh);
-        sources.tell(
+        fetcher.register_access(
             &address,
             Access {
                 ssh,
                 ..Access::default()
             },
         );
-        let tree = sources.git(&address, "main", Checkout::default(), &|_, _| None);
+        let tree = fetcher.git(&address, "main", Checkout::default(), &|_, _| None);
         tree.map(|tree| String::from_utf8(tree.read("a.yaml").unwrap().to_vec()).unwrap())
     };
     for (directory, ssh) in [
         ("a", key("plain", None, &host)),
         ("b", key("locked", Some("open sesame"), &host)),
     ] {
-        let directory = place.join(directory);
-        let found = ask(&sources(&directory), ssh);
-        assert_eq!(found.as_deref(), Ok("a: 1\n"), "{}", read(place, "log"));
+        let directory = dir.join(directory);
+        let found = ask(&fetcher(&directory), ssh);
+        assert_eq!(found.as_deref(), Ok("a: 1\n"), "{}", read(dir, "log"));
         for secret in ["OPENSSH PRIVATE KEY", "open sesame"] {
-            assert!(!common::holds(&directory, secret), "{secret}");
+            assert!(
+                !crate::common::any_file_contains(&directory, secret),
+                "{secret}"
+            );
         }
     }
     for (directory, ssh) in [
@@ -148,20 +152,24 @@ fn keys_of_secrets_are_used_and_leave_no_trace() {
         ("d", key("locked", Some("wrong"), &host)),
         ("e", key("locked", None, &host)),
     ] {
-        let error = ask(&sources(&place.join(directory)), ssh).unwrap_err();
+        let error = ask(&fetcher(&dir.join(directory)), ssh).unwrap_err();
         let sent = matches!(&error, Error::Unauthorized { sent: Some(whence), .. }
             if whence == "Secret flux-system/fleet");
         assert!(sent, "{directory}: {error}");
     }
-    // A host that is not who the Secret says; that is no news for others.
-    let patient = sources(&place.join("f"));
+    // A host key mismatch for one source must not affect other sources.
+    let patient = fetcher(&dir.join("f"));
     let error = ask(&patient, key("plain", None, &other)).unwrap_err();
     assert!(matches!(error, Error::Tls { .. }), "{error}");
-    let again = place.join("g");
+    let again = dir.join("g");
     std::os::unix::fs::symlink(&repository, &again).unwrap();
-    let second = format!("ssh://{}@127.0.0.1:{port}{}", me(), again.display());
+    let second = format!(
+        "ssh://{}@127.0.0.1:{port}{}",
+        current_user(),
+        again.display()
+    );
     let ssh = Some(key("plain", None, &host));
-    patient.tell(
+    patient.register_access(
         &second,
         Access {
             ssh,
@@ -170,26 +178,26 @@ fn keys_of_secrets_are_used_and_leave_no_trace() {
     );
     let tree = patient.git(&second, "main", Checkout::default(), &|_, _| None);
     assert!(tree.is_ok(), "{:?}", tree.map(|_| ()));
-    // Who logs in is `git` where the address does not say it.
-    let nobody = format!("ssh://127.0.0.1:{port}{}", repository.display());
+    // The user defaults to `git`.
+    let anonymous = format!("ssh://127.0.0.1:{port}{}", repository.display());
     let ssh = Some(key("plain", None, &host));
-    let asked = sources(&place.join("h"));
-    asked.tell(
-        &nobody,
+    let asked = fetcher(&dir.join("h"));
+    asked.register_access(
+        &anonymous,
         Access {
             ssh,
             ..Access::default()
         },
     );
-    let tree = asked.git(&nobody, "main", Checkout::default(), &|_, _| None);
+    let tree = asked.git(&anonymous, "main", Checkout::default(), &|_, _| None);
     assert!(tree.is_err());
     assert!(
-        read(place, "log").contains("user git"),
+        read(dir, "log").contains("user git"),
         "{}",
-        read(place, "log")
+        read(dir, "log")
     );
-    let mut offline = options(&place.join("a"));
+    let mut offline = options(&dir.join("a"));
     offline.offline = true;
-    let found = ask(&Sources::new(offline), key("stranger", None, &other));
+    let found = ask(&Fetcher::new(offline), key("stranger", None, &other));
     assert_eq!(found.as_deref(), Ok("a: 1\n"));
 }

@@ -1,10 +1,10 @@
-//! Buckets, from a server that speaks as much S3 as reading takes.
+//! Buckets, tested against a minimal read-only S3 server.
 #![cfg(feature = "bucket")]
 
-mod common;
-
-use common::{Body, Request, Response, Server, offline, ok, options, serve, sources, status};
-use source::{Access, Bucket, Error, Login, Sources};
+use crate::common::{
+    Body, Request, Response, Server, fetcher, offline, ok, options, serve, status,
+};
+use source::{Access, Bucket, Error, Fetcher, Login};
 
 fn bucket(server: &Server, prefix: &str) -> Bucket {
     Bucket {
@@ -16,7 +16,7 @@ fn bucket(server: &Server, prefix: &str) -> Bucket {
     }
 }
 
-/// A page of a list: keys with sizes, and where the next begins.
+/// Builds a listing page from keys with sizes and a continuation token.
 fn page(keys: &[(&str, usize)], next: Option<&str>) -> String {
     let entry = |(key, size): &(&str, usize)| {
         format!(
@@ -33,7 +33,7 @@ fn page(keys: &[(&str, usize)], next: Option<&str>) -> String {
     format!("<ListBucketResult><Name>fleet</Name>{entries}{next}</ListBucketResult>")
 }
 
-/// A bucket of two pages.
+/// Serves a bucket whose listing has two pages.
 fn answer(request: &Request) -> Response {
     let (path, query) = request
         .target
@@ -53,33 +53,37 @@ fn answer(request: &Request) -> Response {
 }
 
 #[test]
-fn objects_are_had_once_and_then_offline() {
+fn objects_are_cached_for_offline_runs() {
     let directory = tempfile::tempdir().unwrap();
     let server = serve(answer);
-    let mut asked = 0;
-    for sources in [sources(directory.path()), offline(directory.path())] {
-        let all = sources.bucket(&bucket(&server, "")).unwrap();
+    let mut request_count = 0;
+    for fetcher in [fetcher(directory.path()), offline(directory.path())] {
+        let all = fetcher.bucket(&bucket(&server, "")).unwrap();
         assert_eq!(&*all.read("apps/a.yaml").unwrap(), b"a: 1\n");
         assert_eq!(&*all.read("base/b.yaml").unwrap(), b"b: 1\n");
         assert!(
             all.read("gone.yaml").is_err(),
-            "it went while it was listed"
+            "deleted after it was listed"
         );
-        let some = sources.bucket(&bucket(&server, "apps")).unwrap();
+        let some = fetcher.bucket(&bucket(&server, "apps")).unwrap();
         assert!(some.read("apps/a.yaml").is_ok() && some.read("base/b.yaml").is_err());
-        match asked {
-            0 => asked = server.requests().len(),
+        match request_count {
+            0 => request_count = server.requests().len(),
             before => assert_eq!(server.requests().len(), before),
         }
     }
-    // What came in the very millisecond in which a run begins is of that run.
+    // An entry from the millisecond in which a run starts belongs to that run.
     std::thread::sleep(std::time::Duration::from_millis(5));
     let mut fresh = options(directory.path());
     fresh.refresh = true;
-    Sources::new(fresh)
+    Fetcher::new(fresh)
         .bucket(&bucket(&server, "apps"))
         .unwrap();
-    assert_eq!(server.requests().len(), asked + 2, "a bucket moves");
+    assert_eq!(
+        server.requests().len(),
+        request_count + 2,
+        "buckets are refreshed"
+    );
     let anonymous = server.requests();
     assert!(
         anonymous
@@ -97,48 +101,51 @@ fn requests_are_signed_with_the_keys_of_the_repository() {
         None => status(403, "<Error><Code>AccessDenied</Code></Error>"),
     });
     let wanted = bucket(&server, "");
-    let with = |place: &str, key: &str| {
-        let sources = sources(&directory.path().join(place));
-        sources.tell(
+    let with = |dir: &str, key: &str| {
+        let fetcher = fetcher(&directory.path().join(dir));
+        fetcher.register_access(
             &wanted.address(),
             Access {
                 login: Some(Login::basic(key, "s3cret", "Secret flux-system/keys")),
                 ..Access::default()
             },
         );
-        sources
+        fetcher
     };
     assert!(with("a", "key").bucket(&wanted).is_ok());
-    assert!(!common::holds(&directory.path().join("a"), "s3cret"));
+    assert!(!crate::common::any_file_contains(
+        &directory.path().join("a"),
+        "s3cret"
+    ));
     let refused = with("b", "other").bucket(&wanted).map(|_| ()).unwrap_err();
     assert!(
         matches!(refused, Error::Unauthorized { sent: Some(_), .. }),
         "{refused}"
     );
-    let nobody = sources(&directory.path().join("c"))
+    let anonymous = fetcher(&directory.path().join("c"))
         .bucket(&wanted)
         .map(|_| ());
-    let nobody = nobody.unwrap_err();
+    let anonymous = anonymous.unwrap_err();
     assert!(
-        matches!(nobody, Error::Unauthorized { sent: None, .. }),
-        "{nobody}"
+        matches!(anonymous, Error::Unauthorized { sent: None, .. }),
+        "{anonymous}"
     );
-    let cloud = sources(&directory.path().join("d"));
+    let cloud = fetcher(&directory.path().join("d"));
     let access = Access {
         provider: Some("aws".into()),
         ..Access::default()
     };
-    cloud.tell(&wanted.address(), access);
+    cloud.register_access(&wanted.address(), access);
     let cloud = cloud.bucket(&wanted).map(|_| ()).unwrap_err();
     assert!(cloud.to_string().contains("`provider: aws`"), "{cloud}");
 }
 
 #[test]
-fn failures_are_told_apart() {
+fn classifies_failures() {
     let fails = |answer: fn(&Request) -> Response| {
         let directory = tempfile::tempdir().unwrap();
         let server = serve(answer);
-        let result = sources(directory.path()).bucket(&bucket(&server, ""));
+        let result = fetcher(directory.path()).bucket(&bucket(&server, ""));
         (result.map(|_| ()).unwrap_err(), server)
     };
     let (error, server) = fails(|_| status(404, "<Error><Code>NoSuchBucket</Code></Error>"));
@@ -149,11 +156,7 @@ fn failures_are_told_apart() {
         matches!(error, Error::Status { status: 503, .. }),
         "{error}"
     );
-    assert_eq!(
-        server.requests().len(),
-        3,
-        "it is tried again, by one who counts"
-    );
+    assert_eq!(server.requests().len(), 3, "only the HTTP client retries");
     let (error, _) = fails(|_| ok("no list"));
     assert!(matches!(error, Error::Answer { .. }), "{error}");
     let (error, _) = fails(|_| ok("").body(Body::Endless));
@@ -174,8 +177,8 @@ fn failures_are_told_apart() {
                 false => ok("x"),
             },
         );
-        let result = sources(directory.path()).bucket(&bucket(&server, ""));
-        // Refused, or kept inside.
+        let result = fetcher(directory.path()).bucket(&bucket(&server, ""));
+        // The key is either rejected or confined to the tree.
         if let Ok(tree) = result {
             assert!(tree.read("etc/passwd").is_ok(), "{key}");
         }
@@ -185,10 +188,10 @@ fn failures_are_told_apart() {
     let many = page(&keys, None);
     let directory = tempfile::tempdir().unwrap();
     let server = serve(move |_: &Request| ok(many.clone()));
-    let error = sources(directory.path())
+    let error = fetcher(directory.path())
         .bucket(&bucket(&server, ""))
         .map(|_| ())
         .unwrap_err();
     assert!(matches!(error, Error::TooLarge { .. }), "{error}");
-    assert_eq!(server.requests().len(), 1, "nothing of it is fetched");
+    assert_eq!(server.requests().len(), 1, "no object is fetched");
 }

@@ -1,16 +1,16 @@
-//! Where the time of a run goes in this room.
+//! Time spent in each phase of fetching.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
-/// What is done.
+/// A phase of fetching.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Phase {
-    /// Looking up what the cache knows.
-    Look,
-    /// Waiting for others who fetch the same, and fetching.
+    /// Cache lookups.
+    Lookup,
+    /// Downloads, including waits for other processes that fetch the same item.
     Fetch,
-    /// Reading content and checking it against its name.
+    /// Reading and verifying blobs.
     Read,
     /// Reading indexes.
     Index,
@@ -18,15 +18,14 @@ pub(crate) enum Phase {
     Unpack,
 }
 
-/// Time spent so far, in all threads together: two that wait for a second have
-/// spent two.
+/// Time spent per phase, summed over all threads.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Spent {
-    /// Looking up what the cache knows.
+pub struct PhaseTimes {
+    /// Cache lookups.
     pub look: Duration,
-    /// Waiting for others who fetch the same, and fetching.
+    /// Downloads, including waits for other processes that fetch the same item.
     pub fetch: Duration,
-    /// Reading content and checking it against its name.
+    /// Reading and verifying blobs.
     pub read: Duration,
     /// Reading indexes.
     pub index: Duration,
@@ -34,19 +33,19 @@ pub struct Spent {
     pub unpack: Duration,
 }
 
-impl Spent {
-    /// All of it.
+impl PhaseTimes {
+    /// Returns the sum of all phases.
     pub fn total(&self) -> Duration {
         self.look + self.fetch + self.read + self.index + self.unpack
     }
 }
 
-/// Clocks of all phases, in nanoseconds.
+/// Elapsed nanoseconds per phase.
 #[derive(Debug, Default)]
-pub(crate) struct Phases([AtomicU64; 5]);
+pub(crate) struct PhaseTimers([AtomicU64; 5]);
 
-impl Phases {
-    /// Does something on the clock of a phase.
+impl PhaseTimers {
+    /// Runs `work` and adds its duration to a phase.
     pub fn time<T>(&self, phase: Phase, work: impl FnOnce() -> T) -> T {
         let begun = Instant::now();
         let result = work();
@@ -57,10 +56,10 @@ impl Phases {
         result
     }
 
-    pub fn spent(&self) -> Spent {
+    pub fn spent(&self) -> PhaseTimes {
         let [look, fetch, read, index, unpack] = &self.0;
         let of = |clock: &AtomicU64| Duration::from_nanos(clock.load(Ordering::Relaxed));
-        Spent {
+        PhaseTimes {
             look: of(look),
             fetch: of(fetch),
             read: of(read),
@@ -75,8 +74,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_phase_has_its_clock() {
-        let phases = Phases::default();
+    fn phases_are_timed_separately() {
+        let phases = PhaseTimers::default();
         let pause = Duration::from_millis(2);
         phases.time(Phase::Unpack, || std::thread::sleep(pause));
         let spent = phases.spent();

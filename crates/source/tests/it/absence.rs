@@ -1,21 +1,19 @@
-//! What a host said that it does not have.
-
-mod common;
+//! Negative caching of "not found" responses.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
-use common::{Server, offline, ok, options, serve, sources, status};
+use crate::common::{Server, fetcher, offline, ok, options, serve, status};
 use ecow::EcoString;
-use source::{Checkout, Error, Sources};
+use source::{Checkout, Error, Fetcher};
 
 const INDEX: &str = "apiVersion: v1\nentries:\n  app:\n  - version: 1.0.0\n    urls: [app.tgz]\n";
 const NEWER: &str = "  - version: 2.0.0\n    urls: [app.tgz]\n";
 
 /// A registry with tags and no manifests, a chart repository without archives,
 /// and nothing else.
-fn poor() -> Server {
+fn incomplete_server() -> Server {
     serve(|request| match request.target.as_str() {
         path if path.starts_with("/v2/app/tags/list") => ok(r#"{"tags": ["1.0.0", "1.1.0"]}"#),
         path if path.starts_with("/v2/app/") => {
@@ -26,24 +24,24 @@ fn poor() -> Server {
     })
 }
 
-/// Everything that is asked of it, as errors.
-fn errors(sources: &Sources, server: &Server) -> Vec<Error> {
+/// Requests every kind of missing item and returns the errors.
+fn errors(fetcher: &Fetcher, server: &Server) -> Vec<Error> {
     let none = |_: &[EcoString]| None;
     let (app, other) = (server.oci("/app"), server.oci("/other"));
     let charts = server.http("/charts");
     let git = server.http("/x.git");
     vec![
-        sources.oci_chart(&app, "1.2.0").unwrap_err(),
-        sources.oci_chart(&app, "1.3.0").unwrap_err(),
-        sources.oci_tag(&app, ">=2", &none).unwrap_err(),
-        sources.oci_chart(&other, "1.0.0").unwrap_err(),
-        sources.oci_tag(&other, ">=2", &none).unwrap_err(),
-        sources.chart(&charts, "app", "1.0.0").unwrap_err(),
-        sources.chart(&charts, "app", "3.0.0").unwrap_err(),
-        sources.chart(&charts, "none", "3.0.0").unwrap_err(),
-        sources.index(&server.http("/none")).unwrap_err(),
-        sources.file(&server.http("/x.yaml")).unwrap_err(),
-        sources
+        fetcher.oci_chart(&app, "1.2.0").unwrap_err(),
+        fetcher.oci_chart(&app, "1.3.0").unwrap_err(),
+        fetcher.oci_tag(&app, ">=2", &none).unwrap_err(),
+        fetcher.oci_chart(&other, "1.0.0").unwrap_err(),
+        fetcher.oci_tag(&other, ">=2", &none).unwrap_err(),
+        fetcher.chart(&charts, "app", "1.0.0").unwrap_err(),
+        fetcher.chart(&charts, "app", "3.0.0").unwrap_err(),
+        fetcher.chart(&charts, "none", "3.0.0").unwrap_err(),
+        fetcher.index(&server.http("/none")).unwrap_err(),
+        fetcher.file(&server.http("/x.yaml")).unwrap_err(),
+        fetcher
             .git(&git, "main", Checkout::default(), &|_, _| None)
             .err()
             .unwrap(),
@@ -51,37 +49,45 @@ fn errors(sources: &Sources, server: &Server) -> Vec<Error> {
 }
 
 #[test]
-fn it_is_remembered_where_nobody_can_be_asked() {
+fn not_found_is_cached_for_offline_runs() {
     let directory = tempfile::tempdir().unwrap();
-    let server = poor();
-    let online = sources(directory.path());
-    let said = errors(&online, &server);
-    for error in &said {
+    let server = incomplete_server();
+    let online = fetcher(directory.path());
+    let output = errors(&online, &server);
+    for error in &output {
         assert!(error.is_answer(), "{error}");
     }
     assert_eq!(
-        said[0].to_string(),
+        output[0].to_string(),
         format!(
-            "{} has no tag 1.2.0; nearest are 1.1.0, 1.0.0",
+            "{} has no tag 1.2.0; closest matches: 1.1.0, 1.0.0",
             server.oci("/app")
         )
     );
-    let asked = server.requests().len();
-    assert_eq!(errors(&online, &server), said);
-    assert_eq!(server.requests().len(), asked, "a run asks once");
+    let request_count = server.requests().len();
+    assert_eq!(errors(&online, &server), output);
+    assert_eq!(
+        server.requests().len(),
+        request_count,
+        "one request per run"
+    );
     assert_eq!(server.count("/v2/app/tags/list"), 1);
 
-    assert_eq!(errors(&offline(directory.path()), &server), said);
-    assert_eq!(server.requests().len(), asked, "nobody is asked");
+    assert_eq!(errors(&offline(directory.path()), &server), output);
+    assert_eq!(
+        server.requests().len(),
+        request_count,
+        "no requests when offline"
+    );
 
     std::thread::sleep(Duration::from_millis(5));
-    let later = sources(directory.path());
-    assert_eq!(errors(&later, &server), said);
-    assert!(server.requests().len() > asked, "it may be there by now");
+    let later = fetcher(directory.path());
+    assert_eq!(errors(&later, &server), output);
+    assert!(server.requests().len() > request_count, "a new run retries");
 }
 
 #[test]
-fn what_is_there_by_now_is_found() {
+fn finds_newly_published_items() {
     let directory = tempfile::tempdir().unwrap();
     let versions = Arc::new(AtomicUsize::new(1));
     let now = versions.clone();
@@ -102,7 +108,7 @@ fn what_is_there_by_now_is_found() {
     let (address, app, file) = (server.http(""), server.oci("/app"), server.http("/file"));
     let highest = |tags: &[EcoString]| tags.iter().max().cloned();
     let second = |tags: &[EcoString]| tags.iter().find(|tag| *tag == "2.0.0").cloned();
-    let first = sources(directory.path());
+    let first = fetcher(directory.path());
     first.chart(&address, "app", "1.0.0").unwrap();
     first.chart(&address, "app", "2.0.0").unwrap_err();
     first.oci_tag(&app, "2.0.0", &second).unwrap_err();
@@ -111,34 +117,38 @@ fn what_is_there_by_now_is_found() {
 
     versions.store(2, Ordering::SeqCst);
     std::thread::sleep(Duration::from_millis(5));
-    let had = |sources: &Sources| {
-        sources.chart(&address, "app", "2.0.0").unwrap();
-        sources.oci_tag(&app, "2.0.0", &second).unwrap();
-        assert_eq!(&*sources.file(&file).unwrap(), b"here");
-        // What moves stays where it was.
-        let chosen = sources
+    let had = |fetcher: &Fetcher| {
+        fetcher.chart(&address, "app", "2.0.0").unwrap();
+        fetcher.oci_tag(&app, "2.0.0", &second).unwrap();
+        assert_eq!(&*fetcher.file(&file).unwrap(), b"here");
+        // Mutable references stay pinned.
+        let chosen = fetcher
             .chart_version(&address, "app", "*", &highest)
             .unwrap();
         assert_eq!(chosen, "1.0.0");
-        assert_eq!(sources.oci_tag(&app, "*", &highest).unwrap(), "1.0.0");
+        assert_eq!(fetcher.oci_tag(&app, "*", &highest).unwrap(), "1.0.0");
     };
-    had(&sources(directory.path()));
+    had(&fetcher(directory.path()));
     assert_eq!((server.count("index"), server.count("tags")), (2, 2));
-    let asked = server.requests().len();
-    had(&sources(directory.path()));
+    let request_count = server.requests().len();
+    had(&fetcher(directory.path()));
     had(&offline(directory.path()));
-    assert_eq!(server.requests().len(), asked, "it is kept by now");
+    assert_eq!(
+        server.requests().len(),
+        request_count,
+        "served from the cache"
+    );
 
     std::thread::sleep(Duration::from_millis(5));
     let mut options = options(directory.path());
     options.refresh = true;
-    let anew = Sources::new(options);
+    let anew = Fetcher::new(options);
     let chosen = anew.chart_version(&address, "app", "*", &highest).unwrap();
     assert_eq!(chosen, "2.0.0");
 }
 
 #[test]
-fn what_is_gone_is_gone_offline_too() {
+fn deleted_items_are_missing_offline() {
     let directory = tempfile::tempdir().unwrap();
     let there = Arc::new(AtomicUsize::new(1));
     let now = there.clone();
@@ -147,17 +157,17 @@ fn what_is_gone_is_gone_offline_too() {
         _ => status(404, ""),
     });
     let address = server.http("/file");
-    sources(directory.path()).file(&address).unwrap();
+    fetcher(directory.path()).file(&address).unwrap();
     there.store(0, Ordering::SeqCst);
     std::thread::sleep(Duration::from_millis(5));
     let mut options = options(directory.path());
     options.refresh = true;
-    let error = Sources::new(options).file(&address).unwrap_err();
+    let error = Fetcher::new(options).file(&address).unwrap_err();
     assert_eq!(offline(directory.path()).file(&address), Err(error));
 }
 
 #[test]
-fn failures_to_ask_are_not_remembered() {
+fn request_failures_are_not_cached() {
     let directory = tempfile::tempdir().unwrap();
     let server = serve(|request| match request.target.as_str() {
         "/secret" => status(401, ""),
@@ -165,7 +175,7 @@ fn failures_to_ask_are_not_remembered() {
     });
     for path in ["/secret", "/broken"] {
         let address = server.http(path);
-        let error = sources(directory.path()).file(&address).unwrap_err();
+        let error = fetcher(directory.path()).file(&address).unwrap_err();
         assert!(!error.is_answer(), "{error}");
         let error = offline(directory.path()).file(&address).unwrap_err();
         assert!(matches!(error, Error::Offline(_)), "{error}");

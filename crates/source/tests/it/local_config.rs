@@ -1,51 +1,48 @@
-//! What a machine is set up with: git's credential helpers, `insteadOf`, `.netrc`
-//! and ssh, and proxies, its own and those of sources.
+//! Local configuration (Git credential helpers, `insteadOf`, `.netrc` and ssh), and system and
+//! per-source proxies.
 //!
-//! Environments are those of processes of their own.
-
-mod common;
+//! Tests that set environment variables run in child processes.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use common::git::{backend, git};
-use common::{Request, Response, Server, ok, options, serve, sources, status};
+use crate::common::{Request, Response, Server, fetcher, ok, options, serve, status};
+use crate::common::{backend, git};
 use source::http::Proxy;
-use source::{Access, Checkout, Error, Sources};
+use source::{Access, Checkout, Error, Fetcher};
 
-/// Set for the processes that tests start: the cache's directory and what is
-/// asked for.
+/// Environment variables for the child process: cache directory and URL to fetch.
 const DIRECTORY: &str = "FLUXLINT_TEST_DIRECTORY";
 const GIT: &str = "FLUXLINT_TEST_GIT";
 const INDEX: &str = "FLUXLINT_TEST_INDEX";
 
-/// This is what the started processes run; alone it does nothing.
+/// The entry point of child processes. Does nothing when run directly.
 #[test]
-fn a_process() {
+fn child_process() {
     let Some(directory) = std::env::var_os(DIRECTORY).map(PathBuf::from) else {
         return;
     };
     let result = match (std::env::var(GIT), std::env::var(INDEX)) {
-        (Ok(address), _) => sources(&directory)
+        (Ok(address), _) => fetcher(&directory)
             .git(&address, "main", Checkout::default(), &|_, _| None)
             .map(|tree| String::from_utf8(tree.read("a.yaml").unwrap().to_vec()).unwrap()),
         (_, Ok(address)) => {
             let mut options = options(&directory);
             options.no_private_network = true;
-            let index = Sources::new(options).index(&address);
+            let index = Fetcher::new(options).index(&address);
             index.map(|index| index.charts().count().to_string())
         }
         _ => return,
     };
-    let said = result.unwrap_or_else(|error| format!("{} {error}", error.class()));
-    std::fs::write(directory.join("said"), said).unwrap();
+    let output = result.unwrap_or_else(|error| format!("{} {error}", error.class()));
+    std::fs::write(directory.join("said"), output).unwrap();
 }
 
-/// What a process says in an environment.
+/// Runs a child process with the given environment and returns its result.
 fn run(directory: &Path, environment: &[(&str, &str)]) -> String {
     let mut command = Command::new(std::env::current_exe().unwrap());
     command
-        .args(["--exact", "a_process"])
+        .args(["--exact", "local_config::child_process"])
         .env(DIRECTORY, directory);
     for name in [
         "HTTP_PROXY",
@@ -80,8 +77,8 @@ fn fleet(root: &Path) {
     git(root, &["clone", "--quiet", "--bare", "work", "fleet.git"]);
 }
 
-/// A server that only knows `me:s3cret`.
-fn guarded(root: &Path) -> Server {
+/// Starts a server that accepts only `me:s3cret`.
+fn with_auth(root: &Path) -> Server {
     let root = root.to_path_buf();
     serve(move |request| match request.header("authorization") {
         Some("Basic bWU6czNjcmV0") => backend(&root, request),
@@ -90,16 +87,19 @@ fn guarded(root: &Path) -> Server {
 }
 
 #[test]
-fn git_asks_as_it_is_set_up() {
-    let place = tempfile::tempdir().unwrap();
-    fleet(place.path());
-    let server = guarded(place.path());
+fn honours_git_configuration() {
+    let dir = tempfile::tempdir().unwrap();
+    fleet(dir.path());
+    let server = with_auth(dir.path());
     let address = server.http("/fleet.git");
-    let nobody = run(&place.path().join("a"), &[(GIT, &address)]);
-    assert!(nobody.starts_with("authentication-required"), "{nobody}");
+    let anonymous = run(&dir.path().join("a"), &[(GIT, &address)]);
+    assert!(
+        anonymous.starts_with("authentication-required"),
+        "{anonymous}"
+    );
     let helper = "!f() { echo username=me; echo password=s3cret; }; f";
     let helped = run(
-        &place.path().join("b"),
+        &dir.path().join("b"),
         &[
             (GIT, &address),
             ("GIT_CONFIG_COUNT", "1"),
@@ -110,7 +110,7 @@ fn git_asks_as_it_is_set_up() {
     assert_eq!(helped, "a: 1\n");
     let instead = format!("url.{}.insteadOf", server.http("/"));
     let replaced = run(
-        &place.path().join("c"),
+        &dir.path().join("c"),
         &[
             (GIT, "https://git.example.com/fleet.git"),
             ("GIT_CONFIG_COUNT", "2"),
@@ -121,7 +121,7 @@ fn git_asks_as_it_is_set_up() {
         ],
     );
     assert_eq!(replaced, "a: 1\n");
-    let home = place.path().join("d");
+    let home = dir.path().join("d");
     std::fs::create_dir_all(&home).unwrap();
     std::fs::write(
         home.join(".netrc"),
@@ -130,17 +130,20 @@ fn git_asks_as_it_is_set_up() {
     .unwrap();
     assert_eq!(run(&home, &[(GIT, &address)]), "a: 1\n");
     for directory in ["b", "c"] {
-        assert!(!common::holds(&place.path().join(directory), "s3cret"));
+        assert!(!crate::common::any_file_contains(
+            &dir.path().join(directory),
+            "s3cret"
+        ));
     }
 }
 
 #[test]
-fn ssh_is_a_program() {
+fn honours_configured_ssh_command() {
     use std::os::unix::fs::PermissionsExt;
-    let place = tempfile::tempdir().unwrap();
-    fleet(place.path());
-    let program = place.path().join("ssh");
-    let log = place.path().join("log");
+    let dir = tempfile::tempdir().unwrap();
+    fleet(dir.path());
+    let program = dir.path().join("ssh");
+    let log = dir.path().join("log");
     let script = format!(
         "#!/bin/sh\necho \"$@\" >> {}\nfor last; do :; done\nexec sh -c \"$last\"\n",
         log.display()
@@ -149,17 +152,17 @@ fn ssh_is_a_program() {
     std::fs::set_permissions(&program, std::fs::Permissions::from_mode(0o755)).unwrap();
     let path = format!(
         "{}:{}",
-        place.path().display(),
+        dir.path().display(),
         std::env::var("PATH").unwrap()
     );
-    let repository = place.path().join("fleet.git");
+    let repository = dir.path().join("fleet.git");
     for address in [
         format!("ssh://git@git.example.com{}", repository.display()),
         format!("git@git.example.com:{}", repository.display()),
     ] {
         let directory = tempfile::tempdir().unwrap();
-        let said = run(directory.path(), &[(GIT, &address), ("PATH", &path)]);
-        assert_eq!(said, "a: 1\n", "{address}");
+        let output = run(directory.path(), &[(GIT, &address), ("PATH", &path)]);
+        assert_eq!(output, "a: 1\n", "{address}");
     }
     let asked = std::fs::read_to_string(log).unwrap();
     assert!(
@@ -171,11 +174,11 @@ fn ssh_is_a_program() {
     std::fs::write(&program, broken).unwrap();
     let directory = tempfile::tempdir().unwrap();
     let address = "ssh://git@git.example.com/x";
-    let said = run(directory.path(), &[(GIT, address), ("PATH", &path)]);
-    assert!(said.starts_with("authentication-required"), "{said}");
+    let output = run(directory.path(), &[(GIT, address), ("PATH", &path)]);
+    assert!(output.starts_with("authentication-required"), "{output}");
 }
 
-/// A proxy and, behind it, every host there is.
+/// Starts a proxy that responds on behalf of every host.
 fn proxy(answer: impl Fn(&Request) -> Response + Send + Sync + 'static) -> Server {
     serve(move |request| match request.method.as_str() {
         "CONNECT" => ok(""),
@@ -194,23 +197,26 @@ fn a_source_has_its_own_proxy() {
         proxy: Some(Proxy::new(&server.http(""), Some(("me", "s3cret")))),
         ..Access::default()
     };
-    let told = sources(directory.path());
-    told.tell(address, access.clone());
-    assert_eq!(told.index(address).unwrap().charts().count(), 1);
+    let with_credentials = fetcher(directory.path());
+    with_credentials.register_access(address, access.clone());
+    assert_eq!(with_credentials.index(address).unwrap().charts().count(), 1);
     let first = server.requests().remove(0);
     let who = first.header("proxy-authorization");
     assert_eq!(
         who.map(str::to_lowercase).as_deref(),
         Some("basic bwu6cznjcmv0")
     );
-    assert!(!common::holds(directory.path(), "s3cret"));
-    // A proxy that the repository names is somebody else's choice.
-    let mut guarded = options(&directory.path().join("g"));
-    guarded.no_private_network = true;
-    let guarded = Sources::new(guarded);
-    guarded.tell(address, access);
+    assert!(!crate::common::any_file_contains(
+        directory.path(),
+        "s3cret"
+    ));
+    // A proxy configured in the repository is untrusted.
+    let mut restricted = options(&directory.path().join("g"));
+    restricted.no_private_network = true;
+    let restricted = Fetcher::new(restricted);
+    restricted.register_access(address, access);
     let asked = server.requests().len();
-    let error = guarded.index(address).map(|_| ()).unwrap_err();
+    let error = restricted.index(address).map(|_| ()).unwrap_err();
     assert!(matches!(error, Error::PrivateNetwork { .. }), "{error}");
     assert_eq!(server.requests().len(), asked);
 }
@@ -240,8 +246,8 @@ fn redirects_do_not_lead_into_private_networks() {
         "http://registry.default.svc/x",
     ] {
         let server = proxy(move |_| status(302, "").with("location", target));
-        let said = through(&server);
-        assert!(said.starts_with("private-network"), "{target}: {said}");
+        let output = through(&server);
+        assert!(output.starts_with("private-network"), "{target}: {output}");
         let requests = server.requests();
         let host = target.split('/').nth(2).unwrap();
         assert!(
@@ -267,20 +273,20 @@ fn names_do_not_lead_into_private_networks() {
     };
     let known = found.is_ok_and(|found| !found.is_empty() && found.iter().all(|a| private(a.ip())));
     if !known || name == "localhost" {
-        println!("skipped: this machine's name stands for no private address");
+        println!("skipped: the host name does not resolve to a private address");
         return;
     }
     let directory = tempfile::tempdir().unwrap();
-    let mut guarded = options(directory.path());
-    guarded.no_private_network = true;
-    let guarded = Sources::new(guarded);
-    let error = guarded
+    let mut restricted = options(directory.path());
+    restricted.no_private_network = true;
+    let restricted = Fetcher::new(restricted);
+    let error = restricted
         .index(&format!("http://{name}:1/"))
         .map(|_| ())
         .unwrap_err();
     assert!(matches!(error, Error::PrivateNetwork { .. }), "{error}");
     let address = format!("http://{name}:1/x.git");
-    let tree = guarded.git(&address, "main", Checkout::default(), &|_, _| None);
+    let tree = restricted.git(&address, "main", Checkout::default(), &|_, _| None);
     let error = tree.map(|_| ()).unwrap_err();
     assert!(matches!(error, Error::PrivateNetwork { .. }), "{error}");
 }
