@@ -1,5 +1,5 @@
-//! Lays a strategic-merge patch over an object and prints the result with the
-//! object's order and style:
+//! Applies a strategic merge patch to an object and prints the result, preserving field order
+//! and style:
 //!
 //!     cargo run --example patch -- OBJECT PATCH
 
@@ -16,7 +16,7 @@ fn main() -> Result<ExitCode, Box<dyn Error>> {
         eprintln!("usage: patch OBJECT PATCH");
         return Ok(ExitCode::from(2));
     };
-    // Which lists merge, and by which keys, is known of the built-in kinds.
+    // The built-in schemas provide the merge keys of lists.
     let merge = Merge::new(Schema::built_in());
     match merge.apply(first(object)?, first(patch)?)? {
         Some(merged) => print!("{}", yaml::emit_v3(&merged)),

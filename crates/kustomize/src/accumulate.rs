@@ -1,5 +1,5 @@
-//! The recursion of a build: what a kustomization file names is read, then
-//! changed, then handed to the file that named it.
+//! The recursive part of a build: loads a kustomization's resources, transforms them and
+//! returns them to the parent.
 
 use std::sync::Arc;
 
@@ -17,29 +17,29 @@ use crate::plugin::{self, Configured};
 use crate::resmap::ResMap;
 use crate::resource::{Behavior, Resource};
 use crate::scalar;
-use crate::shared::Build;
-use crate::step;
+use crate::state::Build;
 use crate::syntax;
 use crate::tables;
+use crate::transformer;
 use crate::vars::{self, VarSet};
 
 /// The names of a kustomization file.
 const FILE_NAMES: [&str; 3] = ["kustomization.yaml", "kustomization.yml", "Kustomization"];
 
-/// How deep directories may name each other. A chain cannot come back to where
-/// it was, so only made-up trees get here.
-const DEEPEST: usize = 200;
+/// The maximum nesting of kustomizations. Cycles are detected separately, so only contrived
+/// trees reach it.
+const MAX_DEPTH: usize = 200;
 
-/// What a directory gathered.
+/// The resources, field specs and vars accumulated for a directory.
 #[derive(Clone, Default)]
-pub(crate) struct Gathered {
+pub(crate) struct Accumulator {
     pub map: ResMap,
     tables: Option<Arc<FieldTables>>,
     pub vars: VarSet,
 }
 
-impl Gathered {
-    /// The field tables, the defaults where no file said anything.
+impl Accumulator {
+    /// Returns the field tables, or the defaults if none were configured.
     pub fn tables(&self) -> Arc<FieldTables> {
         match &self.tables {
             Some(tables) => tables.clone(),
@@ -52,8 +52,8 @@ impl Gathered {
             None if Arc::ptr_eq(more, tables::built_in_fields()) => {
                 self.tables = Some(more.clone());
             }
-            // Merging into nothing is not idle: of entries that cover each
-            // other only the first stays.
+            // Merging into empty tables is not a no-op: only the first of several overlapping
+            // entries remains.
             None => {
                 let merged = tables::merge_fields(&FieldTables::default(), more)?;
                 self.tables = Some(Arc::new(merged));
@@ -65,8 +65,8 @@ impl Gathered {
         Ok(())
     }
 
-    fn merge(&mut self, other: Gathered) -> Result<(), Error> {
-        let Gathered { map, tables, vars } = other;
+    fn merge(&mut self, other: Accumulator) -> Result<(), Error> {
+        let Accumulator { map, tables, vars } = other;
         let mut map = map;
         let extended = self.map.extend(map.take());
         let merged = tables.map_or(Ok(()), |tables| self.merge_tables(&tables));
@@ -74,7 +74,7 @@ impl Gathered {
     }
 }
 
-/// One kustomization file and the place it is in.
+/// A kustomization and the loader for its directory.
 pub(crate) struct Target<'b, 'a> {
     pub build: &'b Build<'a>,
     pub loader: Loader<'a>,
@@ -90,10 +90,10 @@ impl<'b, 'a> Target<'b, 'a> {
     pub fn root(
         build: &'b Build<'a>,
         loader: Loader<'a>,
-        given: Option<Arc<Kustomization>>,
+        provided: Option<Arc<Kustomization>>,
     ) -> Result<Self, Error> {
-        let (kustomization, file_name) = match given {
-            Some(given) => (given, FILE_NAMES.map(EcoString::from)[0].clone()),
+        let (kustomization, file_name) = match provided {
+            Some(provided) => (provided, FILE_NAMES.map(EcoString::from)[0].clone()),
             None => load_file(build, &loader)?,
         };
         let tracked = !kustomization.build_metadata.is_empty();
@@ -109,12 +109,12 @@ impl<'b, 'a> Target<'b, 'a> {
         Ok(target)
     }
 
-    /// A directory that this one names.
+    /// Loads a kustomization that this one references.
     fn child(&self, loader: Loader<'a>, origin: Option<Origin>) -> Result<Self, Error> {
         self.build.enter()?;
-        if self.depth >= DEEPEST {
+        if self.depth >= MAX_DEPTH {
             return Err(Error::new(eco_format!(
-                "more than {DEEPEST} kustomizations name each other"
+                "more than {MAX_DEPTH} nested kustomizations"
             )));
         }
         let (kustomization, file_name) = load_file(self.build, &loader).map_err(|e| {
@@ -136,20 +136,20 @@ impl<'b, 'a> Target<'b, 'a> {
         Ok(target)
     }
 
-    /// Everything the file names, changed as it says, on top of `gathered`: of
-    /// a component the parent's objects, else nothing.
-    pub fn accumulate(&self, mut gathered: Gathered) -> Result<Gathered, Error> {
+    /// Adds this kustomization's resources to `accumulator` and transforms them. It starts with
+    /// the parent's resources for a component, and empty otherwise.
+    pub fn accumulate(&self, mut accumulator: Accumulator) -> Result<Accumulator, Error> {
         let file = &*self.kustomization;
-        self.add_resources(&mut gathered, &file.resources)
+        self.add_resources(&mut accumulator, &file.resources)
             .map_err(|e| e.during("accumulating resources"))?;
-        self.add_tables(&mut gathered)?;
-        self.generate(&mut gathered)?;
+        self.add_tables(&mut accumulator)?;
+        self.generate(&mut accumulator)?;
         for component in &file.components {
-            let before = self.build.options.keep_going.then(|| gathered.clone());
+            let before = self.build.options.keep_going.then(|| accumulator.clone());
             let result = self
-                .add_component(gathered, component)
+                .add_component(accumulator, component)
                 .map_err(|e| e.at(component.span).during("accumulating components"));
-            gathered = match (result, before) {
+            accumulator = match (result, before) {
                 (Err(error), Some(before)) => {
                     self.build.tolerate(Err(error))?;
                     before
@@ -157,35 +157,34 @@ impl<'b, 'a> Target<'b, 'a> {
                 (result, _) => result?,
             };
         }
-        self.transform(&mut gathered)?;
-        self.validate(&mut gathered)?;
-        vars::attach(&mut gathered.map, &file.vars)
-            .and_then(|()| gathered.vars.extend(&file.vars))
+        self.transform(&mut accumulator)?;
+        self.validate(&mut accumulator)?;
+        vars::attach(&mut accumulator.map, &file.vars)
+            .and_then(|()| accumulator.vars.extend(&file.vars))
             .map_err(|e| e.during("merging vars"))?;
-        Ok(gathered)
+        Ok(accumulator)
     }
 
-    /// Each entry as a file, else as a directory or repository.
-    fn add_resources(&self, gathered: &mut Gathered, entries: &[Item]) -> Result<(), Error> {
+    /// Loads each entry as a file, or else as a directory or repository.
+    fn add_resources(&self, accumulator: &mut Accumulator, entries: &[Item]) -> Result<(), Error> {
         entries.iter().try_for_each(|entry| {
-            let result = self.add_resource(gathered, entry);
+            let result = self.add_resource(accumulator, entry);
             self.build.tolerate(result.map_err(|e| e.at(entry.span)))
         })
     }
 
-    fn add_resource(&self, gathered: &mut Gathered, entry: &Item) -> Result<(), Error> {
+    fn add_resource(&self, accumulator: &mut Accumulator, entry: &Item) -> Result<(), Error> {
         let objects = self.loader.objects(entry);
         if let Ok(objects) = &objects {
-            self.build.note_kinds(objects)?;
+            self.build.record_kinds(objects)?;
         }
-        let Err(as_file) = self.add_file(gathered, entry, objects) else {
+        let Err(as_file) = self.add_file(accumulator, entry, objects) else {
             return Ok(());
         };
-        let left_out = |error: &Error| error.remote.is_some() && self.loader.leaves_out();
-        // What was refused as a file for another reason than not being one
-        // stays refused.
+        let is_skipped = |error: &Error| error.remote.is_some() && self.loader.skips_unavailable();
+        // An unavailable remote file is retried as a directory only if it is a Git URL.
         if as_file.remote.is_some() && GitUrl::parse(&entry.text).is_none() {
-            return match left_out(&as_file) {
+            return match is_skipped(&as_file) {
                 true => Ok(()),
                 false => Err(as_file),
             };
@@ -200,7 +199,7 @@ impl<'b, 'a> Target<'b, 'a> {
         let loader = match self.loader.enter(entry) {
             Ok(loader) => loader,
             Err(_) if is_malformed(&as_file) => return Err(as_file),
-            Err(error) if left_out(&error) => return Ok(()),
+            Err(error) if is_skipped(&error) => return Ok(()),
             Err(error) => return Err(context(error)),
         };
         let origin = self.origin.as_ref().map(|o| o.below(&entry.text));
@@ -212,9 +211,9 @@ impl<'b, 'a> Target<'b, 'a> {
                 )));
             }
             let sub = child
-                .accumulate(Gathered::default())
+                .accumulate(Accumulator::default())
                 .map_err(|e| recursed(e, "accumulation of", &child.loader))?;
-            gathered
+            accumulator
                 .merge(sub)
                 .map_err(|e| recursed(e, "merging from", &child.loader))
         });
@@ -223,7 +222,7 @@ impl<'b, 'a> Target<'b, 'a> {
 
     fn add_file(
         &self,
-        gathered: &mut Gathered,
+        accumulator: &mut Accumulator,
         entry: &Item,
         objects: Result<Arc<[Node]>, Error>,
     ) -> Result<(), Error> {
@@ -231,19 +230,19 @@ impl<'b, 'a> Target<'b, 'a> {
             .map_err(|e| e.during(eco_format!("accumulating resources from '{}'", entry.text)))?;
         let origin = self.origin.as_ref().map(|o| o.below(&entry.text));
         let resources = objects.iter().map(|node| tracked(node, origin.as_ref()));
-        // The objects of one file must differ, before those of the build.
+        // Check for duplicates within the file before checking against the build.
         let mut own = ResMap::new();
         let distinct = own
             .extend(resources)
             .map_err(|e| e.during(eco_format!("accumulating resources from '{}'", entry.text)));
-        let merged = gathered
+        let merged = accumulator
             .map
             .extend(own.take())
             .map_err(|e| e.during(eco_format!("merging resources from '{}'", entry.text)));
         distinct.and(merged)
     }
 
-    fn add_component(&self, gathered: Gathered, entry: &Item) -> Result<Gathered, Error> {
+    fn add_component(&self, accumulator: Accumulator, entry: &Item) -> Result<Accumulator, Error> {
         let quoted = |what: &str, error: Error| {
             let mut quoted = Error::new(eco_format!("{what} {:?}", error.to_string()));
             quoted.span = error.span;
@@ -264,19 +263,19 @@ impl<'b, 'a> Target<'b, 'a> {
                     child.kustomization.kind
                 )));
             }
-            let mut gathered = child
-                .accumulate(gathered)
+            let mut accumulator = child
+                .accumulate(accumulator)
                 .map_err(|e| recursed(e, "accumulation of", &child.loader))?;
-            let all = gathered.map.take();
-            let merged = gathered.map.extend(all);
+            let all = accumulator.map.take();
+            let merged = accumulator.map.extend(all);
             merged.map_err(|e| recursed(e, "merging from", &child.loader))?;
-            Ok(gathered)
+            Ok(accumulator)
         };
         run().map_err(|e| quoted("accumulateDirectory:", e))
     }
 
     /// The defaults, then `configurations`, then `crds`.
-    fn add_tables(&self, gathered: &mut Gathered) -> Result<(), Error> {
+    fn add_tables(&self, accumulator: &mut Accumulator) -> Result<(), Error> {
         let file = &*self.kustomization;
         let mut own = tables::built_in_fields().clone();
         if !file.configurations.is_empty() {
@@ -291,7 +290,7 @@ impl<'b, 'a> Target<'b, 'a> {
             }
             own = Arc::new(tables::merge_fields(&own, &custom)?);
         }
-        gathered
+        accumulator
             .merge_tables(&own)
             .map_err(|e| e.during("merging config"))?;
         for item in &file.crds {
@@ -310,14 +309,14 @@ impl<'b, 'a> Target<'b, 'a> {
                 })
             };
             let more = read().map_err(|e| e.at(item.span).during("loading CRDs"))?;
-            gathered
+            accumulator
                 .merge_tables(&Arc::new(more))
                 .map_err(|e| e.at(item.span).during("merging CRDs"))?;
         }
         Ok(())
     }
 
-    fn generate(&self, gathered: &mut Gathered) -> Result<(), Error> {
+    fn generate(&self, accumulator: &mut Accumulator) -> Result<(), Error> {
         let file = &*self.kustomization;
         let global = file.generator_options.as_ref();
         let fields = [
@@ -328,9 +327,9 @@ impl<'b, 'a> Target<'b, 'a> {
             ),
             (generate::Kind::Secret, &file.secrets, "SecretGenerator"),
         ];
-        // What cannot be configured fails before anything is made.
+        // Configuration errors are reported before any generator runs.
         if let Some(chart) = file.helm_charts.first() {
-            return Err(step::refuse_helm(chart));
+            return Err(transformer::helm_disabled(chart));
         }
         let mut plugins = Vec::new();
         for Configured { plugin, origin } in self.plugins(&file.generators)? {
@@ -341,7 +340,7 @@ impl<'b, 'a> Target<'b, 'a> {
             let origin = self.built_in_origin(name);
             for generator in generators {
                 match generate::object(kind, generator, global, &self.loader) {
-                    Ok(object) => add_generated(gathered, object, origin.as_ref())?,
+                    Ok(object) => add_generated(accumulator, object, origin.as_ref())?,
                     Err(error) => self.build.tolerate(Err(error))?,
                 }
             }
@@ -349,7 +348,7 @@ impl<'b, 'a> Target<'b, 'a> {
         for (generator, span, origin) in plugins {
             let objects = generator.run(&self.loader).map_err(|e| e.at(span))?;
             for object in objects {
-                add_generated(gathered, object, origin.as_ref())?;
+                add_generated(accumulator, object, origin.as_ref())?;
             }
         }
         Ok(())
@@ -360,38 +359,38 @@ impl<'b, 'a> Target<'b, 'a> {
         Some(origin.built_in(&self.file_name, kind))
     }
 
-    /// The configuration objects that `generators`, `transformers` or
-    /// `validators` name or hold.
+    /// Loads the inline or referenced configurations of `generators`, `transformers` or
+    /// `validators`.
     fn plugins(&self, entries: &[Item]) -> Result<Vec<Configured>, Error> {
-        let mut gathered = Gathered::default();
+        let mut accumulator = Accumulator::default();
         let mut paths = Vec::new();
         for entry in entries {
-            // What does not parse as objects is a path.
+            // An entry that does not parse as objects is a path.
             let Ok(objects) = self.loader.inline_objects(entry) else {
                 paths.push(entry.clone());
                 continue;
             };
-            self.build.note_kinds(&objects)?;
+            self.build.record_kinds(&objects)?;
             let origin = self.origin.as_ref().map(|o| o.below(&self.file_name));
             let objects = objects.iter();
-            gathered
+            accumulator
                 .map
                 .extend(objects.map(|node| tracked(node, origin.as_ref())))?;
         }
-        self.add_resources(&mut gathered, &paths)?;
-        Ok(gathered
+        self.add_resources(&mut accumulator, &paths)?;
+        Ok(accumulator
             .map
             .take()
             .into_iter()
             .map(|plugin| Configured {
-                origin: Origin::of_plugin(&plugin),
+                origin: Origin::for_plugin(&plugin),
                 plugin,
             })
             .collect())
     }
 
-    fn transform(&self, gathered: &mut Gathered) -> Result<(), Error> {
-        let mut steps = step::of_file(self, &gathered.tables())?;
+    fn transform(&self, accumulator: &mut Accumulator) -> Result<(), Error> {
+        let mut steps = transformer::from_kustomization(self, &accumulator.tables())?;
         for Configured { plugin, origin } in self.plugins(&self.kustomization.transformers)? {
             // However many steps it takes, a plugin is recorded once.
             let own = plugin::transformer(&plugin, &self.loader)?;
@@ -402,22 +401,22 @@ impl<'b, 'a> Target<'b, 'a> {
             }));
         }
         for (step, origin) in &steps {
-            self.build.run(step, &mut gathered.map)?;
+            self.build.run(step, &mut accumulator.map)?;
             if let Some(origin) = origin {
-                note_transformer(&mut gathered.map, origin);
+                record_transformer(&mut accumulator.map, origin);
             }
-            gathered.map.drop_empty();
+            accumulator.map.drop_empty();
         }
         Ok(())
     }
 
-    /// A validator is a transformer that must leave everything as it is.
-    fn validate(&self, gathered: &mut Gathered) -> Result<(), Error> {
+    /// Runs the validators, which are transformers that must not change anything.
+    fn validate(&self, accumulator: &mut Accumulator) -> Result<(), Error> {
         for Configured { plugin, .. } in self.plugins(&self.kustomization.validators)? {
             for step in plugin::transformer(&plugin, &self.loader)? {
-                let before = gathered.map.clone();
-                self.build.run(&step, &mut gathered.map)?;
-                if !plugin::is_unchanged(&before, &gathered.map) {
+                let before = accumulator.map.clone();
+                self.build.run(&step, &mut accumulator.map)?;
+                if !plugin::is_unchanged(&before, &accumulator.map) {
                     return Err(Error::new("validator shouldn't modify the resource map")
                         .at(plugin.node().span));
                 }
@@ -427,8 +426,8 @@ impl<'b, 'a> Target<'b, 'a> {
     }
 }
 
-/// An object with its origin, if the build tracks that, and the transformers that
-/// an earlier build noted on it.
+/// Creates a resource. If origins are tracked, records its origin and any transformer
+/// annotations from an earlier build.
 fn tracked(node: &Node, origin: Option<&Origin>) -> Resource {
     let mut resource = Resource::new(node.clone());
     if let Some(origin) = origin {
@@ -484,19 +483,19 @@ pub(crate) fn check(kustomization: &Kustomization, loader: &Loader<'_>) -> Resul
     )))
 }
 
-/// Adds an object with what it comes from.
+/// Adds a generated object and records its origin.
 fn add_generated(
-    gathered: &mut Gathered,
+    accumulator: &mut Accumulator,
     mut object: Resource,
     origin: Option<&Origin>,
 ) -> Result<(), Error> {
     if object.record.origin.is_none() {
         object.record.origin = origin.cloned();
     }
-    absorb(&mut gathered.map, object).map_err(|e| e.during("merging from generator"))
+    absorb(&mut accumulator.map, object).map_err(|e| e.during("merging from generator"))
 }
 
-/// Adds a generated object, or lays it over the one that is there.
+/// Adds a generated object, or merges it with or replaces an existing one.
 fn absorb(map: &mut ResMap, mut new: Resource) -> Result<(), Error> {
     let id = new.id().clone();
     map.check_pasts()?;
@@ -513,8 +512,8 @@ fn absorb(map: &mut ResMap, mut new: Resource) -> Result<(), Error> {
             let Some(old) = map.get(*at) else {
                 return Ok(());
             };
-            new.lay_over(old);
-            // What takes the place must still be the only one of its identity.
+            new.supersede(old);
+            // The replacement's ID must still be unique.
             let now = new.id();
             let same = map.iter().filter(|r| now.same(r.id())).count();
             if same != 1 {
@@ -546,9 +545,9 @@ fn absorb(map: &mut ResMap, mut new: Resource) -> Result<(), Error> {
     }
 }
 
-/// What has no origin yet was made by the transformer; else it saw it. All annotations
-/// are written anew for that, as texts.
-fn note_transformer(map: &mut ResMap, origin: &Origin) {
+/// Records a transformer as the origin of resources without one, and as a transformation of the
+/// others. As upstream, this rewrites all annotations as strings.
+fn record_transformer(map: &mut ResMap, origin: &Origin) {
     for resource in map {
         if resource.record.origin.is_none() {
             resource.record.origin = Some(origin.clone());
@@ -556,6 +555,6 @@ fn note_transformer(map: &mut ResMap, origin: &Origin) {
             resource.record.transformations.push(origin.clone());
         }
         resource.rebuild_annotations();
-        scalar::make_text(resource.node_mut(), "annotations");
+        scalar::stringify_metadata(resource.node_mut(), "annotations");
     }
 }

@@ -1,11 +1,11 @@
-//! A build from start to end.
+//! The entry points and final steps of a build.
 
 use std::sync::Arc;
 
 use ecow::eco_format;
 use yaml::Node;
 
-use crate::accumulate::{Gathered, Target, check};
+use crate::accumulate::{Accumulator, Target, check};
 use crate::documents::Documents;
 use crate::error::Error;
 use crate::field_spec::{FieldSpec, FieldSpecs};
@@ -16,26 +16,26 @@ use crate::name_reference;
 use crate::options::Options;
 use crate::output::{Keep, Output, finish};
 use crate::resmap::ResMap;
-use crate::shared::Build;
 use crate::sort;
-use crate::step::Step;
+use crate::state::Build;
 use crate::syntax;
+use crate::transformer::Transformer;
 use crate::vars;
 
-/// Objects with this annotation, unless it is `false`, are for tools only.
+/// Objects with this annotation are dropped from the output unless it is `false`.
 const LOCAL_CONFIG: &str = "config.kubernetes.io/local-config";
 
-/// The version of kustomize that the controllers, which only link it, name.
+/// The version that kustomize reports when linked as a library, as in the controllers.
 const DEFAULT_VERSION: &str = "(devel)";
 
-/// Builds a directory of a tree: what `kustomize build dir` prints. Fails with
-/// kustomize's own words; the error's span is the place to blame.
+/// Builds a directory like `kustomize build dir`. Errors have kustomize's message and the span
+/// of the cause.
 pub fn build(documents: &Documents, dir: &str, options: &Options) -> Result<Output, Error> {
     run(documents, dir, None, options)
 }
 
-/// The same, with `kustomization` in place of the directory's kustomization
-/// file, which need not be there.
+/// Like [`build`], but uses `kustomization` instead of the directory's kustomization file,
+/// which need not exist.
 pub fn build_root(
     documents: &Documents,
     dir: &str,
@@ -49,18 +49,18 @@ pub fn build_root(
 fn run(
     documents: &Documents,
     dir: &str,
-    given: Option<Arc<Kustomization>>,
+    provided: Option<Arc<Kustomization>>,
     options: &Options,
 ) -> Result<Output, Error> {
     let loader = Loader::new(documents, dir, options)?;
-    if let Some(given) = &given {
-        check(given, &loader)?;
+    if let Some(provided) = &provided {
+        check(provided, &loader)?;
     }
     let build = Build::new(options, documents.sources());
-    let target = Target::root(&build, loader, given)?;
-    let gathered = target.accumulate(Gathered::default())?;
-    let tables = gathered.tables();
-    let Gathered { mut map, vars, .. } = gathered;
+    let target = Target::root(&build, loader, provided)?;
+    let accumulator = target.accumulate(Accumulator::default())?;
+    let tables = accumulator.tables();
+    let Accumulator { mut map, vars, .. } = accumulator;
     map.check_pasts()?;
     hash::append(&mut map)?;
     map.check_pasts()?;
@@ -69,13 +69,13 @@ fn run(
     drop_local(&mut map)?;
     let file = &*target.kustomization;
     sort::apply(&mut map, file.sort_options.as_ref(), options.reorder)?;
-    let asks = |option: &str| file.build_metadata.iter().any(|known| known == option);
-    if options.managed_by_label || asks("managedByLabel") {
+    let is_enabled = |option: &str| file.build_metadata.iter().any(|known| known == option);
+    if options.managed_by_label || is_enabled("managedByLabel") {
         add_managed_by(&build, &mut map)?;
     }
     let keep = Keep {
-        origins: asks("originAnnotations"),
-        transformations: asks("transformerAnnotations"),
+        origins: is_enabled("originAnnotations"),
+        transformations: is_enabled("transformerAnnotations"),
     };
     Ok(Output {
         resources: finish(map, keep)?,
@@ -98,7 +98,7 @@ fn drop_local(map: &mut ResMap) -> Result<(), Error> {
         let local = annotation.is_some_and(|value| value.text().is_none_or(|text| text != "false"));
         !resource.is_empty() && !local
     });
-    // Patches and replacements may have given two objects one identity.
+    // Patches and replacements may have introduced duplicate IDs.
     let kept = map.take();
     map.extend(kept)
 }
@@ -108,12 +108,12 @@ fn add_managed_by(build: &Build<'_>, map: &mut ResMap) -> Result<(), Error> {
         "" => DEFAULT_VERSION,
         version => version,
     };
-    let label = Item::made(eco_format!("kustomize-{version}"));
+    let label = Item::synthetic(eco_format!("kustomize-{version}"));
     let fields = FieldSpecs(vec![FieldSpec {
         path: "metadata/labels".into(),
         create: true,
         ..FieldSpec::default()
     }]);
-    let step = Step::Labels(vec![("app.kubernetes.io/managed-by".into(), label)], fields);
+    let step = Transformer::Labels(vec![("app.kubernetes.io/managed-by".into(), label)], fields);
     build.run(&step, map)
 }

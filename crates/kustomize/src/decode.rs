@@ -1,6 +1,5 @@
-//! Reading typed values out of nodes the way Go's JSON decoder fills structs:
-//! field names match in any case, null leaves a field alone, and wrong types
-//! fail with the decoder's words.
+//! Decodes nodes as Go's JSON decoder fills structs: field names are case-insensitive, null
+//! leaves a field unset, and type errors use Go's messages.
 
 use ecow::{EcoString, eco_format};
 use yaml::{Entry, Node, Tag, Value};
@@ -8,12 +7,12 @@ use yaml::{Entry, Node, Tag, Value};
 use crate::error::Error;
 use crate::kustomization::{Item, Pairs};
 
-/// How strictly to read.
+/// Decoding options.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Decoder {
     /// Unknown fields fail.
     pub strict: bool,
-    /// Numbers and booleans may stand where a string is expected.
+    /// Accepts numbers and booleans where a string is expected.
     pub coerce: bool,
 }
 
@@ -36,8 +35,8 @@ pub(crate) const LENIENT: Decoder = Decoder {
 };
 
 impl Decoder {
-    /// For fields that upstream's types embed: the reader that lets numbers stand for
-    /// strings does not find them.
+    /// Returns the decoder for fields of embedded Go structs, which upstream does not coerce to
+    /// strings.
     pub fn embedded(self) -> Self {
         Decoder {
             coerce: false,
@@ -45,8 +44,8 @@ impl Decoder {
         }
     }
 
-    /// Calls `field` with each lower-cased field name and value of an object;
-    /// it answers whether it knows the field. `at` is the Go name of the type.
+    /// Calls `field` with each lower-cased name and its value; it returns whether the field is
+    /// known. `at` is the Go type name.
     pub fn object<'n>(
         self,
         node: &'n Node,
@@ -69,7 +68,7 @@ impl Decoder {
         Ok(())
     }
 
-    /// A string; null is the empty one.
+    /// Decodes a string; null becomes empty.
     pub fn string(self, node: &Node, at: &str) -> Result<EcoString, Error> {
         match (&node.value, &node.tag) {
             (_, Tag::Null) => Ok(EcoString::new()),
@@ -79,7 +78,7 @@ impl Decoder {
         }
     }
 
-    /// A string and its place; `None` for null and the empty string.
+    /// Decodes a string with its span; `None` for null or an empty string.
     pub fn optional(self, node: &Node, at: &str) -> Result<Option<Item>, Error> {
         let text = self.string(node, at)?;
         let span = node.span;
@@ -109,7 +108,7 @@ impl Decoder {
         }
     }
 
-    /// A list, each item read by `item`; null is the empty one.
+    /// Decodes a list with `item`; null becomes empty.
     pub fn list<'n, T>(
         self,
         node: &'n Node,
@@ -129,7 +128,7 @@ impl Decoder {
         self.list(node, at, "[]string", |item| self.string(item, at))
     }
 
-    /// A list of strings and their places.
+    /// Decodes a list of strings with their spans.
     pub fn items(self, node: &Node, at: &str) -> Result<Vec<Item>, Error> {
         self.list(node, at, "[]string", |item| {
             let text = self.string(item, at)?;
@@ -163,7 +162,7 @@ fn sorted(node: &Node) -> Vec<&Entry> {
     entries
 }
 
-/// A value is not of the kind its field has.
+/// Builds Go's type error for a struct field.
 fn mismatch(node: &Node, at: &str, go_type: &str) -> Error {
     let place = if at.contains('.') {
         eco_format!("Go struct field {at} of type {go_type}")
@@ -174,7 +173,7 @@ fn mismatch(node: &Node, at: &str, go_type: &str) -> Error {
     Error::new(eco_format!("json: cannot unmarshal {found} into {place}")).at(node.span)
 }
 
-/// A whole value is not what a Go type takes.
+/// Builds Go's type error for a top-level value.
 pub(crate) fn not_a(node: &Node, go_type: &str) -> Error {
     let found = found(node, go_type);
     Error::new(eco_format!(

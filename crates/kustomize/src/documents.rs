@@ -14,25 +14,25 @@ use crate::kustomization::Kustomization;
 use crate::options::Remote;
 use crate::syntax;
 
-/// Locks are held only to look a file up, never while it is read or parsed;
-/// sixteen of them keep parallel builds from meeting.
+/// The number of lock shards, to reduce contention between parallel builds. Locks are held only
+/// for lookups, never during reading or parsing.
 const SHARDS: usize = 16;
 
 type Shard<K, V> = Mutex<FxHashMap<K, Arc<V>>>;
 
-/// A file tree together with the texts and documents read from it. Many builds
-/// share one, in parallel; each file is read and parsed once.
+/// A file tree with a cache of parsed files. Parallel builds can share one, so that each file
+/// is read and parsed once.
 pub struct Documents {
     tree: Tree,
     sources: Arc<Sources>,
-    /// Stands before the names of files in `sources`.
+    /// The prefix of file names in the source map.
     prefix: EcoString,
     files: [Shard<EcoString, File>; SHARDS],
     inline: [Shard<(Span, EcoString), Inline>; SHARDS],
     remotes: Shard<(EcoString, EcoString), RemoteTree>,
 }
 
-/// One file, as far as it was asked for.
+/// The lazily computed forms of a file.
 struct File {
     path: EcoString,
     kind: OnceLock<Option<Kind>>,
@@ -42,8 +42,8 @@ struct File {
     kustomization: OnceLock<Result<Arc<Kustomization>, Error>>,
 }
 
-/// Objects written inside of a scalar. Where variables were put in, one place in a
-/// file stands for many texts.
+/// Objects embedded in a scalar. After variable substitution, one span can have several
+/// different contents.
 #[derive(Default)]
 struct Inline {
     text: OnceLock<FileId>,
@@ -53,12 +53,12 @@ struct Inline {
 type RemoteTree = OnceLock<Option<Arc<Documents>>>;
 
 impl Documents {
-    /// Documents of `tree`; their spans point into `sources`.
+    /// Creates a cache for `tree` whose spans refer to `sources`.
     pub fn new(tree: Tree, sources: Arc<Sources>) -> Self {
         Documents::with_prefix(tree, sources, "")
     }
 
-    /// The same, with `prefix` before each file's name in `sources`.
+    /// Like [`Documents::new`], but prefixes each file name in `sources`.
     pub fn with_prefix(tree: Tree, sources: Arc<Sources>, prefix: &str) -> Self {
         Documents {
             tree,
@@ -75,12 +75,12 @@ impl Documents {
         &self.tree
     }
 
-    /// The texts.
+    /// Returns the source map.
     pub fn sources(&self) -> &Arc<Sources> {
         &self.sources
     }
 
-    /// What stands at a canonical path.
+    /// Returns the type of the entry at a canonical path.
     pub fn probe(&self, path: &str) -> Option<Kind> {
         *self.file(path).kind.get_or_init(|| self.tree.probe(path))
     }
@@ -90,15 +90,13 @@ impl Documents {
         self.file(path).bytes(self)
     }
 
-    /// The text of a file and its id in the sources. Fails on what is not
-    /// UTF-8.
+    /// Returns a file's ID in the source map and its contents. Fails on invalid UTF-8.
     pub fn text(&self, path: &str) -> Result<(FileId, Arc<str>), Error> {
         self.file(path).text(self)
     }
 
-    /// The Kubernetes objects of a file: several documents, lists flattened,
-    /// anchors and merge keys expanded. Fails on malformed YAML and on what has
-    /// no kind or name.
+    /// Parses the Kubernetes objects in a file, flattening lists and expanding anchors and
+    /// merge keys. Fails on malformed YAML or a missing kind or name.
     pub fn objects(&self, path: &str) -> Result<Arc<[Node]>, Error> {
         let file = self.file(path);
         let parse = || {
@@ -120,7 +118,7 @@ impl Documents {
         file.kustomization.get_or_init(parse).clone()
     }
 
-    /// The id, in the sources, of a text written inside of a scalar at `span`.
+    /// Registers the content of the scalar at `span` in the source map and returns its ID.
     pub fn inline_text(&self, text: &EcoString, span: Span) -> FileId {
         if span.is_none() {
             return FileId::NONE;
@@ -130,7 +128,7 @@ impl Documents {
         inline.id(self, text, span)
     }
 
-    /// The Kubernetes objects in a text written inside of a scalar at `span`.
+    /// Parses the Kubernetes objects embedded in the scalar at `span`.
     pub fn inline_objects(&self, text: &EcoString, span: Span) -> Result<Arc<[Node]>, Error> {
         if span.is_none() {
             return syntax::objects(text, FileId::NONE).map(Arc::from);
@@ -141,7 +139,7 @@ impl Documents {
         inline.objects.get_or_init(parse).clone()
     }
 
-    /// Documents of a remote repository, if it can be had.
+    /// Returns the documents of a remote repository, if it is available.
     pub(crate) fn remote(
         &self,
         remote: &dyn Remote,
@@ -234,8 +232,7 @@ fn look_up<K: Clone + Eq + std::hash::Hash, V>(
     }
 }
 
-/// A panic elsewhere cannot leave the map half changed, so a poisoned lock is
-/// as good as any.
+/// Ignores poisoning, because a panic cannot leave the map inconsistent.
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     match mutex.lock() {
         Ok(guard) => guard,

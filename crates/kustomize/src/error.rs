@@ -1,36 +1,35 @@
-//! Why a build failed.
+//! Build errors.
 
 use ecow::EcoString;
 use yaml::Span;
 
-/// A failed build: the cause as kustomize words it, the steps that led there
-/// and the place that is to blame, if a text holds it.
+/// A build failure with kustomize's message, its context and the source location, if known.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Error {
     /// The innermost cause.
     pub message: EcoString,
-    /// What was being done, outermost first.
+    /// The operations in progress, outermost first.
     pub context: Vec<EcoString>,
-    /// The place in a source text that causes it.
+    /// The source location of the cause.
     pub span: Option<Span>,
-    /// A remote address that could not be had offline, when that is the cause.
+    /// The unavailable remote URL, if that is the cause.
     pub remote: Option<EcoString>,
-    /// What kind of cause it is.
+    /// The category of the cause.
     pub cause: Cause,
 }
 
-/// What kind of thing a build failed of.
+/// The category of a build failure.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Cause {
-    /// A file or directory that is not there, or one where the other is asked for.
+    /// A path is missing, or is a file instead of a directory or vice versa.
     Missing,
-    /// A text that is no YAML.
+    /// A file is not valid YAML.
     Malformed,
-    /// A file that is no kustomization.
+    /// A kustomization file is invalid.
     Kustomization,
-    /// What upstream does there is not modelled: its build may well work.
+    /// This upstream behaviour is not implemented, so the real build may succeed.
     Unmodelled,
-    /// Anything else: what the files say does not go together.
+    /// Any other problem with the contents of the files.
     #[default]
     Content,
 }
@@ -47,7 +46,7 @@ impl Error {
         }
     }
 
-    /// Says what kind of cause it is, unless that is known.
+    /// Sets the category unless it is already set.
     pub(crate) fn of(mut self, cause: Cause) -> Self {
         if self.cause == Cause::Content {
             self.cause = cause;
@@ -55,19 +54,19 @@ impl Error {
         self
     }
 
-    /// Whether a file that cannot be read, or is not there, is the cause: then
-    /// the build fails whatever other files or remote bases bring.
+    /// Whether a missing or unreadable file is the cause, so that the build fails regardless of
+    /// other files and remote bases.
     pub fn is_of_files(&self) -> bool {
         self.remote.is_none() && !matches!(self.cause, Cause::Content | Cause::Unmodelled)
     }
 
-    /// Says what was being done.
+    /// Adds an outer context.
     pub fn during(mut self, context: impl Into<EcoString>) -> Self {
         self.context.insert(0, context.into());
         self
     }
 
-    /// Says which place is to blame, unless a more exact one is known.
+    /// Sets the location unless a more precise one is already set.
     pub fn at(mut self, span: Span) -> Self {
         if self.span.is_none() && !span.is_none() {
             self.span = Some(span);

@@ -1,4 +1,4 @@
-//! Which fields a transformer touches.
+//! Field specs, which select the fields that a transformer modifies.
 
 use ecow::EcoString;
 
@@ -17,16 +17,14 @@ pub struct FieldSpec {
     pub create: bool,
 }
 
-/// A list of fields in which no entry repeats another.
+/// A list of field specs without duplicates.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct FieldSpecs(pub Vec<FieldSpec>);
 
 impl FieldSpecs {
-    /// Adds an entry unless one covers it already. Fails when that one differs
-    /// in whether the field is created.
+    /// Adds a spec unless a matching one exists. Fails if the two differ in `create`.
     pub fn add(&mut self, spec: FieldSpec) -> Result<(), Error> {
-        // "Covers" is one-sided: the entry there must lie in the pattern of the
-        // new one.
+        // Matching is asymmetric: the new spec's pattern must select the existing one.
         let known = self
             .0
             .iter()
@@ -47,16 +45,16 @@ impl FieldSpecs {
     }
 }
 
-/// The fields that hold names of objects of one type.
+/// The fields that reference objects of one type by name.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct NameReference {
-    /// The type of the objects that are named.
+    /// The referenced type.
     pub target: Gvk,
-    /// The fields that name them.
+    /// The referencing fields.
     pub referrers: FieldSpecs,
 }
 
-/// Every table a build consults.
+/// The field specs of all transformers.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct FieldTables {
     /// `namePrefix`
@@ -75,7 +73,7 @@ pub struct FieldTables {
     pub common_annotations: FieldSpecs,
     /// Name references.
     pub name_reference: Vec<NameReference>,
-    /// Where `$(VAR)` is expanded.
+    /// The fields in which `$(VAR)` is expanded.
     pub var_reference: FieldSpecs,
     /// `images`
     pub images: FieldSpecs,

@@ -18,10 +18,10 @@ use crate::scalar;
 /// breaks are part of the value.
 const BASE64_LINE: usize = 70;
 
-/// Lines of an environment file from this length on end the reading of it.
-const LONGEST_LINE: usize = 64 * 1024;
+/// Reading of an env file stops at the first line of at least this length.
+const MAX_LINE: usize = 64 * 1024;
 
-/// Which kind of object a generator makes.
+/// The kind of object that a generator creates.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Kind {
     ConfigMap,
@@ -40,9 +40,8 @@ enum Value {
     Bytes(Arc<[u8]>),
 }
 
-/// Makes the object of one generator. `global` are the `generatorOptions` of
-/// the file. Fails on a missing name or file, and on malformed or repeated
-/// keys.
+/// Runs one generator. `global` is the file's `generatorOptions`. Fails on a missing name or
+/// file, and on malformed or duplicate keys.
 pub(crate) fn object(
     kind: Kind,
     generator: &Generator,
@@ -95,15 +94,18 @@ fn base(kind: Kind, generator: &Generator) -> Node {
         ("metadata", Node::map(metadata)),
     ];
     if kind == Kind::Secret {
-        let given = &generator.secret_type;
-        let secret_type = if given.is_empty() { "Opaque" } else { given };
+        let provided = &generator.secret_type;
+        let secret_type = if provided.is_empty() {
+            "Opaque"
+        } else {
+            provided
+        };
         fields.push(("type", Node::string(secret_type)));
     }
     Node::map(fields)
 }
 
-/// Puts the values into `data`, or `binaryData` for what a ConfigMap cannot
-/// hold as text.
+/// Writes the values to `data`, or to `binaryData` for non-UTF-8 values in a ConfigMap.
 fn fill(kind: Kind, node: &mut Node, pairs: Vec<Pair>) {
     let mut data = Vec::new();
     let mut binary = Vec::new();
@@ -146,8 +148,8 @@ fn set_options(node: &mut Node, options: &GeneratorOptions) {
     }
 }
 
-/// The options of one generator over those of the file: labels and annotations
-/// of the generator win, switches of either count.
+/// Merges a generator's options with the global ones. The generator's labels and annotations
+/// win, and flags are ORed.
 fn merge_options(
     local: Option<&GeneratorOptions>,
     global: Option<&GeneratorOptions>,
@@ -171,7 +173,7 @@ fn merge_pairs(local: &mut Pairs, global: &Pairs) {
     }
 }
 
-/// Sorted by key; a repeated one fails.
+/// Sorts pairs by key. Fails on duplicates.
 fn unique(generator: &Generator, pairs: Vec<Pair>) -> Result<Vec<Pair>, Error> {
     let mut known: BTreeMap<EcoString, Pair> = BTreeMap::new();
     for pair in pairs {
@@ -213,7 +215,7 @@ fn pairs(generator: &Generator, loader: &Loader<'_>) -> Result<Vec<Pair>, Error>
     Ok(pairs)
 }
 
-/// `key=value`; one pair of quotes around the value goes.
+/// Parses `key=value` and strips one pair of quotes from the value.
 fn literal(item: &Item) -> Result<Pair, Error> {
     let invalid = || {
         Error::new(eco_format!(
@@ -262,7 +264,7 @@ fn file(item: &Item, loader: &Loader<'_>) -> Result<Pair, Error> {
         span: item.span,
     };
     let bytes = match loader.bytes(&item) {
-        Err(error) if error.remote.is_some() && loader.leaves_out() => {
+        Err(error) if error.remote.is_some() && loader.skips_unavailable() => {
             return Ok(Pair {
                 key: key.into(),
                 value: Value::Text(yaml::unknown::marker(&item.text).as_str().into()),
@@ -281,14 +283,14 @@ fn file(item: &Item, loader: &Loader<'_>) -> Result<Pair, Error> {
     })
 }
 
-/// The id, in the sources, of a file that is text: values from it are written
-/// there, not where the file is named.
+/// Returns the source map ID of a UTF-8 file, so that values point into the file instead of at
+/// the reference to it.
 fn text_file(item: &Item, bytes: &[u8], loader: &Loader<'_>) -> Option<FileId> {
     std::str::from_utf8(bytes).ok()?;
     loader.text(item).ok().map(|(file, _)| file)
 }
 
-/// The last part of a path, as Go's `path.Base` has it.
+/// Returns the last path segment, like Go's `path.Base`.
 fn base_name(path: &str) -> &str {
     let trimmed = path.trim_end_matches('/');
     match (path, trimmed) {
@@ -307,7 +309,7 @@ fn env_file(item: &Item, loader: &Loader<'_>) -> Result<Vec<Pair>, Error> {
     for (number, line) in bytes.split(|b| *b == b'\n').enumerate() {
         let start = next;
         next += line.len() + 1;
-        if line.len() >= LONGEST_LINE {
+        if line.len() >= MAX_LINE {
             break;
         }
         let line = line.strip_suffix(b"\r").unwrap_or(line);
@@ -338,7 +340,7 @@ fn env_file(item: &Item, loader: &Loader<'_>) -> Result<Vec<Pair>, Error> {
 
 fn encode(bytes: &[u8]) -> EcoString {
     let text = STANDARD.encode(bytes);
-    // One more line is reckoned than a text that fills its last line needs.
+    // As upstream, a value that exactly fills one line is treated as multi-line.
     if text.len() / BASE64_LINE == 0 {
         return text.into();
     }
@@ -368,19 +370,19 @@ mod tests {
 
     #[test]
     fn literals_lose_one_pair_of_quotes() {
-        let value = |text: &str| match literal(&Item::made(text)).map(|pair| pair.value) {
+        let value = |text: &str| match literal(&Item::synthetic(text)).map(|pair| pair.value) {
             Ok(Value::Text(text)) => text.to_string(),
             _ => panic!("{text}"),
         };
         assert_eq!(value("a=b=c"), "b=c");
         assert_eq!(value("a='b'"), "b");
         assert_eq!(value("a=\""), "\"");
-        assert!(literal(&Item::made("=b")).is_err());
-        assert!(literal(&Item::made("b")).is_err());
+        assert!(literal(&Item::synthetic("=b")).is_err());
+        assert!(literal(&Item::synthetic("b")).is_err());
     }
 
     #[test]
-    fn a_file_is_known_by_its_name() {
+    fn extracts_base_name() {
         assert_eq!(base_name("a/b.txt"), "b.txt");
         assert_eq!(base_name("b.txt"), "b.txt");
         assert_eq!(base_name("a/"), "a");

@@ -1,4 +1,4 @@
-//! Which texts name a git repository, and what they ask of it.
+//! Parsing of Git URLs for remote bases.
 //!
 //! The accepted forms are those of kustomize: `https://host/org/repo/path?ref=x`,
 //! `ssh://…`, `user@host:org/repo`, `github.com/org/repo`, with `//`, `.git` or
@@ -25,8 +25,7 @@ pub struct GitUrl {
 }
 
 impl GitUrl {
-    /// Reads an address. `None` for what names no repository: local paths, and
-    /// addresses without a host or repository.
+    /// Parses a URL. Returns `None` for local paths and for URLs without a host or repository.
     pub fn parse(text: &str) -> Option<Self> {
         if text.starts_with('/') {
             return None;
@@ -45,19 +44,18 @@ impl GitUrl {
         })
     }
 
-    /// What `git clone` would be given.
+    /// Returns the URL to pass to `git clone`.
     pub fn clone_url(&self) -> EcoString {
         eco_format!("{}{}", self.host, self.repository)
     }
 
-    /// Whether the reference names one commit for good, as far as its form
-    /// tells: a commit or something that looks like a version.
+    /// Whether the reference looks immutable: a commit hash or a version.
     pub fn is_pinned(&self) -> bool {
         is_commit(&self.reference) || is_version(&self.reference)
     }
 }
 
-/// Whether an address names a file to be fetched by HTTP.
+/// Whether a string is an HTTP or HTTPS URL.
 pub fn is_http(text: &str) -> bool {
     let starts = |scheme: &str| {
         text.get(..scheme.len())
@@ -66,8 +64,8 @@ pub fn is_http(text: &str) -> bool {
     starts(HTTP) || starts(HTTPS)
 }
 
-/// Whether any remote address names one commit or version for good. An address
-/// without a reference is that of a file first: its path says the version.
+/// Whether a remote URL is pinned to a commit or version. A URL without a reference is treated
+/// as a file whose path may contain the version.
 pub fn is_pinned(url: &str) -> bool {
     match GitUrl::parse(url) {
         Some(repository) if !repository.reference.is_empty() => repository.is_pinned(),
@@ -75,7 +73,7 @@ pub fn is_pinned(url: &str) -> bool {
     }
 }
 
-/// Whether an HTTP address has a part that is a commit or version.
+/// Whether an HTTP URL contains a commit hash or version.
 pub fn is_pinned_http(url: &str) -> bool {
     url.split(['/', '?', '&', '='])
         .any(|part| is_commit(part) || is_version(part))
@@ -149,7 +147,7 @@ fn split_user(text: &str) -> (&str, &str) {
     if valid { (user, rest) } else { ("", text) }
 }
 
-/// Where the separator between host and path stands.
+/// Returns the offset of the separator between host and path.
 fn host_end(text: &str, scp: bool) -> Option<usize> {
     let slash = text.find('/');
     let colon = text.find(':').filter(|_| scp);
@@ -232,7 +230,7 @@ fn reference(query: &str) -> EcoString {
         .unwrap_or_default()
 }
 
-/// Undoes `%xx` and `+`.
+/// Decodes `%xx` and `+`.
 fn unescape(text: &str) -> Option<EcoString> {
     let mut bytes = Vec::with_capacity(text.len());
     let mut rest = text.as_bytes();
@@ -267,7 +265,7 @@ mod tests {
     }
 
     #[test]
-    fn repository_ends_at_a_marker_or_behind_two_names() {
+    fn splits_repository_from_path() {
         let expect = |text: &str, url: &str, path: &str, reference: &str| {
             let expected = Some((url.into(), path.into(), reference.into()));
             assert_eq!(parsed(text), expected, "{text}");

@@ -1,4 +1,4 @@
-//! The suffix that changes when the content of a generated object does.
+//! Content hash suffixes for the names of generated objects.
 
 use ecow::{EcoString, eco_format};
 use sha2::{Digest, Sha256};
@@ -10,7 +10,7 @@ use crate::resmap::ResMap;
 use crate::scalar;
 use crate::syntax;
 
-/// Appends the hash to the name of every object that asks for it.
+/// Appends the hash to the name of every object that needs one.
 pub(crate) fn append(map: &mut ResMap) -> Result<(), Error> {
     for resource in map.iter_mut().filter(|r| r.record.needs_hash) {
         let suffix = of(resource.node())?;
@@ -21,10 +21,9 @@ pub(crate) fn append(map: &mut ResMap) -> Result<(), Error> {
     Ok(())
 }
 
-/// The hash of a ConfigMap or Secret: ten letters and digits that are valid in
-/// names and spell nothing. It covers kind, type and data; the reference
-/// implementation means to cover the name too, but looks it up where it never
-/// is, so it hashes as the empty string.
+/// Computes the ten-character name suffix of a ConfigMap or Secret from its kind, type and
+/// data. Upstream intends to hash the name too, but looks it up at the wrong path and always
+/// hashes an empty string.
 pub fn of(node: &Node) -> Result<EcoString, Error> {
     let kind = field_text(node, "kind").unwrap_or_default();
     let mut content = vec![
@@ -39,10 +38,10 @@ pub fn of(node: &Node) -> Result<EcoString, Error> {
             "stringData"
         }
         other => {
-            // Of other kinds upstream hashes the Go structs of its nodes: lines, columns,
-            // styles and its own notes included.
+            // For other kinds, upstream hashes its in-memory nodes, including lines, columns,
+            // styles and internal annotations.
             return Err(Error::new(eco_format!(
-                "the suffix that kustomize gives to the name of a generated object that became a {other} is not modelled"
+                "the name suffix hash of a generated object whose kind changed to {other} is not modelled"
             ))
             .of(Cause::Unmodelled)
             .at(node.span));
@@ -55,8 +54,7 @@ pub fn of(node: &Node) -> Result<EcoString, Error> {
     Ok(encode(&Sha256::digest(json.as_bytes())))
 }
 
-/// A field as it enters the hash: what is missing is the empty string, a list
-/// is null.
+/// Returns a field as it is hashed: an empty string if missing, and null for a list.
 fn value(node: &Node, field: &str) -> Node {
     match node.get(field) {
         None => Node::string(""),

@@ -7,14 +7,14 @@ use crate::decode::LENIENT;
 use crate::error::Error;
 use crate::resource::Resource;
 
-/// What the generator's configuration says.
+/// The generator's configuration.
 #[derive(Default)]
 pub(crate) struct IamPolicy {
     cloud: EcoString,
     project: EcoString,
-    /// The account of the cloud.
+    /// The Google Cloud service account.
     account: EcoString,
-    /// The account in Kubernetes.
+    /// The Kubernetes ServiceAccount.
     name: EcoString,
     namespace: EcoString,
     span: Option<Span>,
@@ -23,20 +23,20 @@ pub(crate) struct IamPolicy {
 impl IamPolicy {
     /// Reads a configuration.
     pub fn of(config: &Node) -> Result<Self, Error> {
-        let mut said = IamPolicy {
+        let mut args = IamPolicy {
             span: Some(config.span),
             ..IamPolicy::default()
         };
         LENIENT.object(config, "IAMPolicyGeneratorArgs", |name, value| {
             match name {
-                "cloud" => said.cloud = LENIENT.string(value, "IAMPolicyGeneratorArgs.cloud")?,
-                "kubernetesservice" => said.kubernetes_account(value)?,
-                "serviceaccount" => said.cloud_account(value)?,
+                "cloud" => args.cloud = LENIENT.string(value, "IAMPolicyGeneratorArgs.cloud")?,
+                "kubernetesservice" => args.kubernetes_account(value)?,
+                "serviceaccount" => args.cloud_account(value)?,
                 _ => return Ok(false),
             }
             Ok(true)
         })?;
-        Ok(said)
+        Ok(args)
     }
 
     fn kubernetes_account(&mut self, node: &Node) -> Result<(), Error> {
@@ -63,8 +63,8 @@ impl IamPolicy {
         })
     }
 
-    /// The account. Values go into the text of an object, as upstream has it, so
-    /// one may be text that does not read.
+    /// Generates the ServiceAccount. As upstream, values are interpolated into YAML unescaped,
+    /// so parsing can fail.
     pub fn objects(&self) -> Result<Vec<Resource>, Error> {
         if self.cloud != "gke" {
             let cause = eco_format!("cloud provider {} not supported yet", self.cloud);
@@ -73,8 +73,8 @@ impl IamPolicy {
         let documents = yaml::parse(&self.text(), FileId::NONE, &Limits::default())
             .map_err(|e| Error::new(eco_format!("{e}")))?;
         let objects = documents.into_iter().take(1).map(|mut object| {
-            let place = self.span.unwrap_or(Span::NONE);
-            object.each_span(&mut |span| *span = place);
+            let location = self.span.unwrap_or(Span::NONE);
+            object.each_span(&mut |span| *span = location);
             Resource::new(object)
         });
         Ok(objects.collect())

@@ -7,12 +7,12 @@ use ecow::{EcoString, eco_format};
 use rustc_hash::FxHashSet;
 use yaml::{Node, Value};
 
-/// The namespace that identity rules give to cluster-scoped objects.
+/// The placeholder namespace in the IDs of cluster-scoped objects.
 pub const NOT_NAMESPACED: &str = "_non_namespaceable_";
-/// The namespace of namespaced objects that name none.
+/// The namespace of namespaced objects that do not specify one.
 pub const DEFAULT_NAMESPACE: &str = "default";
 
-/// The types that the built-in OpenAPI document has outside of namespaces.
+/// Returns the cluster-scoped types in the built-in OpenAPI document.
 fn cluster_scoped() -> &'static FxHashSet<Gvk> {
     static TYPES: OnceLock<FxHashSet<Gvk>> = OnceLock::new();
     TYPES.get_or_init(|| {
@@ -48,7 +48,7 @@ impl Gvk {
         }
     }
 
-    /// Of an object; missing fields are empty.
+    /// Reads the type of an object; missing fields are empty.
     pub fn of(node: &Node) -> Self {
         Gvk::from_api_version(
             field_text(node, "apiVersion").unwrap_or_default(),
@@ -65,8 +65,8 @@ impl Gvk {
         }
     }
 
-    /// Whether the built-in OpenAPI document knows this exact version and kind
-    /// as cluster-scoped. Kinds it does not know count as namespaced.
+    /// Whether this exact version and kind is cluster-scoped in the built-in OpenAPI document.
+    /// Unknown kinds are treated as namespaced.
     pub fn is_cluster_scoped(&self) -> bool {
         cluster_scoped().contains(self)
     }
@@ -80,25 +80,25 @@ impl Gvk {
     }
 }
 
-/// A part of an id as messages have it.
-fn shown<'t>(part: &'t str, placeholder: &'t str) -> &'t str {
+/// Substitutes a placeholder for an empty part of an ID.
+fn or_placeholder<'t>(part: &'t str, placeholder: &'t str) -> &'t str {
     if part.is_empty() { placeholder } else { part }
 }
 
-/// `Kind.version.group`, with placeholders for empty parts, as messages have it.
+/// Formats as `Kind.version.group`, with placeholders for empty parts.
 impl fmt::Display for Gvk {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(
             f,
             "{}.{}.{}",
-            shown(&self.kind, "[noKind]"),
-            shown(&self.version, "[noVer]"),
-            shown(&self.group, "[noGrp]")
+            or_placeholder(&self.kind, "[noKind]"),
+            or_placeholder(&self.version, "[noVer]"),
+            or_placeholder(&self.group, "[noGrp]")
         )
     }
 }
 
-/// What identifies an object.
+/// The identity of an object.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct ResId {
     /// Type.
@@ -110,7 +110,7 @@ pub struct ResId {
 }
 
 impl ResId {
-    /// Of an object; missing fields are empty.
+    /// Reads the ID of an object; missing fields are empty.
     pub fn of(node: &Node) -> Self {
         let meta = |key| metadata_text(node, key).unwrap_or_default().into();
         ResId {
@@ -120,8 +120,8 @@ impl ResId {
         }
     }
 
-    /// The namespace that counts for identity: one marker for everything
-    /// cluster-scoped, `default` where none is named.
+    /// Returns the namespace used to compare IDs: a placeholder for cluster-scoped objects, and
+    /// `default` if unset.
     pub fn effective_namespace(&self) -> &str {
         if self.gvk.is_cluster_scoped() {
             NOT_NAMESPACED
@@ -140,8 +140,7 @@ impl ResId {
         }
     }
 
-    /// Whether both name one object: same type and name in the same effective
-    /// namespace.
+    /// Whether both IDs have the same type, name and effective namespace.
     pub fn same(&self, other: &ResId) -> bool {
         self.name == other.name
             && self.gvk == other.gvk
@@ -156,8 +155,8 @@ impl fmt::Display for ResId {
             f,
             "{}/{}.{}",
             self.gvk,
-            shown(&self.name, "[noName]"),
-            shown(&self.namespace, "[noNs]")
+            or_placeholder(&self.name, "[noName]"),
+            or_placeholder(&self.namespace, "[noNs]")
         )
     }
 }

@@ -1,10 +1,11 @@
-//! `kustomize build` as a pure function: a file tree and a directory in,
-//! resources out. Equal to kustomize v5.8.1 (api and kyaml v0.21.1) as far as
-//! no program is run: Helm charts, exec, Go and container plugins are refused.
+//! `kustomize build` as a pure function from a file tree and a directory to resources. Matches
+//! kustomize v5.8.1 (api and kyaml v0.21.1), but rejects features that run external programs:
+//! Helm charts and exec, Go and container plugins.
 //!
-//! This room knows nothing of who builds, or why.
+//! This crate does not depend on Flux or on the rest of the linter.
 
 mod accumulate;
+mod apply;
 mod build;
 mod decode;
 mod documents;
@@ -19,6 +20,7 @@ pub mod kustomization;
 pub mod label_selector;
 mod load;
 mod name_reference;
+mod node_path;
 pub mod options;
 pub mod origin;
 mod output;
@@ -26,16 +28,14 @@ mod plugin;
 mod regexp;
 pub mod resmap;
 pub mod resource;
-mod run;
 mod scalar;
 pub mod selector;
-mod shared;
 mod sort;
-mod step;
+mod state;
 mod syntax;
 pub mod tables;
-mod trail;
 pub mod transform;
+mod transformer;
 mod vars;
 
 pub use build::{build, build_root};

@@ -1,5 +1,4 @@
-//! Reading what a kustomization file names: files below a directory, other
-//! directories, remote addresses.
+//! Loads the files, directories and remote URLs that a kustomization references.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -16,35 +15,35 @@ use crate::kustomization::Item;
 use crate::options::{LoadRestrictions, Options, RemoteUse};
 use crate::syntax;
 
-/// The directory of one kustomization file, as the root of what it names.
+/// Resolves references relative to the directory of a kustomization file.
 #[derive(Clone)]
 pub(crate) struct Loader<'a> {
-    place: Rc<Place<'a>>,
+    current: Rc<Root<'a>>,
     options: &'a Options,
     remotes: Rc<RefCell<Vec<RemoteUse>>>,
 }
 
-struct Place<'a> {
+struct Root<'a> {
     documents: Source<'a>,
     /// Canonical path of the directory in its tree.
     root: EcoString,
-    /// The address as written, when the tree was fetched for this place.
+    /// The URL as written, if this is the root of a remote base.
     fetched: Option<EcoString>,
-    /// Whether the tree is a fetched one: it may not be left.
+    /// Whether the tree is remote, in which case paths must not escape it.
     remote: bool,
-    referrer: Option<Rc<Place<'a>>>,
+    referrer: Option<Rc<Root<'a>>>,
 }
 
 #[derive(Clone)]
 enum Source<'a> {
-    Given(&'a Documents),
+    Local(&'a Documents),
     Fetched(Arc<Documents>),
 }
 
 impl Source<'_> {
     fn get(&self) -> &Documents {
         match self {
-            Source::Given(documents) => documents,
+            Source::Local(documents) => documents,
             Source::Fetched(documents) => documents,
         }
     }
@@ -58,19 +57,19 @@ pub(crate) enum Found<'a> {
     Fetched(Arc<[u8]>),
 }
 
-/// Names a directory or file the way messages do.
+/// Formats a path for messages.
 pub(crate) fn display(path: &str) -> EcoString {
     eco_format!("/{path}")
 }
 
 impl<'a> Loader<'a> {
-    /// A loader at a directory of a tree. Fails when there is none.
+    /// Creates a loader for a directory. Fails if the directory does not exist.
     pub fn new(documents: &'a Documents, dir: &str, options: &'a Options) -> Result<Self, Error> {
         let root = vfs::normalize(dir).map_err(|e| not_a_directory(Error::new(e.to_string())))?;
         confirm_directory(documents, &root, dir)?;
         Ok(Loader {
-            place: Rc::new(Place {
-                documents: Source::Given(documents),
+            current: Rc::new(Root {
+                documents: Source::Local(documents),
                 root,
                 fetched: None,
                 remote: false,
@@ -81,31 +80,30 @@ impl<'a> Loader<'a> {
         })
     }
 
-    /// The directory, as messages have it.
+    /// Returns the directory, formatted for messages.
     pub fn root(&self) -> EcoString {
-        display(&self.place.root)
+        display(&self.current.root)
     }
 
     /// The documents it reads from.
     pub fn documents(&self) -> &Documents {
-        self.place.documents.get()
+        self.current.documents.get()
     }
 
-    /// The addresses met so far.
+    /// Returns and clears the remote URLs encountered so far.
     pub fn take_remotes(&self) -> Vec<RemoteUse> {
         self.remotes.take()
     }
 
-    /// A loader at a directory that a kustomization file names, or at the root
-    /// of a remote one. Fails on what is no directory, on a directory that is
-    /// being built already, and on what cannot be fetched.
+    /// Creates a loader for a referenced directory or remote base. Fails if it is not a
+    /// directory, forms a cycle or is unavailable.
     pub fn enter(&self, item: &Item) -> Result<Self, Error> {
         let path = item.text.as_str();
         if path.is_empty() {
             return Err(Error::new("new root cannot be empty"));
         }
         if let Some(url) = GitUrl::parse(path) {
-            self.refuse_remote_cycle(path)?;
+            self.check_remote_cycle(path)?;
             return self.enter_remote(item, &url);
         }
         if path.starts_with('/') {
@@ -118,27 +116,27 @@ impl<'a> Loader<'a> {
             not_a_directory(Error::new(outside))
         })?;
         confirm_directory(self.documents(), &root, &display(&root))?;
-        self.refuse_cycle(&root)?;
-        Ok(self.at(Place {
-            documents: self.place.documents.clone(),
+        self.check_cycle(&root)?;
+        Ok(self.at(Root {
+            documents: self.current.documents.clone(),
             root,
             fetched: None,
-            remote: self.place.remote,
-            referrer: Some(self.place.clone()),
+            remote: self.current.remote,
+            referrer: Some(self.current.clone()),
         }))
     }
 
-    /// A path seen from the directory. Where the tree is a whole file system its
-    /// root is its own parent.
+    /// Resolves a path against the directory. If the tree represents a whole file system, `..`
+    /// at the root stays at the root.
     fn join(&self, path: &str) -> Result<EcoString, vfs::Error> {
-        let joined = vfs::join(&self.place.root, path);
-        if joined.is_ok() || !self.options.absolute_paths || self.place.remote {
+        let joined = vfs::join(&self.current.root, path);
+        if joined.is_ok() || !self.options.absolute_paths || self.current.remote {
             return joined;
         }
         let base = if path.starts_with('/') {
             ""
         } else {
-            self.place.root.as_str()
+            self.current.root.as_str()
         };
         let mut parts: Vec<&str> = Vec::new();
         for part in base.split('/').chain(path.split('/')) {
@@ -153,9 +151,9 @@ impl<'a> Loader<'a> {
         Ok(parts.join("/").into())
     }
 
-    fn at(&self, place: Place<'a>) -> Self {
+    fn at(&self, current: Root<'a>) -> Self {
         Loader {
-            place: Rc::new(place),
+            current: Rc::new(current),
             options: self.options,
             remotes: self.remotes.clone(),
         }
@@ -168,7 +166,7 @@ impl<'a> Loader<'a> {
             .remote
             .as_deref()
             .and_then(|remote| self.documents().remote(remote, &clone_url, &url.reference));
-        self.note_remote(item, url.is_pinned(), fetched.is_some());
+        self.record_remote(item, url.is_pinned(), fetched.is_some());
         let Some(documents) = fetched else {
             return Err(unavailable(item));
         };
@@ -176,21 +174,21 @@ impl<'a> Loader<'a> {
             vfs::normalize(&url.path).map_err(|e| not_a_directory(Error::new(e.to_string())))?;
         if documents.probe(&root) != Some(Kind::Directory) {
             let problem = eco_format!(
-                "'{}' refers to no directory of {clone_url}; expecting directory",
+                "'{}' is not a directory in {clone_url}; expecting directory",
                 url.path
             );
             return Err(Error::new(problem).at(item.span));
         }
-        Ok(self.at(Place {
+        Ok(self.at(Root {
             documents: Source::Fetched(documents),
             root,
             fetched: Some(item.text.clone()),
             remote: true,
-            referrer: Some(self.place.clone()),
+            referrer: Some(self.current.clone()),
         }))
     }
 
-    fn note_remote(&self, item: &Item, pinned: bool, available: bool) {
+    fn record_remote(&self, item: &Item, pinned: bool, available: bool) {
         let mut remotes = self.remotes.borrow_mut();
         let known = remotes
             .iter_mut()
@@ -206,11 +204,10 @@ impl<'a> Loader<'a> {
         }
     }
 
-    /// A directory may not name itself or what contains it, nor may any that
-    /// led to it.
-    fn refuse_cycle(&self, candidate: &str) -> Result<(), Error> {
-        let mut place = Some(&self.place);
-        while let Some(visited) = place {
+    /// Fails if `candidate` is or contains any directory in the current chain of references.
+    fn check_cycle(&self, candidate: &str) -> Result<(), Error> {
+        let mut current = Some(&self.current);
+        while let Some(visited) = current {
             if std::ptr::eq(visited.documents.get(), self.documents())
                 && contains(candidate, &visited.root)
             {
@@ -220,14 +217,14 @@ impl<'a> Loader<'a> {
                     display(&visited.root)
                 )));
             }
-            place = visited.referrer.as_ref();
+            current = visited.referrer.as_ref();
         }
         Ok(())
     }
 
-    fn refuse_remote_cycle(&self, url: &str) -> Result<(), Error> {
-        let mut place = Some(&self.place);
-        while let Some(visited) = place {
+    fn check_remote_cycle(&self, url: &str) -> Result<(), Error> {
+        let mut current = Some(&self.current);
+        while let Some(visited) = current {
             if let Some(fetched) = &visited.fetched
                 && fetched.starts_with(url)
             {
@@ -235,18 +232,17 @@ impl<'a> Loader<'a> {
                     "cycle detected: URI '{url}' referenced by previous URI '{fetched}'"
                 )));
             }
-            place = visited.referrer.as_ref();
+            current = visited.referrer.as_ref();
         }
         Ok(())
     }
 
-    /// Whether what cannot be had is left out, not an error.
-    pub fn leaves_out(&self) -> bool {
+    /// Whether unavailable remotes are skipped instead of failing the build.
+    pub fn skips_unavailable(&self) -> bool {
         self.options.leave_out_unavailable
     }
 
-    /// Finds the file an entry names. Fails on what is missing, restricted or
-    /// cannot be fetched.
+    /// Locates a referenced file. Fails if it is missing, restricted or unavailable.
     pub fn find(&self, item: &Item) -> Result<Found<'_>, Error> {
         if git_url::is_http(&item.text) {
             let file = self
@@ -254,14 +250,14 @@ impl<'a> Loader<'a> {
                 .remote
                 .as_deref()
                 .and_then(|remote| remote.file(&item.text));
-            self.note_remote(item, git_url::is_pinned_http(&item.text), file.is_some());
+            self.record_remote(item, git_url::is_pinned_http(&item.text), file.is_some());
             return file.map(Found::Fetched).ok_or_else(|| unavailable(item));
         }
         let path = self.resolve(&item.text)?;
         Ok(Found::File(self.documents(), path))
     }
 
-    /// The canonical path of a file below, or beside, the directory.
+    /// Resolves a file path and enforces the load restrictions.
     fn resolve(&self, path: &str) -> Result<EcoString, Error> {
         let absolute = path.starts_with('/');
         if absolute && !self.options.absolute_paths {
@@ -275,9 +271,9 @@ impl<'a> Loader<'a> {
                 self.root()
             ))
         })?;
-        // What was fetched is restricted whatever the options say.
+        // Remote bases are always restricted.
         let restricted =
-            self.place.remote || self.options.load_restrictions == LoadRestrictions::RootOnly;
+            self.current.remote || self.options.load_restrictions == LoadRestrictions::RootOnly;
         match self.documents().probe(&file) {
             None => Err(missing(&file)),
             Some(Kind::Directory) if restricted => Err(Error::new(eco_format!(
@@ -299,14 +295,14 @@ impl<'a> Loader<'a> {
         }
     }
 
-    /// Whether a file stands below the root, once links are followed: a link
-    /// must not lead around the restriction.
+    /// Whether a file is under the root after resolving symlinks, which must not bypass the
+    /// restriction.
     fn is_below_root(&self, file: &str) -> bool {
         let tree = self.documents().tree();
-        contains(&tree.real(&self.place.root), &tree.real(file))
+        contains(&tree.real(&self.current.root), &tree.real(file))
     }
 
-    /// The bytes of a file that an entry names.
+    /// Reads a referenced file.
     pub fn bytes(&self, item: &Item) -> Result<Arc<[u8]>, Error> {
         match self.find(item)? {
             Found::File(documents, path) => documents
@@ -316,7 +312,7 @@ impl<'a> Loader<'a> {
         }
     }
 
-    /// The text of a file that an entry names, and its id in the sources.
+    /// Reads a referenced text file and returns its source map ID and contents.
     pub fn text(&self, item: &Item) -> Result<(FileId, Arc<str>), Error> {
         match self.find(item)? {
             Found::File(documents, path) => documents.text(&path),
@@ -335,8 +331,7 @@ impl<'a> Loader<'a> {
         }
     }
 
-    /// The Kubernetes objects of a file that an entry names. Malformed YAML is
-    /// reported with the name of the file.
+    /// Parses the Kubernetes objects in a referenced file. YAML errors include the file name.
     pub fn objects(&self, item: &Item) -> Result<Arc<[Node]>, Error> {
         let objects = match self.find(item)? {
             Found::File(documents, path) => documents.objects(&path),
@@ -352,12 +347,12 @@ impl<'a> Loader<'a> {
         })
     }
 
-    /// The Kubernetes objects written inside of a kustomization file.
+    /// Parses Kubernetes objects that are inline in a kustomization file.
     pub fn inline_objects(&self, item: &Item) -> Result<Arc<[Node]>, Error> {
         self.documents().inline_objects(&item.text, item.span)
     }
 
-    /// The canonical path of a name in the directory, if a file stands there.
+    /// Returns the canonical path of a file in the directory, if it exists.
     pub fn probe(&self, name: &str) -> Option<EcoString> {
         let path = self.join(name).ok()?;
         (self.documents().probe(&path) == Some(Kind::File)).then_some(path)
@@ -377,14 +372,14 @@ fn contains(dir: &str, path: &str) -> bool {
             .is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
 }
 
-fn confirm_directory(documents: &Documents, root: &str, shown: &str) -> Result<(), Error> {
+fn confirm_directory(documents: &Documents, root: &str, label: &str) -> Result<(), Error> {
     match documents.probe(root) {
         Some(Kind::Directory) => Ok(()),
-        Some(Kind::File) => Err(Error::new(eco_format!("'{shown}': file is not directory"))
+        Some(Kind::File) => Err(Error::new(eco_format!("'{label}': file is not directory"))
             .during("must build at directory")
             .of(Cause::Missing)),
         None => Err(not_a_directory(Error::new(eco_format!(
-            "'{shown}' doesn't exist"
+            "'{label}' doesn't exist"
         )))),
     }
 }

@@ -1,5 +1,4 @@
-//! Names of objects changed during the build (prefixes, suffixes, hashes,
-//! namespaces): writes the new names wherever other objects refer to them.
+//! Updates references to objects whose name or namespace changed during the build.
 
 use std::cell::OnceCell;
 
@@ -10,31 +9,30 @@ use yaml::{Node, Value};
 use crate::error::Error;
 use crate::field_spec::{FieldSpec, FieldTables};
 use crate::id::{Gvk, ResId, field_text};
+use crate::node_path::{NodePath, locate, node_at_mut, split_path};
 use crate::resmap::ResMap;
 use crate::resource::Resource;
 use crate::scalar;
-use crate::trail::{Trail, locate, node_at_mut, split_path};
 
-/// One field that may name objects of one type.
+/// A field that can reference objects of one type.
 struct Rule<'a> {
     spec: &'a FieldSpec,
     target: &'a Gvk,
     path: OnceCell<EcoVec<EcoString>>,
-    /// Of a role binding: its `kind` and `apiGroup` count too.
+    /// Whether this is a `roleRef`, whose `kind` and `apiGroup` must match too.
     is_role: bool,
 }
 
-/// What to write, and where.
+/// A pending update of one reference.
 struct Change {
-    trail: Trail,
+    node_path: NodePath,
     name: EcoString,
-    /// Of a mapping: the namespace that goes with the name.
+    /// The new namespace, if the reference is a mapping.
     namespace: Option<EcoString>,
     mapping: bool,
 }
 
-/// Fixes every reference. Fails when a reference fits several objects with
-/// different names, and when a field is not what the tables say.
+/// Updates all references. Fails if a reference is ambiguous or a field has an unexpected type.
 pub(crate) fn fix(map: &mut ResMap, tables: &FieldTables) -> Result<(), Error> {
     let rules = rules(tables);
     let index = Index::new(map);
@@ -77,7 +75,7 @@ fn rules(tables: &FieldTables) -> Vec<Rule<'_>> {
     rules
 }
 
-/// Objects by the names they had. One that never changed needs no fixing.
+/// Objects by previous name. References to unchanged objects need no update.
 struct Index {
     by_name: FxHashMap<EcoString, EcoVec<usize>>,
 }
@@ -100,11 +98,11 @@ impl Index {
     }
 }
 
-/// Which objects a referrer can reach.
+/// The objects that a referrer can reference.
 struct Scope {
     id: ResId,
     cluster_scoped: bool,
-    /// Namespaces of the accounts a role binding names.
+    /// The namespaces of a RoleBinding's ServiceAccount subjects.
     accounts: FxHashSet<EcoString>,
 }
 
@@ -118,7 +116,7 @@ impl Scope {
         })
     }
 
-    /// Whether objects of two namespaces can meet at all.
+    /// Whether the candidate's namespace is visible to the referrer.
     fn reaches(&self, candidate: &Resource) -> bool {
         let id = candidate.id();
         self.cluster_scoped
@@ -127,7 +125,7 @@ impl Scope {
             || self.accounts.contains(&id.namespace)
     }
 
-    /// Whether the two are in one namespace as far as it matters.
+    /// Whether the namespaces match, or are irrelevant for these kinds.
     fn shares_namespace(&self, candidate: &Resource) -> bool {
         let id = candidate.id();
         self.cluster_scoped
@@ -186,8 +184,8 @@ fn find_changes(
     };
     let mut changes = Vec::new();
     let path = rule.path.get_or_init(|| split_path(&rule.spec.path));
-    let found = locate(referrer.node(), path, &mut |node, trail| {
-        finder.visit(node, trail, &mut changes)
+    let found = locate(referrer.node(), path, &mut |node, node_path| {
+        finder.visit(node, node_path, &mut changes)
     });
     match found {
         Ok(()) => Ok(changes),
@@ -207,12 +205,17 @@ fn find_changes(
 }
 
 impl Finder<'_> {
-    fn visit(&self, node: &Node, trail: &Trail, changes: &mut Vec<Change>) -> Result<(), Error> {
+    fn visit(
+        &self,
+        node: &Node,
+        node_path: &NodePath,
+        changes: &mut Vec<Change>,
+    ) -> Result<(), Error> {
         if node.is_null() {
             return Ok(());
         }
         let Value::Sequence(items) = &node.value else {
-            changes.extend(self.one(node, trail)?);
+            changes.extend(self.one(node, node_path)?);
             return Ok(());
         };
         for (index, item) in items.iter().enumerate() {
@@ -225,16 +228,16 @@ impl Finder<'_> {
                 )
                 .at(item.span));
             }
-            let mut trail = trail.clone();
-            trail.push(index);
-            changes.extend(self.one(item, &trail)?);
+            let mut node_path = node_path.clone();
+            node_path.push(index);
+            changes.extend(self.one(item, &node_path)?);
         }
         Ok(())
     }
 
-    fn one(&self, node: &Node, trail: &Trail) -> Result<Option<Change>, Error> {
+    fn one(&self, node: &Node, node_path: &NodePath) -> Result<Option<Change>, Error> {
         match &node.value {
-            Value::Mapping(_) => self.mapping(node, trail),
+            Value::Mapping(_) => self.mapping(node, node_path),
             Value::Scalar(text) => {
                 let candidates = self.index.named(text).iter().copied();
                 let Some(found) = self.choose(candidates, false)? else {
@@ -242,7 +245,7 @@ impl Finder<'_> {
                 };
                 let name = &found.id().name;
                 Ok((name != text).then(|| Change {
-                    trail: trail.clone(),
+                    node_path: node_path.clone(),
                     name: name.clone(),
                     namespace: None,
                     mapping: false,
@@ -252,8 +255,8 @@ impl Finder<'_> {
         }
     }
 
-    /// A mapping names an object with `name` and, if it has one, `namespace`.
-    fn mapping(&self, node: &Node, trail: &Trail) -> Result<Option<Change>, Error> {
+    /// Handles a reference with a `name` and an optional `namespace`.
+    fn mapping(&self, node: &Node, node_path: &NodePath) -> Result<Option<Change>, Error> {
         let Some(name) = node.get("name") else {
             return Err(Error::new("path config error; no 'name' field in node").at(node.span));
         };
@@ -290,14 +293,14 @@ impl Finder<'_> {
             return Ok(None);
         }
         Ok(Some(Change {
-            trail: trail.clone(),
+            node_path: node_path.clone(),
             name: id.name.clone(),
             namespace: Some(id.namespace.clone()).filter(|ns| !ns.is_empty()),
             mapping: true,
         }))
     }
 
-    /// Whether any object in reach was in this namespace first.
+    /// Whether any visible object was originally in this namespace.
     fn is_original_namespace(&self, namespace: &str) -> bool {
         is_namespaced(namespace)
             && self.map.iter().any(|candidate| {
@@ -306,8 +309,8 @@ impl Finder<'_> {
             })
     }
 
-    /// The object meant, among those that had the name. Fails when several are
-    /// left that differ in what would be written.
+    /// Selects the referenced object. Fails if several candidates remain that would give
+    /// different results.
     fn choose(
         &self,
         candidates: impl Iterator<Item = usize>,
@@ -344,7 +347,7 @@ impl Finder<'_> {
         )))
     }
 
-    /// The type a role binding's `roleRef` names.
+    /// Returns the type in a role binding's `roleRef`.
     fn role(&self) -> Option<Gvk> {
         if !self.rule.is_role {
             return None;
@@ -367,8 +370,8 @@ fn was_selected(candidate: &Resource, pattern: &Gvk) -> bool {
     candidate.former_ids().any(|id| pattern.selects(&id.gvk))
 }
 
-/// Whether two objects got the same prefixes and suffixes in the directories
-/// they share. With `allow_empty`, having none fits anything.
+/// Whether two objects received the same prefixes and suffixes in their shared overlays. With
+/// `allow_empty`, an empty list matches anything.
 fn same_context(a: &Resource, b: &Resource, allow_empty: bool) -> bool {
     let fits = |a: &EcoVec<EcoString>, b: &EcoVec<EcoString>| {
         (allow_empty && (a.is_empty() || b.is_empty())) || same_ending(a, b)
@@ -376,8 +379,7 @@ fn same_context(a: &Resource, b: &Resource, allow_empty: bool) -> bool {
     fits(&a.record.prefixes, &b.record.prefixes) && fits(&a.record.suffixes, &b.record.suffixes)
 }
 
-/// Whether the shorter list ends the longer one. The empty list ends only
-/// itself.
+/// Whether the shorter list is a suffix of the longer one. An empty list matches only itself.
 fn same_ending(a: &[EcoString], b: &[EcoString]) -> bool {
     if a.is_empty() || b.is_empty() {
         return a.len() == b.len();
@@ -387,7 +389,7 @@ fn same_ending(a: &[EcoString], b: &[EcoString]) -> bool {
 
 fn apply(node: &mut Node, changes: Vec<Change>) {
     for change in changes {
-        let Some(field) = node_at_mut(node, &change.trail) else {
+        let Some(field) = node_at_mut(node, &change.node_path) else {
             continue;
         };
         if change.mapping {
@@ -406,7 +408,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_shorter_history_ends_the_longer_one() {
+    fn matches_common_suffix() {
         let list = |texts: &[&str]| {
             texts
                 .iter()

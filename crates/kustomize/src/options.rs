@@ -1,4 +1,4 @@
-//! How a build is run, and what comes out of it.
+//! Build options and access to remote bases.
 
 use std::sync::Arc;
 
@@ -6,7 +6,7 @@ use ecow::EcoString;
 use vfs::Tree;
 use yaml::Span;
 
-/// Which files a kustomization may name.
+/// Restrictions on the files that a kustomization can load.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum LoadRestrictions {
     /// Any file of the tree.
@@ -16,7 +16,7 @@ pub enum LoadRestrictions {
     RootOnly,
 }
 
-/// The order of the result when no `sortOptions` says one.
+/// The output order if `sortOptions` is not set.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Reorder {
     /// As listed, depth first.
@@ -24,58 +24,55 @@ pub enum Reorder {
     None,
     /// The fixed order of kinds of older releases.
     Legacy,
-    /// Nothing was said; acts as [`Reorder::Legacy`].
+    /// Not specified; behaves like [`Reorder::Legacy`].
     Unspecified,
 }
 
-/// How a build is run. The default is how kustomize-controller runs it.
+/// Build options. The defaults match kustomize-controller.
 #[derive(Clone, Default)]
 pub struct Options {
-    /// Which files may be read.
+    /// Restrictions on loading files.
     pub load_restrictions: LoadRestrictions,
     /// The order of the result.
     pub reorder: Reorder,
-    /// Absolute paths count from the root of the tree; otherwise they are
-    /// refused as leading out of it.
+    /// Resolves absolute paths from the root of the tree instead of rejecting them.
     pub absolute_paths: bool,
-    /// A schema that `openapi` names replaces the built-in one. The controllers
-    /// add it to the built-in one instead.
+    /// Makes a schema in `openapi` replace the built-in one. The controllers merge the two
+    /// instead.
     pub custom_schema_only: bool,
-    /// The version that the managed-by label names; empty for that of the
-    /// controllers.
+    /// The version in the managed-by label; empty for the controllers' value.
     pub version: EcoString,
     /// Adds the `app.kubernetes.io/managed-by` label.
     pub managed_by_label: bool,
     /// Serves remote bases and files. `None`: they are unavailable.
     pub remote: Option<Arc<dyn Remote>>,
-    /// Remote bases that cannot be had bring no objects, and remote files of
-    /// generators a marker for their content, instead of failing the build. Then
-    /// the result is a part of what the build makes: see [`RemoteUse::available`].
+    /// Continues if a remote is unavailable: a base contributes no objects, and a generator
+    /// file gets placeholder content. The output is then partial; see [`RemoteUse::available`].
     pub leave_out_unavailable: bool,
-    /// An entry of `resources`, `components` or a generator that fails is left
-    /// out, and kept in [`Output::faults`](crate::Output::faults), instead of failing
-    /// the build. Then the result is what there would be besides.
+    /// Skips failing entries of `resources`, `components` and generators, and records their
+    /// errors in [`Output::faults`](crate::Output::faults). The output contains the remaining
+    /// objects.
     pub keep_going: bool,
 }
 
-/// Serves what kustomization files name by address.
+/// A provider of remote bases and files.
 pub trait Remote: Send + Sync {
-    /// The tree of a repository at a reference (empty: its default branch), or
-    /// `None` when it cannot be had.
+    /// Returns a repository at a reference (empty for the default branch), or `None` if it is
+    /// unavailable.
     fn repository(&self, url: &str, reference: &str) -> Option<Tree>;
-    /// The bytes of a file, or `None` when it cannot be had.
+    /// Returns the contents of a file, or `None` if it is unavailable.
     fn file(&self, url: &str) -> Option<Arc<[u8]>>;
 }
 
-/// A remote address that a build named.
+/// A remote URL that a build referenced.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RemoteUse {
-    /// The address as written.
+    /// The URL as written.
     pub url: EcoString,
-    /// Where it stands.
+    /// The source location.
     pub span: Option<Span>,
-    /// Whether it names a commit or tag, not a branch.
+    /// Whether it refers to a commit or version tag instead of a branch.
     pub pinned: bool,
-    /// Whether it could be had.
+    /// Whether it was available.
     pub available: bool,
 }

@@ -1,4 +1,4 @@
-//! Where an object came from, as the origin annotations tell it.
+//! Origin and transformer annotations.
 
 use ecow::{EcoString, EcoVec, eco_format};
 use yaml::{FileId, Node};
@@ -8,9 +8,9 @@ use crate::resource::Resource;
 use crate::scalar;
 use crate::syntax;
 
-/// The annotation that says where an object came from.
+/// The annotation that records an object's origin.
 pub(crate) const ORIGIN: &str = "config.kubernetes.io/origin";
-/// The annotation that lists the transformers that saw it.
+/// The annotation that lists the transformers applied to an object.
 pub(crate) const TRANSFORMATIONS: &str = "alpha.config.kubernetes.io/transformations";
 
 /// The content of an origin annotation. Empty fields are left out of it.
@@ -18,20 +18,20 @@ pub(crate) const TRANSFORMATIONS: &str = "alpha.config.kubernetes.io/transformat
 pub struct Origin {
     /// Path of the file, from the root of the build or of the repository.
     pub path: EcoString,
-    /// Address of a remote repository.
+    /// The URL of a remote repository.
     pub repo: EcoString,
     /// Reference in that repository.
     pub reference: EcoString,
-    /// File of the generator or transformer that made it.
+    /// The file that configures the generator or transformer.
     pub configured_in: EcoString,
-    /// That generator or transformer.
+    /// The generator or transformer that created the object.
     pub configured_by: ConfiguredBy,
 }
 
-/// A generator or transformer, named as an object.
+/// The ID of a generator or transformer.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ConfiguredBy {
-    /// API version, `builtin` for what a kustomization field runs.
+    /// The API version; `builtin` for the fields of a kustomization.
     pub api_version: EcoString,
     /// Kind.
     pub kind: EcoString,
@@ -42,14 +42,14 @@ pub struct ConfiguredBy {
 }
 
 impl Origin {
-    /// The origin of what an entry of a kustomization file names.
+    /// Returns the origin of a path or URL that this kustomization references.
     pub(crate) fn below(&self, entry: &str) -> Self {
         let mut origin = self.clone();
         match GitUrl::parse(entry) {
             None => origin.path = join(&self.path, entry),
             Some(url) => {
                 origin.repo = url.clone_url();
-                // The reference implementation reads the root of a repository
+                // Upstream treats the root of a repository
                 // as a directory of this name.
                 let path = if url.path.is_empty() {
                     "notCloned"
@@ -63,7 +63,7 @@ impl Origin {
         origin
     }
 
-    /// The origin of what a field of a kustomization file made.
+    /// Returns the origin of a built-in generator's or transformer's output.
     pub(crate) fn built_in(&self, file: &str, kind: &str) -> Self {
         Origin {
             path: EcoString::new(),
@@ -78,8 +78,8 @@ impl Origin {
         }
     }
 
-    /// The origin of what a plugin made, if the plugin's own is known.
-    pub(crate) fn of_plugin(plugin: &Resource) -> Option<Self> {
+    /// Returns the origin of a plugin's output, if the plugin's own origin is known.
+    pub(crate) fn for_plugin(plugin: &Resource) -> Option<Self> {
         let origin = plugin.record.origin.as_ref()?;
         let id = plugin.id();
         Some(Origin {
@@ -176,8 +176,7 @@ pub(crate) fn transformations_of(object: &Node) -> EcoVec<Origin> {
     }
 }
 
-/// A path below another one, without `.` and with `..` resolved as far as it
-/// goes.
+/// Joins two paths and resolves `.` and `..` where possible.
 fn join(base: &str, path: &str) -> EcoString {
     let mut parts: Vec<&str> = Vec::new();
     for part in base.split('/').chain(path.split('/')) {
@@ -192,7 +191,7 @@ fn join(base: &str, path: &str) -> EcoString {
     parts.join("/").into()
 }
 
-/// Quotes what plain text would turn into something else than a string.
+/// Quotes a string that would otherwise parse as another type.
 fn quoted(text: &str) -> EcoString {
     if scalar::is_plain_string(text) {
         text.into()

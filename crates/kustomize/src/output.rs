@@ -1,4 +1,4 @@
-//! What a build gives.
+//! The output of a build.
 
 use ecow::{EcoString, eco_format};
 use yaml::Node;
@@ -11,9 +11,8 @@ use crate::resource::Resource;
 use crate::scalar;
 use crate::syntax;
 
-/// Annotations that only the build itself uses. Files may carry them; results
-/// never do.
-const WORKING: [&str; 19] = [
+/// Internal annotations, which are accepted in input and removed from the output.
+const INTERNAL_ANNOTATIONS: [&str; 19] = [
     "internal.config.kubernetes.io/previousKinds",
     "internal.config.kubernetes.io/previousNames",
     "internal.config.kubernetes.io/prefixes",
@@ -35,18 +34,17 @@ const WORKING: [&str; 19] = [
     "config.k8s.io/id",
 ];
 
-/// What a build gives: objects in order, and what it met on the way.
+/// The objects and diagnostics of a build.
 #[derive(Clone, Debug, Default)]
 pub struct Output {
-    /// The objects. Their nodes are canonical: what their JSON holds, keys
-    /// sorted, spans kept.
+    /// The objects in order. Their nodes are canonical: JSON values with sorted keys and the
+    /// original spans.
     pub resources: Vec<Resource>,
-    /// The remote addresses the build named.
+    /// The remote URLs that the build referenced.
     pub remotes: Vec<RemoteUse>,
-    /// Warnings, as kustomize words them.
+    /// kustomize's warnings.
     pub warnings: Vec<EcoString>,
-    /// Why parts were left out: with [`Options::keep_going`](crate::Options::keep_going)
-    /// only.
+    /// The errors skipped because of [`Options::keep_going`](crate::Options::keep_going).
     pub faults: Vec<Error>,
 }
 
@@ -56,7 +54,7 @@ impl Output {
         self.resources.iter().map(|r| r.node().clone()).collect()
     }
 
-    /// What `kustomize build` prints, byte for byte.
+    /// Serializes the objects exactly as `kustomize build` prints them.
     pub fn to_yaml(&self) -> String {
         let mut text = String::new();
         for (index, resource) in self.resources.iter().enumerate() {
@@ -69,15 +67,15 @@ impl Output {
     }
 }
 
-/// Which of the tracking annotations a result keeps.
+/// The tracking annotations to include in the output.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Keep {
     pub origins: bool,
     pub transformations: bool,
 }
 
-/// Turns the objects into results: working annotations go, tracking ones are
-/// written where asked for, and annotation values become strings.
+/// Finalizes the objects: removes internal annotations, adds the requested tracking annotations
+/// and converts annotation values to strings.
 pub(crate) fn finish(map: ResMap, keep: Keep) -> Result<Vec<Resource>, Error> {
     let mut map = map;
     let mut resources = map.take();
@@ -98,10 +96,10 @@ fn set_annotations(resource: &mut Resource, keep: Keep) {
     let mut changed = old.is_some_and(|old| old.entries().is_empty());
     for entry in old.map_or(&[][..], Node::entries) {
         let key = entry.key.text().cloned().unwrap_or_default();
-        // Keys are written anew, without quotes.
+        // Upstream rewrites the keys without quotes.
         changed |= !scalar::is_plain_string(&key);
         let tracking = key == ORIGIN || key == TRANSFORMATIONS;
-        if WORKING.contains(&key.as_str()) || tracking {
+        if INTERNAL_ANNOTATIONS.contains(&key.as_str()) || tracking {
             changed = true;
             continue;
         }
@@ -112,7 +110,7 @@ fn set_annotations(resource: &mut Resource, keep: Keep) {
                 scalar::as_string(&entry.value)
             }
         };
-        // Of repeated keys the last counts.
+        // For duplicate keys, the last wins.
         match entries.iter_mut().find(|(known, _)| *known == key) {
             Some((_, known)) => {
                 changed = true;

@@ -1,5 +1,5 @@
-//! Built-in plugins: objects that configure one generator or transformer, named
-//! by `generators`, `transformers` and `validators`. External ones are refused.
+//! Built-in plugins listed in `generators`, `transformers` and `validators`. External plugins
+//! are rejected.
 
 use ecow::{EcoString, eco_format};
 use yaml::{Entry, Node, Span, Style, Value};
@@ -15,11 +15,11 @@ use crate::origin::Origin;
 use crate::resmap::ResMap;
 use crate::resource::Resource;
 use crate::scalar;
-use crate::step::{NamespaceStep, Step, ValueAddStep, ValueAddTarget};
 use crate::syntax;
 use crate::transform::namespace::Subjects;
+use crate::transformer::{NamespaceStep, Transformer, ValueAddStep, ValueAddTarget};
 
-/// A plugin's configuration object and what its work is recorded as.
+/// A plugin's configuration and the origin to record for its output.
 pub(crate) struct Configured {
     pub plugin: Resource,
     pub origin: Option<Origin>,
@@ -53,7 +53,7 @@ const GENERATORS: [&str; 4] = [
 
 const HELM: &str = "HelmChartInflationGenerator";
 
-/// A generator plugin that is configured.
+/// A configured generator plugin.
 pub(crate) enum Generator {
     Pairs(generate::Kind, kustomization::Generator),
     IamPolicy(IamPolicy),
@@ -78,7 +78,7 @@ impl Generator {
             "ConfigMapGenerator" => pairs(generate::Kind::ConfigMap, "ConfigMapArgs"),
             "SecretGenerator" => pairs(generate::Kind::Secret, "SecretArgs"),
             "IAMPolicyGenerator" => IamPolicy::of(&config).map(Generator::IamPolicy),
-            HELM => return Err(refuse_helm(plugin)),
+            HELM => return Err(helm_disabled(plugin)),
             _ => {
                 let id = plugin.original_id();
                 return Err(Error::new(eco_format!("plugin {id} not a generator")));
@@ -87,10 +87,10 @@ impl Generator {
         configured.map_err(|error| fails_configuration(plugin, error))
     }
 
-    /// The objects it makes.
+    /// Generates the objects.
     pub fn run(&self, loader: &Loader<'_>) -> Result<Vec<Resource>, Error> {
         match self {
-            Generator::Pairs(kind, said) => Ok(vec![generate::object(*kind, said, None, loader)?]),
+            Generator::Pairs(kind, args) => Ok(vec![generate::object(*kind, args, None, loader)?]),
             Generator::IamPolicy(policy) => policy.objects(),
         }
     }
@@ -122,11 +122,14 @@ fn namespace(config: &Node) -> Item {
 }
 
 /// The steps of a transformer plugin, in order.
-pub(crate) fn transformer(plugin: &Resource, loader: &Loader<'_>) -> Result<Vec<Step>, Error> {
+pub(crate) fn transformer(
+    plugin: &Resource,
+    loader: &Loader<'_>,
+) -> Result<Vec<Transformer>, Error> {
     let at = |error: Error| error.at(plugin.node().span);
     let kind = built_in_kind(plugin).map_err(at)?;
     if kind == HELM {
-        return Err(at(refuse_helm(plugin)));
+        return Err(at(helm_disabled(plugin)));
     }
     if !TRANSFORMERS.contains(&kind) {
         return Err(at(Error::new(eco_format!(
@@ -154,8 +157,8 @@ fn built_in_kind(plugin: &Resource) -> Result<&str, Error> {
     Err(Error::new(eco_format!("unable to load builtin {gvk}")))
 }
 
-/// Charts are rendered by a program, which the controllers do not allow.
-fn refuse_helm(plugin: &Resource) -> Error {
+/// Rendering charts requires the helm binary, which the controllers do not enable.
+fn helm_disabled(plugin: &Resource) -> Error {
     fails_configuration(plugin, Error::new("must specify --enable-helm"))
 }
 
@@ -182,10 +185,10 @@ struct Config {
     subjects: EcoString,
 }
 
-fn steps(kind: &str, node: &Node, loader: &Loader<'_>) -> Result<Vec<Step>, Error> {
+fn steps(kind: &str, node: &Node, loader: &Loader<'_>) -> Result<Vec<Transformer>, Error> {
     let config = read(kind, node)?;
     let fields = || config.fields.clone().unwrap_or_default();
-    // Of a name transformer, no fields at all is taken for a mistake.
+    // Prefix and suffix transformers require `fieldSpecs`.
     let name_fields = || {
         config
             .fields
@@ -193,21 +196,21 @@ fn steps(kind: &str, node: &Node, loader: &Loader<'_>) -> Result<Vec<Step>, Erro
             .ok_or_else(|| Error::new("fieldSpecs is not expected to be nil"))
     };
     let step = match kind {
-        "AnnotationsTransformer" => Step::Annotations(config.pairs.clone(), fields()),
-        "LabelTransformer" => Step::Labels(config.pairs.clone(), fields()),
-        "HashTransformer" => Step::Hash,
-        "ImageTagTransformer" => Step::Image(config.image.clone(), fields()),
-        "ReplicaCountTransformer" => Step::Replica(config.replica.clone(), fields()),
-        "PrefixTransformer" => Step::Prefix(config.prefix.clone(), name_fields()?),
-        "SuffixTransformer" => Step::Suffix(config.suffix.clone(), name_fields()?),
+        "AnnotationsTransformer" => Transformer::Annotations(config.pairs.clone(), fields()),
+        "LabelTransformer" => Transformer::Labels(config.pairs.clone(), fields()),
+        "HashTransformer" => Transformer::Hash,
+        "ImageTagTransformer" => Transformer::Image(config.image.clone(), fields()),
+        "ReplicaCountTransformer" => Transformer::Replica(config.replica.clone(), fields()),
+        "PrefixTransformer" => Transformer::Prefix(config.prefix.clone(), name_fields()?),
+        "SuffixTransformer" => Transformer::Suffix(config.suffix.clone(), name_fields()?),
         "PrefixSuffixTransformer" => {
             let fields = name_fields()?;
             return Ok(vec![
-                Step::Prefix(config.prefix.clone(), fields.clone()),
-                Step::Suffix(config.suffix.clone(), fields),
+                Transformer::Prefix(config.prefix.clone(), fields.clone()),
+                Transformer::Suffix(config.suffix.clone(), fields),
             ]);
         }
-        "NamespaceTransformer" => Step::Namespace(NamespaceStep {
+        "NamespaceTransformer" => Transformer::Namespace(NamespaceStep {
             namespace: namespace(node),
             fields: fields(),
             unset_only: config.unset_only,
@@ -218,28 +221,28 @@ fn steps(kind: &str, node: &Node, loader: &Loader<'_>) -> Result<Vec<Step>, Erro
                 ))
             })?,
         }),
-        "PatchTransformer" => Step::patch(&parts::patch(LENIENT, node)?, loader)?,
+        "PatchTransformer" => Transformer::patch(&parts::patch(LENIENT, node)?, loader)?,
         "PatchStrategicMergeTransformer" => {
-            Step::strategic_merge(&config.paths, config.patches.as_ref(), loader)?
+            Transformer::strategic_merge(&config.paths, config.patches.as_ref(), loader)?
         }
         "PatchJson6902Transformer" => {
             let mut patch: Patch = parts::patch(LENIENT, node)?;
             patch.patch = config.json_op.clone();
-            Step::json_patch(&patch, loader)?
+            Transformer::json_patch(&patch, loader)?
         }
         "ReplacementTransformer" => {
             let list = node.get("replacements");
             let list = list.map_or(&[][..], Node::items);
             let sources = list.iter().map(|item| parts::replacement_source(LENIENT, item));
-            Step::replacements(&sources.collect::<Result<Vec<_>, _>>()?, loader)?
+            Transformer::replacements(&sources.collect::<Result<Vec<_>, _>>()?, loader)?
         }
         _ => value_add(node, loader)?,
     };
     Ok(vec![step])
 }
 
-/// The value and where it goes, targets of a file included.
-fn value_add(node: &Node, loader: &Loader<'_>) -> Result<Step, Error> {
+/// Configures a `ValueAddTransformer`, including targets from a file.
+fn value_add(node: &Node, loader: &Loader<'_>) -> Result<Transformer, Error> {
     let mut value = None;
     let mut file = None;
     let mut targets = Vec::new();
@@ -258,7 +261,7 @@ fn value_add(node: &Node, loader: &Loader<'_>) -> Result<Step, Error> {
             text: item.text.trim().into(),
             span: item.span,
         },
-        None => Item::made(loader.root().rsplit('/').next().unwrap_or_default()),
+        None => Item::synthetic(loader.root().rsplit('/').next().unwrap_or_default()),
     };
     if let Some(file) = file {
         let (id, text) = loader.text(&file)?;
@@ -281,7 +284,7 @@ fn value_add(node: &Node, loader: &Loader<'_>) -> Result<Step, Error> {
             )));
         }
     }
-    Ok(Step::ValueAdd(ValueAddStep { value, targets }))
+    Ok(Transformer::ValueAdd(ValueAddStep { value, targets }))
 }
 
 fn value_targets(node: &Node) -> Result<Vec<ValueAddTarget>, Error> {
@@ -335,39 +338,38 @@ fn read(kind: &str, node: &Node) -> Result<Config, Error> {
 /// The label a validator may leave behind.
 const VALIDATED_BY: &str = "validated-by";
 
-/// Whether a validator left everything as it was, but for its label. The
-/// reference implementation takes that label away again by writing all labels
-/// anew, and then finds any others changed that were not written like that.
+/// Whether a validator changed nothing except its label. Upstream removes that label by
+/// rewriting all labels, so other labels compare as changed unless they were already in the
+/// rewritten form.
 pub(crate) fn is_unchanged(before: &ResMap, after: &ResMap) -> bool {
     before.len() == after.len()
         && before.iter().zip(after).all(|(before, after)| {
             before.record == after.record
                 && without_label(after.node()).is_some_and(|after| {
                     let (before, after) = (scalar::sorted(before.node()), scalar::sorted(&after));
-                    before == after && stands_as_before(&before, &after)
+                    before == after && same_spans(&before, &after)
                 })
         })
 }
 
-/// Whether the scalars of two equal trees stand in the same places: what a patch
-/// writes again is another node to the reference implementation.
-fn stands_as_before(before: &Node, after: &Node) -> bool {
+/// Whether the scalars of two equal trees have the same spans. Upstream treats a scalar that a
+/// patch rewrote as changed, even if its value is the same.
+fn same_spans(before: &Node, after: &Node) -> bool {
     match (&before.value, &after.value) {
         (Value::Scalar(_), _) => before.span == after.span && before.tagging == after.tagging,
         (Value::Sequence(before), Value::Sequence(after)) => {
             let mut pairs = before.iter().zip(after);
-            pairs.all(|(before, after)| stands_as_before(before, after))
+            pairs.all(|(before, after)| same_spans(before, after))
         }
         (Value::Mapping(before), Value::Mapping(after)) => {
             let mut pairs = before.iter().zip(after);
-            pairs.all(|(before, after)| stands_as_before(&before.value, &after.value))
+            pairs.all(|(before, after)| same_spans(&before.value, &after.value))
         }
         _ => false,
     }
 }
 
-/// The object without the validator's label; `None` when labels are left that
-/// are not as they would be written anew.
+/// Removes the validator's label. Returns `None` if rewriting would alter the remaining labels.
 fn without_label(node: &Node) -> Option<Node> {
     let mut node = node.clone();
     let labels = node.path(&["metadata", "labels"]);
@@ -381,7 +383,7 @@ fn without_label(node: &Node) -> Option<Node> {
         metadata.remove("labels");
         return Some(node);
     }
-    // A transformer that adds a label places key and value alike.
+    // A label added by a transformer has the same span for key and value.
     let added =
         |entry: &Entry| entry.key.span == entry.value.span && entry.value.style == Style::Plain;
     let keys = labels.entries().iter().map(|entry| entry.key.text());

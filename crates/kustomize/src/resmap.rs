@@ -1,4 +1,4 @@
-//! The objects of a build, in order, one of each identity.
+//! An ordered collection of resources with unique IDs.
 
 use ecow::eco_format;
 use rustc_hash::FxHashSet;
@@ -8,55 +8,54 @@ use crate::id::ResId;
 use crate::resource::Resource;
 use crate::selector::Selector;
 
-/// Objects in the order they were listed. No two have the same current
-/// identity after a step that adds objects.
+/// Resources in insertion order. IDs are checked for uniqueness when resources are added.
 #[derive(Clone, Debug, Default)]
 pub struct ResMap {
     resources: Vec<Resource>,
 }
 
 impl ResMap {
-    /// An empty one.
+    /// Creates an empty map.
     pub fn new() -> Self {
         Self::default()
     }
 
-    /// How many there are.
+    /// Returns the number of resources.
     pub fn len(&self) -> usize {
         self.resources.len()
     }
 
-    /// Whether there are none.
+    /// Whether the map is empty.
     pub fn is_empty(&self) -> bool {
         self.resources.is_empty()
     }
 
-    /// All, in order.
+    /// Iterates over the resources in order.
     pub fn iter(&self) -> std::slice::Iter<'_, Resource> {
         self.resources.iter()
     }
 
-    /// All, in order, to change.
+    /// Iterates mutably over the resources in order.
     pub fn iter_mut(&mut self) -> std::slice::IterMut<'_, Resource> {
         self.resources.iter_mut()
     }
 
-    /// All, in order, as a slice.
+    /// Returns the resources as a slice.
     pub fn as_slice(&self) -> &[Resource] {
         &self.resources
     }
 
-    /// The one at an index.
+    /// Returns the resource at an index.
     pub fn get(&self, index: usize) -> Option<&Resource> {
         self.resources.get(index)
     }
 
-    /// The one at an index, to change.
+    /// Returns the resource at an index mutably.
     pub fn get_mut(&mut self, index: usize) -> Option<&mut Resource> {
         self.resources.get_mut(index)
     }
 
-    /// Adds one. Fails when its identity is taken.
+    /// Appends a resource. Fails on a duplicate ID.
     pub fn push(&mut self, resource: Resource) -> Result<(), Error> {
         if self.resources.iter().any(|r| r.id().same(resource.id())) {
             return Err(already_registered(&resource));
@@ -65,8 +64,7 @@ impl ResMap {
         Ok(())
     }
 
-    /// Adds many, in order. Fails when an identity is taken; the others are added
-    /// all the same.
+    /// Appends resources. Fails on a duplicate ID, but still adds the others.
     pub fn extend(&mut self, resources: impl IntoIterator<Item = Resource>) -> Result<(), Error> {
         let mut taken: FxHashSet<ResId> = self.resources.iter().map(|r| key(r.id())).collect();
         let mut result = Ok(());
@@ -80,8 +78,7 @@ impl ResMap {
         result
     }
 
-    /// Puts all back in another order or number. Fails when two have one
-    /// identity.
+    /// Replaces all resources. Fails on a duplicate ID.
     pub fn replace_all(
         &mut self,
         resources: impl IntoIterator<Item = Resource>,
@@ -90,29 +87,28 @@ impl ResMap {
         self.extend(resources)
     }
 
-    /// Takes all out.
+    /// Removes and returns all resources.
     pub fn take(&mut self) -> Vec<Resource> {
         std::mem::take(&mut self.resources)
     }
 
-    /// Fails when the past of an object cannot be told.
+    /// Fails if any resource has inconsistent previous IDs.
     pub fn check_pasts(&self) -> Result<(), Error> {
         let mut resources = self.resources.iter();
-        resources.try_for_each(|resource| resource.record.check_past())
+        resources.try_for_each(|resource| resource.record.check_previous_ids())
     }
 
-    /// Drops what a transformer emptied. Identities are not checked.
+    /// Removes the resources that a transformer emptied. Does not check IDs.
     pub fn drop_empty(&mut self) {
         self.resources.retain(|resource| !resource.is_empty());
     }
 
-    /// Keeps what the predicate accepts.
+    /// Keeps only the resources that match the predicate.
     pub fn retain(&mut self, keep: impl FnMut(&Resource) -> bool) {
         self.resources.retain(keep);
     }
 
-    /// Indices of the objects that have, or had, an identity the predicate
-    /// accepts.
+    /// Returns the indices of resources whose current or previous ID matches.
     pub fn with_any_id(&self, mut matches: impl FnMut(&ResId) -> bool) -> Vec<usize> {
         let found = |(index, resource): (usize, &Resource)| {
             (!resource.is_empty() && resource.any_id(&mut matches)).then_some(index)
@@ -124,8 +120,8 @@ impl ResMap {
             .collect()
     }
 
-    /// Index of the only object that has, or had, this identity: the target of
-    /// a patch without selector.
+    /// Finds the target of a patch without a selector: the only resource with this current or
+    /// previous ID.
     pub fn patch_target(&self, id: &ResId) -> Result<usize, Error> {
         let problem = match self.with_any_id(|candidate| id.same(candidate)).as_slice() {
             [index] => return Ok(*index),
@@ -137,8 +133,8 @@ impl ResMap {
         )))
     }
 
-    /// Indices of the objects a selector takes. Fails on an invalid regular
-    /// expression or label selector.
+    /// Returns the indices of the selected resources. Fails on an invalid regular expression or
+    /// label selector.
     pub fn select(&self, selector: &Selector) -> Result<Vec<usize>, Error> {
         let compiled = selector.compile()?;
         let mut selected = Vec::new();
@@ -151,7 +147,7 @@ impl ResMap {
     }
 }
 
-/// Ids under which identical objects fall together.
+/// Normalizes an ID for use as a hash key.
 pub(crate) fn key(id: &ResId) -> ResId {
     ResId {
         namespace: id.effective_namespace().into(),

@@ -1,4 +1,4 @@
-//! One object of a build and what the build remembers about it.
+//! An object and its build metadata.
 
 use std::sync::OnceLock;
 
@@ -11,22 +11,22 @@ use crate::origin::Origin;
 use crate::scalar;
 use crate::transform::links::Links;
 
-/// How a generated object meets one that is there already.
+/// The action to take if a generated object already exists.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Behavior {
-    /// Nothing was said; acts as [`Behavior::Create`].
+    /// Not specified; behaves like [`Behavior::Create`].
     #[default]
     Unspecified,
-    /// It must be new.
+    /// The object must not exist yet.
     Create,
-    /// It takes the place of the other.
+    /// Replaces the existing object.
     Replace,
-    /// Its data is laid over that of the other.
+    /// Merges the data into the existing object.
     Merge,
 }
 
 impl Behavior {
-    /// Reads the field; anything else than the three words is unspecified.
+    /// Parses a `behavior` field. Unknown values are treated as unspecified.
     pub fn parse(text: &str) -> Self {
         match text {
             "create" => Behavior::Create,
@@ -36,7 +36,7 @@ impl Behavior {
         }
     }
 
-    /// The word of the field.
+    /// Returns the field value.
     pub fn as_str(self) -> &'static str {
         match self {
             Behavior::Unspecified => "unspecified",
@@ -47,8 +47,7 @@ impl Behavior {
     }
 }
 
-/// A name an object had before. Group and version are not remembered: they are
-/// read from the object as it is now.
+/// A previous ID of an object. Group and version always come from the current object.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Former {
     /// Name.
@@ -59,8 +58,8 @@ pub struct Former {
     pub kind: EcoString,
 }
 
-/// What a build remembers about an object. The reference implementation keeps
-/// this in annotations while it works; here it never enters the object.
+/// Build metadata of an object. Upstream stores it in internal annotations, but here it is
+/// separate from the object.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Record {
     /// Former identities, oldest first.
@@ -69,9 +68,9 @@ pub struct Record {
     pub prefixes: EcoVec<EcoString>,
     /// Name suffixes added, in order.
     pub suffixes: EcoVec<EcoString>,
-    /// Whether a generator made it.
+    /// Whether a generator created the object.
     pub generated: bool,
-    /// How it meets an object that is there already.
+    /// The generator's behavior if the object already exists.
     pub behavior: Behavior,
     /// Whether the name ends with a hash of the content.
     pub needs_hash: bool,
@@ -79,9 +78,9 @@ pub struct Record {
     pub allow_name_change: bool,
     /// For a patch: it may change its target's kind.
     pub allow_kind_change: bool,
-    /// Where it came from, when the build tracks that.
+    /// The origin, if tracked.
     pub origin: Option<Origin>,
-    /// The transformers that saw it, when the build tracks that.
+    /// The transformers applied, if tracked.
     pub transformations: EcoVec<Origin>,
     /// Labels and annotations that were added together.
     pub links: Links,
@@ -89,21 +88,24 @@ pub struct Record {
     pub vars: EcoVec<EcoString>,
 }
 
-/// Where the reference implementation keeps the past of an object.
-const PAST: &str = "internal.config.kubernetes.io/";
+/// The prefix of upstream's internal annotations.
+const INTERNAL_PREFIX: &str = "internal.config.kubernetes.io/";
 
 impl Record {
-    /// The past that an object's own annotations tell. The reference
-    /// implementation takes it for its own notes.
-    fn written_in(node: &Node) -> Self {
+    /// Reads previous IDs from internal annotations in the input, which upstream treats as its
+    /// own.
+    fn from_annotations(node: &Node) -> Self {
         let annotations = node.path(&["metadata", "annotations"]);
         let entries = annotations.map(Node::entries).unwrap_or_default();
         let list = |what: &str| -> EcoVec<EcoString> {
-            let noted = |entry: &&yaml::Entry| {
-                let key = entry.key.text().and_then(|key| key.strip_prefix(PAST));
+            let has_key = |entry: &&yaml::Entry| {
+                let key = entry
+                    .key
+                    .text()
+                    .and_then(|key| key.strip_prefix(INTERNAL_PREFIX));
                 key == Some(what)
             };
-            let text = entries.iter().find(noted).and_then(|e| e.value.text());
+            let text = entries.iter().find(has_key).and_then(|e| e.value.text());
             text.map(|text| text.split(',').map(EcoString::from).collect())
                 .unwrap_or_default()
         };
@@ -112,7 +114,7 @@ impl Record {
             return Record::default();
         }
         let (namespaces, kinds) = (list("previousNamespaces"), list("previousKinds"));
-        // Lists of other lengths leave a gap, which is told where the past counts.
+        // Lists of unequal length leave empty parts, which `check_previous_ids` reports.
         let longest = names.len().max(kinds.len());
         let at = |list: &EcoVec<EcoString>, at: usize| list.get(at).cloned().unwrap_or_default();
         let former = (0..longest).map(|index| Former {
@@ -128,11 +130,9 @@ impl Record {
         }
     }
 
-    /// Fails when some identities of the past lack a name or kind, but for those that
-    /// have no name at all. The reference implementation keeps names, namespaces and
-    /// kinds in three lists, in which what is empty takes no place, and looks at the
-    /// others only when there are names.
-    pub(crate) fn check_past(&self) -> Result<(), Error> {
+    /// Fails if the previous IDs are incomplete. Upstream stores names, namespaces and kinds in
+    /// three lists that omit empty values, and compares their lengths only if there are names.
+    pub(crate) fn check_previous_ids(&self) -> Result<(), Error> {
         let filled = |part: fn(&Former) -> &EcoString| {
             let parts = self.former.iter().map(part);
             parts.filter(|part| !part.is_empty()).count()
@@ -150,8 +150,8 @@ impl Record {
         ))
     }
 
-    /// Whether the reference implementation would hold at least one working
-    /// annotation on the object now, so that `metadata.annotations` exists.
+    /// Whether upstream would have an internal annotation on the object, so that
+    /// `metadata.annotations` exists.
     pub fn is_visible(&self) -> bool {
         !self.former.is_empty()
             || !self.prefixes.is_empty()
@@ -164,11 +164,11 @@ impl Record {
     }
 }
 
-/// An object of a build: its node and what is remembered about it.
+/// An object and its build metadata.
 #[derive(Clone, Debug, Default)]
 pub struct Resource {
     node: Option<Node>,
-    /// What the build remembers.
+    /// The build metadata.
     pub record: Record,
     /// The span of the object as it was read, before any change.
     pub source: Option<Span>,
@@ -176,11 +176,11 @@ pub struct Resource {
 }
 
 impl Resource {
-    /// A resource with no past but the one it brings itself.
+    /// Creates a resource, reading any previous IDs from its annotations.
     pub fn new(node: Node) -> Self {
         Resource {
             source: Some(node.span).filter(|span| !span.is_none()),
-            record: Record::written_in(&node),
+            record: Record::from_annotations(&node),
             node: Some(node),
             id: OnceLock::new(),
         }
@@ -188,14 +188,14 @@ impl Resource {
 
     /// The object. Null once a patch deleted it.
     pub fn node(&self) -> &Node {
-        static GONE: OnceLock<Node> = OnceLock::new();
+        static DELETED: OnceLock<Node> = OnceLock::new();
         match &self.node {
             Some(node) => node,
-            None => GONE.get_or_init(Node::null),
+            None => DELETED.get_or_init(Node::null),
         }
     }
 
-    /// The object, to change.
+    /// Returns the object mutably.
     pub fn node_mut(&mut self) -> &mut Node {
         self.id = OnceLock::new();
         self.node.get_or_insert_with(Node::null)
@@ -209,7 +209,7 @@ impl Resource {
         };
     }
 
-    /// Takes the object out.
+    /// Consumes the resource and returns the object.
     pub fn into_node(self) -> Node {
         self.node.unwrap_or_else(Node::null)
     }
@@ -228,8 +228,7 @@ impl Resource {
         }
     }
 
-    /// Notes that the reference implementation wrote all annotations anew: they
-    /// are linked to nothing any more.
+    /// Unlinks all annotations, at points where upstream rewrites them.
     pub(crate) fn rebuild_annotations(&mut self) {
         if !self.record.links.is_empty()
             && let Some(node) = &mut self.node
@@ -240,17 +239,17 @@ impl Resource {
         }
     }
 
-    /// The identity as the object has it now. Computed once per change.
+    /// Returns the current ID, cached until the next mutation.
     pub fn id(&self) -> &ResId {
         self.id.get_or_init(|| ResId::of(self.node()))
     }
 
-    /// The type as the object has it now.
+    /// Returns the current type.
     pub fn gvk(&self) -> &Gvk {
         &self.id().gvk
     }
 
-    /// Former identities, oldest first, with the group and version of now.
+    /// Returns the previous IDs, oldest first, with the current group and version.
     pub fn former_ids(&self) -> impl DoubleEndedIterator<Item = ResId> + '_ {
         let now = self.gvk();
         let named = self.record.former.iter();
@@ -266,20 +265,19 @@ impl Resource {
         })
     }
 
-    /// The first identity it had: the one its file gives it.
+    /// Returns the ID that the object had when it was loaded.
     pub fn original_id(&self) -> ResId {
         self.former_ids()
             .next()
             .unwrap_or_else(|| self.id().clone())
     }
 
-    /// Whether the predicate holds for any identity it has or had.
+    /// Whether the current ID or a previous one matches.
     pub fn any_id(&self, mut matches: impl FnMut(&ResId) -> bool) -> bool {
         self.former_ids().any(|id| matches(&id)) || matches(self.id())
     }
 
-    /// Remembers the identity of now, before a change of name, namespace or
-    /// kind.
+    /// Records the current ID. Call this before changing the name, namespace or kind.
     pub fn remember_id(&mut self) {
         let id = self.id();
         let former = Former {
@@ -290,14 +288,14 @@ impl Resource {
         self.record.former.push(former);
     }
 
-    /// Remembers a name prefix; an empty one leaves no trace.
+    /// Records a name prefix unless it is empty.
     pub fn remember_prefix(&mut self, prefix: &str) {
         if !prefix.is_empty() {
             self.record.prefixes.push(prefix.into());
         }
     }
 
-    /// Remembers a name suffix; an empty one leaves no trace.
+    /// Records a name suffix unless it is empty.
     pub fn remember_suffix(&mut self, suffix: &str) {
         if !suffix.is_empty() {
             self.record.suffixes.push(suffix.into());
@@ -313,17 +311,16 @@ pub fn is_empty(node: &Node) -> bool {
 }
 
 impl Resource {
-    /// Takes the place of an older object, as its behavior says: keeps the
-    /// older one's name, namespace and past, lays its own labels and
-    /// annotations over the older ones and, to merge, its data over the older
-    /// data.
-    pub(crate) fn lay_over(&mut self, old: &Resource) {
+    /// Supersedes `old`: inherits its name, namespace and build metadata, and merges labels and
+    /// annotations. With [`Behavior::Merge`], also merges the data.
+    pub(crate) fn supersede(&mut self, old: &Resource) {
         let merges = self.record.behavior == Behavior::Merge;
         let id = old.id().clone();
         let node = self.node_mut();
         for field in ["labels", "annotations"] {
             let path = ["metadata", field];
-            let entries = laid_over(old.node().path(&path), node.path(&path), scalar::as_string);
+            let entries =
+                merge_entries(old.node().path(&path), node.path(&path), scalar::as_string);
             scalar::set_metadata_map(node, field, entries);
         }
         scalar::set_metadata(node, "name", &id.name);
@@ -337,7 +334,7 @@ impl Resource {
         if merges {
             for field in ["data", "binaryData"] {
                 let (old, new) = (old.node().get(field), node.get(field));
-                let entries = laid_over(old, new, scalar::value_string);
+                let entries = merge_entries(old, new, scalar::value_string);
                 if entries.is_empty() {
                     node.remove(field);
                 } else {
@@ -358,9 +355,8 @@ impl Resource {
     }
 }
 
-/// The entries of both mappings as strings, those of `new` before those of
-/// `old`, sorted by key.
-fn laid_over(
+/// Merges two mappings into string entries sorted by key. Values in `new` win.
+fn merge_entries(
     old: Option<&Node>,
     new: Option<&Node>,
     as_string: fn(&Node) -> Node,

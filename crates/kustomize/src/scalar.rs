@@ -5,8 +5,7 @@ use yaml::{Entry, Node, Span, Style, Tag, Value};
 
 use crate::transform::scalar::{plain_tag, untyped};
 
-/// A text without quotes: what it means is up to its form, so a name made of
-/// digits is a number.
+/// Creates a plain scalar whose type is inferred, so a name of only digits is a number.
 pub(crate) fn plain(text: &str) -> Node {
     untyped(text, Style::Plain, Span::NONE)
 }
@@ -23,12 +22,12 @@ pub(crate) fn map(entries: impl IntoIterator<Item = (EcoString, Node)>) -> Node 
     map
 }
 
-/// Whether a text without quotes is a string.
+/// Whether a plain scalar with this content is a string.
 pub(crate) fn is_plain_string(text: &str) -> bool {
     plain_tag(text) == Tag::Str
 }
 
-/// Writes a scalar the way its predecessor was written, quoted or not.
+/// Sets a scalar and preserves its quoting style.
 pub(crate) fn set_text(node: &mut Node, text: &str) {
     let style = if node.is_scalar() {
         node.style
@@ -59,16 +58,16 @@ pub(crate) fn set_metadata_map(object: &mut Node, key: &str, entries: Vec<(EcoSt
         return;
     };
     let span = metadata.get(key).map_or(Span::NONE, |old| old.span);
-    // It is made anew, behind the others.
+    // Upstream recreates the field, which moves it to the end.
     metadata.remove(key);
     if !entries.is_empty() {
         metadata.insert(key, map(entries).at(span));
     }
 }
 
-/// Makes the values of a mapping below `metadata` text, null included. What is
-/// no mapping goes.
-pub(crate) fn make_text(object: &mut Node, key: &str) {
+/// Converts the values of a mapping under `metadata` to strings, including nulls. Removes the
+/// field if it is not a mapping.
+pub(crate) fn stringify_metadata(object: &mut Node, key: &str) {
     let Some(old) = object.path(&["metadata", key]) else {
         return;
     };
@@ -87,13 +86,13 @@ fn metadata(object: &mut Node) -> Option<&mut Node> {
     object.get_mut("metadata")
 }
 
-/// A scalar's text as a string; the empty one for anything else.
+/// Converts a scalar to a string. Other nodes become an empty string.
 pub(crate) fn as_string(node: &Node) -> Node {
     let text = node.text().cloned().unwrap_or_default();
     Node::string(text).at(node.span)
 }
 
-/// The same, with null as the empty one.
+/// Like [`as_string`], but null becomes an empty string.
 pub(crate) fn value_string(node: &Node) -> Node {
     match node.is_null() {
         true => Node::string("").at(node.span),

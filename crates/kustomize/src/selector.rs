@@ -1,4 +1,4 @@
-//! Which objects a patch or replacement is for.
+//! Target selectors for patches and replacements.
 
 use ecow::EcoString;
 use gostd::regexp::Regexp;
@@ -9,8 +9,8 @@ use crate::label_selector::LabelSelector;
 use crate::regexp;
 use crate::resource::Resource;
 
-/// A selector as written. Group, version, kind, name and namespace are regular
-/// expressions for the whole text; empty ones match anything.
+/// An uncompiled selector. Group, version, kind, name and namespace are anchored regular
+/// expressions; empty ones match anything.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Selector {
     /// Type, name and namespace.
@@ -33,12 +33,11 @@ pub struct Compiled {
     annotations: Lazy,
 }
 
-/// What is wrong with an expression counts only once an object is held against
-/// it.
+/// A label selector whose parse error is reported only when it is evaluated.
 type Lazy = Result<LabelSelector, Error>;
 
 impl Selector {
-    /// Prepares it. Fails on an invalid regular expression.
+    /// Compiles the selector. Fails on an invalid regular expression.
     pub fn compile(&self) -> Result<Compiled, Error> {
         Ok(Compiled {
             group: Pattern::new(&self.id.gvk.group)?,
@@ -52,7 +51,7 @@ impl Selector {
     }
 }
 
-/// As messages have it.
+/// Formats the selector as in kustomize's messages.
 impl std::fmt::Display for Selector {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         write!(
@@ -64,9 +63,8 @@ impl std::fmt::Display for Selector {
 }
 
 impl Compiled {
-    /// Whether it takes an object: by type as it is now, by the name and
-    /// namespace it has now or had first, by labels and by annotations. Fails on
-    /// an invalid label selector, if it comes to that.
+    /// Matches the current type, the current or original name and namespace, labels and
+    /// annotations. Fails if it has to evaluate an invalid label selector.
     pub fn matches(&self, resource: &Resource) -> Result<bool, Error> {
         let now = resource.id();
         let first = resource.original_id();
@@ -116,7 +114,7 @@ enum Pattern {
     Any,
     /// Nearly every pattern is a plain name.
     Exact(EcoString),
-    /// Or an API group, whose dots each stand for any character.
+    /// A pattern whose only metacharacters are dots, such as an API group.
     Dotted(EcoString),
     Regex(Regexp),
 }

@@ -12,7 +12,7 @@ use crate::options::Reorder;
 use crate::resmap::ResMap;
 use crate::tables;
 
-/// Sorts as the kustomization file asks, else as the options do.
+/// Sorts by `sortOptions`, or else by the build options.
 pub(crate) fn apply(
     map: &mut ResMap,
     options: Option<&SortOptions>,
@@ -75,7 +75,7 @@ fn compare(a: &ResId, b: &ResId, ranks: Option<&FxHashMap<&EcoString, i64>>) -> 
     by_rank
 }
 
-/// Empty parts sort behind letters, as `~` does.
+/// Substitutes a placeholder, whose `~` sorts empty parts after letters.
 fn or<'a>(text: &'a str, placeholder: &'a str) -> &'a str {
     if text.is_empty() { placeholder } else { text }
 }

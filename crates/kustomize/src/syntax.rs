@@ -1,4 +1,4 @@
-//! From text to objects, as the tools around kustomize read it.
+//! Parses YAML and JSON as kustomize's libraries do.
 
 use std::collections::VecDeque;
 
@@ -9,12 +9,11 @@ use crate::error::{Cause, Error};
 use crate::resource::is_empty;
 use crate::transform::printed::printed_as_json;
 
-/// The Kubernetes objects of a text: documents, with lists of objects replaced
-/// by what they hold. Their spans point into `file`.
+/// Parses Kubernetes objects and flattens lists of objects. Spans refer to `file`.
 ///
 /// # Errors
 ///
-/// On malformed YAML and on what has no kind or name.
+/// Fails on malformed YAML or a missing kind or name.
 pub fn objects(text: &str, file: FileId) -> Result<Vec<Node>, Error> {
     let documents = yaml::parse(text, file, &Limits::default()).map_err(error)?;
     match has_separator(text) {
@@ -23,11 +22,11 @@ pub fn objects(text: &str, file: FileId) -> Result<Vec<Node>, Error> {
     }
 }
 
-/// The objects of a text without a separator that was read before: as [`objects`].
+/// Like [`objects`], for already parsed input without a document separator.
 ///
 /// # Errors
 ///
-/// On what has no kind or name.
+/// Fails on a missing kind or name.
 pub fn objects_of(documents: Vec<Node>) -> Result<Vec<Node>, Error> {
     if let [document] = documents.as_slice()
         && matches!(kind(document).as_str(), "List" | "ResourceList")
@@ -41,7 +40,7 @@ pub fn objects_of(documents: Vec<Node>) -> Result<Vec<Node>, Error> {
 fn without_lists(documents: Vec<Node>) -> Result<Vec<Node>, Error> {
     let mut pending: VecDeque<Node> = valid(documents)?.into();
     let mut objects = Vec::with_capacity(pending.len());
-    // What a list holds comes behind everything that waits.
+    // A list's items are queued after all pending objects.
     while let Some(object) = pending.pop_front() {
         match list_items(&object)? {
             Some(items) => pending.extend(valid(items)?),
@@ -51,7 +50,7 @@ fn without_lists(documents: Vec<Node>) -> Result<Vec<Node>, Error> {
     Ok(objects)
 }
 
-/// Whether a text has a line that separates documents.
+/// Whether the input contains a document separator.
 fn has_separator(text: &str) -> bool {
     text.match_indices("\n---")
         .any(|(at, _)| text.get(at + 1..).is_some_and(|rest| rest.contains('\n')))
@@ -63,7 +62,7 @@ fn kind(node: &Node) -> EcoString {
         .unwrap_or_default()
 }
 
-/// What a `…List` with `items` holds.
+/// Returns the `items` of a `…List` object.
 fn list_items(object: &Node) -> Result<Option<Vec<Node>>, Error> {
     let kind = kind(object);
     if !kind.ends_with("List") {
@@ -73,7 +72,7 @@ fn list_items(object: &Node) -> Result<Option<Vec<Node>>, Error> {
         return Ok(None);
     };
     match &items.value {
-        // Upstream takes the items through JSON text.
+        // Upstream round-trips the items through JSON.
         Value::Sequence(_) => {
             let mut items = canonical(items)?;
             printed_as_json(&mut items);
@@ -92,7 +91,7 @@ fn wrong_items(kind: &str, found: &str, span: Span) -> Error {
     .at(span)
 }
 
-/// Drops what is empty; fails on what has no kind or, but for lists, no name.
+/// Drops empty documents and validates the metadata of the others.
 fn valid(nodes: Vec<Node>) -> Result<Vec<Node>, Error> {
     nodes
         .into_iter()
@@ -104,27 +103,27 @@ fn valid(nodes: Vec<Node>) -> Result<Vec<Node>, Error> {
         .collect()
 }
 
-/// Fails on what says nothing at all about itself. `noted`: upstream holds notes
-/// in the annotations of the object now, so it has metadata.
-pub(crate) fn check_any_metadata(node: &Node, noted: bool) -> Result<(), Error> {
+/// Fails if an object has no type or metadata at all. `has_internal` means that upstream has
+/// internal annotations on it, which count as metadata.
+pub(crate) fn check_any_metadata(node: &Node, has_internal: bool) -> Result<(), Error> {
     let filled = |node: &Node, fields: &[&str]| {
         let mut values = fields.iter().filter_map(|field| node.get(field));
         values.any(|value| !is_empty(value))
     };
-    let said = filled(node, &["apiVersion", "kind"])
+    let has_metadata = filled(node, &["apiVersion", "kind"])
         || node.get("metadata").is_some_and(|metadata| {
             filled(metadata, &["name", "namespace", "labels", "annotations"])
         });
-    if noted || said {
+    if has_internal || has_metadata {
         return Ok(());
     }
     Err(Error::new("missing Resource metadata").at(node.span))
 }
 
-/// Fails on what has no kind or, but for lists, no name. `noted`: upstream holds
-/// notes in the annotations of the object now, so it has metadata.
-pub(crate) fn check_metadata(node: &Node, noted: bool) -> Result<(), Error> {
-    check_any_metadata(node, noted)?;
+/// Fails if the kind is missing, or the name of anything but a list. See [`check_any_metadata`]
+/// for `has_internal`.
+pub(crate) fn check_metadata(node: &Node, has_internal: bool) -> Result<(), Error> {
+    check_any_metadata(node, has_internal)?;
     let kind = kind(node);
     let missing = |what: &str| {
         Error::new(eco_format!("missing {what} in object {}", describe(node))).at(node.span)
@@ -173,33 +172,32 @@ fn describe(node: &Node) -> EcoString {
     )
 }
 
-/// The first document of a text, by the rules of YAML 1.1 and JSON: how
-/// kustomization files and configurations are read. Keys are sorted; of
-/// repeated ones the last counts.
+/// Parses the first document as YAML 1.1 converted to JSON, as for kustomization files and
+/// configurations. Keys are sorted, and the last duplicate wins.
 pub(crate) fn json(text: &str, file: FileId) -> Result<Node, Error> {
     yaml::sigs_to_json(text, file, false).map_err(error)
 }
 
-/// A JSON text.
+/// Parses strict JSON.
 pub(crate) fn strict_json(text: &str, file: FileId) -> Result<Node, Error> {
     yaml::from_json(text, file).map_err(error)
 }
 
-/// The value an object has as JSON. Fails on repeated keys, and where comments are in
-/// the way: kustomize prints an object with them, to read it again.
+/// Converts an object to its JSON value. Fails on duplicate keys, and on comments that break
+/// kustomize's round trip through YAML.
 pub(crate) fn canonical(node: &Node) -> Result<Node, Error> {
-    yaml::canonical(node).map_err(|mut refused| {
-        let disturbing = match refused.kind {
+    yaml::canonical(node).map_err(|mut failure| {
+        let disturbing = match failure.kind {
             ErrorKind::Syntax => yaml::disturbing_comment(node),
             _ => None,
         };
         let Some(disturbing) = disturbing else {
-            return error(refused);
+            return error(failure);
         };
-        refused.span = disturbing.span;
-        error(refused).during(
-            "kustomize cannot read the object again as it prints it with its comments; \
-             put the comment here into a line of its own",
+        failure.span = disturbing.span;
+        error(failure).during(
+            "kustomize serializes this comment in a way that it cannot parse again; \
+             move the comment to a line of its own",
         )
     })
 }

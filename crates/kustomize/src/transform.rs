@@ -1,5 +1,5 @@
-//! What transformers do to one object. Everything written keeps the span of
-//! the value that sets it.
+//! Transformations of a single object. Each written value has the span of the input that set
+//! it.
 
 pub mod field;
 pub mod images;

@@ -1,5 +1,5 @@
-//! `vars`: values of fields, put where `$(NAME)` stands. Deprecated upstream in
-//! favour of replacements, still in use.
+//! `vars`: substitutes field values for `$(NAME)`. Deprecated upstream in favour of
+//! replacements, but still in use.
 
 use std::collections::BTreeMap;
 
@@ -9,8 +9,8 @@ use yaml::{Node, Span, Tag, Tagging, Value};
 use crate::error::Error;
 use crate::field_spec::FieldSpecs;
 use crate::kustomization::Var;
+use crate::node_path::{NodePath, locate, node_at_mut, split_path};
 use crate::resmap::ResMap;
-use crate::trail::{Trail, locate, node_at_mut, split_path};
 
 /// The vars of a build by name.
 #[derive(Clone, Debug, Default)]
@@ -38,8 +38,8 @@ impl VarSet {
     }
 }
 
-/// Notes on the object of each var that the var reads from it. An object that
-/// is not there yet is looked for no more; several are an error.
+/// Binds each var to its source object. A var without a match stays unbound, and several
+/// matches are an error.
 pub(crate) fn attach(map: &mut ResMap, vars: &[Var]) -> Result<(), Error> {
     if !vars.is_empty() {
         map.check_pasts()?;
@@ -81,8 +81,7 @@ fn describe(var: &Var, field: &str) -> EcoString {
     eco_format!("{{{} {} {{{field}}}}}", var.name, var.object.gvk)
 }
 
-/// Expands every `$(NAME)` in the fields of the table. Fails when a var reads
-/// from nothing, and on a field of the table that is no text.
+/// Expands `$(NAME)` in the given fields. Fails on an unbound var or a non-string field.
 pub(crate) fn expand(map: &mut ResMap, vars: &VarSet, fields: &FieldSpecs) -> Result<(), Error> {
     let values = values(map, vars)?;
     if values.is_empty() {
@@ -95,8 +94,8 @@ pub(crate) fn expand(map: &mut ResMap, vars: &VarSet, fields: &FieldSpecs) -> Re
                 continue;
             }
             let mut changes = Vec::new();
-            locate(resource.node(), path, &mut |node, trail| {
-                collect(node, trail, &values, &mut changes)
+            locate(resource.node(), path, &mut |node, node_path| {
+                collect(node, node_path, &values, &mut changes)
             })
             .map_err(|e| {
                 e.during(eco_format!(
@@ -110,8 +109,8 @@ pub(crate) fn expand(map: &mut ResMap, vars: &VarSet, fields: &FieldSpecs) -> Re
                 continue;
             }
             let node = resource.node_mut();
-            for (trail, value) in changes {
-                if let Some(field) = node_at_mut(node, &trail) {
+            for (node_path, value) in changes {
+                if let Some(field) = node_at_mut(node, &node_path) {
                     let span = field.span;
                     *field = value.at(span);
                 }
@@ -122,8 +121,7 @@ pub(crate) fn expand(map: &mut ResMap, vars: &VarSet, fields: &FieldSpecs) -> Re
     Ok(())
 }
 
-/// The value of each var, by name: a scalar, or anything else, which is never
-/// put anywhere.
+/// Resolves each var. Non-scalar values are returned but never substituted.
 fn values(map: &ResMap, vars: &VarSet) -> Result<BTreeMap<EcoString, Node>, Error> {
     let value = |var: &Var| {
         let reads = |resource: &&crate::Resource| resource.record.vars.contains(&var.name);
@@ -149,8 +147,8 @@ fn values(map: &ResMap, vars: &VarSet) -> Result<BTreeMap<EcoString, Node>, Erro
         .collect()
 }
 
-/// The node a dotted path leads to: names, `[key=value]`, `[=value]` and
-/// indices, also behind a name as in `list[0]`.
+/// Looks up a dotted path of names, `[key=value]`, `[=value]` and indices, including the form
+/// `list[0]`.
 fn look_up<'a>(node: &'a Node, path: &str) -> Option<&'a Node> {
     let mut node = node;
     for part in dotted(path) {
@@ -193,7 +191,7 @@ fn push(parts: &mut [EcoString], c: char) {
     }
 }
 
-/// Whether a text behind `[` is `digits]`.
+/// Whether the input after `[` starts with `digits]`.
 fn is_index(rest: &str) -> bool {
     rest.split_once(']')
         .is_some_and(|(digits, _)| !digits.is_empty() && digits.bytes().all(|b| b.is_ascii_digit()))
@@ -221,22 +219,22 @@ fn step<'a>(node: &'a Node, part: &str) -> Option<&'a Node> {
     }
 }
 
-type Changes = Vec<(Trail, Node)>;
+type Changes = Vec<(NodePath, Node)>;
 
 fn collect(
     node: &Node,
-    trail: &Trail,
+    node_path: &NodePath,
     values: &BTreeMap<EcoString, Node>,
     changes: &mut Changes,
 ) -> Result<(), Error> {
     let below = |index: usize| {
-        let mut trail = trail.clone();
-        trail.push(index);
-        trail
+        let mut node_path = node_path.clone();
+        node_path.push(index);
+        node_path
     };
     match &node.value {
         Value::Scalar(_) => {
-            changes.extend(replaced(node, values).map(|value| (trail.clone(), value)));
+            changes.extend(replaced(node, values).map(|value| (node_path.clone(), value)));
         }
         Value::Mapping(entries) => {
             for (index, entry) in entries.iter().enumerate() {
@@ -264,12 +262,12 @@ fn is_text(node: &Node) -> bool {
     node.is_scalar() && (node.tag == Tag::Str || is_untyped(node))
 }
 
-/// Whether a scalar has no type of its own; it is a text from here on.
+/// Whether a scalar is untyped. Expansion converts it to a string.
 fn is_untyped(node: &Node) -> bool {
     node.tagging == Tagging::Open && node.tag != Tag::Str
 }
 
-/// What a text becomes, if it changes.
+/// Returns the expanded scalar, or `None` if it is unchanged.
 fn replaced(node: &Node, values: &BTreeMap<EcoString, Node>) -> Option<Node> {
     let text = node.text().filter(|_| is_text(node))?.as_str();
     if !text.contains('$') {
@@ -284,17 +282,17 @@ fn replaced(node: &Node, values: &BTreeMap<EcoString, Node>) -> Option<Node> {
         if let Some(escaped) = tail.strip_prefix('$') {
             result.push('$');
             rest = escaped;
-        } else if let Some((name, behind)) = reference(tail) {
+        } else if let Some((name, after)) = reference(tail) {
             let value = values.get(name).filter(|value| value.is_scalar());
             match value {
-                // Alone, it keeps its type.
+                // A reference that is the entire string keeps the value's type.
                 Some(value) if name.len() + "$()".len() == text.len() => {
                     return Some(typed(value));
                 }
                 Some(value) => result.push_str(&printed(value)),
                 None => result.push_str(&eco_format!("$({name})")),
             }
-            rest = behind;
+            rest = after;
         } else {
             result.push('$');
             rest = tail;
@@ -304,7 +302,7 @@ fn replaced(node: &Node, values: &BTreeMap<EcoString, Node>) -> Option<Node> {
     (result != text || is_untyped(node)).then(|| Node::string(result))
 }
 
-/// A value on its own: numbers and booleans stay, anything else is text.
+/// Preserves numbers and booleans, and converts other scalars to strings.
 fn typed(value: &Node) -> Node {
     match value.tag {
         Tag::Int | Tag::Float | Tag::Bool => value.clone(),
@@ -312,12 +310,12 @@ fn typed(value: &Node) -> Node {
     }
 }
 
-/// `(NAME)` and what is behind it.
+/// Splits `(NAME)` from the rest of the input.
 fn reference(text: &str) -> Option<(&str, &str)> {
     text.strip_prefix('(')?.split_once(')')
 }
 
-/// A value the way Go prints it inside of a text.
+/// Formats a value as Go does for interpolation.
 fn printed(value: &Node) -> EcoString {
     let text = value.text().cloned().unwrap_or_default();
     match value.tag {
@@ -354,7 +352,7 @@ mod tests {
     }
 
     #[test]
-    fn paths_know_list_elements() {
+    fn paths_select_list_elements() {
         let item = |name: &str| Node::map([("name", Node::string(name))]);
         let node = Node::map([(
             "a",

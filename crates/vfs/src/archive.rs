@@ -8,31 +8,29 @@ use flate2::read::MultiGzDecoder;
 
 use crate::{Error, Memory, links, normalize};
 
-/// What an archive may hold. An archive is somebody else's input: without
-/// limits a few kilobytes could fill the memory.
+/// Limits for unpacking an untrusted archive. Without them, a few kilobytes of input could
+/// exhaust memory.
 #[derive(Clone, Copy, Debug)]
 pub struct ArchiveLimits {
-    /// Entries of any kind.
+    /// The maximum number of entries of any kind.
     pub entries: usize,
-    /// Bytes of one file.
+    /// The maximum size of one file in bytes.
     pub file: u64,
-    /// Bytes of all files, and of the unpacked archive as a whole.
+    /// The maximum size of all files, and of the decompressed stream, in bytes.
     pub total: u64,
-    /// How many times as large as the archive it may be unpacked, once that is
-    /// more than [`RATIO_FROM`].
+    /// The maximum compression ratio, enforced above 16 MiB of output.
     pub ratio: u64,
-    /// Directories within one another.
+    /// The maximum directory depth.
     pub depth: usize,
 }
 
-/// Bytes from which [`ArchiveLimits::ratio`] counts: a few alike files are no
-/// attack.
-pub const RATIO_FROM: u64 = 16 << 20;
-/// Bytes of a file's path.
+/// The output size above which [`ArchiveLimits::ratio`] applies. Small archives of similar
+/// files legitimately have high ratios.
+pub const RATIO_THRESHOLD: u64 = 16 << 20;
+/// The maximum path length in bytes.
 const MAX_PATH: usize = 4096;
 
-/// 100,000 entries, 64 MiB a file, 512 MiB in all, 250 times the archive, 100
-/// directories within one another.
+/// 100,000 entries, 64 MiB per file, 512 MiB in total, a ratio of 250 and a depth of 100.
 impl Default for ArchiveLimits {
     fn default() -> Self {
         ArchiveLimits {
@@ -45,8 +43,8 @@ impl Default for ArchiveLimits {
     }
 }
 
-/// The regular files of a gzipped tar archive. Links and devices are left out,
-/// as Flux leaves them out; a name that leads out of the archive is an error.
+/// Unpacks the regular files of a gzipped tar archive. Like Flux, skips links and devices.
+/// Fails on a path that escapes the archive.
 pub fn unpack_tar_gz(bytes: &[u8], limits: ArchiveLimits) -> Result<Memory, Error> {
     let mut files = Vec::new();
     unpack(bytes, limits, |entry| {
@@ -58,9 +56,8 @@ pub fn unpack_tar_gz(bytes: &[u8], limits: ArchiveLimits) -> Result<Memory, Erro
     Memory::new(files)
 }
 
-/// The regular files of a gzipped tar archive, and those that its symbolic links
-/// lead to, under the links' own names. A link to a directory stands for all
-/// files in it. Links that lead out of the archive or to nothing are left out.
+/// Like [`unpack_tar_gz`], but replaces each symlink with the file or directory it points to.
+/// Skips symlinks that dangle or escape the archive.
 pub fn unpack_with_links(bytes: &[u8], limits: ArchiveLimits) -> Result<Memory, Error> {
     let mut files = Vec::new();
     let mut links = Vec::new();
@@ -74,27 +71,27 @@ pub fn unpack_with_links(bytes: &[u8], limits: ArchiveLimits) -> Result<Memory, 
     links::follow(files, links, limits)
 }
 
-/// An entry that counts.
+/// A file or symlink in an archive.
 enum Entry {
     File(EcoString, Arc<[u8]>),
-    /// A symbolic link and what it leads to, as written.
+    /// A symlink and its unresolved target.
     Link(EcoString, EcoString),
 }
 
 fn unpack(
     bytes: &[u8],
     limits: ArchiveLimits,
-    mut take: impl FnMut(Entry) -> Result<(), Error>,
+    mut on_entry: impl FnMut(Entry) -> Result<(), Error>,
 ) -> Result<(), Error> {
-    let plain = Plain {
+    let plain = LimitedReader {
         inner: MultiGzDecoder::new(bytes),
-        left: limits.plain(bytes.len()),
+        remaining: limits.max_unpacked(bytes.len()),
     };
     let mut archive = tar::Archive::new(plain);
-    let entries = archive.entries().map_err(|error| broken(&error))?;
+    let entries = archive.entries().map_err(|error| archive_error(&error))?;
     let mut total = 0u64;
     for (count, entry) in entries.enumerate() {
-        let mut entry = entry.map_err(|error| broken(&error))?;
+        let mut entry = entry.map_err(|error| archive_error(&error))?;
         if count >= limits.entries {
             let message = ecow::eco_format!("more than {} entries", limits.entries);
             return Err(Error::Io("archive".into(), message));
@@ -102,7 +99,7 @@ fn unpack(
         let kind = entry.header().entry_type();
         if kind.is_symlink() {
             if let Some(link) = link(&mut entry, limits.depth)? {
-                take(link)?;
+                on_entry(link)?;
             }
             continue;
         }
@@ -115,14 +112,13 @@ fn unpack(
         if size > limits.file || total > limits.total {
             return Err(Error::TooLarge(path, size.max(total)));
         }
-        // No more at once than an archive of this size may hold: a header is
-        // quick to write.
-        let room = size.min(limits.plain(bytes.len()));
-        let mut content = Vec::with_capacity(usize::try_from(room).unwrap_or_default());
+        // The size in the header is untrusted, so cap the allocation.
+        let capacity = size.min(limits.max_unpacked(bytes.len()));
+        let mut content = Vec::with_capacity(usize::try_from(capacity).unwrap_or_default());
         entry
             .read_to_end(&mut content)
-            .map_err(|error| broken(&error))?;
-        take(Entry::File(path, content.into()))?;
+            .map_err(|error| archive_error(&error))?;
+        on_entry(Entry::File(path, content.into()))?;
     }
     Ok(())
 }
@@ -136,29 +132,29 @@ fn link<R: Read>(entry: &mut tar::Entry<'_, R>, depth: usize) -> Result<Option<E
 }
 
 impl ArchiveLimits {
-    /// Bytes that an archive of so many bytes may be when it is unpacked.
-    fn plain(&self, packed: usize) -> u64 {
+    /// Returns the maximum decompressed size for an archive of `packed` bytes.
+    fn max_unpacked(&self, packed: usize) -> u64 {
         let packed = u64::try_from(packed).unwrap_or(u64::MAX);
-        let ratio = packed.saturating_mul(self.ratio).max(RATIO_FROM);
+        let ratio = packed.saturating_mul(self.ratio).max(RATIO_THRESHOLD);
         ratio.min(self.total)
     }
 }
 
-/// The unpacked bytes, up to a limit behind which reading fails. It holds for
-/// all of them, so that nothing in the archive's structure gets around it.
-struct Plain<R> {
+/// A reader that fails after a byte limit. It wraps the whole decompressed stream, so tar
+/// metadata counts too.
+struct LimitedReader<R> {
     inner: R,
-    left: u64,
+    remaining: u64,
 }
 
-impl<R: Read> Read for Plain<R> {
+impl<R: Read> Read for LimitedReader<R> {
     fn read(&mut self, buffer: &mut [u8]) -> std::io::Result<usize> {
         let count = self.inner.read(buffer)?;
         let read = u64::try_from(count).unwrap_or(u64::MAX);
-        self.left = self
-            .left
+        self.remaining = self
+            .remaining
             .checked_sub(read)
-            .ok_or_else(|| std::io::Error::other("it unpacks to more than is allowed"))?;
+            .ok_or_else(|| std::io::Error::other("the unpacked size exceeds the limit"))?;
         Ok(count)
     }
 }
@@ -170,8 +166,8 @@ fn entry_path(bytes: &[u8], depth: usize) -> Result<EcoString, Error> {
         return Err(Error::Io("archive".into(), message.into()));
     }
     let path = std::str::from_utf8(bytes).map_err(|_| {
-        let shown = EcoString::from(&*String::from_utf8_lossy(bytes));
-        Error::Io(shown, "the name is not UTF-8".into())
+        let display_path = EcoString::from(&*String::from_utf8_lossy(bytes));
+        Error::Io(display_path, "the name is not UTF-8".into())
     })?;
     if path.starts_with('/') {
         return Err(Error::Outside(path.into()));
@@ -179,7 +175,7 @@ fn entry_path(bytes: &[u8], depth: usize) -> Result<EcoString, Error> {
     normalize(path)
 }
 
-fn broken(error: &std::io::Error) -> Error {
+fn archive_error(error: &std::io::Error) -> Error {
     Error::Io("archive".into(), ecow::eco_format!("{error}"))
 }
 
@@ -259,7 +255,7 @@ mod tests {
     }
 
     #[test]
-    fn links_lead_nowhere_else() {
+    fn skips_escaping_and_cyclic_symlinks() {
         for target in [
             "/etc/passwd",
             "../../etc/passwd",
@@ -271,11 +267,11 @@ mod tests {
             assert_eq!(tree.probe("overlay/x"), None, "{target}");
             assert!(tree.read("base/a.yaml").is_ok());
         }
-        // In circles, and into themselves.
+        // Cycles and self-references.
         let tree = linked(&[("a", "b"), ("b", "a"), ("base/self", "../base")]).unwrap();
         assert_eq!(tree.probe("a"), None);
         assert!(tree.read("base/a.yaml").is_ok());
-        // Each doubles what is below it: more files than an archive may have.
+        // Each level doubles the file count until it exceeds the limit.
         let doubling: Vec<(String, String)> = (0..40)
             .flat_map(|at| {
                 let (from, to) = (format!("l{}", at + 1), format!("../l{at}"));
@@ -292,7 +288,7 @@ mod tests {
     }
 
     #[test]
-    fn names_stay_inside() {
+    fn rejects_path_traversal() {
         for name in ["../x", "a/../../x", "/x"] {
             let bytes = packed(&[(name, tar::EntryType::Regular, b"x")]);
             let result = unpack_tar_gz(&bytes, ArchiveLimits::default());
@@ -301,7 +297,7 @@ mod tests {
     }
 
     #[test]
-    fn limits_hold() {
+    fn enforces_limits() {
         let zeros = vec![0; 100_000];
         let bytes = packed(&[
             ("a", tar::EntryType::Regular, &zeros),

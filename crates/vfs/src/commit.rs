@@ -12,21 +12,20 @@ use crate::listing::Listing;
 use crate::path::child;
 use crate::{Backend, DirEntry, Error, Kind};
 
-/// Names a commit may have; a few small objects could make any number of them.
-const MAX_NAMES: usize = 1_000_000;
-/// Bytes of the path that a symbolic link leads to.
+/// The maximum number of entries. A few small tree objects can expand to arbitrarily many.
+const MAX_ENTRIES: usize = 1_000_000;
+/// The maximum length of a symlink target in bytes.
 const MAX_TARGET: u64 = 4096;
-/// Directories within one another.
+/// The maximum directory depth.
 const MAX_DEPTH: usize = 200;
-/// Bytes of unpacked objects a reader keeps, since others are deltas of them.
+/// The size in bytes of each reader's cache of delta base objects.
 const OBJECT_CACHE: usize = 4 << 20;
 
-/// The files of one commit, as [`crate::WorkTree`] gives them after a checkout
-/// of it: without symbolic links, without submodules, without names that are no
-/// UTF-8.
+/// The files of one commit. Like [`crate::WorkTree`], it omits symlinks, submodules and
+/// non-UTF-8 names.
 ///
-/// Directories are read once, when the tree is made, a file's bytes when they
-/// are asked for. Nothing is checked out and no other program runs.
+/// Directories are read on construction and file contents on demand. Nothing is checked out and
+/// no external program runs.
 pub struct Commit {
     id: ObjectId,
     listing: Listing,
@@ -71,19 +70,19 @@ impl Commit {
         Ok(commit)
     }
 
-    /// Files larger than this many bytes cannot be read.
+    /// Sets the maximum readable file size in bytes.
     pub fn with_max_file(mut self, bytes: u64) -> Self {
         self.max_file = bytes;
         self
     }
 
-    /// The commit's id, in hexadecimal digits.
+    /// Returns the commit hash in hexadecimal.
     pub fn id(&self) -> EcoString {
         eco_format!("{}", self.id)
     }
 
-    /// Its symbolic links, which are no files of the tree: the path of each and
-    /// the path it leads to, as written. Those that hold no path are left out.
+    /// Returns the path and unresolved target of each symlink. Skips targets that are too long
+    /// or not UTF-8.
     pub fn links(&self) -> Result<Vec<(EcoString, EcoString)>, Error> {
         self.readers.with(|repository| {
             let mut links = Vec::new();
@@ -101,8 +100,7 @@ impl Commit {
         })
     }
 
-    /// Its submodules, which are no directories of the tree: the path of each
-    /// and the commit that belongs there, in hexadecimal digits.
+    /// Returns the path and commit hash of each submodule.
     pub fn submodules(&self) -> Vec<(EcoString, EcoString)> {
         let submodules = self.submodules.iter();
         submodules
@@ -110,7 +108,7 @@ impl Commit {
             .collect()
     }
 
-    /// Adds the names of a directory; returns the directories among them.
+    /// Adds a directory's entries and returns its subdirectories.
     fn directory(
         &mut self,
         repository: &Repository,
@@ -123,8 +121,8 @@ impl Commit {
         for entry in gix::objs::TreeRefIter::from_bytes(&object.data, tree.kind()) {
             let entry = entry.map_err(|error| broken(path, &error))?;
             *names += 1;
-            if *names > MAX_NAMES {
-                let message = "more files than a repository has";
+            if *names > MAX_ENTRIES {
+                let message = "too many files (more than 1,000,000)";
                 return Err(Error::Io(path.into(), message.into()));
             }
             let Some(name) = std::str::from_utf8(entry.filename).ok().filter(is_name) else {
@@ -148,7 +146,7 @@ impl Commit {
     }
 }
 
-/// What git would check out. A tree object is written by anybody.
+/// Whether git would check out this name. Tree objects are untrusted.
 fn is_name(name: &&str) -> bool {
     !matches!(*name, "" | "." | ".." | ".git") && !name.contains('/')
 }
@@ -201,8 +199,7 @@ fn broken(path: &str, error: &dyn std::fmt::Display) -> Error {
     Error::Io(path.into(), eco_format!("{error}"))
 }
 
-/// Readers of one object database. One serves one thread at a time, and making
-/// one is not free, so those that are idle are kept.
+/// A pool of object database readers, which are single-threaded and costly to create.
 #[derive(Clone)]
 struct Readers(Arc<(Arc<ThreadSafeRepository>, Mutex<Vec<Repository>>)>);
 

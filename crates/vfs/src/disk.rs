@@ -9,11 +9,10 @@ use ecow::EcoString;
 
 use crate::{Backend, DirEntry, Error, Kind};
 
-/// The size a file may have unless the caller says otherwise: 64 MiB.
+/// The default maximum file size: 64 MiB.
 pub const MAX_FILE: u64 = 64 << 20;
 
-/// A directory on disk with everything below it, looked at when asked. `.git`
-/// is never listed. What is not named in UTF-8 does not exist here.
+/// A directory on disk, read on demand. Listings omit `.git` and non-UTF-8 names.
 #[derive(Clone, Debug)]
 pub struct Disk {
     root: PathBuf,
@@ -22,8 +21,7 @@ pub struct Disk {
 }
 
 impl Disk {
-    /// The directory `root`. Symbolic links do not exist in it. Fails when it
-    /// is no directory.
+    /// Opens `root` with symlinks hidden. Fails if it is not a directory.
     pub fn new(root: &Path) -> Result<Self, Error> {
         Ok(Disk {
             root: open_root(root)?,
@@ -32,27 +30,26 @@ impl Disk {
         })
     }
 
-    /// Symbolic links are followed, as long as they lead to what is below the
-    /// root.
+    /// Follows symlinks whose targets are under the root.
     pub fn with_symlinks(mut self) -> Self {
         self.symlinks = true;
         self
     }
 
-    /// Files larger than this many bytes cannot be read.
+    /// Sets the maximum readable file size in bytes.
     pub fn with_max_file(mut self, bytes: u64) -> Self {
         self.max_file = bytes;
         self
     }
 
-    /// Where the path leads to on disk, if it stays below the root.
+    /// Resolves a path on disk. Fails if it escapes the root.
     fn resolve(&self, path: &str) -> Result<(PathBuf, fs::Metadata), Error> {
         let full = self.root.join(path);
         let real = fs::canonicalize(&full).map_err(|error| io_error(path, &error))?;
         if !real.starts_with(&self.root) {
             return Err(Error::Outside(path.into()));
         }
-        // Without links the way to a file is the way it is named.
+        // The paths differ only if a symlink was traversed.
         if !self.symlinks && real != full {
             return Err(Error::NotFound(path.into()));
         }
@@ -121,32 +118,32 @@ impl Backend for Disk {
     }
 }
 
-/// The real path of a directory that is to be a root.
+/// Canonicalizes a root directory.
 pub(crate) fn open_root(root: &Path) -> Result<PathBuf, Error> {
-    let shown = EcoString::from(root.display().to_string());
-    let real = fs::canonicalize(root).map_err(|error| io_error(&shown, &error))?;
+    let display_path = EcoString::from(root.display().to_string());
+    let real = fs::canonicalize(root).map_err(|error| io_error(&display_path, &error))?;
     if !real.is_dir() {
-        return Err(Error::NotDirectory(shown));
+        return Err(Error::NotDirectory(display_path));
     }
     Ok(real)
 }
 
-/// The bytes of a regular file that has at most `max` of them.
-pub(crate) fn read_file(real: &Path, shown: &str, max: u64) -> Result<Arc<[u8]>, Error> {
-    let fail = |error: std::io::Error| io_error(shown, &error);
+/// Reads a regular file of at most `max` bytes.
+pub(crate) fn read_file(real: &Path, display_path: &str, max: u64) -> Result<Arc<[u8]>, Error> {
+    let fail = |error: std::io::Error| io_error(display_path, &error);
     let metadata = fs::metadata(real).map_err(fail)?;
     if !metadata.is_file() {
-        return Err(Error::NotFound(shown.into()));
+        return Err(Error::NotFound(display_path.into()));
     }
     if metadata.len() > max {
-        return Err(Error::TooLarge(shown.into(), metadata.len()));
+        return Err(Error::TooLarge(display_path.into(), metadata.len()));
     }
     let file = fs::File::open(real).map_err(fail)?;
     let mut bytes = Vec::with_capacity(usize::try_from(metadata.len()).unwrap_or(0) + 1);
     // The file may have grown meanwhile.
     file.take(max + 1).read_to_end(&mut bytes).map_err(fail)?;
     match bytes.len() as u64 {
-        read if read > max => Err(Error::TooLarge(shown.into(), read)),
+        read if read > max => Err(Error::TooLarge(display_path.into(), read)),
         _ => Ok(bytes.into()),
     }
 }

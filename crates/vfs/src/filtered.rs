@@ -1,4 +1,4 @@
-//! A part of a tree.
+//! A filtered view of a tree.
 
 use std::sync::Arc;
 
@@ -7,8 +7,7 @@ use ecow::EcoString;
 use crate::listing::Listing;
 use crate::{Backend, DirEntry, Error, Kind, Tree};
 
-/// The files and directories of a tree that a predicate keeps. The tree is
-/// walked once, when the filter is made.
+/// The files and directories of a tree that match a predicate, evaluated once on construction.
 #[derive(Clone)]
 pub struct Filtered {
     tree: Tree,
@@ -16,8 +15,7 @@ pub struct Filtered {
 }
 
 impl Filtered {
-    /// What `keep` says yes to. A directory also exists where a file below it
-    /// is kept; an empty one only when it is kept itself. Fails when a
+    /// Keeps the entries that `keep` accepts, and their parent directories. Fails if a
     /// directory cannot be listed.
     pub fn new(tree: Tree, mut keep: impl FnMut(&str, Kind) -> bool) -> Result<Self, Error> {
         let mut listing = Listing::default();
@@ -60,7 +58,7 @@ mod tests {
     use crate::Memory;
 
     #[test]
-    fn kept_files_bring_their_directories() {
+    fn keeps_parent_directories() {
         let files = ["a/b/keep", "a/b/drop", "a/c/drop", "d/drop"];
         let tree = Tree::new(Memory::new(files.map(|p| (p, b"x".to_vec()))).unwrap());
         let part = Tree::new(

@@ -1,27 +1,25 @@
-//! Which files git tracks: the paths of an index file.
+//! Reads the tracked paths from a Git index file.
 //!
-//! Only what the format's versions 2 to 4 say about names is read; object ids,
-//! times and extensions are stepped over.
+//! Supports format versions 2 to 4. Skips object IDs, timestamps and most extensions.
 
 use ecow::EcoString;
 
 /// The paths of a git index, sorted as git sorts them.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct GitIndex {
-    /// Regular files and symbolic links. Names that are no UTF-8 are left out.
+    /// Regular files and symlinks, excluding non-UTF-8 names.
     pub(crate) files: Vec<EcoString>,
-    /// The index has a part in another file, which is not read here: some
-    /// tracked files are missing from [`GitIndex::files`].
+    /// For a split index, the ID of the shared index that lists the remaining files.
     pub(crate) split: Option<String>,
 }
 
-/// Times, device, inode, mode, owner and size stand before the object id.
+/// The size of the fields before the object ID: times, device, inode, mode, owner and size.
 const BEFORE_ID: usize = 40;
 const MODE_AT: usize = 24;
 
 impl GitIndex {
-    /// Reads an index; `id_length` is 20 bytes for SHA-1 repositories and 32
-    /// for SHA-256 ones. `None` when the bytes are no index.
+    /// Parses an index, or returns `None` if it is invalid. `id_length` is 20 for SHA-1 and 32
+    /// for SHA-256.
     pub(crate) fn parse(bytes: &[u8], id_length: usize) -> Option<Self> {
         let version = u32_at(bytes, 4)?;
         if bytes.get(..4)? != b"DIRC" || !(2..=4).contains(&version) {
@@ -38,18 +36,18 @@ impl GitIndex {
             let extended = version >= 3 && flags & 0x4000 != 0;
             let name_at = flags_at + if extended { 4 } else { 2 };
             at = if version == 4 {
-                read_shortened_name(bytes, name_at, &mut name)?
+                read_compressed_name(bytes, name_at, &mut name)?
             } else {
                 read_name(bytes, at, name_at, &mut name)?
             };
-            // Submodules (0o160000) and sparse directories (0o040000) are no files.
+            // Skip submodules (0o160000) and sparse directories (0o040000).
             if matches!(mode & 0o170000, 0o100000 | 0o120000)
                 && let Ok(path) = std::str::from_utf8(&name)
             {
                 index.files.push(path.into());
             }
         }
-        // A checksum of the length of an id ends the file.
+        // The file ends with a checksum as long as an object ID.
         if at > bytes.len().checked_sub(id_length)? {
             return None;
         }
@@ -58,7 +56,7 @@ impl GitIndex {
     }
 }
 
-/// A name ended by a zero byte; the entry is padded to a multiple of eight.
+/// Reads a NUL-terminated name. The entry is padded to a multiple of eight bytes.
 fn read_name(bytes: &[u8], entry_at: usize, name_at: usize, name: &mut Vec<u8>) -> Option<usize> {
     let rest = bytes.get(name_at..)?;
     let length = rest.iter().position(|byte| *byte == 0)?;
@@ -68,9 +66,9 @@ fn read_name(bytes: &[u8], entry_at: usize, name_at: usize, name: &mut Vec<u8>) 
     Some(entry_at + (entry / 8 + 1) * 8)
 }
 
-/// A name written as the number of bytes to cut off the one before it, and
-/// what follows then.
-fn read_shortened_name(bytes: &[u8], name_at: usize, name: &mut Vec<u8>) -> Option<usize> {
+/// Reads a prefix-compressed name: the number of bytes to strip from the previous name, then a
+/// suffix.
+fn read_compressed_name(bytes: &[u8], name_at: usize, name: &mut Vec<u8>) -> Option<usize> {
     let (cut, start) = variable_int(bytes, name_at)?;
     let rest = bytes.get(start..)?;
     let length = rest.iter().position(|byte| *byte == 0)?;
@@ -79,8 +77,8 @@ fn read_shortened_name(bytes: &[u8], name_at: usize, name: &mut Vec<u8>) -> Opti
     Some(start + length + 1)
 }
 
-/// Git's offset encoding: seven bits a byte, highest first, each continuation
-/// adding one.
+/// Decodes Git's offset varint: seven bits per byte, most significant first, plus one per
+/// continuation.
 fn variable_int(bytes: &[u8], mut at: usize) -> Option<(usize, usize)> {
     let mut byte = *bytes.get(at)?;
     let mut value = usize::from(byte & 0x7f);
@@ -95,7 +93,7 @@ fn variable_int(bytes: &[u8], mut at: usize) -> Option<(usize, usize)> {
     Some((value, at + 1))
 }
 
-/// The id of the shared index that a `link` extension names.
+/// Returns the shared index ID from the `link` extension.
 fn split_base(bytes: &[u8], mut at: usize, id_length: usize) -> Option<String> {
     let end = bytes.len().checked_sub(id_length)?;
     while at + 8 <= end {
@@ -169,7 +167,7 @@ pub(crate) mod tests {
     }
 
     #[test]
-    fn a_shared_part_is_noticed() {
+    fn detects_split_index() {
         let mut out = index_of(&["a"]);
         out.truncate(out.len() - 20);
         out.extend(b"link\0\0\0\x14");
@@ -180,7 +178,7 @@ pub(crate) mod tests {
     }
 
     #[test]
-    fn broken_bytes_are_no_index() {
+    fn rejects_corrupt_index() {
         let whole = index_of(&["some/path.yaml", "other"]);
         for end in 0..whole.len() {
             assert_eq!(GitIndex::parse(&whole[..end], 20), None, "{end}");

@@ -39,7 +39,7 @@ pub use record::{Recorder, Trace};
 pub use repository::{GitRepository, RevisionError};
 pub use worktree::WorkTree;
 
-/// What stands at a path.
+/// The type of an entry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Kind {
     /// A regular file.
@@ -48,7 +48,7 @@ pub enum Kind {
     Directory,
 }
 
-/// One name in a directory.
+/// A directory entry.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct DirEntry {
     /// The name, without its directory.
@@ -57,20 +57,20 @@ pub struct DirEntry {
     pub directory: bool,
 }
 
-/// Why a path could not be read.
+/// A failure to read a path.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Error {
-    /// Nothing stands there.
+    /// The path does not exist.
     NotFound(EcoString),
-    /// A directory where a file was asked for.
+    /// Expected a file, but found a directory.
     IsDirectory(EcoString),
-    /// A file where a directory was asked for.
+    /// Expected a directory, but found a file.
     NotDirectory(EcoString),
-    /// The path leads out of the tree.
+    /// The path escapes the tree.
     Outside(EcoString),
-    /// The file is larger than the tree allows, in bytes.
+    /// The file exceeds the size limit. Contains its size in bytes.
     TooLarge(EcoString, u64),
-    /// The operating system's own message.
+    /// Any other failure, with the path and a message.
     Io(EcoString, EcoString),
 }
 
@@ -89,27 +89,25 @@ impl std::fmt::Display for Error {
 
 impl std::error::Error for Error {}
 
-/// What a tree is made of. Paths are normalized before they arrive here.
+/// The storage behind a [`Tree`]. All paths passed in are normalized.
 pub trait Backend: Send + Sync {
-    /// The bytes of a file.
+    /// Reads a file.
     fn read(&self, path: &str) -> Result<Arc<[u8]>, Error>;
-    /// The names in a directory, sorted by name.
+    /// Lists a directory, sorted by name.
     fn list(&self, path: &str) -> Result<Vec<DirEntry>, Error>;
-    /// What stands at a path, or `None`.
+    /// Returns the type of an entry, or `None` if it does not exist.
     fn probe(&self, path: &str) -> Option<Kind>;
-    /// The path of the same file or directory with symbolic links followed; the
-    /// path itself where there are none.
+    /// Resolves the symlinks in a path.
     fn real(&self, path: &str) -> EcoString {
         path.into()
     }
-    /// The path people know a file by; not the same where files were taken
-    /// from elsewhere.
+    /// Returns the path to show to users, which differs for files mapped from another tree.
     fn origin(&self, path: &str) -> EcoString {
         path.into()
     }
 }
 
-/// Directories within one another that [`Tree::walk`] goes down.
+/// The maximum directory depth for [`Tree::walk`].
 const MAX_DEPTH: usize = 256;
 
 /// A read-only file tree.
@@ -117,39 +115,38 @@ const MAX_DEPTH: usize = 256;
 pub struct Tree(Arc<dyn Backend>);
 
 impl Tree {
-    /// A tree over any backend.
+    /// Wraps a backend.
     pub fn new(backend: impl Backend + 'static) -> Self {
         Tree(Arc::new(backend))
     }
 
-    /// Whether it is the same tree, not only an equal one.
+    /// Whether both handles refer to the same backend.
     pub fn is(&self, other: &Tree) -> bool {
         Arc::ptr_eq(&self.0, &other.0)
     }
 
-    /// The bytes of a file.
+    /// Reads a file.
     pub fn read(&self, path: &str) -> Result<Arc<[u8]>, Error> {
         self.0.read(&normalize(path)?)
     }
 
-    /// The names in a directory, sorted by name.
+    /// Lists a directory, sorted by name.
     pub fn list(&self, path: &str) -> Result<Vec<DirEntry>, Error> {
         self.0.list(&normalize(path)?)
     }
 
-    /// What stands at a path; `None` for nothing and for what lies outside.
+    /// Returns the type of an entry, or `None` if it is missing or outside the tree.
     pub fn probe(&self, path: &str) -> Option<Kind> {
         self.0.probe(&normalize(path).ok()?)
     }
 
-    /// The path with symbolic links followed, where the tree has any; the path
-    /// itself where nothing stands there.
+    /// Resolves the symlinks in a path. Returns a nonexistent path unchanged.
     pub fn real(&self, path: &str) -> EcoString {
         normalize(path).map_or_else(|_| path.into(), |path| self.0.real(&path))
     }
 
-    /// The path people know a file by: where it stands in the tree it was
-    /// taken from, for trees made of parts of others.
+    /// Returns the path to show to users. For a composed tree, that is the file's path in its
+    /// original tree.
     pub fn origin(&self, path: &str) -> EcoString {
         match normalize(path) {
             Ok(path) => self.0.origin(&path),
@@ -157,9 +154,8 @@ impl Tree {
         }
     }
 
-    /// Visits everything below a directory, each directory before what it
-    /// holds and names in order. A directory is not descended into when
-    /// `visit` says no to it. Fails where a directory cannot be listed.
+    /// Visits all entries under a directory in pre-order, sorted by name. Skips a directory's
+    /// contents if `visit` returns `false`. Fails if a directory cannot be listed.
     pub fn walk(&self, dir: &str, visit: &mut dyn FnMut(&str, Kind) -> bool) -> Result<(), Error> {
         self.walk_below(&normalize(dir)?, visit, 0)
     }

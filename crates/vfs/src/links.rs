@@ -1,4 +1,4 @@
-//! Symbolic links of a tree that is held in memory, followed inside of it.
+//! Symlink resolution for in-memory trees.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -7,30 +7,29 @@ use ecow::EcoString;
 
 use crate::{ArchiveLimits, Error, Memory, join};
 
-/// Links that lead to links.
+/// The maximum length of a symlink chain.
 const MAX_ROUNDS: usize = 40;
 
 type Files = BTreeMap<EcoString, Arc<[u8]>>;
 
-/// The files, and those that links lead to under the links' names. Links that
-/// lead outside, to nothing or in circles are left out. Fails when links stand
-/// for more files, or for deeper directories, than an archive may have.
+/// Replaces each symlink with its target's files. Skips symlinks that escape, dangle or form a
+/// cycle. Fails if the result exceeds the entry or depth limit.
 pub(crate) fn follow(
     files: Vec<(EcoString, Arc<[u8]>)>,
     links: Vec<(EcoString, EcoString)>,
     limits: ArchiveLimits,
 ) -> Result<Memory, Error> {
     let mut files: Files = files.into_iter().collect();
-    let mut open: BTreeMap<EcoString, EcoString> = links
+    let mut unresolved: BTreeMap<EcoString, EcoString> = links
         .into_iter()
-        .filter_map(|(path, target)| Some((path.clone(), inside(&path, &target)?)))
+        .filter_map(|(path, target)| Some((path.clone(), resolve_target(&path, &target)?)))
         .collect();
     for _ in 0..MAX_ROUNDS {
-        let (ready, waiting): (BTreeMap<_, _>, BTreeMap<_, _>) = open
+        let (ready, waiting): (BTreeMap<_, _>, BTreeMap<_, _>) = unresolved
             .iter()
             .map(|(path, target)| (path.clone(), target.clone()))
-            .partition(|(path, target)| !waits(&open, path, target));
-        // Only circles are left: what else stands there counts.
+            .partition(|(path, target)| !is_blocked(&unresolved, path, target));
+        // Only cycles remain, so resolve them against the files found so far.
         let last = ready.is_empty();
         for (path, target) in if last { &waiting } else { &ready } {
             add(&mut files, path, target, limits)?;
@@ -38,42 +37,43 @@ pub(crate) fn follow(
         if last {
             break;
         }
-        open = waiting;
+        unresolved = waiting;
     }
     Memory::new(files)
 }
 
-/// Where a link leads, seen from the root; `None` when that is outside.
-fn inside(path: &str, target: &str) -> Option<EcoString> {
+/// Returns a symlink's target relative to the root, or `None` if it escapes.
+fn resolve_target(path: &str, target: &str) -> Option<EcoString> {
     if target.starts_with('/') {
         return None;
     }
-    let own = path.rsplit_once('/').map_or("", |(own, _)| own);
-    let target = join(own, target);
+    let parent = path.rsplit_once('/').map_or("", |(parent, _)| parent);
+    let target = join(parent, target);
     target.ok().filter(|target| *target != path)
 }
 
-/// Whether what a link leads to may change by other links: those its target
-/// leads through, and those below it.
-fn waits(open: &BTreeMap<EcoString, EcoString>, path: &str, target: &str) -> bool {
-    let through = std::iter::once(target).chain(above(target));
-    let mut through = through.filter(|place| *place != path);
-    if through.any(|place| open.contains_key(place)) {
+/// Whether a target passes through, or contains, another unresolved symlink.
+fn is_blocked(unresolved: &BTreeMap<EcoString, EcoString>, path: &str, target: &str) -> bool {
+    let through = std::iter::once(target).chain(ancestors(target));
+    let mut through = through.filter(|prefix| *prefix != path);
+    if through.any(|prefix| unresolved.contains_key(prefix)) {
         return true;
     }
     let start = directory(target);
-    let below = open.range(start.clone()..).map(|(other, _)| other);
+    let below = unresolved.range(start.clone()..).map(|(other, _)| other);
     let mut below = below.take_while(|other| other.starts_with(start.as_str()));
     below.any(|other| other != path)
 }
 
-/// The directories that a path lies in, without the root.
-fn above(path: &str) -> impl Iterator<Item = &str> {
-    std::iter::successors(path.rsplit_once('/'), |(above, _)| above.rsplit_once('/'))
-        .map(|(above, _)| above)
+/// Returns the ancestors of a path, excluding the root.
+fn ancestors(path: &str) -> impl Iterator<Item = &str> {
+    std::iter::successors(path.rsplit_once('/'), |(ancestors, _)| {
+        ancestors.rsplit_once('/')
+    })
+    .map(|(ancestors, _)| ancestors)
 }
 
-/// What the paths of a directory's files begin with.
+/// Returns the path prefix of the files in a directory.
 fn directory(path: &str) -> EcoString {
     match path {
         "" => EcoString::new(),
@@ -81,7 +81,7 @@ fn directory(path: &str) -> EcoString {
     }
 }
 
-/// Puts what stands at a target under a link's name, too, if anything does.
+/// Copies the target file or directory, if it exists, to the symlink's path.
 fn add(
     files: &mut Files,
     path: &EcoString,
@@ -94,7 +94,7 @@ fn add(
         return Ok(());
     }
     let start = directory(target);
-    // A directory in itself has no end.
+    // A symlink to its own ancestor would expand forever.
     if path.starts_with(start.as_str()) {
         return Ok(());
     }
@@ -110,7 +110,7 @@ fn add(
     let slashes = |path: &str| path.bytes().filter(|byte| *byte == b'/').count();
     let deep = found.iter().any(|(path, _)| slashes(path) > limits.depth);
     if deep || files.len() + found.len() > limits.entries {
-        let message = "its links stand for too many files or directories";
+        let message = "symlinks expand to too many files or directories";
         return Err(Error::Io("archive".into(), message.into()));
     }
     files.extend(found);

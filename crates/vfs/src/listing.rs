@@ -1,4 +1,4 @@
-//! The names of a tree, held in memory.
+//! The directory structure of a tree, in memory.
 
 use std::collections::hash_map::Entry;
 
@@ -7,21 +7,20 @@ use rustc_hash::FxHashMap;
 
 use crate::{DirEntry, Error, Kind};
 
-/// Directories by path with their names in order. Answers what a tree lists
-/// and probes without touching what holds the bytes.
+/// Sorted entries per directory. Serves `list` and `probe` without accessing storage.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Listing {
     dirs: FxHashMap<EcoString, Vec<DirEntry>>,
 }
 
-/// Splits a canonical path into its directory and its last name.
+/// Splits a canonical path into its directory and file name.
 pub(crate) fn split(path: &str) -> (&str, &str) {
     path.rsplit_once('/').unwrap_or(("", path))
 }
 
 impl Listing {
-    /// A listing of these files and the directories they stand in.
-    pub(crate) fn of_files<'a>(files: impl IntoIterator<Item = &'a str>) -> Self {
+    /// Builds a listing of these files and their parent directories.
+    pub(crate) fn from_files<'a>(files: impl IntoIterator<Item = &'a str>) -> Self {
         let mut listing = Listing::default();
         listing.add_dir("");
         for file in files {
@@ -31,7 +30,7 @@ impl Listing {
         listing
     }
 
-    /// Adds a directory and those above it.
+    /// Adds a directory and its ancestors.
     pub(crate) fn add_dir(&mut self, path: &str) {
         match self.dirs.entry(path.into()) {
             Entry::Occupied(_) => return,
@@ -42,7 +41,7 @@ impl Listing {
         }
     }
 
-    /// Adds a file and the directories above it. Each file once.
+    /// Adds a file and its ancestors. Call at most once per file.
     pub(crate) fn add_file(&mut self, path: &str) {
         self.add_name(path, false);
     }
@@ -60,8 +59,8 @@ impl Listing {
         }
     }
 
-    /// Puts the names in order; to be called once all are added. A name that
-    /// is a file and a directory counts as a file.
+    /// Sorts the entries; call it after adding all of them. A name that is both a file and a
+    /// directory is listed as a file.
     pub(crate) fn finish(&mut self) {
         for names in self.dirs.values_mut() {
             names.sort_unstable();
@@ -69,7 +68,7 @@ impl Listing {
         }
     }
 
-    /// The names in a directory.
+    /// Lists a directory.
     pub(crate) fn list(&self, path: &str) -> Result<Vec<DirEntry>, Error> {
         match self.dirs.get(path) {
             Some(names) => Ok(names.clone()),
@@ -84,7 +83,7 @@ impl Listing {
         }
     }
 
-    /// What stands at a path.
+    /// Returns the type of an entry.
     pub(crate) fn probe(&self, path: &str) -> Option<Kind> {
         if self.dirs.contains_key(path) {
             return Some(Kind::Directory);
@@ -97,7 +96,7 @@ impl Listing {
         names.get(at).filter(|e| !e.directory).map(|_| Kind::File)
     }
 
-    /// The error of reading `path`, unless it is a file.
+    /// Fails unless `path` is a file.
     pub(crate) fn check_file(&self, path: &str) -> Result<(), Error> {
         match self.probe(path) {
             Some(Kind::File) => Ok(()),

@@ -1,4 +1,4 @@
-//! Trees put together from parts of others.
+//! Trees composed from parts of other trees.
 
 use std::sync::Arc;
 
@@ -16,7 +16,7 @@ pub struct Subtree {
 }
 
 impl Subtree {
-    /// The directory `root` of `tree`; fails when it is none.
+    /// Creates a tree rooted at `root`. Fails if that is not a directory.
     pub fn new(tree: Tree, root: &str) -> Result<Self, Error> {
         let root = normalize(root)?;
         match tree.0.probe(&root) {
@@ -53,20 +53,19 @@ impl Backend for Subtree {
     }
 }
 
-/// Files taken from other trees, each under a path of its own. The bytes stay
-/// where they are until they are read.
+/// A builder that maps files from other trees to new paths without copying their contents.
 #[derive(Clone, Default)]
 pub struct Mapped {
     files: FxHashMap<EcoString, (Tree, EcoString)>,
 }
 
 impl Mapped {
-    /// No file.
+    /// Creates an empty mapping.
     pub fn new() -> Self {
         Self::default()
     }
 
-    /// Puts the file `from` of `tree` at `to`, over what was there.
+    /// Maps the file `from` in `tree` to the path `to`, replacing any previous mapping.
     pub fn copy(&mut self, tree: &Tree, from: &str, to: &str) -> Result<(), Error> {
         let (from, to) = (normalize(from)?, normalize(to)?);
         match tree.0.probe(&from) {
@@ -78,14 +77,14 @@ impl Mapped {
         Ok(())
     }
 
-    /// Whether a file was put at this path.
+    /// Whether a file is mapped to this path.
     pub fn contains(&self, path: &str) -> bool {
         self.files.contains_key(path)
     }
 
-    /// The tree of the files put in so far.
+    /// Builds the tree.
     pub fn into_tree(self) -> Tree {
-        let listing = Listing::of_files(self.files.keys().map(EcoString::as_str));
+        let listing = Listing::from_files(self.files.keys().map(EcoString::as_str));
         Tree::new(Composed {
             files: self.files,
             listing,
@@ -147,7 +146,7 @@ mod tests {
     }
 
     #[test]
-    fn copies_stand_at_their_new_place() {
+    fn maps_files_to_new_paths() {
         let mut mapped = Mapped::new();
         mapped
             .copy(&tree(), "apps/a/x.yaml", "base/y.yaml")

@@ -1,4 +1,4 @@
-//! A tree held in memory.
+//! An in-memory tree.
 
 use std::sync::Arc;
 
@@ -8,8 +8,7 @@ use rustc_hash::FxHashMap;
 use crate::listing::Listing;
 use crate::{Backend, DirEntry, Error, Kind, normalize};
 
-/// Files by path; directories exist where files do. Of two files with one
-/// path the later counts.
+/// Files by path, with implicit directories. For duplicate paths, the last file wins.
 #[derive(Clone, Debug)]
 pub struct Memory {
     files: FxHashMap<EcoString, Arc<[u8]>>,
@@ -17,7 +16,7 @@ pub struct Memory {
 }
 
 impl Memory {
-    /// A tree of these files. Fails on a path that leads outside.
+    /// Creates a tree from paths and contents. Fails if a path escapes the root.
     pub fn new<P: AsRef<str>, B: Into<Arc<[u8]>>>(
         files: impl IntoIterator<Item = (P, B)>,
     ) -> Result<Self, Error> {
@@ -25,7 +24,7 @@ impl Memory {
             .into_iter()
             .map(|(path, bytes)| Ok((normalize(path.as_ref())?, bytes.into())))
             .collect::<Result<FxHashMap<_, _>, Error>>()?;
-        let listing = Listing::of_files(files.keys().map(EcoString::as_str));
+        let listing = Listing::from_files(files.keys().map(EcoString::as_str));
         Ok(Memory { files, listing })
     }
 
@@ -34,7 +33,7 @@ impl Memory {
         self.files.len()
     }
 
-    /// Whether it holds no file.
+    /// Whether there are no files.
     pub fn is_empty(&self) -> bool {
         self.files.is_empty()
     }
@@ -44,7 +43,7 @@ impl Default for Memory {
     fn default() -> Self {
         Memory {
             files: FxHashMap::default(),
-            listing: Listing::of_files([]),
+            listing: Listing::from_files([]),
         }
     }
 }
@@ -71,7 +70,7 @@ mod tests {
     use crate::Tree;
 
     #[test]
-    fn directories_are_where_files_are() {
+    fn directories_are_implicit() {
         let tree = Tree::new(
             Memory::new([("a/b/c.yaml", b"x".to_vec()), ("a/d.yaml", b"y".to_vec())]).unwrap(),
         );

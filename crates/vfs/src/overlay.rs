@@ -1,4 +1,4 @@
-//! A few files laid over a tree.
+//! In-memory files overlaid on a tree.
 
 use std::sync::Arc;
 
@@ -6,9 +6,8 @@ use ecow::EcoString;
 
 use crate::{Backend, DirEntry, Error, Kind, Memory, Tree};
 
-/// Files in memory over another tree. What stands above hides what stands at
-/// the same path below: a file hides a directory with all it holds, and a
-/// directory hides a file, but directories are merged.
+/// In-memory files over another tree. Directories in both layers are merged. Otherwise an upper
+/// entry hides the lower entry at the same path, including its contents.
 #[derive(Clone)]
 pub struct Overlay {
     upper: Memory,
@@ -21,7 +20,7 @@ impl Overlay {
         Overlay { upper, lower }
     }
 
-    /// Whether a file above stands where the path has a directory.
+    /// Whether an ancestor of the path is a file in the upper layer.
     fn hidden(&self, path: &str) -> bool {
         path.match_indices('/').any(|(at, _)| {
             let above = path.get(..at).unwrap_or_default();
@@ -48,7 +47,7 @@ impl Backend for Overlay {
         };
         let mut all = match self.lower.0.list(path) {
             Ok(below) => below,
-            // The directory, or what is above it, exists only in memory.
+            // The directory or one of its ancestors exists only in the upper layer.
             Err(Error::NotFound(_) | Error::NotDirectory(_)) => Vec::new(),
             Err(error) => return Err(error),
         };

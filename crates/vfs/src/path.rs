@@ -4,9 +4,8 @@ use ecow::EcoString;
 
 use crate::Error;
 
-/// The canonical form of a path relative to a tree's root: no empty, `.` or
-/// `..` parts, the root is `""`. A leading `/` means the root. Fails when `..`
-/// leads out of the tree.
+/// Normalizes a path by resolving empty, `.` and `..` segments. The root is `""`, and a leading
+/// `/` refers to it. Fails if the path escapes the tree.
 pub fn normalize(path: &str) -> Result<EcoString, Error> {
     if is_canonical(path) {
         return Ok(path.into());
@@ -30,7 +29,7 @@ fn is_canonical(path: &str) -> bool {
     path.is_empty() || path.split('/').all(|part| !matches!(part, "" | "." | ".."))
 }
 
-/// `path` seen from directory `base`, canonical. An absolute `path` starts at
+/// Resolves `path` against the directory `base` and normalizes it. An absolute `path` starts at
 /// the root.
 pub fn join(base: &str, path: &str) -> Result<EcoString, Error> {
     if path.starts_with('/') || base.is_empty() {

@@ -1,4 +1,4 @@
-//! What was looked at in a tree.
+//! Records accesses to a tree.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard};
@@ -7,21 +7,20 @@ use ecow::EcoString;
 
 use crate::{Backend, DirEntry, Error, Kind, Tree};
 
-/// What somebody saw of a tree. Whoever sees the same again will do the same
-/// again.
+/// The accesses that a computation made. If they have the same results in another tree, so does
+/// the computation.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Trace {
-    /// Files whose bytes were asked for, whether they were there or not.
+    /// Files read, including missing ones.
     pub read: BTreeSet<EcoString>,
-    /// Directories whose names were asked for.
+    /// Directories listed.
     pub listed: BTreeSet<EcoString>,
-    /// Paths where it was asked what stands there, with the answer; `None` is
-    /// an absence.
+    /// Paths probed, with the result; `None` if the path was missing.
     pub probed: BTreeMap<EcoString, Option<Kind>>,
 }
 
 impl Trace {
-    /// Adds what another trace holds.
+    /// Adds the accesses of another trace.
     pub fn merge(&mut self, other: &Trace) {
         self.read.extend(other.read.iter().cloned());
         self.listed.extend(other.listed.iter().cloned());
@@ -32,7 +31,7 @@ impl Trace {
         self.probed.extend(probed);
     }
 
-    /// Whether all that was seen in `before` is the same in `after`.
+    /// Whether every recorded access has the same result in `before` and `after`.
     pub fn same_in(&self, before: &Tree, after: &Tree) -> bool {
         self.probed
             .iter()
@@ -48,7 +47,7 @@ impl Trace {
     }
 }
 
-/// A tree that writes down what it is asked for.
+/// A tree wrapper that records all accesses.
 #[derive(Clone)]
 pub struct Recorder {
     tree: Tree,
@@ -56,7 +55,7 @@ pub struct Recorder {
 }
 
 impl Recorder {
-    /// Records what is asked of `tree` through [`Recorder::tree`].
+    /// Records the accesses to `tree` that go through [`Recorder::tree`].
     pub fn new(tree: Tree) -> Self {
         Recorder {
             tree,
@@ -64,18 +63,18 @@ impl Recorder {
         }
     }
 
-    /// The tree that records.
+    /// Returns the recording tree.
     pub fn tree(&self) -> Tree {
         Tree::new(self.clone())
     }
 
-    /// What was asked for so far.
+    /// Returns the accesses so far.
     pub fn trace(&self) -> Trace {
         self.lock().clone()
     }
 
     fn lock(&self) -> MutexGuard<'_, Trace> {
-        // A trace is valid after every single change.
+        // Every update leaves the trace consistent, so poisoning can be ignored.
         match self.trace.lock() {
             Ok(trace) => trace,
             Err(poisoned) => poisoned.into_inner(),
@@ -115,7 +114,7 @@ mod tests {
     }
 
     #[test]
-    fn only_what_was_seen_counts() {
+    fn compares_only_recorded_accesses() {
         let before = tree(&[("a/x", "1"), ("a/y", "2"), ("b", "3")]);
         let recorder = Recorder::new(before.clone());
         let seen = recorder.tree();

@@ -1,4 +1,4 @@
-//! Git repositories: from a revision, as people write it, to its files.
+//! Resolves Git revisions to file trees.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -9,26 +9,25 @@ use gix::{ObjectId, ThreadSafeRepository};
 
 use crate::{Commit, Error};
 
-/// A git repository on disk, bare or with a working tree. Only its own
-/// configuration counts, not the user's or the system's.
+/// A Git repository on disk, bare or with a working tree. User and system configuration is
+/// ignored.
 #[derive(Clone)]
 pub struct GitRepository {
     shared: Arc<ThreadSafeRepository>,
-    /// The directory asked for, seen from the working tree's root.
+    /// The requested directory, relative to the root of the working tree.
     prefix: EcoString,
 }
 
-/// Why a revision gives no commit.
+/// A failure to resolve a revision to a commit.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum RevisionError {
-    /// There is no repository at a directory, or it cannot be opened; with the
-    /// cause.
+    /// The repository is missing or cannot be opened. Contains the cause.
     NoRepository(EcoString),
-    /// Nothing is called so; with the cause.
+    /// The revision does not exist. Contains the cause.
     Unknown(EcoString),
-    /// Nothing is called so, but the history was cut off when it was fetched.
+    /// The revision was not found, possibly because the clone is shallow.
     Shallow(EcoString),
-    /// It names a file or a directory, or several commits.
+    /// The revision is a blob, a tree or a range of commits.
     NoCommit(EcoString),
     /// The commit cannot be read.
     Broken(Error),
@@ -40,11 +39,10 @@ impl std::fmt::Display for RevisionError {
             RevisionError::NoRepository(cause) | RevisionError::Unknown(cause) => {
                 f.write_str(cause)
             }
-            RevisionError::Shallow(cause) => write!(
-                f,
-                "{cause}; only a part of the history is here (a shallow clone)"
-            ),
-            RevisionError::NoCommit(what) => write!(f, "it names {what}, not a commit"),
+            RevisionError::Shallow(cause) => {
+                write!(f, "{cause}; the history is incomplete (a shallow clone)")
+            }
+            RevisionError::NoCommit(what) => write!(f, "the revision is {what}, not a commit"),
             RevisionError::Broken(error) => write!(f, "the commit cannot be read: {error}"),
         }
     }
@@ -53,8 +51,7 @@ impl std::fmt::Display for RevisionError {
 impl std::error::Error for RevisionError {}
 
 impl GitRepository {
-    /// The repository that a directory is: the root of a working tree, or a git
-    /// directory.
+    /// Opens the root of a working tree, or a Git directory.
     pub fn open(dir: &Path) -> Result<Self, RevisionError> {
         let options = gix::open::Options::isolated();
         let shared = options.open(dir).map_err(no_repository)?;
@@ -64,7 +61,7 @@ impl GitRepository {
         })
     }
 
-    /// The repository that a directory is, or lies in.
+    /// Opens the repository that contains `dir`.
     pub fn around(dir: &Path) -> Result<Self, RevisionError> {
         let dir = dir.canonicalize().map_err(no_repository)?;
         let mut cause = None;
@@ -80,13 +77,13 @@ impl GitRepository {
         Err(cause.unwrap_or_else(|| no_repository("no directory")))
     }
 
-    /// The directory that [`GitRepository::around`] was asked for, seen from
-    /// the root of the repository's trees.
+    /// Returns the directory passed to [`GitRepository::around`], relative to the repository
+    /// root.
     pub fn prefix(&self) -> &str {
         &self.prefix
     }
 
-    /// The addresses that it is fetched from.
+    /// Returns the fetch URLs of all remotes.
     pub fn remotes(&self) -> Vec<EcoString> {
         let repository = self.shared.to_thread_local();
         let names = repository.remote_names();
@@ -100,9 +97,8 @@ impl GitRepository {
         remotes.filter_map(address).collect()
     }
 
-    /// The files of a commit. `revision` is a branch, a tag, a hash or the
-    /// beginning of one, `HEAD~2`: what `git rev-parse` understands as one
-    /// commit.
+    /// Returns the files of a commit. `revision` uses `git rev-parse` syntax: a branch, a tag,
+    /// a full or abbreviated hash, `HEAD~2` and so on.
     pub fn commit(&self, revision: &str) -> Result<Commit, RevisionError> {
         let (id, tree) = self.resolve(revision)?;
         Commit::new(&self.shared, id, tree).map_err(RevisionError::Broken)

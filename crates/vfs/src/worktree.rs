@@ -1,4 +1,4 @@
-//! What a commit of the working tree as it stands would hold.
+//! The working tree as Git would commit it.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -14,19 +14,16 @@ use crate::listing::Listing;
 use crate::path::child;
 use crate::{Backend, DirEntry, Error, Kind};
 
-/// Names a tree may have; more is taken for a mistaken root.
-const MAX_NAMES: usize = 1_000_000;
-/// Directories within one another.
+/// The maximum number of entries. More suggests the wrong root directory.
+const MAX_ENTRIES: usize = 1_000_000;
+/// The maximum directory depth.
 const MAX_DEPTH: usize = 200;
 
-/// The files git would commit from a directory: those it tracks, as they are
-/// on disk now, and those it neither tracks nor ignores. In a directory that
-/// is no repository, all files.
+/// The files that Git would commit: tracked files with their current contents, and untracked
+/// files that are not ignored. Outside a repository, all files.
 ///
-/// The names are read once, when the tree is made, the bytes when they are
-/// asked for. Symbolic links, repositories inside the repository and names
-/// that are no UTF-8 are left out; Flux leaves out the first two as well.
-/// Ignore files of the user or the system do not count.
+/// Names are read on construction and contents on demand. Symlinks and nested repositories are
+/// omitted, as in Flux, and so are non-UTF-8 names. User and system ignore files do not apply.
 #[derive(Clone, Debug)]
 pub struct WorkTree {
     root: PathBuf,
@@ -36,8 +33,7 @@ pub struct WorkTree {
 }
 
 impl WorkTree {
-    /// The tree below `root`. Fails when that is no directory, cannot be read,
-    /// or its `.git` is broken.
+    /// Scans `root`. Fails if it is not a readable directory or its `.git` is corrupt.
     pub fn new(root: &Path) -> Result<Self, Error> {
         let root = open_root(root)?;
         let git = Git::open(&root)?;
@@ -60,7 +56,7 @@ impl WorkTree {
         })
     }
 
-    /// Files larger than this many bytes cannot be read.
+    /// Sets the maximum readable file size in bytes.
     pub fn with_max_file(mut self, bytes: u64) -> Self {
         self.max_file = bytes;
         self
@@ -87,10 +83,10 @@ impl Backend for WorkTree {
     }
 }
 
-/// What a repository says about its working tree.
+/// A repository's tracked files and exclude rules.
 struct Git {
     tracked: FxHashSet<EcoString>,
-    /// The directories above tracked files.
+    /// The ancestors of tracked files.
     tracked_dirs: FxHashSet<EcoString>,
     /// `info/exclude`.
     exclude: Option<Gitignore>,
@@ -102,7 +98,7 @@ impl Git {
         let Some(dir) = git_dir(root)? else {
             return Ok(None);
         };
-        // A linked working tree keeps its index to itself and shares the rest.
+        // A linked working tree has its own index and shares everything else.
         let common = match fs::read_to_string(dir.join("commondir")) {
             Ok(text) => dir.join(text.trim_end()),
             Err(_) => dir.clone(),
@@ -127,15 +123,14 @@ impl Git {
     }
 }
 
-/// Where the repository is: `.git`, or the directory that a file of this name
-/// points to.
+/// Returns the Git directory: `.git`, or the target of a `.git` file.
 fn git_dir(root: &Path) -> Result<Option<PathBuf>, Error> {
     let dot = root.join(".git");
     let Ok(metadata) = fs::metadata(&dot) else {
         return Ok(None);
     };
     if metadata.is_dir() {
-        // An empty `.git` directory is no repository.
+        // An empty `.git` directory is not a repository.
         return Ok(dot.join("HEAD").exists().then_some(dot));
     }
     let text = fs::read_to_string(&dot).map_err(|error| io_error(".git", &error))?;
@@ -175,8 +170,7 @@ fn uses_sha256(config: &str) -> bool {
     })
 }
 
-/// The rules of an ignore file that stands in `dir`. Lines git would not
-/// understand either are skipped.
+/// Parses the ignore file in `dir`. Like Git, skips invalid lines.
 fn rules(dir: &str, bytes: &[u8]) -> Option<Gitignore> {
     let text = String::from_utf8_lossy(bytes);
     let mut builder = GitignoreBuilder::new(rooted(dir));
@@ -186,7 +180,7 @@ fn rules(dir: &str, bytes: &[u8]) -> Option<Gitignore> {
     builder.build().ok().filter(|rules| !rules.is_empty())
 }
 
-/// The matcher wants paths it can tell to be below its own.
+/// The matcher requires paths that start with its own root.
 fn rooted(path: &str) -> String {
     format!("/{path}")
 }
@@ -195,14 +189,13 @@ struct Walk<'a> {
     root: &'a Path,
     git: Option<&'a Git>,
     listing: Listing,
-    /// The rules that hold in the directory at hand, the nearest last.
+    /// The rules that apply to the current directory, innermost last.
     rules: Vec<Gitignore>,
     names: usize,
 }
 
 impl Walk<'_> {
-    /// Adds what is below `dir`. In an ignored directory only tracked files
-    /// count.
+    /// Adds the contents of `dir`. In an ignored directory, adds only tracked files.
     fn directory(&mut self, dir: &str, ignored: bool, depth: usize) -> Result<(), Error> {
         if depth > MAX_DEPTH {
             return Err(Error::Io(dir.into(), "directories nest too deeply".into()));
@@ -241,7 +234,7 @@ impl Walk<'_> {
         Ok(())
     }
 
-    /// Files and directories with their names; nothing else has a kind.
+    /// Lists the regular files and directories in `dir`.
     fn names_in(&mut self, dir: &str) -> Result<Vec<(EcoString, Kind)>, Error> {
         let fail = |error: std::io::Error| io_error(dir, &error);
         let mut names = Vec::new();
@@ -257,10 +250,10 @@ impl Walk<'_> {
             }
         }
         self.names += names.len();
-        if self.names > MAX_NAMES {
+        if self.names > MAX_ENTRIES {
             return Err(Error::Io(
                 dir.into(),
-                "more files than a repository has".into(),
+                "too many files (more than 1,000,000)".into(),
             ));
         }
         Ok(names)

@@ -15,7 +15,7 @@ const PATCHES_JSON: &str = "'patchesJson6902' is deprecated. Please use 'patches
 const PATCHES_MERGE: &str = "'patchesStrategicMerge' is deprecated. Please use 'patches' instead.";
 const VARS: &str = "'vars' is deprecated. Please use 'replacements' instead.";
 
-/// Old fields in the order their warnings come.
+/// Deprecated fields, in the order of their warnings.
 const DEPRECATED: [(&str, &str, &str); 6] = [
     ("bases", BASES, ""),
     ("commonlabels", COMMON_LABELS, ""),
@@ -25,8 +25,8 @@ const DEPRECATED: [(&str, &str, &str); 6] = [
     ("vars", VARS, "[EXPERIMENTAL] "),
 ];
 
-/// Fields whose emptied list leaves no trace, because their entries move to the
-/// field that replaced them.
+/// Fields whose entries move to a newer field, so that an empty list is the same as an unset
+/// one.
 const MOVED: [&str; 3] = ["bases", "imagetags", "helmchartinflationgenerator"];
 
 /// Fields whose names have capitals, for messages.
@@ -50,9 +50,9 @@ const FIELDS: [&str; 16] = [
 ];
 
 impl Kustomization {
-    /// Reads a kustomization file that was parsed as YAML 1.1. Fails on unknown
-    /// fields, wrong types, and when nothing but type metadata is there; does
-    /// not check kind and API version (see [`Kustomization::problems`]).
+    /// Decodes a kustomization file parsed as YAML 1.1. Fails on unknown fields, wrong types,
+    /// or if only type metadata is set. [`Kustomization::problems`] checks kind and API
+    /// version.
     pub fn decode(node: &Node) -> Result<Self, Error> {
         let mut reader = Reader::default();
         STRICT
@@ -63,7 +63,7 @@ impl Kustomization {
         reader.finish()
     }
 
-    /// What is wrong with kind and API version, line by line.
+    /// Validates kind and API version and returns one message per problem.
     pub fn problems(&self) -> Vec<EcoString> {
         let kind = self.kind.as_str();
         let mut problems = Vec::new();
@@ -103,13 +103,13 @@ impl Reader {
         let known = FIELDS.iter().find(|known| known.eq_ignore_ascii_case(name));
         let at = eco_format!("Kustomization.{}", known.unwrap_or(&name));
         Ok(self.identity(name, value, &at)?
-            || self.texts(name, value, &at)?
-            || self.lists_of_paths(name, value, &at)?
-            || self.changes(name, value, &at)?
+            || self.string_fields(name, value, &at)?
+            || self.path_lists(name, value, &at)?
+            || self.transformers(name, value, &at)?
             || self.generators(name, value, &at)?)
     }
 
-    /// Remembers whether the field counts as set, and whether it is old.
+    /// Records whether the field is set and whether it is deprecated.
     fn note(&mut self, name: &str, value: &Node) {
         if value.is_null() {
             return;
@@ -152,7 +152,7 @@ impl Reader {
         Ok(true)
     }
 
-    fn texts(&mut self, name: &str, value: &Node, at: &str) -> Result<bool, Error> {
+    fn string_fields(&mut self, name: &str, value: &Node, at: &str) -> Result<bool, Error> {
         let result = &mut self.result;
         match name {
             "nameprefix" => result.name_prefix = STRICT.optional(value, at)?,
@@ -165,7 +165,7 @@ impl Reader {
         Ok(true)
     }
 
-    fn lists_of_paths(&mut self, name: &str, value: &Node, at: &str) -> Result<bool, Error> {
+    fn path_lists(&mut self, name: &str, value: &Node, at: &str) -> Result<bool, Error> {
         let list = match name {
             "resources" => &mut self.result.resources,
             "components" => &mut self.result.components,
@@ -182,7 +182,7 @@ impl Reader {
         Ok(true)
     }
 
-    fn changes(&mut self, name: &str, value: &Node, at: &str) -> Result<bool, Error> {
+    fn transformers(&mut self, name: &str, value: &Node, at: &str) -> Result<bool, Error> {
         let result = &mut self.result;
         match name {
             "labels" => {
@@ -267,7 +267,7 @@ impl Reader {
         Ok(true)
     }
 
-    /// Moves what old fields hold to where it belongs now.
+    /// Applies defaults and migrates deprecated fields.
     fn finish(self) -> Result<Kustomization, Error> {
         let mut result = self.result;
         if !self.filled {
@@ -348,7 +348,7 @@ pub(crate) fn generator(decoder: Decoder, node: &Node, kind: &str) -> Result<Gen
         }
         Ok(true)
     })?;
-    // Only kustomization files move the old field; a plugin ignores it.
+    // Only kustomization files migrate the deprecated `env`; plugins ignore it.
     if decoder.strict {
         result.envs.extend(env);
     }

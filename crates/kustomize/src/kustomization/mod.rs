@@ -1,4 +1,4 @@
-//! A kustomization file, typed.
+//! The typed form of a kustomization file.
 
 use ecow::EcoString;
 use yaml::{Node, Span};
@@ -13,20 +13,19 @@ pub(crate) mod parts;
 pub(crate) use decode::generator;
 pub(crate) use parts::replacements;
 
-/// A text of the file and its place.
+/// A string and its source location.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Item {
     /// The text.
     pub text: EcoString,
-    /// Where it stands.
+    /// The source location.
     pub span: Span,
 }
 
-/// Keys and values as text, in written order, later ones over earlier ones.
+/// Key-value pairs. For duplicate keys, the last wins.
 pub type Pairs = Vec<(EcoString, Item)>;
 
-/// A kustomization or component file after the fix-ups of old fields. Absent
-/// fields are empty.
+/// A kustomization or component with deprecated fields migrated. Absent fields are empty.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Kustomization {
     /// `kind`, or its default.
@@ -93,7 +92,7 @@ pub struct Kustomization {
     pub validators: Vec<Item>,
     /// `buildMetadata`
     pub build_metadata: Vec<EcoString>,
-    /// Warnings about old fields, as kustomize words them.
+    /// kustomize's warnings about deprecated fields.
     pub deprecations: Vec<EcoString>,
 }
 
@@ -117,13 +116,13 @@ pub struct Patch {
     pub path: Option<Item>,
     /// The patch itself.
     pub patch: Option<Item>,
-    /// What it is for.
+    /// The objects to patch.
     pub target: Option<Selector>,
-    /// It may rename its target.
+    /// Allows the patch to rename its target.
     pub allow_name_change: bool,
-    /// It may change its target's kind.
+    /// Allows the patch to change its target's kind.
     pub allow_kind_change: bool,
-    /// Where the entry stands.
+    /// The location of the entry.
     pub span: Option<Span>,
 }
 
@@ -140,33 +139,33 @@ pub struct Image {
     pub new_tag: EcoString,
     /// Replaces tag and digest.
     pub digest: EcoString,
-    /// Where the entry stands.
+    /// The location of the entry.
     pub span: Option<Span>,
 }
 
 /// An entry of `replicas`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Replica {
-    /// Name the workload has or had.
+    /// The current or a previous name of the workload.
     pub name: EcoString,
     /// The count.
     pub count: i64,
-    /// Where the entry stands.
+    /// The location of the entry.
     pub span: Option<Span>,
 }
 
 /// An entry of `replacements`.
 #[derive(Clone, Debug, PartialEq)]
 pub enum ReplacementSource {
-    /// A file with one or more.
+    /// A file with one or more replacements.
     Path(Item),
-    /// One, inline.
+    /// An inline replacement.
     Inline(Replacement),
 }
 
 impl ReplacementSource {
-    /// An empty list of targets as none: upstream writes what the kustomization file
-    /// says down once more, without lists that are empty.
+    /// Treats empty `targets` as unset, because upstream re-serializes the entry and omits
+    /// empty lists.
     pub(crate) fn without_empty_targets(mut self) -> Self {
         if let ReplacementSource::Inline(inline) = &mut self {
             inline.targets.take_if(|targets| targets.is_empty());
@@ -182,40 +181,40 @@ pub struct Replacement {
     pub source: Option<ReplacementFrom>,
     /// A literal to copy instead.
     pub source_value: Option<Item>,
-    /// Where to copy to; an empty list is nowhere, none at all a fault.
+    /// The fields to copy to. An empty list is allowed, but `None` is an error.
     pub targets: Option<Vec<ReplacementTarget>>,
 }
 
-/// Where a replacement takes its value.
+/// The source of a replacement.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct ReplacementFrom {
     /// The object; empty parts match anything.
     pub id: ResId,
     /// The field; `metadata.name` when empty.
     pub field_path: EcoString,
-    /// How to read it.
+    /// Options for reading the field.
     pub options: Option<FieldOptions>,
 }
 
-/// Where a replacement puts its value.
+/// A target of a replacement.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct ReplacementTarget {
     /// The objects.
     pub select: Option<Selector>,
-    /// The objects among them that are left alone.
+    /// Objects to exclude.
     pub reject: Vec<Selector>,
     /// The fields.
     pub field_paths: Vec<EcoString>,
-    /// How to write them.
+    /// Options for writing the fields.
     pub options: Option<FieldOptions>,
 }
 
-/// How a replacement reads or writes a field.
+/// Options for reading or writing a field in a replacement.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct FieldOptions {
-    /// Splits the text.
+    /// Splits the value into segments.
     pub delimiter: EcoString,
-    /// Which part.
+    /// The index of the segment.
     pub index: i64,
     /// Not used by kustomize.
     pub encoding: EcoString,
@@ -232,7 +231,7 @@ pub struct Var {
     pub object: ResId,
     /// The field as it is written; `metadata.name` when empty.
     pub field_path: EcoString,
-    /// Where the entry stands.
+    /// The location of the entry.
     pub span: Option<Span>,
 }
 
@@ -243,7 +242,7 @@ pub struct SortOptions {
     pub order: EcoString,
     /// First and last kinds of the legacy order.
     pub legacy: Option<(Vec<EcoString>, Vec<EcoString>)>,
-    /// Where it stands.
+    /// The source location.
     pub span: Option<Span>,
 }
 
@@ -254,9 +253,9 @@ pub struct Generator {
     pub name: EcoString,
     /// Namespace.
     pub namespace: EcoString,
-    /// How it meets an object that is there already.
+    /// `behavior`: `create`, `replace` or `merge`.
     pub behavior: EcoString,
-    /// Of a Secret: its type.
+    /// The type of a generated Secret.
     pub secret_type: EcoString,
     /// `literals`
     pub literals: Vec<Item>,
@@ -266,16 +265,16 @@ pub struct Generator {
     pub envs: Vec<Item>,
     /// `options`
     pub options: Option<GeneratorOptions>,
-    /// Where the entry stands.
+    /// The location of the entry.
     pub span: Option<Span>,
 }
 
 /// `generatorOptions` and the `options` of one generator.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct GeneratorOptions {
-    /// Labels of what is generated.
+    /// Labels for the generated objects.
     pub labels: Pairs,
-    /// Annotations of what is generated.
+    /// Annotations for the generated objects.
     pub annotations: Pairs,
     /// No hash at the end of the name.
     pub disable_name_suffix_hash: bool,
@@ -283,17 +282,17 @@ pub struct GeneratorOptions {
     pub immutable: bool,
 }
 
-/// A Helm chart to render: refused.
+/// An entry of `helmCharts`. Builds reject these.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct HelmChart {
     /// Its name.
     pub name: EcoString,
-    /// Where the entry stands.
+    /// The location of the entry.
     pub span: Option<Span>,
 }
 
 impl Replacement {
-    /// The field a replacement or var reads when it names none.
+    /// The default field of a replacement or var.
     pub const DEFAULT_FIELD: &'static str = "metadata.name";
 }
 
@@ -306,7 +305,7 @@ impl Var {
         }
     }
 
-    /// Whether the object is named in one namespace only.
+    /// Whether the object reference specifies a namespace.
     pub fn is_namespaced(&self) -> bool {
         !self.object.namespace.is_empty()
     }

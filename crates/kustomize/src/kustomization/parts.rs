@@ -1,5 +1,5 @@
-//! The entries of a kustomization file's lists, which also stand in the
-//! configuration objects of built-in plugins.
+//! Decoders for the list entries shared by kustomization files and built-in plugin
+//! configurations.
 
 use ecow::{EcoString, eco_format};
 use yaml::Node;
@@ -70,7 +70,7 @@ pub(crate) fn field_spec(d: Decoder, node: &Node) -> Result<FieldSpec, Error> {
     Ok(result)
 }
 
-/// A list of fields, as it stands: repetitions are kept.
+/// Decodes field specs without removing duplicates.
 pub(crate) fn field_specs(d: Decoder, node: &Node, at: &str) -> Result<FieldSpecs, Error> {
     let specs = d.list(node, at, "[]types.FieldSpec", |item| field_spec(d, item))?;
     Ok(FieldSpecs(specs))
@@ -324,9 +324,9 @@ mod tests {
         yaml::sigs_to_json(text, yaml::FileId::NONE, false).unwrap()
     }
 
-    /// What upstream (kustomize 5.8.1) takes in a plugin's configuration.
+    /// The expected results are those of kustomize 5.8.1 for plugin configurations.
     #[test]
-    fn numbers_stand_for_strings_but_in_embedded_fields() {
+    fn coerces_numbers_except_in_embedded_fields() {
         let taken = |text: &str| selector(LENIENT, &node(text)).is_ok();
         assert!(taken("labelSelector: 1"));
         for text in ["name: 1", "namespace: true", "kind: 1", "group: 1.5"] {

@@ -1,6 +1,6 @@
-//! Schemas in comments: `key: # {"x-kubernetes-patch-merge-key": "name", …}` says
-//! how the value of the key merges, whatever is known of the kind. The comment
-//! stands behind the value or key, or above.
+//! Schemas in comments. `key: # {"x-kubernetes-patch-merge-key": "name", …}` sets the merge
+//! strategy of a field and overrides the kind's schema. The comment follows the key or value,
+//! or is on the line above.
 
 use ecow::EcoString;
 use memchr::memchr_iter;
@@ -10,7 +10,7 @@ use yaml::{FileId, Node, Tag};
 use super::openapi::Reader;
 use super::schema::{Definition, Schema, Shape, UNKNOWN};
 
-/// A schema that stands in a comment.
+/// A schema from a comment.
 #[derive(Clone, Debug)]
 pub struct CommentSchema {
     /// The comment as it was written, without its `#`.
@@ -18,8 +18,8 @@ pub struct CommentSchema {
     schema: Node,
 }
 
-/// The schemas in what may be comments of a YAML text. Which are, and whose, the
-/// nodes themselves tell.
+/// Finds candidate schemas after each `#` in YAML source. They are matched with the nodes'
+/// actual comments later.
 pub fn comment_schemas(text: &str) -> Vec<CommentSchema> {
     let found = memchr_iter(b'#', text.as_bytes()).filter_map(|at| {
         let comment = without_marks(text.get(at..)?.lines().next()?);
@@ -39,19 +39,19 @@ fn without_marks(comment: &str) -> &str {
     comment.trim_start_matches('#')
 }
 
-/// Whether an object is what Go takes for a schema that says anything.
+/// Whether Go would decode an object as a non-empty schema.
 fn is_schema(schema: &Node) -> bool {
-    let fits = |name: &str, fits: fn(&Node) -> bool| schema.get(name).is_none_or(fits);
+    let is_valid = |name: &str, is_valid: fn(&Node) -> bool| schema.get(name).is_none_or(is_valid);
     let is_text = |node: &Node| node.tag == Tag::Str;
     !schema.entries().is_empty()
-        && fits("$ref", is_text)
-        && fits("type", |node| node.tag == Tag::Str || node.is_seq())
-        && fits("properties", Node::is_map)
-        && fits("items", |node| node.is_map() || node.is_seq())
+        && is_valid("$ref", is_text)
+        && is_valid("type", |node| node.tag == Tag::Str || node.is_seq())
+        && is_valid("properties", Node::is_map)
+        && is_valid("items", |node| node.is_map() || node.is_seq())
 }
 
 impl Schema {
-    /// The same, and what comments say.
+    /// Returns a copy extended with comment schemas.
     pub fn with_comments(&self, comments: &[CommentSchema]) -> Schema {
         let mut extended = self.clone();
         for comment in comments {
@@ -71,8 +71,8 @@ impl Schema {
         extended
     }
 
-    /// What a comment at a node says about it: the one behind it, else the one above.
-    pub(crate) fn of_comment(&self, node: &Node) -> Option<Shape<'_>> {
+    /// Returns the schema in a node's line comment, or else in its head comment.
+    pub(crate) fn comment_schema(&self, node: &Node) -> Option<Shape<'_>> {
         if self.comments.is_empty() || node.comments.is_empty() {
             return None;
         }
@@ -82,7 +82,7 @@ impl Schema {
     }
 }
 
-/// What comments say, by their text.
+/// Definition indices by comment text.
 pub(super) type Comments = FxHashMap<EcoString, usize>;
 
 #[cfg(test)]
@@ -90,31 +90,34 @@ mod tests {
     use super::*;
     use yaml::Limits;
 
-    /// The keys whose value a comment says something about.
+    /// Returns the keys that have a comment schema.
     fn keys(text: &str) -> Vec<String> {
         let schema = Schema::built_in().with_comments(&comment_schemas(text));
         let documents = yaml::parse(text, FileId(0), &Limits::default()).unwrap();
         let entries = documents.iter().flat_map(Node::entries);
-        let said = entries.filter(|entry| {
+        let commented = entries.filter(|entry| {
             let nodes = [&entry.value, &entry.key];
-            nodes.iter().any(|node| schema.of_comment(node).is_some())
+            nodes
+                .iter()
+                .any(|node| schema.comment_schema(node).is_some())
         });
-        said.map(|entry| entry.key.text().unwrap().to_string())
+        commented
+            .map(|entry| entry.key.text().unwrap().to_string())
             .collect()
     }
 
     #[test]
-    fn a_schema_stands_behind_a_key_or_value_or_above() {
+    fn finds_schemas_in_line_and_head_comments() {
         let text =
             "a: # {\"type\": \"array\"}\n- b\nc: [b] #{\"x\": 1}\n# {\"y\": 1}\nd:\n  e: 1\n";
         assert_eq!(keys(text), ["a", "c", "d"]);
     }
 
     #[test]
-    fn other_comments_are_none() {
+    fn ignores_other_comments() {
         let text = "a: # {}\nb: # note\nc: # {\"type\": 1}\nd: '# {\"x\": 1}'\n";
         assert!(keys(text).is_empty());
-        // Only the first of several counts.
+        // Only the first of several comments is used.
         let text = "# {\"x\": 1}\na: # note\n- b\n# {\"x\": 1}\n# note\nc:\n- d\n";
         assert!(keys(text).is_empty());
         assert!(keys("# {\"x\": 1}").is_empty());
@@ -125,7 +128,9 @@ mod tests {
         let text = "spec: # {\"$ref\": \"#/definitions/io.k8s.api.core.v1.PodSpec\"}\n  a: 1\n";
         let schema = Schema::built_in().with_comments(&comment_schemas(text));
         let documents = yaml::parse(text, FileId(3), &Limits::default()).unwrap();
-        let shape = schema.of_comment(&documents[0].entries()[0].key).unwrap();
+        let shape = schema
+            .comment_schema(&documents[0].entries()[0].key)
+            .unwrap();
         assert!(shape.field("containers").unwrap().merge_keys().is_some());
     }
 }

@@ -1,4 +1,4 @@
-//! Files that `configurations` names: further fields for the tables.
+//! Additional field specs from `configurations` files.
 
 use yaml::Node;
 

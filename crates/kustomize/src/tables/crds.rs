@@ -1,5 +1,5 @@
-//! Files that `crds` names: definitions of types whose properties carry hints
-//! about annotations, label selectors, names and references.
+//! Field specs from `crds` files, whose OpenAPI extensions mark annotations, label selectors,
+//! names and references.
 
 use ecow::{EcoString, EcoVec};
 use yaml::Node;
@@ -11,13 +11,12 @@ use crate::error::Error;
 use crate::field_spec::{FieldSpec, FieldSpecs, FieldTables, NameReference};
 use crate::id::Gvk;
 
-/// How deep definitions are followed. Upstream follows a definition that leads
-/// back to itself until it dies; no field of interest lies this deep.
+/// The maximum depth of references. Upstream crashes on recursive definitions, and no relevant
+/// field is nested this deeply.
 const MAX_DEPTH: usize = 32;
 
-/// Table entries from the hints of a definition file: a mapping from type names
-/// to `Schema`s. Only types with `apiVersion`, `kind` and `metadata` begin one.
-/// Fails on what is no such file.
+/// Derives field specs from a mapping of type names to `Schema`s, starting at types with
+/// `apiVersion`, `kind` and `metadata`. Fails on any other file format.
 pub fn read_definitions(document: &Node) -> Result<FieldTables, Error> {
     definitions::check(document)?;
     let mut tables = FieldTables::default();

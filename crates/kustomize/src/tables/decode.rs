@@ -1,13 +1,13 @@
-//! Reading fields of configuration files as Go's JSON decoder does: names in any
-//! case, values of the expected type only.
+//! Decodes configuration fields as Go's JSON decoder does, with case-insensitive names and
+//! strict types.
 
 use ecow::{EcoString, eco_format};
 use yaml::{Node, Tag, Value};
 
 use crate::error::Error;
 
-/// The value of a field; null counts as absent. A name written exactly is
-/// preferred to one in other case.
+/// Returns a field's value, treating null as absent. An exact match takes precedence over a
+/// case-insensitive one.
 pub fn field<'a>(node: &'a Node, name: &str) -> Option<&'a Node> {
     let found = |matches: &dyn Fn(&str) -> bool| {
         let key = |entry: &&yaml::Entry| entry.key.text().is_some_and(|text| matches(text));
@@ -50,7 +50,7 @@ pub fn list<'a>(node: &'a Node, name: &str) -> Result<&'a [Node], Error> {
     }
 }
 
-/// Fails on a mapping with other fields than these, and on what is no mapping.
+/// Fails on unknown fields or if the node is not a mapping.
 pub fn only(node: &Node, fields: &[&str], more: &[&str]) -> Result<(), Error> {
     let known = |key: &str| {
         let mut all = fields.iter().chain(more);
@@ -71,7 +71,7 @@ pub fn only(node: &Node, fields: &[&str], more: &[&str]) -> Result<(), Error> {
     Ok(())
 }
 
-/// The complaint of Go's decoder about a value of another type.
+/// Builds Go's type mismatch error.
 fn wrong_type(value: &Node, name: &str, expected: &str) -> Error {
     let found = match (&value.value, &value.tag) {
         (Value::Mapping(_), _) => "object",

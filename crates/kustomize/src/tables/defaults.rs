@@ -19,8 +19,7 @@ pub fn built_in_fields() -> &'static Arc<FieldTables> {
     })
 }
 
-/// Both tables together, what `base` has first, in the order of types. Fails
-/// when they disagree on whether a field is created.
+/// Appends `more` to `base` and sorts by type. Fails if they disagree on `create`.
 pub fn merge_fields(base: &FieldTables, more: &FieldTables) -> Result<FieldTables, Error> {
     let mut merged = base.clone();
     for ((name, into), (_, from)) in lists_mut(&mut merged).into_iter().zip(lists(more)) {
@@ -35,7 +34,7 @@ pub fn merge_fields(base: &FieldTables, more: &FieldTables) -> Result<FieldTable
     Ok(merged)
 }
 
-/// Adds the fields that name a type to those known already.
+/// Merges the referrers of a type into the existing entries.
 pub(super) fn add_name_reference(
     known: &mut Vec<NameReference>,
     more: &NameReference,
@@ -93,8 +92,7 @@ fn sort(tables: &mut FieldTables) {
         .sort_by(|a, b| compare_types(&a.target, &b.target));
 }
 
-/// Reads the generated table. It is our own, so a line that does not fit is
-/// passed over.
+/// Parses the generated table, which is trusted. Skips unrecognized lines.
 fn read(table: &str) -> FieldTables {
     let mut tables = FieldTables::default();
     for line in table.lines() {
@@ -128,7 +126,7 @@ fn gvk(group: &str, version: &str, kind: &str) -> Gvk {
     }
 }
 
-/// The list a configuration key or a generated line names.
+/// Returns the list for a configuration key.
 pub(super) fn list_named<'a>(
     tables: &'a mut FieldTables,
     name: &str,

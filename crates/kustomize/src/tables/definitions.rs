@@ -1,5 +1,5 @@
-//! What upstream takes for a definition: its types refuse fields of other kinds
-//! before any hint is looked at.
+//! Type checks for `crds` files. Upstream decodes them into Go types before it reads any
+//! extension.
 
 use ecow::{EcoString, eco_format};
 use yaml::{Node, Tag};
@@ -7,7 +7,7 @@ use yaml::{Node, Tag};
 use super::decode::field;
 use crate::error::Error;
 
-/// What a field of a schema holds. Null is always taken.
+/// The expected type of a schema field. Null is always accepted.
 #[derive(Clone, Copy)]
 enum Shape {
     Text,
@@ -15,25 +15,25 @@ enum Shape {
     Number,
     Integer,
     List,
-    Texts,
-    TextOrTexts,
+    Strings,
+    StringOrStrings,
     Schema,
     Schemas,
     SchemaMap,
     SchemaOrBool,
-    /// Others are passed over.
+    /// Other types are ignored.
     SchemaOrSchemas,
     DependencyMap,
     Documentation,
-    /// What is no string is passed over.
+    /// Non-string values are ignored.
     Address,
 }
 
-/// The fields of a schema that are no extensions.
+/// The standard fields of a schema.
 const FIELDS: [(&str, Shape); 37] = [
     ("id", Shape::Text),
     ("description", Shape::Text),
-    ("type", Shape::TextOrTexts),
+    ("type", Shape::StringOrStrings),
     ("nullable", Shape::Bool),
     ("format", Shape::Text),
     ("title", Shape::Text),
@@ -51,7 +51,7 @@ const FIELDS: [(&str, Shape); 37] = [
     ("enum", Shape::List),
     ("maxProperties", Shape::Integer),
     ("minProperties", Shape::Integer),
-    ("required", Shape::Texts),
+    ("required", Shape::Strings),
     ("items", Shape::SchemaOrSchemas),
     ("allOf", Shape::Schemas),
     ("oneOf", Shape::Schemas),
@@ -70,15 +70,15 @@ const FIELDS: [(&str, Shape); 37] = [
     ("$schema", Shape::Address),
 ];
 
-/// Refuses what is no mapping from names to definitions.
+/// Fails unless the document maps names to definitions.
 pub(super) fn check(document: &Node) -> Result<(), Error> {
     if !document.is_map() && !document.is_null() {
-        return Err(wrong(document, "a mapping"));
+        return Err(type_error(document, "a mapping"));
     }
     for entry in document.entries() {
         let definition = &entry.value;
         if !definition.is_map() && !definition.is_null() {
-            return Err(wrong(definition, "a definition"));
+            return Err(type_error(definition, "a definition"));
         }
         if let Some(schema) = field(definition, "Schema") {
             check_as(schema, Shape::Schema)?;
@@ -113,12 +113,12 @@ fn check_as(node: &Node, shape: Shape) -> Result<(), Error> {
         }
         Shape::Integer => expect(node.as_i64().is_some(), node, "an integer"),
         Shape::List => expect(node.is_seq(), node, "a list"),
-        Shape::Texts => {
+        Shape::Strings => {
             expect(node.is_seq(), node, "a list of strings")?;
             each(node.items(), Shape::Text)
         }
-        Shape::TextOrTexts if is_text => Ok(()),
-        Shape::TextOrTexts => check_as(node, Shape::Texts),
+        Shape::StringOrStrings if is_text => Ok(()),
+        Shape::StringOrStrings => check_as(node, Shape::Strings),
         Shape::Schema => schema(node),
         Shape::Schemas => {
             expect(node.is_seq(), node, "a list of schemas")?;
@@ -190,11 +190,11 @@ fn each<'a>(nodes: impl IntoIterator<Item = &'a Node>, shape: Shape) -> Result<(
     nodes.into_iter().try_for_each(|node| check_as(node, shape))
 }
 
-fn expect(fits: bool, node: &Node, what: &str) -> Result<(), Error> {
-    fits.then_some(()).ok_or_else(|| wrong(node, what))
+fn expect(is_valid: bool, node: &Node, what: &str) -> Result<(), Error> {
+    is_valid.then_some(()).ok_or_else(|| type_error(node, what))
 }
 
-fn wrong(node: &Node, what: &str) -> Error {
+fn type_error(node: &Node, what: &str) -> Error {
     Error::new(eco_format!("json: cannot unmarshal: it must be {what}")).at(node.span)
 }
 
@@ -202,7 +202,7 @@ fn wrong(node: &Node, what: &str) -> Error {
 mod tests {
     use super::*;
 
-    /// What upstream (kustomize 5.8.1) says of the same files.
+    /// The expected results are those of kustomize 5.8.1.
     #[test]
     fn fields_of_other_kinds_are_refused() {
         let checked = |schema: &str| {
@@ -210,7 +210,7 @@ mod tests {
             let document = yaml::sigs_to_json(&text, yaml::FileId::NONE, false).unwrap();
             check(&document).map_err(|e| e.to_string())
         };
-        for taken in [
+        for accepted in [
             "type: object",
             "type: [object, 'null']",
             "type: null",
@@ -227,9 +227,9 @@ mod tests {
             "x-kubernetes-annotation: 1",
             "unknown: [1]",
         ] {
-            assert_eq!(checked(taken), Ok(()), "{taken}");
+            assert_eq!(checked(accepted), Ok(()), "{accepted}");
         }
-        for refused in [
+        for rejected in [
             "type: 1",
             "type: [1]",
             "maxLength: 1.5",
@@ -245,7 +245,7 @@ mod tests {
             "properties: {a: {$ref: '%zz'}}",
             "properties: {a: {$ref: '${X:=y}'}}",
         ] {
-            assert!(checked(refused).is_err(), "{refused}");
+            assert!(checked(rejected).is_err(), "{rejected}");
         }
     }
 }

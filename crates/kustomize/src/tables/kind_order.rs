@@ -1,4 +1,4 @@
-//! The order of types that sorted lists keep.
+//! The sort order of types.
 
 use std::cmp::Ordering;
 use std::sync::OnceLock;
@@ -8,8 +8,7 @@ use rustc_hash::FxHashMap;
 
 use crate::id::Gvk;
 
-/// Compares types: some kinds come first, some last, the others between; within
-/// a place by group, version and kind.
+/// Compares types by the fixed rank of their kind, then by group, version and kind.
 pub fn compare_types(a: &Gvk, b: &Gvk) -> Ordering {
     rank(&a.kind)
         .cmp(&rank(&b.kind))
@@ -21,9 +20,9 @@ fn rank(kind: &EcoString) -> i32 {
     static RANKS: OnceLock<FxHashMap<EcoString, i32>> = OnceLock::new();
     let ranks = RANKS.get_or_init(|| {
         let table = include_str!("../../data/kind_order.tsv");
-        let of = |place| {
+        let of = |slot| {
             let row =
-                move |line: &'static str| Some(line.split_once('\t')?).filter(|r| r.0 == place);
+                move |line: &'static str| Some(line.split_once('\t')?).filter(|r| r.0 == slot);
             table
                 .lines()
                 .filter_map(row)
@@ -38,7 +37,7 @@ fn rank(kind: &EcoString) -> i32 {
     ranks.get(kind).copied().unwrap_or(0)
 }
 
-/// Empty parts sort behind letters, as `~` does.
+/// Returns a sort key in which `~` puts empty parts after letters.
 fn sort_text(gvk: &Gvk) -> String {
     let or = |text: &EcoString, placeholder: &'static str| match text.as_str() {
         "" => placeholder.to_owned(),

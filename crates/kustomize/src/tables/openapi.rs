@@ -1,4 +1,4 @@
-//! Schemas that `openapi.path` names: an OpenAPI v2 document.
+//! Custom schemas from the OpenAPI v2 document in `openapi.path`.
 
 use ecow::EcoString;
 use rustc_hash::FxHashMap;
@@ -6,23 +6,22 @@ use yaml::Node;
 
 use super::schema::{Definition, Schema, UNKNOWN};
 
-/// How many references in a row are followed before a schema counts as unknown.
+/// The maximum length of a `$ref` chain. Longer chains resolve to an unknown schema.
 const MAX_REFERENCES: usize = 16;
 
-/// Where the built-in schemas are when a document is read.
+/// The precedence of the built-in schemas relative to a custom document.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum BuiltIn {
-    /// Not loaded: the document takes their place.
+    /// Not loaded, so only the document applies.
     Absent,
-    /// Loaded before: the document is laid over them.
+    /// Loaded first, so the document overrides them.
     Below,
-    /// Loaded after: they are laid over the document. Upstream does so when it
-    /// had to ask whether some unknown kind is namespaced before it came to the
-    /// document.
+    /// Loaded last, so they override the document. This happens upstream if the scope of an
+    /// unknown kind was looked up before the document was read.
     Above,
 }
 
-/// The schemas of a document and, as it may be, the built-in ones.
+/// Reads a document's schemas and combines them with the built-in ones.
 pub fn read_openapi(document: &Node, built_in: BuiltIn) -> Schema {
     let mut schema = match built_in {
         BuiltIn::Absent => Schema {
@@ -48,8 +47,8 @@ pub fn read_openapi(document: &Node, built_in: BuiltIn) -> Schema {
     let mut reader = Reader { document, schema };
     for (_, definition, number) in named {
         let read = reader.definition(definition);
-        if let Some(place) = reader.schema.definitions.get_mut(number) {
-            *place = read;
+        if let Some(slot) = reader.schema.definitions.get_mut(number) {
+            *slot = read;
         }
         for kind in kinds(definition) {
             put(&mut reader.schema.kinds, kind, number, wins);
@@ -60,22 +59,22 @@ pub fn read_openapi(document: &Node, built_in: BuiltIn) -> Schema {
     schema
 }
 
-/// Puts a number into a map, over an old one only if it wins.
+/// Inserts an index. Overwrites an existing one only if `wins` is set.
 fn put<K: std::hash::Hash + Eq>(map: &mut FxHashMap<K, usize>, key: K, number: usize, wins: bool) {
     match map.entry(key) {
         std::collections::hash_map::Entry::Occupied(mut old) if wins => {
             old.insert(number);
         }
         std::collections::hash_map::Entry::Occupied(_) => {}
-        std::collections::hash_map::Entry::Vacant(place) => {
-            place.insert(number);
+        std::collections::hash_map::Entry::Vacant(slot) => {
+            slot.insert(number);
         }
     }
 }
 
 /// Reads schemas into the table of definitions.
 pub(super) struct Reader<'a> {
-    /// Where references lead first.
+    /// The document in which references are resolved first.
     pub document: &'a Node,
     pub schema: Schema,
 }
@@ -106,7 +105,7 @@ impl<'a> Reader<'a> {
         definition
     }
 
-    /// The number of a schema; a reference has that of its target.
+    /// Returns the definition index of a schema, following references.
     pub fn number(&mut self, schema: &'a Node) -> usize {
         if schema.str_at(&["$ref"]).is_some_and(|to| !to.is_empty()) {
             return self.target(schema);
@@ -169,14 +168,14 @@ fn type_of(node: &Node) -> Option<(EcoString, EcoString)> {
     Some((api_version, node.str_at(&["kind"])?.into()))
 }
 
-/// A kind that has a path with a namespace lives in namespaces.
+/// Marks a kind as namespaced if one of its API paths has a namespace.
 fn read_paths(document: &Node, schema: &mut Schema) {
     for path in document.get("paths").map_or(&[][..], Node::entries) {
         let found = path.value.path(&["get", KINDS]).and_then(type_of);
         let (Some(kind), Some(path)) = (found, path.key.text()) else {
             continue;
         };
-        // The list computed beforehand is asked first.
+        // The precomputed scopes take precedence.
         if Schema::built_in().scopes.contains_key(&kind) {
             continue;
         }
@@ -219,7 +218,7 @@ mod tests {
     }
 
     #[test]
-    fn own_schemas_say_how_lists_merge() {
+    fn custom_schemas_define_merge_keys() {
         let schema = read_openapi(&document(), BuiltIn::Absent);
         let hive = schema.of_kind("example.com/v1", "Hive").unwrap();
         let bees = hive.field("bees").unwrap();
@@ -261,7 +260,7 @@ mod tests {
     }
 
     #[test]
-    fn over_the_built_in_schemas_both_are_known() {
+    fn combines_custom_and_built_in_schemas() {
         let schema = read_openapi(&document(), BuiltIn::Below);
         assert!(schema.of_kind("v1", "Pod").is_some());
         assert!(schema.of_kind("example.com/v1", "Hive").is_some());

@@ -1,4 +1,4 @@
-//! How the fields of a kind merge: the OpenAPI schemas, reduced.
+//! OpenAPI schemas, reduced to merge strategies.
 
 use std::sync::OnceLock;
 
@@ -7,8 +7,7 @@ use rustc_hash::FxHashMap;
 
 use super::comment::Comments;
 
-/// Schemas of kinds, reduced to what patches need: which lists merge, by which
-/// keys, and how to get to them.
+/// The parts of the OpenAPI schemas that patches need: the paths and keys of mergeable lists.
 #[derive(Clone, Debug, Default)]
 pub struct Schema {
     pub(super) definitions: Vec<Definition>,
@@ -16,29 +15,28 @@ pub struct Schema {
     pub(super) names: FxHashMap<EcoString, usize>,
     /// `apiVersion`, kind → definition.
     pub(super) kinds: FxHashMap<(EcoString, EcoString), usize>,
-    /// `apiVersion`, kind → whether it lives in namespaces.
+    /// `apiVersion`, kind → whether it is namespaced.
     pub(super) scopes: FxHashMap<(EcoString, EcoString), bool>,
-    /// Comment → definition of what it stands at.
+    /// Comment → definition of the commented node.
     pub(super) comments: Comments,
 }
 
-/// One schema. Fields hold numbers of other ones; a number that leads nowhere
-/// is a field about which nothing is known.
+/// One schema. It refers to others by index, and an invalid index means an unknown schema.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Definition {
     pub fields: FxHashMap<EcoString, usize>,
-    /// Of the fields that are not named, when any may occur.
+    /// The schema of `additionalProperties`.
     pub others: Option<usize>,
-    /// Of the elements of a list.
+    /// The schema of list elements.
     pub elements: Option<usize>,
-    /// Of a list that merges: the keys; none when elements are scalars.
+    /// The merge keys of a mergeable list; empty for a list of scalars.
     pub merge_keys: Option<Vec<EcoString>>,
 }
 
-/// The number that leads nowhere.
+/// The index of an unknown schema.
 pub(super) const UNKNOWN: usize = usize::MAX;
 
-/// What a schema says about one place of an object.
+/// The schema of one node in an object.
 #[derive(Clone, Copy, Debug)]
 pub struct Shape<'a> {
     schema: &'a Schema,
@@ -46,7 +44,7 @@ pub struct Shape<'a> {
 }
 
 impl Schema {
-    /// Those of kustomize's own OpenAPI documents.
+    /// Returns kustomize's built-in schemas.
     pub fn built_in() -> &'static Schema {
         static BUILT_IN: OnceLock<Schema> = OnceLock::new();
         BUILT_IN.get_or_init(|| {
@@ -62,13 +60,13 @@ impl Schema {
         self.shape(*self.kinds.get(&key)?)
     }
 
-    /// Whether objects of a kind live in namespaces, if that is known.
+    /// Whether a kind is namespaced, if known.
     pub fn is_namespaced(&self, api_version: &str, kind: &str) -> Option<bool> {
         let key = (api_version.into(), kind.into());
         self.scopes.get(&key).copied()
     }
 
-    /// Adds a definition; its number.
+    /// Adds a definition and returns its index.
     pub(super) fn add(&mut self, definition: Definition) -> usize {
         self.definitions.push(definition);
         self.definitions.len() - 1
@@ -101,11 +99,10 @@ impl<'a> Shape<'a> {
     }
 }
 
-/// Reads the generated table. It is our own, so a line that does not fit is
-/// passed over.
+/// Parses the generated table, which is trusted. Skips unrecognized lines.
 fn read(table: &str) -> Schema {
     let mut schema = Schema::default();
-    // Lists get numbers behind those of the named definitions.
+    // Lists are indexed after the named definitions.
     let named = table
         .lines()
         .filter(|line| line.starts_with("def\t"))
@@ -143,7 +140,7 @@ fn read(table: &str) -> Schema {
     schema
 }
 
-/// Adds a field to the definition that was begun as the `count`-th.
+/// Adds a field to the definition at index `count - 1`.
 fn put_field(schema: &mut Schema, count: usize, field: &str, number: usize) {
     let current = count
         .checked_sub(1)

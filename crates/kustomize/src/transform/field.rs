@@ -12,12 +12,11 @@ use crate::id::{Gvk, ResId, field_text};
 /// Changes the node at the end of a field spec's path.
 pub type Change<'c> = &'c mut dyn FnMut(&mut Node) -> Result<(), Error>;
 
-/// Calls `change` for each place of an object that a field spec leads to: lists
-/// on the way are gone through element by element. With `create`, and if the
-/// spec asks for it, missing fields are made, the last one of that kind.
+/// Calls `change` for each node that a field spec matches, descending into lists. If both
+/// `create` and the spec allow it, creates missing fields, the last with the given kind.
 ///
-/// Nothing happens to objects of other types and where the path ends early.
-/// Fails where the path goes through a scalar, and with `change`.
+/// Ignores objects of other types and missing paths. Fails if the path continues past a scalar
+/// or `change` fails.
 pub fn each_place(
     object: &mut Node,
     spec: &FieldSpec,
@@ -47,8 +46,7 @@ pub fn each_place_of<'s>(
         .try_for_each(|spec| each_place(object, spec, create, change))
 }
 
-/// Whether the pattern of a spec selects an object. Asked for every object and
-/// spec, so without making a [`Gvk`] of the object.
+/// Whether a pattern selects an object. This is a hot path, so it avoids building a [`Gvk`].
 pub fn has_type(object: &Node, pattern: &Gvk) -> bool {
     let part = |pattern: &EcoString, text: &str| pattern.is_empty() || pattern == text;
     if !part(
@@ -62,8 +60,8 @@ pub fn has_type(object: &Node, pattern: &Gvk) -> bool {
     part(&pattern.group, group) && part(&pattern.version, version)
 }
 
-/// Whether [`each_place`] without creating would do something to an object: a
-/// place satisfies the predicate, a null becomes a list, or the path fails.
+/// Whether [`each_place`] without `create` would have an effect: a node satisfies `test`, a
+/// null becomes a list, or the path is invalid.
 pub fn concerns(object: &Node, spec: &FieldSpec, mut test: impl FnMut(&Node) -> bool) -> bool {
     has_type(object, &spec.gvk) && concerns_below(object, &split(&spec.path, '/'), &mut test)
 }
@@ -138,7 +136,7 @@ fn field<'n>(
     let Some(field) = found else {
         return Ok(None);
     };
-    // A null becomes what would have been created in its place.
+    // A null is converted to the kind that would have been created.
     let kind = create.or(is_list.then_some(Kind::Sequence));
     if let Some(kind) = kind.filter(|_| field.is_null()) {
         become_kind(field, kind);
@@ -148,7 +146,7 @@ fn field<'n>(
 
 fn become_kind(node: &mut Node, kind: Kind) {
     match kind {
-        // The text stays; whatever is done next sees it.
+        // The null's source text remains visible to the next step.
         Kind::Scalar => node.tag = Tag::Str,
         Kind::Mapping | Kind::Sequence => {
             let empty = kind.empty();
@@ -187,7 +185,7 @@ mod tests {
     }
 
     #[test]
-    fn lists_are_gone_through_with_and_without_hint() {
+    fn traverses_lists_with_and_without_hint() {
         for path in ["spec/containers/name", "spec/containers[]/name"] {
             assert_eq!(visit(&mut pod(), &spec(path, false), None), Ok(2), "{path}");
         }
@@ -207,7 +205,7 @@ mod tests {
             Ok(1)
         );
         assert_eq!(object.str_at(&["metadata", "labels", "app"]), Some("seen"));
-        // A list is never made.
+        // Lists are never created.
         let path = "spec/volumes[]/name";
         assert_eq!(
             visit(&mut object, &spec(path, true), Some(Kind::Scalar)),

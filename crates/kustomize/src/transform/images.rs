@@ -13,7 +13,7 @@ use crate::id::field_text;
 use crate::kustomization::Image;
 use crate::regexp;
 
-/// What may follow the name in an image that is changed.
+/// The pattern for the optional tag and digest after an image name.
 const TAG_AND_DIGEST: &str = "(:[a-zA-Z0-9_.{}-]*)?(@sha256:[a-zA-Z0-9_.{}-]*)?$";
 
 /// One entry of `images`, ready to be applied.
@@ -23,7 +23,7 @@ pub struct ImageChange<'a> {
     pattern: Result<Regexp, Error>,
 }
 
-/// An image, taken apart. Absent parts are empty.
+/// The parts of an image reference. Absent parts are empty.
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Parts<'t> {
     name: &'t str,
@@ -65,17 +65,16 @@ impl<'t> Parts<'t> {
 }
 
 impl<'a> ImageChange<'a> {
-    /// Prepares an entry. That its name is no regular expression matters only
-    /// when an image is met.
+    /// Prepares an entry. An invalid name pattern is reported only when an image is
+    /// encountered.
     pub fn new(image: &'a Image) -> Self {
         let pattern = regexp::compile(&format!("^{}{TAG_AND_DIGEST}", image.name));
         ImageChange { image, pattern }
     }
 
-    /// Changes the images of all lists named `containers` or `initContainers`,
-    /// wherever they stand, then those the specs lead to. Custom resource
-    /// definitions are left alone. Fails where an image is no scalar, and where
-    /// an element of such a list is no mapping.
+    /// Updates the images in all `containers` and `initContainers` lists at any depth, then
+    /// those that the specs match. Skips CRDs. Fails if an image is not a scalar or a container
+    /// is not a mapping.
     pub fn apply(&self, object: &mut Node, specs: &[FieldSpec]) -> Result<(), Error> {
         if field_text(object, "kind") == Some("CustomResourceDefinition") {
             return Ok(());
@@ -85,12 +84,12 @@ impl<'a> ImageChange<'a> {
         if self.concerns_containers(object) {
             self.containers(object)?;
         }
-        let wanted = |spec: &&FieldSpec| concerns(object, spec, |place| self.concerns(place));
+        let wanted = |spec: &&FieldSpec| concerns(object, spec, |slot| self.concerns(slot));
         let specs: Vec<&FieldSpec> = specs.iter().filter(wanted).collect();
-        each_place_of(object, specs, None, &mut |place| self.change(place))
+        each_place_of(object, specs, None, &mut |slot| self.change(slot))
     }
 
-    /// Whether something happens to an image: it changes, or is refused.
+    /// Whether an image would be changed or cause an error.
     fn concerns(&self, image: &Node) -> bool {
         match (&image.value, &self.pattern) {
             (Value::Scalar(text), Ok(pattern)) => pattern.is_match(text.as_bytes()),
@@ -98,7 +97,7 @@ impl<'a> ImageChange<'a> {
         }
     }
 
-    /// Whether something happens to any of the containers in a node.
+    /// Whether any container under a node would be changed or cause an error.
     fn concerns_containers(&self, node: &Node) -> bool {
         let element = |item: &Node| match item.is_map() {
             true => item.get("image").is_some_and(|image| self.concerns(image)),
@@ -108,7 +107,7 @@ impl<'a> ImageChange<'a> {
             Value::Scalar(_) => false,
             Value::Sequence(items) => items.iter().any(|item| self.concerns_containers(item)),
             Value::Mapping(entries) => entries.iter().any(|entry| {
-                (holds_containers(entry) && entry.value.items().iter().any(element))
+                (is_container_list(entry) && entry.value.items().iter().any(element))
                     || self.concerns_containers(&entry.value)
             }),
         }
@@ -124,7 +123,7 @@ impl<'a> ImageChange<'a> {
             Value::Mapping(entries) => {
                 for entry in EcoVec::make_mut(entries) {
                     self.containers(&mut entry.value)?;
-                    if holds_containers(entry) {
+                    if is_container_list(entry) {
                         self.elements(&mut entry.value)?;
                     }
                 }
@@ -146,9 +145,9 @@ impl<'a> ImageChange<'a> {
         Ok(())
     }
 
-    fn change(&self, place: &mut Node) -> Result<(), Error> {
-        expect_kind(Kind::Scalar, place)?;
-        let old = place.text().cloned().unwrap_or_default();
+    fn change(&self, slot: &mut Node) -> Result<(), Error> {
+        expect_kind(Kind::Scalar, slot)?;
+        let old = slot.text().cloned().unwrap_or_default();
         let pattern = match &self.pattern {
             Ok(pattern) => pattern,
             Err(error) => return Err(error.clone().at(self.span())),
@@ -157,8 +156,8 @@ impl<'a> ImageChange<'a> {
             return Ok(());
         }
         let new = self.changed(&old);
-        let span = if new == old { place.span } else { self.span() };
-        replace(place, new, Written::Untyped, span)
+        let span = if new == old { slot.span } else { self.span() };
+        replace(slot, new, Written::Untyped, span)
     }
 
     fn span(&self) -> Span {
@@ -194,7 +193,7 @@ impl<'a> ImageChange<'a> {
     }
 }
 
-fn holds_containers(entry: &yaml::Entry) -> bool {
+fn is_container_list(entry: &yaml::Entry) -> bool {
     let key = entry.key.text().map_or("", |text| text.as_str());
     matches!(key, "containers" | "initContainers")
 }
@@ -204,9 +203,9 @@ mod tests {
     use super::*;
 
     fn change(image: Image, old: &str) -> String {
-        let mut place = Node::string(old);
-        ImageChange::new(&image).change(&mut place).unwrap();
-        place.text().unwrap().to_string()
+        let mut slot = Node::string(old);
+        ImageChange::new(&image).change(&mut slot).unwrap();
+        slot.text().unwrap().to_string()
     }
 
     fn image(name: &str) -> Image {
@@ -218,7 +217,7 @@ mod tests {
     }
 
     #[test]
-    fn images_are_taken_apart() {
+    fn splits_image_references() {
         let parts = |text| {
             let Parts { name, tag, digest } = Parts::of(text);
             [name, tag, digest]

@@ -1,6 +1,5 @@
-//! JSON patches (RFC 6902), with the liberties of the library upstream uses:
-//! replacing a field that is missing adds it, indices may count from the end,
-//! a missing value is null.
+//! JSON patches (RFC 6902) with the deviations of upstream's library: replacing a missing field
+//! adds it, indices can be negative, and a missing value is null.
 
 use ecow::{EcoString, EcoVec, eco_format};
 use yaml::{Node, Value};
@@ -11,10 +10,8 @@ use super::scalar::string;
 use crate::error::Error;
 use crate::resource::Resource;
 
-/// Applies a list of operations to an object. Afterwards every number of it has
-/// gone through a 64-bit float, and annotations are strings, as upstream has it.
-/// Fails on a path that does not exist, a test that fails and a malformed
-/// operation.
+/// Applies operations to an object. As upstream, numbers are rounded to 64-bit floats and
+/// annotations become strings. Fails on a missing path, a failed test or a malformed operation.
 pub fn apply(object: &mut Resource, operations: &[Node]) -> Result<(), Error> {
     let json = |e: yaml::Error| Error::new(eco_format!("{e}")).at(e.span);
     let mut document = yaml::canonical(object.node()).map_err(json)?;
@@ -63,7 +60,7 @@ fn annotations_to_strings(document: &mut Node) {
     }
 }
 
-/// One operation, its fields as they were found.
+/// An unvalidated operation.
 struct Operation<'o> {
     node: &'o Node,
 }
@@ -222,12 +219,12 @@ fn missing(what: EcoString) -> Error {
     Error::new(eco_format!("{what}: missing value"))
 }
 
-/// Whether two canonical values are the same: their JSON texts are.
+/// Whether two canonical values serialize to the same JSON.
 fn same(a: &Node, b: &Node) -> bool {
     yaml::to_json(a) == yaml::to_json(b)
 }
 
-/// The mapping or list that holds the last part of a pointer, and that part.
+/// Returns the parent container of a JSON pointer and its last segment.
 fn find<'d>(document: &'d mut Node, pointer: &str) -> Option<(&'d mut Node, EcoString)> {
     let (_, pointer) = pointer.split_once('/')?;
     let mut parts: Vec<EcoString> = pointer.split('/').map(decode).collect();
@@ -235,7 +232,7 @@ fn find<'d>(document: &'d mut Node, pointer: &str) -> Option<(&'d mut Node, EcoS
     let mut container = document;
     for part in parts {
         let at = match get(container, &part) {
-            Ok(Some(next)) if !next.is_scalar() => place(container, &part)?,
+            Ok(Some(next)) if !next.is_scalar() => position(container, &part)?,
             _ => return None,
         };
         container = match &mut container.value {
@@ -247,16 +244,16 @@ fn find<'d>(document: &'d mut Node, pointer: &str) -> Option<(&'d mut Node, EcoS
     (!container.is_scalar()).then_some((container, last))
 }
 
-/// A part of a pointer with its escapes undone.
+/// Unescapes a JSON pointer segment.
 fn decode(part: &str) -> EcoString {
     let mut decoded = EcoString::new();
     let mut rest = part;
-    while let Some((before, behind)) = rest.split_once('~') {
+    while let Some((before, after)) = rest.split_once('~') {
         decoded.push_str(before);
-        let (c, tail) = match (behind.strip_prefix('1'), behind.strip_prefix('0')) {
+        let (c, tail) = match (after.strip_prefix('1'), after.strip_prefix('0')) {
             (Some(tail), _) => ('/', tail),
             (_, Some(tail)) => ('~', tail),
-            _ => ('~', behind),
+            _ => ('~', after),
         };
         decoded.push(c);
         rest = tail;
@@ -265,8 +262,8 @@ fn decode(part: &str) -> EcoString {
     decoded
 }
 
-/// Where a key is in a mapping.
-fn place(container: &Node, key: &str) -> Option<usize> {
+/// Returns the position of a key in a mapping or list.
+fn position(container: &Node, key: &str) -> Option<usize> {
     match &container.value {
         Value::Mapping(entries) => entries
             .iter()
@@ -296,7 +293,7 @@ fn index(key: &str, length: usize, bound: usize) -> Result<usize, Error> {
     })
 }
 
-/// The value under a key. In a mapping a missing one is no error.
+/// Returns the value for a key. A missing mapping key is not an error.
 fn get<'d>(container: &'d Node, key: &str) -> Result<Option<&'d Node>, Error> {
     match &container.value {
         Value::Sequence(items) => Ok(items.get(index(key, items.len(), items.len())?)),
@@ -335,7 +332,7 @@ fn insert(container: &mut Node, key: &str, value: Node) -> Result<(), Error> {
     Ok(())
 }
 
-/// Sets a field of a mapping; a new key stands where its value does.
+/// Sets a field. A new key gets the span of its value.
 fn put(container: &mut Node, key: &str, value: Node) {
     if let Some(old) = container.get_mut(key) {
         *old = value;
@@ -418,7 +415,7 @@ mod tests {
     }
 
     #[test]
-    fn numbers_lose_what_floats_cannot_hold() {
+    fn numbers_are_rounded_to_floats() {
         let json = patched("metadata: {}\nn: 12345678901234567890\nm: 1000000", "[]").unwrap();
         assert_eq!(
             json,

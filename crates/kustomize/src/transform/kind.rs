@@ -5,7 +5,7 @@ use yaml::{Node, Span, Value};
 
 use crate::error::Error;
 
-/// What a node is made of.
+/// The kind of a YAML node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Kind {
     /// A mapping.
@@ -17,7 +17,7 @@ pub enum Kind {
 }
 
 impl Kind {
-    /// Of a node.
+    /// Returns the kind of a node.
     pub fn of(node: &Node) -> Self {
         match node.value {
             Value::Mapping(_) => Kind::Mapping,
@@ -26,7 +26,7 @@ impl Kind {
         }
     }
 
-    /// A node with nothing in it.
+    /// Creates an empty node of this kind.
     pub fn empty(self) -> Node {
         match self {
             Kind::Mapping => Node::map::<&str>([]),
@@ -35,7 +35,7 @@ impl Kind {
         }
     }
 
-    /// Upstream's word.
+    /// Returns upstream's name for the kind.
     fn word(self) -> &'static str {
         match self {
             Kind::Mapping => "MappingNode",
@@ -53,17 +53,17 @@ pub fn expect_kind(expected: Kind, node: &Node) -> Result<(), Error> {
     Err(wrong_kind(expected, node))
 }
 
-/// The complaint that a node is not of the expected kind.
+/// Builds the error for a node of an unexpected kind.
 pub fn wrong_kind(expected: Kind, found: &Node) -> Error {
-    complaint(expected, Kind::of(found).word(), &yaml::emit_v3(found)).at(found.span)
+    kind_error(expected, Kind::of(found).word(), &yaml::emit_v3(found)).at(found.span)
 }
 
-/// The same of a text without any node in it, that stands at `span`.
+/// Like [`wrong_kind`], for an empty document at `span`.
 pub fn no_kind(expected: Kind, span: Span) -> Error {
-    complaint(expected, "", "null\n").at(span)
+    kind_error(expected, "", "null\n").at(span)
 }
 
-fn complaint(expected: Kind, kind: &str, content: &str) -> Error {
+fn kind_error(expected: Kind, kind: &str, content: &str) -> Error {
     let expected = expected.word();
     Error::new(eco_format!(
         "wrong node kind: expected {expected} but got {kind}: node contents:\n{content}"

@@ -1,14 +1,12 @@
-//! Labels and annotations that upstream keeps in one place though they stand at
-//! several.
+//! Simulates upstream's aliasing of label and annotation nodes.
 //!
-//! Where a transformer *adds* a label at several fields of an object, upstream
-//! adds one and the same node to all of them. A later change of one of these
-//! places, by a patch, a replacement or another label transformer, therefore
-//! changes all. Our nodes are values, so an object remembers which were added
-//! together, and each step that may change them is followed by [`Links::settle`].
+//! When a transformer *adds* a label to several fields, upstream inserts the same node into all
+//! of them. A later patch, replacement or label transformer that changes one therefore changes
+//! all. Our nodes are values, so each object records which entries were added together, and
+//! [`Links::settle`] runs after every step that can change them.
 //!
-//! The places are found again by a mark: the span of the key is that of the
-//! value in the kustomization file, which no key of a read file has.
+//! Linked entries are identified by a marker: the key has the span of the value in the
+//! kustomization file, which no parsed key has.
 
 use ecow::{EcoString, EcoVec};
 use yaml::{Node, Span, Tag, Value};
@@ -26,8 +24,7 @@ struct Link {
 }
 
 impl Links {
-    /// Remembers that `value` was added under `key` at several places, with
-    /// keys whose span is `mark`.
+    /// Records that `value` was added to several mappings, under keys with the span `mark`.
     pub fn add(&mut self, key: &str, mark: Span, value: &Node) {
         if mark.is_none() {
             return;
@@ -46,12 +43,12 @@ impl Links {
         self.0.is_empty()
     }
 
-    /// Forgets all: the object was built anew.
+    /// Removes all links, for use after the object is rebuilt.
     pub fn clear(&mut self) {
         self.0.clear();
     }
 
-    /// Frees the entries of the mapping at a path: they change alone from now on.
+    /// Unlinks the entries of the mapping at a path.
     pub fn release(&self, object: &mut Node, path: &[&str]) {
         let map = path
             .iter()
@@ -64,8 +61,8 @@ impl Links {
         }
     }
 
-    /// Makes the places of each link equal again. Of several that were changed
-    /// the last one counts, in the order in which a patch is applied.
+    /// Propagates changes to all linked entries. If several changed, the last in patch order
+    /// wins.
     pub fn settle(&mut self, object: &mut Node) {
         if self.is_settled(object) {
             return;
@@ -83,8 +80,8 @@ impl Links {
 }
 
 impl Links {
-    /// Whether every place has the value its link had. One cheap pass, since
-    /// that is what nearly every step leaves.
+    /// Whether no linked entry has changed. This is the common case, so it is checked in one
+    /// cheap pass.
     fn is_settled(&self, node: &Node) -> bool {
         match &node.value {
             _ if self.0.is_empty() => true,
@@ -111,7 +108,7 @@ impl Link {
         entry.key.span == self.mark && entry.key.text().is_some_and(|text| *text == self.key)
     }
 
-    /// The last value that differs from the one all had.
+    /// Finds the last linked value that changed.
     fn find_change(&self, node: &Node, changed: &mut Option<Node>) {
         match &node.value {
             Value::Scalar(_) => {}
@@ -180,7 +177,7 @@ mod tests {
     }
 
     #[test]
-    fn the_last_change_goes_everywhere() {
+    fn propagates_last_change() {
         let mut links = Links::default();
         links.add("app", MARK, &Node::string("old"));
         let mut object = Node::map([

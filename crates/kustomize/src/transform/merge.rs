@@ -1,13 +1,11 @@
-//! Strategic merge: a patch laid over an object.
+//! Strategic merge patches.
 //!
-//! Mappings are merged field by field; null removes a field. Lists are replaced,
-//! except where the schema of the kind says that they merge (see [`elements`]).
-//! `$patch` in a mapping or list says otherwise (see [`directive`]).
+//! Mappings are merged field by field, and null removes a field. Lists are replaced unless the
+//! schema marks them as mergeable. A `$patch` directive overrides these defaults.
 //!
-//! Three cases need different care and are therefore three functions:
-//! both sides are there ([`Merge::combine`]), only the object ([`Merge::settle`])
-//! and only the patch ([`Merge::adopt`]). Even where only one side is there
-//! something happens: nulls vanish, lists that merge lose repeated elements.
+//! A value can exist on both sides (`combine`), only in the object (`settle`) or only in the
+//! patch (`adopt`). One-sided values are still normalized: nulls are removed and mergeable
+//! lists are deduplicated.
 
 mod directive;
 mod elements;
@@ -24,17 +22,17 @@ use super::scalar::{is_ambiguous, quote_untyped};
 use crate::error::Error;
 use crate::tables::{Schema, Shape};
 
-/// Where elements that only the patch has go in a list that merges.
+/// The position of new elements in a merged list.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Growth {
-    /// In front of the others: how patches are applied.
+    /// Before the existing elements, as when applying patches.
     #[default]
     Prepend,
-    /// Behind the others.
+    /// After the existing elements.
     Append,
 }
 
-/// How to merge.
+/// The settings for a merge.
 #[derive(Clone, Copy, Debug)]
 pub struct Merge<'a> {
     schema: &'a Schema,
@@ -43,7 +41,7 @@ pub struct Merge<'a> {
 }
 
 impl<'a> Merge<'a> {
-    /// The way patches are applied.
+    /// Creates the settings that kustomize uses for patches.
     pub fn new(schema: &'a Schema) -> Self {
         Merge {
             schema,
@@ -52,21 +50,20 @@ impl<'a> Merge<'a> {
         }
     }
 
-    /// Says where new elements go.
+    /// Sets the position of new list elements.
     pub fn growing(mut self, growth: Growth) -> Self {
         self.growth = growth;
         self
     }
 
-    /// Lists of which no schema is known merge by `name` when each element of
-    /// one side has it.
+    /// Merges lists without a schema by `name` if every element on one side has that field.
     pub fn inferring_keys(mut self) -> Self {
         self.infer = true;
         self
     }
 
-    /// Lays `patch` over `object`. `None` when nothing is left. Fails where the
-    /// two differ in kind (mapping, list, scalar) and on an unknown `$patch`.
+    /// Applies `patch` to `object`. Returns `None` if the object is deleted. Fails on
+    /// mismatched node kinds or an unknown `$patch`.
     pub fn apply(&self, object: Node, patch: Node) -> Result<Option<Node>, Error> {
         if object.is_null() {
             return self.adopt(patch, None, Placing::New);
@@ -74,8 +71,9 @@ impl<'a> Merge<'a> {
         self.combine(object, patch, None)
     }
 
-    /// The shape of a value: of its place, else of the kind it says it has.
-    fn shape_of(&self, place: Option<Shape<'a>>, nodes: &[&Node]) -> Option<Shape<'a>> {
+    /// Returns the schema inherited from the parent, or else that of the value's own
+    /// `apiVersion` and `kind`.
+    fn shape_of(&self, inherited: Option<Shape<'a>>, nodes: &[&Node]) -> Option<Shape<'a>> {
         let by_kind = |node: &Node| {
             let text = |key: &str| {
                 let value = node.get(key).filter(|value| !value.is_null())?;
@@ -83,11 +81,11 @@ impl<'a> Merge<'a> {
             };
             self.schema.of_kind(text("apiVersion")?, text("kind")?)
         };
-        place.or_else(|| nodes.iter().copied().find_map(by_kind))
+        inherited.or_else(|| nodes.iter().copied().find_map(by_kind))
     }
 
-    /// What is known of a field: from a comment at its value or key, on either side,
-    /// else from the shape of what it is in.
+    /// Returns a field's schema from a comment on either side, or else from the parent's
+    /// schema.
     fn below(
         &self,
         shape: Option<Shape<'a>>,
@@ -95,28 +93,28 @@ impl<'a> Merge<'a> {
         value: &Node,
         other: Option<&Entry>,
     ) -> Option<Shape<'a>> {
-        let other = || other.and_then(|entry| self.said(&entry.key, &entry.value));
-        let said = self.said(key, value).or_else(other);
-        said.or_else(|| shape?.field(key.text().map_or("", |text| text.as_str())))
+        let other = || other.and_then(|entry| self.comment_shape(&entry.key, &entry.value));
+        let comment_shape = self.comment_shape(key, value).or_else(other);
+        comment_shape.or_else(|| shape?.field(key.text().map_or("", |text| text.as_str())))
     }
 
-    /// What a comment says about a field.
-    fn said(&self, key: &Node, value: &Node) -> Option<Shape<'a>> {
-        let of_value = self.schema.of_comment(value);
-        of_value.or_else(|| self.schema.of_comment(key))
+    /// Returns the schema in a comment on the value or key.
+    fn comment_shape(&self, key: &Node, value: &Node) -> Option<Shape<'a>> {
+        let of_value = self.schema.comment_schema(value);
+        of_value.or_else(|| self.schema.comment_schema(key))
     }
 
-    /// Both sides are there, and `target` is not null.
+    /// Merges a value that exists on both sides. `target` is not null.
     fn combine(
         &self,
         mut target: Node,
         mut patch: Node,
-        place: Option<Shape<'a>>,
+        inherited: Option<Shape<'a>>,
     ) -> Result<Option<Node>, Error> {
         if !patch.is_null() {
             expect_kind(Kind::of(&target), &patch)?;
         }
-        let shape = self.shape_of(place, &[&target, &patch]);
+        let shape = self.shape_of(inherited, &[&target, &patch]);
         target.comments.take_over(&patch.comments);
         match &target.value {
             Value::Scalar(_) => {
@@ -149,11 +147,11 @@ impl<'a> Merge<'a> {
     ) -> Result<Node, Error> {
         let mut patches: BTreeMap<EcoString, Entry> = BTreeMap::new();
         for entry in patch.entries().iter().rev() {
-            // Of a repeated key the first counts.
+            // For duplicate keys, the first wins.
             patches.insert(key_text(entry), entry.clone());
         }
         if target.entries().iter().any(is_nameless) {
-            // Upstream takes a field without a name for the mapping itself.
+            // Upstream resolves an empty field name to the mapping itself.
             return Err(wrong_kind(Kind::Scalar, &target));
         }
         let Some(entries) = target.entries_mut() else {
@@ -163,14 +161,14 @@ impl<'a> Merge<'a> {
         for entry in std::mem::take(entries) {
             let key = key_text(&entry);
             let patch = patches.remove(&key);
-            let place = self.below(shape, &entry.key, &entry.value, patch.as_ref());
+            let inherited = self.below(shape, &entry.key, &entry.value, patch.as_ref());
             let style = patch.as_ref().map(|p| style_kept(&entry.value, &p.value));
             let value = match patch {
-                None => self.settle_field(entry.value, place),
+                None => self.settle_field(entry.value, inherited),
                 Some(patch) if entry.value.is_null() => {
-                    self.adopt(patch.value, place, Placing::New)
+                    self.adopt(patch.value, inherited, Placing::New)
                 }
-                Some(patch) => self.combine(entry.value, patch.value, place),
+                Some(patch) => self.combine(entry.value, patch.value, inherited),
             }?;
             if let Some(mut value) = value {
                 let key = entry.key;
@@ -179,9 +177,9 @@ impl<'a> Merge<'a> {
             }
         }
         for Entry { mut key, value } in patches.into_values() {
-            let place = self.below(shape, &key, &value, None);
-            if let Some(value) = self.adopt(value, place, Placing::New)? {
-                // The field is made anew.
+            let inherited = self.below(shape, &key, &value, None);
+            if let Some(value) = self.adopt(value, inherited, Placing::New)? {
+                // Upstream creates a new key, without comments.
                 key.comments = Comments::NONE;
                 merged.push(Entry { key, value });
             }
@@ -190,33 +188,37 @@ impl<'a> Merge<'a> {
         Ok(target)
     }
 
-    /// [`Merge::settle`] of a field: it is set anew.
-    fn settle_field(&self, node: Node, place: Option<Shape<'a>>) -> Result<Option<Node>, Error> {
-        let mut settled = self.settle(node, place)?;
+    /// Like [`Merge::settle`], but also applies the quoting of upstream's field setter.
+    fn settle_field(
+        &self,
+        node: Node,
+        inherited: Option<Shape<'a>>,
+    ) -> Result<Option<Node>, Error> {
+        let mut settled = self.settle(node, inherited)?;
         if let Some(node) = &mut settled {
             quote_untyped(node);
         }
         Ok(settled)
     }
 
-    /// Only the object has a value here. An empty null vanishes, one that is
-    /// written out stays.
-    fn settle(&self, node: Node, place: Option<Shape<'a>>) -> Result<Option<Node>, Error> {
+    /// Normalizes a value that exists only in the object. Removes implicit nulls and keeps
+    /// explicit ones.
+    fn settle(&self, node: Node, inherited: Option<Shape<'a>>) -> Result<Option<Node>, Error> {
         if node.is_null() {
             let written = node.text().is_some_and(|text| !text.is_empty());
             return Ok(written.then_some(node));
         }
-        if !self.is_unsettled(&node, place) {
+        if !self.is_unsettled(&node, inherited) {
             return Ok(Some(node));
         }
-        let shape = self.shape_of(place, &[&node]);
+        let shape = self.shape_of(inherited, &[&node]);
         match &node.value {
             Value::Scalar(_) => Ok(Some(node)),
             Value::Sequence(_) => self.settle_list(node, shape).map(Some),
             Value::Mapping(_) => self
                 .each_field(node, |value, key| {
-                    let place = self.below(shape, key, &value, None);
-                    self.settle_field(value, place)
+                    let inherited = self.below(shape, key, &value, None);
+                    self.settle_field(value, inherited)
                 })
                 .map(Some),
         }
@@ -224,15 +226,15 @@ impl<'a> Merge<'a> {
 
     /// Whether [`Merge::settle`] may change a value that is not null. Most never
     /// change, and a tree that is left alone need not be copied.
-    fn is_unsettled(&self, node: &Node, place: Option<Shape<'a>>) -> bool {
+    fn is_unsettled(&self, node: &Node, inherited: Option<Shape<'a>>) -> bool {
         match &node.value {
             Value::Scalar(_) => false,
             Value::Sequence(_) => {
-                let shape = self.shape_of(place, &[node]);
+                let shape = self.shape_of(inherited, &[node]);
                 self.merge_keys(shape, &[node]).is_some()
             }
             Value::Mapping(entries) => {
-                let shape = self.shape_of(place, &[node]);
+                let shape = self.shape_of(inherited, &[node]);
                 entries.iter().any(|entry| {
                     let field = || self.below(shape, &entry.key, &entry.value, None);
                     match entry.value.text() {
@@ -246,26 +248,26 @@ impl<'a> Merge<'a> {
         }
     }
 
-    /// Only the patch has a value here; it becomes part of the object. Nulls in
-    /// it vanish, directives take effect.
+    /// Adds a value that exists only in the patch. Removes its nulls and applies its
+    /// directives.
     fn adopt(
         &self,
         mut node: Node,
-        place: Option<Shape<'a>>,
+        inherited: Option<Shape<'a>>,
         placing: Placing,
     ) -> Result<Option<Node>, Error> {
         if node.is_null() {
             return Ok(None);
         }
-        let shape = self.shape_of(place, &[&node]);
+        let shape = self.shape_of(inherited, &[&node]);
         match &node.value {
             Value::Scalar(_) => Ok(Some(node)),
             Value::Sequence(_) => self.adopt_list(node, shape, placing),
             Value::Mapping(_) => {
                 let directive = match (take_from_map(&mut node), placing) {
                     (Ok(directive), _) => directive,
-                    // Upstream ignores an unknown one at the very place that is
-                    // new, but not below it.
+                    // Upstream ignores an unknown directive at the root of a new value, but not
+                    // deeper.
                     (Err(_), Placing::New) => Directive::Merge,
                     (Err(error), Placing::Below) => return Err(error),
                 };
@@ -281,12 +283,12 @@ impl<'a> Merge<'a> {
 
     fn adopt_fields(&self, node: Node, shape: Option<Shape<'a>>) -> Result<Node, Error> {
         self.each_field(node, |value, key| {
-            let place = self.below(shape, key, &value, None);
-            self.adopt(value, place, Placing::Below)
+            let inherited = self.below(shape, key, &value, None);
+            self.adopt(value, inherited, Placing::Below)
         })
     }
 
-    /// Rebuilds a mapping from what becomes of its values.
+    /// Maps the values of a mapping and drops those that become `None`.
     fn each_field(
         &self,
         mut node: Node,
@@ -306,7 +308,7 @@ impl<'a> Merge<'a> {
         Ok(node)
     }
 
-    /// Of a list that merges, the keys of its elements.
+    /// Returns the merge keys of a list, or `None` if it is not mergeable.
     fn merge_keys(&self, shape: Option<Shape<'a>>, lists: &[&Node]) -> Option<Keys<'a>> {
         match shape {
             Some(shape) => shape.merge_keys().map(Keys::Known),
@@ -329,12 +331,12 @@ enum Keys<'a> {
     Inferred,
 }
 
-/// Where an adopted value stands.
+/// The position of a value that exists only in the patch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Placing {
-    /// At a place the object does not have.
+    /// The root of a new subtree.
     New,
-    /// Below such a place.
+    /// Inside a new subtree.
     Below,
 }
 
@@ -352,8 +354,8 @@ fn key_text(entry: &Entry) -> EcoString {
     entry.key.text().cloned().unwrap_or_default()
 }
 
-/// The style of a field that a patch sets: the one it had, but that of the patch
-/// where an empty collection was.
+/// Returns the style of a patched field: its old style, or the patch's if it was an empty
+/// collection.
 fn style_kept(old: &Node, patch: &Node) -> Style {
     match &old.value {
         Value::Mapping(entries) if entries.is_empty() => patch.style,

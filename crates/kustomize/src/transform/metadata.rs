@@ -13,15 +13,15 @@ use crate::error::Error;
 use crate::field_spec::FieldSpec;
 use crate::kustomization::{Item, Pairs};
 
-/// Sets entries in every mapping the specs lead to. Entries that are new at
-/// several places are linked.
+/// Sets entries in every mapping that the specs match. Links entries that are added to several
+/// mappings.
 pub fn set_entries<'s>(
     object: &mut Node,
     links: &mut Links,
     pairs: &Pairs,
     specs: impl IntoIterator<Item = &'s FieldSpec> + Clone,
 ) -> Result<(), Error> {
-    // Of a repeated key the last one counts.
+    // For duplicate keys, the last wins.
     let sorted: BTreeMap<&EcoString, &Item> = pairs.iter().map(|(key, item)| (key, item)).collect();
     for (key, item) in sorted {
         let mut value = string(item.text.clone(), item.span);
@@ -44,7 +44,7 @@ pub fn set_entries<'s>(
     Ok(())
 }
 
-/// Sets one entry and says whether it is new. Nothing happens to null.
+/// Sets one entry and returns whether it is new. Ignores a null mapping.
 fn set_entry(map: &mut Node, key: &EcoString, value: &Node) -> Result<bool, Error> {
     expect_kind(Kind::Mapping, map)?;
     if let Some(old) = map.get_mut(key) {

@@ -1,4 +1,4 @@
-//! Setting the namespace of an object and of what it names.
+//! Sets the namespace of an object and of its references.
 
 use ecow::{EcoString, EcoVec};
 use yaml::{Node, Tag};
@@ -25,8 +25,8 @@ pub enum Subjects {
 }
 
 impl Subjects {
-    /// Reads the field `setRoleBindingSubjects`; empty is the default. `None`
-    /// for an unknown word.
+    /// Parses `setRoleBindingSubjects`. An empty string is the default; an unknown value
+    /// returns `None`.
     pub fn parse(word: &str) -> Option<Self> {
         match word {
             "" | "defaultOnly" => Some(Subjects::NamedDefault),
@@ -44,7 +44,7 @@ pub struct SetNamespace<'a> {
     pub namespace: &'a Item,
     /// Fields besides `metadata.namespace`.
     pub specs: &'a [FieldSpec],
-    /// Only where none is set.
+    /// Sets only namespaces that are unset.
     pub unset_only: bool,
     /// The subjects of role bindings.
     pub subjects: Subjects,
@@ -59,8 +59,8 @@ fn is_role_binding(kind: &str) -> bool {
 }
 
 impl SetNamespace<'_> {
-    /// Sets the namespace of one object, unless its kind is `cluster_scoped`,
-    /// and of the fields and subjects it has. Fails where a field is no scalar.
+    /// Sets the namespace of an object (unless `cluster_scoped`), its subjects and the
+    /// configured fields. Fails if a field is not a scalar.
     pub fn apply(&self, object: &mut Node, cluster_scoped: bool) -> Result<(), Error> {
         let gvk = Gvk::of(object);
         if !cluster_scoped {
@@ -87,8 +87,7 @@ impl SetNamespace<'_> {
             })
     }
 
-    /// The fields that were dealt with before, or that are names of anything
-    /// but core objects, are left out.
+    /// Excludes fields that are already handled, and the names of non-core objects.
     fn applies(&self, spec: &FieldSpec, gvk: &Gvk) -> bool {
         let core = gvk.api_version() == "v1";
         let subjects = is_role_binding(&gvk.kind)
@@ -98,18 +97,16 @@ impl SetNamespace<'_> {
     }
 
     fn set_field(&self, object: &mut Node, spec: &FieldSpec) -> Result<(), Error> {
-        each_place(object, spec, Some(Kind::Scalar), &mut |place| {
-            self.set(place)
-        })
+        each_place(object, spec, Some(Kind::Scalar), &mut |slot| self.set(slot))
     }
 
-    fn set(&self, place: &mut Node) -> Result<(), Error> {
-        let has_value = || !place.is_null() && place.text().is_some_and(|text| !text.is_empty());
+    fn set(&self, slot: &mut Node) -> Result<(), Error> {
+        let has_value = || !slot.is_null() && slot.text().is_some_and(|text| !text.is_empty());
         if self.unset_only && has_value() {
             return Ok(());
         }
         let Item { text, span } = self.namespace;
-        replace(place, text.clone(), Written::Typed(Tag::Str), *span)
+        replace(slot, text.clone(), Written::Typed(Tag::Str), *span)
     }
 
     fn set_subjects(&self, object: &mut Node) -> Result<(), Error> {
@@ -143,7 +140,7 @@ impl SetNamespace<'_> {
             return Ok(());
         }
         match lookup_mut(subject, &[EcoString::from("namespace")], Some(Kind::Scalar))? {
-            Some(place) => self.set(place),
+            Some(slot) => self.set(slot),
             None => Ok(()),
         }
     }

@@ -1,4 +1,4 @@
-//! Paths to fields and how they are followed.
+//! Field path parsing and lookup.
 
 use ecow::{EcoString, EcoVec, eco_format};
 use yaml::{Node, Style, Value};
@@ -30,8 +30,8 @@ pub fn split(path: &str, delimiter: char) -> Vec<EcoString> {
     parts
 }
 
-/// Splits a path at dots. A dot in brackets does not count: `[name=a.b]` stays
-/// as it is, `[a.b]` becomes the key `a.b`.
+/// Splits a path at dots outside brackets. `[name=a.b]` is preserved, and `[a.b]` becomes the
+/// key `a.b`.
 pub fn split_dotted(path: &str) -> Vec<EcoString> {
     let mut parts = Vec::new();
     let mut pieces = split(path, '.').into_iter();
@@ -65,8 +65,7 @@ pub enum Step {
 }
 
 impl Step {
-    /// Reads one part of a path that leads to one place. Fails on a negative
-    /// index, a wildcard and brackets without `=`.
+    /// Parses one path segment. Fails on a negative index, a wildcard or brackets without `=`.
     pub fn parse(part: &str) -> Result<Self, Error> {
         if let Some(index) = integer(part) {
             return match usize::try_from(index) {
@@ -87,7 +86,7 @@ impl Step {
         }
     }
 
-    /// The kind of node this step is taken in.
+    /// Returns the kind of node that this step applies to.
     fn container(&self) -> Kind {
         match self {
             Step::Field(_) => Kind::Mapping,
@@ -95,9 +94,9 @@ impl Step {
         }
     }
 
-    /// Where the step leads in a node. `None` when nothing is there or the node
-    /// is null. Fails when the node is of another kind.
-    fn place(&self, node: &Node) -> Result<Option<usize>, Error> {
+    /// Returns the index of the matching child, or `None` if it is missing or the node is null.
+    /// Fails on the wrong node kind.
+    fn position(&self, node: &Node) -> Result<Option<usize>, Error> {
         if node.is_null() {
             return Ok(None);
         }
@@ -119,8 +118,8 @@ impl Step {
         })
     }
 
-    /// What is made where the step leads nowhere: a field with an empty value
-    /// of a kind, or an element with the key. An index makes nothing.
+    /// Creates the missing child: an empty field or an element with the key. Does nothing for
+    /// an index.
     fn create(&self, node: &mut Node, kind: Kind) {
         let element = match self {
             Step::Field(name) => {
@@ -185,19 +184,18 @@ pub fn kind_before(next: Option<&EcoString>, last: Kind) -> Kind {
     }
 }
 
-/// Parts that mean something: without space around, without empty ones.
+/// Trims and parses the segments, skipping empty ones.
 fn steps(parts: &[EcoString]) -> impl Iterator<Item = Result<Step, Error>> {
     let trimmed = parts.iter().map(|part| part.trim());
     trimmed.filter(|part| !part.is_empty()).map(Step::parse)
 }
 
-/// The node a path leads to, or `None`. Fails where the path goes through a node
-/// of another kind.
+/// Returns the node at a path, if any. Fails if a node on the path has the wrong kind.
 pub fn lookup<'n>(node: &'n Node, parts: &[EcoString]) -> Result<Option<&'n Node>, Error> {
     let mut current = node;
     for step in steps(parts) {
-        let place = step?.place(current)?;
-        match place.and_then(|at| child(current, at)) {
+        let position = step?.position(current)?;
+        match position.and_then(|at| child(current, at)) {
             Some(next) => current = next,
             None => return Ok(None),
         }
@@ -205,8 +203,8 @@ pub fn lookup<'n>(node: &'n Node, parts: &[EcoString]) -> Result<Option<&'n Node
     Ok(Some(current))
 }
 
-/// The node a path leads to, to change. With `create` what is missing is made,
-/// the last node of that kind.
+/// Returns the node at a path mutably. With `create`, adds missing nodes, the last with that
+/// kind.
 pub fn lookup_mut<'n>(
     node: &'n mut Node,
     parts: &[EcoString],
@@ -215,13 +213,13 @@ pub fn lookup_mut<'n>(
     let steps: Vec<Step> = steps(parts).collect::<Result<_, _>>()?;
     let mut current = node;
     for (at, step) in steps.iter().enumerate() {
-        let mut place = step.place(current)?;
-        if let (None, Some(last), false) = (place, create, current.is_null()) {
+        let mut position = step.position(current)?;
+        if let (None, Some(last), false) = (position, create, current.is_null()) {
             let kind = steps.get(at + 1).map_or(last, Step::container);
             step.create(current, kind);
-            place = step.place(current)?;
+            position = step.position(current)?;
         }
-        match place.and_then(|at| child_mut(current, at)) {
+        match position.and_then(|at| child_mut(current, at)) {
             Some(next) => current = next,
             None => return Ok(None),
         }
@@ -296,14 +294,14 @@ mod tests {
     }
 
     #[test]
-    fn what_is_missing_is_created() {
+    fn creates_missing_nodes() {
         let mut pod = pod();
         let path = split_dotted("spec.containers.[name=b].image");
         assert!(lookup_mut(&mut pod, &path, None).unwrap().is_none());
-        let place = lookup_mut(&mut pod, &path, Some(Kind::Scalar))
+        let position = lookup_mut(&mut pod, &path, Some(Kind::Scalar))
             .unwrap()
             .unwrap();
-        *place = Node::string("x");
+        *position = Node::string("x");
         let containers = pod.path(&["spec", "containers"]).unwrap();
         assert_eq!(containers.items()[1].str_at(&["image"]), Some("x"));
     }

@@ -1,11 +1,10 @@
-//! Objects that upstream takes through generic values.
+//! Simulates upstream's round trips through untyped Go values.
 
 use ecow::{EcoString, EcoVec};
 use yaml::{Node, Style, Tag, Value};
 
-/// Gives the scalars of a canonical node the form in which upstream prints generic
-/// values, which it then reads again: numbers the text of the float they are, texts
-/// their style.
+/// Reformats the scalars of a canonical node as a round trip would: numbers as floats, and
+/// strings in the emitter's style.
 pub(crate) fn printed(node: &mut Node) {
     match &mut node.value {
         Value::Scalar(text) => {
@@ -48,10 +47,10 @@ pub(crate) fn printed_as_json(node: &mut Node) {
     }
 }
 
-/// The style in which a text is printed.
+/// Returns the style in which a string is emitted.
 fn printed_style(text: &str) -> Style {
     let word = |byte: u8| byte.is_ascii_alphabetic() || matches!(byte, b'/' | b'_');
-    // Words but for those that mean something else.
+    // Fast path: YAML keywords have at most five letters.
     if text.len() > 5 && text.bytes().all(word) {
         return Style::Plain;
     }

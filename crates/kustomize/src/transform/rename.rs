@@ -10,17 +10,16 @@ use crate::error::Error;
 use crate::field_spec::FieldSpec;
 use crate::id::Gvk;
 
-/// What is put around a name.
+/// A name prefix or suffix.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Affix<'a> {
-    /// In front of it.
+    /// Prepended to the name.
     Prefix(&'a str),
-    /// Behind it.
+    /// Appended to the name.
     Suffix(&'a str),
 }
 
-/// Whether objects of a type keep their names: definitions, whose names are made
-/// of other names, and namespaces.
+/// Whether a type is exempt from renaming: CRDs, APIServices and Namespaces.
 pub fn keeps_name(gvk: &Gvk) -> bool {
     match gvk.kind.as_str() {
         "CustomResourceDefinition" | "Namespace" => true,
@@ -29,18 +28,18 @@ pub fn keeps_name(gvk: &Gvk) -> bool {
     }
 }
 
-/// Puts an affix around the texts a spec leads to. They stay where they were
-/// written. Fails where one is no scalar.
+/// Adds an affix to the fields that a spec matches, preserving their spans. Fails if a field is
+/// not a scalar.
 pub fn add_affix(object: &mut Node, spec: &FieldSpec, affix: Affix<'_>) -> Result<(), Error> {
-    each_place(object, spec, Some(Kind::Scalar), &mut |place| {
-        let old = place.text().cloned().unwrap_or_default();
+    each_place(object, spec, Some(Kind::Scalar), &mut |slot| {
+        let old = slot.text().cloned().unwrap_or_default();
         let new = match affix {
             Affix::Prefix(prefix) => eco_format!("{prefix}{old}"),
             Affix::Suffix(suffix) => eco_format!("{old}{suffix}"),
         };
-        let (span, unknown) = (place.span, place.unknown);
-        replace(place, new, Written::Untyped, span)?;
-        place.unknown = unknown;
+        let (span, unknown) = (slot.span, slot.unknown);
+        replace(slot, new, Written::Untyped, span)?;
+        slot.unknown = unknown;
         Ok(())
     })
 }
@@ -50,7 +49,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_get_affixes_and_definitions_keep_theirs() {
+    fn adds_affixes_except_to_exempt_kinds() {
         let metadata = Node::map([("name", Node::string("a"))]);
         let mut object = Node::map([("metadata", metadata)]);
         let spec = FieldSpec {

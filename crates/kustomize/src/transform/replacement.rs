@@ -1,12 +1,12 @@
 //! Copying values between fields of objects.
 
-mod places;
+mod matcher;
 mod structured;
 
 use ecow::{EcoString, EcoVec, eco_format};
 use yaml::{Node, Span, Style};
 
-use self::places::each_match;
+use self::matcher::each_match;
 use super::kind::Kind;
 use super::path::{lookup, split_dotted};
 use super::scalar::{untyped, with_text};
@@ -57,9 +57,8 @@ fn replace(map: &mut ResMap, replacement: &Replacement) -> Result<(), Error> {
         .try_for_each(|target| write(map, target, &mut copied))
 }
 
-/// A value that is copied. Upstream copies from the source itself, not from what
-/// it was at first: where the source is a target too, the targets behind it get
-/// what was written there.
+/// The value being copied. Upstream reads the live source node, so if the source is also a
+/// target, later targets receive the updated value.
 struct Copied {
     value: Node,
     /// Index and path of the source, unless a part of its text is copied.
@@ -77,7 +76,7 @@ impl Copied {
         self.from = at.map(|at| (at, split_dotted(field_path(source))));
     }
 
-    /// Reads the value anew if the object at an index is the source.
+    /// Reads the value again if the object at this index is the source.
     fn refresh(&mut self, at: usize, object: &Node) {
         if let Some((source, path)) = &self.from
             && *source == at
@@ -125,7 +124,7 @@ fn read(map: &ResMap, source: &ReplacementFrom) -> Result<Node, Error> {
     part(value, source.options.as_ref())
 }
 
-/// The part of a text that the options ask for.
+/// Extracts the segment selected by `delimiter` and `index`.
 fn part(value: &Node, options: Option<&FieldOptions>) -> Result<Node, Error> {
     let Some(options) = options.filter(|options| !options.delimiter.is_empty()) else {
         return Ok(value.clone());
@@ -149,8 +148,8 @@ fn scalar_text(node: &Node) -> Result<&EcoString, Error> {
     })
 }
 
-/// Whether an object is meant as a source. Upstream forgets here which kinds have
-/// no namespace, so objects without one count as in the default one.
+/// Whether an object matches a source selector. Upstream ignores cluster scope here, so any
+/// object without a namespace is in `default`.
 fn is_selected(resource: &Resource, pattern: &ResId) -> bool {
     resource.any_id(|id| {
         (pattern.name.is_empty() || pattern.name == id.name)
@@ -160,7 +159,7 @@ fn is_selected(resource: &Resource, pattern: &ResId) -> bool {
     })
 }
 
-/// A source as messages have it.
+/// Formats a source selector for messages.
 fn describe(source: &ReplacementFrom) -> EcoString {
     let mut text = eco_format!("{}", source.id);
     if !source.field_path.is_empty() {
@@ -193,7 +192,7 @@ fn write(map: &mut ResMap, target: &ReplacementTarget, copied: &mut Copied) -> R
         if !selector.matches_metadata(resource)? {
             continue;
         }
-        // A rejection by type and name and one by labels count each on its own.
+        // Matching either the ID or the labels of a `reject` entry excludes the object.
         let mut rejected = false;
         for (reject, compiled) in &rejectors {
             let by_metadata =
@@ -258,10 +257,10 @@ fn write_field(
     let missing = eco_format!("unable to {found} field {path:?} in replacement target");
     let mut count = 0;
     let mut failed = None;
-    let visited = each_match(object, &parts, create, &mut |place, fresh| {
+    let visited = each_match(object, &parts, create, &mut |slot, fresh| {
         count += 1;
         if failed.is_none() {
-            failed = put(place, value, options, fresh).err();
+            failed = put(slot, value, options, fresh).err();
         }
     });
     visited.map_err(|e| e.during(missing.clone()))?;
@@ -272,35 +271,35 @@ fn write_field(
     }
 }
 
-/// Writes a value into one place. A scalar takes over the text only and keeps
-/// its type and quotes; one that was made for it has none.
+/// Writes a value to a node. An existing scalar keeps its type and quoting, and a newly created
+/// one is untyped.
 fn put(
-    place: &mut Node,
+    slot: &mut Node,
     value: &Node,
     options: Option<&FieldOptions>,
     fresh: bool,
 ) -> Result<(), Error> {
     let text = match options.filter(|options| !options.delimiter.is_empty()) {
-        Some(options) => insert(scalar_text(place)?, value, options),
+        Some(options) => insert(scalar_text(slot)?, value, options),
         None => value.text().cloned().unwrap_or_default(),
     };
-    if !place.is_scalar() {
-        *place = match value.is_scalar() {
+    if !slot.is_scalar() {
+        *slot = match value.is_scalar() {
             true => with_text(value, text),
             false => value.clone(),
         };
         return Ok(());
     }
     let unknown = value.unknown;
-    *place = match fresh {
-        true => untyped(text, place.style, Span::NONE),
-        false => with_text(place, text),
+    *slot = match fresh {
+        true => untyped(text, slot.style, Span::NONE),
+        false => with_text(slot, text),
     };
-    (place.span, place.unknown) = (value.span, unknown);
+    (slot.span, slot.unknown) = (value.span, unknown);
     Ok(())
 }
 
-/// A text with one of its parts replaced, or one put in front or behind.
+/// Replaces one segment of a string, or prepends or appends if the index is out of range.
 fn insert(text: &EcoString, value: &Node, options: &FieldOptions) -> EcoString {
     let delimiter = options.delimiter.as_str();
     let value = match value.is_null() {

@@ -9,14 +9,9 @@ use super::scalar::{Written, replace};
 use crate::error::Error;
 use crate::field_spec::FieldSpec;
 
-/// Sets the count where a spec leads. Fails where that is no scalar.
+/// Sets the count in the fields that a spec matches. Fails if a field is not a scalar.
 pub fn set_count(object: &mut Node, spec: &FieldSpec, count: i64, span: Span) -> Result<(), Error> {
-    each_place(object, spec, Some(Kind::Scalar), &mut |place| {
-        replace(
-            place,
-            eco_format!("{count}"),
-            Written::Typed(Tag::Int),
-            span,
-        )
+    each_place(object, spec, Some(Kind::Scalar), &mut |slot| {
+        replace(slot, eco_format!("{count}"), Written::Typed(Tag::Int), span)
     })
 }

@@ -7,8 +7,7 @@ use yaml::{Comments, Node, Span, Style, Tag, Tagging, Value};
 use super::kind::{Kind, expect_kind};
 use crate::error::Error;
 
-/// A scalar without type of its own: in quotes a string, else what its text
-/// means to the reader of resources.
+/// Creates an untyped scalar. It is a string if quoted; otherwise its type is inferred.
 pub fn untyped(text: impl Into<EcoString>, style: Style, span: Span) -> Node {
     let text = text.into();
     let tag = if matches!(style, Style::Plain | Style::Flow) {
@@ -27,10 +26,10 @@ pub fn untyped(text: impl Into<EcoString>, style: Style, span: Span) -> Node {
     }
 }
 
-/// The same scalar with another text; its type and style stay. One without type
-/// of its own is read anew.
+/// Replaces a scalar's content and preserves its type and style. An untyped scalar's type is
+/// inferred again.
 pub fn with_text(node: &Node, text: EcoString) -> Node {
-    let made = match node.tagging {
+    let created = match node.tagging {
         Tagging::Open => untyped(text, node.style, node.span),
         Tagging::Implied | Tagging::Written => Node {
             value: Value::Scalar(text),
@@ -39,12 +38,11 @@ pub fn with_text(node: &Node, text: EcoString) -> Node {
     };
     Node {
         unknown: node.unknown,
-        ..made
+        ..created
     }
 }
 
-/// Puts a scalar without type of its own into quotes where it would be read as
-/// something else than a string: what a setter of fields does to it.
+/// Quotes an untyped scalar that would not parse as a string, as upstream's field setter does.
 pub fn quote_untyped(node: &mut Node) {
     if is_ambiguous(node) {
         node.style = Style::DoubleQuoted;
@@ -59,28 +57,27 @@ pub fn is_ambiguous(node: &Node) -> bool {
         && node.text().is_some_and(|text| is_old_non_string(text))
 }
 
-/// Whether a text without quotes is no string to a YAML 1.1 reader.
+/// Whether a plain scalar has a non-string type in YAML 1.1.
 pub fn is_old_non_string(text: &str) -> bool {
     !text.is_empty() && !text.contains('\n') && !yaml::is_string_in_1_1(text)
 }
 
-/// A string, whatever it looks like.
+/// Creates a string scalar without type inference.
 pub fn string(text: impl Into<EcoString>, span: Span) -> Node {
     Node::string(text).at(span)
 }
 
-/// Puts a scalar in the place of another. The new one takes over the style; one
-/// without type of its own is read anew in that style. Fails when the place
-/// holds a mapping or list.
+/// Replaces a scalar and preserves its style, which also determines the type of an untyped
+/// value. Fails on a mapping or list.
 pub fn replace(
-    place: &mut Node,
+    slot: &mut Node,
     text: impl Into<EcoString>,
     kind: Written,
     span: Span,
 ) -> Result<(), Error> {
-    expect_kind(Kind::Scalar, place)?;
-    let style = place.style;
-    *place = match kind {
+    expect_kind(Kind::Scalar, slot)?;
+    let style = slot.style;
+    *slot = match kind {
         Written::Untyped => untyped(text, style, span),
         Written::Typed(tag) => Node {
             value: Value::Scalar(text.into()),
@@ -95,11 +92,11 @@ pub fn replace(
     Ok(())
 }
 
-/// What is known of the type of a text that is written.
+/// The type of a scalar to write.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Written {
-    /// Nothing: it means what it would mean in a file.
+    /// Inferred, as when parsing a file.
     Untyped,
-    /// It has this type.
+    /// An explicit type.
     Typed(Tag),
 }

@@ -1,5 +1,4 @@
-//! Putting a value, such as a project's name, into a field or into a part of a
-//! path that a field holds.
+//! `ValueAddTransformer`: sets a field, or inserts a segment into a file path.
 
 use ecow::EcoString;
 use yaml::Node;
@@ -10,9 +9,9 @@ use super::scalar::{Written, replace};
 use crate::error::Error;
 use crate::kustomization::Item;
 
-/// Sets the field at a path of names joined by `/`, made if it is missing. With
-/// a position above 0 the value becomes that part of the file path the field
-/// holds, counted from 1. Fails where the field is no scalar.
+/// Sets the field at a `/`-separated path, creating it if needed. A positive `position` instead
+/// inserts the value as that 1-based segment of the field's file path. Fails if the field is
+/// not a scalar.
 pub fn add_value(
     object: &mut Node,
     value: &Item,
@@ -20,13 +19,13 @@ pub fn add_value(
     position: usize,
 ) -> Result<(), Error> {
     let parts = split(field_path, '/');
-    let Some(place) = lookup_mut(object, &parts, Some(Kind::Scalar))? else {
+    let Some(slot) = lookup_mut(object, &parts, Some(Kind::Scalar))? else {
         return Ok(());
     };
-    expect_kind(Kind::Scalar, place)?;
+    expect_kind(Kind::Scalar, slot)?;
     let text = match position.checked_sub(1) {
         Some(at) => insert_part(
-            place.text().map_or("", |text| text.as_str()),
+            slot.text().map_or("", |text| text.as_str()),
             at,
             &value.text,
         ),
@@ -35,7 +34,7 @@ pub fn add_value(
     if text.is_empty() {
         return Ok(());
     }
-    replace(place, text, Written::Untyped, value.span)
+    replace(slot, text, Written::Untyped, value.span)
 }
 
 /// Inserts a part into a file path at an index; beyond the end it is appended.
@@ -54,7 +53,7 @@ fn insert_part(path: &str, at: usize, part: &str) -> EcoString {
     }
 }
 
-/// Joins parts as Go joins file paths: `.` vanishes, `..` takes one away.
+/// Joins segments and resolves `.` and `..`, as Go does.
 fn clean(parts: &[&str]) -> String {
     let mut kept: Vec<&str> = Vec::new();
     for part in parts.iter().flat_map(|part| part.split('/')) {

@@ -8,7 +8,7 @@ use ecow::eco_format;
 use flate2::Compression;
 use flate2::write::GzEncoder;
 use object_store::aws::{AmazonS3, AmazonS3Builder};
-use object_store::listing::{PaginatedListOptions, PaginatedListStore};
+use object_store::list::{PaginatedListOptions, PaginatedListStore};
 use object_store::path::Path;
 use object_store::{ObjectStoreExt, RetryConfig};
 

@@ -41,9 +41,7 @@ impl Bucket {
     fn server(&self) -> Result<Url, Error> {
         let scheme = if self.insecure { "http" } else { "https" };
         let is_allowed = |c: char| c.is_ascii_alphanumeric() || "-_.".contains(c);
-        if self.name.is_empty()
-            || !self.name.chars().total(is_allowed)
-            || self.name.starts_with('.')
+        if self.name.is_empty() || !self.name.chars().all(is_allowed) || self.name.starts_with('.')
         {
             let address = self.address();
             let why = eco_format!("`{}` is not a valid bucket address", redacted(&address));

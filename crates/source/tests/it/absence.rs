@@ -117,7 +117,7 @@ fn finds_newly_published_items() {
 
     versions.store(2, Ordering::SeqCst);
     std::thread::sleep(Duration::from_millis(5));
-    let had = |fetcher: &Fetcher| {
+    let contents = |fetcher: &Fetcher| {
         fetcher.chart(&address, "app", "2.0.0").unwrap();
         fetcher.oci_tag(&app, "2.0.0", &second).unwrap();
         assert_eq!(&*fetcher.file(&file).unwrap(), b"here");
@@ -128,11 +128,11 @@ fn finds_newly_published_items() {
         assert_eq!(chosen, "1.0.0");
         assert_eq!(fetcher.oci_tag(&app, "*", &highest).unwrap(), "1.0.0");
     };
-    had(&fetcher(directory.path()));
+    contents(&fetcher(directory.path()));
     assert_eq!((server.count("index"), server.count("tags")), (2, 2));
     let request_count = server.requests().len();
-    had(&fetcher(directory.path()));
-    had(&offline(directory.path()));
+    contents(&fetcher(directory.path()));
+    contents(&offline(directory.path()));
     assert_eq!(
         server.requests().len(),
         request_count,
@@ -142,8 +142,10 @@ fn finds_newly_published_items() {
     std::thread::sleep(Duration::from_millis(5));
     let mut options = options(directory.path());
     options.refresh = true;
-    let anew = Fetcher::new(options);
-    let chosen = anew.chart_version(&address, "app", "*", &highest).unwrap();
+    let refreshed = Fetcher::new(options);
+    let chosen = refreshed
+        .chart_version(&address, "app", "*", &highest)
+        .unwrap();
     assert_eq!(chosen, "2.0.0");
 }
 

@@ -195,7 +195,7 @@ fn archives_cannot_reach_outside() {
 
 #[test]
 fn rejects_archive_bombs() {
-    const TOO_MUCH: &str = "unpacks to more than is allowed";
+    const TOO_MUCH: &str = "unpacked size exceeds the limit";
     // Compression ratio (60 MiB of zeros in 60 KiB), total size and file size.
     let mut packer = Packer::new();
     packer.file("a", 60 << 20);

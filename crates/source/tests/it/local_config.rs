@@ -201,9 +201,9 @@ fn a_source_has_its_own_proxy() {
     with_credentials.register_access(address, access.clone());
     assert_eq!(with_credentials.index(address).unwrap().charts().count(), 1);
     let first = server.requests().remove(0);
-    let who = first.header("proxy-authorization");
+    let authorization = first.header("proxy-authorization");
     assert_eq!(
-        who.map(str::to_lowercase).as_deref(),
+        authorization.map(str::to_lowercase).as_deref(),
         Some("basic bwu6cznjcmv0")
     );
     assert!(!crate::common::any_file_contains(

@@ -40,7 +40,7 @@ fn unchanged_content_is_not_downloaded_again() {
     let directory = tempfile::tempdir().unwrap();
     let version = Arc::new(AtomicUsize::new(1));
     let server = server(version.clone());
-    let had = |fetcher: &Fetcher| {
+    let contents = |fetcher: &Fetcher| {
         let index = fetcher.index(&server.http("")).unwrap();
         let file = fetcher.file(&server.http("/file.yaml")).unwrap();
         let version = index.versions("app")[0].version.clone();
@@ -53,25 +53,25 @@ fn unchanged_content_is_not_downloaded_again() {
         options.patience = NetworkLimits::default();
         Fetcher::new(options)
     };
-    let anew = || {
+    let refreshed = || {
         // An entry from the millisecond in which a run starts belongs to that run.
         std::thread::sleep(Duration::from_millis(5));
         asking(true)
     };
     let first = ("1.1.0".to_owned(), "n: 1\n".to_owned());
-    assert_eq!(had(&asking(false)), first);
-    let same = anew();
-    assert_eq!(had(&same), first);
+    assert_eq!(contents(&asking(false)), first);
+    let same = refreshed();
+    assert_eq!(contents(&same), first);
     let counts = same.statistics();
     assert_eq!((counts.fetched, counts.unchanged), (0, 2));
     version.store(2, Ordering::SeqCst);
-    let other = anew();
-    assert_eq!(had(&other), ("1.2.0".into(), "n: 2\n".into()));
+    let other = refreshed();
+    assert_eq!(contents(&other), ("1.2.0".into(), "n: 2\n".into()));
     let counts = other.statistics();
     assert_eq!((counts.fetched, counts.unchanged), (2, 0));
     // A blob that is missing from the cache is requested unconditionally.
     std::fs::remove_dir_all(directory.path().join("cache/v1/blobs")).unwrap();
-    assert_eq!(had(&anew()), ("1.2.0".into(), "n: 2\n".into()));
+    assert_eq!(contents(&refreshed()), ("1.2.0".into(), "n: 2\n".into()));
     assert_eq!(server.requests().len(), 8);
 }
 

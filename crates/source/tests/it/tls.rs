@@ -143,14 +143,14 @@ fn verifies_certificates() {
     };
     anonymous.register_access(&address, access);
     assert!(anonymous.index(&address).is_err());
-    let somebody = crate::common::fetcher(&dir.join("d"));
+    let authenticated = crate::common::fetcher(&dir.join("d"));
     let client = Some((file(dir, "client.crt"), file(dir, "client.key")));
     let access = Access {
         tls: Some(TlsFiles { client, ..tls }),
         ..Access::default()
     };
-    somebody.register_access(&address, access);
-    somebody.index(&address).unwrap();
+    authenticated.register_access(&address, access);
+    authenticated.index(&address).unwrap();
 }
 
 /// Creates a repository that can be served over Git's dumb HTTP protocol.

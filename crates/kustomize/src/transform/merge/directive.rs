@@ -9,14 +9,14 @@ use crate::error::Error;
 /// The key of a directive.
 const KEY: &str = "$patch";
 
-/// What a patch asks for.
+/// A `$patch` directive.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Directive {
     /// Field by field, the default.
     Merge,
-    /// Instead of what is there.
+    /// Replace the existing value.
     Replace,
-    /// Remove what is there.
+    /// Delete the existing value.
     Delete,
 }
 
@@ -32,7 +32,8 @@ impl Directive {
     }
 }
 
-/// Takes the directive out of a mapping. An unknown one is left there.
+/// Removes and returns a mapping's directive. An unknown directive is an error and stays in
+/// place.
 pub fn take_from_map(map: &mut Node) -> Result<Directive, Error> {
     let Some(value) = map.get(KEY) else {
         return Ok(Directive::Merge);
@@ -42,8 +43,8 @@ pub fn take_from_map(map: &mut Node) -> Result<Directive, Error> {
     Ok(directive)
 }
 
-/// Takes the directive out of a list: the first element that has the key, if it
-/// has nothing else. With it go all elements that have the same directive.
+/// Returns a list's directive: the first element with `$patch`, provided it has no other
+/// fields. Removes all elements with that directive.
 pub fn take_from_list(list: &mut Node) -> Result<Directive, Error> {
     let first = list.items().iter().find_map(|item| {
         let value = item.get(KEY)?;

@@ -1,4 +1,4 @@
-//! Lists that merge: elements are paired by the values of their keys.
+//! Merges lists by pairing elements on their merge keys.
 
 use ecow::{EcoString, EcoVec};
 use yaml::{Comments, Node, Style, Value};
@@ -11,20 +11,20 @@ use crate::transform::kind::{Kind, wrong_kind};
 use crate::transform::scalar::{is_old_non_string, untyped};
 
 /// The values of an element's keys, or the keys.
-pub(super) type Texts = Vec<EcoString>;
+pub(super) type KeyTuple = Vec<EcoString>;
 
-/// What the patch has for a list of the object.
+/// The patch's side of a list merge.
 enum Other {
-    /// Nothing.
+    /// The patch has no list.
     Nothing,
-    /// This list.
+    /// The patch's elements.
     List(EcoVec<Node>),
     /// The list itself came from the patch.
     Same,
 }
 
 impl<'a> Merge<'a> {
-    /// Both sides have a list here; the patch may say null.
+    /// Merges a list that exists on both sides. The patch may be null.
     pub(super) fn combine_lists(
         &self,
         mut target: Node,
@@ -69,7 +69,7 @@ impl<'a> Merge<'a> {
         let Some(keys) = self.merge_keys(shape, &[&list]) else {
             return Ok(Some(list));
         };
-        // At the very place that is new upstream does not look for a directive.
+        // Upstream ignores directives at the root of a new value.
         if placing == Placing::Below && take_from_list(&mut list)? == Directive::Delete {
             return Ok(None);
         }
@@ -83,7 +83,7 @@ impl<'a> Merge<'a> {
         keys: Keys<'a>,
         shape: Option<Shape<'a>>,
     ) -> Result<Node, Error> {
-        let keys: Texts = match keys {
+        let keys: KeyTuple = match keys {
             Keys::Known(keys) => keys.to_vec(),
             Keys::Inferred => vec!["name".into()],
         };
@@ -92,7 +92,7 @@ impl<'a> Merge<'a> {
             Other::Nothing | Other::Same => !list.items().is_empty(),
         };
         if is_filled && self.growth == Growth::Prepend {
-            // The list is made anew, in front of the old one.
+            // Upstream prepends by creating a new list, without comments.
             list.comments = Comments::NONE;
         }
         let Some(items) = list.items_mut() else {
@@ -112,7 +112,7 @@ impl<'a> Merge<'a> {
     }
 }
 
-/// The work on one list.
+/// The state of one list merge.
 struct Pairing<'m, 'a> {
     merge: &'m Merge<'a>,
     shape: Option<Shape<'a>>,
@@ -122,7 +122,7 @@ struct Pairing<'m, 'a> {
 }
 
 impl Pairing<'_, '_> {
-    fn run(mut self, mut keys: Texts) -> Result<EcoVec<Node>, Error> {
+    fn run(mut self, mut keys: KeyTuple) -> Result<EcoVec<Node>, Error> {
         let mut all = self.key_values(&keys);
         if keys.is_empty() {
             // Scalars are their own key.
@@ -130,7 +130,7 @@ impl Pairing<'_, '_> {
         } else if keys.len() > 1 {
             complete(&mut all);
         }
-        let mut used = Texts::new();
+        let mut used = KeyTuple::new();
         for values in &all {
             used = keys_in_use(&all, &keys);
             let values = pick(&keys, values, &used);
@@ -145,9 +145,8 @@ impl Pairing<'_, '_> {
         }
     }
 
-    /// The values of the keys in every element of both sides, each combination
-    /// once, in the order in which elements shall come.
-    fn key_values(&self, keys: &[EcoString]) -> Vec<Texts> {
+    /// Returns the distinct key tuples of both sides, in output order.
+    fn key_values(&self, keys: &[EcoString]) -> Vec<KeyTuple> {
         let patch = match &self.other {
             Other::List(items) => items.as_slice(),
             Other::Nothing | Other::Same => &[],
@@ -159,9 +158,9 @@ impl Pairing<'_, '_> {
         values_of(sides.into_iter().flatten(), keys)
     }
 
-    /// Makes one element of the result from those that have these values.
+    /// Merges the elements with these key values into one.
     fn element(&mut self, keys: &[EcoString], values: &[EcoString]) -> Result<(), Error> {
-        // Keys without value do not count when an element is looked for.
+        // Keys without a value are ignored in the lookup.
         let one = [values.to_vec()];
         let named = keys_in_use(&one, keys);
         let wanted = pick(keys, values, &named);
@@ -179,8 +178,8 @@ impl Pairing<'_, '_> {
         put(&mut self.added, keys, values, element)
     }
 
-    /// What becomes of the object's element at an index and of its partner in
-    /// the patch. The object's element is changed along.
+    /// Merges the object's element at an index with its counterpart in the patch, and updates
+    /// it in place.
     fn merged(
         &mut self,
         at: Option<usize>,
@@ -190,7 +189,7 @@ impl Pairing<'_, '_> {
         let (merge, shape) = (self.merge, self.shape);
         let target = at.and_then(|at| self.target.get(at)).cloned();
         let partner = self.partner(keys, values);
-        let replaces = partner.as_ref().is_some_and(asks_to_replace);
+        let replaces = partner.as_ref().is_some_and(has_replace_directive);
         let merged = match (target, partner) {
             (None, None) => None,
             (Some(target), None) if matches!(self.other, Other::Same) => {
@@ -202,26 +201,26 @@ impl Pairing<'_, '_> {
             }
             (_, Some(partner)) => merge.adopt(partner, shape, Placing::New)?,
         };
-        // An element that replaces another is a new one; the old one stays as
-        // it is, and later wins over it. So does a scalar.
+        // A replacing element or a scalar is a new node. The old one is unchanged and later
+        // overrides it.
         let changed = match (&merged, &self.other) {
             (Some(merged), _) => Some(merged.clone()).filter(|node| node.is_map() && !replaces),
-            // Of a deletion that then finds nothing, the directive is gone.
+            // The directive is consumed even if the deletion later matches nothing.
             (None, Other::Same) => at
                 .and_then(|at| self.target.get(at).cloned())
                 .and_then(|mut node| take_from_map(&mut node).ok().map(|_| node)),
             (None, _) => None,
         };
         if let (Some(at), Some(changed)) = (at, changed)
-            && let Some(place) = self.target.make_mut().get_mut(at)
+            && let Some(slot) = self.target.make_mut().get_mut(at)
         {
-            *place = changed;
+            *slot = changed;
         }
         Ok(merged)
     }
 
-    /// The patch's element with these values. Its directive takes effect once:
-    /// whoever comes to it again finds it without.
+    /// Returns the patch's element with these key values. Its directive is consumed, so it
+    /// applies only once.
     fn partner(&mut self, keys: &[EcoString], values: &[EcoString]) -> Option<Node> {
         let Other::List(items) = &mut self.other else {
             return None;
@@ -231,14 +230,14 @@ impl Pairing<'_, '_> {
         if partner.get("$patch").is_some()
             && let Some(rest) = items.make_mut().get_mut(at)
         {
-            // An unknown one fails where it is applied.
+            // An unknown directive is reported when it is applied.
             let _ = take_from_map(rest);
         }
         Some(partner)
     }
 }
 
-fn asks_to_replace(element: &Node) -> bool {
+fn has_replace_directive(element: &Node) -> bool {
     let directive = element.get("$patch").and_then(Node::text);
     directive.is_some_and(|text| text == "replace")
 }
@@ -247,13 +246,12 @@ fn text(node: &Node) -> EcoString {
     node.text().cloned().unwrap_or_default()
 }
 
-/// The values of the keys in every element, each combination once. Without keys
-/// elements are scalars and stand for themselves.
+/// Returns the distinct key tuples of the elements. Without keys, each scalar is its own key.
 pub(super) fn values_of<'n>(
     items: impl Iterator<Item = &'n Node>,
     keys: &[EcoString],
-) -> Vec<Texts> {
-    let mut all: Vec<Texts> = Vec::new();
+) -> Vec<KeyTuple> {
+    let mut all: Vec<KeyTuple> = Vec::new();
     for item in items {
         let values = match keys {
             [] => vec![text(item)],
@@ -274,7 +272,7 @@ fn key_value(element: &Node, key: &str) -> EcoString {
     }
 }
 
-/// A key that is put into an element which lacks it.
+/// Creates the value for a merge key that an element lacks.
 pub(super) fn key_scalar(value: &EcoString, element: &Node) -> Node {
     let style = if is_old_non_string(value) {
         Style::DoubleQuoted
@@ -285,12 +283,12 @@ pub(super) fn key_scalar(value: &EcoString, element: &Node) -> Node {
 }
 
 /// The keys for which some combination has a value; all when none has any.
-pub(super) fn keys_in_use(all: &[Texts], keys: &[EcoString]) -> Texts {
+pub(super) fn keys_in_use(all: &[KeyTuple], keys: &[EcoString]) -> KeyTuple {
     let in_use = |at: usize| {
-        let value = |values: &Texts| values.get(at).is_some_and(|value| !value.is_empty());
+        let value = |values: &KeyTuple| values.get(at).is_some_and(|value| !value.is_empty());
         all.iter().any(value)
     };
-    let used: Texts = (0..)
+    let used: KeyTuple = (0..)
         .zip(keys)
         .filter(|(at, _)| in_use(*at))
         .map(|(_, key)| key.clone())
@@ -299,7 +297,7 @@ pub(super) fn keys_in_use(all: &[Texts], keys: &[EcoString]) -> Texts {
 }
 
 /// The values of some of the keys.
-pub(super) fn pick(keys: &[EcoString], values: &[EcoString], some: &[EcoString]) -> Texts {
+pub(super) fn pick(keys: &[EcoString], values: &[EcoString], some: &[EcoString]) -> KeyTuple {
     let picked = keys
         .iter()
         .zip(values)
@@ -307,11 +305,11 @@ pub(super) fn pick(keys: &[EcoString], values: &[EcoString], some: &[EcoString])
     picked.map(|(_, value)| value.clone()).collect()
 }
 
-/// Fills gaps: of two combinations that agree where both have a value, and do so
-/// somewhere, each takes from the other what it lacks.
-pub(super) fn complete(all: &mut [Texts]) {
+/// Completes partial key tuples. Two tuples that agree on at least one key and conflict on none
+/// fill each other's missing values.
+pub(super) fn complete(all: &mut [KeyTuple]) {
     for i in 0..all.len() {
-        // What the first has is read once, though it changes meanwhile.
+        // The first tuple is read once, although the inner loop modifies it.
         let Some(first) = all.get(i).cloned() else {
             return;
         };
@@ -320,17 +318,17 @@ pub(super) fn complete(all: &mut [Texts]) {
                 continue;
             };
             for at in [i, j] {
-                if let Some(place) = all.get_mut(at) {
-                    place.clone_from(&joined);
+                if let Some(slot) = all.get_mut(at) {
+                    slot.clone_from(&joined);
                 }
             }
         }
     }
 }
 
-fn join_values(a: &Texts, b: &Texts) -> Option<Texts> {
+fn join_values(a: &KeyTuple, b: &KeyTuple) -> Option<KeyTuple> {
     let mut common = false;
-    let mut joined = Texts::with_capacity(a.len());
+    let mut joined = KeyTuple::with_capacity(a.len());
     for (a, b) in a.iter().zip(b) {
         common |= a == b;
         if a != b && !a.is_empty() && !b.is_empty() {
@@ -362,7 +360,7 @@ pub(super) fn position(items: &[Node], keys: &[EcoString], values: &[EcoString])
     })
 }
 
-/// Puts an element where one with the same key values stands, or at the end.
+/// Replaces the element with these key values, or appends the new one.
 pub(super) fn put(
     items: &mut EcoVec<Node>,
     keys: &[EcoString],
@@ -381,16 +379,16 @@ pub(super) fn remove(
     set(items, keys, values, None)
 }
 
-/// Replaces every element with these key values, or removes them. Elements that
-/// are null or empty are dropped in passing. Without any value nothing matches
-/// and nothing stays: upstream's answer to an element that lacks its key.
+/// Replaces or removes every element with these key values, and drops null and empty elements.
+/// With no values, all existing elements are dropped, as upstream does for an element without
+/// its key.
 fn set(
     items: &mut EcoVec<Node>,
     keys: &[EcoString],
     values: &[EcoString],
     element: Option<Node>,
 ) -> Result<(), Error> {
-    let filled = |texts: &[EcoString]| texts.first().is_some_and(|text| !text.is_empty());
+    let filled = |tuple: &[EcoString]| tuple.first().is_some_and(|text| !text.is_empty());
     let for_maps = filled(keys) && filled(values);
     let mut kept = EcoVec::with_capacity(items.len() + 1);
     let mut found = false;
@@ -414,8 +412,8 @@ fn set(
     Ok(())
 }
 
-/// Whether an element has the values. A key beyond the values counts as found
-/// when the one before it was; an empty value stands for any.
+/// Whether an element has the key values. An empty value matches anything, and a surplus key
+/// matches if the previous one did.
 fn has_values(item: &Node, keys: &[EcoString], values: &[EcoString]) -> Result<bool, Error> {
     let mut matched = false;
     for (at, key) in keys.iter().enumerate() {
@@ -440,7 +438,7 @@ fn has_values(item: &Node, keys: &[EcoString], values: &[EcoString]) -> Result<b
     Ok(matched)
 }
 
-/// Lays the elements of one list over another.
+/// Merges the elements of `from` into `into`.
 pub(super) fn join(
     mut into: EcoVec<Node>,
     from: EcoVec<Node>,
@@ -452,7 +450,7 @@ pub(super) fn join(
             put(&mut into, keys, &[value], item)?;
             continue;
         }
-        let mut values = Texts::new();
+        let mut values = KeyTuple::new();
         for key in keys {
             if !item.is_map() && !item.is_null() {
                 return Err(wrong_kind(Kind::Mapping, &item));

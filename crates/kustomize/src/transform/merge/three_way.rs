@@ -1,10 +1,9 @@
-//! Three-way merge: what changed between two versions of an object, carried over
-//! to a copy that was changed on its own. No build does this; it is how tools
-//! update packages that were taken over and edited.
+//! Three-way merge: applies the changes between two versions of an object to a locally modified
+//! copy. Builds do not use it; it is for updating forked packages.
 //!
-//! A field that differs between the two versions takes its newer value, and goes
-//! where the newer one lacks it. All others are as in the copy. Lists that merge
-//! are paired by their keys, all others are one value.
+//! A field that differs between the versions takes the newer value, or is removed if the newer
+//! version lacks it. Other fields keep the local value. Mergeable lists are paired by key, and
+//! other lists are atomic.
 
 use std::collections::BTreeSet;
 
@@ -12,21 +11,22 @@ use ecow::{EcoString, EcoVec};
 use yaml::{Entry, Mapping, Node, Style, Value};
 
 use super::elements::{
-    Texts, complete, is_void, join, key_scalar, keys_in_use, pick, position, put, remove, values_of,
+    KeyTuple, complete, is_void, join, key_scalar, keys_in_use, pick, position, put, remove,
+    values_of,
 };
 use super::{Keys, Merge, key_text};
 use crate::error::Error;
 use crate::tables::Shape;
 use crate::transform::kind::{Kind, expect_kind};
 
-/// One place in the three trees; a side may lack it.
+/// The corresponding nodes of the three trees, where they exist.
 #[derive(Clone, Copy, Default)]
 struct Sides<'n> {
-    /// The copy with changes of its own.
+    /// The locally modified copy.
     local: Option<&'n Node>,
-    /// What it was copied from.
+    /// The common ancestor.
     origin: Option<&'n Node>,
-    /// What that has become.
+    /// The newer version.
     update: Option<&'n Node>,
 }
 
@@ -35,12 +35,12 @@ impl<'n> Sides<'n> {
         [self.local, self.origin, self.update].into_iter().flatten()
     }
 
-    /// Those that hold something.
+    /// Returns the non-null sides.
     fn filled(self) -> impl Iterator<Item = &'n Node> {
         self.all().filter(|node| !node.is_null())
     }
 
-    /// The place below on each side.
+    /// Descends to a child on each side.
     fn each(self, below: impl Fn(&'n Node) -> Option<&'n Node>) -> Self {
         Sides {
             local: self.local.and_then(&below),
@@ -49,7 +49,7 @@ impl<'n> Sides<'n> {
         }
     }
 
-    /// Whether the copy or the newer version says null here.
+    /// Whether the local or the newer value is null.
     fn is_cleared(self) -> bool {
         [self.local, self.update]
             .into_iter()
@@ -58,15 +58,14 @@ impl<'n> Sides<'n> {
     }
 }
 
-/// A side that is there and not null.
+/// Treats a null side as absent.
 fn present(side: Option<&Node>) -> Option<&Node> {
     side.filter(|node| !node.is_null())
 }
 
 impl<'a> Merge<'a> {
-    /// Carries what changed from `origin` to `update` over to `local`. `None`
-    /// when nothing is left. Fails where the three differ in kind (mapping,
-    /// list, scalar).
+    /// Applies the changes from `origin` to `update` to `local`. Returns `None` if the object
+    /// is deleted. Fails on mismatched node kinds.
     pub fn update(
         &self,
         local: &Node,
@@ -78,27 +77,31 @@ impl<'a> Merge<'a> {
             origin: Some(origin),
             update: Some(update),
         };
-        self.carry(sides, None)
+        self.merge_sides(sides, None)
     }
 
-    fn carry(&self, sides: Sides<'_>, place: Option<Shape<'a>>) -> Result<Option<Node>, Error> {
+    fn merge_sides(
+        &self,
+        sides: Sides<'_>,
+        inherited: Option<Shape<'a>>,
+    ) -> Result<Option<Node>, Error> {
         let kind = sides.filled().next().map_or(Kind::Mapping, Kind::of);
         for node in sides.all() {
             expect_kind(kind, node)?;
         }
         let filled: Vec<&Node> = sides.filled().collect();
-        let shape = self.shape_of(place, &filled);
+        let shape = self.shape_of(inherited, &filled);
         match kind {
-            Kind::Mapping => self.carry_fields(sides, shape),
-            Kind::Scalar => Ok(carry_whole(sides)),
+            Kind::Mapping => self.merge_fields(sides, shape),
+            Kind::Scalar => Ok(merge_atomic(sides)),
             Kind::Sequence => match self.merge_keys(shape, &filled) {
-                Some(keys) => self.carry_elements(sides, shape, keys),
-                None => Ok(carry_whole(sides)),
+                Some(keys) => self.merge_elements(sides, shape, keys),
+                None => Ok(merge_atomic(sides)),
             },
         }
     }
 
-    fn carry_fields(
+    fn merge_fields(
         &self,
         sides: Sides<'_>,
         shape: Option<Shape<'a>>,
@@ -116,11 +119,11 @@ impl<'a> Merge<'a> {
             let below = sides.each(|node| node.get(&name));
             let keys = sides.all().flat_map(|node| node.entries());
             let keys = keys.filter(|entry| key_text(entry) == name);
-            let said = keys
+            let comment_shape = keys
                 .into_iter()
-                .find_map(|entry| self.said(&entry.key, &entry.value));
-            let place = said.or_else(|| shape?.field(&name));
-            match self.carry(below, place)? {
+                .find_map(|entry| self.comment_shape(&entry.key, &entry.value));
+            let inherited = comment_shape.or_else(|| shape?.field(&name));
+            match self.merge_sides(below, inherited)? {
                 Some(value) => set_field(&mut merged, &name, value, sides),
                 None => {
                     merged.remove(&name);
@@ -130,7 +133,7 @@ impl<'a> Merge<'a> {
         Ok(Some(merged))
     }
 
-    fn carry_elements(
+    fn merge_elements(
         &self,
         sides: Sides<'_>,
         shape: Option<Shape<'a>>,
@@ -139,7 +142,7 @@ impl<'a> Merge<'a> {
         if present(sides.update).is_none() && present(sides.origin).is_some() {
             return Ok(None);
         }
-        let mut keys: Texts = match keys {
+        let mut keys: KeyTuple = match keys {
             Keys::Known(keys) => keys.to_vec(),
             Keys::Inferred => vec!["name".into()],
         };
@@ -157,7 +160,7 @@ impl<'a> Merge<'a> {
         let used = keys_in_use(&all, &keys);
         for values in &all {
             let values = pick(&keys, values, &used);
-            match self.carry_element(sides, &used, &values, shape)? {
+            match self.merge_element(sides, &used, &values, shape)? {
                 Some(element) => put(&mut new, &used, &values, element)?,
                 None => remove(&mut old, &used, &values)?,
             }
@@ -169,14 +172,14 @@ impl<'a> Merge<'a> {
         Ok(Some(list))
     }
 
-    fn carry_element(
+    fn merge_element(
         &self,
         sides: Sides<'_>,
         keys: &[EcoString],
         values: &[EcoString],
         shape: Option<Shape<'a>>,
     ) -> Result<Option<Node>, Error> {
-        // Keys without value do not count when an element is looked for.
+        // Keys without a value are ignored in the lookup.
         let named = keys_in_use(&[values.to_vec()], keys);
         let wanted = pick(keys, values, &named);
         let below = sides.each(|list| {
@@ -184,7 +187,9 @@ impl<'a> Merge<'a> {
             items.get(position(items, &named, &wanted)?)
         });
         let shape = shape.and_then(|shape| shape.elements());
-        let merged = self.carry(below, shape)?.filter(|node| !is_void(node));
+        let merged = self
+            .merge_sides(below, shape)?
+            .filter(|node| !is_void(node));
         let Some(mut element) = merged else {
             return Ok(None);
         };
@@ -198,8 +203,7 @@ impl<'a> Merge<'a> {
     }
 }
 
-/// Puts a value at a field: in its old style where there was one, else behind
-/// the others, under the key as it was written.
+/// Sets a field and preserves its style, or appends it with its original key node.
 fn set_field(map: &mut Node, name: &EcoString, mut value: Node, sides: Sides<'_>) {
     let Some(entries) = map.entries_mut() else {
         return;
@@ -219,8 +223,8 @@ fn set_field(map: &mut Node, name: &EcoString, mut value: Node, sides: Sides<'_>
     entries.push(Entry { key, value });
 }
 
-/// A value that is taken as a whole.
-fn carry_whole(sides: Sides<'_>) -> Option<Node> {
+/// Merges an atomic value.
+fn merge_atomic(sides: Sides<'_>) -> Option<Node> {
     if sides.is_cleared() {
         return None;
     }
@@ -233,8 +237,8 @@ fn carry_whole(sides: Sides<'_>) -> Option<Node> {
     chosen.cloned()
 }
 
-/// Whether the newer version's value counts. A type that changes while the text
-/// does not is taken over only where the copy did not change anything.
+/// Whether to use the newer value. A change of only the type applies only if the local value is
+/// unmodified.
 fn is_newer(local: Option<&Node>, origin: &Node, update: &Node) -> bool {
     if !update.is_scalar() {
         return origin != update;

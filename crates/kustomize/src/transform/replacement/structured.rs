@@ -1,17 +1,17 @@
-//! Writing inside of JSON or YAML that a scalar holds as text.
+//! Replacements in JSON or YAML embedded in a string.
 
 use ecow::EcoString;
 use yaml::{FileId, First, Limits, Node, Span, Value};
 
-use super::places::each_match;
+use super::matcher::each_match;
 use crate::error::{Cause, Error};
 use crate::transform::kind::Kind;
 use crate::transform::path::{lookup, lookup_mut};
 use crate::transform::scalar::{untyped, with_text};
 
-/// Writes a value where a path goes on inside of a scalar. False when it does
-/// not, or leads nowhere there. The text is printed anew, JSON as JSON. Fails
-/// only on what is not modelled: YAML whose nodes share something.
+/// Writes a value into an embedded document and serializes it in its original format. Returns
+/// `false` if the path matches nothing inside a scalar. Fails only on anchors, aliases and
+/// merge keys, which are not supported.
 pub fn write(
     object: &mut Node,
     parts: &[EcoString],
@@ -37,16 +37,16 @@ pub fn write(
         return Ok(false);
     }
     let mut count = 0;
-    let visited = each_match(&mut document, inner, create, &mut |place, fresh| {
+    let visited = each_match(&mut document, inner, create, &mut |slot, fresh| {
         count += 1;
-        put(place, value, fresh);
+        put(slot, value, fresh);
     });
     if visited.is_err() || count == 0 {
         return Ok(false);
     }
     if shares {
         return Err(Error::new(
-            "a replacement inside of YAML text that has anchors, aliases or merge keys is not modelled",
+            "a replacement in embedded YAML with anchors, aliases or merge keys is not modelled",
         )
         .of(Cause::Unmodelled)
         .at(span));
@@ -61,7 +61,7 @@ pub fn write(
     Ok(true)
 }
 
-/// A text inside of an object, and the path on both sides of it.
+/// An embedded document, with the path to it and the path within it.
 struct Inner<'p> {
     outer: &'p [EcoString],
     inner: &'p [EcoString],
@@ -70,13 +70,13 @@ struct Inner<'p> {
     parsed: First,
 }
 
-/// Splits a path behind the first part that leads to a scalar.
+/// Splits a path after the first segment that resolves to a scalar.
 fn divide<'p>(object: &Node, parts: &'p [EcoString]) -> Option<Inner<'p>> {
     (1..parts.len()).find_map(|at| {
         let (outer, inner) = parts.split_at_checked(at)?;
         let found = lookup(object, outer).ok()??;
         let text = found.text()?;
-        // A text that is no YAML is passed over, and so is everything in it.
+        // Skip strings that are not valid YAML.
         let parsed = yaml::first_node(text, FileId::NONE, &Limits::default()).ok()?;
         Some(Inner {
             outer,
@@ -88,18 +88,18 @@ fn divide<'p>(object: &Node, parts: &'p [EcoString]) -> Option<Inner<'p>> {
     })
 }
 
-/// As for fields of objects, but delimiters do not count here.
-fn put(place: &mut Node, value: &Node, fresh: bool) {
-    match (place.is_scalar(), value.text()) {
+/// Writes a value as for ordinary fields, but ignores delimiters.
+fn put(slot: &mut Node, value: &Node, fresh: bool) {
+    match (slot.is_scalar(), value.text()) {
         (true, text) => {
             let text = text.cloned().unwrap_or_default();
             if fresh {
-                *place = untyped(text, place.style, value.span);
+                *slot = untyped(text, slot.style, value.span);
             } else {
-                *place = with_text(place, text);
+                *slot = with_text(slot, text);
             }
         }
-        (false, _) => *place = value.clone(),
+        (false, _) => *slot = value.clone(),
     }
 }
 

@@ -1,4 +1,4 @@
-//! Changes between two versions, carried over to an edited copy.
+//! Three-way merges.
 
 use kustomize::tables::Schema;
 use kustomize::transform::merge::{Growth, Merge};
@@ -20,7 +20,7 @@ fn update(local: &str, origin: &str, update: &str) -> String {
 }
 
 #[test]
-fn what_changed_upstream_wins_and_the_rest_stays() {
+fn upstream_changes_override_local_values() {
     let got = update(
         "a: mine\nb: 1\nown: x\n",
         "a: 1\nb: 1\ngone: 1\n",
@@ -30,7 +30,7 @@ fn what_changed_upstream_wins_and_the_rest_stays() {
 }
 
 #[test]
-fn what_either_side_removed_is_gone() {
+fn applies_removals_from_both_sides() {
     assert_eq!(update("a: 1\nb: 1\n", "a: 1\nb: 1\n", "b: 1\n"), "b: 1\n");
     assert_eq!(update("b: 1\n", "a: 1\nb: 1\n", "a: 1\nb: 1\n"), "b: 1\n");
     assert_eq!(

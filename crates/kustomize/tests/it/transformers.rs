@@ -616,7 +616,7 @@ spec:
 }
 
 #[test]
-fn a_comment_says_how_a_list_merges() {
+fn comment_schema_sets_merge_strategy() {
     check(
         &[
             (

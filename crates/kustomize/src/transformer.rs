@@ -1,5 +1,4 @@
-//! One change of a build's objects, configured and ready to run: what a field of
-//! a kustomization file or a built-in transformer asks for.
+//! Transformers configured from kustomization fields or built-in plugins.
 
 use std::sync::Arc;
 
@@ -22,7 +21,7 @@ use crate::syntax;
 use crate::transform::namespace::Subjects;
 
 /// A configured transformer.
-pub(crate) enum Step {
+pub(crate) enum Transformer {
     Annotations(Pairs, FieldSpecs),
     Hash,
     Image(Image, FieldSpecs),
@@ -48,25 +47,25 @@ pub(crate) struct NamespaceStep {
 
 /// A JSON patch.
 pub(crate) struct JsonPatchStep {
-    /// What it is for.
+    /// The objects to patch.
     pub target: Option<Selector>,
     /// The operations: a list of objects.
     pub operations: Node,
-    /// How messages name the patch.
+    /// A description of the patch for messages.
     pub source: EcoString,
-    /// Whether the identity of what it changes is remembered: so do patches of
-    /// `patches`, and not those of `patchesJson6902`.
-    pub remembers: bool,
+    /// Whether to record the targets' previous IDs: true for `patches`, false for
+    /// `patchesJson6902`.
+    pub records_id: bool,
 }
 
 /// One or more strategic-merge patches.
 pub(crate) struct StrategicMergeStep {
     pub patches: Vec<Resource>,
-    /// What they are for; without it, each names its target.
+    /// The objects to patch. If unset, each patch targets its own ID.
     pub target: Option<Selector>,
-    /// How messages name the patch.
+    /// A description of the patch for messages.
     pub source: EcoString,
-    /// Whether it stands in `patches`, which words its failures differently.
+    /// Whether the patch comes from `patches`, which has different error messages.
     pub modern: bool,
 }
 
@@ -77,18 +76,18 @@ pub(crate) struct ValueAddStep {
     pub targets: Vec<ValueAddTarget>,
 }
 
-/// Where [`ValueAddStep`] puts its value.
+/// A target of a [`ValueAddStep`].
 #[derive(Clone, Debug, Default)]
 pub(crate) struct ValueAddTarget {
-    /// The objects; all without it.
+    /// The objects to modify; all if unset.
     pub selector: Option<Selector>,
     /// The field, its parts joined by `/`.
     pub field_path: EcoString,
-    /// Above 0, the place in the file path that the field holds.
+    /// If positive, the 1-based position at which to insert into the field's file path.
     pub position: i64,
 }
 
-impl Step {
+impl Transformer {
     /// An entry of `patches`: strategic merge or JSON, whichever it parses as.
     pub fn patch(patch: &Patch, loader: &Loader<'_>) -> Result<Self, Error> {
         load_patch(patch, loader).map_err(|error| at_entry(error, patch))
@@ -123,7 +122,7 @@ impl Step {
                 inline.map_or("", |item| item.text.as_str())
             )));
         }
-        Ok(Step::StrategicMerge(StrategicMergeStep {
+        Ok(Transformer::StrategicMerge(StrategicMergeStep {
             patches,
             target: None,
             source: EcoString::new(),
@@ -136,7 +135,7 @@ impl Step {
         load_json_patch(patch, loader).map_err(|error| at_entry(error, patch))
     }
 
-    /// Entries of `replacements`, files among them read.
+    /// Loads the entries of `replacements`, including referenced files.
     pub fn replacements(sources: &[ReplacementSource], loader: &Loader<'_>) -> Result<Self, Error> {
         let mut list = Vec::new();
         for source in sources {
@@ -151,7 +150,7 @@ impl Step {
                 }
             }
         }
-        Ok(Step::Replacements(list))
+        Ok(Transformer::Replacements(list))
     }
 }
 
@@ -166,9 +165,9 @@ fn at_entry(error: Error, patch: &Patch) -> Error {
     }
 }
 
-fn load_patch(patch: &Patch, loader: &Loader<'_>) -> Result<Step, Error> {
-    // The reference implementation trims the inline text before it looks, and a
-    // block scalar at its end loses its last line break.
+fn load_patch(patch: &Patch, loader: &Loader<'_>) -> Result<Transformer, Error> {
+    // Upstream trims an inline patch before parsing, so a trailing block scalar loses its final
+    // newline.
     let inline = patch.patch.as_ref().map(|item| Item {
         text: item.text.trim().into(),
         span: item.span,
@@ -221,30 +220,30 @@ fn load_patch(patch: &Patch, loader: &Loader<'_>) -> Result<Step, Error> {
             for resource in &mut patches {
                 resource.record.allow_name_change = patch.allow_name_change;
                 resource.record.allow_kind_change = patch.allow_kind_change;
-                // The reference implementation notes this in an annotation, and
-                // writes all of them anew as text.
+                // Upstream records this in an annotation, which rewrites all annotations as
+                // strings.
                 if patch.allow_name_change || patch.allow_kind_change {
-                    crate::scalar::make_text(resource.node_mut(), "annotations");
+                    crate::scalar::stringify_metadata(resource.node_mut(), "annotations");
                 }
             }
-            Ok(Step::StrategicMerge(StrategicMergeStep {
+            Ok(Transformer::StrategicMerge(StrategicMergeStep {
                 patches,
                 target: patch.target.clone(),
                 source,
                 modern: true,
             }))
         }
-        (Err(_), Ok(operations)) => Ok(Step::JsonPatch(JsonPatchStep {
+        (Err(_), Ok(operations)) => Ok(Transformer::JsonPatch(JsonPatchStep {
             target: patch.target.clone(),
             operations,
             source,
-            remembers: true,
+            records_id: true,
         })),
     }
 }
 
-/// The operations of a JSON patch, written as JSON or else as YAML. Fails on what
-/// is no list of objects; null is the empty list.
+/// Parses JSON patch operations from JSON or YAML. Fails unless they are a list of objects;
+/// null is an empty list.
 fn operations(text: &str, file: yaml::FileId, is_json: bool) -> Result<Node, Error> {
     let node = if is_json {
         syntax::strict_json(text, file)?
@@ -268,7 +267,7 @@ fn operations(text: &str, file: yaml::FileId, is_json: bool) -> Result<Node, Err
     })
 }
 
-fn load_json_patch(patch: &Patch, loader: &Loader<'_>) -> Result<Step, Error> {
+fn load_json_patch(patch: &Patch, loader: &Loader<'_>) -> Result<Transformer, Error> {
     let target = patch.target.clone();
     if target
         .as_ref()
@@ -298,7 +297,7 @@ fn load_json_patch(patch: &Patch, loader: &Loader<'_>) -> Result<Step, Error> {
         operations(&text, id, is_json).map_err(|e| e.during(eco_format!("decoding {text}")))?;
     if operations.items().is_empty() {
         let path = patch.path.as_ref().map_or("", |path| path.text.as_str());
-        // YAML is shown as the JSON that was made of it.
+        // Upstream prints a YAML patch after converting it to JSON.
         let shown = match is_json {
             true => text.as_ref().into(),
             false => yaml::to_json(&operations),
@@ -307,34 +306,33 @@ fn load_json_patch(patch: &Patch, loader: &Loader<'_>) -> Result<Step, Error> {
             "patch appears to be empty; file={path}, JsonOp={shown}"
         )));
     }
-    Ok(Step::JsonPatch(JsonPatchStep {
+    Ok(Transformer::JsonPatch(JsonPatchStep {
         target,
         operations,
         source: text.as_ref().into(),
-        remembers: false,
+        records_id: false,
     }))
 }
 
-/// The steps of a kustomization file, in the order kustomize runs them, and
-/// what each is recorded as.
-pub(crate) fn of_file(
+/// Returns a kustomization's transformers and their origins, in execution order.
+pub(crate) fn from_kustomization(
     target: &Target<'_, '_>,
     tables: &FieldTables,
-) -> Result<Vec<(Step, Option<Origin>)>, Error> {
+) -> Result<Vec<(Transformer, Option<Origin>)>, Error> {
     let file = &*target.kustomization;
     let loader = &target.loader;
     let mut steps = Vec::new();
-    let mut add = |kind: &str, step: Step| steps.push((step, target.built_in_origin(kind)));
+    let mut add = |kind: &str, step: Transformer| steps.push((step, target.built_in_origin(kind)));
     if !file.patches_strategic_merge.is_empty() {
         let kind = "PatchStrategicMergeTransformer";
-        let step = Step::strategic_merge(&file.patches_strategic_merge, None, loader);
+        let step = Transformer::strategic_merge(&file.patches_strategic_merge, None, loader);
         add(kind, step.map_err(|e| configuring(kind, e))?);
     }
     for patch in &file.patches {
         let kind = "PatchTransformer";
         add(
             kind,
-            Step::patch(patch, loader).map_err(|e| configuring(kind, e))?,
+            Transformer::patch(patch, loader).map_err(|e| configuring(kind, e))?,
         );
     }
     if let Some(namespace) = &file.namespace {
@@ -344,14 +342,14 @@ pub(crate) fn of_file(
             unset_only: false,
             subjects: Subjects::default(),
         };
-        add("NamespaceTransformer", Step::Namespace(step));
+        add("NamespaceTransformer", Transformer::Namespace(step));
     }
     if let Some(prefix) = &file.name_prefix {
-        let step = Step::Prefix(prefix.text.clone(), tables.name_prefix.clone());
+        let step = Transformer::Prefix(prefix.text.clone(), tables.name_prefix.clone());
         add("PrefixTransformer", step);
     }
     if let Some(suffix) = &file.name_suffix {
-        let step = Step::Suffix(suffix.text.clone(), tables.name_suffix.clone());
+        let step = Transformer::Suffix(suffix.text.clone(), tables.name_suffix.clone());
         add("SuffixTransformer", step);
     }
     for step in labels(file, tables)? {
@@ -359,25 +357,25 @@ pub(crate) fn of_file(
     }
     if !file.common_annotations.is_empty() {
         let fields = tables.common_annotations.clone();
-        let step = Step::Annotations(file.common_annotations.clone(), fields);
+        let step = Transformer::Annotations(file.common_annotations.clone(), fields);
         add("AnnotationsTransformer", step);
     }
     for patch in &file.patches_json6902 {
         let kind = "PatchJson6902Transformer";
-        let step = Step::json_patch(patch, loader);
+        let step = Transformer::json_patch(patch, loader);
         add(kind, step.map_err(|e| configuring(kind, e))?);
     }
     for replica in &file.replicas {
-        let step = Step::Replica(replica.clone(), tables.replicas.clone());
+        let step = Transformer::Replica(replica.clone(), tables.replicas.clone());
         add("ReplicaCountTransformer", step);
     }
     for image in &file.images {
-        let step = Step::Image(image.clone(), tables.images.clone());
+        let step = Transformer::Image(image.clone(), tables.images.clone());
         add("ImageTagTransformer", step);
     }
     if !file.replacements.is_empty() {
         let kind = "ReplacementTransformer";
-        let step = Step::replacements(&file.replacements, loader);
+        let step = Transformer::replacements(&file.replacements, loader);
         add(kind, step.map_err(|e| configuring(kind, e))?);
     }
     Ok(steps)
@@ -387,19 +385,19 @@ fn configuring(kind: &str, error: Error) -> Error {
     error.during(eco_format!("trouble configuring builtin {kind}"))
 }
 
-/// `labels`, then `commonLabels`, which runs, if only to be recorded, whenever
-/// either is there.
-fn labels(file: &Kustomization, tables: &FieldTables) -> Result<Vec<Step>, Error> {
+/// Returns the transformers for `labels`, then `commonLabels`. The latter runs if either is
+/// set, which shows in transformer annotations.
+fn labels(file: &Kustomization, tables: &FieldTables) -> Result<Vec<Transformer>, Error> {
     if file.labels.is_empty() && file.common_labels.is_empty() {
         return Ok(Vec::new());
     }
     let mut steps = Vec::new();
     for label in &file.labels {
         let fields = label_fields(label, tables).map_err(|e| e.during("failed to merge labels"))?;
-        steps.push(Step::Labels(label.pairs.clone(), fields));
+        steps.push(Transformer::Labels(label.pairs.clone(), fields));
     }
     let common = file.common_labels.clone();
-    steps.push(Step::Labels(common, tables.common_labels.clone()));
+    steps.push(Transformer::Labels(common, tables.common_labels.clone()));
     Ok(steps)
 }
 
@@ -423,8 +421,8 @@ fn label_fields(label: &Label, tables: &FieldTables) -> Result<FieldSpecs, Error
     Ok(fields)
 }
 
-/// Charts are rendered by a program, which the controllers do not allow.
-pub(crate) fn refuse_helm(chart: &HelmChart) -> Error {
+/// Rendering charts requires the helm binary, which the controllers do not enable.
+pub(crate) fn helm_disabled(chart: &HelmChart) -> Error {
     let error = configuring(
         "HelmChartInflationGenerator",
         Error::new("must specify --enable-helm"),

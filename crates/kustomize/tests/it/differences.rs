@@ -1,5 +1,5 @@
-//! Kinds of input on which random trees once showed another result than kustomize
-//! v5.8.1, each made small. What is expected is what that prints.
+//! Minimized regressions from differential testing against kustomize v5.8.1, whose output is
+//! the expected result.
 
 use kustomize::{Documents, Options, build};
 use vfs::{Memory, Tree};
@@ -15,11 +15,11 @@ fn run(files: &[(&str, &str)]) -> Result<String, String> {
         .map_err(|error| error.to_string())
 }
 
-/// The build must fail with a message that holds the words.
+/// Asserts that the build fails with a message that contains `fragment`.
 #[track_caller]
-fn fails(files: &[(&str, &str)], words: &str) {
+fn fails(files: &[(&str, &str)], fragment: &str) {
     let message = run(files).unwrap_err();
-    assert!(message.contains(words), "{message}");
+    assert!(message.contains(fragment), "{message}");
 }
 
 const ROLE: (&str, &str) = (
@@ -62,21 +62,21 @@ fn a_field_that_a_patch_sets_keeps_its_style() {
 }
 
 #[test]
-fn texts_of_json_patches_stay_texts_when_they_are_written_again() {
+fn json_patch_strings_survive_rewriting() {
     let kustomization = "resources: [widget.yaml]\npatches:\n- target: {kind: Widget}\n  patch: '[{\"op\": \"replace\", \"path\": \"/metadata/name\", \"value\": \"0x1\"}]'\n- patch: |\n    apiVersion: example.org/v1\n    kind: Widget\n    metadata: {name: db}\n";
     let output = run(&[WIDGET, ("kustomization.yaml", kustomization)]);
     assert!(output.unwrap().ends_with("  name: \"0x1\"\n"));
 }
 
 #[test]
-fn no_targets_are_a_fault_but_an_empty_list_of_a_file_is_none() {
-    let words = "replacements must specify a source and at least one target";
+fn empty_targets_are_allowed_only_in_files() {
+    let fragment = "replacements must specify a source and at least one target";
     let inline = "resources: [widget.yaml]\nreplacements: [{sourceValue: '', targets: []}]\n";
-    fails(&[WIDGET, ("kustomization.yaml", inline)], words);
+    fails(&[WIDGET, ("kustomization.yaml", inline)], fragment);
     let file = "resources: [widget.yaml]\nreplacements: [{path: r.yaml}]\n";
     let replacement = |text| [WIDGET, ("kustomization.yaml", file), ("r.yaml", text)];
     assert!(run(&replacement("sourceValue: ''\ntargets: []\n")).is_ok());
-    fails(&replacement("sourceValue: ''\n"), words);
+    fails(&replacement("sourceValue: ''\n"), fragment);
 }
 
 #[test]
@@ -86,7 +86,7 @@ fn charts_are_refused_before_generators_run() {
 }
 
 #[test]
-fn a_schema_that_does_not_read_matters_to_objects_only() {
+fn invalid_schema_is_ignored_without_objects() {
     let base = "openapi: {path: schema.json}\n";
     let more = "resources: [base]\nnamespace: shop\nreplacements: [{}]\n";
     fails(
@@ -107,7 +107,7 @@ fn a_generated_object_has_annotations_to_add_to() {
 }
 
 #[test]
-fn a_var_is_told_as_it_is_written() {
+fn var_error_shows_original_form() {
     let kustomization =
         "resources: [a.yaml]\nvars: [{name: V, objref: {apiVersion: v1, kind: Secret, name: b}}]\n";
     let object = |namespace| {
@@ -121,7 +121,7 @@ fn a_var_is_told_as_it_is_written() {
 }
 
 #[test]
-fn an_empty_json_patch_is_told_as_json() {
+fn empty_patch_error_shows_json() {
     let kustomization =
         "resources: [widget.yaml]\npatchesJson6902: [{target: {name: db}, path: p.yaml}]\n";
     fails(
@@ -144,25 +144,25 @@ fn a_validator_that_patches_changes_even_what_stays_the_same() {
 }
 
 #[test]
-fn what_lost_its_name_cannot_be_renamed() {
+fn nameless_object_cannot_be_renamed() {
     let kustomization = |more: &str| {
         format!(
             "resources: [widget.yaml]\npatches: [{{target: {{}}, patch: '[{{\"op\": \"remove\", \"path\": \"/metadata/name\"}}]'}}]\n{more}"
         )
     };
-    for (more, words) in [
+    for (more, fragment) in [
         ("", "missing metadata.name in object"),
         ("nameSuffix: -v2\n", "number of previous names, number of"),
     ] {
         fails(
             &[WIDGET, ("kustomization.yaml", &kustomization(more))],
-            words,
+            fragment,
         );
     }
 }
 
 #[test]
-fn objects_that_became_one_are_found_where_they_meet_others() {
+fn duplicate_ids_are_detected_on_merge() {
     let base = "resources: [a.yaml]\nreplacements: [{sourceValue: x, targets: [{select: {}, fieldPaths: [metadata.name]}]}]\n";
     let (first, second) = (WIDGET.1, WIDGET.1.replace("db", "web"));
     fails(
@@ -184,7 +184,7 @@ fn annotations_added_together_change_with_a_namespace_too() {
 }
 
 #[test]
-fn a_value_that_a_replacement_made_becomes_text_where_a_patch_merges() {
+fn merge_stringifies_value_created_by_replacement() {
     let kustomization = |patch: &str| {
         format!(
             "resources: [widget.yaml]\nreplacements: [{{sourceValue: 'true', targets: [{{select: {{}}, fieldPaths: [spec.on], options: {{create: true}}}}]}}]\n{patch}"
@@ -199,7 +199,7 @@ fn a_value_that_a_replacement_made_becomes_text_where_a_patch_merges() {
 }
 
 #[test]
-fn images_want_objects_that_say_what_they_are() {
+fn images_require_object_metadata() {
     let kustomization = "resources: [widget.yaml]\npatchesJson6902: [{target: {name: db}, patch: '[{\"op\": \"replace\", \"path\": \"\", \"value\": {}}]'}]\nimages: [{}]\nreplacements: [{}]\n";
     fails(
         &[WIDGET, ("kustomization.yaml", kustomization)],
@@ -208,7 +208,7 @@ fn images_want_objects_that_say_what_they_are() {
 }
 
 #[test]
-fn a_lost_name_is_told_before_a_var_that_reads_nothing() {
+fn missing_name_is_reported_before_unbound_var() {
     let kustomization = "configMapGenerator: [{name: web}]\nvars: [{}]\npatches: [{target: {}, patch: '[{\"op\": \"remove\", \"path\": \"/metadata/name\"}]'}]\n";
     fails(
         &[("kustomization.yaml", kustomization)],
@@ -225,10 +225,10 @@ fn annotations_added_together_change_with_a_count_too() {
 }
 
 #[test]
-fn a_schema_that_does_not_read_matters_to_unknown_kinds() {
+fn invalid_schema_fails_for_unknown_kinds() {
     let plugin = "{apiVersion: builtin, kind: ReplacementTransformer, metadata: {name: u}}";
     let inline = format!("openapi: {{path: s.json}}\ntransformers: ['{plugin}']\n");
-    let words = "invalid schema file: json: cannot unmarshal into Go spec.Swagger: EOF";
+    let fragment = "invalid schema file: json: cannot unmarshal into Go spec.Swagger: EOF";
     for kustomization in [
         "openapi: {path: s.json}\nresources: [widget.yaml]\n",
         &inline,
@@ -238,12 +238,12 @@ fn a_schema_that_does_not_read_matters_to_unknown_kinds() {
             ("kustomization.yaml", kustomization),
             ("s.json", ""),
         ];
-        fails(&files, words);
+        fails(&files, fragment);
     }
 }
 
 #[test]
-fn a_value_without_type_stays_what_its_text_says() {
+fn untyped_value_keeps_inferred_type() {
     let kustomization = "resources: [widget.yaml]\nnamePrefix: q-\nreplacements: [{sourceValue: '1', targets: [{select: {}}]}]\n";
     let output = run(&[WIDGET, ("kustomization.yaml", kustomization)]);
     assert!(output.unwrap().ends_with("  name: 1\n"));
@@ -253,7 +253,7 @@ fn a_value_without_type_stays_what_its_text_says() {
 }
 
 #[test]
-fn what_an_object_says_of_its_past_is_believed() {
+fn honours_previous_id_annotations() {
     let past = "previousNames: web\n    internal.config.kubernetes.io/previousNamespaces: default\n    internal.config.kubernetes.io/previousKinds: Widget";
     let widget = format!(
         "{}  annotations:\n    internal.config.kubernetes.io/{past}\n",
@@ -279,7 +279,7 @@ fn a_value_without_type_becomes_text_where_vars_are_expanded() {
 }
 
 #[test]
-fn an_empty_text_is_no_node_to_look_into() {
+fn cannot_descend_into_empty_string() {
     let object = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: b}\ndata: {k: ''}\n";
     let kustomization = "resources: [a.yaml]\nreplacements: [{source: {}, targets: [{select: {}, fieldPaths: [data.k.a.b]}]}]\n";
     fails(
@@ -289,7 +289,7 @@ fn an_empty_text_is_no_node_to_look_into() {
 }
 
 #[test]
-fn a_validator_that_asks_to_replace_changes_what_names_the_object() {
+fn validator_with_replace_directive_modifies_id_fields() {
     let kustomization = "resources: [widget.yaml]\nvalidators:\n- |\n  apiVersion: builtin\n  kind: PatchStrategicMergeTransformer\n  metadata: {name: t}\n  patches: '{$patch: replace, apiVersion: example.org/v1, kind: Widget, metadata: {name: db}}'\n";
     fails(
         &[WIDGET, ("kustomization.yaml", kustomization)],
@@ -298,7 +298,7 @@ fn a_validator_that_asks_to_replace_changes_what_names_the_object() {
 }
 
 #[test]
-fn old_truths_of_json_patches_are_in_quotes_when_they_are_written_again() {
+fn json_patch_quotes_yaml_1_1_booleans() {
     let web = "apiVersion: apps/v1\nkind: StatefulSet\nmetadata: {name: a}\nspec: {}\n";
     let base = |value: &str| {
         format!(
@@ -322,9 +322,9 @@ fn old_truths_of_json_patches_are_in_quotes_when_they_are_written_again() {
 const SERVICE: &str = "apiVersion: example.org/v1\nkind: Widget\nmetadata:\n  name: db\nspec: # what it does\n  size: 3\n";
 const NO_SIZE: &str = "resources: [widget.yaml]\npatches:\n- patch: |\n    apiVersion: example.org/v1\n    kind: Widget\n    metadata: {name: db}";
 
-/// The comment is printed behind `spec:`, and `{}` in a line of its own.
+/// The comment is printed after `spec:`, and `{}` on the next line.
 #[test]
-fn a_comment_behind_a_key_whose_value_is_emptied_breaks_the_object() {
+fn comment_on_emptied_field_breaks_round_trip() {
     let patch = format!("{NO_SIZE}\n    spec: {{size: null}}\n");
     let broken = [("widget.yaml", SERVICE), ("kustomization.yaml", &patch)];
     fails(&broken, "yaml: line 6: could not find expected ':'");
@@ -334,10 +334,10 @@ fn a_comment_behind_a_key_whose_value_is_emptied_breaks_the_object() {
     assert!(run(&[("widget.yaml", &above), ("kustomization.yaml", &patch)]).is_ok());
 }
 
-/// The comment becomes one of the block `metadata`, which has no place for it: it
-/// goes behind the next key.
+/// The comment attaches to the block mapping `metadata`, which cannot print it, so it moves to
+/// the next key.
 #[test]
-fn a_comment_behind_a_flow_mapping_goes_to_the_next_key_of_a_block() {
+fn flow_mapping_comment_moves_to_next_key() {
     let patch = NO_SIZE.replace("{name: db}", "{name: db} # mine");
     let patch = format!("{patch}\n    spec: {{size: null}}\n");
     let widget = SERVICE.replace(" # what it does", "");
@@ -349,7 +349,7 @@ fn a_comment_behind_a_flow_mapping_goes_to_the_next_key_of_a_block() {
 }
 
 #[test]
-fn comments_of_a_text_that_a_replacement_changes_stay() {
+fn replacement_preserves_embedded_comments() {
     let map = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\ndata:\n  app: |\n    # head\n\n    server: # the server\n        # where\n        host: x # old\n        # foot\n\n    port: 1\n";
     let kustomization = "resources: [map.yaml]\nreplacements:\n- sourceValue: new\n  targets:\n  - select: {kind: ConfigMap}\n    fieldPaths: [data.app.server.host]\n";
     let output = run(&[("map.yaml", map), ("kustomization.yaml", kustomization)]);
@@ -361,7 +361,7 @@ fn comments_of_a_text_that_a_replacement_changes_stay() {
 
 /// Elements are compared with their comments.
 #[test]
-fn a_comment_behind_a_name_is_part_of_what_a_path_is_compared_with() {
+fn path_matching_includes_comments() {
     let widget = format!(
         "{}  parts:\n  - name: web # the first\n    size: big\n",
         SERVICE.replace(" # what it does", "")
@@ -398,7 +398,7 @@ fn the_hash_of_an_object_that_became_another_kind_is_not_modelled() {
 }
 
 #[test]
-fn a_path_into_an_empty_text_asks_for_what_its_next_part_is() {
+fn empty_string_error_shows_expected_kind() {
     let kustomization = |part: &str| {
         format!(
             "resources: [widget.yaml]\nreplacements:\n- sourceValue: ''\n  targets:\n  - select: {{}}\n    fieldPaths: [data.k, data.k.{part}.b]\n    options: {{create: true}}\n"
@@ -413,9 +413,9 @@ fn a_path_into_an_empty_text_asks_for_what_its_next_part_is() {
     }
 }
 
-/// Whatever is looked for among objects, their past is gone through.
+/// Every lookup checks the objects' previous IDs.
 #[test]
-fn a_lost_name_is_told_before_a_missing_object() {
+fn missing_name_is_reported_before_missing_object() {
     let files = [
         WIDGET,
         (
@@ -436,9 +436,9 @@ fn a_lost_name_is_told_before_a_missing_object() {
 
 const NAMELESS: &str = "resources: [widget.yaml]\npatchesJson6902:\n- target: {name: db}\n  patch: '[{\"op\": \"remove\", \"path\": \"/metadata/name\"}]'\n";
 
-/// As long as no name is remembered there is no past that could be odd.
+/// Previous IDs are not checked if none has a name.
 #[test]
-fn an_object_without_name_has_no_past() {
+fn nameless_object_has_no_previous_ids() {
     let files = [
         WIDGET,
         (
@@ -451,9 +451,9 @@ fn an_object_without_name_has_no_past() {
     fails(&files, "missing metadata.name in object");
 }
 
-/// Noting what saw an object writes its annotations anew.
+/// Recording a transformer rewrites the object's annotations.
 #[test]
-fn annotations_are_texts_once_a_transformer_was_noted() {
+fn recording_transformer_stringifies_annotations() {
     let widget = "apiVersion: example.org/v1\nkind: Widget\nmetadata:\n  name: db\n  annotations: {tier: 0x1}\n";
     let build = |metadata: &str| {
         let kustomization = format!(
@@ -471,7 +471,7 @@ fn annotations_are_texts_once_a_transformer_was_noted() {
     assert!(build("buildMetadata: [managedByLabel]\n").contains("tier: \"0x1\""));
 }
 
-/// What is added as a text keeps its quotes when a number is written there.
+/// A value added as a string stays quoted when a number replaces it.
 #[test]
 fn an_annotation_that_was_added_in_quotes_keeps_them() {
     let replica_set = "apiVersion: apps/v1\nkind: ReplicaSet\nmetadata:\n  name: db\n";
@@ -491,7 +491,7 @@ fn an_annotation_that_was_added_in_quotes_keeps_them() {
 }
 
 #[test]
-fn a_lost_name_is_told_before_a_var_that_is_there_twice() {
+fn missing_name_is_reported_before_duplicate_var() {
     let files = [
         (
             "kustomization.yaml",

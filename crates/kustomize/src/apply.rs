@@ -1,4 +1,4 @@
-//! Running a configured step over the objects of a build.
+//! Applies configured transformers to resources.
 
 use std::borrow::Cow;
 
@@ -15,7 +15,6 @@ use crate::origin::{ORIGIN, TRANSFORMATIONS};
 use crate::resmap::{ResMap, key};
 use crate::resource::{Record, Resource};
 use crate::scalar;
-use crate::step::{JsonPatchStep, NamespaceStep, Step, StrategicMergeStep, ValueAddStep};
 use crate::syntax;
 use crate::tables::Schema;
 use crate::transform::images::ImageChange;
@@ -27,34 +26,37 @@ use crate::transform::rename::{Affix, add_affix, keeps_name};
 use crate::transform::replacement::replace_all;
 use crate::transform::replicas::set_count;
 use crate::transform::value_add::add_value;
+use crate::transformer::{
+    JsonPatchStep, NamespaceStep, StrategicMergeStep, Transformer, ValueAddStep,
+};
 
-impl Step {
-    /// Changes the objects. Fails with the words of the transformer.
+impl Transformer {
+    /// Transforms the resources. Errors have upstream's messages.
     pub fn run(&self, map: &mut ResMap, schema: &Schema) -> Result<(), Error> {
         match self {
-            Step::Annotations(pairs, fields) | Step::Labels(pairs, fields) => {
+            Transformer::Annotations(pairs, fields) | Transformer::Labels(pairs, fields) => {
                 entries(map, pairs, fields)
             }
-            Step::Hash => hash::append(map),
-            Step::Image(image, fields) => images(map, image, fields),
-            Step::Replacements(list) => replace_all(map, list),
-            Step::JsonPatch(step) => json_patch(map, step),
-            Step::Namespace(step) => namespace(map, step, schema),
-            Step::Prefix(text, fields) => affix(map, Affix::Prefix(text), fields),
-            Step::Suffix(text, fields) => affix(map, Affix::Suffix(text), fields),
-            Step::Replica(replica, fields) => replicas(map, replica, fields),
-            Step::StrategicMerge(step) => strategic_merge(map, step, schema),
-            Step::ValueAdd(step) => value_add(map, step, schema),
+            Transformer::Hash => hash::append(map),
+            Transformer::Image(image, fields) => images(map, image, fields),
+            Transformer::Replacements(list) => replace_all(map, list),
+            Transformer::JsonPatch(step) => json_patch(map, step),
+            Transformer::Namespace(step) => namespace(map, step, schema),
+            Transformer::Prefix(text, fields) => affix(map, Affix::Prefix(text), fields),
+            Transformer::Suffix(text, fields) => affix(map, Affix::Suffix(text), fields),
+            Transformer::Replica(replica, fields) => replicas(map, replica, fields),
+            Transformer::StrategicMerge(step) => strategic_merge(map, step, schema),
+            Transformer::ValueAdd(step) => value_add(map, step, schema),
         }
     }
 }
 
-impl Step {
-    /// Whether it asks the schema anything of these objects.
+impl Transformer {
+    /// Whether transforming these resources requires the OpenAPI schema.
     pub fn needs_schema(&self, map: &ResMap) -> bool {
         match self {
-            Step::StrategicMerge(_) => !map.is_empty(),
-            Step::Namespace(step) => {
+            Transformer::StrategicMerge(_) => !map.is_empty(),
+            Transformer::Namespace(step) => {
                 !step.namespace.text.is_empty() && map.iter().any(|resource| !resource.is_empty())
             }
             _ => false,
@@ -62,8 +64,8 @@ impl Step {
     }
 }
 
-/// Says which object could not be changed.
-fn blame(error: Error, resource: &Resource) -> Error {
+/// Attaches the resource's location to an error.
+fn at_resource(error: Error, resource: &Resource) -> Error {
     error.at(resource.node().span)
 }
 
@@ -76,21 +78,21 @@ fn entries(map: &mut ResMap, pairs: &Pairs, fields: &FieldSpecs) -> Result<(), E
         let mut links = std::mem::take(&mut resource.record.links);
         let result = set_entries(resource.node_mut(), &mut links, pairs, &*fields);
         resource.record.links = links;
-        result.map_err(|e| blame(e, resource))?;
+        result.map_err(|e| at_resource(e, resource))?;
     }
     Ok(())
 }
 
-/// The fields for one object: annotations are there where the reference
-/// implementation keeps its own notes in them, so nothing need create them.
+/// Returns the field specs for one resource. If upstream has internal annotations on it,
+/// `metadata.annotations` exists even without `create`.
 fn fields_for<'f>(resource: &Resource, fields: &'f FieldSpecs) -> Cow<'f, [FieldSpec]> {
-    let noted = |spec: &FieldSpec| spec.path == "metadata/annotations" && !spec.create;
-    if !resource.record.is_visible() || !fields.0.iter().any(noted) {
+    let is_annotations = |spec: &FieldSpec| spec.path == "metadata/annotations" && !spec.create;
+    if !resource.record.is_visible() || !fields.0.iter().any(is_annotations) {
         return Cow::Borrowed(&fields.0);
     }
     let mut fields = fields.0.clone();
     for spec in &mut fields {
-        spec.create |= noted(spec);
+        spec.create |= is_annotations(spec);
     }
     Cow::Owned(fields)
 }
@@ -110,7 +112,7 @@ fn affix(map: &mut ResMap, affix: Affix<'_>, fields: &FieldSpecs) -> Result<(), 
                 }
                 resource.remember_id();
             }
-            add_affix(resource.node_mut(), spec, affix).map_err(|e| blame(e, resource))?;
+            add_affix(resource.node_mut(), spec, affix).map_err(|e| at_resource(e, resource))?;
         }
         resource.settle_links();
     }
@@ -125,7 +127,7 @@ fn images(map: &mut ResMap, image: &Image, fields: &FieldSpecs) -> Result<(), Er
         }
         change
             .apply(resource.node_mut(), &fields.0)
-            .map_err(|e| blame(e, resource))?;
+            .map_err(|e| at_resource(e, resource))?;
         resource.settle_links();
     }
     Ok(())
@@ -149,7 +151,7 @@ fn namespace(map: &mut ResMap, step: &NamespaceStep, schema: &Schema) -> Result<
         resource.remember_id();
         let cluster_scoped = is_cluster_scoped(resource.gvk(), schema);
         set.apply(resource.node_mut(), cluster_scoped)
-            .map_err(|e| blame(e, resource))?;
+            .map_err(|e| at_resource(e, resource))?;
         resource.settle_links();
     }
     let mut seen = FxHashSet::default();
@@ -174,7 +176,7 @@ fn replicas(map: &mut ResMap, replica: &Replica, fields: &FieldSpecs) -> Result<
             found = true;
             if let Some(resource) = map.get_mut(at) {
                 set_count(resource.node_mut(), spec, replica.count, span)
-                    .map_err(|e| blame(e, resource))?;
+                    .map_err(|e| at_resource(e, resource))?;
                 resource.settle_links();
             }
         }
@@ -215,7 +217,7 @@ fn value_add(map: &mut ResMap, step: &ValueAddStep, schema: &Schema) -> Result<(
                 let position = usize::try_from(target.position).unwrap_or(0);
                 add_value(node, &step.value, &target.field_path, position)
             };
-            result.map_err(|e| blame(e, resource))?;
+            result.map_err(|e| at_resource(e, resource))?;
             resource.settle_links();
         }
     }
@@ -270,8 +272,7 @@ fn strategic_merge(
     Ok(())
 }
 
-/// Lays one patch over several objects. Those that a patch deletes go; two of
-/// one identity fail.
+/// Applies one patch to several resources and removes the deleted ones. Fails on duplicate IDs.
 fn patch_selected(
     map: &mut ResMap,
     selected: &[usize],
@@ -291,7 +292,7 @@ fn patch_selected(
         scalar::set_field(&mut node, "kind", &patch.gvk().kind);
         scalar::set_field(&mut node, "apiVersion", &api_version);
         merge(resource, patch, node, schema)?;
-        // Written as nothing at all, a missing API version becomes null.
+        // Upstream writes a missing API version as an empty scalar, which is null.
         if api_version.is_empty() && !resource.is_empty() {
             resource.node_mut().insert("apiVersion", Node::null());
         }
@@ -301,17 +302,16 @@ fn patch_selected(
     map.extend(resources)
 }
 
-/// The patch with the values of its labels and annotations as text, null
-/// included: what selects its targets goes through a map of strings.
+/// Converts the patch's label and annotation values to strings, including nulls. Upstream
+/// passes them through a string map for patches with a selector.
 fn with_text_metadata(patch: &Resource) -> Node {
     let mut node = patch.node().clone();
-    scalar::make_text(&mut node, "labels");
-    scalar::make_text(&mut node, "annotations");
+    scalar::stringify_metadata(&mut node, "labels");
+    scalar::stringify_metadata(&mut node, "annotations");
     node
 }
 
-/// Lays a patch over one object, whose identity stays unless the patch may
-/// change it.
+/// Applies a patch to one resource. Preserves the ID unless the patch is allowed to change it.
 fn merge(
     resource: &mut Resource,
     patch: &Resource,
@@ -322,14 +322,14 @@ fn merge(
     if patch.record.allow_name_change || patch.record.allow_kind_change {
         resource.remember_id();
     }
-    // A patch that asks to take the place of the whole object has no effect: the
-    // reference implementation forgets to write the result back.
-    let places = Places::of(resource.node());
+    // A top-level `$patch: replace` has no effect, because upstream does not write the result
+    // back.
+    let spans = IdSpans::of(resource.node());
     if node.str_at(&["$patch"]) == Some("replace") {
-        places.keep_identity(resource.node_mut(), &id, &patch.record);
+        spans.keep_identity(resource.node_mut(), &id, &patch.record);
         return Ok(());
     }
-    let forgets = drops_annotations(&node);
+    let drops_record = drops_annotations(&node);
     let old = std::mem::replace(resource.node_mut(), Node::null());
     let merged = Merge::new(schema)
         .apply(old, node)
@@ -338,13 +338,13 @@ fn merge(
         resource.delete();
         return Ok(());
     };
-    *resource.node_mut() = merged.at(places.object);
+    *resource.node_mut() = merged.at(spans.object);
     if resource.is_empty() {
         return Ok(());
     }
-    places.keep_identity(resource.node_mut(), &id, &patch.record);
+    spans.keep_identity(resource.node_mut(), &id, &patch.record);
     let record = &mut resource.record;
-    if forgets {
+    if drops_record {
         *record = Record {
             vars: std::mem::take(&mut record.vars),
             links: std::mem::take(&mut record.links),
@@ -355,18 +355,18 @@ fn merge(
     Ok(())
 }
 
-/// Where an object and what identifies it stood before a patch.
-struct Places {
+/// The spans of an object and its ID fields before a patch.
+struct IdSpans {
     object: Span,
     kind: Option<Span>,
     name: Option<Span>,
     namespace: Option<Span>,
 }
 
-impl Places {
+impl IdSpans {
     fn of(node: &Node) -> Self {
         let span = |path: &[&str]| node.path(path).map(|node| node.span);
-        Places {
+        IdSpans {
             object: node.span,
             kind: span(&["kind"]),
             name: span(&["metadata", "name"]),
@@ -374,16 +374,16 @@ impl Places {
         }
     }
 
-    /// Writes name, namespace and kind back, each where it stood, unless the
-    /// patch may change it. The namespace never changes.
+    /// Restores the namespace, and the name and kind unless the patch may change them, with
+    /// their original spans.
     fn keep_identity(&self, node: &mut Node, id: &ResId, patch: &Record) {
         if !patch.allow_kind_change {
             scalar::set_field(node, "kind", &id.gvk.kind);
-            place(node.get_mut("kind"), self.kind);
+            restore_span(node.get_mut("kind"), self.kind);
         }
         let mut keep = |field: &str, text: &str, span: Option<Span>| {
             scalar::set_metadata(node, field, text);
-            place(
+            restore_span(
                 node.get_mut("metadata").and_then(|m| m.get_mut(field)),
                 span,
             );
@@ -399,14 +399,13 @@ impl Places {
     }
 }
 
-fn place(node: Option<&mut Node>, span: Option<Span>) {
+fn restore_span(node: Option<&mut Node>, span: Option<Span>) {
     if let (Some(node), Some(span)) = (node, span) {
         node.span = span;
     }
 }
 
-/// Whether a patch takes all annotations of its target away, and with them what
-/// the reference implementation keeps in them.
+/// Whether a patch removes all annotations, including upstream's internal ones.
 fn drops_annotations(patch: &Node) -> bool {
     let replaces = |node: &Node| matches!(node.str_at(&["$patch"]), Some("replace" | "delete"));
     let metadata = patch.get("metadata");
@@ -426,22 +425,22 @@ fn json_patch(map: &mut ResMap, step: &JsonPatchStep) -> Result<(), Error> {
         let Some(resource) = map.get_mut(at) else {
             continue;
         };
-        if step.remembers {
+        if step.records_id {
             resource.remember_id();
         }
         if resource.record.is_visible() {
             show_annotations(resource);
         }
-        json_patch::apply(resource, step.operations.items()).map_err(|e| blame(e, resource))?;
+        json_patch::apply(resource, step.operations.items())
+            .map_err(|e| at_resource(e, resource))?;
         hide_annotations(resource);
     }
     Ok(())
 }
 
-/// The reference implementation keeps what it remembers in annotations. So a
-/// patch finds `metadata.annotations` whether the file has any or not, and takes
-/// the tracking annotations away when it replaces them all; those that are only
-/// for the build are put back.
+/// Simulates upstream's internal annotations for a JSON patch. The patch always finds
+/// `metadata.annotations`, and replacing that mapping removes the tracking annotations. Other
+/// build metadata is preserved.
 fn show_annotations(resource: &mut Resource) {
     let tracked = [
         (ORIGIN, resource.record.origin.is_some()),
@@ -463,7 +462,7 @@ fn show_annotations(resource: &mut Resource) {
     }
 }
 
-/// Undoes [`show_annotations`]; what the patch took away is forgotten.
+/// Undoes [`show_annotations`] and clears the tracking data that the patch removed.
 fn hide_annotations(resource: &mut Resource) {
     if resource.record.origin.is_none() {
         return;
@@ -485,8 +484,8 @@ fn hide_annotations(resource: &mut Resource) {
 }
 
 impl Item {
-    /// A text that no file holds.
-    pub(crate) fn made(text: impl Into<ecow::EcoString>) -> Self {
+    /// Creates an item without a source location.
+    pub(crate) fn synthetic(text: impl Into<ecow::EcoString>) -> Self {
         Item {
             text: text.into(),
             span: Span::NONE,

@@ -1,8 +1,8 @@
-//! Commits as trees, in repositories made by the `git` program.
+//! Commit trees, tested on repositories created with `git`.
 
 use std::path::{Path, PathBuf};
-use std::process::Command;
 
+use testkit::git;
 use vfs::{Error, GitRepository, Kind, RevisionError, Tree};
 
 /// A repository in a directory that is removed afterwards.
@@ -29,7 +29,7 @@ impl Repo {
         std::fs::write(full, text).unwrap();
     }
 
-    /// Commits everything; the commit's hash.
+    /// Commits all files and returns the hash.
     fn commit(&self) -> String {
         self.git(&["add", "-A"]);
         self.git(&["commit", "-q", "-m", "x"]);
@@ -43,21 +43,6 @@ impl Repo {
     fn tree(&self, revision: &str) -> Tree {
         Tree::new(self.open().commit(revision).unwrap())
     }
-}
-
-fn git(dir: &Path, args: &[&str]) -> String {
-    let output = Command::new("git")
-        .args(["-c", "user.name=x", "-c", "user.email=x@example.org"])
-        .args(["-c", "protocol.file.allow=always", "-C"])
-        .arg(dir)
-        .args(args)
-        .env("GIT_CONFIG_NOSYSTEM", "1")
-        .env("GIT_CONFIG_GLOBAL", "")
-        .output()
-        .unwrap();
-    let error = String::from_utf8_lossy(&output.stderr);
-    assert!(output.status.success(), "git {args:?}: {error}");
-    String::from_utf8(output.stdout).unwrap().trim().to_owned()
 }
 
 fn text(tree: &Tree, path: &str) -> String {
@@ -98,7 +83,7 @@ fn check_names(repo: &Repo, [first, second]: &[String; 2]) {
 }
 
 #[test]
-fn a_commit_is_a_tree_whatever_the_working_tree_holds() {
+fn commit_is_independent_of_working_tree() {
     let (repo, _) = two_commits();
     repo.write("a.yaml", "three\n");
     repo.write("new.yaml", "new\n");
@@ -137,7 +122,7 @@ fn loose_packed_and_borrowed_objects_read_alike() {
 }
 
 #[test]
-fn what_is_no_file_or_directory_is_absent() {
+fn omits_symlinks_and_submodules() {
     let inner = Repo::new();
     inner.write("x", "x");
     inner.commit();
@@ -171,7 +156,7 @@ fn a_directory_inside_of_a_repository_finds_it() {
 }
 
 #[test]
-fn what_gives_no_commit_says_why() {
+fn reports_unresolvable_revisions() {
     let (repo, _) = two_commits();
     let open = repo.open();
     let why = |revision: &str| open.commit(revision).err().unwrap();
@@ -184,7 +169,7 @@ fn what_gives_no_commit_says_why() {
     let none = tempfile::tempdir().unwrap();
     let none = GitRepository::open(none.path()).err().unwrap();
     assert!(matches!(none, RevisionError::NoRepository(_)));
-    // A clone whose history was cut off.
+    // A shallow clone.
     let into = tempfile::tempdir().unwrap();
     let source = format!("file://{}", repo.path().display());
     git(
@@ -198,7 +183,7 @@ fn what_gives_no_commit_says_why() {
 }
 
 #[test]
-fn an_object_that_is_not_there_is_told() {
+fn reports_missing_objects() {
     let (repo, _) = two_commits();
     let id = repo.git(&["rev-parse", "HEAD:a.yaml"]);
     let (dir, file) = id.split_at(2);

@@ -1,4 +1,4 @@
-//! The places of an object that a path with wildcards leads to.
+//! Matches field paths with wildcards.
 
 use ecow::{EcoString, EcoVec, eco_format};
 use yaml::{FileId, Limits, Node, Style, Value};
@@ -9,16 +9,14 @@ use crate::transform::kind::{Kind, expect_kind, no_kind};
 use crate::transform::path::{integer, is_match, kind_before, split_match};
 use crate::transform::scalar::untyped;
 
-/// What is done at a place; it is told whether the place was made for it.
+/// A callback that receives a node and whether it was just created.
 pub type Visit<'v> = &'v mut dyn FnMut(&mut Node, bool);
 
-/// Visits the places a path leads to: fields, indices, `*` for every element of
-/// a list, `[key=regex]` for those whose key matches. With `create` missing
-/// fields and elements are made, the last of that kind.
+/// Visits the nodes that match a path of fields, indices, `*` and `[key=regex]`. With `create`,
+/// adds missing nodes, the last with that kind.
 ///
-/// A path that goes on inside of a scalar is followed into the YAML the scalar
-/// holds, but what is done there is lost; see [`super::structured`] for the
-/// paths where it is not.
+/// A path that continues past a scalar descends into its embedded YAML, but changes there are
+/// discarded. [`super::structured`] handles the cases in which they persist.
 pub fn each_match(
     node: &mut Node,
     parts: &[EcoString],
@@ -72,12 +70,12 @@ fn field(
         let Some(last) = create else {
             return Ok(());
         };
-        let mut made = kind_before(rest.first(), last).empty();
+        let mut created = kind_before(rest.first(), last).empty();
         if node.is_null() {
-            // Nothing can be put into null; what is done is lost.
-            return follow(&mut made, rest, create, true, visit);
+            // A null cannot have fields, so the change is discarded.
+            return follow(&mut created, rest, create, true, visit);
         }
-        node.insert(name, made);
+        node.insert(name, created);
     }
     let Some(field) = node.get_mut(name) else {
         return Ok(());
@@ -88,7 +86,7 @@ fn field(
     follow(field, rest, create, fresh, visit)
 }
 
-/// Follows a path into the YAML that a scalar holds.
+/// Follows a path into the YAML embedded in a scalar.
 fn inside(
     scalar: &Node,
     parts: &[EcoString],
@@ -162,7 +160,7 @@ fn matching(
         key => Node::map([(key, value)]),
     });
     match matches_of(items, &key, &pattern, rest, create, visit)? {
-        // Upstream tries again for ever.
+        // Upstream loops forever here.
         0 => Err(Error::new(eco_format!(
             "the element created for {part:?} does not match it"
         ))),
@@ -170,8 +168,8 @@ fn matching(
     }
 }
 
-/// Follows the rest of the path in each matching element and says at how many
-/// places it arrived.
+/// Follows the rest of the path in each matching element and returns the number of nodes
+/// visited.
 fn matches_of(
     items: &mut EcoVec<Node>,
     key: &str,
@@ -193,9 +191,9 @@ fn matches_of(
         if !compared.is_some_and(|node| regex.is_match(printed(node).as_bytes())) {
             continue;
         }
-        let mut counting = |place: &mut Node, fresh: bool| {
+        let mut counting = |slot: &mut Node, fresh: bool| {
             arrived += 1;
-            visit(place, fresh);
+            visit(slot, fresh);
         };
         // Elements of lists of scalars are matched themselves.
         let rest = if key.is_empty() { &[] } else { rest };
@@ -204,7 +202,7 @@ fn matches_of(
     Ok(arrived)
 }
 
-/// A node as upstream prints it for comparing: quotes and comments are part of it.
+/// Serializes a node as upstream does for matching, including quotes and comments.
 fn printed(node: &Node) -> String {
     match &node.value {
         Value::Scalar(text)

@@ -48,7 +48,7 @@ fn index_of(paths: &[&str]) -> Vec<u8> {
 }
 
 #[test]
-fn without_links_they_do_not_exist() {
+fn hides_symlinks_by_default() {
     let dir = tempfile::tempdir().unwrap();
     let root = dir.path();
     write(root, &[("a/x.yaml", "x"), (".git/HEAD", "")]);

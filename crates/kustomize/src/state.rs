@@ -1,4 +1,4 @@
-//! What all directories of one build share.
+//! State shared by all directories of a build.
 
 use std::cell::{Cell, RefCell};
 use std::sync::Arc;
@@ -14,35 +14,35 @@ use crate::load::Loader;
 use crate::options::Options;
 use crate::resmap::ResMap;
 use crate::resource::Resource;
-use crate::step::Step;
 use crate::syntax;
 use crate::tables::{self, BuiltIn, CommentSchema, Schema, comment_schemas};
+use crate::transformer::Transformer;
 
 /// The OpenAPI document kustomize has built in.
 const BUILT_IN_SCHEMA: &str = "v1.21.2";
 
-/// How many times a build may enter a directory.
-const MOST_DIRECTORIES: usize = 50_000;
+/// The maximum number of directory visits per build.
+const MAX_DIRECTORIES: usize = 50_000;
 
-/// Faults of one build that are kept.
-const MOST_FAULTS: usize = 50;
+/// The maximum number of skipped errors recorded per build.
+const MAX_FAULTS: usize = 50;
 
 /// The state of one build.
 pub(crate) struct Build<'a> {
     pub options: &'a Options,
-    /// The schema the first `openapi` field chose. What is wrong with it matters
-    /// when it is needed.
+    /// The schema from the first `openapi` field. An error is reported only when the schema is
+    /// needed.
     schema: RefCell<Option<Result<Arc<Schema>, Error>>>,
-    /// Whether an object was read whose kind's scope is not known beforehand:
-    /// from then on the built-in schemas count as loaded.
-    asked_scope: Cell<bool>,
+    /// Whether an object of unknown scope was read, which makes upstream load the built-in
+    /// schemas.
+    scope_queried: Cell<bool>,
     pub warnings: RefCell<Vec<EcoString>>,
-    /// What was left out, with [`Options::keep_going`].
+    /// The errors skipped because of [`Options::keep_going`].
     pub faults: RefCell<Vec<Error>>,
     /// Directories entered so far.
     entered: Cell<usize>,
     sources: &'a Sources,
-    /// Of the files that patches met so far.
+    /// Comment schemas from the files involved in patches so far.
     comments: RefCell<Comments>,
 }
 
@@ -54,8 +54,8 @@ struct Comments {
 }
 
 impl Comments {
-    /// Reads those of the files that objects stand in.
-    fn note<'r>(&mut self, objects: impl IntoIterator<Item = &'r Resource>, sources: &Sources) {
+    /// Collects the comment schemas from the objects' source files.
+    fn collect<'r>(&mut self, objects: impl IntoIterator<Item = &'r Resource>, sources: &Sources) {
         for object in objects {
             let file = object.node().span.file;
             if self.seen.insert(file)
@@ -72,7 +72,7 @@ impl<'a> Build<'a> {
         Build {
             options,
             schema: RefCell::default(),
-            asked_scope: Cell::default(),
+            scope_queried: Cell::default(),
             warnings: RefCell::default(),
             faults: RefCell::default(),
             entered: Cell::default(),
@@ -81,13 +81,13 @@ impl<'a> Build<'a> {
         }
     }
 
-    /// Passes over a failure where the build is to go on. Remote addresses have
-    /// a way of their own.
+    /// Records and ignores an error if [`Options::keep_going`] is set. Unavailable remotes have
+    /// a separate option.
     pub fn tolerate(&self, result: Result<(), Error>) -> Result<(), Error> {
         match result {
             Err(error) if self.options.keep_going && error.remote.is_none() => {
                 let mut faults = self.faults.borrow_mut();
-                if faults.len() < MOST_FAULTS {
+                if faults.len() < MAX_FAULTS {
                     faults.push(error);
                 }
                 Ok(())
@@ -96,26 +96,26 @@ impl<'a> Build<'a> {
         }
     }
 
-    /// Counts a directory. Directories that each name others twice multiply, so
-    /// their number has a bound.
+    /// Counts a directory visit. The limit prevents exponential growth from repeated
+    /// references.
     pub fn enter(&self) -> Result<(), Error> {
         self.entered.set(self.entered.get() + 1);
-        if self.entered.get() <= MOST_DIRECTORIES {
+        if self.entered.get() <= MAX_DIRECTORIES {
             return Ok(());
         }
         Err(Error::new(eco_format!(
-            "more than {MOST_DIRECTORIES} directories are built"
+            "more than {MAX_DIRECTORIES} directories in one build"
         )))
     }
 
-    /// Changes objects, with the schema in force.
-    pub fn run(&self, step: &Step, map: &mut ResMap) -> Result<(), Error> {
+    /// Runs a transformer with the active schema.
+    pub fn run(&self, step: &Transformer, map: &mut ResMap) -> Result<(), Error> {
         map.check_pasts()?;
         let schema = self.schema.borrow().clone();
-        if let Step::StrategicMerge(patches) = step {
+        if let Transformer::StrategicMerge(patches) = step {
             let mut comments = self.comments.borrow_mut();
-            comments.note(&patches.patches, self.sources);
-            comments.note(map.iter(), self.sources);
+            comments.collect(&patches.patches, self.sources);
+            comments.collect(map.iter(), self.sources);
             if !comments.schemas.is_empty() {
                 let base = match &schema {
                     None => Schema::built_in(),
@@ -132,9 +132,9 @@ impl<'a> Build<'a> {
         }
     }
 
-    /// Notes that objects were read. Of kinds that are not built in the schema in
-    /// force is asked: fails when that could not be read.
-    pub fn note_kinds(&self, objects: &[Node]) -> Result<(), Error> {
+    /// Records that objects were loaded. Kinds that are not built in require the active schema,
+    /// so this fails if that is invalid.
+    pub fn record_kinds(&self, objects: &[Node]) -> Result<(), Error> {
         let unknown = |object: &Node| {
             let gvk = Gvk::of(object);
             let scope = Schema::built_in().is_namespaced(&gvk.api_version(), &gvk.kind);
@@ -144,7 +144,7 @@ impl<'a> Build<'a> {
             return Ok(());
         }
         if self.options.custom_schema_only {
-            self.asked_scope.set(true);
+            self.scope_queried.set(true);
         }
         match &*self.schema.borrow() {
             Some(Err(error)) => Err(error.clone()),
@@ -152,9 +152,8 @@ impl<'a> Build<'a> {
         }
     }
 
-    /// Chooses the schema an `openapi` field asks for. The first file that
-    /// chooses one wins, and the root comes first. Fails when the field names
-    /// what is not there.
+    /// Selects the schema from an `openapi` field. The first selection wins, starting at the
+    /// root. Fails on a missing file or unknown version.
     pub fn choose_schema(&self, openapi: &Pairs, loader: &Loader<'_>) -> Result<(), Error> {
         let field = |name: &str| openapi.iter().find(|(key, _)| key == name).map(|(_, v)| v);
         let text = match field("path") {
@@ -179,7 +178,9 @@ impl<'a> Build<'a> {
             }
             (Some((path, (id, text))), None) => Some(
                 syntax::json(&text, id)
-                    .map(|document| Arc::new(tables::read_openapi(&document, self.place())))
+                    .map(|document| {
+                        Arc::new(tables::read_openapi(&document, self.built_in_precedence()))
+                    })
                     .map_err(|e| e.during("invalid schema file").at(path.span)),
             ),
             (None, Some(version)) if version.text == BUILT_IN_SCHEMA => {
@@ -198,9 +199,9 @@ impl<'a> Build<'a> {
         Ok(())
     }
 
-    /// Where the built-in schema lies when a file brings another.
-    fn place(&self) -> BuiltIn {
-        match (self.options.custom_schema_only, self.asked_scope.get()) {
+    /// Returns the precedence of the built-in schema relative to a custom one.
+    fn built_in_precedence(&self) -> BuiltIn {
+        match (self.options.custom_schema_only, self.scope_queried.get()) {
             (false, _) => BuiltIn::Below,
             (true, true) => BuiltIn::Above,
             (true, false) => BuiltIn::Absent,

@@ -1,5 +1,5 @@
-//! Behaviour of whole builds that the vectors do not cover: places, remotes,
-//! limits, and a kustomization given instead of the file.
+//! Build behaviour that the conformance vectors do not cover: spans, remotes, limits and
+//! in-memory kustomizations.
 
 use std::sync::Arc;
 
@@ -16,12 +16,12 @@ fn documents(files: &[(&str, &str)]) -> Documents {
     Documents::new(tree(files), Sources::new())
 }
 
-fn place(documents: &Documents, node: &Node) -> String {
+fn location(documents: &Documents, node: &Node) -> String {
     let location = documents.sources().location(node.span).unwrap();
     format!("{}:{}", location.file, location.line)
 }
 
-fn blame(documents: &Documents, error: &Error) -> String {
+fn error_location(documents: &Documents, error: &Error) -> String {
     let location = documents.sources().location(error.span.unwrap()).unwrap();
     format!("{}:{}", location.file, location.line)
 }
@@ -30,7 +30,7 @@ const CONFIG_MAP: &str =
     "apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: app\ndata:\n  a: old\n";
 
 #[test]
-fn a_value_is_placed_where_it_was_set() {
+fn values_have_the_span_that_set_them() {
     let documents = documents(&[
         ("base/kustomization.yaml", "resources:\n- app.yaml\n"),
         ("base/app.yaml", CONFIG_MAP),
@@ -41,7 +41,7 @@ fn a_value_is_placed_where_it_was_set() {
     ]);
     let output = build(&documents, "top", &Options::default()).unwrap();
     let object = &output.objects()[0];
-    let at = |path: &[&str]| place(&documents, object.path(path).unwrap());
+    let at = |path: &[&str]| location(&documents, object.path(path).unwrap());
     assert_eq!(at(&["data", "a"]), "base/app.yaml:6");
     assert_eq!(at(&["data", "b"]), "top/kustomization.yaml:10");
     assert_eq!(at(&["metadata", "namespace"]), "top/kustomization.yaml:2");
@@ -64,7 +64,7 @@ fn a_kustomization_can_be_given_instead_of_the_file() {
 }
 
 #[test]
-fn errors_say_what_entry_is_to_blame() {
+fn errors_point_at_the_failing_entry() {
     let documents = documents(&[
         (
             "kustomization.yaml",
@@ -73,14 +73,14 @@ fn errors_say_what_entry_is_to_blame() {
         ("app.yaml", CONFIG_MAP),
     ]);
     let error = build(&documents, "", &Options::default()).unwrap_err();
-    assert_eq!(blame(&documents, &error), "kustomization.yaml:3");
+    assert_eq!(error_location(&documents, &error), "kustomization.yaml:3");
     assert!(error.to_string().starts_with(
         "accumulating resources: accumulation err='accumulating resources from 'missing.yaml': '/missing.yaml' doesn't exist': must build at directory"
     ));
 }
 
 #[test]
-fn old_fields_are_warned_of() {
+fn warns_about_deprecated_fields() {
     let documents = documents(&[
         (
             "kustomization.yaml",
@@ -116,7 +116,7 @@ fn nothing_outside_is_read() {
 }
 
 #[test]
-fn directories_that_name_each_other_end() {
+fn mutual_references_terminate() {
     let documents = documents(&[
         ("a/kustomization.yaml", "resources: [../b]\n"),
         ("b/kustomization.yaml", "resources: [../a]\n"),
@@ -139,7 +139,7 @@ fn a_long_chain_of_directories_does_not_exhaust_the_stack() {
         .collect();
     let documents = documents(&files);
     let error = build(&documents, "d0", &Options::default()).unwrap_err();
-    assert!(error.to_string().contains("kustomizations name each other"));
+    assert!(error.to_string().contains("nested kustomizations"));
 }
 
 struct Mirror;
@@ -172,7 +172,7 @@ fn build_remote(entry: &str) -> (Documents, Result<Output, Error>) {
 }
 
 #[test]
-fn remote_bases_come_from_whoever_serves_them() {
+fn loads_remote_bases_from_provider() {
     let (documents, output) = build_remote("https://github.com/o/r//sub?ref=v1.0");
     let output = output.unwrap();
     assert_eq!(output.objects().len(), 1);
@@ -181,7 +181,7 @@ fn remote_bases_come_from_whoever_serves_them() {
     };
     assert!(remote.available && remote.pinned);
     assert_eq!(
-        place(&documents, &output.objects()[0]),
+        location(&documents, &output.objects()[0]),
         "https://github.com/o/r@v1.0/sub/app.yaml:1"
     );
     let (_, output) = build_remote("https://host.example/crd.yaml");
@@ -190,7 +190,7 @@ fn remote_bases_come_from_whoever_serves_them() {
 }
 
 #[test]
-fn a_remote_base_that_nobody_serves_is_named() {
+fn reports_unavailable_remote_base() {
     for entry in [
         "https://github.com/o/r?ref=main",
         "git@host.example:o/r.git",
@@ -199,7 +199,7 @@ fn a_remote_base_that_nobody_serves_is_named() {
         let (documents, result) = build_remote(entry);
         let error = result.unwrap_err();
         assert_eq!(error.remote.as_deref(), Some(entry), "{error}");
-        assert_eq!(blame(&documents, &error), "kustomization.yaml:2");
+        assert_eq!(error_location(&documents, &error), "kustomization.yaml:2");
     }
 }
 
@@ -247,7 +247,10 @@ fn a_build_that_keeps_going_leaves_out_what_fails() {
         ("top/other.yaml", &CONFIG_MAP.replace("app", "other")),
     ]);
     let strict = build(&documents, "top", &Options::default()).unwrap_err();
-    assert_eq!(blame(&documents, &strict), "top/kustomization.yaml:1");
+    assert_eq!(
+        error_location(&documents, &strict),
+        "top/kustomization.yaml:1"
+    );
     let options = Options {
         keep_going: true,
         ..Options::default()
@@ -259,7 +262,11 @@ fn a_build_that_keeps_going_leaves_out_what_fails() {
         .map(|r| r.id().name.clone())
         .collect();
     assert_eq!(names, ["x-app", "x-other"]);
-    let places: Vec<_> = output.faults.iter().map(|f| blame(&documents, f)).collect();
+    let places: Vec<_> = output
+        .faults
+        .iter()
+        .map(|f| error_location(&documents, f))
+        .collect();
     assert_eq!(
         places,
         [
@@ -274,7 +281,7 @@ fn a_build_that_keeps_going_leaves_out_what_fails() {
 
 /// All generators are read before the first one runs, and none after one that fails.
 #[test]
-fn the_first_fault_of_the_generators_is_told() {
+fn reports_first_generator_error() {
     let cause = |kustomization: &str| {
         let documents = documents(&[("kustomization.yaml", kustomization)]);
         build(&documents, "", &Options::default())
@@ -289,7 +296,7 @@ fn the_first_fault_of_the_generators_is_told() {
     assert!(cause(&format!("{absent}{second}")).contains("absent"));
 }
 
-/// What the generator says goes into the text of an object, which then must read.
+/// The generator interpolates its settings into YAML, which must then parse.
 #[test]
 fn an_iam_policy_is_read_from_its_text() {
     let kustomization = |more: &str| {
@@ -319,7 +326,7 @@ fn an_iam_policy_is_read_from_its_text() {
 /// Metadata of a kustomization file is as strict as its other fields, and the
 /// message names the field in it.
 #[test]
-fn a_label_of_the_file_that_is_a_number_is_named() {
+fn reports_numeric_metadata_label() {
     let documents = documents(&[("kustomization.yaml", "metadata: {labels: {a: 1}}\n")]);
     let error = build(&documents, "", &Options::default()).unwrap_err();
     assert!(

@@ -1,13 +1,13 @@
-//! Finding fields without changing anything: objects share their nodes with
-//! the parsed files, and asking for a mutable node copies everything above it.
+//! Locates fields without mutating. Objects share nodes with the parsed files, so mutable
+//! access copies every ancestor.
 
 use ecow::{EcoString, EcoVec, eco_format};
 use yaml::{Node, Value};
 
 use crate::error::Error;
 
-/// The way from an object to one of its nodes: indices of entries and items.
-pub(crate) type Trail = EcoVec<usize>;
+/// The path from an object to a node, as indices of entries and items.
+pub(crate) type NodePath = EcoVec<usize>;
 
 /// Splits a path at `/`; a `\/` is part of a name, a leading `/` is ignored.
 pub(crate) fn split_path(path: &str) -> EcoVec<EcoString> {
@@ -31,25 +31,24 @@ pub(crate) fn split_path(path: &str) -> EcoVec<EcoString> {
     parts
 }
 
-/// Calls `visit` with every node a field path leads to, and the way to it.
-/// Lists on the way are passed through. Fails where the path goes on and the
-/// object has a scalar, and where `visit` fails.
+/// Calls `visit` with each node that matches a field path, descending into lists. Fails if the
+/// path continues past a scalar or `visit` fails.
 pub(crate) fn locate(
     node: &Node,
     path: &[EcoString],
-    visit: &mut dyn FnMut(&Node, &Trail) -> Result<(), Error>,
+    visit: &mut dyn FnMut(&Node, &NodePath) -> Result<(), Error>,
 ) -> Result<(), Error> {
-    walk(node, path, &mut Trail::new(), visit)
+    walk(node, path, &mut NodePath::new(), visit)
 }
 
 fn walk(
     node: &Node,
     path: &[EcoString],
-    trail: &mut Trail,
-    visit: &mut dyn FnMut(&Node, &Trail) -> Result<(), Error>,
+    node_path: &mut NodePath,
+    visit: &mut dyn FnMut(&Node, &NodePath) -> Result<(), Error>,
 ) -> Result<(), Error> {
     let Some((first, rest)) = path.split_first() else {
-        return visit(node, trail);
+        return visit(node, node_path);
     };
     if node.is_null() {
         return Ok(());
@@ -57,9 +56,9 @@ fn walk(
     match &node.value {
         Value::Sequence(items) => {
             for (index, item) in items.iter().enumerate() {
-                trail.push(index);
-                let result = walk(item, path, trail, visit);
-                trail.pop();
+                node_path.push(index);
+                let result = walk(item, path, node_path, visit);
+                node_path.pop();
                 result.map_err(|e| {
                     e.during(eco_format!("visit traversal on path: [{}]", path.join(" ")))
                 })?;
@@ -77,19 +76,19 @@ fn walk(
             let Some((index, entry)) = found.and_then(|at| Some((at, entries.get(at)?))) else {
                 return Ok(());
             };
-            trail.push(index);
-            let result = walk(&entry.value, rest, trail, visit);
-            trail.pop();
+            node_path.push(index);
+            let result = walk(&entry.value, rest, node_path, visit);
+            node_path.pop();
             result
         }
         Value::Scalar(_) => Err(Error::new("expected sequence or mapping node").at(node.span)),
     }
 }
 
-/// The node at the end of a way, to change.
-pub(crate) fn node_at_mut<'a>(node: &'a mut Node, trail: &[usize]) -> Option<&'a mut Node> {
+/// Returns the node at a path mutably.
+pub(crate) fn node_at_mut<'a>(node: &'a mut Node, node_path: &[usize]) -> Option<&'a mut Node> {
     let mut node = node;
-    for index in trail {
+    for index in node_path {
         node = match &mut node.value {
             Value::Sequence(items) => items.make_mut().get_mut(*index)?,
             Value::Mapping(entries) => &mut entries.make_mut().get_mut(*index)?.value,
@@ -120,13 +119,16 @@ mod tests {
         let mut node = Node::map([("list", Node::seq([item("a"), item("b")]))]);
         let mut found = Vec::new();
         let path = split_path("list/name");
-        locate(&node, &path, &mut |node, trail| {
-            found.push((node.as_str().map(str::to_owned), trail.clone()));
+        locate(&node, &path, &mut |node, node_path| {
+            found.push((node.as_str().map(str::to_owned), node_path.clone()));
             Ok(())
         })
         .unwrap();
         assert_eq!(found.len(), 2);
-        let (_, trail) = &found[1];
-        assert_eq!(node_at_mut(&mut node, trail).unwrap().as_str(), Some("b"));
+        let (_, node_path) = &found[1];
+        assert_eq!(
+            node_at_mut(&mut node, node_path).unwrap().as_str(),
+            Some("b")
+        );
     }
 }

@@ -1,0 +1,6 @@
+//! Integration tests.
+#![cfg(test)]
+
+#[cfg(feature = "git")]
+mod commit;
+mod disk;
