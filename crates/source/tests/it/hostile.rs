@@ -278,7 +278,7 @@ fn rejects_oversized_and_stalled_responses() {
         true => ok("something else"),
         false => right(request),
     };
-    run("layer", overrides).check("digest-mismatch", "was promised", 80);
+    run("layer", overrides).check("digest-mismatch", "expected sha256:", 80);
 }
 
 /// Memory use is a small multiple of the index size: 101 MiB for 49 MiB.

@@ -161,8 +161,11 @@ fn rejects_invalid_registry_responses() {
     for (body, what) in [
         ("{}", "no layer"),
         ("nothing", "invalid response"),
-        (r#"{"layers": [{"digest": "sha512:00"}]}"#, "no SHA-256"),
-        (r#"{"layers": [{"digest": "../../../etc"}]}"#, "no SHA-256"),
+        (r#"{"layers": [{"digest": "sha512:00"}]}"#, "not a SHA-256"),
+        (
+            r#"{"layers": [{"digest": "../../../etc"}]}"#,
+            "not a SHA-256",
+        ),
     ] {
         let directory = tempfile::tempdir().unwrap();
         let server = registry(move |path| path.contains("/manifests/").then(|| ok(body)));
