@@ -1,4 +1,6 @@
 //! Integration tests of baselines and fingerprints.
 
+#![cfg(test)]
+
 mod fingerprints;
 mod matching;
