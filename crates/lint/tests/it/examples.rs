@@ -2,8 +2,8 @@
 //!
 //! `FLUXLINT_BLESS=1` rewrites the `expect` blocks that do not match.
 
-use link::Linked;
-use lint::{Finding, Question, Severity};
+use engine::AnalysisOptions;
+use lint::{Finding, FindingSource, Severity};
 use yaml::{Sources, Span};
 
 use crate::fixture::{self, CLUSTER_STATE};
@@ -48,17 +48,21 @@ fn examples_produce_the_expected_findings() {
 
 /// Returns all findings of `rule`, and the warnings and errors of all but the timing rules.
 fn check(rule: &str, example: &Example) -> Vec<Actual> {
-    let (config, repository) = fixture::render(&example.files);
-    let source_map = &repository.texts;
-    let state = example.files.get(CLUSTER_STATE).map(|text| {
-        observed::read_state(CLUSTER_STATE, text.as_bytes(), source_map).expect("a cluster state")
-    });
-    let linked = Linked::new(&repository.worlds[0], &config);
-    let findings = lint::judge_against(&linked, state.as_ref(), source_map, None).findings;
-    findings
-        .iter()
-        .filter(|f| f.rule == rule || (f.severity > Severity::Info && f.source != Question::Timing))
-        .map(|finding| Actual::new(finding, source_map))
+    let snapshot = fixture::render(&example.files);
+    let mut options = AnalysisOptions::default();
+    if let Some(state) = example.files.get(CLUSTER_STATE) {
+        options
+            .observations
+            .read_cluster_state(&snapshot, CLUSTER_STATE, state.as_bytes())
+            .expect("a cluster state");
+    }
+    snapshot
+        .analyse(&options)
+        .findings()
+        .filter(|f| {
+            f.rule == rule || (f.severity > Severity::Info && f.source != FindingSource::Timing)
+        })
+        .map(|finding| Actual::new(finding, snapshot.source_map()))
         .collect()
 }
 

@@ -2,25 +2,27 @@
 
 use std::collections::BTreeMap;
 
-use config::Config;
-use flux::Settings;
+use config::{Config, FILE_NAME};
+use engine::{Project, RenderOptions, Snapshot};
 use vfs::{Memory, Tree};
-use yaml::Sources;
 
 /// The file that an example passes as `--cluster-state`. It is not part of the repository.
 pub const CLUSTER_STATE: &str = "cluster-state.json";
 
 /// Renders the entrypoint `clusters/main`.
-pub fn render(files: &BTreeMap<String, String>) -> (Config, model::Repository) {
-    let source_map = Sources::new();
-    let config = match files.get(config::FILE_NAME) {
-        Some(text) => Config::parse(config::FILE_NAME, text, &source_map).expect("a valid config"),
-        None => Config::default(),
-    };
+pub fn render(files: &BTreeMap<String, String>) -> Snapshot {
     let files = files.iter().filter(|(path, _)| *path != CLUSTER_STATE);
     let files = files.map(|(path, text)| (path, text.as_bytes()));
     let tree = Tree::new(Memory::new(files).expect("valid paths"));
-    let mut settings = Settings::from_config(&config);
-    settings.entrypoints = vec!["clusters/main".into()];
-    (config, flux::render(tree, source_map, &settings, &|_| {}))
+    let mut project = Project::from_tree(tree).expect("a valid config");
+    // An entrypoint in `RenderOptions` would make the snapshot partial and disable FL-G009.
+    let defaults = Config::parse(
+        FILE_NAME,
+        "entrypoints: [clusters/main]",
+        &Default::default(),
+    );
+    project.config_mut().entrypoints = defaults.expect("a valid config").entrypoints;
+    project
+        .render(&RenderOptions::default())
+        .expect("an entrypoint")
 }

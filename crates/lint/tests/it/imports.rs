@@ -1,7 +1,5 @@
 //! Findings point at the field that causes an import, so every import needs a span.
 
-use link::Linked;
-
 use crate::fixture;
 use crate::markdown::documents;
 
@@ -10,8 +8,8 @@ fn every_import_has_a_span() {
     let mut count = 0;
     for document in documents() {
         for example in &document.examples {
-            let (config, repository) = fixture::render(&example.files);
-            let linked = Linked::new(&repository.worlds[0], &config);
+            let graphs = fixture::render(&example.files).graphs();
+            let linked = graphs[0].linked();
             for import in &linked.imports {
                 count += 1;
                 let component = linked.component(import.component).expect("a component");

@@ -19,12 +19,12 @@ fn shuffling_components_and_objects_does_not_change_results() {
     let mut failures = Vec::new();
     for document in documents() {
         for example in &document.examples {
-            let (config, repository) = fixture::render(&example.files);
-            for entrypoint in &repository.worlds {
-                let original = analyse(entrypoint, &config, &repository.texts);
+            let snapshot = fixture::render(&example.files);
+            for entrypoint in snapshot.entrypoints() {
+                let original = analyse(entrypoint, snapshot.config(), snapshot.source_map());
                 for _ in 0..3 {
                     let shuffled = shuffled(entrypoint, &mut random);
-                    let found = analyse(&shuffled, &config, &repository.texts);
+                    let found = analyse(&shuffled, snapshot.config(), snapshot.source_map());
                     runs += 1;
                     if let Some(difference) = original.difference(&found) {
                         failures.push(format!(
@@ -71,7 +71,7 @@ impl Outcome {
 
 fn analyse(entrypoint: &World, config: &Config, source_map: &Sources) -> Outcome {
     let linked = Linked::new(entrypoint, config);
-    let findings = lint::judge_linked(&linked, source_map, None).findings;
+    let findings = lint::check_linked(&linked, source_map, None).findings;
     Outcome {
         graph: graph(&linked),
         deadlocks: deadlocks(&linked),
