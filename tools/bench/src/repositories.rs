@@ -188,9 +188,9 @@ fn kustomizations(repository: &Repository) -> Result<Vec<PathBuf>, String> {
     // The program writes into the directories that it builds.
     let tree = base.join("tree");
     peers::copy(&repository.unpack()?, &tree).map_err(|e| e.to_string())?;
-    let rendered = compare::render(&tree, &repository.entrypoints)?;
+    let snapshot = repository.render(engine::RenderOptions::default())?;
     let mut found = Vec::new();
-    for world in &rendered.worlds {
+    for world in snapshot.entrypoints() {
         for component in &world.components {
             let (Some(object), model::Spec::Kustomization(spec)) =
                 (&component.object, &component.spec)

@@ -2,19 +2,15 @@
 //! from loopback servers, warm runs request only missing sources again, and offline runs send
 //! no requests.
 
-use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use corpus::list::{self, Repository};
 use corpus::sources::Stage;
-use flux::{Mirror, Settings};
+use engine::{AnalysisOptions, NetworkOptions, RenderOptions};
 use harness::args::Args;
 use harness::process::median;
-use link::{Linked, Options as LinkOptions};
-use rayon::prelude::*;
-use source::{Instead, Options, Sources, Spent, Statistics};
-use supply::{Network, Replaced};
-use vfs::{Disk, Tree};
+use serde_json::json;
+use source::{Spent, Statistics};
 
 /// The default repositories: those with the most releases.
 const REPOSITORIES: [&str; 4] = [
@@ -27,7 +23,7 @@ const REPOSITORIES: [&str; 4] = [
 /// One run.
 struct Row {
     wall: Duration,
-    had: Statistics,
+    statistics: Statistics,
 }
 
 /// Prints medians of `--rounds` (5) warm runs per repository.
@@ -79,45 +75,40 @@ fn measure(
     cache: &std::path::Path,
     offline: bool,
 ) -> Result<Row, String> {
-    let tree = repository.unpack()?;
-    let tree = Tree::new(Disk::new(&tree).map_err(|error| error.to_string())?);
-    let begun = Instant::now();
-    let mut options = Options::new(cache.to_path_buf());
-    options.offline = offline;
-    let sources = Arc::new(Sources::new(options));
-    let network = Network::new(Some(sources.clone()));
-    let network = Replaced::new(network, Instead::new(stage.origin.replaced.clone()));
-    let mirror: Arc<dyn Mirror> = Arc::new(network);
-    let config = config::Config::default();
-    let settings = Settings {
-        entrypoints: repository.entrypoints.iter().map(Into::into).collect(),
-        mirrors: vec![mirror],
-        ..Settings::from_config(&config)
-    };
-    let texts = yaml::Sources::new();
-    let rendered = flux::render(tree, texts.clone(), &settings, &|_| {});
-    let judged = rendered.worlds.par_iter().map(|world| {
-        let linked = Linked::with(world, &config, LinkOptions::default());
-        lint::judge_against(&linked, None, &texts, None)
-            .findings
-            .len()
-    });
-    let _: usize = judged.sum();
+    let rewrites = stage.origin.replaced.iter();
+    let mirrors: Vec<_> = rewrites
+        .map(|(url, path)| json!({"url": url, "path": path}))
+        .collect();
+    let config = json!({"sources": {"mirrors": mirrors}}).to_string();
+    let project = repository
+        .project()?
+        .with_config(&config)
+        .map_err(|e| e.to_string())?;
+    let mut network = NetworkOptions::default();
+    network.offline = offline;
+    network.cache_dir = Some(cache.to_owned());
+    let mut options = RenderOptions::default();
+    options.entrypoints.clone_from(&repository.entrypoints);
+    options.network = Some(network);
+
+    let start = Instant::now();
+    let snapshot = project.render(&options).map_err(|e| e.to_string())?;
+    let _analysis = snapshot.analyse(&AnalysisOptions::default());
     Ok(Row {
-        wall: begun.elapsed(),
-        had: sources.statistics(),
+        wall: start.elapsed(),
+        statistics: snapshot.fetch_statistics().copied().unwrap_or_default(),
     })
 }
 
 fn print(repository: &Repository, what: &str, rows: &[Row]) {
     let wall = median(rows.iter().map(|row| row.wall).collect());
     let of = |pick: fn(&Spent) -> Duration| {
-        median(rows.iter().map(|row| pick(&row.had.spent)).collect())
+        median(rows.iter().map(|row| pick(&row.statistics.spent)).collect())
     };
     let ms = |time: Duration| format!("{:.1}", time.as_secs_f64() * 1e3);
     let threads = rayon::current_num_threads() as f64;
     let share = of(Spent::total).as_secs_f64() / (wall.as_secs_f64() * threads);
-    let first = rows.first().map(|row| row.had).unwrap_or_default();
+    let first = rows.first().map(|row| row.statistics).unwrap_or_default();
     println!(
         "{:<26} {:>4} {:<7} {:>6}ms {:>6} {:>8.1} | {:>7} {:>7} {:>7} {:>7} {:>7} | {:>5.1}%",
         repository.name,

@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use ecow::EcoString;
+use engine::RenderOptions;
 use harness::oracle::{Pool, Response};
 use harness::{parallel, paths};
 use model::{Component, ComponentKind, Problem, Repository as Rendered, State, World};
@@ -29,20 +30,11 @@ pub struct Comparison {
     pub differences: Vec<String>,
 }
 
-/// Renders a repository natively, from these entrypoints.
-pub fn render(tree: &Path, entrypoints: &[String]) -> Result<Rendered, String> {
-    let settings = flux::Settings {
-        entrypoints: entrypoints.iter().map(EcoString::from).collect(),
-        ..flux::Settings::default()
-    };
-    let disk = vfs::Tree::new(vfs::WorkTree::new(tree).map_err(|e| e.to_string())?);
-    Ok(flux::render(disk, yaml::Sources::new(), &settings, &|_| {}))
-}
-
 /// Compares every Kustomization of the repository's own source.
 pub fn compare(pool: &Pool, repository: &Repository) -> Result<Comparison, String> {
     let tree = repository.unpack()?;
-    let rendered = render(&tree, &repository.entrypoints)?;
+    let snapshot = repository.render(RenderOptions::default())?;
+    let rendered = snapshot.repository();
     let mut artifacts = Artifacts::new(pool, &tree, repository);
     let mut comparison = Comparison::default();
     for world in &rendered.worlds {
@@ -51,7 +43,7 @@ pub fn compare(pool: &Pool, repository: &Repository) -> Result<Comparison, Strin
             if component.key.kind != ComponentKind::Kustomization {
                 continue;
             }
-            match artifacts.of(&rendered, world, component)? {
+            match artifacts.of(rendered, world, component)? {
                 Ok(root) => requested.push((component, request(pool, world, component, &root))),
                 Err(reason) => comparison
                     .left_out

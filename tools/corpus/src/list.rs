@@ -4,6 +4,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+use engine::{Project, RenderOptions, Snapshot};
 use harness::{checkout, paths};
 use serde_json::json;
 use yaml::{FileId, Limits, Node};
@@ -68,6 +69,18 @@ impl Repository {
     /// Returns the directory that holds the unpacked tree; unpacked on first use.
     pub fn unpack(&self) -> Result<PathBuf, String> {
         checkout::packed(&self.name, &self.commit)
+    }
+
+    /// Renders all entrypoints in this process, with the default configuration.
+    pub fn render(&self, mut options: RenderOptions<'_>) -> Result<Snapshot, String> {
+        options.entrypoints.clone_from(&self.entrypoints);
+        self.project()?.render(&options).map_err(|e| e.to_string())
+    }
+
+    /// Opens the unpacked tree with the default configuration.
+    pub fn project(&self) -> Result<Project, String> {
+        let tree = vfs::WorkTree::new(&self.unpack()?).map_err(|e| e.to_string())?;
+        Ok(Project::unconfigured(vfs::Tree::new(tree)))
     }
 
     /// Returns a `fluxlint check --offline --format json` command for all entrypoints, with an

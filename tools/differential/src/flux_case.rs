@@ -3,12 +3,11 @@
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
-use ecow::EcoString;
+use engine::{Project, RenderOptions};
 use model::{Problem, Repository, State};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use vfs::{Memory, Tree};
-use yaml::Sources;
 
 /// The entrypoint, and the file in it that holds the Flux objects.
 const ENTRYPOINT: &str = "clusters/one";
@@ -113,12 +112,12 @@ impl FluxCase {
             .iter()
             .map(|(path, text)| (path, text.clone().into_bytes()));
         let tree = Tree::new(Memory::new(files).map_err(|e| vec![e.to_string()])?);
-        let settings = flux::Settings {
-            entrypoints: vec![EcoString::from(ENTRYPOINT)],
-            strict_substitution: Some(self.strict),
-            ..flux::Settings::default()
-        };
-        objects(&flux::render(tree, Sources::new(), &settings, &|_| {}))
+        let config = json!({"entrypoints": [ENTRYPOINT], "controllers": {"strictSubstitution": self.strict}});
+        let snapshot = Project::unconfigured(tree)
+            .with_config(&config.to_string())
+            .and_then(|project| project.render(&RenderOptions::default()))
+            .map_err(|e| vec![e.to_string()])?;
+        objects(snapshot.repository())
     }
 }
 

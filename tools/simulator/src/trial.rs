@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use config::Config;
-use flux::Settings;
+use engine::{Project, RenderOptions, Snapshot};
 use link::Linked;
 use model::{ComponentKind, Object, Rendered, State, World};
 use serde_json::Value;
@@ -37,10 +37,10 @@ pub struct Trial {
 /// Runs a plan. With `mutate`, also tests the graph with each edge kind removed.
 pub fn trial(plan: &Plan, seed: u64, mutate: bool) -> Result<Trial, String> {
     let written = files(plan);
-    let texts = Sources::new();
-    let config = Config::parse(config::FILE_NAME, &written.config, &texts)
-        .map_err(|error| error.to_string())?;
-    let world = world(&written, &config)?;
+    let snapshot = render(&written)?;
+    let config = snapshot.config().clone();
+    // The simulator edits the entrypoint and the graph, which are immutable in a snapshot.
+    let world = with_charts(&snapshot, &written)?;
     let linked = Linked::new(&world, &config);
     let mut outcomes = outcomes(&world, &config, seed);
     let prediction = Prediction::of(&linked);
@@ -83,17 +83,27 @@ pub fn trial(plan: &Plan, seed: u64, mutate: bool) -> Result<Trial, String> {
     })
 }
 
-/// Renders a plan's files and adds the chart objects to its releases.
-fn world(written: &Files, config: &Config) -> Result<World, String> {
+fn render(written: &Files) -> Result<Snapshot, String> {
     let files = written
         .files
         .iter()
         .map(|(path, text)| (path, text.as_bytes()));
     let tree = Tree::new(Memory::new(files).map_err(|error| error.to_string())?);
-    let mut settings = Settings::from_config(config);
-    settings.entrypoints = vec![ENTRYPOINT.into()];
-    let mut repository = flux::render(tree, Sources::new(), &settings, &|_| {});
-    let mut world = repository.worlds.pop().ok_or("no entrypoint")?;
+    let mut options = RenderOptions::default();
+    options.entrypoints = vec![ENTRYPOINT.into()];
+    Project::unconfigured(tree)
+        .with_config(&written.config)
+        .and_then(|project| project.render(&options))
+        .map_err(|error| error.to_string())
+}
+
+/// Returns the rendered entrypoint with the plan's chart objects added to its releases.
+fn with_charts(snapshot: &Snapshot, written: &Files) -> Result<World, String> {
+    let mut world = snapshot
+        .entrypoints()
+        .last()
+        .ok_or("no entrypoint")?
+        .clone();
     for component in &mut world.components {
         let key = &component.key;
         let chart = written

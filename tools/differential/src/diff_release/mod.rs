@@ -10,7 +10,7 @@ use std::fmt::Write as _;
 use std::sync::Arc;
 
 use corpus::list::{self, Repository};
-use ecow::EcoString;
+use engine::RenderOptions;
 use harness::args::Args;
 use harness::oracle::Pool;
 use harness::{parallel, paths};
@@ -73,18 +73,13 @@ pub fn command(args: Args) -> Result<(), String> {
 
 /// Renders a repository and records the inputs of its releases.
 pub fn record(repository: &Repository) -> Result<Vec<Recorded>, String> {
-    let tree = repository.unpack()?;
     let corpus = paths::shared()?.join("corpus");
     let mirror = vfs::Disk::new(&corpus.join("mirror")).map_err(|e| e.to_string())?;
     let mirror = flux::IndexMirror::open(vfs::Tree::new(mirror))?;
     let recorder = Arc::new(Recorder::default());
-    let settings = flux::Settings {
-        entrypoints: repository.entrypoints.iter().map(EcoString::from).collect(),
-        mirrors: vec![Arc::new(mirror)],
-        engine: Some(recorder.clone()),
-        ..flux::Settings::default()
-    };
-    let disk = vfs::Tree::new(vfs::WorkTree::new(&tree).map_err(|e| e.to_string())?);
-    flux::render(disk, yaml::Sources::new(), &settings, &|_| {});
+    let mut options = RenderOptions::default();
+    options.mirrors = vec![Arc::new(mirror)];
+    options.hook = Some(recorder.clone());
+    repository.render(options)?;
     Ok(recorder.take())
 }
