@@ -1,14 +1,14 @@
 //! Deprecated names from earlier releases.
 
 use lint::Finding;
-use yaml::Sources;
+use yaml::SourceMap;
 
 use crate::{Baseline, Matching};
 
 impl Matching<'_> {
     #[doc(hidden)]
     #[deprecated(note = "renamed to `suppress`")]
-    pub fn leave_out(&mut self, findings: &mut Vec<Finding>, source_map: &Sources) {
+    pub fn leave_out(&mut self, findings: &mut Vec<Finding>, source_map: &SourceMap) {
         self.suppress(findings, source_map);
     }
 

@@ -4,7 +4,7 @@ use std::fmt::Write;
 
 use lint::Finding;
 use sha2::{Digest, Sha256};
-use yaml::Sources;
+use yaml::SourceMap;
 
 /// The length of the truncated digest, enough to distinguish findings of one component and
 /// rule.
@@ -18,7 +18,7 @@ const MAX_SUBJECT: usize = 200;
 ///
 /// Positions, file names and wording are not included, so the result survives moved lines,
 /// renamed files and fluxlint upgrades.
-pub fn fingerprint(finding: &Finding, source_map: &Sources) -> String {
+pub fn fingerprint(finding: &Finding, source_map: &SourceMap) -> String {
     let mut digest = Sha256::new();
     let mut add = |part: &str| {
         digest.update((part.len() as u64).to_le_bytes());
@@ -42,7 +42,7 @@ pub fn fingerprint(finding: &Finding, source_map: &Sources) -> String {
 }
 
 /// Returns the source text at the finding's span, if it is one short line.
-fn subject(finding: &Finding, source_map: &Sources) -> Option<String> {
+fn subject(finding: &Finding, source_map: &SourceMap) -> Option<String> {
     let span = source_map.location(finding.span?)?.span;
     let file = source_map.get(span.file)?;
     let text = file

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use lint::Finding;
-use yaml::Sources;
+use yaml::SourceMap;
 
 use crate::fingerprint;
 use crate::record::{Baseline, Entry, Level};
@@ -37,7 +37,7 @@ impl<'a> Matching<'a> {
     }
 
     /// Removes recorded findings, up to the recorded count and severity.
-    pub fn suppress(&mut self, findings: &mut Vec<Finding>, source_map: &Sources) {
+    pub fn suppress(&mut self, findings: &mut Vec<Finding>, source_map: &SourceMap) {
         findings.retain(|finding| {
             let severity = Level::from(finding.severity);
             let by_fingerprint = self

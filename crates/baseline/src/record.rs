@@ -5,7 +5,7 @@ use std::fmt;
 
 use lint::{Finding, Severity};
 use serde::{Deserialize, Serialize};
-use yaml::Sources;
+use yaml::SourceMap;
 
 use crate::fingerprint;
 
@@ -107,7 +107,7 @@ impl Baseline {
     /// Records findings of severity warning and above.
     pub fn record<'a>(
         findings: impl IntoIterator<Item = &'a Finding>,
-        source_map: &Sources,
+        source_map: &SourceMap,
     ) -> Self {
         let mut entries: BTreeMap<(String, Level), Entry> = BTreeMap::new();
         for finding in findings {
@@ -158,7 +158,7 @@ impl Baseline {
     }
 }
 
-fn entry(finding: &Finding, source_map: &Sources) -> Entry {
+fn entry(finding: &Finding, source_map: &SourceMap) -> Entry {
     let at = finding.span.and_then(|span| source_map.location(span));
     let component = finding.components.first().map(ToString::to_string);
     Entry {

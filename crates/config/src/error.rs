@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use yaml::{Location, Sources, Span};
+use yaml::{Location, SourceMap, Span};
 
 /// An error in the configuration, with its location and a suggested fix.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -49,7 +49,7 @@ impl Error {
     }
 
     /// Resolves the span to a file, line and column.
-    pub fn location(&self, sources: &Sources) -> Option<Location> {
+    pub fn location(&self, sources: &SourceMap) -> Option<Location> {
         sources.location(self.span?)
     }
 

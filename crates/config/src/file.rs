@@ -2,7 +2,7 @@
 
 use schemars::JsonSchema;
 use serde::Deserialize;
-use yaml::{Node, Sources};
+use yaml::{Node, SourceMap};
 
 use crate::decode::Decoder;
 use crate::rules::{is_rule, unknown_rule};
@@ -72,7 +72,7 @@ impl Config {
     ///
     /// Returns the first error: invalid YAML, more than one document, a duplicate or unknown
     /// key, or a value of the wrong type or format.
-    pub fn parse(name: &str, text: &str, sources: &Sources) -> Result<Config, Error> {
+    pub fn parse(name: &str, text: &str, sources: &SourceMap) -> Result<Config, Error> {
         let file = sources.add(name, text);
         let parsed = yaml::parse_with_duplicates(text, file, &yaml::Limits::default())
             .map_err(|error| Error::new(error.cause.as_str()).at(error.span))?;

@@ -103,7 +103,7 @@ impl Analysis {
     pub fn record_baseline(&self, previous: Option<&Baseline>) -> Baseline {
         let mut baseline = Baseline::record(self.findings(), self.snapshot.source_map());
         if let Some(previous) = previous {
-            baseline.keep_unseen(previous, |name| self.has_entrypoint(name));
+            baseline.keep_unchecked(previous, |name| self.has_entrypoint(name));
         }
         baseline
     }
@@ -112,13 +112,13 @@ impl Analysis {
     pub fn apply_baseline(&mut self, baseline: &Baseline) -> Stale {
         let mut matching = Matching::new(baseline);
         for result in &mut self.results {
-            let before = matching.left_out();
-            matching.leave_out(&mut result.findings, self.snapshot.source_map());
-            result.left_out += matching.left_out() - before;
+            let before = matching.suppressed();
+            matching.suppress(&mut result.findings, self.snapshot.source_map());
+            result.left_out += matching.suppressed() - before;
         }
         matching.stale(
             |name| self.has_entrypoint(name),
-            |rule| self.rules.has(rule),
+            |rule| self.rules.contains(rule),
         )
     }
 
@@ -138,8 +138,8 @@ fn run_rules(
 ) -> (EntrypointResult, UsedSuppressions) {
     let (linked, source_map) = (graph.linked(), graph.snapshot().source_map());
     let state = options.observations.cluster_state();
-    let mut outcome = lint::judge_against(linked, state, source_map, Some(today));
-    options.rules.keep(&mut outcome.findings);
+    let mut outcome = lint::check_against_cluster(linked, state, source_map, Some(today));
+    options.rules.retain(&mut outcome.findings);
     let result = EntrypointResult {
         kube_release: None,
         findings: lint::redact_findings(outcome.findings, source_map),

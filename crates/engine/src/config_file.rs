@@ -6,7 +6,7 @@ use std::path::Path;
 
 use config::{Config, FILE_NAME};
 use vfs::Tree;
-use yaml::Sources;
+use yaml::SourceMap;
 
 use crate::Error;
 
@@ -56,7 +56,7 @@ impl ConfigFile {
     }
 
     /// Parses the file, adds it to `source_map` and checks the rule names in it.
-    pub fn parse(&self, source_map: &Sources) -> Result<Config, Error> {
+    pub fn parse(&self, source_map: &SourceMap) -> Result<Config, Error> {
         let rules: Vec<_> = lint::RULES
             .iter()
             .map(|rule| (rule.id, rule.name))
@@ -66,7 +66,7 @@ impl ConfigFile {
             .map_err(|error| self.invalid(&error, source_map))
     }
 
-    fn invalid(&self, error: &config::Error, source_map: &Sources) -> Error {
+    fn invalid(&self, error: &config::Error, source_map: &SourceMap) -> Error {
         let location = match error.location(source_map) {
             Some(at) => format!("{}:{}:{}", at.file, at.line, at.column),
             None => self.name.clone(),

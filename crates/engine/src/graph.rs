@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use link::{Linked, Options};
-use model::{Durations, World};
+use model::{Durations, RenderedEntrypoint};
 use rayon::prelude::*;
 
 use crate::{Snapshot, pool};
@@ -35,7 +35,7 @@ impl DependencyGraph {
     }
 
     /// Returns the rendered entrypoint.
-    pub fn entrypoint(&self) -> &World {
+    pub fn entrypoint(&self) -> &RenderedEntrypoint {
         self.linked().world
     }
 

@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use source::{Instead, Options, Sources, Stop};
+use source::{Cancellation, Fetcher, Options, UrlRewrites};
 
 use crate::Project;
 
@@ -25,13 +25,13 @@ pub struct NetworkOptions {
     /// Receives download progress.
     pub progress: Option<FetchObserver>,
     /// Cancels downloads.
-    pub cancellation: Stop,
+    pub cancellation: Cancellation,
 }
 
 /// Creates the fetcher of a run, or returns `None` if no cache directory is known.
 ///
 /// The fetcher touches neither disk nor network before its first lookup.
-pub(crate) fn fetcher(project: &Project, network: &NetworkOptions) -> Option<Arc<Sources>> {
+pub(crate) fn fetcher(project: &Project, network: &NetworkOptions) -> Option<Arc<Fetcher>> {
     let configured = project.config().sources.cache_dir.as_ref();
     let directory = network
         .cache_dir
@@ -45,14 +45,14 @@ pub(crate) fn fetcher(project: &Project, network: &NetworkOptions) -> Option<Arc
     options.no_private_network = network.no_private_network;
     options.progress = network.progress.clone();
     options.stop = network.cancellation.clone();
-    Some(Arc::new(Sources::new(options)))
+    Some(Arc::new(Fetcher::new(options)))
 }
 
 /// Returns the entries of `sources.mirrors` that replace one URL with another.
-pub(crate) fn url_rewrites(project: &Project) -> Instead {
+pub(crate) fn url_rewrites(project: &Project) -> UrlRewrites {
     let entries = project.config().sources.mirrors.iter();
     let rewrites = entries.filter(|entry| is_url(&entry.path));
-    Instead::new(rewrites.filter_map(|entry| Some((entry.url.clone()?, entry.path.clone()))))
+    UrlRewrites::new(rewrites.filter_map(|entry| Some((entry.url.clone()?, entry.path.clone()))))
 }
 
 pub(crate) fn is_url(path: &str) -> bool {

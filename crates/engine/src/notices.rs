@@ -27,7 +27,7 @@ pub(crate) fn collect(
 ) -> Vec<Notice> {
     let config = snapshot.config();
     let is_complete = !snapshot.is_partial();
-    let keys = config.inert().into_iter().map(|inert| Notice {
+    let keys = config.unimplemented_keys().into_iter().map(|inert| Notice {
         message: format!("`{}` has no effect: {}", inert.key, inert.why).into(),
         span: Some(inert.span),
     });
@@ -42,7 +42,7 @@ pub(crate) fn collect(
             let rule = &entry.rule.value;
             let problem = match entry.until {
                 Some(until) if until < today => format!("expired on {until}"),
-                _ if !is_used && is_complete && rules.has(rule) => "matches nothing".into(),
+                _ if !is_used && is_complete && rules.contains(rule) => "matches nothing".into(),
                 _ => return None,
             };
             Some(Notice {
@@ -55,7 +55,7 @@ pub(crate) fn collect(
         .flat_map(|used| &used.comments)
         .cloned()
         .collect();
-    let errors = lint::doubts(
+    let errors = lint::suppression_errors(
         snapshot.source_map(),
         rules,
         is_complete.then_some(&used_comments),

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use lint::Notice;
 use model::Durations;
-use observed::{ClusterState, Form, Reading};
+use observed::{ClusterState, DurationSummary, InputFormat};
 
 use crate::{Error, Snapshot};
 
@@ -80,7 +80,7 @@ impl Observations {
 
 fn invalid(snapshot: &Snapshot, name: &str, subject: &str, error: &observed::Error) -> Error {
     let location = error
-        .place(snapshot.source_map())
+        .location(snapshot.source_map())
         .unwrap_or_else(|| name.to_owned());
     Error {
         help: error.help.as_ref().map(ToString::to_string),
@@ -90,7 +90,7 @@ fn invalid(snapshot: &Snapshot, name: &str, subject: &str, error: &observed::Err
 }
 
 /// Reports a file without durations, and entries of a YAML map that match no component.
-fn unusable_durations(snapshot: &Snapshot, name: &str, reading: &Reading) -> Vec<Notice> {
+fn unusable_durations(snapshot: &Snapshot, name: &str, reading: &DurationSummary) -> Vec<Notice> {
     if reading.measured.is_empty() {
         let message = format!(
             "{name} contains no durations for any of its {} components; Flux records those of \
@@ -102,7 +102,7 @@ fn unusable_durations(snapshot: &Snapshot, name: &str, reading: &Reading) -> Vec
             span: None,
         }];
     }
-    if reading.form != Form::List {
+    if reading.form != InputFormat::List {
         return Vec::new();
     }
     let components = snapshot

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use config::Config;
 use vfs::{Tree, WorkTree};
-use yaml::{Sources, Span};
+use yaml::{SourceMap, Span};
 
 use crate::config_file::ConfigFile;
 use crate::snapshot::format_location;
@@ -54,7 +54,7 @@ pub struct Project {
     config: Config,
     config_file: Option<ConfigFile>,
     /// Contains the configuration file only.
-    source_map: Arc<Sources>,
+    source_map: Arc<SourceMap>,
 }
 
 impl Project {
@@ -101,7 +101,7 @@ impl Project {
             tree,
             config: Config::default(),
             config_file: None,
-            source_map: Sources::new(),
+            source_map: SourceMap::new(),
         }
     }
 
@@ -119,7 +119,7 @@ impl Project {
 
     fn configure(mut self, file: Option<ConfigFile>) -> Result<Self, Error> {
         if let Some(file) = &file {
-            self.source_map = Sources::new();
+            self.source_map = SourceMap::new();
             self.config = file.parse(&self.source_map)?;
         }
         self.config_file = file;
@@ -164,8 +164,8 @@ impl Project {
 
     /// Creates the source map of a new snapshot. The configuration is its first file, as in the
     /// project's own map, so the spans of [`Project::config`] are valid in both.
-    pub(crate) fn new_source_map(&self) -> Result<Arc<Sources>, Error> {
-        let source_map = Sources::new();
+    pub(crate) fn new_source_map(&self) -> Result<Arc<SourceMap>, Error> {
+        let source_map = SourceMap::new();
         if let Some(file) = &self.config_file {
             file.parse(&source_map)?;
         }

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use flux::{Mirror, Progress, Settings};
-use supply::{Book, Network, Noted, Replaced};
+use supply::{LookupLog, Network, Recording, Rewriting};
 use vfs::GitRepository;
 
 use crate::{Error, NetworkOptions, Project, Snapshot, network, pool, settings};
@@ -22,7 +22,7 @@ pub struct RenderOptions<'a> {
     /// Mirrors that take precedence over the configured ones.
     pub mirrors: Vec<Arc<dyn Mirror>>,
     /// Records every source lookup and its result, for vendoring.
-    pub lookup_log: Option<Arc<Book>>,
+    pub lookup_log: Option<Arc<LookupLog>>,
     /// Compares or replaces the native renderers.
     pub hook: Option<Arc<dyn flux::Engine>>,
     /// Receives rendering progress.
@@ -45,11 +45,14 @@ impl Project {
             .and_then(|options| network::fetcher(self, options));
         if options.network.is_some() {
             let remote = Network::new(fetcher.clone());
-            mirrors.push(Arc::new(Replaced::new(remote, network::url_rewrites(self))));
+            mirrors.push(Arc::new(Rewriting::new(
+                remote,
+                network::url_rewrites(self),
+            )));
         }
         if let Some(log) = &options.lookup_log {
             for mirror in &mut mirrors {
-                *mirror = Arc::new(Noted::new(mirror.clone(), log.clone()));
+                *mirror = Arc::new(Recording::new(mirror.clone(), log.clone()));
             }
         }
         let git = self

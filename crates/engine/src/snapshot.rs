@@ -3,9 +3,9 @@
 use std::sync::Arc;
 
 use config::Config;
-use model::{Repository, World};
+use model::{RenderedEntrypoint, Repository};
 use source::Statistics;
-use yaml::{Sources, Span};
+use yaml::{SourceMap, Span};
 
 /// A rendered project with its configuration and source map. Immutable and cheap to clone.
 ///
@@ -41,7 +41,7 @@ impl Snapshot {
     }
 
     /// Returns the rendered entrypoints. There is at least one.
-    pub fn entrypoints(&self) -> &[World] {
+    pub fn entrypoints(&self) -> &[RenderedEntrypoint] {
         &self.0.repository.worlds
     }
 
@@ -51,7 +51,7 @@ impl Snapshot {
     }
 
     /// Returns the source files that spans point into.
-    pub fn source_map(&self) -> &Sources {
+    pub fn source_map(&self) -> &SourceMap {
         &self.0.repository.texts
     }
 
@@ -71,7 +71,7 @@ impl Snapshot {
     }
 }
 
-pub(crate) fn format_location(source_map: &Sources, span: Span) -> Option<String> {
+pub(crate) fn format_location(source_map: &SourceMap, span: Span) -> Option<String> {
     let at = source_map.location(span)?;
     Some(format!("{}:{}:{}", at.file, at.line, at.column))
 }

@@ -55,7 +55,7 @@ fn walk(
         .collect();
     let found = flux::render(
         tree.clone(),
-        yaml::Sources::new(),
+        yaml::SourceMap::new(),
         &Settings::default(),
         &|_| {},
     );
@@ -64,7 +64,7 @@ fn walk(
         mirrors: vec![mirror.clone()],
         ..Settings::default()
     };
-    let source_map = yaml::Sources::new();
+    let source_map = yaml::SourceMap::new();
     let start = Instant::now();
     let builds = std::sync::atomic::AtomicUsize::new(0);
     let count = |progress: flux::Progress<'_>| {
@@ -87,7 +87,7 @@ fn walk(
     Ok(())
 }
 
-fn report(world: &RenderedEntrypoint, entry: &Node, source_map: &yaml::Sources, verbose: bool) {
+fn report(world: &RenderedEntrypoint, entry: &Node, source_map: &yaml::SourceMap, verbose: bool) {
     let number = |key: &str| entry.get(key).and_then(Node::as_i64).unwrap_or(0);
     let count = |kind: ComponentKind| {
         world
@@ -151,7 +151,7 @@ fn kind(problem: &Problem) -> String {
     text.split([' ', '{']).next().unwrap_or_default().to_owned()
 }
 
-fn show(problem: &Problem, source_map: &yaml::Sources) -> String {
+fn show(problem: &Problem, source_map: &yaml::SourceMap) -> String {
     let at = |span: yaml::Span| {
         source_map
             .location(span)

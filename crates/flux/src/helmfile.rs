@@ -73,7 +73,7 @@ mod tests {
     fn listed(path: &str) -> Vec<String> {
         let files = vfs::Memory::new([(path, TEXT.as_bytes().to_vec())]);
         let tree = vfs::Tree::new(files.unwrap());
-        let documents = Documents::new(tree, yaml::Sources::new());
+        let documents = Documents::new(tree, yaml::SourceMap::new());
         let releases = releases(&documents).into_iter();
         releases
             .map(|one| format!("{}/{}", one.namespace, one.name))

@@ -7,7 +7,7 @@ use kustomize::Documents;
 use model::SourceKey;
 use rustc_hash::FxHashMap;
 use vfs::{Backend, DirEntry, Error, Filtered, Kind, Subtree, Tree};
-use yaml::Sources;
+use yaml::SourceMap;
 
 use crate::chart::{self, ChartRequest, LoadError, LoadedChart};
 use crate::mirror::url::canonical_url;
@@ -67,7 +67,7 @@ type Charts = FxHashMap<ChartRequest, Arc<OnceLock<ChartResult>>>;
 /// State shared by all entrypoints of a run.
 pub(crate) struct Workspace<'a> {
     pub settings: &'a Settings,
-    pub source_map: Arc<Sources>,
+    pub source_map: Arc<SourceMap>,
     repository: Tree,
     artifacts: Mutex<Artifacts>,
     charts: Mutex<Charts>,
@@ -75,7 +75,7 @@ pub(crate) struct Workspace<'a> {
 }
 
 impl<'a> Workspace<'a> {
-    pub fn new(repository: Tree, source_map: Arc<Sources>, settings: &'a Settings) -> Self {
+    pub fn new(repository: Tree, source_map: Arc<SourceMap>, settings: &'a Settings) -> Self {
         Workspace {
             settings,
             source_map,

@@ -1,10 +1,10 @@
 //! Handles SIGINT and SIGTERM.
 
-use source::Stop;
+use source::Cancellation;
 
 /// Installs a signal handler that exits without leaving partial cache entries.
 #[cfg(unix)]
-pub fn watch(stop: Stop) {
+pub fn watch(stop: Cancellation) {
     use signal_hook::consts::{SIGINT, SIGTERM};
     use signal_hook::iterator::Signals;
 
@@ -25,7 +25,7 @@ pub fn watch(_stop: Stop) {}
 
 /// Waits up to five seconds for pending writes, then exits.
 #[cfg(unix)]
-fn end(stop: &Stop, signal: i32) {
+fn end(stop: &Cancellation, signal: i32) {
     use std::io::{IsTerminal, Write};
     use std::time::Duration;
 

@@ -1,14 +1,14 @@
 //! Collects the missing resources of an analysed entrypoint.
 
 use ecow::{EcoString, eco_format};
-use link::{Cause, Import, Item, Linked, Supply};
+use link::{Cause, Import, Linked, Providers, ResourceRef};
 use lint::{External, Finding};
-use yaml::Sources;
+use yaml::SourceMap;
 
 use crate::draft::Draft;
 
 /// Adds the `externals` entries that would resolve the findings.
-pub(crate) fn findings(draft: &mut Draft, findings: &[Finding], source_map: &Sources) {
+pub(crate) fn findings(draft: &mut Draft, findings: &[Finding], source_map: &SourceMap) {
     for finding in findings {
         let Some(external) = &finding.external else {
             continue;
@@ -38,7 +38,7 @@ pub(crate) fn findings(draft: &mut Draft, findings: &[Finding], source_map: &Sou
 /// Adds Secrets without a producer that Flux objects, secret stores and issuers reference. They
 /// have no finding, because decryption keys and store credentials are normally created
 /// manually.
-pub(crate) fn secrets(draft: &mut Draft, linked: &Linked<'_>, source_map: &Sources) {
+pub(crate) fn secrets(draft: &mut Draft, linked: &Linked<'_>, source_map: &SourceMap) {
     for import in &linked.imports {
         let is_own = matches!(
             import.cause,
@@ -62,7 +62,7 @@ pub(crate) fn secrets(draft: &mut Draft, linked: &Linked<'_>, source_map: &Sourc
 
 fn secret(import: &Import) -> Option<(&EcoString, &EcoString)> {
     match &import.place.item {
-        Item::Object {
+        ResourceRef::Object {
             group,
             kind,
             namespace,
@@ -80,9 +80,9 @@ fn is_created_outside_git(
     namespace: &str,
     name: &str,
 ) -> bool {
-    let is_missing = match linked.supply(import) {
-        Supply::Nothing => true,
-        Supply::Given => !linked.given.has(&import.place) && !import.place.item.is_undecided(),
+    let is_missing = match linked.providers_of(import) {
+        Providers::Nothing => true,
+        Providers::Given => !linked.given.has(&import.place) && !import.place.item.is_undecided(),
         _ => false,
     };
     let names = linked.exports.names(&import.place.cluster, "", "Secret");

@@ -8,7 +8,7 @@ use std::process::ExitCode;
 
 use kustomize::{Documents, Options, build};
 use vfs::{Disk, Tree};
-use yaml::Sources;
+use yaml::SourceMap;
 
 fn main() -> Result<ExitCode, Box<dyn Error>> {
     let mut arguments = std::env::args().skip(1);
@@ -20,7 +20,7 @@ fn main() -> Result<ExitCode, Box<dyn Error>> {
 
     // One `Documents` serves any number of builds, in parallel too: every file is
     // read and parsed once.
-    let documents = Documents::new(Tree::new(Disk::new(Path::new(&root))?), Sources::new());
+    let documents = Documents::new(Tree::new(Disk::new(Path::new(&root))?), SourceMap::new());
     match build(&documents, &dir, &Options::default()) {
         Ok(output) => {
             for warning in &output.warnings {

@@ -7,7 +7,7 @@ use std::sync::{Arc, Mutex, MutexGuard, OnceLock};
 use ecow::EcoString;
 use rustc_hash::{FxBuildHasher, FxHashMap};
 use vfs::{Kind, Tree};
-use yaml::{FileId, Node, Origin, Sources, Span};
+use yaml::{FileId, Node, Origin, SourceMap, Span};
 
 use crate::error::{Cause, Error};
 use crate::kustomization::Kustomization;
@@ -24,7 +24,7 @@ type Shard<K, V> = Mutex<FxHashMap<K, Arc<V>>>;
 /// is read and parsed once.
 pub struct Documents {
     tree: Tree,
-    sources: Arc<Sources>,
+    sources: Arc<SourceMap>,
     /// The prefix of file names in the source map.
     prefix: EcoString,
     files: [Shard<EcoString, File>; SHARDS],
@@ -54,12 +54,12 @@ type RemoteTree = OnceLock<Option<Arc<Documents>>>;
 
 impl Documents {
     /// Creates a cache for `tree` whose spans refer to `sources`.
-    pub fn new(tree: Tree, sources: Arc<Sources>) -> Self {
+    pub fn new(tree: Tree, sources: Arc<SourceMap>) -> Self {
         Documents::with_prefix(tree, sources, "")
     }
 
     /// Like [`Documents::new`], but prefixes each file name in `sources`.
-    pub fn with_prefix(tree: Tree, sources: Arc<Sources>, prefix: &str) -> Self {
+    pub fn with_prefix(tree: Tree, sources: Arc<SourceMap>, prefix: &str) -> Self {
         Documents {
             tree,
             sources,
@@ -76,7 +76,7 @@ impl Documents {
     }
 
     /// Returns the source map.
-    pub fn sources(&self) -> &Arc<Sources> {
+    pub fn sources(&self) -> &Arc<SourceMap> {
         &self.sources
     }
 

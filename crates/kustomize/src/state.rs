@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use ecow::{EcoString, eco_format};
 use rustc_hash::FxHashSet;
-use yaml::{FileId, Node, Sources};
+use yaml::{FileId, Node, SourceMap};
 
 use crate::error::Error;
 use crate::id::Gvk;
@@ -41,7 +41,7 @@ pub(crate) struct Build<'a> {
     pub faults: RefCell<Vec<Error>>,
     /// Directories entered so far.
     entered: Cell<usize>,
-    sources: &'a Sources,
+    sources: &'a SourceMap,
     /// Comment schemas from the files involved in patches so far.
     comments: RefCell<Comments>,
 }
@@ -55,7 +55,11 @@ struct Comments {
 
 impl Comments {
     /// Collects the comment schemas from the objects' source files.
-    fn collect<'r>(&mut self, objects: impl IntoIterator<Item = &'r Resource>, sources: &Sources) {
+    fn collect<'r>(
+        &mut self,
+        objects: impl IntoIterator<Item = &'r Resource>,
+        sources: &SourceMap,
+    ) {
         for object in objects {
             let file = object.node().span.file;
             if self.seen.insert(file)
@@ -68,7 +72,7 @@ impl Comments {
 }
 
 impl<'a> Build<'a> {
-    pub fn new(options: &'a Options, sources: &'a Sources) -> Self {
+    pub fn new(options: &'a Options, sources: &'a SourceMap) -> Self {
         Build {
             options,
             schema: RefCell::default(),

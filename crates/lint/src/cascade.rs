@@ -4,7 +4,7 @@
 //! matches for kind`. Such a failure is cascading only if the message or the graph identifies
 //! the dependency, and that dependency is not ready either.
 
-use link::{Export, Import, Item, Linked, Supply};
+use link::{Export, Import, Linked, Providers, ResourceRef};
 use model::{ComponentKey, ComponentKind};
 use observed::State;
 
@@ -174,26 +174,26 @@ fn is_unready(linked: &Linked<'_>, observed: &Observed<'_>, at: usize) -> bool {
 }
 
 /// Whether an error from the API server or a controller mentions an item.
-fn names(message: &str, item: &Item) -> bool {
+fn names(message: &str, item: &ResourceRef) -> bool {
     let quoted = |text: &str| {
         [("\"", "\""), ("'", "'"), ("/", "'"), ("/", "\"")]
             .iter()
             .any(|(open, close)| message.contains(&format!("{open}{text}{close}")))
     };
     match item {
-        Item::Namespace(name) => message.contains("namespace") && quoted(name),
-        Item::Crd { kind, .. } => message.contains("no matches for kind") && quoted(kind),
-        Item::Object { name, .. } => quoted(name),
+        ResourceRef::Namespace(name) => message.contains("namespace") && quoted(name),
+        ResourceRef::Crd { kind, .. } => message.contains("no matches for kind") && quoted(kind),
+        ResourceRef::Object { name, .. } => quoted(name),
     }
 }
 
 /// Returns the producers of an import if none of them is ready.
 fn unready_producers(linked: &Linked<'_>, observed: &Observed<'_>, import: &Import) -> Vec<usize> {
-    let producers = match linked.supply(import) {
-        Supply::Made(exports) => exports.iter().map(|export| export.component).collect(),
-        Supply::Component(one) => vec![one],
-        Supply::Runtime(components) => components,
-        Supply::Given | Supply::Nothing => Vec::new(),
+    let producers = match linked.providers_of(import) {
+        Providers::Made(exports) => exports.iter().map(|export| export.component).collect(),
+        Providers::Component(one) => vec![one],
+        Providers::Runtime(components) => components,
+        Providers::Given | Providers::Nothing => Vec::new(),
     };
     if_all_unready(linked, observed, producers)
 }
@@ -227,9 +227,9 @@ fn webhooks(linked: &Linked<'_>, observed: &Observed<'_>, at: usize, message: &s
         else {
             continue;
         };
-        let exports = linked.exports.producers(&link::Place {
+        let exports = linked.exports.producers(&link::ClusterResourceRef {
             cluster: component.cluster.clone(),
-            item: Item::Object {
+            item: ResourceRef::Object {
                 group: "".into(),
                 kind: "Service".into(),
                 namespace: namespace.into(),
@@ -259,10 +259,10 @@ mod tests {
 
     #[test]
     fn an_item_is_named_in_quotes() {
-        let namespace = Item::Namespace("media".into());
+        let namespace = ResourceRef::Namespace("media".into());
         assert!(names("namespaces \"media\" not found", &namespace));
         assert!(!names("namespaces \"media-2\" not found", &namespace));
-        let crd = Item::Crd {
+        let crd = ResourceRef::Crd {
             group: "example.org".into(),
             kind: "Widget".into(),
         };

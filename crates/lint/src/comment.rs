@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use ecow::{EcoString, eco_format};
 use memchr::memmem;
-use yaml::{FileId, Sources, Span};
+use yaml::{FileId, SourceMap, Span};
 
 use crate::{Selection, UnknownRule};
 
@@ -58,7 +58,7 @@ pub struct SuppressionError {
 /// `used` lists the comments that suppressed a finding. Pass `None` if only part of the
 /// repository was checked.
 pub fn suppression_errors(
-    source_map: &Sources,
+    source_map: &SourceMap,
     selection: &Selection,
     used: Option<&BTreeSet<(EcoString, u32)>>,
 ) -> Vec<SuppressionError> {

@@ -7,7 +7,7 @@ use ecow::EcoString;
 use link::Linked;
 use model::RenderedEntrypoint;
 use observed::ClusterState;
-use yaml::Sources;
+use yaml::SourceMap;
 
 use crate::{
     CheckResult, Finding, FindingBuilder, FindingSource, Selection, SuppressionError, UnknownRule,
@@ -34,7 +34,7 @@ pub type Judgement = CheckResult;
 pub fn judge(
     entrypoint: &RenderedEntrypoint,
     config: &Config,
-    source_map: &Sources,
+    source_map: &SourceMap,
     today: Option<Date>,
 ) -> CheckResult {
     crate::check(entrypoint, config, source_map, today)
@@ -42,7 +42,11 @@ pub fn judge(
 
 #[doc(hidden)]
 #[deprecated(note = "renamed to `check_linked`")]
-pub fn judge_linked(linked: &Linked<'_>, source_map: &Sources, today: Option<Date>) -> CheckResult {
+pub fn judge_linked(
+    linked: &Linked<'_>,
+    source_map: &SourceMap,
+    today: Option<Date>,
+) -> CheckResult {
     crate::check_linked(linked, source_map, today)
 }
 
@@ -51,7 +55,7 @@ pub fn judge_linked(linked: &Linked<'_>, source_map: &Sources, today: Option<Dat
 pub fn judge_against(
     linked: &Linked<'_>,
     state: Option<&ClusterState>,
-    source_map: &Sources,
+    source_map: &SourceMap,
     today: Option<Date>,
 ) -> CheckResult {
     crate::check_against_cluster(linked, state, source_map, today)
@@ -60,7 +64,7 @@ pub fn judge_against(
 #[doc(hidden)]
 #[deprecated(note = "renamed to `suppression_errors`")]
 pub fn doubts(
-    source_map: &Sources,
+    source_map: &SourceMap,
     selection: &Selection,
     used: Option<&BTreeSet<(EcoString, u32)>>,
 ) -> Vec<SuppressionError> {

@@ -2,7 +2,7 @@
 
 use ecow::{EcoString, eco_format};
 use kubeapi::Scope;
-use link::{Cause, Import, Item, Linked};
+use link::{Cause, Import, Linked, ResourceRef};
 use model::{Component, ComponentKey, ComponentKind};
 use yaml::Span;
 
@@ -34,7 +34,7 @@ pub(crate) fn wrong_api_version(linked: &Linked<'_>, import: &Import) -> Option<
     let (Cause::HealthCheck, Some(reference)) = (import.cause, &import.reference) else {
         return None;
     };
-    let Item::Object { kind, group, .. } = &import.place.item else {
+    let ResourceRef::Object { kind, group, .. } = &import.place.item else {
         return None;
     };
     if !kubeapi::is_builtin(group) || kubeapi::kinds_of(group, kind).next().is_some() {
@@ -70,7 +70,7 @@ fn rendered_as(linked: &Linked<'_>, import: &Import) -> Option<EcoString> {
 /// Whether a health check without a namespace may refer to a rendered object that has one. If
 /// the kind is cluster-scoped, the namespace set by a kustomization is dropped on apply.
 pub(crate) fn may_be_cluster_wide(linked: &Linked<'_>, import: &Import) -> bool {
-    let Item::Object {
+    let ResourceRef::Object {
         group,
         kind,
         namespace,
@@ -108,7 +108,7 @@ pub(crate) fn hint(linked: &Linked<'_>, import: &Import) -> Hint {
                 import.place.item
             ),
             // The reference may be correct, because an unrendered chart may create the object.
-            _ if !linked.suspects_of(import).is_empty() => {
+            _ if !linked.possible_producers_of(import).is_empty() => {
                 "unless an unrendered component creates the object, correct or remove the \
                  `healthChecks` entry"
                     .into()
@@ -122,7 +122,7 @@ pub(crate) fn hint(linked: &Linked<'_>, import: &Import) -> Hint {
 
 fn target(import: &Import) -> Option<(&EcoString, &EcoString)> {
     match &import.place.item {
-        Item::Object {
+        ResourceRef::Object {
             namespace, name, ..
         } => Some((namespace, name)),
         _ => None,
@@ -178,7 +178,7 @@ fn other_namespace(
     let reasons = same
         .iter()
         .map(|(at, _)| {
-            let reason = eco_format!("{} exists{why}", linked.described(*at));
+            let reason = eco_format!("{} exists{why}", linked.describe_component(*at));
             (reason, span_of(linked, *at))
         })
         .collect();
@@ -208,7 +208,7 @@ fn other_kind(
         ComponentKind::HelmRelease => "a HelmRelease can only depend on HelmReleases",
     };
     let mut reasons = vec![(
-        eco_format!("{} exists, but {only}", linked.described(at)),
+        eco_format!("{} exists, but {only}", linked.describe_component(at)),
         span_of(linked, at),
     )];
     let help = match kind {
@@ -221,7 +221,7 @@ fn other_kind(
                 Some(parent) => {
                     let key = &linked.component(parent)?.key;
                     reasons.push((
-                        eco_format!("{} applies it", linked.described(parent)),
+                        eco_format!("{} applies it", linked.describe_component(parent)),
                         span_of(linked, parent),
                     ));
                     eco_format!(
@@ -238,7 +238,7 @@ fn other_kind(
             match parents.first() {
                 Some(parent) => eco_format!(
                     "move the entry to `dependsOn` of {}, which applies this HelmRelease",
-                    linked.described(*parent)
+                    linked.describe_component(*parent)
                 ),
                 None => "move the entry to `dependsOn` of the Kustomization that applies this \
                      HelmRelease"
@@ -280,7 +280,7 @@ fn misspelled(
     let dependant = &linked.component(import.component)?.key;
     Some(Hint {
         reasons: vec![(
-            eco_format!("{} exists", linked.described(*at)),
+            eco_format!("{} exists", linked.describe_component(*at)),
             span_of(linked, *at),
         )],
         help: eco_format!("did you mean {}?", by_name(key, dependant)),
@@ -298,7 +298,7 @@ const SOURCE_KINDS: [&str; 6] = [
 ];
 
 fn source(linked: &Linked<'_>, import: &Import) -> Option<Hint> {
-    let Item::Object {
+    let ResourceRef::Object {
         group,
         kind,
         namespace,
@@ -342,7 +342,7 @@ fn source(linked: &Linked<'_>, import: &Import) -> Option<Hint> {
 }
 
 fn health_check(linked: &Linked<'_>, import: &Import) -> Option<Hint> {
-    let Item::Object {
+    let ResourceRef::Object {
         group,
         kind,
         namespace,

@@ -6,7 +6,7 @@ use link::{Linked, Timing};
 use model::RenderedEntrypoint;
 use observed::ClusterState;
 use rayon::prelude::*;
-use yaml::Sources;
+use yaml::SourceMap;
 
 use crate::cluster::Observed;
 use crate::grouping::group;
@@ -33,14 +33,18 @@ pub struct CheckResult {
 pub fn check(
     entrypoint: &RenderedEntrypoint,
     config: &Config,
-    source_map: &Sources,
+    source_map: &SourceMap,
     today: Option<Date>,
 ) -> CheckResult {
     check_linked(&Linked::new(entrypoint, config), source_map, today)
 }
 
 /// Runs all rules on a linked entrypoint.
-pub fn check_linked(linked: &Linked<'_>, source_map: &Sources, today: Option<Date>) -> CheckResult {
+pub fn check_linked(
+    linked: &Linked<'_>,
+    source_map: &SourceMap,
+    today: Option<Date>,
+) -> CheckResult {
     check_against_cluster(linked, None, source_map, today)
 }
 
@@ -48,7 +52,7 @@ pub fn check_linked(linked: &Linked<'_>, source_map: &Sources, today: Option<Dat
 pub fn check_against_cluster(
     linked: &Linked<'_>,
     state: Option<&ClusterState>,
-    source_map: &Sources,
+    source_map: &SourceMap,
     today: Option<Date>,
 ) -> CheckResult {
     let config = linked.config;

@@ -69,7 +69,7 @@ impl Selection {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use yaml::Sources;
+    use yaml::SourceMap;
 
     fn names(names: &[&str]) -> Vec<String> {
         names.iter().map(|name| (*name).into()).collect()
@@ -79,7 +79,7 @@ mod tests {
     fn named_rules_run_and_others_do_not() {
         let selection = Selection::from_names(&names(&["fl-g001", "missing-namespace"])).unwrap();
         let text = "rules: {FL-G001: off, FL-G004: warning, FL-G003: info}";
-        let mut config = Config::parse("config", text, &Sources::new()).unwrap();
+        let mut config = Config::parse("config", text, &SourceMap::new()).unwrap();
         selection.enable(&mut config);
         let level = |id, name| config.rules.level(id, name);
         assert_eq!(level("FL-G001", "dangling-reference"), None);
@@ -89,7 +89,8 @@ mod tests {
 
     #[test]
     fn no_names_select_all() {
-        let mut config = Config::parse("config", "rules: {FL-G001: off}", &Sources::new()).unwrap();
+        let mut config =
+            Config::parse("config", "rules: {FL-G001: off}", &SourceMap::new()).unwrap();
         let selection = Selection::from_names(&[]).unwrap();
         selection.enable(&mut config);
         assert!(config.rules.0.len() == 1 && selection.contains("FL-G003"));

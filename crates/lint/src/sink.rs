@@ -2,7 +2,7 @@
 
 use config::{Config, Level};
 use ecow::{EcoString, eco_format};
-use link::{Item, Linked};
+use link::{Linked, ResourceRef};
 use model::{ComponentKey, Identity};
 use yaml::Span;
 
@@ -204,7 +204,7 @@ impl FindingBuilder<'_, '_> {
         let linked = self.sink.linked;
         let (mut candidates, mut late) = (Vec::new(), Vec::new());
         for import in imports {
-            let (in_time, too_late) = linked.doubts(*import);
+            let (in_time, too_late) = linked.partition_possible_producers(*import);
             candidates.extend(in_time);
             late.extend(too_late);
         }
@@ -327,9 +327,9 @@ fn is_reported_as_deadlock(linked: &Linked<'_>, import: usize) -> bool {
 fn resource(linked: &Linked<'_>, imports: &[usize]) -> EcoString {
     let import = imports.first().and_then(|at| linked.imports.get(*at));
     match import.map(|import| &import.place.item) {
-        Some(Item::Namespace(_)) => "this namespace".into(),
-        Some(Item::Crd { .. }) => "this CRD".into(),
-        Some(Item::Object { kind, .. }) => eco_format!("this {kind}"),
+        Some(ResourceRef::Namespace(_)) => "this namespace".into(),
+        Some(ResourceRef::Crd { .. }) => "this CRD".into(),
+        Some(ResourceRef::Object { kind, .. }) => eco_format!("this {kind}"),
         None => "it".into(),
     }
 }

@@ -2,7 +2,7 @@
 
 use config::{Config, Date};
 use ecow::EcoString;
-use yaml::{Location, Sources};
+use yaml::{Location, SourceMap};
 
 use crate::Finding;
 use crate::comment::{self, Comment};
@@ -22,7 +22,7 @@ pub(crate) fn by_config(
         let object = finding.object.as_ref().map(ToString::to_string);
         let mut kept = true;
         for (entry, used) in config.ignore.iter().zip(used.iter_mut()) {
-            let is_over = today.is_some_and(|today| entry.is_over(today));
+            let is_over = today.is_some_and(|today| entry.is_expired(today));
             if !is_over && entry.matches(finding.rule, finding.name, &components, object.as_deref())
             {
                 *used = true;
@@ -37,7 +37,7 @@ pub(crate) fn by_config(
 /// line of each such comment to `used`.
 pub(crate) fn by_comment(
     findings: &mut Vec<Finding>,
-    source_map: &Sources,
+    source_map: &SourceMap,
     used: &mut Vec<(EcoString, u32)>,
 ) {
     findings.retain(|finding| {
@@ -56,7 +56,7 @@ pub(crate) fn by_comment(
 }
 
 /// Returns the line of the comment that suppresses a finding.
-fn suppressing_line(finding: &Finding, location: &Location, source_map: &Sources) -> Option<u32> {
+fn suppressing_line(finding: &Finding, location: &Location, source_map: &SourceMap) -> Option<u32> {
     let file = source_map.get(location.span.file)?;
     let names = |line: &str| {
         let comment = comment::parse(line);

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use ecow::EcoString;
-use yaml::{Sources, Span};
+use yaml::{SourceMap, Span};
 
 use crate::{Component, ComponentId, Identity, Object, ObjectId, Reference};
 
@@ -123,7 +123,7 @@ pub struct UnreachedFile {
 #[derive(Clone, Debug)]
 pub struct Repository {
     /// The source files that spans refer to.
-    pub texts: Arc<Sources>,
+    pub texts: Arc<SourceMap>,
     /// The rendered entrypoints.
     pub worlds: Vec<RenderedEntrypoint>,
 }

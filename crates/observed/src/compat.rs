@@ -11,7 +11,7 @@ pub type Reading = crate::DurationSummary;
 impl crate::Error {
     #[doc(hidden)]
     #[deprecated(note = "renamed to `location`")]
-    pub fn place(&self, source_map: &yaml::Sources) -> Option<String> {
+    pub fn place(&self, source_map: &yaml::SourceMap) -> Option<String> {
         self.location(source_map)
     }
 }

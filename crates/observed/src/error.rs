@@ -3,7 +3,7 @@
 use std::fmt;
 
 use ecow::EcoString;
-use yaml::{Sources, Span};
+use yaml::{SourceMap, Span};
 
 /// An invalid input file.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -31,7 +31,7 @@ impl Error {
     }
 
     /// Formats the span as `file:line:column`, if there is one.
-    pub fn location(&self, source_map: &Sources) -> Option<String> {
+    pub fn location(&self, source_map: &SourceMap) -> Option<String> {
         let at = source_map.location(self.span)?;
         Some(format!("{}:{}:{}", at.file, at.line, at.column))
     }

@@ -1,7 +1,7 @@
 //! Reads reconciliation durations from the status of Flux objects.
 
 use model::{Duration, Measured};
-use yaml::{Node, Sources};
+use yaml::{Node, SourceMap};
 
 use crate::dump::Entry;
 use crate::state::{State, state};
@@ -10,7 +10,7 @@ use crate::state::{State, state};
 const SUCCEEDED: &str = "ReconciliationSucceeded";
 
 /// Returns the duration recorded in the object's status, if any.
-pub(crate) fn duration(entry: &Entry<'_>, source_map: &Sources) -> Option<Measured> {
+pub(crate) fn duration(entry: &Entry<'_>, source_map: &SourceMap) -> Option<Measured> {
     match entry.key.kind.installs_chart() {
         false => from_snapshots(entry.node, source_map),
         true => from_last_action(entry, source_map),
@@ -23,7 +23,7 @@ pub(crate) fn duration(entry: &Entry<'_>, source_map: &Sources) -> Option<Measur
 /// outcome. Each has a reconciliation count and the duration of the latest one, from build to
 /// health check. Only the first reconciliation of a snapshot applies changes; later ones are
 /// no-ops.
-fn from_snapshots(node: &Node, source_map: &Sources) -> Option<Measured> {
+fn from_snapshots(node: &Node, source_map: &SourceMap) -> Option<Measured> {
     let snapshots = node.path(&["status", "history"])?.items();
     let first = |snapshot: &&Node| {
         let total = snapshot.get("totalReconciliations");
@@ -43,7 +43,10 @@ fn from_snapshots(node: &Node, source_map: &Sources) -> Option<Measured> {
 }
 
 /// Returns the shortest and longest duration among the snapshots.
-fn range<'a>(snapshots: impl Iterator<Item = &'a Node>, source_map: &Sources) -> Option<Measured> {
+fn range<'a>(
+    snapshots: impl Iterator<Item = &'a Node>,
+    source_map: &SourceMap,
+) -> Option<Measured> {
     let mut found: Option<Measured> = None;
     for snapshot in snapshots {
         let Some(node) = snapshot.get("lastReconciledDuration") else {
@@ -66,7 +69,7 @@ fn range<'a>(snapshots: impl Iterator<Item = &'a Node>, source_map: &Sources) ->
 
 /// Reads the duration of a HelmRelease's last install or upgrade, including waits and hooks. A
 /// failed action is ignored, because its duration reflects the timeout.
-fn from_last_action(entry: &Entry<'_>, source_map: &Sources) -> Option<Measured> {
+fn from_last_action(entry: &Entry<'_>, source_map: &SourceMap) -> Option<Measured> {
     if !matches!(state(entry.node), State::Ready | State::Suspended) {
         return None;
     }
@@ -81,7 +84,7 @@ fn nanos(node: &Node) -> Option<Duration> {
 }
 
 /// `file:line` of a node.
-pub(crate) fn origin(node: &Node, source_map: &Sources) -> String {
+pub(crate) fn origin(node: &Node, source_map: &SourceMap) -> String {
     source_map
         .location(node.span)
         .map_or_else(String::new, |at| format!("{}:{}", at.file, at.line))

@@ -2,7 +2,7 @@
 
 use ecow::eco_format;
 use model::{ComponentKey, ComponentKind, Measured};
-use yaml::{FileId, Node, Sources, Span};
+use yaml::{FileId, Node, SourceMap, Span};
 
 use crate::Error;
 use crate::history::origin;
@@ -11,7 +11,7 @@ use crate::history::origin;
 pub(crate) fn durations(
     documents: &[Node],
     file: FileId,
-    source_map: &Sources,
+    source_map: &SourceMap,
 ) -> Result<Vec<(ComponentKey, Span, Measured)>, Error> {
     if documents.is_empty() {
         return Err(Error::new("the file is empty", Span::new(file, 0, 0)));

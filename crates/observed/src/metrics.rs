@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use ecow::{EcoString, eco_format};
 use model::{ComponentKey, ComponentKind, Measured};
 use rustc_hash::FxHashMap;
-use yaml::{FileId, Sources, Span};
+use yaml::{FileId, SourceMap, Span};
 
 use crate::Error;
 use crate::format::METRIC;
@@ -32,7 +32,7 @@ struct Line<'a> {
 pub(crate) fn durations(
     text: &str,
     file: FileId,
-    source_map: &Sources,
+    source_map: &SourceMap,
 ) -> Result<Vec<(ComponentKey, Span, Measured)>, Error> {
     let mut samples: BTreeMap<ComponentKey, Samples> = BTreeMap::new();
     let mut offset = 0;

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use ecow::eco_format;
 use model::{ComponentKey, Durations};
-use yaml::{FileId, Sources, Span};
+use yaml::{FileId, SourceMap, Span};
 
 use crate::dump::{documents, entries, is_dump};
 use crate::format::{is_metrics, is_table};
@@ -33,7 +33,7 @@ pub struct DurationSummary {
 pub fn read_durations(
     name: &str,
     bytes: &[u8],
-    source_map: &Sources,
+    source_map: &SourceMap,
     durations: &mut Durations,
 ) -> Result<DurationSummary, Error> {
     let (text, file) = decode(name, bytes, source_map)?;
@@ -82,14 +82,14 @@ fn record(
 /// # Errors
 ///
 /// Fails if the file is not a dump of Flux objects, or is too large.
-pub fn read_state(name: &str, bytes: &[u8], source_map: &Sources) -> Result<ClusterState, Error> {
+pub fn read_state(name: &str, bytes: &[u8], source_map: &SourceMap) -> Result<ClusterState, Error> {
     let (text, file) = decode(name, bytes, source_map)?;
     let documents = documents(&text, file)?;
     Ok(ClusterState::of(&entries(&documents, file)?))
 }
 
 /// Decodes a file and adds it to the source map. Some shells redirect output as UTF-16.
-fn decode(name: &str, bytes: &[u8], source_map: &Sources) -> Result<(Arc<str>, FileId), Error> {
+fn decode(name: &str, bytes: &[u8], source_map: &SourceMap) -> Result<(Arc<str>, FileId), Error> {
     if bytes.len() > MAX_FILE_BYTES {
         return Err(too_large(bytes.len()));
     }

@@ -8,7 +8,7 @@ pub type Judged = lint::EntrypointResult;
 
 #[doc(hidden)]
 #[deprecated(note = "renamed to `lint::redact_findings`")]
-pub fn concealed(findings: Vec<Finding>, source_map: &yaml::Sources) -> Vec<Finding> {
+pub fn concealed(findings: Vec<Finding>, source_map: &yaml::SourceMap) -> Vec<Finding> {
     lint::redact_findings(findings, source_map)
 }
 

@@ -1,8 +1,8 @@
 //! Builds the JSON report of a run.
 
-use lint::{Detail, Evidence, Finding, Fix, Question, Severity};
+use lint::{Detail, Evidence, Finding, FindingSource, Fix, Severity};
 use model::{Component, Problem, RenderedEntrypoint, State};
-use yaml::Sources;
+use yaml::SourceMap;
 
 use crate::Run;
 use crate::json::*;
@@ -45,7 +45,7 @@ impl Document {
 fn entrypoint(
     rendered: &RenderedEntrypoint,
     result: &lint::EntrypointResult,
-    source_map: &Sources,
+    source_map: &SourceMap,
 ) -> EntrypointResult {
     EntrypointResult {
         entrypoint: directory(&rendered.entrypoint),
@@ -74,7 +74,7 @@ pub(crate) fn directory(path: &str) -> String {
     if path.is_empty() { "." } else { path }.into()
 }
 
-fn notice_at(message: &str, span: Option<yaml::Span>, source_map: &Sources) -> NoticeResult {
+fn notice_at(message: &str, span: Option<yaml::Span>, source_map: &SourceMap) -> NoticeResult {
     let location = span.and_then(|span| source_map.location(span));
     NoticeResult {
         message: message.into(),
@@ -83,7 +83,7 @@ fn notice_at(message: &str, span: Option<yaml::Span>, source_map: &Sources) -> N
     }
 }
 
-fn finding(located: &LocatedFinding<'_>, source_map: &Sources) -> FindingResult {
+fn finding(located: &LocatedFinding<'_>, source_map: &SourceMap) -> FindingResult {
     let Finding {
         rule,
         name,
@@ -124,7 +124,7 @@ fn finding(located: &LocatedFinding<'_>, source_map: &Sources) -> FindingResult 
     }
 }
 
-fn detail(detail: &Detail, source_map: &Sources) -> DetailResult {
+fn detail(detail: &Detail, source_map: &SourceMap) -> DetailResult {
     let location = detail.span.and_then(|span| source_map.location(span));
     DetailResult {
         message: detail.message.to_string(),
@@ -134,7 +134,7 @@ fn detail(detail: &Detail, source_map: &Sources) -> DetailResult {
     }
 }
 
-fn fix_of(fix: &Fix, source_map: &Sources) -> Option<FixResult> {
+fn fix_of(fix: &Fix, source_map: &SourceMap) -> Option<FixResult> {
     let location = source_map.location(fix.span)?;
     Some(FixResult {
         file: location.file.to_string(),
@@ -239,16 +239,16 @@ impl From<Evidence> for EvidenceName {
     }
 }
 
-impl From<Question> for SourceName {
-    fn from(source: Question) -> Self {
+impl From<FindingSource> for SourceName {
+    fn from(source: FindingSource) -> Self {
         match source {
-            Question::Graph => SourceName::Graph,
-            Question::Render => SourceName::Render,
-            Question::CoreSchema => SourceName::CoreSchema,
-            Question::Crd => SourceName::Crd,
-            Question::Catalog => SourceName::Catalog,
-            Question::Policy => SourceName::Policy,
-            Question::Timing => SourceName::Timing,
+            FindingSource::Graph => SourceName::Graph,
+            FindingSource::Render => SourceName::Render,
+            FindingSource::CoreSchema => SourceName::CoreSchema,
+            FindingSource::Crd => SourceName::Crd,
+            FindingSource::Catalog => SourceName::Catalog,
+            FindingSource::Policy => SourceName::Policy,
+            FindingSource::Timing => SourceName::Timing,
         }
     }
 }

@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 
 use lint::{Finding, Severity};
-use yaml::{Location, Sources};
+use yaml::{Location, SourceMap};
 
 use crate::Run;
 use crate::document::directory;
@@ -81,7 +81,7 @@ pub(crate) fn entries<'a>(run: &'a Run<'_>) -> Vec<Entry<'a>> {
 }
 
 /// Returns the location of the Flux object of the finding's primary component.
-fn object_of(run: &Run<'_>, group: &Group<'_>, source_map: &Sources) -> Option<Location> {
+fn object_of(run: &Run<'_>, group: &Group<'_>, source_map: &SourceMap) -> Option<Location> {
     let finding = group.first.finding;
     let key = finding.components.first()?;
     let mut worlds = run.repository.worlds.iter();

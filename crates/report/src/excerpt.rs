@@ -6,7 +6,7 @@ use std::sync::Arc;
 use annotate_snippets::{Annotation, AnnotationKind, Group, Level, Renderer, Snippet};
 use lint::SecretMask;
 use lint::Severity;
-use yaml::{FileId, Location, SourceFile, Sources};
+use yaml::{FileId, Location, SourceFile, SourceMap};
 
 use crate::format::clean;
 
@@ -18,14 +18,14 @@ const LINE_LIMIT: usize = 100_000;
 
 /// Renders source excerpts with secret values masked.
 pub(crate) struct Excerpts<'a> {
-    source_map: &'a Sources,
+    source_map: &'a SourceMap,
     masks: HashMap<FileId, SecretMask>,
     renderer: Renderer,
 }
 
 impl<'a> Excerpts<'a> {
     /// Creates an excerpt renderer for the files in `source_map`.
-    pub fn new(source_map: &'a Sources, renderer: Renderer) -> Self {
+    pub fn new(source_map: &'a SourceMap, renderer: Renderer) -> Self {
         Excerpts {
             source_map,
             masks: HashMap::new(),

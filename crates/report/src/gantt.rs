@@ -2,7 +2,7 @@
 
 use std::fmt::Write;
 
-use link::{Lane, Timing};
+use link::{Timeline, Timing};
 
 use crate::escape::xml;
 use crate::format::{clean, duration};
@@ -106,7 +106,7 @@ impl Chart<'_> {
         }
     }
 
-    fn lane(&mut self, lane: &Lane, y: usize, end: u64) {
+    fn lane(&mut self, lane: &Timeline, y: usize, end: u64) {
         let name = label(self.timed, lane);
         self.out.push_str("<g>");
         let tip = format!(
@@ -160,7 +160,7 @@ impl Chart<'_> {
     }
 }
 
-fn label(timed: &ScenarioTiming<'_>, lane: &Lane) -> String {
+fn label(timed: &ScenarioTiming<'_>, lane: &Timeline) -> String {
     let name = timed.name(lane.component);
     match name.char_indices().nth(MAX_NAME_CHARS) {
         Some((end, _)) => format!("{}…", name.get(..end).unwrap_or_default()),
@@ -168,8 +168,8 @@ fn label(timed: &ScenarioTiming<'_>, lane: &Lane) -> String {
     }
 }
 
-fn by_start(timing: &Timing) -> Vec<&Lane> {
-    let mut lanes: Vec<&Lane> = timing.lanes.iter().collect();
+fn by_start(timing: &Timing) -> Vec<&Timeline> {
+    let mut lanes: Vec<&Timeline> = timing.lanes.iter().collect();
     lanes.sort_by_key(|lane| (lane.start.latest, lane.ready.latest, lane.component));
     lanes
 }

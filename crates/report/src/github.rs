@@ -3,7 +3,7 @@
 use std::fmt::Write;
 
 use lint::Severity;
-use yaml::Sources;
+use yaml::SourceMap;
 
 use crate::Run;
 use crate::entry::{Entry, count_severity, entries};
@@ -53,7 +53,7 @@ pub fn github(run: &Run<'_>, verbose: bool) -> String {
     out
 }
 
-fn annotation(out: &mut String, entry: &Entry<'_>, source_map: &Sources) {
+fn annotation(out: &mut String, entry: &Entry<'_>, source_map: &SourceMap) {
     let finding = entry.finding();
     let command = match finding.severity {
         Severity::Error => "error",
@@ -86,7 +86,7 @@ fn annotation(out: &mut String, entry: &Entry<'_>, source_map: &Sources) {
     );
 }
 
-fn log(out: &mut String, entry: &Entry<'_>, source_map: &Sources) {
+fn log(out: &mut String, entry: &Entry<'_>, source_map: &SourceMap) {
     let finding = entry.finding();
     let severity = severity_name(finding.severity);
     let line = format!(

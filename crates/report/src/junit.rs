@@ -5,7 +5,7 @@ use std::fmt::Write;
 
 use lint::Finding;
 use model::{ComponentKey, RenderedEntrypoint, State};
-use yaml::Sources;
+use yaml::SourceMap;
 
 use crate::document::directory;
 use crate::escape::{xml, xml_lines};
@@ -57,7 +57,7 @@ struct Suite {
 fn suite(
     rendered: &RenderedEntrypoint,
     result: &EntrypointResult,
-    source_map: &Sources,
+    source_map: &SourceMap,
     fails: &dyn Fn(&Finding) -> bool,
 ) -> Suite {
     let findings = locate_sorted(&result.findings, source_map);
@@ -114,7 +114,7 @@ impl Suite {
         name: &str,
         findings: &[&LocatedFinding<'_>],
         skip_reason: Option<&str>,
-        source_map: &Sources,
+        source_map: &SourceMap,
         fails: &dyn Fn(&Finding) -> bool,
     ) {
         self.tests += 1;
@@ -158,7 +158,7 @@ impl Suite {
 }
 
 /// Findings as plain text.
-fn format_findings(findings: &[&LocatedFinding<'_>], source_map: &Sources) -> String {
+fn format_findings(findings: &[&LocatedFinding<'_>], source_map: &SourceMap) -> String {
     let mut out = String::new();
     for located in findings {
         let finding = located.finding;

@@ -4,7 +4,7 @@
 use std::cmp::Ordering;
 
 use lint::{Evidence, Finding};
-use yaml::{Location, Sources};
+use yaml::{Location, SourceMap};
 
 /// A finding with its resolved location.
 #[derive(Clone)]
@@ -16,7 +16,7 @@ pub(crate) struct LocatedFinding<'a> {
 /// Resolves the locations of findings and sorts them.
 pub(crate) fn locate_sorted<'a>(
     findings: &'a [Finding],
-    source_map: &Sources,
+    source_map: &SourceMap,
 ) -> Vec<LocatedFinding<'a>> {
     let mut located: Vec<_> = findings
         .iter()

@@ -3,7 +3,7 @@
 use annotate_snippets::Renderer;
 use lint::{Detail, Finding, Severity};
 use serde_json::{Map, Value, json};
-use yaml::{Location, Sources};
+use yaml::{Location, SourceMap};
 
 use crate::Run;
 use crate::entry::{Entry, entries};
@@ -101,7 +101,7 @@ fn rule(id: &str) -> Value {
 fn result(
     entry: &Entry<'_>,
     rules: &[&str],
-    source_map: &Sources,
+    source_map: &SourceMap,
     excerpts: &mut Excerpts<'_>,
 ) -> Value {
     let finding = entry.finding();
@@ -154,7 +154,7 @@ fn result(
 }
 
 /// Joins the finding's message, notes and help.
-fn message(finding: &Finding, source_map: &Sources) -> String {
+fn message(finding: &Finding, source_map: &SourceMap) -> String {
     let mut text = plain(&finding.message);
     for detail in finding.details.iter().take(MAX_RELATED) {
         text.push_str("\n- ");
@@ -167,7 +167,7 @@ fn message(finding: &Finding, source_map: &Sources) -> String {
     text
 }
 
-fn location(entry: &Entry<'_>, source_map: &Sources, excerpts: &mut Excerpts<'_>) -> Value {
+fn location(entry: &Entry<'_>, source_map: &SourceMap, excerpts: &mut Excerpts<'_>) -> Value {
     let mut location = match &entry.location {
         Some(location) => {
             let mut value = physical_location(location, source_map);
@@ -197,7 +197,7 @@ fn location(entry: &Entry<'_>, source_map: &Sources, excerpts: &mut Excerpts<'_>
     location
 }
 
-fn physical_location(location: &Location, source_map: &Sources) -> Value {
+fn physical_location(location: &Location, source_map: &SourceMap) -> Value {
     let mut region = Map::new();
     region.insert("startLine".into(), json!(location.line));
     region.insert("startColumn".into(), json!(location.column));
@@ -224,7 +224,7 @@ fn artifact(path: &str) -> Value {
     }
 }
 
-fn changes(finding: &Finding, source_map: &Sources) -> Vec<Value> {
+fn changes(finding: &Finding, source_map: &SourceMap) -> Vec<Value> {
     let fixes = finding.fix.iter();
     fixes
         .filter_map(|fix| {

@@ -2,7 +2,7 @@
 
 use annotate_snippets::Renderer;
 use lint::{Finding, Severity};
-use yaml::Sources;
+use yaml::SourceMap;
 
 use crate::Run;
 use crate::document::directory;
@@ -57,7 +57,7 @@ impl<'a> Section<'a> {
     /// Builds the section for a group. Entrypoints are listed if the run has `several`.
     fn of(
         similar: &SimilarFindings<'a>,
-        source_map: &Sources,
+        source_map: &SourceMap,
         excerpts: &mut Excerpts<'_>,
         several: bool,
     ) -> Self {

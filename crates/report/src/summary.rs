@@ -5,7 +5,7 @@ use std::fmt::Write;
 
 use lint::{Finding, Severity};
 use model::{Component, ComponentKind, RenderedEntrypoint, State};
-use yaml::Sources;
+use yaml::SourceMap;
 
 use crate::document::directory;
 use crate::format::{clean, count, duration};
@@ -135,7 +135,7 @@ fn entrypoint(
 fn assumptions(
     out: &mut String,
     rendered: &RenderedEntrypoint,
-    source_map: &Sources,
+    source_map: &SourceMap,
     indent: &str,
 ) {
     for assumed in &rendered.assumptions {

@@ -5,7 +5,7 @@ use std::fmt::Write;
 use annotate_snippets::Renderer;
 use anstyle::{AnsiColor, Style};
 use lint::{Detail, Finding, Severity};
-use yaml::{Location, Sources};
+use yaml::{Location, SourceMap};
 
 use crate::Run;
 use crate::document::directory;
@@ -76,7 +76,7 @@ pub fn text(run: &Run<'_>, options: TextOptions) -> String {
 
 struct Printer<'a> {
     out: String,
-    source_map: &'a Sources,
+    source_map: &'a SourceMap,
     excerpts: Excerpts<'a>,
     options: TextOptions,
     several_entrypoints: bool,
@@ -238,7 +238,7 @@ fn list(names: &[String]) -> String {
 }
 
 /// Formats a note on one line, with its component and location.
-pub(crate) fn format_note(detail: &Detail, source_map: &Sources) -> String {
+pub(crate) fn format_note(detail: &Detail, source_map: &SourceMap) -> String {
     let location = detail.span.and_then(|span| source_map.location(span));
     let mut message = clean(&detail.message).into_owned();
     if let Some(component) = &detail.component

@@ -3,10 +3,10 @@
 use std::fmt::Write;
 
 use anstyle::{AnsiColor, Style};
-use link::{Contribution, Lane, Timing, Workers};
+use link::{Contribution, Timeline, Timing, Workers};
 use model::RenderedEntrypoint;
 use serde::Serialize;
-use yaml::Sources;
+use yaml::SourceMap;
 
 use crate::document::{directory, timing as timing_result};
 use crate::format::{clean, count, duration};
@@ -66,12 +66,12 @@ pub(crate) fn worst_case(timing: &Timing) -> String {
 ///
 /// The critical path can also pass through a parent that only applies the next component.
 /// Nothing on the path waits for that parent to be ready, so it has slack.
-pub(crate) fn is_critical(lane: &Lane) -> bool {
+pub(crate) fn is_critical(lane: &Timeline) -> bool {
     lane.critical && lane.slack == 0
 }
 
 /// Renders timing results as text with ANSI colours.
-pub fn timing_text(all: &[ScenarioTiming<'_>], source_map: &Sources) -> String {
+pub fn timing_text(all: &[ScenarioTiming<'_>], source_map: &SourceMap) -> String {
     let mut out = String::new();
     for (at, timed) in all.iter().enumerate() {
         if at > 0 {
@@ -89,7 +89,7 @@ pub fn timing_text(all: &[ScenarioTiming<'_>], source_map: &Sources) -> String {
 
 struct Text<'a> {
     timed: &'a ScenarioTiming<'a>,
-    source_map: &'a Sources,
+    source_map: &'a SourceMap,
     out: &'a mut String,
 }
 
@@ -274,8 +274,8 @@ fn workers(pool: &Workers, counted: bool) -> Option<String> {
 }
 
 /// Returns the components sorted by worst-case ready time.
-pub(crate) fn ordered(timing: &Timing) -> Vec<&Lane> {
-    let mut lanes: Vec<&Lane> = timing.lanes.iter().collect();
+pub(crate) fn ordered(timing: &Timing) -> Vec<&Timeline> {
+    let mut lanes: Vec<&Timeline> = timing.lanes.iter().collect();
     lanes.sort_by_key(|lane| (lane.ready.latest, lane.start.latest, lane.component));
     lanes
 }
@@ -354,7 +354,7 @@ pub fn timing_json(all: &[ScenarioTiming<'_>], version: &'static str) -> String 
 fn entry(timed: &ScenarioTiming<'_>) -> Entry {
     let timing = timed.timing.as_ref();
     let names = |components: &[usize]| components.iter().map(|at| timed.name(*at)).collect();
-    let span = |span: link::Span| [span.earliest, span.latest];
+    let span = |span: link::TimeRange| [span.earliest, span.latest];
     Entry {
         entrypoint: directory(&timed.world.entrypoint),
         scenario: timed.scenario.clone(),

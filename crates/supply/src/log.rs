@@ -5,8 +5,8 @@ use std::sync::{Arc, Mutex, MutexGuard};
 
 use ecow::{EcoString, eco_format};
 use flux::{
-    Absence, Asked, BucketAddress, ChartContent, Checkout, Choose, IndexMirror, Introduction,
-    Mirror, Name,
+    BucketAddress, ChartContent, Checkout, Choose, IndexMirror, LookupFailure, Mirror, RequestKey,
+    SourceAuth, SourceRequest,
 };
 use vfs::Tree;
 
@@ -32,7 +32,7 @@ pub struct Entries {
     /// Remote files by URL.
     pub http: BTreeMap<EcoString, Arc<[u8]>>,
     /// Failed lookups.
-    pub absent: BTreeMap<Name, Absence>,
+    pub absent: BTreeMap<RequestKey, LookupFailure>,
 }
 
 /// Content in the form in which it was provided.
@@ -180,7 +180,7 @@ impl Mirror for Recording {
         Some(digest)
     }
 
-    fn absence(&self, request: &Asked<'_>) -> Option<Absence> {
+    fn absence(&self, request: &SourceRequest<'_>) -> Option<LookupFailure> {
         let absence = self.inner.absence(request)?;
         let mut log = self.log.lock();
         let known = log.absent.entry(request.name());
@@ -191,11 +191,11 @@ impl Mirror for Recording {
         Some(absence)
     }
 
-    fn expect(&self, request: &Asked<'_>) -> bool {
+    fn expect(&self, request: &SourceRequest<'_>) -> bool {
         self.inner.expect(request)
     }
 
-    fn introduce(&self, source: &Introduction<'_>) {
+    fn introduce(&self, source: &SourceAuth<'_>) {
         self.inner.introduce(source);
     }
 }

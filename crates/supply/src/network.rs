@@ -4,7 +4,8 @@ use std::sync::Arc;
 
 use ecow::{EcoString, eco_format};
 use flux::{
-    Absence, Asked, BucketAddress, ChartContent, Choose, Grounds, HeldSecret, Introduction, Mirror,
+    BucketAddress, Certainty, ChartContent, Choose, LookupFailure, Mirror, SecretData, SourceAuth,
+    SourceRequest,
 };
 use source::auth::{SshKey, docker_login};
 use source::http::{Proxy, TlsFiles};
@@ -112,31 +113,31 @@ impl Mirror for Network {
         self.fetcher().ok()?.digest(url, tag).ok()
     }
 
-    fn absence(&self, request: &Asked<'_>) -> Option<Absence> {
+    fn absence(&self, request: &SourceRequest<'_>) -> Option<LookupFailure> {
         // Repeating the request is cheap because the fetcher memoizes results.
         let result = self
             .fetcher()
             .and_then(|fetcher| fetch_request(fetcher, request));
         let error = result.err()?;
-        Some(Absence {
+        Some(LookupFailure {
             reason: eco_format!("{error}"),
             grounds: match error {
-                Error::Offline(_) | Error::Cache(_) => Grounds::NotAsked,
-                error if error.is_missing() => Grounds::Missing,
-                error if error.is_answer() => Grounds::Nothing,
-                _ => Grounds::Failed,
+                Error::Offline(_) | Error::Cache(_) => Certainty::NotAsked,
+                error if error.is_missing() => Certainty::Missing,
+                error if error.is_answer() => Certainty::Nothing,
+                _ => Certainty::Failed,
             },
         })
     }
 
-    fn expect(&self, request: &Asked<'_>) -> bool {
+    fn expect(&self, request: &SourceRequest<'_>) -> bool {
         if let Some(fetcher) = &self.fetcher {
             self.prefetch.fetch(fetcher, request);
         }
         true
     }
 
-    fn introduce(&self, source: &Introduction<'_>) {
+    fn introduce(&self, source: &SourceAuth<'_>) {
         let Ok(fetcher) = self.fetcher() else { return };
         let access = Access {
             insecure: source.insecure,
@@ -158,24 +159,24 @@ impl Mirror for Network {
 }
 
 /// Fetches a requested item into the cache.
-pub(crate) fn fetch_request(fetcher: &Fetcher, request: &Asked<'_>) -> Result<(), Error> {
+pub(crate) fn fetch_request(fetcher: &Fetcher, request: &SourceRequest<'_>) -> Result<(), Error> {
     match request {
-        Asked::Git(url, reference) => tree(fetcher, url, reference, None).map(|_| ()),
-        Asked::Checkout(url, reference, checkout) => {
+        SourceRequest::Git(url, reference) => tree(fetcher, url, reference, None).map(|_| ()),
+        SourceRequest::Checkout(url, reference, checkout) => {
             tree(fetcher, url, reference, Some(*checkout)).map(|_| ())
         }
-        Asked::Layer(url, reference, media_type) => {
+        SourceRequest::Layer(url, reference, media_type) => {
             let tag = resolve_tag(fetcher, url, reference)?;
             let layer = fetcher.oci_layer(url, &tag, Some(media_type));
             layer.map(|_| ())
         }
-        Asked::Bucket(bucket) => fetcher.bucket(&to_bucket(bucket)).map(|_| ()),
-        Asked::Oci(url, reference) => {
+        SourceRequest::Bucket(bucket) => fetcher.bucket(&to_bucket(bucket)).map(|_| ()),
+        SourceRequest::Oci(url, reference) => {
             let tag = resolve_tag(fetcher, url, reference)?;
             fetcher.oci_chart(url, &tag).map(|_| ())
         }
-        Asked::File(url) => fetcher.file(url).map(|_| ()),
-        Asked::Chart(url, chart, version) => {
+        SourceRequest::File(url) => fetcher.file(url).map(|_| ()),
+        SourceRequest::Chart(url, chart, version) => {
             let choose = |versions: &[EcoString]| flux::chart_version(versions, version);
             let version = fetcher.chart_version(url, chart, version, &choose)?;
             fetcher.chart(url, chart, &version).map(|_| ())
@@ -221,7 +222,7 @@ fn resolve_tag(fetcher: &Fetcher, url: &str, reference: &str) -> Result<EcoStrin
 }
 
 /// Reads credentials from a source's Secret.
-fn login(secret: &HeldSecret, url: &str) -> Option<Login> {
+fn login(secret: &SecretData, url: &str) -> Option<Login> {
     let whence = format!("Secret {}", secret.name);
     let text = |key: &str| std::str::from_utf8(secret.get(key)?).ok();
     if let Some(token) = text("bearerToken") {
@@ -238,7 +239,7 @@ fn login(secret: &HeldSecret, url: &str) -> Option<Login> {
 }
 
 /// Reads an SSH key from a Secret. Flux ignores a key without `known_hosts`.
-fn ssh_key(secret: &HeldSecret) -> Option<SshKey> {
+fn ssh_key(secret: &SecretData) -> Option<SshKey> {
     let filled = |key: &str| secret.get(key).filter(|value| !value.is_empty());
     let passphrase = filled("password").and_then(|text| std::str::from_utf8(text).ok());
     Some(SshKey {
@@ -250,14 +251,14 @@ fn ssh_key(secret: &HeldSecret) -> Option<SshKey> {
 }
 
 /// Reads proxy settings from a Secret.
-fn proxy(secret: &HeldSecret) -> Option<Proxy> {
+fn proxy(secret: &SecretData) -> Option<Proxy> {
     let text = |key: &str| std::str::from_utf8(secret.get(key)?).ok();
     let user = text("username").zip(text("password"));
     Some(Proxy::new(text("address")?, user))
 }
 
 /// Reads certificates from a Secret, under the current or the deprecated keys.
-fn certificates(secret: &HeldSecret) -> Option<TlsFiles> {
+fn certificates(secret: &SecretData) -> Option<TlsFiles> {
     let file = |names: [&str; 2]| {
         let found = names.iter().find_map(|name| secret.get(name))?;
         Some(Arc::from(found))

@@ -3,7 +3,7 @@
 use std::collections::{HashSet, VecDeque};
 use std::sync::{Arc, Mutex, MutexGuard};
 
-use flux::{Asked, BucketAddress, Checkout};
+use flux::{BucketAddress, Checkout, SourceRequest};
 use source::Fetcher;
 
 use crate::network::fetch_request;
@@ -36,7 +36,7 @@ enum OwnedRequest {
 
 impl Prefetcher {
     /// Queues a request unless it was queued before.
-    pub fn fetch(&self, fetcher: &Arc<Fetcher>, request: &Asked<'_>) {
+    pub fn fetch(&self, fetcher: &Arc<Fetcher>, request: &SourceRequest<'_>) {
         let item = OwnedRequest::from(request);
         let mut queue = self.lock();
         if !queue.seen.insert(item.clone()) {
@@ -81,36 +81,36 @@ impl Prefetcher {
 }
 
 impl OwnedRequest {
-    fn from(request: &Asked<'_>) -> OwnedRequest {
+    fn from(request: &SourceRequest<'_>) -> OwnedRequest {
         let own = |text: &str| text.to_owned();
         match request {
-            Asked::Git(url, reference) => OwnedRequest::Git(own(url), own(reference)),
-            Asked::Checkout(url, reference, checkout) => {
+            SourceRequest::Git(url, reference) => OwnedRequest::Git(own(url), own(reference)),
+            SourceRequest::Checkout(url, reference, checkout) => {
                 OwnedRequest::Checkout(own(url), own(reference), *checkout)
             }
-            Asked::Layer(url, reference, kind) => {
+            SourceRequest::Layer(url, reference, kind) => {
                 OwnedRequest::Layer(own(url), own(reference), own(kind))
             }
-            Asked::Bucket(bucket) => OwnedRequest::Bucket((*bucket).clone()),
-            Asked::Oci(url, reference) => OwnedRequest::Oci(own(url), own(reference)),
-            Asked::File(url) => OwnedRequest::File(own(url)),
-            Asked::Chart(url, chart, version) => {
+            SourceRequest::Bucket(bucket) => OwnedRequest::Bucket((*bucket).clone()),
+            SourceRequest::Oci(url, reference) => OwnedRequest::Oci(own(url), own(reference)),
+            SourceRequest::File(url) => OwnedRequest::File(own(url)),
+            SourceRequest::Chart(url, chart, version) => {
                 OwnedRequest::Chart(own(url), own(chart), own(version))
             }
         }
     }
 
-    fn request(&self) -> Asked<'_> {
+    fn request(&self) -> SourceRequest<'_> {
         match self {
-            OwnedRequest::Git(url, reference) => Asked::Git(url, reference),
+            OwnedRequest::Git(url, reference) => SourceRequest::Git(url, reference),
             OwnedRequest::Checkout(url, reference, checkout) => {
-                Asked::Checkout(url, reference, *checkout)
+                SourceRequest::Checkout(url, reference, *checkout)
             }
-            OwnedRequest::Layer(url, reference, kind) => Asked::Layer(url, reference, kind),
-            OwnedRequest::Bucket(bucket) => Asked::Bucket(bucket),
-            OwnedRequest::Oci(url, reference) => Asked::Oci(url, reference),
-            OwnedRequest::File(url) => Asked::File(url),
-            OwnedRequest::Chart(url, chart, version) => Asked::Chart(url, chart, version),
+            OwnedRequest::Layer(url, reference, kind) => SourceRequest::Layer(url, reference, kind),
+            OwnedRequest::Bucket(bucket) => SourceRequest::Bucket(bucket),
+            OwnedRequest::Oci(url, reference) => SourceRequest::Oci(url, reference),
+            OwnedRequest::File(url) => SourceRequest::File(url),
+            OwnedRequest::Chart(url, chart, version) => SourceRequest::Chart(url, chart, version),
         }
     }
 }

@@ -4,7 +4,9 @@ use std::borrow::Cow;
 use std::sync::Arc;
 
 use ecow::EcoString;
-use flux::{Absence, Asked, BucketAddress, ChartContent, Checkout, Choose, Introduction, Mirror};
+use flux::{
+    BucketAddress, ChartContent, Checkout, Choose, LookupFailure, Mirror, SourceAuth, SourceRequest,
+};
 use source::UrlRewrites;
 use vfs::Tree;
 
@@ -24,23 +26,29 @@ impl<M: Mirror> Rewriting<M> {
         self.rewrites.rewrite(url)
     }
 
-    fn request<T>(&self, request: &Asked<'_>, call: impl FnOnce(&M, &Asked<'_>) -> T) -> T {
+    fn request<T>(
+        &self,
+        request: &SourceRequest<'_>,
+        call: impl FnOnce(&M, &SourceRequest<'_>) -> T,
+    ) -> T {
         let url = match request {
-            Asked::Git(url, _) | Asked::Checkout(url, ..) => url,
-            Asked::Oci(url, _) | Asked::Layer(url, ..) => url,
-            Asked::File(url) | Asked::Chart(url, ..) => url,
+            SourceRequest::Git(url, _) | SourceRequest::Checkout(url, ..) => url,
+            SourceRequest::Oci(url, _) | SourceRequest::Layer(url, ..) => url,
+            SourceRequest::File(url) | SourceRequest::Chart(url, ..) => url,
             // A bucket has an endpoint instead of a URL.
-            Asked::Bucket(_) => return call(&self.inner, request),
+            SourceRequest::Bucket(_) => return call(&self.inner, request),
         };
         let url = self.rewrite(url);
         let request = match request {
-            Asked::Git(_, reference) => Asked::Git(&url, reference),
-            Asked::Checkout(_, reference, checkout) => Asked::Checkout(&url, reference, *checkout),
-            Asked::Oci(_, reference) => Asked::Oci(&url, reference),
-            Asked::Layer(_, reference, kind) => Asked::Layer(&url, reference, kind),
-            Asked::File(_) => Asked::File(&url),
-            Asked::Chart(_, chart, version) => Asked::Chart(&url, chart, version),
-            Asked::Bucket(bucket) => Asked::Bucket(bucket),
+            SourceRequest::Git(_, reference) => SourceRequest::Git(&url, reference),
+            SourceRequest::Checkout(_, reference, checkout) => {
+                SourceRequest::Checkout(&url, reference, *checkout)
+            }
+            SourceRequest::Oci(_, reference) => SourceRequest::Oci(&url, reference),
+            SourceRequest::Layer(_, reference, kind) => SourceRequest::Layer(&url, reference, kind),
+            SourceRequest::File(_) => SourceRequest::File(&url),
+            SourceRequest::Chart(_, chart, version) => SourceRequest::Chart(&url, chart, version),
+            SourceRequest::Bucket(bucket) => SourceRequest::Bucket(bucket),
         };
         call(&self.inner, &request)
     }
@@ -103,17 +111,17 @@ impl<M: Mirror> Mirror for Rewriting<M> {
         self.inner.digest(&self.rewrite(url), tag)
     }
 
-    fn absence(&self, request: &Asked<'_>) -> Option<Absence> {
+    fn absence(&self, request: &SourceRequest<'_>) -> Option<LookupFailure> {
         self.request(request, |inner, request| inner.absence(request))
     }
 
-    fn expect(&self, request: &Asked<'_>) -> bool {
+    fn expect(&self, request: &SourceRequest<'_>) -> bool {
         self.request(request, |inner, request| inner.expect(request))
     }
 
-    fn introduce(&self, source: &Introduction<'_>) {
+    fn introduce(&self, source: &SourceAuth<'_>) {
         let url = self.rewrite(source.url);
-        self.inner.introduce(&Introduction {
+        self.inner.introduce(&SourceAuth {
             url: &url,
             ..*source
         });

@@ -13,7 +13,7 @@ use harness::{checkout, parallel, paths};
 use kustomize::{Documents, Options};
 use serde_json::{Value, json};
 use vfs::{Disk, Tree};
-use yaml::{FileId, Limits, Sources};
+use yaml::{FileId, Limits, SourceMap};
 
 /// The Go package to compare with.
 const KUSTOMIZE: &str = "sigs.k8s.io/kustomize/kustomize/v5@v5.8.1";
@@ -161,7 +161,7 @@ fn build(root: &Path, dir: &str) -> bool {
     let Ok(disk) = Disk::new(root) else {
         return false;
     };
-    let documents = Documents::new(Tree::new(disk), Sources::new());
+    let documents = Documents::new(Tree::new(disk), SourceMap::new());
     if let Ok(output) = kustomize::build(&documents, dir, &Options::default()) {
         std::hint::black_box(output.to_yaml());
     }

@@ -1,6 +1,6 @@
 //! The kinds of edges of the linked graph.
 
-use link::{Cause, Event, Linked, Phase, Reason, Why};
+use link::{Cause, EdgeKind, Event, Linked, Phase, Reason};
 use schedule::{Graph, Need};
 
 /// An edge kind. Imports are split by cause.
@@ -102,12 +102,12 @@ impl Kind {
         let from = from.map(|(_, phase)| phase);
         let ready = from == Some(Phase::Ready);
         match (need.reason.why, import.map(|import| import.cause)) {
-            (Why::Own, _) => Kind::Own,
-            (Why::AppliedBy, _) => Kind::AppliedBy,
-            (Why::Waits, _) => Kind::Waits,
-            (Why::Suspended, _) => Kind::Suspended,
-            (Why::Failed, _) => Kind::Failed,
-            (Why::Suspect | Why::Likely, _) | (_, None) => Kind::Suspect,
+            (EdgeKind::Own, _) => Kind::Own,
+            (EdgeKind::AppliedBy, _) => Kind::AppliedBy,
+            (EdgeKind::Waits, _) => Kind::Waits,
+            (EdgeKind::Suspended, _) => Kind::Suspended,
+            (EdgeKind::Failed, _) => Kind::Failed,
+            (EdgeKind::Suspect | EdgeKind::Likely, _) | (_, None) => Kind::Suspect,
             (_, Some(cause)) => match cause {
                 Cause::DependsOn { ready_expr: true } => Kind::ReadyExpr,
                 Cause::DependsOn { .. } => Kind::DependsOn,

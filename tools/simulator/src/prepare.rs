@@ -6,7 +6,7 @@
 use config::Config;
 use ecow::EcoString;
 use kubeapi::{Crd, Scope};
-use model::{Component, ComponentKind, Object, Reference, Spec, World};
+use model::{Component, ComponentKind, Object, Reference, RenderedEntrypoint, Spec};
 use rustc_hash::FxHashMap;
 use yaml::Node;
 
@@ -111,7 +111,7 @@ pub struct Script {
 }
 
 /// Prepares the simulation of a rendered entrypoint.
-pub fn prepare(world: &World, config: &Config) -> Script {
+pub fn prepare(world: &RenderedEntrypoint, config: &Config) -> Script {
     let mut reader = Reader {
         world,
         config,
@@ -178,7 +178,7 @@ fn health_timeout(jobs: &[Job]) -> FxHashMap<FactId, u64> {
 }
 
 struct Reader<'a> {
-    world: &'a World,
+    world: &'a RenderedEntrypoint,
     config: &'a Config,
     facts: Facts,
     /// Components by their Flux object.

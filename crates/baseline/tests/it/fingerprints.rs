@@ -13,7 +13,7 @@ use link::Linked;
 use lint::EntrypointResult;
 use serde_json::Value;
 use vfs::{Memory, Tree};
-use yaml::Sources;
+use yaml::SourceMap;
 
 const RELEASED: &str = include_str!("released-fingerprints.txt");
 const CLUSTER_STATE: &str = "cluster-state.json";
@@ -61,7 +61,7 @@ fn examples(document: &str) -> Vec<Files<'_>> {
 
 /// Returns `RULE baseline|report FINGERPRINT` lines, with fingerprints cut to 16 digits.
 fn fingerprints(mut files: Files<'_>) -> Vec<String> {
-    let source_map = Sources::new();
+    let source_map = SourceMap::new();
     let config = files
         .get(config::FILE_NAME)
         .map(|text| Config::parse(config::FILE_NAME, text, &source_map).unwrap())

@@ -5,7 +5,7 @@ use config::Config;
 use flux::Settings;
 use lint::{Finding, Severity};
 use vfs::{Memory, Tree};
-use yaml::Sources;
+use yaml::SourceMap;
 
 const LOST: &str = "\
 apiVersion: v1
@@ -16,8 +16,8 @@ metadata:
 ";
 
 /// The errors and warnings of a repository with one entrypoint.
-fn check(files: &[(&str, &str)]) -> (Vec<Finding>, std::sync::Arc<Sources>) {
-    let source_map = Sources::new();
+fn check(files: &[(&str, &str)]) -> (Vec<Finding>, std::sync::Arc<SourceMap>) {
+    let source_map = SourceMap::new();
     let files = files.iter().map(|(path, text)| (*path, text.as_bytes()));
     let tree = Tree::new(Memory::new(files).unwrap());
     let settings = Settings {

@@ -1,11 +1,11 @@
 //! Configuration parsing and error messages.
 
 use config::{Config, Level};
-use yaml::Sources;
+use yaml::SourceMap;
 
 /// Returns the parse error of `text`: location, message and help.
 fn parse_error(text: &str) -> String {
-    let sources = Sources::new();
+    let sources = SourceMap::new();
     let error = Config::parse(".fluxlint.yaml", text, &sources).unwrap_err();
     let location = error.location(&sources).map_or_else(
         || "nowhere".into(),
@@ -17,7 +17,7 @@ fn parse_error(text: &str) -> String {
 }
 
 fn read(text: &str) -> Config {
-    match Config::parse(".fluxlint.yaml", text, &Sources::new()) {
+    match Config::parse(".fluxlint.yaml", text, &SourceMap::new()) {
         Ok(config) => config,
         Err(error) => panic!("{error}"),
     }

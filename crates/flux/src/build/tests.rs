@@ -3,7 +3,7 @@ use std::sync::Arc;
 use kustomize::Documents;
 use model::{ComponentKey, ComponentKind, Identity, Object, Problem, Spec};
 use vfs::{Memory, Tree};
-use yaml::{FileId, Limits, Node, Sources};
+use yaml::{FileId, Limits, Node, SourceMap};
 
 use super::*;
 use crate::spec;
@@ -47,7 +47,7 @@ struct Case {
 
 fn case(files: &[(&str, &str)], spec: &str) -> Case {
     let files = files.iter().map(|(p, t)| (*p, t.as_bytes().to_vec()));
-    let documents = Documents::new(Tree::new(Memory::new(files).unwrap()), Sources::new());
+    let documents = Documents::new(Tree::new(Memory::new(files).unwrap()), SourceMap::new());
     let text = format!(
         "apiVersion: kustomize.toolkit.fluxcd.io/v1\nkind: Kustomization\nmetadata:\n  name: k\n  namespace: flux-system\nspec:\n{spec}"
     );

@@ -18,7 +18,7 @@ use ecow::{EcoString, eco_format};
 use helm::{Capabilities, Data, Options, Output};
 use model::{ComponentKey, Fault, HelmReleaseSpec, Object, Problem};
 use sha2::{Digest, Sha256};
-use yaml::{Node, Sources, Span};
+use yaml::{Node, SourceMap, Span};
 
 use crate::Settings;
 use crate::apis::ApiQueries;
@@ -45,7 +45,7 @@ pub(crate) struct Request<'a> {
     /// Whether the controller uses Helm 3 defaults, where hooks bypass the post-renderers.
     pub helm3: bool,
     pub settings: &'a Settings,
-    pub source_map: &'a Arc<Sources>,
+    pub source_map: &'a Arc<SourceMap>,
 }
 
 /// The result of rendering a release.

@@ -1,12 +1,12 @@
 use kustomize::Documents;
 use vfs::{Memory, Tree};
-use yaml::{FileId, Sources};
+use yaml::{FileId, SourceMap};
 
 use super::*;
 
 fn documents(files: &[(&str, &str)]) -> Documents {
     let files = files.iter().map(|(p, t)| (*p, t.as_bytes().to_vec()));
-    Documents::new(Tree::new(Memory::new(files).unwrap()), Sources::new())
+    Documents::new(Tree::new(Memory::new(files).unwrap()), SourceMap::new())
 }
 
 fn flux(spec: &str) -> Node {

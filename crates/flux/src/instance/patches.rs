@@ -6,7 +6,7 @@ use std::sync::Arc;
 use kustomize::{Documents, Options};
 use model::Object;
 use vfs::{Memory, Tree};
-use yaml::{Node, Sources, Span, Value};
+use yaml::{Node, SourceMap, Span, Value};
 
 /// The name of kustomize's input file.
 const FILE: &str = "sync.yaml";
@@ -73,7 +73,7 @@ fn build(objects: &[&mut Object], patches: &[&Node]) -> Option<Vec<Object>> {
         ("resources", Node::seq([Node::string(FILE)])),
         ("patches", Node::seq(patches)),
     ]);
-    let documents = Documents::new(tree, Sources::new());
+    let documents = Documents::new(tree, SourceMap::new());
     let built = kustomize::build_root(&documents, "", kustomization, &Options::default()).ok()?;
     let nodes = built
         .resources

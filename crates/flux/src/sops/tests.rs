@@ -1,7 +1,7 @@
 use kustomize::Documents;
 use kustomize::kustomization::Kustomization;
 use vfs::{Memory, Tree};
-use yaml::{FileId, Node, Sources};
+use yaml::{FileId, Node, SourceMap};
 
 use super::format::Format;
 use super::*;
@@ -128,7 +128,7 @@ fn inputs_of_secret_generators_and_patches_are_decrypted() {
         ("base/plain", "mac: no\n"),
     ];
     let tree = Memory::new(files.map(|(p, t)| (p, t.as_bytes().to_vec()))).unwrap();
-    let documents = Documents::new(Tree::new(tree), Sources::new());
+    let documents = Documents::new(Tree::new(tree), SourceMap::new());
     let root = documents.kustomization("app/kustomization.yaml").unwrap();
     let root: &Kustomization = &root;
     let decrypted = decrypt_inputs(&documents, "app", root).unwrap();

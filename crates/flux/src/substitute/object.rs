@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use ecow::{EcoString, eco_format};
 use model::{Identity, Problem};
-use yaml::{FileId, Limits, Node, Sources, Tag, Value};
+use yaml::{FileId, Limits, Node, SourceMap, Tag, Value};
 
 use super::respan::respan;
 use super::retyped::TypeChanges;
@@ -23,7 +23,7 @@ pub(crate) struct Substitution<'a> {
     pub(crate) variables: &'a Variables,
     /// Whether an undefined variable without a default fails the build.
     pub(crate) strict: bool,
-    pub(crate) sources: &'a Sources,
+    pub(crate) sources: &'a SourceMap,
 }
 
 /// An object after substitution.

@@ -4,7 +4,7 @@ use std::cell::Cell;
 
 use ecow::{EcoString, eco_format};
 use model::{Identity, Problem};
-use yaml::{Node, Sources, Tag, Value};
+use yaml::{Node, SourceMap, Tag, Value};
 
 use super::variables::Variables;
 use crate::envsubst;
@@ -16,7 +16,7 @@ const MAX_EXCERPT_LEN: usize = 60;
 /// become collections are assumed to be intentional.
 pub(super) struct TypeChanges<'a> {
     pub(super) variables: &'a Variables,
-    pub(super) sources: &'a Sources,
+    pub(super) sources: &'a SourceMap,
     pub(super) object: &'a Identity,
     problems: Vec<Problem>,
     path: Vec<EcoString>,
@@ -25,7 +25,7 @@ pub(super) struct TypeChanges<'a> {
 impl<'a> TypeChanges<'a> {
     pub(super) fn new(
         variables: &'a Variables,
-        sources: &'a Sources,
+        sources: &'a SourceMap,
         object: &'a Identity,
     ) -> Self {
         TypeChanges {

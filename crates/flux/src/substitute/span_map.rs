@@ -2,19 +2,19 @@
 
 use std::ops::Range;
 
-use yaml::{Node, Sources, Span};
+use yaml::{Node, SourceMap, Span};
 
 /// A serialised object with the source span of each scalar.
 pub(super) struct SpanMap<'a> {
     text: &'a str,
     scalars: Vec<(u32, u32, Span)>,
     object: Span,
-    sources: &'a Sources,
+    sources: &'a SourceMap,
 }
 
 impl<'a> SpanMap<'a> {
     /// Creates the mapping. `text` must be the serialisation of `node`.
-    pub(super) fn new(node: &Node, text: &'a str, sources: &'a Sources) -> Self {
+    pub(super) fn new(node: &Node, text: &'a str, sources: &'a SourceMap) -> Self {
         let (_, scalars) = yaml::emit_v2_mapped(node);
         SpanMap {
             text,

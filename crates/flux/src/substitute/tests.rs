@@ -1,27 +1,27 @@
 use std::sync::Arc;
 
 use model::{Identity, Object, Problem};
-use yaml::{Limits, Node, Sources, Span};
+use yaml::{Limits, Node, SourceMap, Span};
 
 use super::object::Substituted;
 use super::*;
 
 /// An object and the variables to substitute.
 struct Case {
-    sources: Arc<Sources>,
+    sources: Arc<SourceMap>,
     node: Node,
     variables: Variables,
     strict: bool,
 }
 
-fn parse(sources: &Sources, name: &str, text: &str) -> Node {
+fn parse(sources: &SourceMap, name: &str, text: &str) -> Node {
     let file = sources.add(name, text);
     let nodes = yaml::parse(text, file, &Limits::default()).unwrap();
     yaml::canonical(&nodes[0]).unwrap()
 }
 
 fn case(object: &str, substitute: &str) -> Case {
-    let sources = Sources::new();
+    let sources = SourceMap::new();
     let node = parse(&sources, "object.yaml", object);
     let inline = parse(&sources, "ks.yaml", substitute);
     let mut variables = Variables::default();
@@ -276,7 +276,7 @@ fn numbers_pass_through_float64() {
 
 #[test]
 fn sources_come_in_order_and_inline_values_win() {
-    let sources = Sources::new();
+    let sources = SourceMap::new();
     let first = parse(
         &sources,
         "a.yaml",

@@ -15,7 +15,7 @@ use std::sync::Arc;
 use model::{RenderedEntrypoint, Repository};
 use rayon::prelude::*;
 use vfs::Tree;
-use yaml::Sources;
+use yaml::SourceMap;
 
 use crate::build_inputs::BuildInputs;
 use crate::entrypoint::entrypoints;
@@ -31,7 +31,7 @@ use crate::{helmfile, unreached};
 /// `source_map`.
 pub fn render(
     tree: Tree,
-    source_map: Arc<Sources>,
+    source_map: Arc<SourceMap>,
     settings: &Settings,
     progress: &(dyn Fn(Progress<'_>) + Sync),
 ) -> Repository {

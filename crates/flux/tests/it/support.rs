@@ -17,7 +17,7 @@ pub fn tree(files: &[(&str, &str)]) -> Tree {
 
 /// Renders a repository.
 pub fn render_all(files: &[(&str, &str)], settings: &Settings) -> Repository {
-    flux::render(tree(files), yaml::Sources::new(), settings, &|_| {})
+    flux::render(tree(files), yaml::SourceMap::new(), settings, &|_| {})
 }
 
 /// Renders a repository with one entrypoint.

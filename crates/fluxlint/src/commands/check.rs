@@ -15,9 +15,9 @@ use crate::{Outcome, observations, output, project};
 /// Checks a repository and writes the reports.
 pub fn run(args: &CheckArgs, quiet: bool) -> Result<Outcome, Error> {
     let started = Instant::now();
-    let selection = Selection::of(&args.only).map_err(|rule| rules::unknown(&rule))?;
+    let selection = Selection::from_names(&args.only).map_err(|rule| rules::unknown(&rule))?;
     let mut project = project::open(&args.repo)?;
-    selection.switch_on(project.config_mut());
+    selection.enable(project.config_mut());
     let mut render_options = project::render_options(&args.repo.network, &args.entrypoints);
     if let EngineChoice::Upstream = args.engine {
         render_options.hook = Some(Arc::new(Engine::new(verify::programs()?, Role::Replace)));

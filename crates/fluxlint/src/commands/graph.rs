@@ -2,7 +2,7 @@
 
 use engine::Error;
 use rayon::prelude::*;
-use report::{Picture, Selection, Unknown};
+use report::{Diagram, Selection, UnknownComponentError};
 
 use crate::Outcome;
 use crate::cli::{GraphArgs, GraphFormat};
@@ -14,10 +14,10 @@ const MAX_SUGGESTIONS: usize = 5;
 /// Renders, links and draws.
 pub fn run(args: &GraphArgs, quiet: bool) -> Result<Outcome, Error> {
     let snapshot = project::snapshot(&args.repo, &args.entrypoints, quiet)?;
-    let pictures: Vec<Picture> = snapshot
+    let pictures: Vec<Diagram> = snapshot
         .graphs()
         .par_iter()
-        .map(|graph| Picture::of(graph.linked(), snapshot.source_map()))
+        .map(|graph| Diagram::of(graph.linked(), snapshot.source_map()))
         .collect();
     let selection = Selection {
         focus: args.focus.clone(),
@@ -38,7 +38,7 @@ pub fn run(args: &GraphArgs, quiet: bool) -> Result<Outcome, Error> {
     Ok(Outcome::Clean)
 }
 
-fn unknown(unknown: Unknown) -> Error {
+fn unknown(unknown: UnknownComponentError) -> Error {
     let failure = Error::new(format!("unknown component {}", unknown.name));
     match unknown.near.as_slice() {
         [] => failure.help("`fluxlint check --format json` lists all components"),

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use engine::Error;
 use kustomize::{Documents, LoadRestrictions, Options, Output, Resource};
 use vfs::{Disk, Tree};
-use yaml::Sources;
+use yaml::SourceMap;
 
 use crate::Outcome;
 use crate::cli::{KustomizeArgs, LoadRestrictor, Reorder};
@@ -59,7 +59,7 @@ fn build(directory: &Path, args: &KustomizeArgs) -> Result<Output, Error> {
     let path = path
         .to_str()
         .ok_or_else(|| Error::new(format!("the name of {} is not UTF-8", directory.display())))?;
-    let source_map = Sources::new();
+    let source_map = SourceMap::new();
     let documents = Documents::new(Tree::new(disk.with_symlinks()), source_map.clone());
     let options = Options {
         load_restrictions: match args.load_restrictor {

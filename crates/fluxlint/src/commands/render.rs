@@ -4,7 +4,7 @@ use std::fmt::Write;
 use std::sync::Arc;
 
 use engine::Error;
-use model::{Component, Object, State, World};
+use model::{Component, Object, RenderedEntrypoint, State};
 
 use crate::Outcome;
 use crate::cli::{ObjectFormat, RenderArgs};
@@ -12,7 +12,7 @@ use crate::{output, project};
 
 /// Objects of one component.
 struct Part<'a> {
-    rendered: &'a World,
+    rendered: &'a RenderedEntrypoint,
     component: &'a Component,
     objects: Vec<&'a Arc<Object>>,
 }
@@ -30,7 +30,10 @@ pub fn run(args: &RenderArgs, quiet: bool) -> Result<Outcome, Error> {
 }
 
 /// Returns the requested components and objects.
-fn select<'a>(entrypoints: &'a [World], args: &RenderArgs) -> Result<Vec<Part<'a>>, Error> {
+fn select<'a>(
+    entrypoints: &'a [RenderedEntrypoint],
+    args: &RenderArgs,
+) -> Result<Vec<Part<'a>>, Error> {
     let all = entrypoints.iter().flat_map(|rendered| {
         let components = rendered.components.iter();
         components.map(move |component| (rendered, component))
@@ -92,7 +95,7 @@ fn require_rendered(component: &Component) -> Result<(), Error> {
     }
 }
 
-fn unknown_component(entrypoints: &[World], name: &str) -> Error {
+fn unknown_component(entrypoints: &[RenderedEntrypoint], name: &str) -> Error {
     let failure = Error::new(format!("unknown component {name}"));
     let components = entrypoints.iter().flat_map(|rendered| &rendered.components);
     let keys: Vec<_> = components

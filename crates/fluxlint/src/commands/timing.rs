@@ -2,10 +2,10 @@
 
 use config::Duration;
 use engine::{DependencyGraph, Error};
-use link::{Ask, Scenario};
-use model::World;
+use link::{Scenario, TimingQuery};
+use model::RenderedEntrypoint;
 use rayon::prelude::*;
-use report::Timed;
+use report::ScenarioTiming;
 
 use crate::Outcome;
 use crate::cli::{TimingArgs, TimingFormat};
@@ -82,7 +82,7 @@ impl<'a> Request<'a> {
     }
 
     /// Resolves the scenario, and returns it with its full name.
-    fn scenario(&self, rendered: &World) -> Result<(Scenario, String), Error> {
+    fn scenario(&self, rendered: &RenderedEntrypoint) -> Result<(Scenario, String), Error> {
         let (kind, name) = match self.scenario.split_once('=') {
             Some((kind, name)) => (kind, Some(name)),
             None => (self.scenario, None),
@@ -102,12 +102,15 @@ impl<'a> Request<'a> {
     }
 }
 
-fn answer<'g>(graph: &'g DependencyGraph, requested: &Request<'_>) -> Result<Timed<'g>, Error> {
+fn answer<'g>(
+    graph: &'g DependencyGraph,
+    requested: &Request<'_>,
+) -> Result<ScenarioTiming<'g>, Error> {
     let (linked, rendered) = (graph.linked(), graph.entrypoint());
     let (scenario, name) = requested.scenario(rendered)?;
-    let plain = Ask {
+    let plain = TimingQuery {
         scenario,
-        ..Ask::default()
+        ..TimingQuery::default()
     };
     let mut query = plain.clone();
     let mut changes = Vec::new();
@@ -129,7 +132,7 @@ fn answer<'g>(graph: &'g DependencyGraph, requested: &Request<'_>) -> Result<Tim
         query.timeouts.push((at, *nanos));
         changes.push(format!("if {} had a timeout of {time}", key(rendered, at)));
     }
-    Ok(Timed {
+    Ok(ScenarioTiming {
         world: rendered,
         scenario: name,
         timing: linked.timing_of(&query),
@@ -141,13 +144,13 @@ fn answer<'g>(graph: &'g DependencyGraph, requested: &Request<'_>) -> Result<Tim
     })
 }
 
-fn key(rendered: &World, at: usize) -> String {
+fn key(rendered: &RenderedEntrypoint, at: usize) -> String {
     let component = rendered.components.get(at);
     component.map_or_else(String::new, |c| c.key.to_string())
 }
 
 /// Finds a component by its key or its unique name.
-fn find(rendered: &World, name: &str) -> Result<usize, Error> {
+fn find(rendered: &RenderedEntrypoint, name: &str) -> Result<usize, Error> {
     let components = rendered.components.iter().enumerate();
     let by_key = |selected: &str| {
         let mut found = components.clone();

@@ -6,9 +6,9 @@ use std::sync::Arc;
 
 use engine::{Error, Project, Snapshot};
 use flux::{IndexMirror, Mirror};
-use model::{Artifact, Problem, Repository, State, World};
-use supply::vendor::{Copy, Directory, Written};
-use supply::{Book, Entries};
+use model::{Artifact, Problem, RenderedEntrypoint, Repository, State};
+use supply::vendor::{Bundle, Directory, WriteStats};
+use supply::{Entries, LookupLog};
 use vfs::{Disk, Tree};
 use yaml::Span;
 
@@ -25,7 +25,7 @@ pub fn run(args: &VendorArgs, quiet: bool) -> Result<Outcome, Error> {
         .map_err(|error| to_error(&error).help("pass a new or empty directory"))?;
     let mut project = project::open(&args.repo)?;
     remove_from_mirrors(&mut project, &args.directory);
-    let log = Arc::new(Book::default());
+    let log = Arc::new(LookupLog::default());
     let mut options = project::render_options(&args.repo.network, &args.entrypoints);
     options.lookup_log = Some(log.clone());
     if !args.repo.network.refresh {
@@ -48,7 +48,7 @@ pub fn run(args: &VendorArgs, quiet: bool) -> Result<Outcome, Error> {
             return Ok(Outcome::Findings);
         }
     }
-    let copy = Copy::of(&entries, &|path, bytes| directory.is_taken(path, bytes));
+    let copy = Bundle::of(&entries, &|path, bytes| directory.is_taken(path, bytes));
     let written = copy
         .map_err(|error| to_error(&error))
         .and_then(|copy| directory.write(&copy).map_err(|error| to_error(&error)))?;
@@ -110,7 +110,7 @@ fn missing(repository: &Repository, entries: &Entries) -> Missing {
 }
 
 /// Returns the name, span and cause of each source and component that was not rendered.
-fn render_failures(rendered: &World) -> Vec<(String, Span, String)> {
+fn render_failures(rendered: &RenderedEntrypoint) -> Vec<(String, Span, String)> {
     let sources = rendered
         .sources
         .iter()
@@ -146,7 +146,7 @@ fn render_failures(rendered: &World) -> Vec<(String, Span, String)> {
 }
 
 /// Returns the URL, component and span of each unavailable remote base or file.
-fn remote_bases(rendered: &World) -> Vec<(String, String, Span)> {
+fn remote_bases(rendered: &RenderedEntrypoint) -> Vec<(String, String, Span)> {
     let components = rendered.components.iter();
     let found = components.flat_map(|component| {
         component
@@ -177,7 +177,7 @@ fn report(missing: &Missing, snapshot: &Snapshot) {
     }
 }
 
-fn summary(entries: &Entries, written: &Written, directory: &Path) -> String {
+fn summary(entries: &Entries, written: &WriteStats, directory: &Path) -> String {
     let kinds = [
         (entries.helm.len(), "Helm chart", "Helm charts"),
         (entries.oci.len(), "OCI artifact", "OCI artifacts"),

@@ -1,8 +1,5 @@
 //! Every kind of source from servers on loopback, and then without them.
 
-#[path = "../../../source/tests/common/mod.rs"]
-mod serving;
-
 use std::path::Path;
 use std::process::Output;
 use std::sync::Arc;
@@ -10,9 +7,10 @@ use std::sync::Arc;
 use crate::common::tree;
 use flate2::Compression;
 use flate2::write::GzEncoder;
-use serving::git::{backend, git};
-use serving::{Request, Response, Server, ok, serve, status};
+use loopback::testing::{any_file_contains, backend, ok, serve, status};
+use loopback::{Request, Response, Server};
 use source::cache::Digest;
+use testkit::git;
 
 const CHART_LAYER: &str = "application/vnd.cncf.helm.chart.content.v1.tar+gzip";
 const OWN_LAYER: &str = "application/vnd.example.manifests.tar+gzip";
@@ -368,7 +366,7 @@ fn every_kind_is_fetched_once_and_then_works_offline() {
     for text in first.iter().chain([&check, &offline]) {
         assert!(!text.contains("s3cret"), "{text}");
     }
-    assert!(!serving::holds(cache.path(), "s3cret"));
+    assert!(!any_file_contains(cache.path(), "s3cret"));
 }
 
 #[test]
@@ -399,17 +397,17 @@ fn errors_name_the_source_and_its_location() {
         (
             git("tag: v1.0.1"),
             "error",
-            "has no tag v1.0.1; nearest is v1.0.0",
+            "has no tag v1.0.1; closest match: v1.0.0",
         ),
         (
             git("branch: mian"),
             "error",
-            "has no branch mian; nearest is main",
+            "has no branch mian; closest match: main",
         ),
         (
             git("semver: '>=2'"),
             "error",
-            "has no tag that satisfies >=2; nearest is v1.0.0",
+            "has no tag that satisfies >=2; closest match: v1.0.0",
         ),
         (
             git(&format!("commit: '{none}'")),
@@ -430,7 +428,7 @@ fn errors_name_the_source_and_its_location() {
                 &format!("url: 'oci://{at}/app', ref: {{tag: 9.9.9}}"),
             ),
             "error",
-            "has no tag 9.9.9; nearest is 1.2.0",
+            "has no tag 9.9.9; closest match: 1.2.0",
         ),
         (
             check(
@@ -440,7 +438,7 @@ fn errors_name_the_source_and_its_location() {
                 ),
             ),
             "error",
-            "has no layer of media type a/b at 1.2.0; nearest are application/",
+            "has no layer of media type a/b at 1.2.0; closest matches: application/",
         ),
         (
             check(
@@ -550,7 +548,7 @@ fn a_key_in_the_tree_is_the_one_that_ssh_gets() {
     let shown = std::fs::read_to_string(&log).unwrap();
     for part in ["the-key\n", "the-hosts\n", "the-words"] {
         assert!(shown.contains(part), "{shown}");
-        assert!(!serving::holds(cache.path(), part.trim()), "{part}");
+        assert!(!any_file_contains(cache.path(), part.trim()), "{part}");
     }
     // A key without hosts is none to Flux.
     std::fs::remove_file(&log).unwrap();

@@ -12,7 +12,7 @@ fn read(path: &str) -> String {
 
 fn parse(path: &str) -> yaml::Node {
     let text = read(path);
-    let file = yaml::Sources::new().add(path, text.as_str());
+    let file = yaml::SourceMap::new().add(path, text.as_str());
     let parsed = yaml::parse(&text, file, &yaml::Limits::default()).unwrap();
     parsed.into_iter().next().unwrap()
 }

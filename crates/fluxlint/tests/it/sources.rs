@@ -134,7 +134,7 @@ fn fetch_errors_are_reported() {
     let missing = check("1.3.0", &[]);
     for part in [
         "error[FL-X001] source-unavailable: HelmRepository `flux-system/charts` has no such chart: ",
-        "has no version 1.3.0 of chart app; nearest is 1.2.0, so `HelmRelease/flux-system/app` will",
+        "has no version 1.3.0 of chart app; closest match: 1.2.0, so `HelmRelease/flux-system/app` will",
         "--> clusters/main/release.yaml:20:16",
         "the source is defined here [clusters/main/release.yaml:1:1]",
     ] {

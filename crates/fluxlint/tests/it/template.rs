@@ -1,8 +1,8 @@
 //! `fluxlint template`, a drop-in for `helm template`.
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
-use crate::common::{fluxlint, root, tree};
+use crate::common::{fluxlint, tree};
 use base64::Engine as _;
 use serde_json::Value;
 use snapbox::str;

@@ -196,7 +196,7 @@ fn hostile_names_stay_names() {
         ("apps/objects.yaml", OBJECTS),
     ]);
     let proposal = propose(&tree);
-    let config = config::Config::parse(config::FILE_NAME, &proposal.text, &yaml::Sources::new())
+    let config = config::Config::parse(config::FILE_NAME, &proposal.text, &yaml::SourceMap::new())
         .expect("it reads back");
     let names: Vec<_> = config
         .externals

@@ -54,7 +54,7 @@ fn printed_style(text: &str) -> Style {
     if text.len() > 5 && text.bytes().all(word) {
         return Style::Plain;
     }
-    if !text.contains('\n') && yaml::was_no_string(text) {
+    if !text.contains('\n') && yaml::needs_quotes_in_1_1(text) {
         return Style::DoubleQuoted;
     }
     match yaml::emit_v3(&Node::string(text)).as_bytes().first() {

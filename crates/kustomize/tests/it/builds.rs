@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use kustomize::{Documents, Error, LoadRestrictions, Options, Output, Remote, build, build_root};
 use vfs::{Memory, Tree};
-use yaml::{FileId, Node, Sources};
+use yaml::{FileId, Node, SourceMap};
 
 fn tree(files: &[(&str, &str)]) -> Tree {
     let files = files.iter().map(|(path, text)| (*path, text.as_bytes()));
@@ -13,7 +13,7 @@ fn tree(files: &[(&str, &str)]) -> Tree {
 }
 
 fn documents(files: &[(&str, &str)]) -> Documents {
-    Documents::new(tree(files), Sources::new())
+    Documents::new(tree(files), SourceMap::new())
 }
 
 fn location(documents: &Documents, node: &Node) -> String {

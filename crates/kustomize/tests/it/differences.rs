@@ -3,13 +3,13 @@
 
 use kustomize::{Documents, Options, build};
 use vfs::{Memory, Tree};
-use yaml::Sources;
+use yaml::SourceMap;
 
 fn run(files: &[(&str, &str)]) -> Result<String, String> {
     let files = files
         .iter()
         .map(|(path, text)| (*path, text.as_bytes().to_vec()));
-    let documents = Documents::new(Tree::new(Memory::new(files).unwrap()), Sources::new());
+    let documents = Documents::new(Tree::new(Memory::new(files).unwrap()), SourceMap::new());
     build(&documents, "", &Options::default())
         .map(|output| output.to_yaml())
         .map_err(|error| error.to_string())
@@ -392,7 +392,7 @@ fn the_hash_of_an_object_that_became_another_kind_is_not_modelled() {
     let tree = Tree::new(
         Memory::new([("kustomization.yaml", kustomization.as_bytes().to_vec())]).unwrap(),
     );
-    let documents = Documents::new(tree, Sources::new());
+    let documents = Documents::new(tree, SourceMap::new());
     let error = build(&documents, "", &Options::default()).unwrap_err();
     assert_eq!(error.cause, kustomize::Cause::Unmodelled, "{error}");
 }

@@ -3,7 +3,7 @@
 
 use kustomize::{Documents, Options, build};
 use vfs::{Memory, Tree};
-use yaml::Sources;
+use yaml::SourceMap;
 
 /// A deployment that most builds begin with.
 const WEB: &str = r#"apiVersion: apps/v1
@@ -29,7 +29,7 @@ fn check(files: &[(&str, &str)], expected: &str) {
         .iter()
         .map(|(path, text)| (*path, text.as_bytes().to_vec()));
     let tree = Tree::new(Memory::new(files).unwrap());
-    let documents = Documents::new(tree, Sources::new());
+    let documents = Documents::new(tree, SourceMap::new());
     let output = build(&documents, "", &Options::default()).unwrap();
     assert_eq!(output.to_yaml(), expected);
 }

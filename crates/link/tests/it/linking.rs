@@ -5,10 +5,10 @@ use flux::Settings;
 use link::{Cause, ClusterResourceRef, HintTarget, Keys, Linked, Phase, Providers, ResourceRef};
 use model::{ComponentKey, ComponentKind, Repository};
 use vfs::{Memory, Tree};
-use yaml::Sources;
+use yaml::SourceMap;
 
 fn render(files: &[(&str, &str)]) -> (Config, Repository) {
-    let source_map = Sources::new();
+    let source_map = SourceMap::new();
     let config = match files.iter().find(|(path, _)| *path == config::FILE_NAME) {
         Some((path, text)) => Config::parse(path, text, &source_map).expect("a configuration"),
         None => Config::default(),

@@ -5,7 +5,7 @@ mod mask;
 use std::collections::HashMap;
 
 use ecow::EcoString;
-use yaml::{FileId, Sources, Span};
+use yaml::{FileId, SourceMap, Span};
 
 use crate::Finding;
 use mask::REDACTED;
@@ -18,7 +18,7 @@ const MIN_SECRET_LEN: usize = 4;
 ///
 /// A plain variable reference such as `${name}` is kept, because users need it to find the
 /// problem.
-pub fn redact_findings(mut findings: Vec<Finding>, source_map: &Sources) -> Vec<Finding> {
+pub fn redact_findings(mut findings: Vec<Finding>, source_map: &SourceMap) -> Vec<Finding> {
     let mut masks = HashMap::new();
     for finding in &mut findings {
         let spans = finding.details.iter().filter_map(|detail| detail.span);
@@ -86,7 +86,7 @@ struct SecretSpan {
 
 fn secret_span(
     span: Span,
-    source_map: &Sources,
+    source_map: &SourceMap,
     masks: &mut HashMap<FileId, SecretMask>,
 ) -> Option<SecretSpan> {
     let location = source_map.location(span)?;

@@ -4,7 +4,7 @@
 
 use engine::AnalysisOptions;
 use lint::{Finding, FindingSource, Severity};
-use yaml::{Sources, Span};
+use yaml::{SourceMap, Span};
 
 use crate::fixture::{self, CLUSTER_STATE};
 use crate::markdown::{Example, Expected, NO_FINDINGS, documents};
@@ -74,7 +74,7 @@ struct Actual {
 }
 
 impl Actual {
-    fn new(finding: &Finding, source_map: &Sources) -> Self {
+    fn new(finding: &Finding, source_map: &SourceMap) -> Self {
         let locate = |span: Option<Span>| {
             let location = source_map.location(span?)?;
             Some(format!("{}:{}", location.file, location.line))

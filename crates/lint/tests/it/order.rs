@@ -5,9 +5,9 @@ use std::sync::Arc;
 use config::Config;
 use link::{Event, Linked};
 use lint::Finding;
-use model::{Object, State, World};
+use model::{Object, RenderedEntrypoint, State};
 use testkit::Random;
-use yaml::Sources;
+use yaml::SourceMap;
 
 use crate::fixture;
 use crate::markdown::documents;
@@ -69,7 +69,7 @@ impl Outcome {
     }
 }
 
-fn analyse(entrypoint: &World, config: &Config, source_map: &Sources) -> Outcome {
+fn analyse(entrypoint: &RenderedEntrypoint, config: &Config, source_map: &SourceMap) -> Outcome {
     let linked = Linked::new(entrypoint, config);
     let findings = lint::check_linked(&linked, source_map, None).findings;
     Outcome {
@@ -123,7 +123,7 @@ fn deadlocks(linked: &Linked<'_>) -> Vec<String> {
 }
 
 /// Formats a finding with its words sorted, because messages may list names in any order.
-fn normalize(finding: &Finding, source_map: &Sources) -> String {
+fn normalize(finding: &Finding, source_map: &SourceMap) -> String {
     let words = |text: &str| {
         let words = text.split([' ', ',', '\n']).filter(|word| *word != "and");
         sorted(words.map(str::to_string)).join(" ")
@@ -156,7 +156,7 @@ fn sorted(items: impl Iterator<Item = String>) -> Vec<String> {
 }
 
 /// Shuffles the components, except the root, and the objects of each component.
-fn shuffled(entrypoint: &World, random: &mut Random) -> World {
+fn shuffled(entrypoint: &RenderedEntrypoint, random: &mut Random) -> RenderedEntrypoint {
     let mut from: Vec<usize> = (0..entrypoint.components.len()).collect();
     if let Some(rest) = from.get_mut(1..) {
         random.shuffle(rest);

@@ -4,7 +4,7 @@ use model::{ComponentKey, ComponentKind, Durations, Measured};
 use observed::{
     ClusterState, DurationSummary, Error, InputFormat, State, read_durations, read_state,
 };
-use yaml::Sources;
+use yaml::SourceMap;
 
 const SECOND: u64 = 1_000_000_000;
 
@@ -22,14 +22,14 @@ fn key(kind: ComponentKind, namespace: &str, name: &str) -> ComponentKey {
 
 fn read(text: &str) -> (DurationSummary, Durations) {
     let mut durations = Durations::default();
-    let source_map = Sources::new();
+    let source_map = SourceMap::new();
     let summary = read_durations("seen.txt", text.as_bytes(), &source_map, &mut durations);
     (summary.expect("a reading"), durations)
 }
 
 /// `file:line:column message` and the help.
 fn read_error(text: &str) -> (String, String) {
-    let source_map = Sources::new();
+    let source_map = SourceMap::new();
     let error = read_durations(
         "seen.txt",
         text.as_bytes(),
@@ -40,14 +40,14 @@ fn read_error(text: &str) -> (String, String) {
     message(&error, &source_map)
 }
 
-fn message(error: &Error, source_map: &Sources) -> (String, String) {
+fn message(error: &Error, source_map: &SourceMap) -> (String, String) {
     let location = error.location(source_map).unwrap_or_default();
     let help = error.help.clone().unwrap_or_default();
     (format!("{location} {error}"), help.to_string())
 }
 
 fn state(text: &str) -> ClusterState {
-    read_state("state.json", text.as_bytes(), &Sources::new()).expect("a state")
+    read_state("state.json", text.as_bytes(), &SourceMap::new()).expect("a state")
 }
 
 const DUMP: &str = r#"{
@@ -166,7 +166,7 @@ fn reads_windows_encodings() {
         .flat_map(u16::to_le_bytes)
         .collect();
     let mut durations = Durations::default();
-    read_durations("seen.txt", &bytes, &Sources::new(), &mut durations).expect("a reading");
+    read_durations("seen.txt", &bytes, &SourceMap::new(), &mut durations).expect("a reading");
     assert_eq!(durations.len(), 1);
 }
 
@@ -285,7 +285,7 @@ fn corrupted_files_do_not_panic() {
                     *byte = b"\"{}[]:,\\\n -0x\xFF\0="[random.below(16)];
                 }
             }
-            let source_map = Sources::new();
+            let source_map = SourceMap::new();
             for error in [
                 read_durations("seen", &bytes, &source_map, &mut Durations::default()).err(),
                 read_state("seen", &bytes, &source_map).err(),

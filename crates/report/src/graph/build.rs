@@ -4,20 +4,20 @@ use std::collections::BTreeMap;
 
 use ecow::EcoString;
 use link::{
-    Cause, Deadlock, Event, Explained, Export, How, Import, Item, Linked, Phase, Reason, Supply,
-    Target, Why,
+    Cause, Deadlock, Event, Explained, Export, Import, Linked, Phase, ProducedBy, Providers,
+    Reason, ResourceRef, Target,
 };
 use model::{Component, State};
 use rustc_hash::{FxHashMap, FxHashSet};
 use schedule::{Link, Need, NeedId};
-use yaml::{Sources, Span};
+use yaml::{SourceMap, Span};
 
 use super::{Cycle, Diagram, Edge, EdgeKind, Node, NodeState};
 use crate::document::directory;
 
 impl Diagram {
     /// Builds the diagram of an entrypoint. `source_map` resolves its spans.
-    pub fn of(linked: &Linked<'_>, source_map: &Sources) -> Diagram {
+    pub fn of(linked: &Linked<'_>, source_map: &SourceMap) -> Diagram {
         let mut builder = Builder::new(linked, source_map);
         for (id, need) in linked.graph.needs() {
             match need.producers.is_empty() {
@@ -35,7 +35,7 @@ type EdgeKey = (usize, usize, EdgeKind);
 
 struct Builder<'a, 'b> {
     linked: &'b Linked<'a>,
-    source_map: &'b Sources,
+    source_map: &'b SourceMap,
     nodes: Vec<Node>,
     edges: BTreeMap<EdgeKey, Edge>,
     /// The spans that introduce each edge.
@@ -45,7 +45,7 @@ struct Builder<'a, 'b> {
 }
 
 impl<'a, 'b> Builder<'a, 'b> {
-    fn new(linked: &'b Linked<'a>, source_map: &'b Sources) -> Self {
+    fn new(linked: &'b Linked<'a>, source_map: &'b SourceMap) -> Self {
         let components = linked.world.components.iter().enumerate();
         let nodes = components.map(|(at, component)| node(linked, source_map, at, component));
         Builder {
@@ -71,14 +71,18 @@ impl<'a, 'b> Builder<'a, 'b> {
             let import = producer.reason.import;
             let import = import.and_then(|at| linked.imports.get(at));
             let (from, kind, what) = match (producer.reason.why, import) {
-                (Why::DependsOn, import) => (
+                (link::EdgeKind::DependsOn, import) => (
                     dependency(linked, import).unwrap_or(from),
                     EdgeKind::DependsOn,
                     None,
                 ),
-                (Why::AppliedBy, _) => (from, EdgeKind::Creates, None),
-                (Why::Waits | Why::HealthCheck, _) => (from, EdgeKind::Waits, None),
-                (Why::Import, Some(import)) => (from, EdgeKind::Needs, Some(import_label(import))),
+                (link::EdgeKind::AppliedBy, _) => (from, EdgeKind::Creates, None),
+                (link::EdgeKind::Waits | link::EdgeKind::HealthCheck, _) => {
+                    (from, EdgeKind::Waits, None)
+                }
+                (link::EdgeKind::Import, Some(import)) => {
+                    (from, EdgeKind::Needs, Some(import_label(import)))
+                }
                 _ => continue,
             };
             if from == to {
@@ -140,7 +144,7 @@ impl<'a, 'b> Builder<'a, 'b> {
             Cause::HealthCheck => EdgeKind::Waits,
             _ => EdgeKind::Needs,
         };
-        let reason = format!("{}, which nothing creates", linked.demand(import));
+        let reason = format!("{}, which nothing creates", linked.describe_import(import));
         let place = file_and_line(self.source_map, need.reason.span);
         self.edges.entry((from, to, kind)).or_insert(Edge {
             from,
@@ -310,9 +314,10 @@ fn is_self_dependency(linked: &Linked<'_>, deadlock: &Deadlock) -> bool {
         import.cause,
         Cause::Decryption | Cause::KubeConfig | Cause::Substitute
     );
-    let is_own = |export: &&Export| export.component == *component && export.how == How::Manifest;
-    match linked.supply(import) {
-        Supply::Made(exports) if is_read => exports.iter().all(is_own),
+    let is_own =
+        |export: &&Export| export.component == *component && export.how == ProducedBy::Manifest;
+    match linked.providers_of(import) {
+        Providers::Made(exports) if is_read => exports.iter().all(is_own),
         _ => false,
     }
 }
@@ -326,7 +331,7 @@ fn dependency(linked: &Linked<'_>, import: Option<&Import>) -> Option<usize> {
     }
 }
 
-fn node(linked: &Linked<'_>, source_map: &Sources, at: usize, component: &Component) -> Node {
+fn node(linked: &Linked<'_>, source_map: &SourceMap, at: usize, component: &Component) -> Node {
     let state = match &component.state {
         _ if component.suspended => NodeState::Suspended,
         State::Rendered(_) => NodeState::Rendered,
@@ -374,7 +379,7 @@ fn missing_node(name: &str) -> Node {
     }
 }
 
-fn file_and_line(source_map: &Sources, span: Span) -> Option<(EcoString, u32)> {
+fn file_and_line(source_map: &SourceMap, span: Span) -> Option<(EcoString, u32)> {
     let location = source_map.location(span)?;
     Some((location.file, location.line))
 }
@@ -382,9 +387,9 @@ fn file_and_line(source_map: &Sources, span: Span) -> Option<(EcoString, u32)> {
 /// Returns a short label for the imported resource.
 fn import_label(import: &Import) -> String {
     match &import.place.item {
-        Item::Namespace(name) => format!("namespace {name}"),
-        Item::Crd { kind, .. } => format!("CRD {kind}"),
-        Item::Object {
+        ResourceRef::Namespace(name) => format!("namespace {name}"),
+        ResourceRef::Crd { kind, .. } => format!("CRD {kind}"),
+        ResourceRef::Object {
             kind,
             namespace,
             name,

@@ -4,13 +4,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use link::{Contribution, Timing, UnusedExternal};
-use lint::{Detail, Evidence, Finding, Question, Severity};
+use lint::{Detail, Evidence, Finding, FindingSource, Severity};
 use model::{
     Component, ComponentKey, ComponentKind, KustomizationSpec, RenderedEntrypoint, Repository,
     Spec, State,
 };
 use report::{EntrypointResult, Notice, Run};
-use yaml::{Sources, Span};
+use yaml::{SourceMap, Span};
 
 pub const APPS: &str = "\
 apiVersion: kustomize.toolkit.fluxcd.io/v1
@@ -83,7 +83,7 @@ pub fn finding(entrypoint: &str, severity: Severity, span: Span) -> Finding {
         name: "dangling-reference",
         severity,
         evidence: Evidence::Authoritative,
-        source: Question::Graph,
+        source: FindingSource::Graph,
         entrypoint: entrypoint.into(),
         components: vec![key(ComponentKind::Kustomization, "apps")],
         object: None,
@@ -107,7 +107,7 @@ pub fn finding(entrypoint: &str, severity: Severity, span: Span) -> Finding {
 
 /// A run with an error shared by two entrypoints, a warning inside a Secret, and a note.
 pub fn with_run<T>(test: impl FnOnce(&Run<'_>) -> T) -> T {
-    let texts = Sources::new();
+    let texts = SourceMap::new();
     let apps = texts.add("base/apps.yaml", APPS);
     let secret = texts.add("base/secret.yaml", SECRET);
     let at = |file, text: &str, part: &str| {

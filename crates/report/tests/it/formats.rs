@@ -9,7 +9,7 @@ use lint::{Fix, Severity};
 use model::{ComponentKind, Identity, Repository};
 use report::{EntrypointResult, Notice, Run};
 use serde_json::Value;
-use yaml::{Sources, Span};
+use yaml::{SourceMap, Span};
 
 /// A name with special characters from every output format.
 const HOSTILE: &str =
@@ -39,7 +39,7 @@ fn fails(finding: &lint::Finding) -> bool {
 
 /// A run with special characters in every repository-controlled string.
 fn with_hostile_run<T>(test: impl FnOnce(&Run<'_>) -> T) -> T {
-    let texts = Sources::new();
+    let texts = SourceMap::new();
     let file = texts.add(format!("a {HOSTILE}.yaml"), format!("kind: {HOSTILE}\n"));
     let mut bad = finding(HOSTILE, Severity::Error, Span::new(file, 6, 20));
     bad.message = format!("`{HOSTILE}` needs {HOSTILE}").into();
@@ -85,7 +85,7 @@ fn with_hostile_run<T>(test: impl FnOnce(&Run<'_>) -> T) -> T {
 
 /// A run with `number` findings of one rule in one file, moved down by `shift` lines.
 fn with_many<T>(number: usize, shift: usize, test: impl FnOnce(&Run<'_>) -> T) -> T {
-    let texts = Sources::new();
+    let texts = SourceMap::new();
     let mut text = "# a line\n".repeat(shift);
     let mut starts = Vec::new();
     for n in 0..number {
@@ -359,7 +359,7 @@ fn markdown_is_bounded_and_counts_omissions() {
 
 /// A run with findings that cannot be grouped.
 fn with_distinct<T>(number: usize, test: impl FnOnce(&Run<'_>) -> T) -> T {
-    let texts = Sources::new();
+    let texts = SourceMap::new();
     let file = texts.add("apps.yaml", "a: b\n".repeat(number));
     let findings = (0..number).map(|n| {
         let mut finding = finding("a", Severity::Error, Span::new(file, n * 5, n * 5 + 1));

@@ -7,7 +7,7 @@ use crate::common::{entrypoint, finding, key, with_run};
 use lint::Severity;
 use model::{ComponentKind, Repository};
 use report::{EntrypointResult, Run, TextOptions};
-use yaml::{Sources, Span};
+use yaml::{SourceMap, Span};
 
 /// Strips ANSI colours.
 fn plain(text: &str) -> String {
@@ -78,7 +78,7 @@ fn verbose_text_shows_notes_and_lists_all() {
 /// Nine findings that differ only in their component and location.
 #[test]
 fn groups_similar_findings() {
-    let texts = Sources::new();
+    let texts = SourceMap::new();
     let manifest: String = (0..9).map(|n| format!("- name: app-{n}\n")).collect();
     let file = texts.add("apps.yaml", manifest.as_str());
     let findings = (0..9).map(|n| {
@@ -254,7 +254,7 @@ fn other_long_findings_keep_their_last_note() {
 #[test]
 fn redaction_covers_the_message_and_the_key() {
     let manifest = "kind: Secret\nstringData:\n  token: hunter2-swordfish\n";
-    let texts = Sources::new();
+    let texts = SourceMap::new();
     let file = texts.add("secret.yaml", manifest);
     let start = manifest.find("hunter2").unwrap();
     let mut leak = finding("a", Severity::Error, Span::new(file, start, start + 7));

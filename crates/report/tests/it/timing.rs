@@ -1,6 +1,6 @@
 //! The output of `fluxlint timing`.
 
-use link::{Lane, Timing, Workers};
+use link::{Timeline, Timing, Workers};
 use model::ComponentKind;
 use report::ScenarioTiming;
 
@@ -29,11 +29,11 @@ fn render(edit: impl FnOnce(&mut Timing)) -> (String, String) {
 
 #[test]
 fn components_with_slack_are_not_marked_critical() {
-    let range = link::Span {
+    let range = link::TimeRange {
         earliest: 0,
         latest: MINUTE,
     };
-    let lane = |component, slack| Lane {
+    let lane = |component, slack| Timeline {
         component,
         start: range,
         applied: range,

@@ -10,7 +10,7 @@ use kustomize::transform::merge::{Growth, Merge};
 use kustomize::{Documents, LoadRestrictions, Options, Reorder};
 use serde_json::json;
 use vfs::{Disk, Memory, Tree};
-use yaml::{FileId, Limits, Node, Sources};
+use yaml::{FileId, Limits, Node, SourceMap};
 
 use super::{Build, Expand, Files, MergeOptions, Renderer, Yaml, tree};
 
@@ -37,7 +37,7 @@ impl Native {
             return Ok(known.clone());
         }
         let disk = Disk::new(path).map_err(|e| e.to_string())?.with_symlinks();
-        let documents = Arc::new(Documents::new(Tree::new(disk), Sources::new()));
+        let documents = Arc::new(Documents::new(Tree::new(disk), SourceMap::new()));
         roots.insert(path.to_owned(), documents.clone());
         Ok(documents)
     }
@@ -50,7 +50,7 @@ impl Renderer for Native {
             Files::Memory(files) => {
                 let files = files.iter().map(|(path, bytes)| (path, bytes.clone()));
                 let memory = Memory::new(files).map_err(|e| e.to_string())?;
-                Arc::new(Documents::new(Tree::new(memory), Sources::new()))
+                Arc::new(Documents::new(Tree::new(memory), SourceMap::new()))
             }
         };
         let options = Options {

@@ -5,9 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use config::Config;
 use flux::Settings;
 use lint::Finding;
-use model::{Component, Problem, Repository, Spec, World};
+use model::{Component, Problem, RenderedEntrypoint, Repository, Spec};
 use vfs::{GitRepository, RevisionError, Tree};
-use yaml::{Sources, Span};
+use yaml::{SourceMap, Span};
 
 /// The findings of one commit.
 pub struct Analysis {
@@ -63,7 +63,7 @@ pub fn of(repository: &GitRepository, address: String, commit: &str) -> Result<A
         repo_urls: vec![address.into()],
         ..Settings::default()
     };
-    let rendered = flux::render(Tree::new(tree), Sources::new(), &settings, &|_| {});
+    let rendered = flux::render(Tree::new(tree), SourceMap::new(), &settings, &|_| {});
     let analysis = summarise(&rendered);
     let lacks = |found: &Found| found.text.contains("is not in the repository");
     match analysis.found.iter().any(lacks) {
@@ -113,7 +113,7 @@ fn summarise(repository: &Repository) -> Analysis {
         analysis
             .unreached
             .extend(files.map(|file| file.path.to_string()));
-        let outcome = lint::judge(world, &config, &repository.texts, None);
+        let outcome = lint::check(world, &config, &repository.texts, None);
         let requested = outcome
             .findings
             .iter()
@@ -125,7 +125,7 @@ fn summarise(repository: &Repository) -> Analysis {
     analysis
 }
 
-fn origin(world: &World, release: &Component) -> Option<ReleaseOrigin> {
+fn origin(world: &RenderedEntrypoint, release: &Component) -> Option<ReleaseOrigin> {
     let Spec::HelmRelease(_) = &release.spec else {
         return None;
     };
@@ -147,7 +147,7 @@ fn origin(world: &World, release: &Component) -> Option<ReleaseOrigin> {
 const AFFECTED_PREFIXES: [&str; 3] = ["also part of it", "blocked by it", "not certain"];
 
 /// Converts a finding, and each additional build error in its details that has a location.
-fn found(finding: &Finding, texts: &Sources) -> Vec<Found> {
+fn found(finding: &Finding, texts: &SourceMap) -> Vec<Found> {
     let details = finding.details.iter().map(|detail| detail.message.as_str());
     // A component that a cycle merely affects does not count as its cause.
     let details = details.filter(|line| {

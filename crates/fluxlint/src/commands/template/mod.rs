@@ -9,7 +9,7 @@ use std::time::{SystemTime, UNIX_EPOCH};
 
 use engine::Error;
 use helm::chart::Chart;
-use helm::given::{Given, check_name, name_of_template};
+use helm::given::{ValueOptions, check_name, name_of_template};
 use helm::{Capabilities, Data, HookEvent, Options, Output, Package, Release, Request};
 use vfs::{Disk, Tree};
 
@@ -220,7 +220,7 @@ fn values(args: &TemplateArgs) -> Result<Data, TemplateError> {
         }
         files.push((name.clone(), read_file(name)?));
     }
-    let given = Given {
+    let given = ValueOptions {
         files,
         json: args.set_json.clone(),
         typed: args.set.clone(),

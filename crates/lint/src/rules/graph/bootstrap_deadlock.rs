@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use ecow::{EcoString, eco_format};
-use link::{Break, Cause, Deadlock, How, Import, Item, Linked, Supply, Target, Why};
+use link::{Break, Cause, Deadlock, ProducedBy, Import, ResourceRef, Linked, Providers, Target, EdgeKind};
 
 use model::{Component, ComponentKind, HelmfileRelease};
 
@@ -98,8 +98,8 @@ fn installed_before<'a>(linked: &Linked<'a>, deadlock: &Deadlock) -> Option<&'a 
         .filter_map(|at| linked.imports.get(*at))
         .filter(|import| import.cause == Cause::CustomResource && is_on_cycle(import.component));
     waited
-        .flat_map(|import| match linked.supply(import) {
-            Supply::Made(exports) => exports.iter().map(|export| export.component).collect(),
+        .flat_map(|import| match linked.providers_of(import) {
+            Providers::Made(exports) => exports.iter().map(|export| export.component).collect(),
             _ => Vec::new(),
         })
         .filter(|producer| is_on_cycle(*producer))
@@ -149,7 +149,7 @@ fn help(linked: &Linked<'_>, deadlock: &Deadlock) -> EcoString {
         None => {
             let edit = cycle_imports(linked, deadlock)
                 .filter_map(|import| partial_break(linked, import))
-                .min_by_key(|found| found.why != Why::DependsOn);
+                .min_by_key(|found| found.why != EdgeKind::DependsOn);
             let edit = edit.map_or_else(
                 || "remove one of the dependencies listed above".into(),
                 |found| action(linked, &found),
@@ -159,7 +159,7 @@ fn help(linked: &Linked<'_>, deadlock: &Deadlock) -> EcoString {
     };
     let groups: BTreeSet<&EcoString> = cycle_imports(linked, deadlock)
         .filter_map(|import| match &import.place.item {
-            Item::Crd { group, .. } if import.cause == Cause::CustomResource => Some(group),
+            ResourceRef::Crd { group, .. } if import.cause == Cause::CustomResource => Some(group),
             _ => None,
         })
         .collect();
@@ -191,10 +191,10 @@ fn cycle_imports<'a>(
 /// Returns the edit that removes an import from a cycle, where no single edit ends the deadlock.
 fn partial_break(linked: &Linked<'_>, import: &Import) -> Option<Break> {
     let (why, on) = match (import.cause, linked.target(import)) {
-        (Cause::DependsOn { .. }, Target::Component(on)) => (Why::DependsOn, Some(on)),
-        (Cause::HealthCheck, _) => (Why::HealthCheck, None),
+        (Cause::DependsOn { .. }, Target::Component(on)) => (EdgeKind::DependsOn, Some(on)),
+        (Cause::HealthCheck, _) => (EdgeKind::HealthCheck, None),
         (Cause::CustomResource | Cause::Namespace | Cause::TargetNamespace, _) => {
-            (Why::Import, None)
+            (EdgeKind::Import, None)
         }
         _ => return None,
     };
@@ -232,10 +232,10 @@ fn self_dependency(linked: &Linked<'_>, deadlock: &Deadlock) -> Option<SelfDepen
         Cause::Substitute => "externals.substitutions",
         _ => return None,
     };
-    let has_manifest = match linked.supply(import) {
-        Supply::Made(exports) => exports
+    let has_manifest = match linked.providers_of(import) {
+        Providers::Made(exports) => exports
             .iter()
-            .all(|export| export.component == *component && export.how == How::Manifest),
+            .all(|export| export.component == *component && export.how == ProducedBy::Manifest),
         _ => false,
     };
     Some(SelfDependency {
@@ -249,27 +249,27 @@ fn action(linked: &Linked<'_>, found: &Break) -> EcoString {
     let other = found.on.map(|on| linked.name(on));
     let on = other.clone().unwrap_or_else(|| "the dependency".into());
     match (found.why, found.cause) {
-        (Why::DependsOn, _) => eco_format!("remove `{on}` from `dependsOn` of `{consumer}`"),
-        (Why::Waits, _)
+        (EdgeKind::DependsOn, _) => eco_format!("remove `{on}` from `dependsOn` of `{consumer}`"),
+        (EdgeKind::Waits, _)
             if linked
                 .component(found.component)
                 .is_some_and(Component::waits_by_default) =>
         {
             eco_format!("set `install.disableWait: true` on `{consumer}`")
         }
-        (Why::Waits, _) => eco_format!("remove `wait: true` from `{consumer}`"),
-        (Why::HealthCheck, _) => eco_format!("remove the health check from `{consumer}`"),
-        (Why::Import | Why::Likely, Some(Cause::CustomResource)) => eco_format!(
+        (EdgeKind::Waits, _) => eco_format!("remove `wait: true` from `{consumer}`"),
+        (EdgeKind::HealthCheck, _) => eco_format!("remove the health check from `{consumer}`"),
+        (EdgeKind::Import | EdgeKind::Likely, Some(Cause::CustomResource)) => eco_format!(
             "move the custom resources from `{consumer}` to a new Kustomization that depends on \
              the one that installs the CRD"
         ),
-        (Why::Import, Some(Cause::Namespace | Cause::TargetNamespace)) => {
+        (EdgeKind::Import, Some(Cause::Namespace | Cause::TargetNamespace)) => {
             eco_format!("add the Namespace manifest to `{consumer}` or to its parent Kustomization")
         }
-        (Why::Import, Some(Cause::PodAccount)) => {
+        (EdgeKind::Import, Some(Cause::PodAccount)) => {
             "move the ServiceAccount to a Kustomization that is applied earlier".into()
         }
-        (Why::Import, Some(Cause::Source | Cause::Substitute | Cause::Values)) => eco_format!(
+        (EdgeKind::Import, Some(Cause::Source | Cause::Substitute | Cause::Values)) => eco_format!(
             "move the object that `{consumer}` reads from {} to a Kustomization that is applied \
              earlier",
             other.map_or_else(
@@ -277,13 +277,13 @@ fn action(linked: &Linked<'_>, found: &Break) -> EcoString {
                 |other| eco_format!("`{other}`")
             )
         ),
-        (Why::Import, Some(Cause::Pod | Cause::Credentials | Cause::Class | Cause::Store)) => {
+        (EdgeKind::Import, Some(Cause::Pod | Cause::Credentials | Cause::Class | Cause::Store)) => {
             eco_format!(
                 "create the object that `{consumer}` needs from a plain manifest, or in a \
                  component that does not depend on `{consumer}`"
             )
         }
-        (Why::Import | Why::Likely, Some(Cause::Controller | Cause::Issuer)) => eco_format!(
+        (EdgeKind::Import | EdgeKind::Likely, Some(Cause::Controller | Cause::Issuer)) => eco_format!(
             "create the object that `{consumer}` needs without using the controller that `{on}` \
              installs"
         ),

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use ecow::{EcoString, eco_format};
-use link::{Cause, Import, Linked, Supply};
+use link::{Cause, Import, Linked, Providers};
 use model::{Fault, Identity, Problem};
 use yaml::Span;
 
@@ -27,8 +27,8 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
         .iter()
         .filter(|import| is_checked_reference(import))
     {
-        if matches!(linked.supply(import), Supply::Nothing)
-            && let Some(at) = linked.lost(import)
+        if matches!(linked.providers_of(import), Providers::Nothing)
+            && let Some(at) = linked.failed_producer(import)
         {
             unresolved.entry(at).or_default().push(import);
         }
@@ -236,7 +236,7 @@ fn unresolved<'s, 'a>(
         report = report.detail_of(
             eco_format!(
                 "{}, which is missing because this build fails",
-                linked.demand(import)
+                linked.describe_import(import)
             ),
             import.span,
             import.component,

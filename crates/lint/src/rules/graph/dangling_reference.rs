@@ -1,7 +1,7 @@
 //! FL-G001: a Flux object refers to an undefined object.
 
 use ecow::eco_format;
-use link::{Cause, Import, Linked, Supply};
+use link::{Cause, Import, Linked, Providers};
 
 use crate::reference_hints;
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, legacy, phrases};
@@ -36,7 +36,7 @@ fn check_reference(linked: &Linked<'_>, at: usize, import: &Import, sink: &mut S
     if let Some(found) = reference_hints::wrong_api_version(linked, import) {
         let message = eco_format!(
             "{}, but `{}` has no such kind",
-            linked.demand(import),
+            linked.describe_import(import),
             found.written
         );
         return sink
@@ -49,10 +49,10 @@ fn check_reference(linked: &Linked<'_>, at: usize, import: &Import, sink: &mut S
             .help(found.help)
             .done();
     }
-    if !matches!(linked.supply(import), Supply::Nothing)
+    if !matches!(linked.providers_of(import), Providers::Nothing)
         || reference_hints::may_be_cluster_wide(linked, import)
         // FL-G008 reports this along with the failed build.
-        || linked.lost(import).is_some()
+        || linked.failed_producer(import).is_some()
     {
         return;
     }
@@ -73,7 +73,7 @@ fn check_reference(linked: &Linked<'_>, at: usize, import: &Import, sink: &mut S
     let mut report = sink
         .report(
             [import.component],
-            eco_format!("{}, which is not defined", linked.demand(import)),
+            eco_format!("{}, which is not defined", linked.describe_import(import)),
         )
         .key(&name)
         .key(legacy::quoted_in(&import.place.item))
@@ -82,7 +82,7 @@ fn check_reference(linked: &Linked<'_>, at: usize, import: &Import, sink: &mut S
     for (reason, span) in hint.reasons {
         report = report.detail_at(reason, span);
     }
-    let producers = linked.may_define(import);
+    let producers = linked.possible_crd_creators(import);
     if !producers.is_empty() {
         let (names, run) = match producers.len() {
             1 => (phrases::components(linked, &producers), "runs"),

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use ecow::{EcoString, eco_format};
-use link::{Item, Linked, Place, handling};
+use link::{ResourceRef, Linked, ClusterResourceRef, apply_policy};
 use model::{Component, Object};
 use rustc_hash::FxHashMap;
 use yaml::{Node, Span, Value};
@@ -73,9 +73,9 @@ fn check_renamed_namespace(
     let Some(target) = component.namespace_override() else {
         return;
     };
-    let place = Place {
+    let place = ClusterResourceRef {
         cluster: component.cluster.clone(),
-        item: Item::Namespace(target.clone()),
+        item: ResourceRef::Namespace(target.clone()),
     };
     if !linked.given.has_bootstrap(&place) || linked.exports.producers(&place).len() > 1 {
         return;
@@ -183,7 +183,7 @@ impl<'a> Conflict<'a> {
             let passive = component.is_some_and(|component| {
                 component.suspended || is_create_only(component, owner.object)
             });
-            !handling(owner.object).shared && !passive
+            !apply_policy(owner.object).shared && !passive
         });
         match (own.count(), &self.difference) {
             (0 | 1, _) => Severity::Info,

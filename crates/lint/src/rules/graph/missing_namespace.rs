@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use ecow::{EcoString, eco_format};
-use link::{Cause, Import, Item, Linked, Place, Supply};
+use link::{Cause, Import, ResourceRef, Linked, ClusterResourceRef, Providers};
 use model::Component;
 
 use crate::suggest::nearest;
@@ -23,18 +23,18 @@ pub(crate) const RULE: Rule = Rule {
 const MAX_LISTED: usize = 6;
 
 fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
-    let mut missing: BTreeMap<&Place, Vec<(usize, &Import)>> = BTreeMap::new();
+    let mut missing: BTreeMap<&ClusterResourceRef, Vec<(usize, &Import)>> = BTreeMap::new();
     for (at, import) in linked.imports.iter().enumerate() {
         if matches!(import.cause, Cause::Namespace | Cause::TargetNamespace)
             && linked.is_known(&import.place.cluster)
-            && matches!(linked.supply(import), Supply::Nothing)
+            && matches!(linked.providers_of(import), Providers::Nothing)
         {
             missing.entry(&import.place).or_default().push((at, import));
         }
     }
     for (place, imports) in missing {
         let (at, imports): (Vec<usize>, Vec<&Import>) = imports.into_iter().unzip();
-        if let Item::Namespace(name) = &place.item {
+        if let ResourceRef::Namespace(name) = &place.item {
             report(linked, place, name, (&at, &imports), sink);
         }
     }
@@ -42,7 +42,7 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
 
 fn report(
     linked: &Linked<'_>,
-    place: &Place,
+    place: &ClusterResourceRef,
     name: &str,
     (at, imports): (&[usize], &[&Import]),
     sink: &mut Sink<'_>,
@@ -107,7 +107,7 @@ fn report(
 fn demand(linked: &Linked<'_>, import: &Import) -> EcoString {
     let mut objects = linked.objects(import);
     match objects.next() {
-        None => linked.demand(import),
+        None => linked.describe_import(import),
         Some(first) => {
             let more = match objects.count() {
                 0 => EcoString::new(),

@@ -2,7 +2,7 @@
 
 use ecow::{EcoString, eco_format};
 use kubeapi::Scope;
-use link::{Linked, handling};
+use link::{Linked, apply_policy};
 use model::{Component, Object};
 
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases};
@@ -41,7 +41,7 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
 
 fn is_unset(linked: &Linked<'_>, component: &Component, object: &Object) -> bool {
     let identity = &object.identity;
-    if !identity.namespace.is_empty() || !handling(object).applied {
+    if !identity.namespace.is_empty() || !apply_policy(object).applied {
         return false;
     }
     let scope = linked

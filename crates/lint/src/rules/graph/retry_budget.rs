@@ -1,7 +1,7 @@
 //! FL-G011: a HelmRelease exhausts its retries before a dependency exists.
 
 use ecow::{EcoString, eco_format};
-use link::{Linked, Overrun};
+use link::{Linked, RetriesExhausted};
 use model::Component;
 
 use crate::grouping::Grouping;
@@ -37,7 +37,7 @@ pub(crate) const GROUPING: Grouping = Grouping {
 };
 
 fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
-    for overrun in linked.overruns() {
+    for overrun in linked.exhausted_retries() {
         let certain = overrun.best.is_some_and(|best| best > overrun.patience);
         let mut report = sink
             .report([overrun.release], message(linked, &overrun, certain))
@@ -63,7 +63,7 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
     }
 }
 
-fn message(linked: &Linked<'_>, overrun: &Overrun, certain: bool) -> EcoString {
+fn message(linked: &Linked<'_>, overrun: &RetriesExhausted, certain: bool) -> EcoString {
     let release = linked.name(overrun.release);
     let exhausts = if certain { "exhausts" } else { "may exhaust" };
     eco_format!(
@@ -72,7 +72,7 @@ fn message(linked: &Linked<'_>, overrun: &Overrun, certain: bool) -> EcoString {
     )
 }
 
-fn arrival(linked: &Linked<'_>, overrun: &Overrun) -> EcoString {
+fn arrival(linked: &Linked<'_>, overrun: &RetriesExhausted) -> EcoString {
     let patience = phrases::duration(overrun.patience);
     let release = linked.name(overrun.release);
     let after = match (overrun.best, overrun.worst) {
@@ -88,7 +88,7 @@ fn arrival(linked: &Linked<'_>, overrun: &Overrun) -> EcoString {
     )
 }
 
-fn help(linked: &Linked<'_>, overrun: &Overrun) -> EcoString {
+fn help(linked: &Linked<'_>, overrun: &RetriesExhausted) -> EcoString {
     let release = linked.name(overrun.release);
     let edge = overrun
         .makers

@@ -1,7 +1,7 @@
 //! FL-G010: a component waits for a suspended object.
 
 use ecow::{EcoString, eco_format};
-use link::{Held, HeldBy, Linked};
+use link::{SuspendedWait, WaitRelation, Linked};
 
 use crate::{Evidence, FindingKey, FindingSource, Rule, Severity, Sink, legacy, phrases};
 
@@ -17,7 +17,7 @@ pub(crate) const RULE: Rule = Rule {
 };
 
 fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
-    for held in linked.held() {
+    for held in linked.suspended_waits() {
         let (needs, other, help) = clauses(linked, &held);
         let message = eco_format!("{needs}, which is suspended: on an empty cluster {other}");
         let blocked = linked.blocked_by(held.component);
@@ -36,11 +36,11 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
 }
 
 /// Describes the dependency, its consequence and the remedy.
-fn clauses(linked: &Linked<'_>, held: &Held) -> (EcoString, EcoString, EcoString) {
+fn clauses(linked: &Linked<'_>, held: &SuspendedWait) -> (EcoString, EcoString, EcoString) {
     let consumer = linked.name(held.component);
     let on = |at| linked.name(at);
     match held.by {
-        HeldBy::DependsOn(at) => (
+        WaitRelation::DependsOn(at) => (
             eco_format!("`{consumer}` depends on `{}`", on(at)),
             "it never becomes ready".into(),
             eco_format!(
@@ -48,7 +48,7 @@ fn clauses(linked: &Linked<'_>, held: &Held) -> (EcoString, EcoString, EcoString
                 on(at)
             ),
         ),
-        HeldBy::HealthCheck(at) => (
+        WaitRelation::HealthCheck(at) => (
             eco_format!("`{consumer}` has a health check on `{}`", on(at)),
             "it never becomes ready".into(),
             eco_format!(
@@ -57,7 +57,7 @@ fn clauses(linked: &Linked<'_>, held: &Held) -> (EcoString, EcoString, EcoString
                 on(at)
             ),
         ),
-        HeldBy::Waits(at) if waits_by_default(linked, held) => (
+        WaitRelation::Waits(at) if waits_by_default(linked, held) => (
             eco_format!("`{consumer}` installs and waits for `{}`", on(at)),
             "neither becomes ready".into(),
             eco_format!(
@@ -66,7 +66,7 @@ fn clauses(linked: &Linked<'_>, held: &Held) -> (EcoString, EcoString, EcoString
                 on(at)
             ),
         ),
-        HeldBy::Waits(at) => (
+        WaitRelation::Waits(at) => (
             eco_format!("`{consumer}` has `wait: true` and applies `{}`", on(at)),
             "neither becomes ready".into(),
             eco_format!(
@@ -75,7 +75,7 @@ fn clauses(linked: &Linked<'_>, held: &Held) -> (EcoString, EcoString, EcoString
                 on(at)
             ),
         ),
-        HeldBy::WaitsSource(position) => {
+        WaitRelation::WaitsSource(position) => {
             let component = linked.component(held.component);
             let object = component.and_then(|component| component.objects().get(position));
             let source = object.map_or_else(EcoString::new, |o| phrases::object(&o.identity));
@@ -85,7 +85,7 @@ fn clauses(linked: &Linked<'_>, held: &Held) -> (EcoString, EcoString, EcoString
                 eco_format!("remove `suspend: true` from {source}, or move it out of `{consumer}`"),
             )
         }
-        HeldBy::Source(import) => {
+        WaitRelation::Source(import) => {
             let item = linked.imports.get(import).map(|import| &import.place.item);
             let item = item.map_or_else(EcoString::new, |item| eco_format!("{item}"));
             (
@@ -98,20 +98,20 @@ fn clauses(linked: &Linked<'_>, held: &Held) -> (EcoString, EcoString, EcoString
 }
 
 /// Returns the part of the key that identifies the suspended object.
-fn suspended_key(linked: &Linked<'_>, held: &Held) -> FindingKey {
+fn suspended_key(linked: &Linked<'_>, held: &SuspendedWait) -> FindingKey {
     match held.by {
-        HeldBy::Waits(at) if !waits_by_default(linked, held) => {
+        WaitRelation::Waits(at) if !waits_by_default(linked, held) => {
             FindingKey::new(["wait: true", linked.name(at).as_str()])
         }
-        HeldBy::DependsOn(at) | HeldBy::HealthCheck(at) | HeldBy::Waits(at) => {
+        WaitRelation::DependsOn(at) | WaitRelation::HealthCheck(at) | WaitRelation::Waits(at) => {
             linked.name(at).into()
         }
-        HeldBy::WaitsSource(position) => linked
+        WaitRelation::WaitsSource(position) => linked
             .component(held.component)
             .and_then(|component| component.objects().get(position))
             .map(|object| FindingKey::from(&object.identity))
             .unwrap_or_default(),
-        HeldBy::Source(import) => linked
+        WaitRelation::Source(import) => linked
             .imports
             .get(import)
             .map(|import| legacy::quoted_in(&import.place.item))
@@ -119,7 +119,7 @@ fn suspended_key(linked: &Linked<'_>, held: &Held) -> FindingKey {
     }
 }
 
-fn waits_by_default(linked: &Linked<'_>, held: &Held) -> bool {
+fn waits_by_default(linked: &Linked<'_>, held: &SuspendedWait) -> bool {
     linked
         .component(held.component)
         .is_some_and(model::Component::waits_by_default)

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use ecow::{EcoString, eco_format};
-use link::{Cause, Import, Item, Linked, Supply};
+use link::{Cause, Import, ResourceRef, Linked, Providers};
 
 use crate::deadlock::is_reported_elsewhere;
 use crate::suggest::nearest;
@@ -35,13 +35,13 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
         .collect();
     let mut groups: BTreeMap<Group<'_>, Vec<(usize, &Import)>> = BTreeMap::new();
     for (at, import) in linked.imports.iter().enumerate() {
-        let Item::Crd { group, .. } = &import.place.item else {
+        let ResourceRef::Crd { group, .. } = &import.place.item else {
             continue;
         };
         if import.cause == Cause::CustomResource
             && !reported.contains(&at)
             && linked.is_known(&import.place.cluster)
-            && matches!(linked.supply(import), Supply::Nothing)
+            && matches!(linked.providers_of(import), Providers::Nothing)
         {
             let cluster = &import.place.cluster;
             let partly = !linked.exports.kinds_of_group(cluster, group).is_empty();
@@ -83,7 +83,7 @@ fn report(
         phrases::list(&users),
         if users.len() == 1 { "uses" } else { "use" },
     );
-    let suspects = linked.suspects_of(first);
+    let suspects = linked.possible_producers_of(first);
     // An unrendered operator chart probably installs the CRD.
     let severity = match suspects.is_empty() {
         true => Severity::Warning,
@@ -142,7 +142,7 @@ fn report(
 
 fn kind(import: &Import) -> Option<&EcoString> {
     match &import.place.item {
-        Item::Crd { kind, .. } => Some(kind),
+        ResourceRef::Crd { kind, .. } => Some(kind),
         _ => None,
     }
 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use ecow::{EcoString, eco_format};
-use link::{CrdExport, Linked, handling};
+use link::{CrdExport, Linked, apply_policy};
 use model::Object;
 use yaml::Node;
 
@@ -28,7 +28,7 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
                 .exports
                 .crds(&component.cluster, &identity.group, &identity.kind);
             let is_served = crds.iter().any(|crd| crd.crd.serves(&identity.version));
-            if !crds.is_empty() && !is_served && handling(object).applied {
+            if !crds.is_empty() && !is_served && apply_policy(object).applied {
                 found
                     .entry((&identity.group, &identity.kind, &identity.version))
                     .or_default()

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use ecow::{EcoString, eco_format};
-use link::{Cause, Import, Item, Linked, Place, Supply};
+use link::{Cause, Import, ResourceRef, Linked, ClusterResourceRef, Providers};
 use yaml::Span;
 
 use crate::suggest::nearest;
@@ -23,12 +23,12 @@ pub(crate) const RULE: Rule = Rule {
 const MAX_LISTED: usize = 6;
 
 fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
-    let mut missing: BTreeMap<&Place, Vec<(usize, &Import)>> = BTreeMap::new();
+    let mut missing: BTreeMap<&ClusterResourceRef, Vec<(usize, &Import)>> = BTreeMap::new();
     for (at, import) in linked.imports.iter().enumerate() {
         if import.cause == Cause::Substitute
             && !import.optional
             && linked.is_known(&import.place.cluster)
-            && matches!(linked.supply(import), Supply::Nothing)
+            && matches!(linked.providers_of(import), Providers::Nothing)
         {
             missing.entry(&import.place).or_default().push((at, import));
         }
@@ -43,7 +43,7 @@ fn report(linked: &Linked<'_>, at: &[usize], imports: &[&Import], sink: &mut Sin
     let Some(import) = imports.first() else {
         return;
     };
-    let Item::Object {
+    let ResourceRef::Object {
         kind,
         namespace,
         name,
@@ -135,7 +135,7 @@ fn non_creating_external_secrets(
     linked: &Linked<'_>,
     import: &Import,
 ) -> Vec<(EcoString, Span, usize)> {
-    let Item::Object {
+    let ResourceRef::Object {
         namespace, name, ..
     } = &import.place.item
     else {
@@ -170,7 +170,7 @@ fn non_creating_external_secrets(
 
 /// Finds other namespaces that have an object of this kind and name.
 fn other_namespaces(linked: &Linked<'_>, import: &Import) -> Vec<(EcoString, Span, usize)> {
-    let Item::Object {
+    let ResourceRef::Object {
         kind, name, group, ..
     } = &import.place.item
     else {
@@ -181,7 +181,7 @@ fn other_namespaces(linked: &Linked<'_>, import: &Import) -> Vec<(EcoString, Spa
         .iter()
         .filter(|(place, _)| is_namesake(place, &import.place.cluster, group, kind, name))
         .filter_map(|(place, exports)| {
-            let Item::Object { namespace, .. } = &place.item else {
+            let ResourceRef::Object { namespace, .. } = &place.item else {
                 return None;
             };
             let export = exports.first()?;
@@ -193,8 +193,8 @@ fn other_namespaces(linked: &Linked<'_>, import: &Import) -> Vec<(EcoString, Spa
     found
 }
 
-fn is_namesake(place: &Place, cluster: &str, group: &str, kind: &str, name: &str) -> bool {
+fn is_namesake(place: &ClusterResourceRef, cluster: &str, group: &str, kind: &str, name: &str) -> bool {
     place.cluster == cluster
-        && matches!(&place.item, Item::Object { group: g, kind: k, name: n, .. }
+        && matches!(&place.item, ResourceRef::Object { group: g, kind: k, name: n, .. }
             if g == group && k == kind && n == name)
 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use ecow::{EcoString, eco_format};
-use link::{Item, Linked, Supply};
+use link::{ResourceRef, Linked, Providers};
 use model::{Component, Identity, Problem};
 use yaml::{Node, Span};
 
@@ -132,15 +132,15 @@ fn external_source(linked: &Linked<'_>, at: usize, variable: &str) -> Option<Ext
         import.component == at
             && import.cause == link::Cause::Substitute
             && !import.place.item.is_undecided()
-            && match linked.supply(import) {
-                Supply::Nothing => import.optional,
-                Supply::Given => linked.given.is_declared(&import.place),
+            && match linked.providers_of(import) {
+                Providers::Nothing => import.optional,
+                Providers::Given => linked.given.is_declared(&import.place),
                 _ => false,
             }
     });
     let mut sources: Vec<_> = sources
         .filter_map(|import| match &import.place.item {
-            Item::Object {
+            ResourceRef::Object {
                 kind,
                 namespace,
                 name,
@@ -256,7 +256,7 @@ fn missing_sources(linked: &Linked<'_>, at: usize) -> Vec<(EcoString, Span)> {
             import.component == at
                 && import.optional
                 && import.cause == link::Cause::Substitute
-                && matches!(linked.supply(import), Supply::Nothing)
+                && matches!(linked.providers_of(import), Providers::Nothing)
         })
         .map(|import| {
             let reason = eco_format!(

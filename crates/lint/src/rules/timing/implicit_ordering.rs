@@ -91,7 +91,7 @@ fn report(
         report = report.severity(Severity::Info);
     }
     for import in imports.iter().take(4) {
-        report = report.detail_at(linked.demand(import), import.span);
+        report = report.detail_at(linked.describe_import(import), import.span);
     }
     if imports.len() > 4 {
         report = report.detail(eco_format!("and {} more", imports.len() - 4));

@@ -1,7 +1,7 @@
 //! FL-T011: a Job that Flux runs again at each interval.
 
 use ecow::eco_format;
-use link::{Linked, handling};
+use link::{Linked, apply_policy};
 use model::{Component, Object, Reference};
 use yaml::Node;
 
@@ -34,7 +34,7 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
             let Some((ttl, node)) = ttl(object) else {
                 continue;
             };
-            if ttl >= interval || !handling(object).applied {
+            if ttl >= interval || !apply_policy(object).applied {
                 continue;
             }
             let message = eco_format!(
@@ -84,7 +84,7 @@ fn is_waited_for(component: &Component, object: &Object) -> bool {
             && check.namespace == identity.namespace
     };
     match component.waits_for_all() {
-        true => handling(object).waited_for,
+        true => apply_policy(object).waited_for,
         false => component.health_checks().iter().any(is_target),
     }
 }

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use ecow::{EcoString, eco_format};
-use link::{Cause, Linked, Supply};
+use link::{Cause, Linked, Providers};
 use model::{ComponentKind, Object};
 use yaml::Span;
 
@@ -36,7 +36,7 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
         .iter()
         .filter(|i| i.cause == Cause::Substitute)
     {
-        let Supply::Made(exports) = linked.supply(import) else {
+        let Providers::Made(exports) = linked.providers_of(import) else {
             continue;
         };
         let [export] = exports.as_slice() else {

@@ -1,7 +1,7 @@
 //! FL-T004: a dependency that no rendered object requires.
 
 use ecow::eco_format;
-use link::{Ask, Cause, Import, Linked, Phase, Target, Timing};
+use link::{TimingQuery, Cause, Import, Linked, Phase, Target, Timing};
 use rustc_hash::{FxHashMap, FxHashSet};
 use yaml::Node;
 
@@ -28,7 +28,7 @@ struct Unjustified<'a> {
 }
 
 fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
-    let timing = linked.timing().zip(linked.critical_of(&Ask::default()));
+    let timing = linked.timing().zip(linked.critical_of(&TimingQuery::default()));
     let mut found: Vec<Unjustified<'_>> = Vec::new();
     let mut known: FxHashMap<usize, Provided<'_>> = FxHashMap::default();
     for (at, import) in linked.imports.iter().enumerate() {
@@ -104,7 +104,7 @@ impl<'a> Provided<'a> {
                 match (import.cause, linked.target(import)) {
                     (Cause::DependsOn { .. }, Target::Component(next)) => stack.push(next),
                     (Cause::HealthCheck, _) => {
-                        let makers = linked.makers(import);
+                        let makers = linked.producers_of(import);
                         let own = makers.iter().any(|at| below.get(*at) == Some(&true));
                         provided.has_implicit_effects |= !own;
                     }
@@ -139,7 +139,7 @@ fn is_needed(linked: &Linked<'_>, consumer: &[bool], providers: &[bool]) -> bool
     consumers.any(|at| {
         let declared = |import: &Import| matches!(import.cause, Cause::DependsOn { .. });
         let mut imports = linked.imports_of(at);
-        imports.any(|(_, import)| !declared(import) && provided(&linked.makers(import)))
+        imports.any(|(_, import)| !declared(import) && provided(&linked.producers_of(import)))
             || linked.hints(at).any(|hint| provided(&hint.makers))
     })
 }
@@ -211,9 +211,9 @@ fn saving(
     if !critical(import.component) || !critical(on) {
         return 0;
     }
-    let ask = Ask {
+    let ask = TimingQuery {
         without: vec![at],
-        ..Ask::default()
+        ..TimingQuery::default()
     };
     let without = linked.critical_of(&ask);
     as_is.saturating_sub(without.unwrap_or(as_is))

@@ -1,7 +1,7 @@
 //! FL-T009: a dependency reports ready before the required resources exist.
 
 use ecow::{EcoString, eco_format};
-use link::{Cause, How, Import, Linked, Phase, Supply, Target};
+use link::{Cause, ProducedBy, Import, Linked, Phase, Providers, Target};
 
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
@@ -40,7 +40,7 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
             .key(&name)
             .key(&other)
             .at(import.span)
-            .detail_at(linked.demand(first), first.span);
+            .detail_at(linked.describe_import(first), first.span);
         for producer in distinct(needs.iter().map(|(_, how)| how.clone()))
             .into_iter()
             .take(3)
@@ -75,27 +75,27 @@ fn late_needs<'a>(
     });
     let mut needs = Vec::new();
     for import in imports {
-        let how = match linked.supply(import) {
-            Supply::Made(exports) => {
+        let how = match linked.providers_of(import) {
+            Providers::Made(exports) => {
                 let late = exports.iter().all(|export| {
-                    let derived = matches!(export.how, How::Derived(_));
+                    let derived = matches!(export.how, ProducedBy::Derived(_));
                     derived && (export.component == on || is_below(export.component))
                 });
                 let first = exports.first().filter(|_| late);
                 first.map(|export| match &export.how {
-                    How::Derived(kind) => eco_format!(
+                    ProducedBy::Derived(kind) => eco_format!(
                         "a controller creates it from the {kind} of `{}`",
                         linked.name(export.component)
                     ),
                     _ => eco_format!("`{}` creates it", linked.name(export.component)),
                 })
             }
-            Supply::Runtime(makers) => {
+            Providers::Runtime(makers) => {
                 let late = makers.iter().all(|at| *at == on || is_below(*at));
                 let first = makers.first().filter(|_| late);
                 first.map(|at| eco_format!("`{}` creates it at run time", linked.name(*at)))
             }
-            Supply::Nothing if import.cause == Cause::CustomResource => {
+            Providers::Nothing if import.cause == Cause::CustomResource => {
                 let likely = linked.likely_installers(import);
                 let late = !likely.is_empty() && likely.iter().all(|at| is_below(*at));
                 late.then(|| {
