@@ -393,6 +393,9 @@ fn errors_name_the_source_and_its_location() {
         check("GitRepository", &spec)
     };
     let none = "0".repeat(40);
+    let closed = std::net::TcpListener::bind("127.0.0.1:0")
+        .and_then(|listener| listener.local_addr())
+        .unwrap();
     for (text, severity, reason) in [
         (
             git("tag: v1.0.1"),
@@ -467,10 +470,10 @@ fn errors_name_the_source_and_its_location() {
         (
             check(
                 "GitRepository",
-                "url: 'http://127.0.0.1:1/x', ref: {tag: v1}",
+                &format!("url: 'http://{closed}/x', ref: {{tag: v1}}"),
             ),
             "warning",
-            "127.0.0.1:1 is unreachable",
+            format!("{closed} is unreachable").as_str(),
         ),
     ] {
         let head = format!("{severity}[FL-X001]");

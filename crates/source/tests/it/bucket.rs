@@ -161,11 +161,14 @@ fn classifies_failures() {
     assert!(matches!(error, Error::Answer { .. }), "{error}");
     let (error, _) = fails(|_| ok("").body(Body::Endless));
     assert!(matches!(error, Error::TooLarge { .. }), "{error}");
-    let (error, server) = fails(|_| status(307, "").with("location", "http://127.0.0.1:1/"));
+    let (error, server) = fails(|request| {
+        let host = request.header("host").unwrap();
+        status(307, "").with("location", &format!("http://{host}/moved"))
+    });
     assert!(
         error
             .to_string()
-            .contains("redirects to http://127.0.0.1:1/"),
+            .contains(&format!("redirects to {}", server.http("/moved"))),
         "{error}"
     );
     assert_eq!(server.requests().len(), 1);

@@ -254,7 +254,7 @@ fn classifies_failures() {
     for address in [
         server.http("/x"),
         "file:///x".into(),
-        "ssh://localhost/x".into(),
+        format!("ssh://127.0.0.1:{}/x", server.port()),
     ] {
         let error = content(&restricted, &address, "").unwrap_err();
         assert!(

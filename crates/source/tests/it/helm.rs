@@ -400,7 +400,7 @@ fn private_networks_can_be_refused() {
     let mut options = options(directory.path());
     options.no_private_network = true;
     let fetcher = Fetcher::new(options);
-    for host in ["127.0.0.1", "localhost", "[::1]", "2130706433"] {
+    for host in ["127.0.0.1", "localhost", "[::ffff:127.0.0.1]", "2130706433"] {
         let error = fetcher
             .index(&format!("http://{host}:{}/charts", server.port()))
             .unwrap_err();

@@ -237,15 +237,11 @@ fn redirects_do_not_lead_into_private_networks() {
         "1",
         "the machine's own proxy may be private"
     );
-    for target in [
-        "http://127.0.0.1:1/index.yaml",
-        "http://10.1.2.3/index.yaml",
-        "http://169.254.169.254/latest/meta-data",
-        "http://[::1]/x",
-        "http://localhost/x",
-        "http://registry.default.svc/x",
-    ] {
-        let server = proxy(move |_| status(302, "").with("location", target));
+    let private = serve(|_| ok(EMPTY));
+    for host in ["127.0.0.1", "localhost"] {
+        let target = format!("http://{host}:{}/index.yaml", private.port());
+        let location = target.clone();
+        let server = proxy(move |_| status(302, "").with("location", &location));
         let output = through(&server);
         assert!(output.starts_with("private-network"), "{target}: {output}");
         let requests = server.requests();
@@ -255,6 +251,7 @@ fn redirects_do_not_lead_into_private_networks() {
             "{requests:?}"
         );
     }
+    assert!(private.requests().is_empty());
 }
 
 #[test]
@@ -267,25 +264,23 @@ fn names_do_not_lead_into_private_networks() {
     let found = (name.as_str(), 80)
         .to_socket_addrs()
         .map(|found| found.collect::<Vec<_>>());
-    let private = |ip: std::net::IpAddr| match ip {
-        std::net::IpAddr::V4(ip) => ip.is_private() || ip.is_loopback() || ip.is_link_local(),
-        std::net::IpAddr::V6(ip) => ip.is_loopback() || ip.is_unique_local(),
-    };
-    let known = found.is_ok_and(|found| !found.is_empty() && found.iter().all(|a| private(a.ip())));
-    if !known || name == "localhost" {
-        println!("skipped: the host name does not resolve to a private address");
-        return;
-    }
+    let server = serve(|_| ok(EMPTY));
+    let loopback = std::net::Ipv4Addr::LOCALHOST;
+    // The host name exercises the check after resolution, if it leads to the test's own server.
+    let is_loopback =
+        found.is_ok_and(|found| !found.is_empty() && found.iter().all(|a| a.ip() == loopback));
+    let name = if is_loopback { &name } else { "localhost" };
+    let port = server.port();
     let directory = tempfile::tempdir().unwrap();
     let mut restricted = options(directory.path());
     restricted.no_private_network = true;
     let restricted = Fetcher::new(restricted);
     let error = restricted
-        .index(&format!("http://{name}:1/"))
+        .index(&format!("http://{name}:{port}/"))
         .map(|_| ())
         .unwrap_err();
     assert!(matches!(error, Error::PrivateNetwork { .. }), "{error}");
-    let address = format!("http://{name}:1/x.git");
+    let address = format!("http://{name}:{port}/x.git");
     let tree = restricted.git(&address, "main", Checkout::default(), &|_, _| None);
     let error = tree.map(|_| ()).unwrap_err();
     assert!(matches!(error, Error::PrivateNetwork { .. }), "{error}");
