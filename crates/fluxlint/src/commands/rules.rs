@@ -25,9 +25,30 @@ pub fn list(args: &RulesArgs) -> Result<Outcome, Error> {
 /// Prints a rule's page.
 pub fn explain(args: &ExplainArgs) -> Result<Outcome, Error> {
     match lint::explain(&args.rule) {
-        Some(page) => output::write(page, None).map(|()| Outcome::Clean),
+        Some(page) => output::write(&without_test_markup(page), None).map(|()| Outcome::Clean),
         None => Err(unknown(&UnknownRule::new(&args.rule))),
     }
+}
+
+/// Replaces the `expect` blocks of a page with the first line of each finding.
+fn without_test_markup(page: &str) -> String {
+    let mut text = String::new();
+    let mut in_block = false;
+    for line in page.lines() {
+        let fields: Vec<&str> = line.splitn(5, ' ').collect();
+        let _ = match (in_block, fields.as_slice()) {
+            (false, ["```expect"]) | (true, ["```"]) => {
+                in_block = !in_block;
+                continue;
+            }
+            (true, [severity, rule, _component, _location, message]) => {
+                writeln!(text, "Result: {severity}[{rule}]: {message}")
+            }
+            (true, _) => writeln!(text, "Result: {line}"),
+            (false, _) => writeln!(text, "{line}"),
+        };
+    }
+    text
 }
 
 /// Returns the error for an unknown rule.

@@ -40,3 +40,13 @@ error: no rule is called `dangling-references`
 
 "#]]);
 }
+
+#[test]
+fn explain_prints_results_instead_of_test_markup() {
+    fluxlint(&["explain", "FL-G004"])
+        .assert()
+        .success()
+        .stdout_eq(
+            "...\nResult: error[FL-G004]: namespace `shop` [..]\n...\nResult: no findings\n",
+        );
+}

@@ -3,7 +3,9 @@
 use std::collections::BTreeSet;
 
 use ecow::{EcoString, eco_format};
-use link::{Break, Cause, Deadlock, ProducedBy, Import, ResourceRef, Linked, Providers, Target, EdgeKind};
+use link::{
+    Break, Cause, Deadlock, EdgeKind, Import, Linked, ProducedBy, Providers, ResourceRef, Target,
+};
 
 use model::{Component, ComponentKind, HelmfileRelease};
 
@@ -283,10 +285,12 @@ fn action(linked: &Linked<'_>, found: &Break) -> EcoString {
                  component that does not depend on `{consumer}`"
             )
         }
-        (EdgeKind::Import | EdgeKind::Likely, Some(Cause::Controller | Cause::Issuer)) => eco_format!(
-            "create the object that `{consumer}` needs without using the controller that `{on}` \
+        (EdgeKind::Import | EdgeKind::Likely, Some(Cause::Controller | Cause::Issuer)) => {
+            eco_format!(
+                "create the object that `{consumer}` needs without using the controller that `{on}` \
              installs"
-        ),
+            )
+        }
         _ => eco_format!("move `{consumer}` out of `{on}`"),
     }
 }

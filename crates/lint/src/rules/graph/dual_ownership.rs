@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use ecow::{EcoString, eco_format};
-use link::{ResourceRef, Linked, ClusterResourceRef, apply_policy};
+use link::{ClusterResourceRef, Linked, ResourceRef, apply_policy};
 use model::{Component, Object};
 use rustc_hash::FxHashMap;
 use yaml::{Node, Span, Value};

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use ecow::{EcoString, eco_format};
-use link::{Cause, Import, ResourceRef, Linked, ClusterResourceRef, Providers};
+use link::{Cause, ClusterResourceRef, Import, Linked, Providers, ResourceRef};
 use model::Component;
 
 use crate::suggest::nearest;

@@ -1,7 +1,7 @@
 //! FL-G010: a component waits for a suspended object.
 
 use ecow::{EcoString, eco_format};
-use link::{SuspendedWait, WaitRelation, Linked};
+use link::{Linked, SuspendedWait, WaitRelation};
 
 use crate::{Evidence, FindingKey, FindingSource, Rule, Severity, Sink, legacy, phrases};
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use ecow::{EcoString, eco_format};
-use link::{Cause, Import, ResourceRef, Linked, Providers};
+use link::{Cause, Import, Linked, Providers, ResourceRef};
 
 use crate::deadlock::is_reported_elsewhere;
 use crate::suggest::nearest;

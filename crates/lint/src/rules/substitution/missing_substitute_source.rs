@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use ecow::{EcoString, eco_format};
-use link::{Cause, Import, ResourceRef, Linked, ClusterResourceRef, Providers};
+use link::{Cause, ClusterResourceRef, Import, Linked, Providers, ResourceRef};
 use yaml::Span;
 
 use crate::suggest::nearest;
@@ -193,7 +193,13 @@ fn other_namespaces(linked: &Linked<'_>, import: &Import) -> Vec<(EcoString, Spa
     found
 }
 
-fn is_namesake(place: &ClusterResourceRef, cluster: &str, group: &str, kind: &str, name: &str) -> bool {
+fn is_namesake(
+    place: &ClusterResourceRef,
+    cluster: &str,
+    group: &str,
+    kind: &str,
+    name: &str,
+) -> bool {
     place.cluster == cluster
         && matches!(&place.item, ResourceRef::Object { group: g, kind: k, name: n, .. }
             if g == group && k == kind && n == name)

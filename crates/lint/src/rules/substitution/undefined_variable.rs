@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use ecow::{EcoString, eco_format};
-use link::{ResourceRef, Linked, Providers};
+use link::{Linked, Providers, ResourceRef};
 use model::{Component, Identity, Problem};
 use yaml::{Node, Span};
 

@@ -1,7 +1,7 @@
 //! FL-T004: a dependency that no rendered object requires.
 
 use ecow::eco_format;
-use link::{TimingQuery, Cause, Import, Linked, Phase, Target, Timing};
+use link::{Cause, Import, Linked, Phase, Target, Timing, TimingQuery};
 use rustc_hash::{FxHashMap, FxHashSet};
 use yaml::Node;
 
@@ -28,7 +28,9 @@ struct Unjustified<'a> {
 }
 
 fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
-    let timing = linked.timing().zip(linked.critical_of(&TimingQuery::default()));
+    let timing = linked
+        .timing()
+        .zip(linked.critical_of(&TimingQuery::default()));
     let mut found: Vec<Unjustified<'_>> = Vec::new();
     let mut known: FxHashMap<usize, Provided<'_>> = FxHashMap::default();
     for (at, import) in linked.imports.iter().enumerate() {

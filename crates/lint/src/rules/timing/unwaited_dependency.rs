@@ -1,7 +1,7 @@
 //! FL-T009: a dependency reports ready before the required resources exist.
 
 use ecow::{EcoString, eco_format};
-use link::{Cause, ProducedBy, Import, Linked, Phase, Providers, Target};
+use link::{Cause, Import, Linked, Phase, ProducedBy, Providers, Target};
 
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
