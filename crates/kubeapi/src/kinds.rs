@@ -32,7 +32,7 @@ impl std::fmt::Display for Release {
 }
 
 /// The newest release that the tables cover.
-pub const NEWEST: Release = Release(36);
+pub const NEWEST: Release = Release(37);
 
 /// Beta APIs introduced in this release or later are disabled by default.
 const BETAS_OFF: Release = Release(24);

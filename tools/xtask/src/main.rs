@@ -3,6 +3,7 @@
 mod compat;
 mod helm_data;
 mod kubeapi;
+mod schemas;
 mod tables;
 mod unicode;
 
@@ -18,6 +19,7 @@ const SUBCOMMANDS: &[Subcommand] = &[
     ("compat", compat::run),
     ("helm-data", helm_data::run),
     ("kubeapi", write_kubeapi),
+    ("schemas", schemas::run),
     ("tables", tables::run),
     ("unicode", unicode::run),
 ];

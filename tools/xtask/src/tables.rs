@@ -59,11 +59,15 @@ fn module(name: &str, modules: Option<&Path>) -> Result<PathBuf, String> {
     if let Some(modules) = modules {
         return Ok(modules.join(format!("{name}@{VERSION}")));
     }
-    let path = format!("sigs.k8s.io/kustomize/{name}@{VERSION}");
+    download(&format!("sigs.k8s.io/kustomize/{name}@{VERSION}"))
+}
+
+/// Downloads the Go module `path@version` and returns its directory.
+pub fn download(path: &str) -> Result<PathBuf, String> {
     let output = Command::new("go")
-        .args(["mod", "download", "-json", &path])
+        .args(["mod", "download", "-json", path])
         .output()
-        .map_err(|e| format!("go mod download: {e}; pass --module-dir"))?;
+        .map_err(|e| format!("go mod download: {e}; install Go or pass a directory"))?;
     let answer: serde_json::Value =
         serde_json::from_slice(&output.stdout).map_err(|e| format!("go mod download: {e}"))?;
     match answer.get("Dir").and_then(|dir| dir.as_str()) {
@@ -76,10 +80,10 @@ fn read(path: &Path) -> Result<Vec<u8>, String> {
     std::fs::read(path).map_err(|e| format!("{}: {e}", path.display()))
 }
 
-fn text(path: &Path) -> Result<String, String> {
+pub fn text(path: &Path) -> Result<String, String> {
     std::fs::read_to_string(path).map_err(|e| format!("{}: {e}", path.display()))
 }
 
-fn write(path: &Path, content: &str) -> Result<(), String> {
+pub fn write(path: &Path, content: &str) -> Result<(), String> {
     std::fs::write(path, content).map_err(|e| format!("{}: {e}", path.display()))
 }
