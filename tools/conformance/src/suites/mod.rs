@@ -1,6 +1,7 @@
 //! Upstream's own test rows against the native crates.
 
 mod builtin;
+mod cel_spec;
 mod charts;
 mod check;
 mod dependencies;
@@ -60,6 +61,10 @@ pub const SUITES: &[Suite] = &[
     Suite {
         name: "envsubst",
         run: envsubst::run,
+    },
+    Suite {
+        name: "cel-spec",
+        run: cel_spec::run,
     },
     Suite {
         name: "go-yaml",
