@@ -3,13 +3,13 @@
 
 use kustomize::{Documents, LoadRestrictions, Options, build};
 use libfuzzer_sys::fuzz_target;
-use yaml::Sources;
+use yaml::SourceMap;
 
 fuzz_target!(|text: &str| {
     let Some(tree) = fluxlint_fuzz::tree(text) else {
         return;
     };
-    let documents = Documents::new(tree, Sources::new());
+    let documents = Documents::new(tree, SourceMap::new());
     if let Ok(output) = build(&documents, "", &Options::default()) {
         let _ = output.to_yaml();
     }

@@ -5,7 +5,7 @@
 use kustomize::{Documents, Options, build};
 use libfuzzer_sys::fuzz_target;
 use vfs::{Memory, Tree};
-use yaml::Sources;
+use yaml::SourceMap;
 
 fuzz_target!(|text: &str| {
     let (patch, resource) = text.split_once("\n---\n").unwrap_or((text, RESOURCE));
@@ -18,7 +18,7 @@ fuzz_target!(|text: &str| {
     };
     for kustomization in FILES {
         if let Ok(files) = files(kustomization) {
-            let documents = Documents::new(Tree::new(files), Sources::new());
+            let documents = Documents::new(Tree::new(files), SourceMap::new());
             let _ = build(&documents, "", &Options::default());
         }
     }

@@ -2,17 +2,17 @@
 #![no_main]
 
 use libfuzzer_sys::fuzz_target;
-use yaml::Sources;
+use yaml::SourceMap;
 
 fuzz_target!(|text: &str| {
     let Some(tree) = fluxlint_fuzz::tree(text) else {
         return;
     };
     let found = flux::Settings::default();
-    let _ = flux::render(tree.clone(), Sources::new(), &found, &|_| {});
+    let _ = flux::render(tree.clone(), SourceMap::new(), &found, &|_| {});
     let named = flux::Settings {
         entrypoints: vec!["".into()],
         ..flux::Settings::default()
     };
-    let _ = flux::render(tree, Sources::new(), &named, &|_| {});
+    let _ = flux::render(tree, SourceMap::new(), &named, &|_| {});
 });

@@ -93,7 +93,7 @@ fn invalid(snapshot: &Snapshot, name: &str, subject: &str, error: &observed::Err
 fn unusable_durations(snapshot: &Snapshot, name: &str, reading: &DurationSummary) -> Vec<Notice> {
     if reading.measured.is_empty() {
         let message = format!(
-            "{name} contains no durations for any of its {} components; Flux records those of \
+            "{name} contains no durations (components in the file: {}); Flux records those of \
              Kustomizations since 2.7",
             reading.silent
         );

@@ -17,6 +17,9 @@ pub type RenderObserver<'a> = &'a (dyn Fn(Progress<'_>) + Sync);
 pub struct RenderOptions<'a> {
     /// The entrypoints to render. Defaults to the configured ones, or else the discovered ones.
     pub entrypoints: Vec<String>,
+    /// URLs of the repository itself, in addition to its Git remotes. A source with one of
+    /// them is read from the project's tree.
+    pub repository_urls: Vec<String>,
     /// Enables the cache and the network. Without it, only mirrors provide remote content.
     pub network: Option<NetworkOptions>,
     /// Mirrors that take precedence over the configured ones.
@@ -58,12 +61,19 @@ impl Project {
         let git = self
             .root()
             .and_then(|root| GitRepository::around(root).ok());
+        let mut repo_urls = git.map(|git| git.remotes()).unwrap_or_default();
+        repo_urls.extend(
+            options
+                .repository_urls
+                .iter()
+                .map(|url| url.as_str().into()),
+        );
         let settings = Settings {
             entrypoints: settings::entrypoints(self, &options.entrypoints)?,
             partial: !options.entrypoints.is_empty(),
             overrides: settings::overrides(self)?,
             mirrors,
-            repo_urls: git.map(|git| git.remotes()).unwrap_or_default(),
+            repo_urls,
             engine: options.hook.clone(),
             ..Settings::from_config(self.config())
         };

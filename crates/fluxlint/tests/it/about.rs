@@ -104,7 +104,7 @@ fn every_command_has_a_page_of_the_manual() {
         .assert()
         .code(2)
         .stderr_eq(str![[r#"
-error: no command is called `chek`
+error: unknown command `chek`
   help: did you mean `check`?
 
 "#]]);

@@ -45,7 +45,7 @@ checked 1 entrypoint in [..] s
 fn findings_end_with_1() {
     let dir = repository(&[("cluster/settings.yaml", LOST)]);
     check(&dir, &[]).assert().code(1).stderr_eq("").stdout_eq(str![[r#"
-error[FL-G004] missing-namespace: nothing creates namespace `lost`, which `flux-system/flux-system` needs
+error[FL-G004] missing-namespace: namespace `lost` is never created, but `flux-system/flux-system` needs it
  --> cluster/settings.yaml:5:14
   |
 3 | metadata:
@@ -122,10 +122,10 @@ fn settings_without_effect_are_reported() {
     let config = "images:\n  verify: [a/*]\nignore:\n- rule: FL-G001\n  until: 2020-01-31\n";
     let dir = repository(&[(".fluxlint.yaml", config)]);
     check(&dir, &[]).assert().success().stdout_eq(str![[r#"
-warning: `images.verify` has no effect: registries are not asked yet
+warning: `images.verify` has no effect: image verification is not implemented
   --> .fluxlint.yaml:2:12
 
-warning: this `ignore` entry for FL-G001 ended on 2020-01-31; remove it
+warning: this `ignore` entry for FL-G001 expired on 2020-01-31; remove it
   --> .fluxlint.yaml:4:3
 
 ...
@@ -153,8 +153,8 @@ error: .fluxlint.yaml:2:1: unknown key `external`
     wrong(
         "rules: {FL-G040: off}\n",
         str![[r#"
-error: .fluxlint.yaml:1:9: rules: no rule is called `FL-G040`
-  help: did you mean `FL-G004`? `fluxlint rules` lists them all
+error: .fluxlint.yaml:1:9: rules: unknown rule `FL-G040`
+  help: did you mean `FL-G004`? `fluxlint rules` lists all rules
 
 "#]],
     );
@@ -162,8 +162,8 @@ error: .fluxlint.yaml:1:9: rules: no rule is called `FL-G040`
         "entrypoints: [clusters/prod]\n",
         str![[r#"
 error: no directory `clusters/prod` in the repository [..]
-  cause: named at .fluxlint.yaml:1:15
-  help: an entrypoint is the directory that `flux bootstrap` was given as --path
+  cause: configured at .fluxlint.yaml:1:15
+  help: an entrypoint is the directory that you passed to `flux bootstrap --path`
 
 "#]],
     );
@@ -177,7 +177,7 @@ fn unreadable_input_exits_with_2() {
         .code(2)
         .stderr_eq(str![[r#"
 error: no directory `nowhere` in the repository [..]
-  help: an entrypoint is the directory that `flux bootstrap` was given as --path
+  help: an entrypoint is the directory that you passed to `flux bootstrap --path`
 
 "#]]);
     check(&dir, &["--repo", "nowhere"])
@@ -186,7 +186,7 @@ error: no directory `nowhere` in the repository [..]
         .stderr_eq(str![[r#"
 error: cannot read the repository nowhere
   cause: [..]
-  help: name the root of a repository with --repo
+  help: pass the root directory of a repository with --repo
 
 "#]]);
     check(&dir, &["--config", "nowhere.yaml"])
@@ -200,8 +200,8 @@ error: cannot read the configuration nowhere.yaml
     let empty = tree(&[("README.md", "nothing here")]);
     check(&empty, &[]).assert().code(2).stderr_eq(str![[r#"
 error: no entrypoint found in [..]
-  cause: there is no gotk-sync.yaml, no FluxInstance and no Kustomization that nothing else applies
-  help: name the directory that `flux bootstrap` was given as --path: fluxlint check DIR
+  cause: the repository has no gotk-sync.yaml, FluxInstance or root Kustomization
+  help: specify the directory that you passed to `flux bootstrap --path`, as in: fluxlint check DIR
 
 "#]]);
 }
@@ -269,7 +269,7 @@ error[FL-G004] missing-namespace: [..]
         .assert()
         .code(2)
         .stderr_eq(str![[r#"
-error: no rule is called `missing-namspace`
+error: unknown rule `missing-namspace`
   help: did you mean `missing-namespace`? `fluxlint rules` lists them all
 
 "#]]);
@@ -299,7 +299,7 @@ fn a_baseline_suppresses_existing_findings() {
     with(&[]).code(2).stderr_eq(str![[r#"
 error: cannot read the baseline baseline.json
   cause: [..]
-  help: record what is found now: fluxlint check --baseline baseline.json --write-baseline
+  help: record the current findings: fluxlint check --baseline baseline.json --write-baseline
 
 "#]]);
     with(&["--write-baseline"])
@@ -307,18 +307,18 @@ error: cannot read the baseline baseline.json
         .stdout_eq("recorded 1 finding in baseline.json\n");
     with(&[]).success().stdout_eq(str![[r#"
 no errors, no warnings
-...
-left out by the baseline: 1
-checked 1 entrypoint in [..] s
+1 Kustomization: 1 rendered (3 objects)
+suppressed by the baseline: 1
+checked 1 entrypoint in [..]
 
 "#]]);
     // Something new is told, what is mended is pointed out and taken out.
     let other = LOST.replace("lost", "elsewhere");
     std::fs::write(dir.path().join("cluster/settings.yaml"), other).unwrap();
     let gone = str![[r#"
-warning: 1 finding is recorded in baseline.json and no longer found (FL-G004 flux-system/flux-system); --update-baseline takes it out
+warning: 1 finding is recorded in baseline.json and no longer found (FL-G004 flux-system/flux-system); --update-baseline removes stale entries
 
-error[FL-G004] missing-namespace: nothing creates namespace `elsewhere`, [..]
+error[FL-G004] missing-namespace: namespace `elsewhere` is never created, but `flux-system/flux-system` needs it
 ...
 "#]];
     with(&[]).code(1).stdout_eq(gone);

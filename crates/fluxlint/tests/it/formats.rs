@@ -56,7 +56,7 @@ fn sarif() {
                 }
               ],
               "description": {
-                "text": "write `apiVersion: storage.example.org/v1`"
+                "text": "set `apiVersion: storage.example.org/v1`"
               }
             }
           ],
@@ -99,7 +99,7 @@ fn gitlab() {
 [
   {
     "check_name": "FL-G006",
-    "description": "unserved-version: Backup `backups/nightly` of `flux-system/backups` is written as `storage.example.org/v1alpha1`, which the CRD does not serve. What to do: write `apiVersion: storage.example.org/v1`",
+    "description": "unserved-version: Backup `backups/nightly` of `flux-system/backups` uses `storage.example.org/v1alpha1`, which the CRD does not serve. Help: set `apiVersion: storage.example.org/v1`",
     "fingerprint": "1a12114e1dd45083564c10e0d61cd9afdcaabc9bdd8bd5f7d211b61dac156b54",
     "location": {
       "lines": {
@@ -116,7 +116,7 @@ fn gitlab() {
 #[test]
 fn github() {
     broken("github").stdout_eq(str![[r#"
-::error file=apps/backups/nightly.yaml,line=1,col=13,title=FL-G006 unserved-version::Backup `backups/nightly` of `flux-system/backups` is written as `storage.example.org/v1alpha1`, which the CRD does not serve%0A- the CRD that `flux-system/crds` installs serves `v1` [crds/backups.yaml:4:9]%0AWhat to do: write `apiVersion: storage.example.org/v1`
+::error file=apps/backups/nightly.yaml,line=1,col=13,title=FL-G006 unserved-version::Backup `backups/nightly` of `flux-system/backups` uses `storage.example.org/v1alpha1`, which the CRD does not serve%0A- the CRD that `flux-system/crds` installs serves `v1` [crds/backups.yaml:4:9]%0A- the apply fails with: no matches for kind "Backup" in version "storage.example.org/v1alpha1"%0AHelp: set `apiVersion: storage.example.org/v1`
 ::error file=apps/gateway/config.yaml,line=6,col=13,title=FL-S001 undefined-variable::[..]
 ::error file=apps/shop/kustomization.yaml,line=3,col=12,title=FL-G004 missing-namespace::[..]
 ::error file=clusters/main/apps.yaml,line=8,col=13,title=FL-G001 dangling-reference::[..]
@@ -136,10 +136,10 @@ fn junit() {
     <testcase classname="clusters/main" name="flux-system/flux-system"[..]>
 ...
     <testcase classname="clusters/main" name="flux-system/gateway">
-      <failure type="FL-S001" message="variable `${domian}` in ConfigMap `gateway/gateway` has no definition for `flux-system/gateway`">error[FL-S001] undefined-variable: variable `${domian}` in ConfigMap `gateway/gateway` has no definition for `flux-system/gateway`
+      <failure type="FL-S001" message="variable `${domian}` is not defined for `flux-system/gateway`, but is used in ConfigMap `gateway/gateway`">error[FL-S001] undefined-variable: variable `${domian}` is not defined for `flux-system/gateway`, but is used in ConfigMap `gateway/gateway`
   --&gt; apps/gateway/config.yaml:6:13
   object: ConfigMap/gateway/gateway
-  note: Flux 2.9 fails the whole component on it; what was applied before keeps running
+  note: Flux 2.9 fails the whole Kustomization (&quot;variable not set (strict mode)&quot;); objects that were already applied keep running
   help: did you mean `${domain}`?</failure>
 ...
 </testsuites>
@@ -157,7 +157,7 @@ fn markdown() {
 |---|--:|--:|---|---|
 | `clusters/main` | 5 | [..] | 7 Kustomizations: 6 rendered (17 objects), 1 failed | never ends, 4 components cannot become ready |
 
-<details><summary>🔴 <b>FL-G006 unserved-version</b>: Backup <code>backups/nightly</code> of <code>flux-system/backups</code> is written as <code>storage.example.org/v1alpha1</code>, which the CRD does not serve</summary>
+<details><summary>🔴 <b>FL-G006 unserved-version</b>: Backup <code>backups/nightly</code> of <code>flux-system/backups</code> uses <code>storage.example.org/v1alpha1</code>, which the CRD does not serve</summary>
 
 ```text
  --> apps/backups/nightly.yaml:1:13
@@ -169,9 +169,9 @@ fn markdown() {
 * component: `flux-system/backups`
 * object: `Backup/backups/nightly`
 * the CRD that `flux-system/crds` installs serves `v1` [..]
-* **what to do**: write `apiVersion: storage.example.org/v1`
+* the apply fails with: no matches for kind "Backup" in version "storage.example.org/v1alpha1"
+* **help**: set `apiVersion: storage.example.org/v1`
 
-</details>
 ...
 <sub>fluxlint [..] · 1 entrypoint · [..] s</sub>
 
@@ -186,7 +186,7 @@ fn html() {
 <tr><td><code>clusters/main</code></td><td>5</td><td>[..]</td><td>7 Kustomizations: 6 rendered (17 objects), 1 failed</td><td>never ends, 4 components cannot become ready</td></tr>
 ...
 <details class="error" open>
-<summary><b>error FL-G006 unserved-version</b>: Backup <code>backups/nightly</code> of <code>flux-system/backups</code> is written as <code>storage.example.org/v1alpha1</code>, which the CRD does not serve</summary>
+<summary><b>error FL-G006 unserved-version</b>: Backup <code>backups/nightly</code> of <code>flux-system/backups</code> uses <code>storage.example.org/v1alpha1</code>, which the CRD does not serve</summary>
 <pre> --&gt; apps/backups/nightly.yaml:1:13
 ...
 </html>
@@ -300,9 +300,12 @@ fn one_run_writes_several_reports() {
     assert!(file("t.txt").starts_with("no errors"));
     assert!(file("m=1.md").starts_with("<!-- fluxlint -->"));
     for (wrong, why) in [
-        ("xml=a", "there is no form `xml`, only text, json, sarif"),
-        ("json", "write it as FORM=FILE"),
-        ("json=", "write it as FORM=FILE"),
+        (
+            "xml=a",
+            "unknown format `xml`; expected one of text, json, sarif",
+        ),
+        ("json", "expected FORMAT=FILE"),
+        ("json=", "expected FORMAT=FILE"),
     ] {
         let output = fluxlint(&["check", "--report", wrong]).assert().code(2);
         let text = String::from_utf8_lossy(&output.get_output().stderr).into_owned();
@@ -342,7 +345,7 @@ fn a_format_name_is_rejected_as_output_file() {
         .code(2)
         .stdout_eq("")
         .stderr_eq(str![[r#"
-error: invalid value 'json' for '--output <FILE>': this is the file to write; the form of the result is --format json (a file of that name: ./json)
+error: invalid value 'json' for '--output <FILE>': this flag takes a file name; use --format json to select the format, or ./json for a file of that name
 
 For more information, try '--help'.
 

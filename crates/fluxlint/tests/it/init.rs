@@ -43,28 +43,28 @@ fn a_first_configuration_silences_what_it_declares() {
     let dir = repository();
     run(&dir, &["check"]).code(1);
     run(&dir, &["init"]).success().stdout_eq(str![[r#"
-wrote [..]/.fluxlint.yaml: 1 entrypoint, 1 entry of externals
-next: look through `externals`, which is taken on trust; then fluxlint check
+wrote [..]/.fluxlint.yaml: 1 entrypoint, 1 external resource
+next: review `externals`, which fluxlint assumes to exist, then run fluxlint check
 
 "#]]);
     let text = std::fs::read_to_string(dir.path().join(".fluxlint.yaml")).unwrap();
     snapbox::assert_data_eq!(
         text,
         str![[r#"
-# What fluxlint cannot read from the files of this repository.
+# Configuration of fluxlint.
 # Every key is optional; an unknown one is an error. `fluxlint config schema`
 # prints a JSON Schema for editors.
 
-# The directories clusters start from: what `flux bootstrap` was given as --path.
+# The root directory of each cluster, as passed to `flux bootstrap --path`.
 entrypoints:
   - cluster
 
-# What is there before Flux applies anything although no file here makes it.
-# fluxlint takes every entry on trust. Keep what a person, a script or a provider
-# makes; remove what Git should make, and the finding comes back.
+# Resources that are created outside Git. fluxlint assumes that they exist.
+# Keep those that a person, a script or a cloud provider creates. Remove those
+# that should be in Git, so that they are reported again.
 externals:
   namespaces:
-    # flux-system/flux-system (cluster/settings.yaml:5) lives there
+    # flux-system/flux-system (cluster/settings.yaml:5) uses this namespace
     - legacy
 
 "#]]
@@ -81,8 +81,8 @@ fn a_configuration_is_replaced_only_by_force() {
         .code(2)
         .stdout_eq("")
         .stderr_eq(str![[r#"
-error: [..]/.fluxlint.yaml is there already
-  help: print what init would write with `fluxlint init --stdout`, or replace the file with --force
+error: [..]/.fluxlint.yaml already exists
+  help: preview the result with `fluxlint init --stdout`, or overwrite the file with --force
 
 "#]]);
     let printed = run(&dir, &["init", "--dry-run"]).success();
@@ -103,8 +103,8 @@ fn nothing_is_written_without_an_entrypoint() {
     let dir = tree(&[("README.md", "nothing\n")]);
     run(&dir, &["init"]).code(2).stderr_eq(str![[r#"
 error: no entrypoint found in [..]
-  cause: there is no gotk-sync.yaml, no FluxInstance and no Kustomization that nothing else applies
-  help: name the directory that `flux bootstrap` was given as --path: fluxlint init DIR
+  cause: the repository has no gotk-sync.yaml, FluxInstance or root Kustomization
+  help: specify the directory that you passed to `flux bootstrap --path`, as in: fluxlint check DIR
 
 "#]]);
     assert!(!dir.path().join(".fluxlint.yaml").exists());

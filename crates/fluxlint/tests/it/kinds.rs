@@ -465,7 +465,7 @@ fn errors_name_the_source_and_its_location() {
                 &format!("endpoint: '{at}', bucketName: x, provider: azure"),
             ),
             "warning",
-            "only buckets of the providers",
+            "only the bucket providers",
         ),
         (
             check(
@@ -489,10 +489,7 @@ fn errors_name_the_source_and_its_location() {
     let verified =
         format!("url: 'oci://{at}/app', ref: {{tag: 1.2.0}}, verify: {{provider: cosign}}");
     let text = check("OCIRepository", &verified);
-    assert!(
-        text.contains("the signature that `verify` asks for"),
-        "{text}"
-    );
+    assert!(text.contains("signature verification (`verify`)"), "{text}");
 }
 
 /// A fake `ssh` that records its key files and the passphrase, then runs the command locally.

@@ -158,7 +158,7 @@ error: accumulating resources: accumulation err='accumulating resources from 'mi
         .stderr_eq(str![[r#"
 error: cannot read the directory nowhere
   cause: No such file or directory (os error 2)
-  help: name a directory that holds a kustomization.yaml
+  help: pass a directory that contains a kustomization.yaml
 
 "#]]);
 }
@@ -171,7 +171,7 @@ fn flags_that_run_programs_are_refused() {
         let run = build(&[flag]).arg(path).assert().code(1);
         let reported = String::from_utf8_lossy(&run.get_output().stderr).into_owned();
         assert!(
-            reported.contains(&format!("{flag} is refused")),
+            reported.contains(&format!("{flag} is not supported")),
             "{reported}"
         );
     }

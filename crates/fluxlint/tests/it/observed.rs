@@ -28,7 +28,7 @@ fn a_failure_of_the_cluster_that_nothing_explains_exits_with_1() {
         .code(1);
     let text = String::from_utf8(output.get_output().stdout.clone()).unwrap();
     assert!(text.contains("FL-O001"), "{text}");
-    assert!(text.contains("the cluster says: no disk"), "{text}");
+    assert!(text.contains("cluster status: no disk"), "{text}");
     check(&repository, &["--cluster-state", "-"])
         .stdin(STATE)
         .assert()
@@ -80,7 +80,7 @@ fn measured_durations_are_read_in_any_form() {
         text.contains("did you mean `flux-system/flux-system`?"),
         "{text}"
     );
-    assert!(text.contains("state.json holds no durations"), "{text}");
+    assert!(text.contains("state.json contains no durations"), "{text}");
 }
 
 #[test]
@@ -91,8 +91,8 @@ fn invalid_durations_exit_with_2() {
         .code(2)
         .stderr_eq(str![[r#"
 error: cannot read durations from list.yaml
-  cause: list.yaml:1:26: `long`, for `flux-system/flux-system`, is no duration
-  help: write it as 90s, 5m or 1h30m
+  cause: list.yaml:1:26: invalid duration `long` for `flux-system/flux-system`
+  help: use a value such as 90s, 5m or 1h30m
 
 "#]]);
 }
@@ -106,13 +106,16 @@ fn a_cluster_state_requires_one_entrypoint() {
             "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a, namespace: default}\n",
         ),
     ]);
-    check(&repository, &["cluster", "other", "--cluster-state", "state.json"])
-        .assert()
-        .code(2)
-        .stderr_eq(str![[r#"
+    check(
+        &repository,
+        &["cluster", "other", "--cluster-state", "state.json"],
+    )
+    .assert()
+    .code(2)
+    .stderr_eq(str![[r#"
 error: a cluster's state can be compared with one entrypoint only
-  cause: there are 2 here
-  help: name the entrypoint of that cluster, as in: fluxlint check cluster --cluster-state state.json
+  cause: the repository has 2 entrypoints
+  help: specify the entrypoint of that cluster, as in: fluxlint check cluster --cluster-state FILE
 
 "#]]);
 }

@@ -82,7 +82,7 @@ fn unknown_names_exit_with_2() {
         .code(2)
         .stdout_eq("")
         .stderr_eq(str![[r#"
-error: no component is called apps
+error: unknown component apps
   help: did you mean flux-system/apps?
 
 "#]]);

@@ -90,13 +90,10 @@ fn the_configuration_is_the_commits() {
 fn an_unreadable_revision_is_explained() {
     let dir = repository();
     let check = |args: &[&str]| fluxlint(&["check"]).args(args).current_dir(dir.path());
-    check(&["--rev", "v9"])
-        .assert()
-        .code(2)
-        .stderr_eq(str![[r#"
-error: no commit is called `v9` in [..]
-...
-  help: write a branch, a tag, a hash or the like of HEAD~2; `git rev-parse` tells whether git knows it
+    check(&["--rev", "v9"]).assert().code(2).stderr_eq(str![[r#"
+error: unknown revision `v9` in [..]
+  cause: couldn't parse revision, input="v9"
+  help: pass a branch, a tag, a hash or an expression such as HEAD~2; check it with `git rev-parse`
 
 "#]]);
     let none = tree(&[("cluster/app.yaml", APP)]);

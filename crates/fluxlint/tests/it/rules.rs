@@ -35,7 +35,7 @@ fn an_unknown_rule_comes_with_the_nearest() {
         .code(2)
         .stdout_eq("")
         .stderr_eq(str![[r#"
-error: no rule is called `dangling-references`
+error: unknown rule `dangling-references`
   help: did you mean `dangling-reference`? `fluxlint rules` lists them all
 
 "#]]);

@@ -109,14 +109,17 @@ fn a_chart_is_fetched_rendered_and_cached() {
     assert_eq!(asked(&server).len(), 3);
 
     let size = printed(online(cache.path(), &["cache", "size"]));
-    assert!(size.starts_with("2 answers, 2 contents"), "{size}");
+    assert!(size.starts_with("2 entries, 2 blobs"), "{size}");
     let cleaned = printed(online(cache.path(), &["cache", "gc", "--older-than", "0"]));
-    assert!(cleaned.contains("left 0 answers, 0 contents"), "{cleaned}");
+    assert!(cleaned.contains("kept 0 entries, 0 blobs"), "{cleaned}");
     let check = printed(online(
         cache.path(),
         &["check", "--repo", repo, "--offline", "-v"],
     ));
-    assert!(check.contains("--offline forbids"), "{check}");
+    assert!(
+        check.contains("cannot be fetched with --offline"),
+        "{check}"
+    );
 }
 
 #[test]
@@ -133,7 +136,7 @@ fn fetch_errors_are_reported() {
     };
     let missing = check("1.3.0", &[]);
     for part in [
-        "error[FL-X001] source-unavailable: HelmRepository `flux-system/charts` has no such chart: ",
+        "error[FL-X001] source-unavailable: chart not found in HelmRepository `flux-system/charts`: ",
         "has no version 1.3.0 of chart app; closest match: 1.2.0, so `HelmRelease/flux-system/app` will",
         "--> clusters/main/release.yaml:20:16",
         "the source is defined here [clusters/main/release.yaml:1:1]",
@@ -153,7 +156,7 @@ fn fetch_errors_are_reported() {
     assert_eq!(asked(&server).len(), known + 1, "it may be there by now");
     let gone = check("1.2.0", &[]);
     for part in [
-        "warning[FL-X001] source-unavailable: HelmRepository `flux-system/charts` did not give",
+        "warning[FL-X001] source-unavailable: failed to fetch a chart from HelmRepository `flux-system/charts`",
         "--> clusters/main/release.yaml:1:1",
         "/charts/app-1.2.0.tgz does not exist",
     ] {
@@ -167,15 +170,15 @@ fn fetch_errors_are_reported() {
         elsewhere.path(),
         &["check", "--repo", repo, "-v", "--no-private-network"],
     ));
-    assert!(
-        refused.contains("--no-private-network forbids"),
-        "{refused}"
-    );
+    assert!(refused.contains("--no-private-network blocks"), "{refused}");
     let quiet = printed(online(
         elsewhere.path(),
         &["check", "--repo", repo, "-v", "--offline"],
     ));
-    assert!(!quiet.contains("FL-X001"), "nobody said: {quiet}");
+    assert!(
+        !quiet.contains("FL-X001"),
+        "no server was contacted: {quiet}"
+    );
 }
 
 /// An unreachable host is one finding, regardless of the number of its sources.
@@ -203,7 +206,7 @@ fn an_unreachable_host_is_reported_once() {
     let repo = place.path().to_str().unwrap();
     let reported = printed(online(cache.path(), &["check", "--repo", repo, "-v"]));
     let expected = format!(
-        "127.0.0.1:{port} is unreachable: Connection refused (os error 111), so 3 sources gave nothing and \
+        "127.0.0.1:{port} is unreachable: Connection refused (os error 111), so 3 sources are unavailable and \
          `HelmRelease/flux-system/a`, `HelmRelease/flux-system/b` and `HelmRelease/flux-system/c` could \
          not be rendered"
     );
@@ -216,7 +219,7 @@ fn an_unreachable_host_is_reported_once() {
         "{reported}"
     );
     assert!(
-        reported.contains("HelmRepository `flux-system/c` is asked for it"),
+        reported.contains("HelmRepository `flux-system/c` is unavailable"),
         "{reported}"
     );
 }

@@ -180,8 +180,8 @@ Use --debug flag to render out invalid YAML
         .assert()
         .code(1)
         .stderr_eq(str![[r#"
-error: --validate cannot be used here
-  cause: it asks a cluster
+error: --validate is not supported
+  cause: it requires a cluster
 
 "#]]);
 }

@@ -104,11 +104,11 @@ at most 8m40s
 
 critical path
    5m05s   +5m05s  `flux-system/database` becomes healthy [cluster/kustomizations.yaml:8]
-   5m35s     +30s  `flux-system/shop` starts only when `flux-system/database` is ready: `dependsOn` [cluster/kustomizations.yaml:23]
+   5m35s     +30s  `flux-system/shop` cannot start until `flux-system/database` is ready (`dependsOn`) [cluster/kustomizations.yaml:23]
    8m40s   +3m05s  `flux-system/shop` becomes healthy [cluster/kustomizations.yaml:25]
 
 component                earliest    latest     slack  critical
-flux-system/flux-system        0s        0s     8m40s  yes
+flux-system/flux-system        0s        0s     8m40s
 flux-system/notes              0s        0s     8m40s
 flux-system/database           0s     5m05s        0s  yes
 flux-system/shop               0s     8m40s        0s  yes
@@ -130,13 +130,13 @@ cluster: from an empty cluster
   if flux-system/shop did not depend on flux-system/database
   if flux-system/database had a timeout of 1m
 at most 3m05s
-as it is: at most 8m40s (5m35s less)
+without the changes: at most 8m40s (the changes save 5m35s)
 
 critical path
    3m05s   +3m05s  `flux-system/shop` becomes healthy [cluster/kustomizations.yaml:25]
 
 component                earliest    latest     slack  critical
-flux-system/flux-system        0s        0s     3m05s  yes
+flux-system/flux-system        0s        0s     3m05s
 flux-system/notes              0s        0s     3m05s
 flux-system/database           0s     1m05s        2m
 flux-system/shop               0s     3m05s        0s  yes
@@ -149,9 +149,9 @@ fn a_failure_blocks_what_depends_on_it() {
     timing(&["--scenario", "failure=database"])
         .success()
         .stdout_eq(str![[r#"
-cluster: from an empty cluster, while flux-system/database never becomes ready
+cluster: from an empty cluster, if flux-system/database never becomes ready
 at most 0s
-  never ready because of it: flux-system/database, flux-system/shop
+  blocked by this failure: flux-system/database, flux-system/shop
 
 component                earliest    latest     slack  critical
 flux-system/flux-system        0s        0s        0s  yes
@@ -167,12 +167,12 @@ fn a_commit_concerns_what_comes_after_it() {
         .stdout_eq(str![[r#"
 cluster: after a commit that changes flux-system/database
 at most 10m40s
-  GitRepository/flux-system/flux-system is fetched at its interval: up to 2m
+  GitRepository/flux-system/flux-system is polled at its interval: up to 2m
 
 critical path
-      2m      +2m  GitRepository/flux-system/flux-system is fetched at its interval
+      2m      +2m  GitRepository/flux-system/flux-system is polled at its interval
    7m05s   +5m05s  `flux-system/database` becomes healthy [cluster/kustomizations.yaml:8]
-   7m35s     +30s  `flux-system/shop` starts only when `flux-system/database` is ready: `dependsOn` [cluster/kustomizations.yaml:23]
+   7m35s     +30s  `flux-system/shop` cannot start until `flux-system/database` is ready (`dependsOn`) [cluster/kustomizations.yaml:23]
   10m40s   +3m05s  `flux-system/shop` becomes healthy [cluster/kustomizations.yaml:25]
 
 component             earliest    latest     slack  critical
@@ -198,7 +198,10 @@ spec:
     let reported = timing_of(&files, &["--scenario", "commit=shop"]).success();
     let text = String::from_utf8(reported.get_output().stdout.clone()).unwrap();
     assert!(text.contains("at most 3m05s\n"), "{text}");
-    assert!(text.contains("a Receiver tells of commits"), "{text}");
+    assert!(
+        text.contains("a Receiver notifies Flux of commits"),
+        "{text}"
+    );
 }
 
 #[test]
@@ -216,7 +219,7 @@ fn measured_times_are_the_best_case() {
     let files = [FILES, &[("measured.yaml", measured)]].concat();
     let output = timing_of(&files, &["--observed", "measured.yaml"]).success();
     let text = String::from_utf8(output.get_output().stdout.clone()).unwrap();
-    assert!(text.contains("at most 8m40s, at best 1m\n"), "{text}");
+    assert!(text.contains("at most 8m40s, best case 1m\n"), "{text}");
     assert!(text.contains("measured: 2 components\n"), "{text}");
 }
 
@@ -251,7 +254,7 @@ fn the_svg_is_self_contained() {
             "{svg}"
         );
     }
-    assert_eq!(svg.matches("<rect class=\"critical\"").count(), 3);
+    assert_eq!(svg.matches("<rect class=\"critical\"").count(), 2);
 }
 
 #[test]
@@ -259,27 +262,27 @@ fn an_invalid_query_is_explained() {
     timing(&["--scenario", "comit=shop"])
         .code(2)
         .stderr_eq(str![[r#"
-error: no scenario is called `comit=shop`
-  help: there are `empty`, `commit=COMPONENT`, `failure=COMPONENT` and `restart`
+error: unknown scenario `comit=shop`
+  help: use `empty`, `commit=COMPONENT`, `failure=COMPONENT` or `restart`
 
 "#]]);
     timing(&["--without", "database:shop"])
         .code(2)
         .stderr_eq(str![[r#"
 error: flux-system/database does not depend on flux-system/shop
-  help: `--without A:B` takes an entry out of `dependsOn` of A
+  help: `--without A:B` removes B from `dependsOn` of A
 
 "#]]);
     timing(&["--timeout", "default/shop=1m"])
         .code(2)
         .stderr_eq(str![[r#"
-error: no component is called default/shop
+error: unknown component default/shop
   help: did you mean flux-system/shop?
 
 "#]]);
     timing(&["--timeout", "shop=1"]).code(2).stderr_eq(str![[r#"
 error: `--timeout shop=1`
-  cause: `1` is no duration; write it as 90s, 5m or 1h30m
+  cause: `1` is not a valid duration; use a value such as 90s, 5m or 1h30m
 
 "#]]);
 }

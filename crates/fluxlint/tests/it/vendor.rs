@@ -91,12 +91,9 @@ fn a_vendored_directory_replaces_the_network() {
     let vendor = ["vendor", "--repo", repo, copy];
     let (status, reported, printed) = run(&cache, false, &vendor);
     assert_eq!(status, 0, "{printed}");
+    assert!(reported.contains("1 Helm chart, 1 file"), "{reported}");
     assert!(
-        reported.contains("1 charts of Helm repositories, 1 files"),
-        "{reported}"
-    );
-    assert!(
-        reported.contains("2 files are new, 0 were there, 0 were removed"),
+        reported.contains("files: 2 added, 0 unchanged, 0 removed"),
         "{reported}"
     );
     assert!(printed.contains("fetched 3 sources"), "{printed}");
@@ -124,7 +121,7 @@ fn a_vendored_directory_replaces_the_network() {
     let (status, reported, _) = run(&none, false, &[&vendor[..], &["--config", config]].concat());
     assert_eq!(status, 0);
     assert!(
-        reported.contains("0 files are new, 2 were there, 0 were removed"),
+        reported.contains("files: 0 added, 2 unchanged, 0 removed"),
         "{reported}"
     );
     assert_eq!(server.take().len(), 0);
@@ -137,7 +134,7 @@ fn a_vendored_directory_replaces_the_network() {
     let (status, reported, _) = run(&cache, false, &["vendor", "--repo", repo, copy]);
     assert_eq!(status, 0);
     assert!(
-        reported.contains("1 files are new, 1 were there, 1 were removed"),
+        reported.contains("files: 1 added, 1 unchanged, 1 removed"),
         "{reported}"
     );
     assert!(!place.path().join("copy/.fluxlint-vendor").exists());
@@ -164,9 +161,9 @@ fn unavailable_sources_are_listed() {
     assert!(!copy.join("index.json").exists());
     let (status, reported, _) = run(&cache, false, &[&vendor[..], &["--partial"]].concat());
     assert_eq!(status, 1);
-    assert!(reported.contains("1 files are new"), "{reported}");
+    assert!(reported.contains("files: 1 added"), "{reported}");
 
-    // What the server does not have, the directory knows, and nobody is asked.
+    // The directory records missing versions too, so no request is needed.
     let config = place.path().join("config.yaml");
     let mirror = format!("sources:\n  mirrors:\n  - path: {}\n", copy.display());
     std::fs::write(&config, mirror).unwrap();

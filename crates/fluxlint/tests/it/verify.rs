@@ -131,9 +131,9 @@ fn without_a_program_there_is_nothing_to_verify_with() {
         .assert()
         .code(2)
         .stderr_eq(str![[r#"
-error: there is no upstream program to render with
+error: no upstream program found
   cause: none of kustomize, flux, kubectl and helm is on PATH
-  help: install kustomize and helm: both are single files
+  help: install kustomize and helm
 
 "#]]);
 }

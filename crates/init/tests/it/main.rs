@@ -101,10 +101,10 @@ fn external_resources_are_declared_with_their_consumers() {
     assert_eq!(
         externals,
         "  namespaces:
-    # flux-system/apps (apps/objects.yaml:11) lives there
+    # flux-system/apps (apps/objects.yaml:11) uses this namespace
     - legacy
   crdGroups:
-    # flux-system/apps (apps/objects.yaml:18) has objects of it
+    # flux-system/apps (apps/objects.yaml:18) applies resources of this group
     - example.org
   secrets:
     # flux-system/flux-system (clusters/main/flux-system/gotk-sync.yaml:11) reads it
@@ -115,7 +115,7 @@ fn external_resources_are_declared_with_their_consumers() {
     - kind: ConfigMap
       namespace: flux-system
       name: cluster-settings
-      # With a value, `NAME: value`, what the variable goes into is checked as well.
+      # Add a value (`NAME: value`) to also check the fields that use the variable.
       variables:
         DOMAIN:
     # flux-system/apps (apps/objects.yaml:14) reads variables from it

@@ -2,14 +2,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use config::Config;
-use flux::Settings;
+use engine::{AnalysisOptions, Project, RenderOptions, Snapshot};
 use lint::Finding;
-use model::{Component, Problem, RenderedEntrypoint, Repository, Spec};
+use model::{Component, Problem, RenderedEntrypoint, Spec};
 use vfs::{GitRepository, RevisionError, Tree};
 use yaml::{SourceMap, Span};
 
 /// The findings of one commit.
+#[derive(Default)]
 pub struct Analysis {
     /// Entrypoints found.
     pub entrypoints: Vec<String>,
@@ -59,12 +59,11 @@ pub fn of(repository: &GitRepository, address: String, commit: &str) -> Result<A
         RevisionError::Broken(_) => "an object is missing".to_owned(),
         _ => "the commit is missing".to_owned(),
     })?;
-    let settings = Settings {
-        repo_urls: vec![address.into()],
-        ..Settings::default()
-    };
-    let rendered = flux::render(Tree::new(tree), SourceMap::new(), &settings, &|_| {});
-    let analysis = summarise(&rendered);
+    let mut options = RenderOptions::default();
+    options.repository_urls.push(address);
+    // Without a configuration, rendering fails only if there is no entrypoint.
+    let snapshot = Project::unconfigured(Tree::new(tree)).render(&options);
+    let analysis = snapshot.as_ref().map(summarise).unwrap_or_default();
     let lacks = |found: &Found| found.text.contains("is not in the repository");
     match analysis.found.iter().any(lacks) {
         true => Err("an object is missing".to_owned()),
@@ -72,19 +71,10 @@ pub fn of(repository: &GitRepository, address: String, commit: &str) -> Result<A
     }
 }
 
-fn summarise(repository: &Repository) -> Analysis {
-    let config = Config::default();
-    let mut analysis = Analysis {
-        entrypoints: Vec::new(),
-        components: 0,
-        failed: Vec::new(),
-        found: Vec::new(),
-        keys: BTreeSet::new(),
-        origin: BTreeMap::new(),
-        unbuilt: BTreeSet::new(),
-        unreached: BTreeSet::new(),
-    };
-    for world in &repository.worlds {
+fn summarise(snapshot: &Snapshot) -> Analysis {
+    let checked = snapshot.analyse(&AnalysisOptions::default());
+    let mut analysis = Analysis::default();
+    for (world, outcome) in snapshot.entrypoints().iter().zip(checked.results()) {
         analysis.entrypoints.push(world.entrypoint.to_string());
         analysis.components += world.components.len();
         for component in &world.components {
@@ -113,14 +103,13 @@ fn summarise(repository: &Repository) -> Analysis {
         analysis
             .unreached
             .extend(files.map(|file| file.path.to_string()));
-        let outcome = lint::check(world, &config, &repository.texts, None);
         let requested = outcome
             .findings
             .iter()
             .filter(|finding| matches!(finding.rule, "FL-G001" | "FL-G002" | "FL-G008"));
         analysis
             .found
-            .extend(requested.flat_map(|finding| found(finding, &repository.texts)));
+            .extend(requested.flat_map(|finding| found(finding, snapshot.source_map())));
     }
     analysis
 }
