@@ -1,0 +1,99 @@
+//! The checks that the Kubernetes API server runs when an object is created.
+//!
+//! [`validate`] combines an object's schema with the rules that no schema expresses, such as name
+//! syntax or a volume mount without a volume. The rules assume each release's default feature
+//! gates. Rules that depend on cluster state or server flags are not checked.
+//!
+//! ```
+//! use yaml::Node;
+//!
+//! let object = Node::map([
+//!     ("apiVersion", Node::string("v1")),
+//!     ("kind", Node::string("Service")),
+//!     ("metadata", Node::map([("name", Node::string("web"))])),
+//! ]);
+//! let violations = apiserver::check(&object, kubeapi::Release(34));
+//! assert_eq!(violations[0].message, "spec.ports: Required value");
+//! ```
+
+mod address;
+mod admission;
+mod api_service;
+mod autoscaling;
+mod config;
+mod cron;
+mod disruption;
+mod endpoints;
+mod field;
+mod ingress;
+mod job;
+mod kinds;
+mod metadata;
+mod names;
+mod network_policy;
+mod percent;
+mod pod;
+mod quantity;
+mod quota;
+mod rbac;
+mod scheduling;
+mod selector;
+mod service;
+mod storage;
+mod workload;
+
+use kubeapi::Release;
+use schema::{Options, Schema, Violation};
+use yaml::Node;
+
+/// The oldest release whose rules are modelled.
+const OLDEST: Release = Release(29);
+
+/// The violations of one object, by origin.
+#[derive(Debug, Default)]
+#[non_exhaustive]
+pub struct Validation {
+    /// Violations of the schema and its CEL rules.
+    pub schema: Vec<Violation>,
+    /// Violations of the API server's own rules, in fields that satisfy the schema.
+    pub checks: Vec<Violation>,
+}
+
+/// Validates a canonical object against its schema, if any, and the API server's own rules.
+pub fn validate(object: &Node, schema: Option<&Schema>, options: &Options) -> Validation {
+    let schema = schema.map_or_else(Vec::new, |schema| schema.validate(object, options));
+    let mut checks = check(object, options.release);
+    checks.retain(|check| {
+        !schema
+            .iter()
+            .any(|other| is_within(&check.path, &other.path))
+    });
+    Validation { schema, checks }
+}
+
+fn is_within(path: &str, ancestor: &str) -> bool {
+    path.strip_prefix(ancestor)
+        .is_some_and(|rest| rest.is_empty() || rest.starts_with(['.', '[']))
+}
+
+/// Checks the metadata of any object, and the rules of its kind if it is built in.
+///
+/// Skips unknown values and values of the wrong type, and returns at most 100 violations.
+pub fn check(object: &Node, release: Release) -> Vec<Violation> {
+    let run = |release| {
+        field::visit(object, release, |root| {
+            kinds::check(root, kinds::type_of(object))
+        })
+    };
+    let mut violations = run(release);
+    if !violations.is_empty() {
+        for others in (OLDEST.0..=kubeapi::NEWEST.0).map(Release).map(run) {
+            for violation in &mut violations {
+                violation.version_dependent |= !others
+                    .iter()
+                    .any(|other| other.path == violation.path && other.span == violation.span);
+            }
+        }
+    }
+    violations
+}

@@ -1,0 +1,30 @@
+//! Compares fluxlint's validation with server-side dry runs on a disposable API server.
+
+mod client;
+mod compare;
+mod corpus;
+mod mutate;
+mod oracle;
+mod tally;
+
+pub use client::{Answer, Client};
+pub use compare::Comparison;
+pub use corpus::Corpus;
+pub use tally::Tally;
+
+/// The result of a step that can end the run.
+pub type Result<T> = std::result::Result<T, Box<dyn std::error::Error>>;
+
+/// Returns 16 hexadecimal digits that identify a string.
+fn digest(text: &str) -> String {
+    use sha2::Digest;
+    sha2::Sha256::digest(text)[..8]
+        .iter()
+        .map(|byte| format!("{byte:02x}"))
+        .collect()
+}
+
+/// Returns a JSON string's contents, or `""` for another type.
+fn text(value: &serde_json::Value) -> &str {
+    value.as_str().unwrap_or_default()
+}
