@@ -38,7 +38,7 @@ impl Env {
         Env::new(Dialect::Flux)
     }
 
-    /// Every library of this crate, with mixed-type literals and without a cost limit.
+    /// Every library of this crate, with mixed-type literals, backquoted fields and no cost limit.
     pub fn unrestricted() -> Env {
         Env::new(Dialect::Unrestricted)
     }

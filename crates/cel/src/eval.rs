@@ -85,6 +85,18 @@ impl<'a> Evaluator<'a> {
         Ok(self.eval(expr)?.detach(&mut self.facts))
     }
 
+    /// Evaluates a branch or an index. cel-go does not charge for the variable that it reads.
+    fn attribute(&mut self, expr: &'a Expr) -> Result<Value> {
+        let is_path = match &expr.kind {
+            Kind::Call { function, .. } => function == "_[_]",
+            kind => matches!(kind, Kind::Ident(_) | Kind::Select(..)),
+        };
+        let before = self.cost;
+        let result = self.eval(expr);
+        self.cost -= u64::from(is_path && self.cost > before);
+        result
+    }
+
     fn condition(&mut self, expr: &'a Expr) -> Result<bool> {
         self.operand(expr)?.as_bool().ok_or_else(no_overload)
     }
@@ -179,12 +191,7 @@ impl<'a> Evaluator<'a> {
                 } else {
                     otherwise
                 };
-                // cel-go does not charge for the variable that a branch reads.
-                let discount =
-                    !self.speculative && matches!(branch.kind, Kind::Ident(_) | Kind::Select(..));
-                let result = self.eval(branch);
-                self.cost = self.cost.saturating_sub(discount.into());
-                result
+                self.attribute(branch)
             }
             ("_[_]" | "_[?_]", [operand, key]) => {
                 let access = if function == "_[_]" {
@@ -192,7 +199,8 @@ impl<'a> Evaluator<'a> {
                 } else {
                     Access::Optional
                 };
-                let (operand, key) = (self.operand(operand)?, self.operand(key)?);
+                let operand = self.operand(operand)?;
+                let key = self.attribute(key)?.detach(&mut self.facts);
                 self.access(operand, &key, access)
             }
             ("or" | "orValue", [receiver, fallback]) if method => match self.optional(receiver)? {
@@ -306,7 +314,7 @@ impl<'a> Evaluator<'a> {
                 )));
             }
         };
-        self.charge(1)?;
+        self.charge(if kind == Macro::ExistsOne { 2 } else { 1 })?;
         let outer = self.locals.len();
         // Binds the variables and returns the first.
         let bind = |this: &mut Self, index: usize| {

@@ -91,7 +91,7 @@ fn chart(seeds: &mut Seeds, files: Memory) {
 }
 
 /// Returns the string at a key path in each row of a vector file.
-fn texts(file: &str, keys: &[&str]) -> Result<Vec<Vec<u8>>, String> {
+pub(crate) fn texts(file: &str, keys: &[&str]) -> Result<Vec<Vec<u8>>, String> {
     let path = paths::shared()?.join("conformance").join(file);
     let rows = read(&path)?;
     let text = |line: &str| {

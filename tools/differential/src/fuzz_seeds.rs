@@ -29,7 +29,9 @@ pub fn command(mut args: Args) -> Result<(), String> {
     let texts = diff_yaml::texts("sigs-to-json", count, seed);
     let texts: Vec<Vec<u8>> = texts.into_iter().map(Into::into).collect();
     let charts = fuzz_charts::seeds(count)?;
+    let expressions = fuzz_charts::texts("cel_spec_cases.jsonl", &["expr"])?;
     for (target, seeds) in [
+        ("cel", &expressions),
         ("kustomize", &trees),
         ("patch", &patches),
         ("read", &texts),

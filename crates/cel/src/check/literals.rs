@@ -17,7 +17,7 @@ pub(super) fn check_homogeneous(expr: &Expr, issues: &mut Vec<Issue>) {
     for column in 0..columns {
         let mut elements = expr.children.iter().skip(column).step_by(columns);
         if let Some(expected) = elements.next().map(element_type)
-            && let Some(other) = elements.find(|other| !equivalent(expected, element_type(other)))
+            && let Some(other) = elements.find(|other| expected != element_type(other))
         {
             issues.push(super::mismatch(other.offset, expected, element_type(other)));
         }
@@ -25,10 +25,6 @@ pub(super) fn check_homogeneous(expr: &Expr, issues: &mut Vec<Issue>) {
     for child in &expr.children {
         check_homogeneous(child, issues);
     }
-}
-
-fn equivalent(left: &Type, right: &Type) -> bool {
-    left == right || matches!((left, right), (Type::Meta(_), Type::Meta(_)))
 }
 
 fn element_type(element: &Expr) -> &Type {

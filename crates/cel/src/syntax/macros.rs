@@ -71,7 +71,7 @@ fn find(name: &str, arguments: usize, dialect: Dialect) -> Option<(Macro, usize)
     Some(match (name, arguments) {
         ("all", 2) => (Macro::All, 1),
         ("exists", 2) => (Macro::Exists, 1),
-        ("exists_one" | "existsOne", 2) => (Macro::ExistsOne, 1),
+        ("exists_one", 2) => (Macro::ExistsOne, 1),
         ("filter", 2) => (Macro::Filter, 1),
         ("map", 2 | 3) => (Macro::Map, 1),
         ("optMap", 2) => (Macro::OptMap, 1),

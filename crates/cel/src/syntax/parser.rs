@@ -199,6 +199,9 @@ impl<'a> Parser<'a> {
                 format!("no viable alternative at input '.{text}'"),
             ));
         }
+        if name.class == Class::QuotedIdent && self.dialect != Dialect::Unrestricted {
+            return Err(Issue::new(name.offset, "unsupported syntax: '`'"));
+        }
         if access == Access::Required && name.class == Class::Ident && self.peek(0).text == "(" {
             return self.call(name.text, Some(operand));
         }
@@ -261,7 +264,9 @@ impl<'a> Parser<'a> {
                 break;
             }
         }
-        self.require(close)?;
+        if !self.accept(close) {
+            return Err(self.unexpected(&format!("{{'{close}', ','}}"), self.peek(1).text == close));
+        }
         Expr::new(kind, offset, children)
     }
 

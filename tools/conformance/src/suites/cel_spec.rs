@@ -56,6 +56,9 @@ fn check(row: &Json) -> Result<(), String> {
     } else {
         env.compile(source)
     };
+    if compiled.is_err() && text(&row["name"]).ends_with("compile_error") {
+        return Ok(());
+    }
     let program = compiled.map_err(|error| format!("{source}: {}", error.message()))?;
     let typed = &row["typed_result"];
     if !typed.is_null() && *program.result_type() != to_type(&typed["deduced_type"]) {

@@ -1,6 +1,7 @@
 //! Upstream's own test rows against the native crates.
 
 mod builtin;
+mod cel_cost;
 mod cel_spec;
 mod charts;
 mod check;
@@ -65,6 +66,14 @@ pub const SUITES: &[Suite] = &[
     Suite {
         name: "cel-spec",
         run: cel_spec::run,
+    },
+    Suite {
+        name: "cel-cost-bounded",
+        run: cel_cost::bounded,
+    },
+    Suite {
+        name: "cel-cost-exact",
+        run: cel_cost::exact,
     },
     Suite {
         name: "go-yaml",
