@@ -54,6 +54,8 @@ pub(crate) struct Context {
     pub violations: Vec<Violation>,
     /// The patterns whose compilation has been charged.
     pub patterns: FxHashSet<Text>,
+    /// The addresses of the shapes whose rules' compilation has been charged.
+    pub rule_sets: FxHashSet<usize>,
     steps: usize,
     depth: usize,
     refusal: Option<String>,
@@ -65,6 +67,7 @@ impl Context {
             options,
             violations: Vec::new(),
             patterns: FxHashSet::default(),
+            rule_sets: FxHashSet::default(),
             steps: 0,
             depth: 0,
             refusal: None,

@@ -6,6 +6,7 @@
 
 mod availability;
 mod context;
+mod crd;
 mod embedded;
 mod flux;
 mod formats;
@@ -13,8 +14,11 @@ mod lists;
 mod normalize;
 mod path;
 mod pattern;
+mod rules;
 mod schema;
 mod shape;
+#[doc(hidden)]
+pub mod stages;
 mod structure;
 mod table;
 mod values;
@@ -22,6 +26,7 @@ mod violation;
 
 pub use availability::{Availability, builtin_availability, has_builtin_table};
 pub use context::{Apply, Options};
+pub use crd::{CrdChecks, validate_crd};
 pub use flux::{DEFAULT_FLUX_CONTROLLERS, FluxRelease, flux_availability, flux_controller};
 pub use schema::{Schema, SchemaError, catalog_path};
 pub use violation::{Violation, ViolationKind, nearest};

@@ -10,6 +10,7 @@ use yaml::{FileId, Node};
 use crate::availability::{NEWEST_TABLE, OLDEST_TABLE};
 use crate::context::Context;
 use crate::path::Path;
+use crate::rules::{Evaluator, Subject, is_blocking};
 use crate::shape::{Document, LazyShape};
 use crate::structure::Walk;
 use crate::table::{FLUX, KUBERNETES, Table};
@@ -348,6 +349,23 @@ impl Schema {
                 lists::check(&object, root, &Path::Root, context);
             }
         });
+        // A misspelled field would otherwise also fail the rules that require it.
+        let is_decoded = !context.violations.iter().any(|violation| {
+            if prunes {
+                is_blocking(violation)
+            } else {
+                violation.kind.is_rejection()
+            }
+        });
+        if is_decoded && !found.iter().any(is_blocking) {
+            let subject = Subject {
+                value: &object,
+                old: old.as_ref(),
+                shape: root,
+                path: &Path::Root,
+            };
+            found.extend(context.capture(|context| Evaluator::new(true).check(subject, context)));
+        }
         found.retain(|later| {
             !context
                 .violations

@@ -7,8 +7,9 @@ use rustc_hash::FxHashMap;
 use yaml::{Node, Tag, Text};
 
 use crate::availability::NEWEST_TABLE;
-use crate::context::{is_unknown, key_of};
+use crate::context::{contains_unknown, is_unknown, key_of};
 use crate::pattern::Pattern;
+use crate::rules;
 use crate::table::{KUBERNETES, Table};
 
 /// The longest chain of `$ref`s that is followed.
@@ -48,6 +49,8 @@ pub(crate) struct LazyShape {
     source: Node,
     document: Document,
     compiled: OnceLock<Arc<Shape>>,
+    /// Kept outside the `Shape`, which the rules' types reference.
+    pub compiled_rules: rules::Cache,
 }
 
 impl LazyShape {
@@ -56,6 +59,7 @@ impl LazyShape {
             source: source.clone(),
             document: document.clone(),
             compiled: OnceLock::new(),
+            compiled_rules: rules::Cache::default(),
         }
     }
 
@@ -64,6 +68,15 @@ impl LazyShape {
             &Node::map([("$ref", Node::string(name))]),
             &Document::Table(table, minor),
         )
+    }
+
+    /// Whether this is `true` or `false` in place of a schema.
+    pub fn is_boolean(&self) -> bool {
+        self.source.is_scalar()
+    }
+
+    pub fn contains_unknown(&self) -> bool {
+        contains_unknown(&self.source)
     }
 
     pub fn shared(&self) -> &Arc<Shape> {
@@ -139,6 +152,7 @@ pub(crate) struct Shape {
     pub any_of: Vec<LazyShape>,
     pub one_of: Vec<LazyShape>,
     pub not: Option<LazyShape>,
+    pub rules: Vec<Node>,
     /// Whether this is part of a community JSON Schema.
     pub is_json_schema: bool,
     /// A keyword that cannot be evaluated.
@@ -174,6 +188,8 @@ impl Shape {
             shape.types = "integer,string".into();
         }
         shape.list_keys.sort();
+        shape.required.sort();
+        shape.required.dedup();
         shape
     }
 
@@ -233,6 +249,9 @@ impl Shape {
             "allOf" => self.all_of = value.items().iter().map(child).collect(),
             "anyOf" => self.any_of = value.items().iter().map(child).collect(),
             "oneOf" => self.one_of = value.items().iter().map(child).collect(),
+            "x-kubernetes-validations" if !self.is_json_schema => {
+                self.rules = value.items().to_vec()
+            }
             "not" => self.not = Some(child(value)),
             "$ref" | "items" | "patternProperties" | "dependencies" => {
                 self.unsupported = Some(keyword.into())

@@ -195,7 +195,7 @@ impl Walk {
                 is_partial = present > 0;
                 // Newer releases accept an item that has some of its key fields.
                 if present == list.list_keys.len()
-                    || is_partial && context.options.release.0 >= 33
+                    || is_partial && context.options.release.0 >= 34
                     || item.entries().iter().any(|entry| is_unknown(&entry.key))
                 {
                     return None;
@@ -208,7 +208,7 @@ impl Walk {
                     .map(|name| display_value(&Node::string(name.clone())))
                     .collect::<Vec<_>>()
                     .join(" ");
-                let omitted = if context.options.release.0 >= 33 {
+                let omitted = if context.options.release.0 >= 34 {
                     format!(
                         "all key fields [{names}] (and doesn't have default values for any key fields)"
                     )
@@ -233,7 +233,7 @@ impl Walk {
     }
 }
 
-fn cannot_unmarshal(actual: &str, target: &str) -> String {
+pub(crate) fn cannot_unmarshal(actual: &str, target: &str) -> String {
     let actual = match actual {
         "boolean" => "bool",
         "integer" => "number",

@@ -1,5 +1,6 @@
 //! Upstream's own test rows against the native crates.
 
+mod apiext;
 mod builtin;
 mod cel_cost;
 mod cel_spec;
@@ -35,6 +36,10 @@ pub struct Suite {
 
 /// All suites.
 pub const SUITES: &[Suite] = &[
+    Suite {
+        name: "apiext",
+        run: apiext::run,
+    },
     Suite {
         name: "krusty",
         run: krusty::objects,
