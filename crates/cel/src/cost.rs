@@ -69,7 +69,8 @@ pub(crate) fn call(function: &str, expr: &Expr, size: &dyn Fn(usize) -> u64) -> 
     }
 }
 
-fn is_scan(function: &str) -> bool {
+/// Whether the cost is that of visiting every element.
+pub(crate) fn is_scan(function: &str) -> bool {
     matches!(
         function,
         "isSorted" | "sum" | "min" | "max" | "indexOf" | "lastIndexOf" | "includes"

@@ -103,11 +103,14 @@ struct Compiled {
 
 /// The outcome of an evaluation.
 #[derive(Clone, Debug)]
+#[non_exhaustive]
 pub struct Evaluation {
     /// The value of the expression.
     pub result: Result<Value, EvalError>,
     /// The runtime cost in the API server's units.
     pub cost: u64,
+    /// The work done, at most 4,000,000. Unlike the cost, it bounds time and memory.
+    pub steps: usize,
 }
 
 impl Program {

@@ -34,6 +34,7 @@ pub(crate) fn evaluate(
     Evaluation {
         result,
         cost: evaluator.cost,
+        steps: evaluator.context.meter.used(),
     }
 }
 
@@ -134,6 +135,7 @@ impl<'a> Evaluator<'a> {
     }
 
     fn identifier(&mut self, name: &str) -> Result<Value> {
+        self.context.meter.bytes(name.len())?;
         let local = self.locals.iter().rfind(|(local, _)| *local == name);
         let name = name.trim_start_matches('.');
         match local
@@ -217,7 +219,12 @@ impl<'a> Evaluator<'a> {
         for child in &expr.children {
             let argument = self.operand(child)?;
             self.facts.merge(&argument.facts());
-            self.context.meter.bytes(argument.byte_len())?;
+            self.context
+                .meter
+                .bytes(argument.byte_len() + function.len())?;
+            if cost::is_scan(function) {
+                self.context.meter.bytes(argument.size().unwrap_or(0))?;
+            }
             arguments.push(argument);
         }
         self.charge(cost::runtime(

@@ -24,7 +24,30 @@ pub(crate) struct Meter {
     patterns: rustc_hash::FxHashSet<String>,
 }
 
+/// Approximates the work of compiling a regular expression. Counted repetitions copy their operand,
+/// at most 1,000 times in all, and Unicode classes are large.
+fn compilation_steps(pattern: &str) -> usize {
+    let count = |rest: &str| {
+        rest.split_once('}')?
+            .0
+            .rsplit(',')
+            .find_map(|n| n.parse::<usize>().ok())
+    };
+    let counts = pattern.split('{').skip(1).filter_map(count);
+    let copies = counts.fold(1, |product, count| {
+        (product * count.clamp(1, 1000)).min(1000)
+    });
+    let classes = pattern.matches(r"\p").count() + pattern.matches(r"\P").count();
+    (pattern.len() + 1500 * classes)
+        .saturating_mul(copies + 20)
+        .saturating_add(2000)
+}
+
 impl Meter {
+    pub(crate) fn used(&self) -> usize {
+        self.steps.min(MAX_STEPS)
+    }
+
     pub(crate) fn steps(&mut self, count: usize) -> Result<()> {
         self.steps = self.steps.saturating_add(count);
         if self.steps > MAX_STEPS {
@@ -42,7 +65,7 @@ impl Meter {
     /// results do not depend on earlier evaluations.
     pub(crate) fn pattern(&mut self, pattern: &str) -> Result<()> {
         if !self.patterns.contains(pattern) {
-            self.steps(pattern.len().saturating_mul(200).saturating_add(30_000))?;
+            self.steps(compilation_steps(pattern))?;
             self.patterns.insert(pattern.to_owned());
         }
         self.steps(1)

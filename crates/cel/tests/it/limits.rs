@@ -59,3 +59,15 @@ fn exponential_values_are_undecided() {
         assert_eq!(result.err(), Some(EvalError::Undecided), "{step}");
     }
 }
+
+#[test]
+fn huge_regular_expressions_are_undecided() {
+    assert_eq!(
+        eval(r"'a'.matches(r'(\pL\pN\pL){1000}')"),
+        Err(EvalError::Undecided)
+    );
+    assert_eq!(
+        eval("'a'.matches('^[a-z]{1,63}(-[a-z]{1,63})*$')"),
+        Ok(true)
+    );
+}
