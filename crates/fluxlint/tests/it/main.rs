@@ -3,6 +3,8 @@
 #![cfg(test)]
 
 mod about;
+#[cfg(unix)]
+mod browser;
 mod check;
 mod common;
 mod dependencies;

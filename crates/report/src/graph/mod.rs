@@ -9,6 +9,7 @@ mod document;
 mod dot;
 mod labels;
 mod layout;
+mod legend;
 mod mermaid;
 mod page;
 mod select;

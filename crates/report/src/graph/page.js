@@ -1,6 +1,6 @@
 "use strict";
 (() => {
-  const svg = document.querySelector("svg");
+  const svg = document.querySelector("main svg");
   const status = document.getElementById("status");
   const search = document.getElementById("search");
   const intro = status.textContent;
@@ -29,6 +29,8 @@
     const before = reach(node.dataset.node, "to", "from");
     for (const id of [...after, ...before]) nodes.get(id)?.classList.add("on");
     node.classList.add("picked");
+    // Highlighted edges are drawn above the dimmed ones.
+    node.parentNode.querySelector(".node").before(...svg.querySelectorAll(".edge.on"));
     status.textContent = `${node.dataset.name}: ${before.size - 1} upstream, ${after.size - 1} downstream`;
   };
   svg.addEventListener("click", (event) => {
@@ -38,11 +40,11 @@
   search.addEventListener("input", () => {
     clear();
     const text = search.value.trim().toLowerCase();
-    if (!text) return;
+    if (!text) return viewport.show([]);
     svg.classList.add("some");
     const found = [...nodes.values()].filter((n) => n.dataset.name.toLowerCase().includes(text));
     for (const node of found) node.classList.add("on");
-    found[0]?.scrollIntoView({ block: "center", inline: "center" });
+    viewport.show(found);
     status.textContent = `${found.length} found`;
   });
 })();

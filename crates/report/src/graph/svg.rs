@@ -5,6 +5,7 @@ use std::fmt::Write;
 
 use super::labels::{edge_tooltip, groups, label, node_tooltip, truncate};
 use super::layout::{Input, Layout, NODE, layout};
+use super::legend::{self, Palette};
 use super::{Diagram, Edge, EdgeKind, Grouping, Node, NodeState};
 use crate::escape::{xml, xml_lines};
 use crate::format::clean;
@@ -27,10 +28,11 @@ const STYLE: &str = include_str!("svg.css");
 
 /// Renders diagrams, stacked vertically, as one SVG with a trailing newline.
 pub fn svg(diagrams: &[Diagram], grouping: Grouping) -> String {
+    let palette = legend::palette(diagrams, grouping);
     let drawn: Vec<Drawn> = diagrams
         .iter()
         .enumerate()
-        .map(|(number, diagram)| draw(number, diagram, grouping))
+        .map(|(number, diagram)| draw(number, diagram, grouping, &palette))
         .collect();
     let width = drawn.iter().fold(560.0_f64, |w, d| w.max(d.width)) + 2.0 * MARGIN;
     let height: f64 = drawn.iter().map(|d| d.height).sum::<f64>() + LEGEND + 2.0 * MARGIN;
@@ -68,7 +70,7 @@ struct Drawn {
     text: String,
 }
 
-fn draw(number: usize, diagram: &Diagram, grouping: Grouping) -> Drawn {
+fn draw(number: usize, diagram: &Diagram, grouping: Grouping, palette: &Palette) -> Drawn {
     let edges = diagram.drawn();
     let names: Vec<String> = diagram
         .nodes
@@ -107,11 +109,11 @@ fn draw(number: usize, diagram: &Diagram, grouping: Grouping) -> Drawn {
         }
     }
     let groups = groups(diagram, grouping);
-    let mut hues = vec![0_usize; diagram.nodes.len()];
-    for (hue, members) in groups.values().enumerate() {
+    let mut colours = vec![None; diagram.nodes.len()];
+    for (group, members) in &groups {
         for at in members {
-            if let Some(slot) = hues.get_mut(*at) {
-                *slot = hue;
+            if let Some(slot) = colours.get_mut(*at) {
+                *slot = palette.get(group).map(String::as_str);
             }
         }
     }
@@ -121,8 +123,8 @@ fn draw(number: usize, diagram: &Diagram, grouping: Grouping) -> Drawn {
             middle: layout.nodes.get(at).map_or(0.0, |n| n.1),
             width: widths.get(at).copied().unwrap_or(0.0),
         };
-        let hue = hues.get(at).copied().filter(|_| groups.len() > 1);
-        render_node(&mut text, (number, at), node, name, &bounds, hue);
+        let colour = colours.get(at).copied().flatten();
+        render_node(&mut text, (number, at), node, name, &bounds, colour);
     }
     labels(&mut text, &routes, &layout.nodes, &widths);
     text.push_str("</g>\n");
@@ -292,7 +294,7 @@ fn render_node(
     node: &Node,
     name: &str,
     bounds: &NodeBox,
-    hue: Option<usize>,
+    colour: Option<&str>,
 ) {
     let NodeBox {
         left,
@@ -334,12 +336,10 @@ fn render_node(
         id.1,
         xml(&node.id)
     );
-    if let Some(hue) = hue {
-        // The golden angle keeps consecutive hues distinct.
-        let degrees = (hue as f64 * 137.5) % 360.0;
+    if let Some(colour) = colour {
         let _ = write!(
             out,
-            "<circle cx=\"{:.1}\" cy=\"{middle:.1}\" r=\"3.5\" fill=\"hsl({degrees:.0} 60% 50%)\"/>",
+            "<circle cx=\"{:.1}\" cy=\"{middle:.1}\" r=\"3.5\" fill=\"{colour}\"/>",
             left + 9.0
         );
     }
@@ -354,17 +354,9 @@ fn render_node(
 }
 
 fn legend(out: &mut String, height: f64) {
-    let entries = [
-        ("edge depends", "order", "dependsOn"),
-        ("edge creates", "faint", "creates"),
-        ("edge needs", "order", "required by"),
-        ("edge depends critical", "critical", "critical path"),
-        ("edge depends deadlock", "deadlock", "deadlock"),
-        ("edge depends likely", "likely", "likely deadlock"),
-    ];
     let mut left = MARGIN;
     out.push_str("<g class=\"legend\">\n");
-    for (class, marker, text) in entries {
+    for (class, marker, text) in legend::EDGES {
         let (end, baseline) = (left + 28.0, height + 4.0);
         let _ = writeln!(
             out,

@@ -302,7 +302,7 @@ fn html_escapes_names() {
     let page = report::page(&hostile(), Grouping::Namespace);
     assert!(!page.contains("<b>\""), "{page}");
     assert_eq!(page.matches("<script>").count(), 1);
-    assert_eq!(page.matches("<svg ").count(), 1);
+    assert_eq!(page.matches("<svg xmlns").count(), 1);
     assert!(
         !page.contains("http://") || page.matches("http://").count() == 1,
         "the SVG namespace"

@@ -1,0 +1,69 @@
+//! The HTML graph in headless Chromium.
+
+use std::os::unix::fs::MetadataExt;
+use std::process::Command;
+
+use crate::common::{fluxlint, tree};
+
+/// Operates the page and writes the observations into its title.
+const PROBE: &str = r##"<script>
+const all = (selector) => [...document.querySelectorAll(selector)];
+const visible = (selector) => all(selector).length > 0 && all(selector).every((element) => {
+  const box = element.getBoundingClientRect();
+  return box.left >= 0 && box.top >= 0 && box.right <= innerWidth && box.bottom <= innerHeight;
+});
+const seen = { fits: visible("main .node"), legend: visible("header li") };
+for (let step = 0; step < 4; step++) all("#zoom-in")[0].click();
+seen.zooms = !visible("main .node");
+all("#fit")[0].click();
+seen.refits = visible("main .node");
+all("#search")[0].value = "shop";
+all("#search")[0].dispatchEvent(new Event("input"));
+seen.finds = visible("main .node.on");
+seen.dims = all("main .edge[data-from] path").every((path) => getComputedStyle(path).stroke === "rgb(234, 238, 242)");
+document.title = Object.keys(seen).filter((key) => seen[key]).join(" ");
+</script>"##;
+
+#[test]
+fn the_graph_fits_zooms_and_shows_its_legend() {
+    let Some(chromium) = testkit::program("chromium") else {
+        return;
+    };
+    let graph = fluxlint(&["graph", "--repo", "examples/platform", "--format", "html"])
+        .assert()
+        .success();
+    let page = String::from_utf8_lossy(&graph.get_output().stdout) + PROBE;
+    let directory = tree(&[("graph.html", &page)]);
+    // Chromium refuses to start its sandbox as root.
+    let is_root = directory.path().metadata().unwrap().uid() == 0;
+    let output = Command::new(chromium)
+        .args([
+            "--headless",
+            "--disable-gpu",
+            "--no-first-run",
+            "--window-size=800,700",
+            "--dump-dom",
+        ])
+        .args([
+            "--disable-background-networking",
+            "--disable-component-update",
+            "--disable-sync",
+            "--disable-quic",
+        ])
+        .arg("--host-resolver-rules=MAP * ~NOTFOUND")
+        .args(is_root.then_some("--no-sandbox"))
+        .arg(format!(
+            "--user-data-dir={}",
+            directory.join("profile").display()
+        ))
+        .arg(format!("file://{}", directory.join("graph.html").display()))
+        .output()
+        .unwrap();
+    let dom = String::from_utf8_lossy(&output.stdout);
+    assert_eq!(
+        dom.lines().find(|line| line.starts_with("<title>")),
+        Some("<title>fits legend zooms refits finds dims</title>"),
+        "{}",
+        String::from_utf8_lossy(&output.stderr)
+    );
+}
