@@ -164,7 +164,7 @@ fn check_match(resources: Field) {
 }
 
 /// Checks an admission policy or binding of any API version.
-pub(crate) fn check_policy_kind(spec: Field, kind: &str) {
+pub(crate) fn check_policy_kind(spec: Field, version: &str, kind: &str) {
     match kind {
         "ValidatingAdmissionPolicy" => {
             check_policy(spec);
@@ -175,10 +175,10 @@ pub(crate) fn check_policy_kind(spec: Field, kind: &str) {
             check_mutations(spec);
         }
         "ValidatingAdmissionPolicyBinding" => {
-            check_binding(spec);
+            check_binding(spec, version);
             check_actions(spec.get("validationActions"));
         }
-        "MutatingAdmissionPolicyBinding" => check_binding(spec),
+        "MutatingAdmissionPolicyBinding" => check_binding(spec, version),
         _ => {}
     }
 }
@@ -263,7 +263,7 @@ fn check_mutations(spec: Field) {
     }
 }
 
-fn check_binding(spec: Field) {
+fn check_binding(spec: Field, version: &str) {
     spec.get("policyName")
         .require()
         .syntax(names::dns_subdomain);
@@ -279,10 +279,12 @@ fn check_binding(spec: Field) {
     } else if labels.is_absent() && name.is_empty() {
         parameters.missing("one of name or selector must be specified");
     }
-    parameters
-        .get("parameterNotFoundAction")
-        .if_set()
-        .one_of(&["Deny", "Allow"]);
+    let action = parameters.get("parameterNotFoundAction");
+    // Only the alpha API has a default.
+    if version != "v1alpha1" {
+        action.require_set("");
+    }
+    action.if_set().one_of(&["Deny", "Allow"]);
 }
 
 fn check_actions(actions: Field) {

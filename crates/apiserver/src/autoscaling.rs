@@ -20,7 +20,13 @@ const METRIC_FIELDS: &[&str] = &[
 ];
 
 pub(crate) fn check(spec: Field, api_version: &str) {
-    check_reference(spec.get("scaleTargetRef"));
+    let target = spec.get("scaleTargetRef");
+    check_reference(target);
+    if spec.since(34) && target.get("kind").is_not("ReplicationController") {
+        target
+            .get("apiVersion")
+            .syntax(|text| names::ensure(text.contains('/'), "apiVersion must specify API group"));
+    }
     check_replicas(spec);
     if api_version == "autoscaling/v1" {
         return spec

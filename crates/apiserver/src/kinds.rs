@@ -16,8 +16,14 @@ pub(crate) fn type_of(object: &Node) -> (&str, &str) {
     (text("apiVersion"), text("kind"))
 }
 
-pub(crate) fn check(object: Field, (api_version, kind): (&str, &str)) {
-    let (group, _) = kubeapi::split_api_version(api_version);
+pub(crate) fn check(object: Field) {
+    let (Some(api_version), Some(kind)) = (
+        object.get("apiVersion").non_empty(),
+        object.get("kind").non_empty(),
+    ) else {
+        return;
+    };
+    let (group, version) = kubeapi::split_api_version(api_version);
     let scope = kubeapi::scope(group, kind);
     let meta = object.get("metadata");
     metadata::check(meta, name_syntax(object, group, kind));
@@ -26,6 +32,18 @@ pub(crate) fn check(object: Field, (api_version, kind): (&str, &str)) {
         meta.get("namespace")
             .if_non_empty()
             .syntax(names::dns_label);
+    }
+    if matches!(
+        group,
+        "" | "apps"
+            | "autoscaling"
+            | "batch"
+            | "networking.k8s.io"
+            | "rbac.authorization.k8s.io"
+            | "storage.k8s.io"
+    ) && kind != "CSIDriver"
+    {
+        metadata::check_standard_finalizers(meta);
     }
     let spec = object.get("spec");
     match (api_version, kind) {
@@ -71,7 +89,9 @@ pub(crate) fn check(object: Field, (api_version, kind): (&str, &str)) {
         ("scheduling.k8s.io/v1", "PriorityClass") => scheduling::check_priority_class(object),
         ("storage.k8s.io/v1", "CSIDriver") => storage::check_driver(spec),
         ("storage.k8s.io/v1", "StorageClass") => storage::check_class(object),
-        _ if group == "admissionregistration.k8s.io" => admission::check_policy_kind(spec, kind),
+        _ if group == "admissionregistration.k8s.io" => {
+            admission::check_policy_kind(spec, version, kind)
+        }
         _ => {}
     }
 }

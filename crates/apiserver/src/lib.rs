@@ -43,7 +43,7 @@ mod storage;
 mod workload;
 
 use kubeapi::Release;
-use schema::{Options, Schema, Violation};
+use schema::{CrdChecks, Options, Schema, Violation};
 use yaml::Node;
 
 /// The oldest release whose rules are modelled.
@@ -60,9 +60,18 @@ pub struct Validation {
 }
 
 /// Validates a canonical object against its schema, if any, and the API server's own rules.
-pub fn validate(object: &Node, schema: Option<&Schema>, options: &Options) -> Validation {
+/// `crd_checks` applies if the object is itself a CRD.
+pub fn validate(
+    object: &Node,
+    schema: Option<&Schema>,
+    options: &Options,
+    crd_checks: CrdChecks,
+) -> Validation {
     let schema = schema.map_or_else(Vec::new, |schema| schema.validate(object, options));
     let mut checks = check(object, options.release);
+    if kinds::type_of(object) == ("apiextensions.k8s.io/v1", "CustomResourceDefinition") {
+        checks.extend(schema::validate_crd(object, options.release, crd_checks));
+    }
     checks.retain(|check| {
         !schema
             .iter()
@@ -80,11 +89,7 @@ fn is_within(path: &str, ancestor: &str) -> bool {
 ///
 /// Skips unknown values and values of the wrong type, and returns at most 100 violations.
 pub fn check(object: &Node, release: Release) -> Vec<Violation> {
-    let run = |release| {
-        field::visit(object, release, |root| {
-            kinds::check(root, kinds::type_of(object))
-        })
-    };
+    let run = |release| field::visit(object, release, kinds::check);
     let mut violations = run(release);
     if !violations.is_empty() {
         for others in (OLDEST.0..=kubeapi::NEWEST.0).map(Release).map(run) {

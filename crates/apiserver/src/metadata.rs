@@ -26,6 +26,19 @@ pub(crate) fn check(metadata: Field, name_syntax: Syntax) {
     }
 }
 
+/// Requires a domain in custom finalizers. Custom resources and some built-in kinds are exempt.
+pub(crate) fn check_standard_finalizers(metadata: Field) {
+    for finalizer in metadata.each("finalizers") {
+        finalizer.syntax(|name| {
+            let is_standard = matches!(name, "kubernetes" | "orphan" | "foregroundDeletion");
+            names::ensure(
+                is_standard || name.contains('/'),
+                "name is neither a standard finalizer name nor is it fully qualified",
+            )
+        });
+    }
+}
+
 pub(crate) fn check_labels(labels: Field) {
     for (key, value) in labels.entries() {
         key.reported_as(labels).syntax(names::qualified);

@@ -100,15 +100,18 @@ impl Client {
     fn request(&self, method: &str, path: &str, body: &str) -> Result<(u16, String)> {
         let mut request = ureq::http::Request::builder()
             .method(method)
-            .uri(format!("{}{path}", self.server))
-            .header("Content-Type", "application/apply-patch+yaml");
+            .uri(format!("{}{path}", self.server));
         if let Some(token) = &self.token {
             request = request.header("Authorization", format!("Bearer {token}"));
         }
         let mut response = if body.is_empty() {
             self.agent.run(request.body(())?)
         } else {
-            self.agent.run(request.body(body)?)
+            self.agent.run(
+                request
+                    .header("Content-Type", "application/apply-patch+yaml")
+                    .body(body)?,
+            )
         }?;
         let body = response
             .body_mut()

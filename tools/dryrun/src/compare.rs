@@ -4,7 +4,7 @@ use std::collections::{HashMap, HashSet};
 use std::path::Path;
 
 use kubeapi::Release;
-use schema::{Options, Schema};
+use schema::{CrdChecks, Options, Schema};
 use testkit::Random;
 use yaml::FileId;
 
@@ -101,7 +101,12 @@ impl<'a> Comparison<'a> {
                 self.schemas.entry(crd).or_insert_with(parse).clone()
             }
         };
-        let validation = apiserver::validate(&object, schema.as_ref(), &Options::new(self.release));
+        let validation = apiserver::validate(
+            &object,
+            schema.as_ref(),
+            &Options::new(self.release),
+            CrdChecks::Full,
+        );
         let violations = validation.schema.into_iter().chain(validation.checks);
         let errors: Vec<String> = violations
             .filter(|violation| violation.kind.is_rejection())

@@ -52,6 +52,8 @@ pub(super) fn check(container: Field) {
 /// Checks the fields whose rules differ between regular, init and sidecar containers.
 pub(super) fn check_roles(spec: Field) {
     let has_restart_rules = spec.since(35);
+    // 1.34 drops the values that need the `ContainerRestartRules` feature gate.
+    let drops_policy = spec.since(34) && !has_restart_rules;
     let policies: &[&str] = if has_restart_rules {
         &["Always", "Never", "OnFailure"]
     } else {
@@ -62,13 +64,15 @@ pub(super) fn check_roles(spec: Field) {
         let policy = container.get("restartPolicy").if_set();
         if has_restart_rules {
             policy.one_of(policies);
-        } else {
+        } else if !drops_policy {
             policy.forbid("may not be set for non-init containers");
         }
     }
     for container in spec.each("initContainers") {
         let policy = container.get("restartPolicy");
-        policy.if_set().one_of(policies);
+        if !drops_policy {
+            policy.if_set().one_of(policies);
+        }
         if policy.is_not("Always") {
             for field in container.find_all(&[
                 "lifecycle",
