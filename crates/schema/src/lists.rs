@@ -46,7 +46,7 @@ fn identity(item: &Node, list: &Shape) -> Option<String> {
             None => identity.extend([name, "\0", &yaml::to_json(value), "\0"]),
         }
     }
-    item.is_map().then_some(identity)
+    (item.is_map() || item.is_null()).then_some(identity)
 }
 
 /// Returns the second occurrence of each repeated key.

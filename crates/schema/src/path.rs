@@ -63,3 +63,9 @@ impl fmt::Display for Path<'_> {
         }
     }
 }
+
+/// Whether a formatted path is `parent` or below it.
+pub(crate) fn is_within(path: &str, parent: &str) -> bool {
+    path.strip_prefix(parent)
+        .is_some_and(|rest| rest.is_empty() || rest.starts_with(['.', '[']))
+}

@@ -63,11 +63,7 @@ impl Pattern {
                 context.charge(text.len().saturating_mul(self.size) / 1_000)
                     && !regexp.is_match(text.as_bytes())
             }
-            Some(Err(error)) => {
-                context.refuse(format!("the schema has an invalid pattern: {error}"));
-                false
-            }
-            None => false,
+            _ => false,
         }
     }
 }

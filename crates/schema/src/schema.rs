@@ -9,7 +9,7 @@ use yaml::{FileId, Node};
 
 use crate::availability::{NEWEST_TABLE, OLDEST_TABLE};
 use crate::context::Context;
-use crate::path::Path;
+use crate::path::{Path, is_within};
 use crate::rules::{Evaluator, Subject, is_blocking};
 use crate::shape::{Document, LazyShape};
 use crate::structure::Walk;
@@ -349,6 +349,7 @@ impl Schema {
                 lists::check(&object, root, &Path::Root, context);
             }
         });
+        found = values::condense(found);
         // A misspelled field would otherwise also fail the rules that require it.
         let is_decoded = !context.violations.iter().any(|violation| {
             if prunes {
@@ -379,11 +380,6 @@ impl Schema {
 /// Whether another release rejects a parent of the field as unknown.
 fn is_below_unknown(violation: &Violation, other: &Violation) -> bool {
     other.kind == ViolationKind::UnknownField && is_within(&violation.path, &other.path)
-}
-
-fn is_within(path: &str, parent: &str) -> bool {
-    path.strip_prefix(parent)
-        .is_some_and(|rest| rest.is_empty() || rest.starts_with(['.', '[']))
 }
 
 /// Whether a violation of validation repeats one of server-side apply.

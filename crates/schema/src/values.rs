@@ -6,11 +6,32 @@ use yaml::Node;
 
 use crate::context::{Context, contains_unknown, is_unknown, key_of, weight};
 use crate::lists::{OldChildren, is_ratcheted};
-use crate::path::Path;
+use crate::path::{Path, is_within};
 use crate::shape::{LazyShape, Shape, Size, is_meta_field, number, type_of};
 use crate::structure::{type_suggestion, unknown_field};
 use crate::violation::display_value;
 use crate::{Violation, ViolationKind, embedded, formats};
+
+const ALL_OF: &str = "must validate all the schemas (allOf)";
+
+/// Keeps one violation per cause. The API server also lists every constraint that a value of the
+/// wrong type fails, and both a junctor and the failure inside it.
+pub(crate) fn condense(violations: Vec<Violation>) -> Vec<Violation> {
+    let mut kept: Vec<Violation> = Vec::new();
+    for violation in violations {
+        let is_cause = |earlier: &Violation| {
+            earlier.kind == ViolationKind::Type && is_within(&violation.path, &earlier.path)
+                || earlier
+                    .suggestion
+                    .as_ref()
+                    .is_some_and(|text| text.ends_with(&violation.message))
+        };
+        if !violation.message.contains(ALL_OF) && !kept.iter().any(is_cause) {
+            kept.push(violation);
+        }
+    }
+    kept
+}
 
 /// Validates a value. `old` is its previous version in an update.
 pub(crate) fn check(
@@ -43,7 +64,7 @@ pub(crate) fn check(
         let mut violation = invalid(path, &Node::string(actual).at(value.span), detail);
         violation.kind = ViolationKind::Type;
         violation.suggestion = type_suggestion(value, shape);
-        return context.report(violation);
+        context.report(violation);
     }
     check_enumeration(value, shape, path, context);
     context.descend(|context| {
@@ -185,6 +206,15 @@ fn check_string(value: &Node, shape: &Shape, path: &Path, context: &mut Context)
             value,
             format!("should be at least {} chars long", shape.length.min),
         ));
+    } else if let Some(pattern) = &shape.pattern
+        && let Some(Err(error)) = pattern.compile(context)
+    {
+        let detail = format!(
+            "should match '{}, but pattern is invalid: {error}'",
+            pattern.source
+        );
+        // The fault is the schema's.
+        context.refuse(invalid(path, value, detail).message);
     } else if let Some(pattern) = shape
         .pattern
         .as_ref()
@@ -266,9 +296,30 @@ fn unlocated(value: &Node, path: &Path, detail: &str) -> Violation {
     )
 }
 
-fn check_junctors(value: &Node, shape: &Shape, path: &Path, context: &mut Context) {
+fn check_all_of(value: &Node, shape: &Shape, path: &Path, context: &mut Context) {
+    let mut failed = 0;
     for child in &shape.all_of {
+        let before = context.violations.len();
         check(value, None, child, path, context);
+        failed += usize::from(context.violations.len() > before);
+    }
+    if failed > 0 {
+        let none = if failed == shape.all_of.len() {
+            ". None validated"
+        } else {
+            ""
+        };
+        context.report(unlocated(
+            value,
+            path,
+            &format!("\"{path}\" {ALL_OF}{none}"),
+        ));
+    }
+}
+
+fn check_junctors(value: &Node, shape: &Shape, path: &Path, context: &mut Context) {
+    if !shape.all_of.is_empty() {
+        check_all_of(value, shape, path, context);
     }
     let attempt = |child: &LazyShape, context: &mut Context| {
         context.capture(|context| check(value, None, child, path, context))
@@ -307,6 +358,9 @@ fn check_junctors(value: &Node, shape: &Shape, path: &Path, context: &mut Contex
         violation.suggestion =
             closest.map(|found| format!("the closest alternative fails with: {found}"));
         context.report(violation);
+        if let Some(found) = closest {
+            context.report(found.clone());
+        }
     }
     if shape
         .not

@@ -32,6 +32,7 @@ pub fn command(mut args: Args) -> Result<(), String> {
     let expressions = fuzz_charts::texts("cel_spec_cases.jsonl", &["expr"])?;
     for (target, seeds) in [
         ("cel", &expressions),
+        ("schema", &schemas()?),
         ("kustomize", &trees),
         ("patch", &patches),
         ("read", &texts),
@@ -46,6 +47,20 @@ pub fn command(mut args: Args) -> Result<(), String> {
         println!("{target}: {}", seeds.len());
     }
     Ok(())
+}
+
+/// Pairs the schemas of upstream's vectors with their objects.
+fn schemas() -> Result<Vec<Vec<u8>>, String> {
+    let file = paths::shared()?.join("conformance/apiext_cases.jsonl");
+    let rows: Vec<Value> = harness::lines::read(&file)?;
+    let seeds = rows.iter().filter_map(|row| {
+        let schema = row.pointer("/case/schema/$schema")?;
+        let object = row
+            .pointer("/case/obj")
+            .or(row.pointer("/case/objects/0"))?;
+        Some(format!("{schema}\n---\n{object}").into_bytes())
+    });
+    Ok(seeds.collect())
 }
 
 /// Concatenates a build's files, adding a root kustomization that refers to its directory.

@@ -163,7 +163,7 @@ impl Walk<'_> {
                 });
             }
         }
-        for violation in found
+        for violation in values::condense(found)
             .into_iter()
             .filter(|violation| violation.kind.is_rejection())
         {

@@ -157,7 +157,7 @@ impl Evaluator {
         context: &mut Context,
     ) -> Option<Result<Value, EvalError>> {
         let evaluation = program.eval(variables);
-        context.charge(1 + evaluation.cost as usize / 8);
+        context.charge(1 + evaluation.steps / 16);
         self.budget = self.budget?.checked_sub(evaluation.cost);
         self.budget?;
         if matches!(evaluation.result, Err(EvalError::CostLimit)) {

@@ -21,7 +21,12 @@ type Check = Result<(), String>;
 /// Runs the applicable rows and prints why the others are not. The file repeats most rows; each
 /// counts once.
 pub fn run(vectors: &Path, _: &dyn Renderer) -> Result<Vec<Outcome>, String> {
-    let rows: Vec<Value> = harness::lines::read(&vectors.join("apiext_cases.jsonl"))?;
+    let file = vectors.join("apiext_cases.jsonl");
+    let lines = std::fs::read_to_string(&file).map_err(|e| format!("{}: {e}", file.display()))?;
+    let rows: Vec<Value> = lines
+        .lines()
+        .map(|line| parse(line).map(|row| decode(&row)))
+        .collect::<Result<_, _>>()?;
     let (mut seen, mut skipped, mut outcomes) = (BTreeSet::new(), BTreeMap::new(), Vec::new());
     for row in rows.iter().filter(|row| seen.insert(row.to_string())) {
         let (test, case) = (text(&row["test"]), &row["case"]);
@@ -40,10 +45,41 @@ pub fn run(vectors: &Path, _: &dyn Renderer) -> Result<Vec<Outcome>, String> {
     Ok(outcomes)
 }
 
+/// Converts a row, turning dumps of Go's schema structs into JSON. `serde_json`'s own parser would
+/// round some floats.
+fn decode(node: &Node) -> Value {
+    let dump = node
+        .get("schema")
+        .filter(|_| node.entries().len() == 1)
+        .unwrap_or(node);
+    if dump.get("$struct").is_some()
+        && let Some(fields) = dump.get("fields")
+    {
+        let keyword = |name: &str| match name {
+            "XValidations" => VALIDATIONS.to_owned(),
+            _ => name[..1].to_lowercase() + &name[1..],
+        };
+        return entries(&decode(fields))
+            .map(|(name, value)| (keyword(name), value.clone()))
+            .collect();
+    }
+    match &node.value {
+        yaml::Value::Mapping(fields) => fields
+            .iter()
+            .map(|entry| (entry.key.as_str().unwrap_or_default(), decode(&entry.value)))
+            .collect(),
+        yaml::Value::Sequence(items) => items.iter().map(decode).collect(),
+        yaml::Value::Scalar(text) => match node.tag {
+            yaml::Tag::Str => json!(text.as_str()),
+            yaml::Tag::Float => json!(text.parse::<f64>().ok()),
+            _ => text.parse().unwrap_or_default(),
+        },
+    }
+}
+
 fn inapplicable(test: &str, case: &Value) -> Option<&'static str> {
     Some(match test {
         "TestCostEstimation" | "TestRatcheting" | "TestValidate" => "the row lacks its schema",
-        "TestItemsProperty" if case.to_string().contains("$struct") => "the row lacks its schema",
         "TestMetrics" | "TestCELValidationContextCancellation" => {
             "tests the server's metrics or request cancellation"
         }
@@ -162,7 +198,7 @@ fn check(test: &str, case: &Value) -> Check {
         "TestCelCostStability" => each_rule(entries(&case["expectCost"]), |rule, cost| {
             same(
                 Some(passes_within_its_cost(
-                    &with_rule(schema, rule, false)?,
+                    &with_rule(schema, rule, true)?,
                     &node(&case["obj"])?,
                     None,
                 )?),
@@ -179,6 +215,14 @@ fn check(test: &str, case: &Value) -> Check {
             same_fields(
                 &evaluate(&repaired(schema), case, None)?,
                 &expected.collect(),
+            )
+        }
+        "TestValidationExpressionsAtSchemaLevels"
+            if text(&case["name"]).starts_with("failing rule") =>
+        {
+            same_messages(
+                &evaluate(&repaired(schema), case, None)?,
+                items(&case["errors"]),
             )
         }
         "TestValidationExpressionsAtSchemaLevels" => same_messages(
@@ -236,7 +280,7 @@ fn stages(schema: &Value, is_resource: bool) -> Result<Stages, String> {
 }
 
 /// Undoes a fault of the extraction: Go copies the shared `integerType` and `stringType` before a
-/// test modifies them, but in the rows one test's rule, default and `nullable` appear in all others.
+/// test modifies them, but in the rows one test's rule appears in all others.
 fn repaired(schema: &Value) -> Value {
     let mut schema = schema.clone();
     if let Some(keywords) = schema.as_object_mut() {
