@@ -22,7 +22,7 @@ pub struct Config {
     /// discovered automatically.
     #[serde(default)]
     pub entrypoints: Vec<Spanned<Entrypoint>>,
-    /// The Kubernetes version of the clusters, which charts can query. Default: the newest
+    /// The Kubernetes version of the clusters, for charts and validation. Default: the newest
     /// version that fluxlint supports.
     #[serde(default)]
     pub kube_version: Option<Spanned<Version>>,
@@ -41,6 +41,10 @@ pub struct Config {
     /// otherwise the newest version that fluxlint supports.
     #[serde(default)]
     pub flux_version: Option<Spanned<Version>>,
+    /// Directories or URLs with community JSON Schemas in the layout `group/kind_version.json`,
+    /// for kinds whose CRD is not rendered. The first match is used, and only causes warnings.
+    #[serde(default)]
+    pub schemas: Vec<Spanned<String>>,
     /// Flags of the Flux controllers.
     #[serde(default)]
     pub controllers: Controllers,

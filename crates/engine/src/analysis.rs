@@ -36,7 +36,7 @@ impl Snapshot {
     /// Links every entrypoint and runs the rules on it.
     pub fn analyse(&self, options: &AnalysisOptions) -> Analysis {
         let today = options.today.unwrap_or_else(today);
-        let graphs = self.graphs_with(options.observations.durations());
+        let graphs = self.graphs_on(options.observations.durations(), today);
         let (results, used): (Vec<_>, Vec<_>) = pool::install(|| {
             graphs
                 .par_iter()
@@ -44,6 +44,7 @@ impl Snapshot {
                 .unzip()
         });
         let mut notices = notices::collect(self, &options.rules, &used, today);
+        notices.extend_from_slice(self.notices());
         notices.extend_from_slice(options.observations.notices());
         Analysis {
             snapshot: self.clone(),
@@ -141,7 +142,7 @@ fn run_rules(
     let mut outcome = lint::check_against_cluster(linked, state, source_map, Some(today));
     options.rules.retain(&mut outcome.findings);
     let result = EntrypointResult {
-        kube_release: None,
+        kube_release: Some(linked.world.versions.kubernetes.to_string().into()),
         findings: lint::redact_findings(outcome.findings, source_map),
         timing: outcome.timing,
         externals: linked.config.externals.len(),
@@ -155,7 +156,7 @@ fn run_rules(
     (result, used)
 }
 
-fn today() -> Date {
+pub(crate) fn today() -> Date {
     let elapsed = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH);
     Date::from_unix(elapsed.map_or(0, |elapsed| elapsed.as_secs()))
 }

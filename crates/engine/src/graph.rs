@@ -2,11 +2,12 @@
 
 use std::sync::Arc;
 
+use config::Date;
 use link::{Linked, Options};
 use model::{Durations, RenderedEntrypoint};
 use rayon::prelude::*;
 
-use crate::{Snapshot, pool};
+use crate::{Snapshot, analysis, pool, validation};
 
 struct Inputs {
     snapshot: Snapshot,
@@ -53,16 +54,21 @@ impl Snapshot {
 
     /// Builds the graphs with durations that were measured in a cluster.
     pub fn graphs_with(&self, durations: &Durations) -> Vec<DependencyGraph> {
+        self.graphs_on(durations, analysis::today())
+    }
+
+    /// Builds the graphs with the suppressions that apply on a date.
+    pub(crate) fn graphs_on(&self, durations: &Durations, today: Date) -> Vec<DependencyGraph> {
         let indices = 0..self.entrypoints().len();
         pool::install(|| {
             indices
                 .into_par_iter()
-                .map(|index| self.graph(index, durations))
+                .map(|index| self.graph(index, durations, today))
                 .collect()
         })
     }
 
-    fn graph(&self, index: usize, durations: &Durations) -> DependencyGraph {
+    fn graph(&self, index: usize, durations: &Durations, today: Date) -> DependencyGraph {
         let inputs = Inputs {
             snapshot: self.clone(),
             durations: durations.clone(),
@@ -75,7 +81,9 @@ impl Snapshot {
             let options = Options {
                 durations: Some(durations),
             };
-            Linked::with(&snapshot.entrypoints()[index], snapshot.config(), options)
+            let entrypoint = &snapshot.entrypoints()[index];
+            let validation = validation::run(snapshot, entrypoint, today);
+            Linked::validated(entrypoint, snapshot.config(), options, validation)
         })))
     }
 }

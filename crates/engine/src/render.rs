@@ -6,7 +6,7 @@ use flux::{Mirror, Progress, Settings};
 use supply::{LookupLog, Network, Recording, Rewriting};
 use vfs::GitRepository;
 
-use crate::{Error, NetworkOptions, Project, Snapshot, network, pool, settings};
+use crate::{Error, NetworkOptions, Project, Snapshot, network, pool, schemas, settings};
 
 /// A callback for rendering progress. It is called from several threads.
 pub type RenderObserver<'a> = &'a (dyn Fn(Progress<'_>) + Sync);
@@ -79,17 +79,19 @@ impl Project {
         };
         let source_map = self.new_source_map()?;
         let progress = options.progress.unwrap_or(&|_| {});
-        let repository =
+        let mut repository =
             pool::install(|| flux::render(self.tree().clone(), source_map, &settings, progress));
         if repository.worlds.is_empty() {
             return Err(no_entrypoint(self));
         }
+        let notices = schemas::load(self, fetcher.as_deref(), &mut repository.worlds)?;
         let statistics = fetcher.map(|fetcher| fetcher.statistics());
         Ok(Snapshot::new(
             repository,
             self.config().clone(),
             settings.partial,
             statistics,
+            notices,
         ))
     }
 }

@@ -104,7 +104,7 @@ pub(crate) fn mirrors(project: &Project) -> Result<Vec<Arc<dyn Mirror>>, Error> 
 }
 
 /// Opens a directory that the configuration names, relative to the project's root.
-fn configured_tree(project: &Project, path: &str, span: Span) -> Result<Tree, Error> {
+pub(crate) fn configured_tree(project: &Project, path: &str, span: Span) -> Result<Tree, Error> {
     let tree = match project.root() {
         Some(root) => Disk::new(&root.join(path))
             .map(Tree::new)

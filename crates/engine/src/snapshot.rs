@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use config::Config;
+use lint::Notice;
 use model::{RenderedEntrypoint, Repository};
 use source::Statistics;
 use yaml::{SourceMap, Span};
@@ -18,6 +19,7 @@ struct Contents {
     config: Config,
     is_partial: bool,
     fetch_statistics: Option<Statistics>,
+    notices: Vec<Notice>,
 }
 
 impl Snapshot {
@@ -26,12 +28,14 @@ impl Snapshot {
         config: Config,
         is_partial: bool,
         fetch_statistics: Option<Statistics>,
+        notices: Vec<Notice>,
     ) -> Self {
         Snapshot(Arc::new(Contents {
             repository,
             config,
             is_partial,
             fetch_statistics,
+            notices,
         }))
     }
 
@@ -63,6 +67,11 @@ impl Snapshot {
     /// Returns the download and cache statistics, if the cache was enabled.
     pub fn fetch_statistics(&self) -> Option<&Statistics> {
         self.0.fetch_statistics.as_ref()
+    }
+
+    /// Returns the notices about inputs that could not be loaded.
+    pub(crate) fn notices(&self) -> &[Notice] {
+        &self.0.notices
     }
 
     /// Formats a span as `file:line:column`.

@@ -25,14 +25,8 @@ pub(crate) struct Apis {
 impl Apis {
     /// Starts with the built-in APIs of the entrypoint's Kubernetes version.
     pub fn new(settings: &Settings, entrypoint: &str) -> Self {
-        let configured = |path: &str| {
-            let mut versions = settings.kube_versions.iter();
-            let found = versions.find(|(known, _)| known == path);
-            found.map(|(_, version)| version.clone())
-        };
-        let configured = configured(entrypoint).or_else(|| configured(""));
+        let configured = settings.kube_version(entrypoint);
         let release = configured
-            .as_deref()
             .and_then(Release::parse)
             .unwrap_or(kubeapi::NEWEST);
         let kube_version = match configured {

@@ -101,6 +101,7 @@ mod tests {
 
     #[test]
     fn feature_gate_overrides_version_default() {
+        assert_eq!(NEWEST, format!("2.{}", model::Versions::NEWEST_FLUX));
         assert!(is_strict(&hints(None, None)));
         assert!(is_strict(&hints(Some("2.x"), None)));
         assert!(is_strict(&hints(Some("v2.9.0"), None)));

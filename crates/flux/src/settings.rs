@@ -45,6 +45,14 @@ pub struct Settings {
 }
 
 impl Settings {
+    /// Returns the Kubernetes version of an entrypoint, if it is known.
+    pub(crate) fn kube_version(&self, entrypoint: &str) -> Option<&str> {
+        let configured = |path: &str| self.kube_versions.iter().find(|(known, _)| known == path);
+        configured(entrypoint)
+            .or_else(|| configured(""))
+            .map(|(_, version)| version.as_str())
+    }
+
     /// Creates settings from the configuration. The caller must fill in [`Settings::overrides`]
     /// and [`Settings::mirrors`], which need file system access.
     pub fn from_config(config: &Config) -> Self {

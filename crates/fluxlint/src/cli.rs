@@ -9,10 +9,12 @@ mod file;
 mod graph;
 mod network;
 mod template;
+mod validate;
 
 pub use graph::{GraphArgs, GraphFormat};
 pub use network::{CacheArgs, CacheCommand, NetworkArgs, VendorArgs};
 pub use template::TemplateArgs;
+pub use validate::ValidateArgs;
 
 /// Check whether a Flux repository converges, and how long that can take.
 ///
@@ -36,6 +38,8 @@ pub struct Cli {
 pub enum Command {
     /// Check whether a repository converges.
     Check(CheckArgs),
+    /// Report what the API server would reject in plain manifests.
+    Validate(ValidateArgs),
     /// Estimate the time until everything is ready, and show the critical path.
     Timing(TimingArgs),
     /// Print the objects that Flux would apply, including Secrets.
@@ -99,26 +103,8 @@ pub struct CheckArgs {
     #[command(flatten)]
     pub repo: RepoArgs,
 
-    /// The output format.
-    #[arg(long, value_enum, default_value_t)]
-    pub format: ReportFormat,
-
-    /// Write the report to a file, atomically.
-    #[arg(short, long, value_name = "FILE", value_parser = file::parser())]
-    pub output: Option<PathBuf>,
-
-    /// Write an additional report, such as `gitlab=code-quality.json`. Can be repeated.
-    #[arg(long = "report", value_name = "FORMAT=FILE", value_parser = report_file)]
-    pub reports: Vec<(ReportFormat, PathBuf)>,
-
-    /// The lowest severity that causes exit status 1. Timing advice counts only if `rules:` in
-    /// the configuration sets its severity.
-    #[arg(long, value_enum, default_value_t)]
-    pub fail_on: FailOn,
-
-    /// Report only this rule (ID or name), even if `rules:` turns it off. Can be repeated.
-    #[arg(long, value_name = "RULE")]
-    pub only: Vec<String>,
+    #[command(flatten)]
+    pub report: ReportArgs,
 
     /// Durations measured in a cluster: the output of `kubectl get kustomizations,helmreleases
     /// -A -o json`, Prometheus metrics, or a YAML map of components to durations. `-` reads
@@ -141,6 +127,31 @@ pub struct CheckArgs {
     /// Show info findings, and every member of a grouped finding.
     #[arg(short, long)]
     pub verbose: bool,
+}
+
+/// Flags that select the reports and the exit status.
+#[derive(Args)]
+pub struct ReportArgs {
+    /// The output format.
+    #[arg(long, value_enum, default_value_t)]
+    pub format: ReportFormat,
+
+    /// Write the report to a file, atomically.
+    #[arg(short, long, value_name = "FILE", value_parser = file::parser())]
+    pub output: Option<PathBuf>,
+
+    /// Write an additional report, such as `gitlab=code-quality.json`. Can be repeated.
+    #[arg(long = "report", value_name = "FORMAT=FILE", value_parser = report_file)]
+    pub reports: Vec<(ReportFormat, PathBuf)>,
+
+    /// The lowest severity that causes exit status 1. Timing advice counts only if `rules:` in
+    /// the configuration sets its severity.
+    #[arg(long, value_enum, default_value_t)]
+    pub fail_on: FailOn,
+
+    /// Report only this rule (ID or name), even if `rules:` turns it off. Can be repeated.
+    #[arg(long, value_name = "RULE")]
+    pub only: Vec<String>,
 }
 
 /// Flags that suppress existing findings.

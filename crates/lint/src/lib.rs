@@ -9,6 +9,7 @@ mod comment;
 mod compat;
 mod deadlock;
 mod dependency;
+mod diagnostics;
 mod field_type;
 mod finding;
 mod grouping;
@@ -29,6 +30,7 @@ mod suppression;
 pub use comment::{SuppressionError, suppression_errors};
 #[doc(hidden)]
 pub use compat::*;
+pub use diagnostics::unblock_suppressed;
 pub use finding::{Detail, Evidence, External, Finding, FindingSource, Fix, Severity};
 pub use key::FindingKey;
 pub use redact::{SecretMask, redact_findings};

@@ -87,6 +87,11 @@ rules! {
         "FL-T100" bootstrap_budget,
     }
     validation {
+        "FL-V001" schema_violation,
+        "FL-V003" invalid_builtin,
+        "FL-V004" invalid_value,
+        "FL-V008" metadata_not_string,
+        "FL-V009" unknown_field,
         "FL-V011" unread_value,
     }
     sources {

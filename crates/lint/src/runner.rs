@@ -11,7 +11,7 @@ use yaml::SourceMap;
 use crate::cluster::Observed;
 use crate::grouping::group;
 use crate::rules::REGISTRY;
-use crate::{Finding, Rule, Sink, suppression};
+use crate::{Finding, Rule, Sink, diagnostics, suppression};
 
 /// The result of checking one entrypoint.
 #[derive(Clone, Debug)]
@@ -68,6 +68,7 @@ pub fn check_against_cluster(
         .collect();
     let mut findings: Vec<Finding> = found.into_iter().flatten().collect();
     suppress(&mut findings);
+    diagnostics::merge_into_causes(&mut findings, config, source_map);
     for entry in REGISTRY {
         if let Some(grouping) = entry.grouping {
             group(&mut findings, entry.rule.id, grouping);
@@ -87,7 +88,11 @@ pub fn check_against_cluster(
     }
     CheckResult {
         findings,
-        timing: linked.timing().cloned(),
+        timing: if linked.world.standalone {
+            None
+        } else {
+            linked.timing().cloned()
+        },
         used_ignores,
         used_comments,
     }
@@ -107,6 +112,11 @@ fn run_rule<'a>(
         Some(observed) => sink.against(observed),
         None => sink,
     };
-    (rule.check)(linked, &mut sink);
+    // Plain manifests have no graph, so only the results of validation apply to them.
+    if linked.world.standalone && !rule.id.starts_with("FL-V") {
+        diagnostics::report(linked, &mut sink);
+    } else {
+        (rule.check)(linked, &mut sink);
+    }
     sink.into_findings()
 }

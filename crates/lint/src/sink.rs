@@ -8,7 +8,9 @@ use yaml::Span;
 
 use crate::cluster::Observed;
 use crate::deadlock::is_reported_elsewhere;
-use crate::{Detail, Evidence, External, Finding, FindingKey, Fix, Rule, Severity, phrases};
+use crate::{
+    Detail, Evidence, External, Finding, FindingKey, FindingSource, Fix, Rule, Severity, phrases,
+};
 
 /// Collects the findings of one rule and fills in the rule's metadata.
 pub struct Sink<'a> {
@@ -36,6 +38,10 @@ impl<'a> Sink<'a> {
             observed: Some(observed),
             ..self
         }
+    }
+
+    pub(crate) fn rule(&self) -> &'static Rule {
+        self.rule
     }
 
     /// Returns the cluster state, if one was provided.
@@ -135,6 +141,12 @@ impl FindingBuilder<'_, '_> {
     pub fn evidence(mut self, evidence: Evidence) -> Self {
         self.finding.evidence = evidence;
         self
+    }
+
+    /// Attributes the finding to a community schema, so that it is at most a warning.
+    pub(crate) fn community(mut self) -> Self {
+        self.finding.source = FindingSource::Catalog;
+        self.evidence(Evidence::Heuristic)
     }
 
     /// Sets the location of the offending value.
@@ -273,6 +285,9 @@ impl FindingBuilder<'_, '_> {
         finding.details.extend(template_note);
         if let Some(level) = self.sink.level {
             finding.severity = level;
+        }
+        if finding.source == FindingSource::Catalog {
+            finding.severity = finding.severity.min(Severity::Warning);
         }
         self.sink.findings.push(finding);
     }

@@ -42,9 +42,9 @@ pub(crate) fn by_comment(
 ) {
     findings.retain(|finding| {
         let location = finding.span.and_then(|span| source_map.location(span));
-        let line = location
-            .as_ref()
-            .and_then(|location| suppressing_line(finding, location, source_map));
+        let line = location.as_ref().and_then(|location| {
+            suppressing_line(finding.rule, finding.name, location, source_map)
+        });
         match location.zip(line) {
             Some((location, line)) => {
                 used.push((location.file, line));
@@ -56,11 +56,16 @@ pub(crate) fn by_comment(
 }
 
 /// Returns the line of the comment that suppresses a finding.
-fn suppressing_line(finding: &Finding, location: &Location, source_map: &SourceMap) -> Option<u32> {
+pub(crate) fn suppressing_line(
+    id: &str,
+    name: &str,
+    location: &Location,
+    source_map: &SourceMap,
+) -> Option<u32> {
     let file = source_map.get(location.span.file)?;
     let names = |line: &str| {
         let comment = comment::parse(line);
-        comment.is_some_and(|comment: Comment<'_>| comment.names(finding.rule, finding.name))
+        comment.is_some_and(|comment: Comment<'_>| comment.names(id, name))
     };
     if file.line(location.line).is_some_and(names) {
         return Some(location.line);

@@ -1,11 +1,12 @@
 //! Rendered entrypoints and repositories.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use ecow::EcoString;
 use yaml::{SourceMap, Span};
 
-use crate::{Component, ComponentId, Identity, Object, ObjectId, Reference};
+use crate::{Component, ComponentId, Identity, Object, ObjectId, Reference, Versions};
 
 /// A source object's key: kind, namespace, name.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
@@ -83,6 +84,12 @@ pub struct RenderedEntrypoint {
     pub unreached: Vec<Unreached>,
     /// The releases in the repository's helmfiles.
     pub helmfiles: Vec<HelmfileRelease>,
+    /// The releases of Kubernetes and Flux that objects are validated against.
+    pub versions: Versions,
+    /// The community JSON Schemas of kinds without another schema, by their path in the catalog.
+    pub community_schemas: BTreeMap<String, Arc<str>>,
+    /// Whether this is a set of plain manifests in one synthetic component, without a graph.
+    pub standalone: bool,
 }
 
 /// A release that a helmfile installs outside Flux, usually during the bootstrap.

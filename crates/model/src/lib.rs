@@ -15,6 +15,7 @@ mod kind;
 mod object;
 mod problem;
 mod spec;
+mod versions;
 
 pub use behaviour::Retry;
 pub use compat::*;
@@ -33,3 +34,4 @@ pub use spec::{
     Dependency, Duration, HealthExpression, HelmReleaseSpec, KustomizationSpec, Reference, Spec,
     SubstituteSource,
 };
+pub use versions::Versions;

@@ -93,6 +93,24 @@ impl Object {
         self.annotation(HOOK)
     }
 
+    /// Whether a label or annotation has this value. Like kustomize-controller, this ignores case.
+    pub fn is_marked(&self, key: &str, value: &str) -> bool {
+        ["labels", "annotations"].iter().any(|field| {
+            let text = self
+                .node
+                .path(&["metadata", field, key])
+                .and_then(Node::text);
+            text.is_some_and(|text| text.eq_ignore_ascii_case(value))
+        })
+    }
+
+    /// Whether kustomize-controller skips the object: `reconcile: disabled` or `ssa: Ignore`.
+    pub fn is_skipped(&self) -> bool {
+        self.template.is_none()
+            && (self.is_marked("kustomize.toolkit.fluxcd.io/reconcile", "disabled")
+                || self.is_marked("kustomize.toolkit.fluxcd.io/ssa", "Ignore"))
+    }
+
     /// Returns the value of an annotation.
     pub fn annotation(&self, name: &str) -> Option<&str> {
         self.node.str_at(&["metadata", "annotations", name])

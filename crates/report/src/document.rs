@@ -50,6 +50,10 @@ fn entrypoint(
     EntrypointResult {
         entrypoint: directory(&rendered.entrypoint),
         kube_release: result.kube_release.as_ref().map(ToString::to_string),
+        objects_without_schema: validation::missing_schemas(rendered)
+            .iter()
+            .map(|kind| kind.objects)
+            .sum(),
         assumptions: (rendered.assumptions.iter())
             .map(|assumed| notice_at(&assumed.message, Some(assumed.span), source_map))
             .collect(),
@@ -64,6 +68,7 @@ fn entrypoint(
             .collect(),
         timing: result.timing.as_ref().map(timing),
         components: (rendered.components.iter())
+            .filter(|_| !rendered.standalone)
             .map(|component_| component(component_, rendered))
             .collect(),
     }

@@ -32,6 +32,8 @@ pub struct EntrypointResult {
     /// The Kubernetes release that it was checked against.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub kube_release: Option<String>,
+    /// The number of objects for which no schema is available. Only their metadata is validated.
+    pub objects_without_schema: usize,
     /// Assumptions that fluxlint made, such as the bootstrap method and the Kubernetes and Flux
     /// versions.
     pub assumptions: Vec<NoticeResult>,

@@ -9,6 +9,7 @@
 //! [`page`] or [`graph_json`].
 
 mod compat;
+mod coverage;
 mod document;
 mod entry;
 mod escape;

@@ -12,7 +12,7 @@ use crate::format::{clean, count, duration};
 use crate::group::SimilarFindings;
 use crate::text::{TextOptions, severity_style};
 use crate::timing::worst_case;
-use crate::{EntrypointResult, Run};
+use crate::{EntrypointResult, Run, coverage};
 
 /// The maximum number of "not rendered" reasons printed per entrypoint.
 const MAX_REASONS: usize = 3;
@@ -27,6 +27,18 @@ pub(crate) fn summary(
     totals(&mut out, similar_groups);
     if !options.verbose {
         hidden(&mut out, similar_groups);
+    }
+    if let [rendered] = run.repository.worlds.as_slice()
+        && rendered.standalone
+    {
+        out.extend(coverage::without_schema(rendered, options.verbose).map(|line| line + "\n"));
+        let _ = writeln!(
+            out,
+            "{} in {:.2} s",
+            coverage::manifests(rendered),
+            run.elapsed.as_secs_f64()
+        );
+        return out;
     }
     for (rendered, result) in run.repository.worlds.iter().zip(&run.judged) {
         let several = run.repository.worlds.len() > 1;
@@ -125,6 +137,9 @@ fn entrypoint(
             out,
             "{indent}  not rendered: {rest} more (-v lists the reasons)"
         );
+    }
+    if let Some(line) = coverage::without_schema(rendered, verbose) {
+        let _ = writeln!(out, "{indent}{line}");
     }
     if let Some(line) = bootstrap(result) {
         let _ = writeln!(out, "{indent}{line}");

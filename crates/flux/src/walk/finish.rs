@@ -73,8 +73,11 @@ impl Walk<'_> {
             flux_version: flux_version::display_version(&self.hints),
             strict_substitution: flux_version::is_strict(&self.hints),
             components,
-            unreached: Vec::new(),
-            helmfiles: Vec::new(),
+            versions: model::Versions::new(
+                self.workspace.settings.kube_version(&self.entrypoint.path),
+                self.hints.version.as_deref(),
+            ),
+            ..RenderedEntrypoint::default()
         }
     }
 

@@ -3,19 +3,20 @@
 use std::sync::Arc;
 use std::time::Instant;
 
-use engine::{AnalysisOptions, Error};
-use lint::{Finding, Selection};
+use engine::{Analysis, AnalysisOptions, Error};
+use lint::{Finding, Notice, Selection};
 use report::{Run, TextOptions};
 use upstream::{Engine, Role};
 
-use crate::cli::{CheckArgs, EngineChoice, ReportFormat};
+use crate::cli::{CheckArgs, EngineChoice, ReportArgs, ReportFormat};
 use crate::commands::{baseline, rules, verify};
 use crate::{Outcome, observations, output, project};
 
 /// Checks a repository and writes the reports.
 pub fn run(args: &CheckArgs, quiet: bool) -> Result<Outcome, Error> {
     let started = Instant::now();
-    let selection = Selection::from_names(&args.only).map_err(|rule| rules::unknown(&rule))?;
+    let selection =
+        Selection::from_names(&args.report.only).map_err(|rule| rules::unknown(&rule))?;
     let mut project = project::open(&args.repo)?;
     selection.enable(project.config_mut());
     let mut render_options = project::render_options(&args.repo.network, &args.entrypoints);
@@ -33,12 +34,23 @@ pub fn run(args: &CheckArgs, quiet: bool) -> Result<Outcome, Error> {
         return baseline::write(path, &analysis).map(|()| Outcome::Clean);
     }
     let stale = baseline::apply(&args.baseline, &mut analysis)?;
+    write_reports(analysis, stale, &args.report, started, args.verbose, quiet)
+}
 
+/// Writes the reports of an analysis with additional notices, and decides the exit status.
+pub fn write_reports(
+    analysis: Analysis,
+    notices: impl IntoIterator<Item = Notice>,
+    args: &ReportArgs,
+    started: Instant,
+    verbose: bool,
+    quiet: bool,
+) -> Result<Outcome, Error> {
     let run = Run {
         version: env!("CARGO_PKG_VERSION"),
         elapsed: started.elapsed(),
-        repository: snapshot.repository(),
-        notices: analysis.notices().iter().cloned().chain(stale).collect(),
+        repository: analysis.snapshot().repository(),
+        notices: analysis.notices().iter().cloned().chain(notices).collect(),
         judged: analysis.results().to_vec(),
     };
     let threshold = args.fail_on.severity();
@@ -47,7 +59,7 @@ pub fn run(args: &CheckArgs, quiet: bool) -> Result<Outcome, Error> {
         .iter()
         .map(|(format, file)| (*format, Some(file.as_path())));
     for (format, file) in additional.chain([(args.format, args.output.as_deref())]) {
-        let text = render_report(&run, format, args.verbose, quiet, &|finding| {
+        let text = render_report(&run, format, verbose, quiet, &|finding| {
             analysis.is_failure(finding, threshold)
         });
         match format {

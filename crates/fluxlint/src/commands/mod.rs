@@ -11,5 +11,6 @@ pub mod render;
 pub mod rules;
 pub mod template;
 pub mod timing;
+pub mod validate;
 pub mod vendor;
 pub mod verify;

@@ -6,7 +6,7 @@ use std::process::Command;
 
 /// The product crates from the lowest layer to the highest. A crate may depend on earlier ones only.
 const LAYERS: &str = "gostd gourl yaml vfs gotmpl kustomize helm schedule kubeapi cel schema apiserver config model catalog \
-    flux source supply upstream observed link lint baseline engine init report fluxlint";
+    flux source supply upstream observed validation link lint baseline engine init report fluxlint";
 /// `source` and its users, which may need C or an async runtime.
 const NETWORKED: [&str; 5] = ["source", "supply", "engine", "init", "fluxlint"];
 /// `-sys` crates that are pure Rust.

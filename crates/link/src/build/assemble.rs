@@ -7,6 +7,7 @@ use config::Config;
 use model::{Durations, RenderedEntrypoint};
 use rustc_hash::FxHashMap;
 use schedule::Graph;
+use validation::Validation;
 
 use crate::build::controllers::Controllers;
 use crate::build::events::{self, GraphOptions};
@@ -33,8 +34,22 @@ impl<'a> Linked<'a> {
 
     /// Builds the dependency graph with additional inputs.
     pub fn with(world: &'a RenderedEntrypoint, config: &'a Config, options: Options<'a>) -> Self {
+        Self::validated(world, config, options, Validation::run(world, config))
+    }
+
+    /// Builds the dependency graph from the results of a validation that the caller has run.
+    pub fn validated(
+        world: &'a RenderedEntrypoint,
+        config: &'a Config,
+        options: Options<'a>,
+        validation: Validation,
+    ) -> Self {
         let components = world.components.iter().enumerate();
-        let ranked = ranked(world);
+        let ranked = if world.standalone {
+            Vec::new()
+        } else {
+            ranked(world)
+        };
         let exports = Exports::of(world, &ranked);
         let imports: Vec<Import> = ranked
             .iter()
@@ -61,6 +76,7 @@ impl<'a> Linked<'a> {
             exports,
             imports,
             given: Preexisting::of(world, config),
+            validation,
             graph: Graph::new(),
             firing: Graph::<Event, Reason>::new().fire(),
             deadlocks: Vec::new(),

@@ -5,6 +5,7 @@
 
 use model::{Component, State};
 use schedule::{Delay, Event as Node, Graph, Producer};
+use validation::Blocks;
 use yaml::Span;
 
 use crate::build::delay::{self, Attempts};
@@ -15,7 +16,7 @@ use crate::build::waits::{
     suspended_sources, waits_for_reconciliation, waits_for_source, waits_span,
 };
 use crate::types::{
-    Cause, EdgeKind, Event, Export, Import, Phase, Reason, UnrenderedKind, field_span,
+    Cause, EdgeKind, Event, Export, Import, Phase, Reason, UnrenderedKind, field_span, waits_for,
 };
 
 /// Options for building the event graph.
@@ -61,6 +62,7 @@ pub(crate) fn graph(linked: &Linked<'_>, options: GraphOptions) -> Graph<Event, 
         builder.waits(at, component);
     }
     builder.add_object_events();
+    builder.add_rejections();
     let (declared, others): (Vec<_>, Vec<_>) = linked
         .imports
         .iter()
@@ -145,6 +147,32 @@ impl Builder<'_, '_> {
                     self.graph.need(ready, reason, []);
                 }
             }
+        }
+    }
+
+    /// Blocks the events that validation errors prevent.
+    fn add_rejections(&mut self) {
+        let linked = self.linked;
+        for diagnostic in &linked.validation.diagnostics {
+            let component = linked.world.component(diagnostic.component);
+            let object = diagnostic.object.and_then(|id| linked.world.object(id));
+            let phase = match (
+                diagnostic.blocked_event(linked.config),
+                component.zip(object),
+            ) {
+                (Some(Blocks::Start), _) => Phase::Start,
+                (Some(Blocks::Apply), _) => Phase::Applied,
+                (Some(Blocks::Ready), _) => Phase::Ready,
+                (Some(Blocks::Health), Some((component, object)))
+                    if waits_for(component, object) =>
+                {
+                    Phase::Ready
+                }
+                _ => continue,
+            };
+            let event = self.event(diagnostic.component.index(), phase);
+            self.graph
+                .need(event, Reason::new(EdgeKind::Failed, diagnostic.span), []);
         }
     }
 

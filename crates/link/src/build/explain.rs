@@ -220,7 +220,7 @@ fn declared_clause(
             eco_format!("`{provider}` could not be rendered and may create this resource")
         }
         EdgeKind::Suspended => eco_format!("`{consumer}` is suspended"),
-        EdgeKind::Failed => eco_format!("`{consumer}` fails to build"),
+        EdgeKind::Failed => eco_format!("`{consumer}` fails to build or apply"),
         EdgeKind::Own | EdgeKind::Import | EdgeKind::Likely => match phase {
             Some(Phase::Ready) => eco_format!("`{consumer}` becomes healthy"),
             _ => eco_format!("`{consumer}` is applied"),

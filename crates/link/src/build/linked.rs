@@ -25,6 +25,8 @@ pub struct Linked<'a> {
     pub imports: Vec<Import>,
     /// Resources that exist before Flux applies anything.
     pub given: Preexisting<'a>,
+    /// The objects that the API server rejects, and other results of validation.
+    pub validation: validation::Validation,
     /// The events and their prerequisites.
     pub graph: Graph<Event, Reason>,
     /// The events that can fire when starting from an empty cluster.

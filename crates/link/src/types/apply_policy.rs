@@ -1,7 +1,6 @@
 //! The effect of Flux annotations and Helm hooks on how an object is applied.
 
 use model::{Component, Object};
-use yaml::Node;
 
 /// The effect of an object's `reconcile` and `ssa` annotations or labels.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -26,26 +25,14 @@ pub fn apply_policy(object: &Object) -> ApplyPolicy {
             shared: false,
         };
     }
-    let disabled = is_marked(object, "kustomize.toolkit.fluxcd.io/reconcile", "disabled");
-    let ssa = |value| is_marked(object, "kustomize.toolkit.fluxcd.io/ssa", value);
-    let applied = !disabled && !ssa("Ignore");
+    let ssa = |value| object.is_marked("kustomize.toolkit.fluxcd.io/ssa", value);
+    let applied = !object.is_skipped();
     let once = ssa("IfNotPresent");
     ApplyPolicy {
         applied,
         waited_for: applied && !once,
         shared: !applied || once || ssa("Merge"),
     }
-}
-
-/// Whether a label or annotation has this value. Like the controller, this ignores case.
-fn is_marked(object: &Object, key: &str, value: &str) -> bool {
-    ["labels", "annotations"].iter().any(|metadata| {
-        object
-            .node
-            .path(&["metadata", metadata, key])
-            .and_then(Node::text)
-            .is_some_and(|text| text.eq_ignore_ascii_case(value))
-    })
 }
 
 /// Whether Helm applies an object before the chart's templates: `crds/` or a pre-install hook.

@@ -24,7 +24,7 @@ pub enum EdgeKind {
     Likely,
     /// The component is suspended: it does not start.
     Suspended,
-    /// Flux fails to build the component: it does not start.
+    /// Flux fails to build the component, or validation finds an error in it.
     Failed,
 }
 

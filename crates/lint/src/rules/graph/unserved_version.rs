@@ -15,11 +15,12 @@ pub(crate) const RULE: Rule = Rule {
     severity: Severity::Error,
     evidence: Evidence::Authoritative,
     question: FindingSource::Graph,
-    summary: "a custom resource uses an API version its rendered CRD does not serve",
+    summary: "a custom resource uses an API version that its CRD or Flux does not serve",
     check,
 };
 
 fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
+    crate::diagnostics::report(linked, sink);
     for (at, component) in linked.world.components.iter().enumerate() {
         let mut found: BTreeMap<(&str, &str, &str), Vec<&Object>> = BTreeMap::new();
         for object in component.objects() {

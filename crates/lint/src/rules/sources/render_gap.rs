@@ -37,6 +37,7 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
         gap(linked, what, &locations, sink);
     }
     unknown_values(linked, sink);
+    crate::diagnostics::report(linked, sink);
 }
 
 fn gap(linked: &Linked<'_>, what: &str, locations: &[(usize, Span)], sink: &mut Sink<'_>) {

@@ -1,0 +1,278 @@
+//! Reads plain manifests into a snapshot, so that they are validated like rendered objects.
+
+use std::ops::Range;
+use std::sync::Arc;
+
+use ecow::{EcoString, eco_format};
+use model::{
+    Component, ComponentKey, ComponentKind, Fault, Object, Problem, Rendered, RenderedEntrypoint,
+    Repository, Spec, State, Versions,
+};
+use rayon::prelude::*;
+use yaml::{FileId, Limits, Node, SourceMap, Span, Value};
+
+use crate::{Error, NetworkOptions, Project, Snapshot, network, pool, schemas};
+
+/// A file with YAML or JSON documents.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Manifest {
+    /// The name in reports.
+    pub name: String,
+    /// The content, in UTF-8 or UTF-16.
+    pub bytes: Vec<u8>,
+    /// Whether documents that do not look like Kubernetes objects are skipped instead of reported.
+    pub skips_other_documents: bool,
+}
+
+impl Manifest {
+    /// Creates a manifest in which every document must be an object.
+    pub fn new(name: impl Into<String>, bytes: Vec<u8>) -> Self {
+        Manifest {
+            name: name.into(),
+            bytes,
+            skips_other_documents: false,
+        }
+    }
+}
+
+/// An object, or the reason why a document is not one.
+type Decoded = Result<Arc<Object>, (EcoString, Span)>;
+
+impl Project {
+    /// Reads manifests that are applied together, with this project's configuration. Analysing the
+    /// snapshot runs only the validation rules. A malformed document becomes a finding.
+    ///
+    /// # Errors
+    ///
+    /// Fails if there is no document to validate, or a schema directory is missing.
+    pub fn read_manifests(
+        &self,
+        manifests: &[Manifest],
+        network: Option<&NetworkOptions>,
+    ) -> Result<Snapshot, Error> {
+        let source_map = self.new_source_map()?;
+        let decoded: Vec<_> = pool::install(|| {
+            manifests
+                .par_iter()
+                .flat_map_iter(|manifest| read(manifest, &source_map))
+                .collect()
+        });
+        if decoded.is_empty() {
+            return Err(Error::new("the input contains no Kubernetes objects").help(
+                "pass YAML or JSON manifests; to check a Flux repository, run `fluxlint check`",
+            ));
+        }
+        let config = self.config();
+        let [kubernetes, flux] = [&config.kube_version, &config.flux_version]
+            .map(|version| version.as_ref().map(|version| version.value.to_string()));
+        let versions = Versions::new(kubernetes.as_deref(), flux.as_deref());
+        let mut worlds = vec![RenderedEntrypoint {
+            components: vec![component(decoded)],
+            flux_version: eco_format!("2.{}", versions.flux),
+            versions,
+            standalone: true,
+            ..RenderedEntrypoint::default()
+        }];
+        let fetcher = network.and_then(|options| network::fetcher(self, options));
+        let notices = schemas::load(self, fetcher.as_deref(), &mut worlds)?;
+        let statistics = fetcher.map(|fetcher| fetcher.statistics());
+        Ok(Snapshot::new(
+            Repository {
+                texts: source_map,
+                worlds,
+            },
+            config.clone(),
+            true,
+            statistics,
+            notices,
+        ))
+    }
+}
+
+fn component(decoded: Vec<Decoded>) -> Component {
+    let (mut objects, mut problems) = (Vec::new(), Vec::new());
+    for result in decoded {
+        match result {
+            Ok(object) => objects.push(object),
+            Err((message, span)) => problems.push(Problem::Build {
+                message,
+                span: Some(span),
+                fault: Fault::Undecoded,
+                lost: Vec::new(),
+            }),
+        }
+    }
+    Component {
+        key: ComponentKey {
+            kind: ComponentKind::Kustomization,
+            namespace: "default".into(),
+            name: "manifests".into(),
+        },
+        home: EcoString::new(),
+        cluster: EcoString::new(),
+        parents: Vec::new(),
+        object: None,
+        spec: Spec::Kustomization(Box::default()),
+        source: None,
+        suspended: false,
+        state: State::Rendered(Rendered { objects }),
+        problems,
+        substitutes_from: Vec::new(),
+    }
+}
+
+fn read(manifest: &Manifest, source_map: &SourceMap) -> Vec<Decoded> {
+    let text = match yaml::decode(&manifest.bytes, FileId::NONE) {
+        Ok(text) => text,
+        Err(error) => {
+            let file = source_map.add(manifest.name.as_str(), "");
+            return vec![Err((
+                eco_format!(
+                    "`{}` is not valid UTF-8 or UTF-16: {}",
+                    manifest.name,
+                    error.cause
+                ),
+                Span::new(file, 0, 0),
+            ))];
+        }
+    };
+    let text = text.trim_start_matches('\u{feff}');
+    let file = source_map.add(manifest.name.as_str(), text);
+    documents(text)
+        .into_par_iter()
+        .flat_map_iter(|range| {
+            let offset = range.start;
+            let shift = |span: Span| match span.is_none() {
+                true => Span::new(file, offset, offset),
+                false => Span::new(
+                    file,
+                    span.start as usize + offset,
+                    span.end as usize + offset,
+                ),
+            };
+            let text = text.get(range).unwrap_or_default();
+            let mut decoded = Vec::new();
+            match parse(text, file) {
+                Ok(nodes) => {
+                    for mut node in nodes {
+                        node.each_span(&mut |span| *span = shift(*span));
+                        if text.contains("${") || text.contains("ENC[") {
+                            node.remove("sops");
+                            mark_unknown(&mut node);
+                        }
+                        decode(node, manifest.skips_other_documents, &mut decoded);
+                    }
+                }
+                Err(_) if manifest.skips_other_documents && !text.contains("apiVersion") => {}
+                Err(error) => decoded.push(Err((
+                    eco_format!("cannot parse `{}`: {}", manifest.name, error.cause),
+                    shift(error.span),
+                ))),
+            }
+            decoded
+        })
+        .collect()
+}
+
+/// Splits a stream of YAML documents or JSON objects, so that they are parsed in parallel and an
+/// error affects only one of them.
+fn documents(text: &str) -> Vec<Range<usize>> {
+    let (mut ranges, mut start, mut offset) = (Vec::new(), 0, 0);
+    let mut previous = "";
+    let is_json = text.trim_start().starts_with('{');
+    for line in text.split_inclusive('\n') {
+        let is_marker = line
+            .strip_prefix("---")
+            .is_some_and(|rest| rest.chars().next().is_none_or(char::is_whitespace));
+        if is_marker && !previous.starts_with('%')
+            || is_json && line.starts_with('{') && previous.ends_with('}')
+        {
+            ranges.push(start..offset);
+            start = offset;
+        }
+        offset += line.len();
+        if !line.trim_end().is_empty() {
+            previous = line.trim_end();
+        }
+    }
+    ranges.push(start..offset);
+    ranges
+}
+
+fn parse(text: &str, file: FileId) -> Result<Vec<Node>, yaml::Error> {
+    if text.trim_start().starts_with(['{', '['])
+        && let Ok(node) = yaml::from_json(text, file)
+    {
+        return Ok(vec![node]);
+    }
+    yaml::parse(text, file, &Limits::default())?
+        .into_iter()
+        .map(yaml::into_canonical)
+        .collect()
+}
+
+/// Flags the values that Flux would substitute or decrypt.
+fn mark_unknown(node: &mut Node) {
+    match &mut node.value {
+        Value::Scalar(text) => node.unknown = text.contains("${") || text.starts_with("ENC["),
+        Value::Sequence(items) => items.make_mut().iter_mut().for_each(mark_unknown),
+        Value::Mapping(entries) => {
+            for entry in entries.make_mut() {
+                mark_unknown(&mut entry.key);
+                mark_unknown(&mut entry.value);
+            }
+        }
+    }
+}
+
+/// Converts a document to objects. Lists are flattened, and kustomization files are skipped.
+fn decode(mut node: Node, skips_others: bool, into: &mut Vec<Decoded>) {
+    let [api_version, kind] =
+        ["apiVersion", "kind"].map(|field| node.str_at(&[field]).unwrap_or_default());
+    let items = node.get("items").filter(|_| kind.ends_with("List"));
+    if let Some(items) = items.or(node.is_seq().then_some(&node)) {
+        for mut item in items.items().iter().cloned() {
+            // The items of a typed list omit their type.
+            if let Some(kind) = kind
+                .strip_suffix("List")
+                .filter(|_| item.get("kind").is_none())
+            {
+                item.insert("apiVersion", Node::string(api_version));
+                item.insert("kind", Node::string(kind));
+            }
+            decode(item, skips_others, into);
+        }
+        return;
+    }
+    let is_other = node.get("metadata").is_none() || api_version.is_empty() && kind.is_empty();
+    if api_version.starts_with("kustomize.config.k8s.io/") || skips_others && is_other {
+        return;
+    }
+    let span = node.span;
+    let missing = |field| {
+        (
+            eco_format!("the document is not a Kubernetes object: `{field}` is not set"),
+            span,
+        )
+    };
+    if api_version.is_empty() || kind.is_empty() {
+        return into.push(Err(missing(if api_version.is_empty() {
+            "apiVersion"
+        } else {
+            "kind"
+        })));
+    }
+    if let Some(metadata) = node.get_mut("metadata")
+        && metadata.get("name").is_none()
+        && let Some(mut name) = metadata.get("generateName").cloned()
+    {
+        name.unknown = true;
+        metadata.insert("name", name);
+    }
+    into.push(
+        Object::new(node)
+            .map(Arc::new)
+            .ok_or_else(|| missing("metadata.name")),
+    );
+}

@@ -1,0 +1,133 @@
+//! `fluxlint validate`: runs the validation rules on plain manifests.
+
+use std::io::{self, Read};
+use std::path::Path;
+use std::time::Instant;
+
+use config::Spanned;
+use engine::{AnalysisOptions, ConfigSource, Error, Manifest, OpenOptions, Project};
+use lint::Selection;
+
+use crate::cli::ValidateArgs;
+use crate::commands::{check, rules};
+use crate::{Outcome, project};
+
+const MAX_INPUT_MIB: u64 = 256;
+
+/// Validates the inputs and writes the reports.
+pub fn run(args: &ValidateArgs, quiet: bool) -> Result<Outcome, Error> {
+    let started = Instant::now();
+    let mut options = AnalysisOptions::default();
+    options.rules =
+        Selection::from_names(&args.report.only).map_err(|rule| rules::unknown(&rule))?;
+    let mut project = open(args)?;
+    options.rules.enable(project.config_mut());
+    let mut manifests = Vec::new();
+    for input in &args.inputs {
+        match input.is_dir() {
+            true => read_directory(input, &mut manifests)?,
+            false => manifests.push(read_file(input)?),
+        }
+    }
+    manifests.sort_by(|a, b| a.name.cmp(&b.name));
+    manifests.dedup_by(|a, b| a.name == b.name);
+    let network = project::render_options(&args.network, &[]).network;
+    let analysis = project
+        .read_manifests(&manifests, network.as_ref())?
+        .analyse(&options);
+    check::write_reports(
+        analysis,
+        Vec::new(),
+        &args.report,
+        started,
+        args.verbose,
+        quiet,
+    )
+}
+
+/// Reads the configuration and overrides it with the flags.
+fn open(args: &ValidateArgs) -> Result<Project, Error> {
+    let mut options = OpenOptions::default();
+    options.config = args
+        .config
+        .clone()
+        .map(ConfigSource::File)
+        .unwrap_or_default();
+    let mut project = Project::open(&options)?;
+    let config = project.config_mut();
+    config.kube_version = args
+        .kube_version
+        .map(Spanned::detached)
+        .or(config.kube_version.take());
+    config.flux_version = args
+        .flux_version
+        .map(Spanned::detached)
+        .or(config.flux_version.take());
+    for location in args.schemas.iter().rev() {
+        // The configuration's paths are relative to the repository, not to the current directory.
+        let path = Path::new(location);
+        let location = match location.contains("://") {
+            true => location.clone(),
+            false => path
+                .read_dir()
+                .and_then(|_| path.canonicalize())
+                .map_err(unreadable(path))?
+                .display()
+                .to_string(),
+        };
+        config.schemas.insert(0, Spanned::detached(location));
+    }
+    Ok(project)
+}
+
+fn unreadable(path: &Path) -> impl Fn(io::Error) -> Error {
+    move |cause| Error::new(format!("cannot read {}", path.display())).because(cause)
+}
+
+fn read_file(path: &Path) -> Result<Manifest, Error> {
+    let (name, reader): (_, Box<dyn Read>) = match path == Path::new("-") {
+        true => ("<stdin>".to_owned(), Box::new(io::stdin())),
+        false => (
+            path.strip_prefix(".").unwrap_or(path).display().to_string(),
+            Box::new(std::fs::File::open(path).map_err(unreadable(path))?),
+        ),
+    };
+    let mut bytes = Vec::new();
+    let mut reader = reader.take((MAX_INPUT_MIB << 20) + 1);
+    reader.read_to_end(&mut bytes).map_err(unreadable(path))?;
+    if reader.limit() == 0 {
+        return Err(
+            Error::new(format!("{name} is larger than {MAX_INPUT_MIB} MiB"))
+                .help("split it into several files"),
+        );
+    }
+    Ok(Manifest::new(name, bytes))
+}
+
+/// Reads the manifests below a directory. Skips hidden entries, symbolic links and the templates
+/// of charts.
+fn read_directory(directory: &Path, manifests: &mut Vec<Manifest>) -> Result<(), Error> {
+    for entry in directory.read_dir().map_err(unreadable(directory))? {
+        let entry = entry.map_err(unreadable(directory))?;
+        let (path, name) = (
+            entry.path(),
+            entry.file_name().to_string_lossy().to_lowercase(),
+        );
+        let kind = entry.file_type().map_err(unreadable(&path))?;
+        if name.starts_with('.') || name == "templates" && directory.join("Chart.yaml").exists() {
+            continue;
+        }
+        if kind.is_dir() {
+            read_directory(&path, manifests)?;
+        } else if kind.is_file()
+            && [".yaml", ".yml", ".json"]
+                .iter()
+                .any(|extension| name.ends_with(extension))
+        {
+            let mut manifest = read_file(&path)?;
+            manifest.skips_other_documents = true;
+            manifests.push(manifest);
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,210 @@
+//! Turns the diagnostics of the validation pass into findings.
+
+use config::{Config, Date, Level};
+use link::Linked;
+use model::RenderedEntrypoint;
+use rustc_hash::FxHashMap;
+use validation::{Diagnostic, Validation};
+use yaml::SourceMap;
+
+use crate::{Finding, FindingKey, Severity, Sink, phrases, suppression};
+
+/// The maximum number of further objects listed in notes.
+const MAX_LISTED: usize = 5;
+
+/// The rules that report a violation of a schema or of the API server's own checks.
+const SYMPTOMS: [&str; 4] = ["FL-V001", "FL-V003", "FL-V004", "FL-V008"];
+/// The rules that explain how a value became invalid.
+const CAUSES: [&str; 3] = ["FL-S001", "FL-S003", "FL-S004"];
+
+/// Reports the diagnostics of the sink's rule, grouped by cause.
+pub(crate) fn report(linked: &Linked<'_>, sink: &mut Sink<'_>) {
+    let entrypoint = linked.world;
+    let all = linked.validation.diagnostics.iter();
+    let mut own: Vec<_> = all
+        .filter(|diagnostic| diagnostic.rule.id == sink.rule().id && !diagnostic.is_silent)
+        .collect();
+    // The first member identifies a group, so it must not depend on the order of manifests.
+    own.sort_by_key(|diagnostic| {
+        (
+            entrypoint
+                .component(diagnostic.component)
+                .map(|component| &component.key),
+            &diagnostic.key,
+        )
+    });
+    let mut groups: Vec<Vec<&Diagnostic>> = Vec::new();
+    let mut by_cause = FxHashMap::default();
+    for diagnostic in own {
+        let index = match &diagnostic.cause {
+            // An `ignore` entry for one member must not hide the others.
+            Some(cause) if !is_ignored(diagnostic, entrypoint, linked.config, None) => *by_cause
+                .entry((cause, diagnostic.span, diagnostic.level))
+                .or_insert(groups.len()),
+            _ => groups.len(),
+        };
+        match groups.get_mut(index) {
+            Some(group) => group.push(diagnostic),
+            None => groups.push(vec![diagnostic]),
+        }
+    }
+    for group in groups {
+        report_group(linked, &group, sink);
+    }
+}
+
+fn report_group(linked: &Linked<'_>, group: &[&Diagnostic], sink: &mut Sink<'_>) {
+    let Some((first, others)) = group.split_first() else {
+        return;
+    };
+    let components = group
+        .iter()
+        .map(|member| member.component.index())
+        .filter(|_| !linked.world.standalone);
+    let mut finding = sink
+        .report(components, first.message.as_str())
+        .key(FindingKey::new(&first.key))
+        .at(first.span)
+        .severity(match first.level {
+            Level::Error => Severity::Error,
+            Level::Warning => Severity::Warning,
+            Level::Info | Level::Off => Severity::Info,
+        });
+    if let Some(object) = first.object.and_then(|id| linked.world.object(id)) {
+        finding = finding.object(&object.identity);
+    }
+    if first.is_community {
+        finding = finding.community();
+    }
+    for (note, span) in &first.notes {
+        finding = finding.detail_at(note.as_str(), *span);
+    }
+    for other in others.iter().take(MAX_LISTED) {
+        finding = finding.detail(match other.component == first.component {
+            true => format!("also: {}", other.message),
+            false => format!(
+                "also in `{}`: {}",
+                linked.name(other.component.index()),
+                other.message
+            ),
+        });
+    }
+    if others.len() > MAX_LISTED {
+        finding = finding.detail(format!(
+            "and {}",
+            phrases::count(others.len() - MAX_LISTED, "more occurrence")
+        ));
+    }
+    match &first.help {
+        Some(help) => finding.help(help.as_str()).done(),
+        None => finding.done(),
+    }
+}
+
+fn is_ignored(
+    diagnostic: &Diagnostic,
+    entrypoint: &RenderedEntrypoint,
+    config: &Config,
+    today: Option<Date>,
+) -> bool {
+    config.ignore.iter().any(|entry| {
+        let component = entrypoint
+            .component(diagnostic.component)
+            .map(|component| component.key.to_string());
+        let object = diagnostic
+            .object
+            .and_then(|id| entrypoint.object(id))
+            .map(|object| object.identity.to_string());
+        !today.is_some_and(|today| entry.is_expired(today))
+            && entry.matches(
+                diagnostic.rule.id,
+                diagnostic.rule.name,
+                component.as_slice(),
+                object.as_deref(),
+            )
+    })
+}
+
+/// Stops the diagnostics that an `ignore` entry or a comment suppresses from blocking the graph.
+pub fn unblock_suppressed(
+    validation: &mut Validation,
+    entrypoint: &RenderedEntrypoint,
+    config: &Config,
+    source_map: &SourceMap,
+    today: Option<Date>,
+) {
+    for diagnostic in &mut validation.diagnostics {
+        let rule = diagnostic.rule;
+        let comment = source_map.location(diagnostic.span).and_then(|location| {
+            suppression::suppressing_line(rule.id, rule.name, &location, source_map)
+        });
+        if comment.is_some() || is_ignored(diagnostic, entrypoint, config, today) {
+            diagnostic.blocks = None;
+        }
+    }
+}
+
+/// Merges each violation into the substitution finding about the same value, if there is one.
+/// That finding gains the API server's error and its severity.
+pub(crate) fn merge_into_causes(
+    findings: &mut Vec<Finding>,
+    config: &Config,
+    source_map: &SourceMap,
+) {
+    let mut causes = Vec::new();
+    for (index, finding) in findings
+        .iter()
+        .enumerate()
+        .filter(|(_, finding)| CAUSES.contains(&finding.rule))
+    {
+        let spans = finding
+            .details
+            .iter()
+            .filter_map(|detail| detail.span)
+            .chain(finding.span);
+        causes.extend(spans.filter_map(|span| Some((index, source_map.resolve(span)?))));
+    }
+    let mut merged = vec![false; findings.len()];
+    for (index, is_merged) in merged.iter_mut().enumerate() {
+        let symptom = &findings[index];
+        let span = symptom.span.filter(|_| SYMPTOMS.contains(&symptom.rule));
+        let Some(span) = span.and_then(|span| source_map.resolve(span)) else {
+            continue;
+        };
+        let cause = causes.iter().find(|(index, inner)| {
+            let cause = &findings[*index];
+            inner.file == span.file
+                && span.start <= inner.start
+                && inner.start < span.end
+                && is_scalar(span, source_map)
+                && symptom
+                    .components
+                    .iter()
+                    .all(|component| cause.components.contains(component))
+                && (cause.severity >= symptom.severity
+                    || config.rules.level(cause.rule, cause.name).is_none())
+        });
+        if let Some((cause, _)) = cause {
+            let (severity, details) = (symptom.severity, symptom.details.clone());
+            let cause = &mut findings[*cause];
+            if severity > cause.severity || severity == Severity::Error {
+                cause.severity = severity;
+                cause.details.extend(details);
+            }
+            *is_merged = true;
+        }
+    }
+    let mut merged = merged.into_iter();
+    findings.retain(|_| merged.next() != Some(true));
+}
+
+/// Whether a span covers one value, rather than a mapping that has other fields too.
+fn is_scalar(span: yaml::Span, source_map: &SourceMap) -> bool {
+    source_map.get(span.file).is_some_and(|file| {
+        let text = file
+            .text
+            .get(span.start as usize..span.end as usize)
+            .unwrap_or_default();
+        !text.contains('\n') && !text.contains(": ")
+    })
+}

@@ -1,0 +1,195 @@
+//! How kustomize-controller and helm-controller send an object to the API server.
+
+use std::fmt;
+
+use model::{Component, Object, ObjectId, RenderedEntrypoint};
+use schema::{Apply, FluxRelease};
+use yaml::{Entry, Node};
+
+use crate::Blocks;
+
+/// The first release of Flux that installs charts with server-side apply.
+const HELM_SERVER_SIDE_SINCE: FluxRelease = FluxRelease(8);
+
+/// The built-in kinds that kustomize-controller does not decode into their Go types.
+const SENT_AS_WRITTEN: [&str; 4] = [
+    "APIService",
+    "ClusterRole",
+    "CustomResourceDefinition",
+    "Role",
+];
+
+/// An object that a component applies. Prints as ``Kind `namespace/name` ``.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Applied<'a> {
+    /// The ID of `object`.
+    pub id: ObjectId,
+    /// The component that applies it.
+    pub component: &'a Component,
+    /// The object as rendered.
+    pub object: &'a Object,
+    /// The object as sent, with the labels that Flux and Helm add.
+    pub node: Node,
+    /// The kind of request.
+    pub apply: Apply,
+}
+
+impl<'a> Applied<'a> {
+    /// Returns `None` if the object is skipped, or is still encrypted (FL-G012).
+    pub(crate) fn new(
+        id: ObjectId,
+        component: &'a Component,
+        object: &'a Object,
+        apply: Apply,
+    ) -> Option<Self> {
+        if object.is_skipped() || object.node.path(&["sops", "mac"]).is_some() {
+            return None;
+        }
+        let mut node = Node::clone(&object.node);
+        if apply == Apply::Normalized {
+            add_owner_labels(&mut node, component);
+        } else if object
+            .template
+            .as_ref()
+            .is_some_and(|file| !file.definitions)
+            && object.hook().is_none()
+            && let Some(labels) = node
+                .get_mut("metadata")
+                .and_then(|node| node.get_mut("labels"))
+        {
+            labels.insert("app.kubernetes.io/managed-by", Node::string("Helm"));
+        }
+        Some(Applied {
+            id,
+            component,
+            object,
+            node,
+            apply,
+        })
+    }
+
+    pub(crate) fn api_version(&self) -> &str {
+        self.node.str_at(&["apiVersion"]).unwrap_or_default()
+    }
+
+    /// Whether unknown fields are dropped instead of rejected under `apply`.
+    pub(crate) fn drops_unknown_fields(&self, apply: Apply, is_builtin: bool) -> bool {
+        match apply {
+            Apply::ServerSide => false,
+            Apply::ClientSide => true,
+            Apply::Normalized => {
+                is_builtin && !SENT_AS_WRITTEN.contains(&self.object.identity.kind.as_str())
+            }
+        }
+    }
+
+    /// Returns the event that a rejection prevents, or `None` for a hook that only upgrades run.
+    pub fn blocked_by_rejection(&self) -> Option<Blocks> {
+        let is_first_stage = match &self.object.template {
+            Some(file) => file.definitions,
+            None => matches!(
+                self.object.identity.kind.as_str(),
+                "CustomResourceDefinition" | "Namespace" | "ClusterRole"
+            ),
+        };
+        match self.object.hook() {
+            _ if is_first_stage => Some(Blocks::Start),
+            None => Some(Blocks::Apply),
+            Some(events) if events.contains("pre-install") => Some(Blocks::Apply),
+            Some(events) => events.contains("post-install").then_some(Blocks::Ready),
+        }
+    }
+}
+
+impl fmt::Display for Applied<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let identity = &self.object.identity;
+        let separator = if identity.namespace.is_empty() {
+            ""
+        } else {
+            "/"
+        };
+        write!(
+            f,
+            "{} `{}{separator}{}`",
+            identity.kind, identity.namespace, identity.name
+        )
+    }
+}
+
+/// Returns the labels whose values make kustomize-controller discard all labels of an object.
+pub(crate) fn non_string_labels(object: &Node) -> impl Iterator<Item = &Entry> {
+    let labels = object
+        .path(&["metadata", "labels"])
+        .into_iter()
+        .flat_map(Node::entries);
+    labels.filter(|label| {
+        label.value.as_str().is_none() && !label.value.is_null() && !label.value.unknown
+    })
+}
+
+fn add_owner_labels(object: &mut Node, component: &Component) {
+    let is_readable = non_string_labels(object).next().is_none();
+    let Some(metadata) = object.get_mut("metadata") else {
+        return;
+    };
+    let written = metadata
+        .remove("labels")
+        .filter(|labels| is_readable && labels.is_map());
+    let mut labels = written.unwrap_or_else(|| Node::map::<&str>([]).at(metadata.span));
+    for (label, field, value) in [
+        (
+            "kustomize.toolkit.fluxcd.io/name",
+            "name",
+            &component.key.name,
+        ),
+        (
+            "kustomize.toolkit.fluxcd.io/namespace",
+            "namespace",
+            &component.key.namespace,
+        ),
+    ] {
+        let written = component.field(&["metadata", field]).cloned();
+        labels.insert(
+            label,
+            written.unwrap_or_else(|| Node::string(value.clone())),
+        );
+    }
+    metadata.insert("labels", labels);
+}
+
+/// Returns a release's `install.serverSideApply`.
+pub(crate) fn server_side_setting(component: &Component) -> Option<bool> {
+    component
+        .field(&["spec", "install", "serverSideApply"])?
+        .as_bool()
+}
+
+/// Whether helm-controller installs charts with server-side apply unless a release opts out.
+pub(crate) fn helm_defaults_to_server_side(entrypoint: &RenderedEntrypoint) -> bool {
+    let objects = entrypoint.components.iter().flat_map(Component::objects);
+    let mut installers = objects.filter(|object| match object.identity.kind.as_str() {
+        "Deployment" => object.identity.name == "helm-controller",
+        "HelmRelease" => ["instance", "helmController"]
+            .iter()
+            .any(|key| object.node.path(&["spec", "values", key]).is_some()),
+        kind => kind == "FluxInstance",
+    });
+    FluxRelease(entrypoint.versions.flux) >= HELM_SERVER_SIDE_SINCE
+        && !installers.any(|object| yaml::to_json(&object.node).contains("UseHelm3Defaults=true"))
+}
+
+/// Returns the kind of request with which a component creates its objects.
+pub(crate) fn method(
+    entrypoint: &RenderedEntrypoint,
+    component: &Component,
+    helm_server_side: bool,
+) -> Apply {
+    match component.key.kind.installs_chart() {
+        _ if entrypoint.standalone => Apply::ServerSide,
+        false => Apply::Normalized,
+        true if server_side_setting(component).unwrap_or(helm_server_side) => Apply::ServerSide,
+        true => Apply::ClientSide,
+    }
+}

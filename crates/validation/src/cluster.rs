@@ -1,0 +1,222 @@
+//! The objects that an entrypoint applies to one cluster.
+
+use std::collections::BTreeSet;
+
+use config::Config;
+use kubeapi::{Release, Scope};
+use model::{Component, ComponentId, Object, RenderedEntrypoint};
+use rayon::prelude::*;
+use rustc_hash::FxHashMap;
+use schema::{FluxRelease, Schema};
+use yaml::{Node, Text};
+
+use crate::definitions::Definitions;
+use crate::{Applied, applier};
+
+/// A target cluster with its objects and schemas.
+pub struct Cluster<'a> {
+    /// The entrypoint that deploys to it.
+    pub entrypoint: &'a RenderedEntrypoint,
+    /// The user's configuration.
+    pub config: &'a Config,
+    /// The value of [`Component::cluster`]; empty for the entrypoint's own cluster.
+    pub name: &'a str,
+    /// The release of Kubernetes.
+    pub kubernetes: Release,
+    /// The release of Flux.
+    pub flux: FluxRelease,
+    /// The objects that are sent to its API server.
+    pub objects: Vec<Applied<'a>>,
+    pub(crate) definitions: Definitions<'a>,
+    schemas: FxHashMap<[Text; 3], Vec<Schema>>,
+    mutators: Vec<&'a Object>,
+}
+
+/// Returns the clusters that an entrypoint deploys to.
+pub fn clusters<'a>(entrypoint: &'a RenderedEntrypoint, config: &'a Config) -> Vec<Cluster<'a>> {
+    names(entrypoint)
+        .into_iter()
+        .map(|name| Cluster::new(entrypoint, config, name))
+        .collect()
+}
+
+pub(crate) fn names(entrypoint: &RenderedEntrypoint) -> BTreeSet<&str> {
+    entrypoint
+        .components
+        .iter()
+        .map(|component| component.cluster.as_str())
+        .collect()
+}
+
+fn type_key(applied: &Applied<'_>) -> [Text; 3] {
+    let identity = &applied.object.identity;
+    [&identity.group, &identity.version, &identity.kind].map(Text::clone)
+}
+
+impl<'a> Cluster<'a> {
+    fn new(entrypoint: &'a RenderedEntrypoint, config: &'a Config, name: &'a str) -> Self {
+        let helm_server_side = applier::helm_defaults_to_server_side(entrypoint);
+        let components: Vec<_> = entrypoint
+            .iter()
+            .filter(|(_, component)| component.cluster == name)
+            .collect();
+        let objects: Vec<Applied<'a>> = components
+            .into_par_iter()
+            .flat_map_iter(|(id, component)| {
+                let apply = applier::method(entrypoint, component, helm_server_side);
+                let objects = component.objects().iter().enumerate();
+                objects.filter_map(move |(index, object)| {
+                    Applied::new(id.object(index), component, object, apply)
+                })
+            })
+            .collect();
+        let definitions = Definitions::new(entrypoint, name);
+        let (mut schemas, mut mutators) = (FxHashMap::default(), Vec::new());
+        for applied in &objects {
+            let kind = applied.object.identity.kind.as_str();
+            schemas
+                .entry(type_key(applied))
+                .or_insert_with(|| definitions.schemas(applied.api_version(), kind));
+            if matches!(
+                kind,
+                "MutatingWebhookConfiguration" | "MutatingAdmissionPolicy"
+            ) {
+                mutators.push(applied.object);
+            }
+        }
+        Cluster {
+            entrypoint,
+            config,
+            name,
+            kubernetes: entrypoint.versions.kubernetes,
+            flux: FluxRelease(entrypoint.versions.flux),
+            objects,
+            definitions,
+            schemas,
+            mutators,
+        }
+    }
+
+    /// Iterates over the components that apply objects to this cluster.
+    pub fn components(&self) -> impl Iterator<Item = (ComponentId, &'a Component)> {
+        self.entrypoint
+            .iter()
+            .filter(|(_, component)| component.cluster == self.name)
+    }
+
+    /// Returns an object's schema, or the first if several CRDs differ.
+    pub fn schema(&self, applied: &Applied<'_>) -> Option<&Schema> {
+        self.schemas(applied).first()
+    }
+
+    pub(crate) fn schemas(&self, applied: &Applied<'_>) -> &[Schema] {
+        self.schemas
+            .get(&type_key(applied))
+            .map_or(&[], Vec::as_slice)
+    }
+
+    /// Returns the scope of a kind, if it is known.
+    pub fn scope(&self, group: &str, kind: &str) -> Option<Scope> {
+        kubeapi::scope(group, kind)
+            .or_else(|| Some(self.definitions.of(group, kind).first()?.crd.scope))
+    }
+
+    /// Returns the resource name of a kind whose CRD is rendered.
+    pub fn plural(&self, group: &str, kind: &str) -> Option<&str> {
+        Some(
+            self.definitions
+                .of(group, kind)
+                .first()?
+                .crd
+                .plural
+                .as_str(),
+        )
+    }
+
+    pub(crate) fn is_builtin(&self, applied: &Applied<'_>) -> bool {
+        let identity = &applied.object.identity;
+        kubeapi::is_builtin(&identity.group)
+            && self
+                .definitions
+                .of(&identity.group, &identity.kind)
+                .is_empty()
+    }
+
+    /// Explains why the cluster may run another release of Flux, or else of Kubernetes.
+    pub(crate) fn version_doubt(&self, of_flux: bool) -> Option<String> {
+        let versions = &self.entrypoint.versions;
+        let (assumed, is_guess, key, flag) = match of_flux {
+            true => (
+                format!("Flux {}", self.flux),
+                versions.flux_is_guess,
+                "fluxVersion",
+                "--flux-version",
+            ),
+            false => (
+                format!("Kubernetes {}", self.kubernetes),
+                versions.kubernetes_is_guess,
+                "kubeVersion",
+                "--kube-version",
+            ),
+        };
+        match is_guess {
+            _ if !self.name.is_empty() => {
+                Some(format!("{assumed} is assumed for the remote cluster"))
+            }
+            true if self.entrypoint.standalone => {
+                Some(format!("{assumed} is assumed; pass {flag}"))
+            }
+            true => Some(format!(
+                "{assumed} is assumed; set `{key}` in .fluxlint.yaml"
+            )),
+            false => None,
+        }
+    }
+
+    /// Returns a mutating webhook configuration or policy whose rules match an object's creation.
+    /// Selectors and match conditions are not evaluated.
+    pub fn mutator(&self, applied: &Applied<'_>) -> Option<&'a Object> {
+        let identity = &applied.object.identity;
+        let plural = self
+            .plural(&identity.group, &identity.kind)
+            .map_or_else(|| regular_plural(&identity.kind), str::to_owned);
+        let wanted = [
+            ("operations", "CREATE"),
+            ("apiGroups", &identity.group),
+            ("resources", &plural),
+        ];
+        self.mutators.iter().copied().find(|mutator| {
+            let webhooks = mutator
+                .node
+                .get("webhooks")
+                .into_iter()
+                .flat_map(Node::items);
+            let lists =
+                webhooks
+                    .filter_map(|webhook| webhook.get("rules"))
+                    .chain(
+                        mutator
+                            .node
+                            .path(&["spec", "matchConstraints", "resourceRules"]),
+                    );
+            lists.flat_map(Node::items).any(|rule| {
+                wanted.iter().all(|(field, name)| {
+                    let patterns = rule.get(field).into_iter().flat_map(Node::items);
+                    patterns
+                        .filter_map(Node::as_str)
+                        .any(|pattern| [*name, "*", "*/*"].contains(&pattern))
+                })
+            })
+        })
+    }
+}
+
+fn regular_plural(kind: &str) -> String {
+    let kind = kind.to_ascii_lowercase();
+    match kind.strip_suffix('y') {
+        Some(stem) if !stem.ends_with(['a', 'e']) => format!("{stem}ies"),
+        _ if kind == "endpoints" => kind,
+        _ if kind.ends_with('s') => format!("{kind}es"),
+        _ => format!("{kind}s"),
+    }
+}

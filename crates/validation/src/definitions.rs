@@ -1,0 +1,79 @@
+//! The CRDs that are rendered for a cluster, and the choice of an object's schema.
+
+use kubeapi::Crd;
+use model::{Component, Object, RenderedEntrypoint, Versions};
+use rustc_hash::FxHashMap;
+use schema::{Availability, FluxRelease, Schema};
+
+/// A rendered CRD.
+pub(crate) struct Definition<'a> {
+    pub crd: Crd,
+    pub object: &'a Object,
+}
+
+/// The rendered CRDs of one cluster.
+pub(crate) struct Definitions<'a> {
+    by_kind: FxHashMap<String, Vec<Definition<'a>>>,
+    versions: Versions,
+}
+
+impl<'a> Definitions<'a> {
+    pub fn new(entrypoint: &'a RenderedEntrypoint, cluster: &str) -> Self {
+        let mut by_kind: FxHashMap<_, Vec<_>> = FxHashMap::default();
+        let components = entrypoint
+            .components
+            .iter()
+            .filter(|component| component.cluster == cluster);
+        for object in components.flat_map(Component::objects) {
+            if object.identity.kind == "CustomResourceDefinition"
+                && !object.is_skipped()
+                && let Some(crd) = Crd::read(&object.node)
+            {
+                by_kind
+                    .entry(crd.kind.to_string())
+                    .or_default()
+                    .push(Definition { crd, object });
+            }
+        }
+        Definitions {
+            by_kind,
+            versions: entrypoint.versions,
+        }
+    }
+
+    /// Returns every rendered CRD of a kind.
+    pub fn of<'s>(&'s self, group: &str, kind: &str) -> Vec<&'s Definition<'a>> {
+        let candidates = self.by_kind.get(kind).into_iter().flatten();
+        candidates
+            .filter(|definition| definition.crd.group == group)
+            .collect()
+    }
+
+    /// Returns the schemas of a kind's distinct rendered CRDs, or else its embedded schema.
+    pub fn schemas(&self, api_version: &str, kind: &str) -> Vec<Schema> {
+        let (group, version) = kubeapi::split_api_version(api_version);
+        let mut rendered = self.of(group, kind);
+        if rendered.is_empty() {
+            return self.embedded(api_version, kind).into_iter().collect();
+        }
+        rendered.retain(|definition| definition.crd.serves(version));
+        rendered.dedup_by(|a, b| a.object.node.get("spec") == b.object.node.get("spec"));
+        rendered
+            .iter()
+            .filter_map(|definition| Schema::from_crd(&definition.object.node, version))
+            .collect()
+    }
+
+    fn embedded(&self, api_version: &str, kind: &str) -> Option<Schema> {
+        let mut flux = FluxRelease(self.versions.flux);
+        // If the cluster accepts a removed version, it runs an older Flux than was guessed.
+        if self.versions.flux_is_guess
+            && let Availability::Removed { release, .. } =
+                schema::flux_availability(api_version, kind, flux)
+        {
+            flux = FluxRelease(FluxRelease::parse(&release)?.0.saturating_sub(1));
+        }
+        Schema::builtin(api_version, kind, self.versions.kubernetes)
+            .or_else(|| Schema::flux(api_version, kind, flux, true))
+    }
+}

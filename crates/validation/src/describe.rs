@@ -1,0 +1,108 @@
+//! The messages for violations.
+
+use std::fmt::Display;
+
+use config::Level;
+use schema::{Apply, Violation, ViolationKind as Kind};
+
+use crate::objects::Fault;
+use crate::{Applied, Cluster, Diagnostic, RuleId};
+
+/// The maximum length of a label value.
+const MAX_LABEL_LEN: usize = 63;
+
+/// Describes a fault and its consequence. `traced` is its violation with the final location.
+pub(crate) fn fault(
+    cluster: &Cluster<'_>,
+    applied: &Applied<'_>,
+    fault: &Fault,
+    traced: &Violation,
+) -> Diagnostic {
+    let diagnostic = violation(fault.rule, applied, traced);
+    if fault.is_rejection {
+        return rejected(cluster, applied, diagnostic, traced);
+    }
+    let dropped_by = match (traced.kind, applied.apply) {
+        (Kind::NotValidated, _) => return diagnostic.level(Level::Info).note(traced),
+        (Kind::UnknownField, Apply::Normalized) => "kustomize-controller silently drops it",
+        (Kind::UnknownField, _) => {
+            "Helm applies this release client-side, so the API server drops it"
+        }
+        _ => "the API server drops it",
+    };
+    diagnostic
+        .level(Level::Warning)
+        .note(format!("the field has no effect: {dropped_by}"))
+}
+
+/// States a violation and its remedy.
+pub(crate) fn violation(rule: RuleId, applied: &Applied<'_>, violation: &Violation) -> Diagnostic {
+    let path = &violation.path;
+    let message = match violation.kind {
+        Kind::NotValidated => format!("incomplete validation of {applied}"),
+        _ if path.trim_matches(['[', ']']).is_empty() => format!("{applied} is invalid"),
+        Kind::UnknownField | Kind::IgnoredField => format!("unknown field `{path}` in {applied}"),
+        Kind::Type if rule == RuleId::METADATA_NOT_STRING => {
+            format!("`{path}` in {applied} is not a string")
+        }
+        Kind::Type => format!("`{path}` in {applied} has the wrong type"),
+        Kind::Required => format!("missing value for `{path}` in {applied}"),
+        Kind::Duplicate => format!("duplicate `{path}` in {applied}"),
+        Kind::Forbidden => format!("`{path}` is not allowed in {applied}"),
+        _ => format!("invalid `{path}` in {applied}"),
+    };
+    let mut diagnostic = Diagnostic::about(rule, applied, violation.span, message)
+        .key(without_indices(path))
+        .cause(without_indices(&violation.message));
+    diagnostic.help = help(applied, violation);
+    diagnostic
+}
+
+fn help(applied: &Applied<'_>, violation: &Violation) -> Option<String> {
+    let owner = &applied.component.key;
+    if owner.name.len() > MAX_LABEL_LEN
+        && violation.path.starts_with("metadata.labels")
+        && violation.message.contains(owner.name.as_str())
+    {
+        return Some(format!(
+            "shorten the name of the {} to {MAX_LABEL_LEN} characters: Flux copies it into a label of every object",
+            owner.kind
+        ));
+    }
+    let is_from_template = applied.object.template.is_some() && violation.span == applied.node.span;
+    violation.suggestion.clone().or_else(|| Some(match violation.kind {
+        Kind::NotValidated => return None,
+        _ if is_from_template => "check the values that the template reads, or patch the object in `spec.postRenderers`",
+        Kind::UnknownField | Kind::IgnoredField => "remove the field, or check its indentation",
+        Kind::Required => "set the field",
+        _ => return None,
+    }.to_owned()))
+}
+
+/// Adds the API server's error and its effect on the component.
+pub(crate) fn rejected(
+    cluster: &Cluster<'_>,
+    applied: &Applied<'_>,
+    mut diagnostic: Diagnostic,
+    error: impl Display,
+) -> Diagnostic {
+    diagnostic.blocks = applied.blocked_by_rejection();
+    let action = match diagnostic.blocks {
+        None => "upgrade",
+        Some(_) if applied.object.template.is_some() => "install",
+        Some(_) => "apply",
+    };
+    diagnostic.note(match cluster.entrypoint.standalone {
+        true => format!("the API server rejects it: {error}"),
+        false => format!("`{}` fails to {action}: {error}", applied.component.key),
+    })
+}
+
+/// Removes list indices, so that a fingerprint survives the insertion of an item.
+fn without_indices(text: &str) -> String {
+    let parts = text.split('[').map(|part| {
+        let rest = part.trim_start_matches(|c: char| c.is_ascii_digit());
+        if rest.starts_with(']') { rest } else { part }
+    });
+    parts.collect::<Vec<_>>().join("[")
+}

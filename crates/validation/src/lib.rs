@@ -1,0 +1,26 @@
+//! Finds the rendered objects that the API server rejects.
+//!
+//! [`Validation::run`] checks every target [`Cluster`] of an entrypoint once, before the event
+//! graph is built. The graph blocks the components that a [`Diagnostic`] names, and the rules turn
+//! the same diagnostics into findings. To add a check, list it in `PASSES` in `pass.rs`.
+
+mod applier;
+mod cluster;
+mod community;
+mod conflicts;
+mod definitions;
+mod describe;
+mod diagnostic;
+mod inputs;
+mod locate;
+mod objects;
+mod pass;
+mod secrets;
+mod served;
+
+pub use applier::Applied;
+pub use cluster::{Cluster, clusters};
+pub use community::{MissingSchema, missing_schemas};
+pub use diagnostic::{Blocks, Diagnostic, RuleId};
+pub use locate::span as locate_field;
+pub use pass::Validation;

@@ -1,0 +1,300 @@
+//! Validates each object against its schemas and the API server's own rules, and decides how
+//! certain each rejection is.
+
+use config::Level;
+use rayon::prelude::*;
+use schema::{Apply, CrdChecks, Options, Schema, Violation, ViolationKind as Kind};
+use yaml::{Node, Span};
+
+use crate::locate::{self, Field};
+use crate::{Applied, Cluster, Diagnostic, RuleId, applier, describe, inputs, secrets};
+
+/// A violation with its rule and its effect.
+pub(crate) struct Fault {
+    pub violation: Violation,
+    pub rule: RuleId,
+    /// False if the field is dropped or was not validated.
+    pub is_rejection: bool,
+}
+
+pub(crate) fn check(cluster: &Cluster<'_>) -> Vec<Diagnostic> {
+    cluster
+        .objects
+        .par_iter()
+        .flat_map_iter(|applied| {
+            check_object(cluster, applied)
+                .into_iter()
+                .chain(dropped_labels(applied))
+        })
+        .collect()
+}
+
+fn check_object(cluster: &Cluster<'_>, applied: &Applied<'_>) -> Vec<Diagnostic> {
+    let mut by_schema = validate(cluster, applied, &applied.node, applied.apply);
+    if by_schema.iter().all(Vec::is_empty) {
+        return Vec::new();
+    }
+    let node = traceable(applied);
+    if applied.object.template.is_some() {
+        by_schema = validate(cluster, applied, &node, applied.apply);
+    }
+    let client_side = is_apply_guessed(cluster, applied)
+        .then(|| validate(cluster, applied, &node, Apply::ClientSide));
+    let mut faults: Vec<&Fault> = Vec::new();
+    for fault in by_schema.iter().flatten() {
+        if !faults.iter().any(|known| {
+            known.violation.path == fault.violation.path
+                && known.violation.span == fault.violation.span
+                && fault.violation.kind != Kind::Rule
+                || known.violation == fault.violation
+        }) {
+            faults.push(fault);
+        }
+    }
+    if faults
+        .iter()
+        .any(|fault| fault.violation.kind == Kind::Required)
+        && is_partial(cluster, applied)
+    {
+        faults.retain(|fault| {
+            fault.rule != RuleId::INVALID_VALUE && !concerns_absent_field(&fault.violation)
+        });
+    }
+    faults.into_iter().filter_map(|fault| {
+        let diagnostic = describe::fault(cluster, applied, fault, &trace(cluster, applied, &node, &fault.violation)?);
+        let doubt = if !fault.is_rejection {
+            None
+        } else if !all_reject(&by_schema, fault) {
+            Some("several CRDs are rendered for this kind, and one of them accepts the field".to_owned())
+        } else if client_side.as_ref().is_some_and(|faults| !all_reject(faults, fault)) {
+            cluster.version_doubt(true).map(|doubt| format!("only server-side apply, the default since Flux 2.8, rejects this, and {doubt}"))
+        } else {
+            doubt(cluster, applied, fault)
+        };
+        Some(doubt.into_iter().fold(diagnostic, Diagnostic::uncertain))
+    }).collect()
+}
+
+/// Returns the faults under each schema that the cluster may use.
+fn validate(
+    cluster: &Cluster<'_>,
+    applied: &Applied<'_>,
+    node: &Node,
+    apply: Apply,
+) -> Vec<Vec<Fault>> {
+    match cluster.schemas(applied) {
+        [] => vec![faults(cluster, applied, node, apply, None)],
+        schemas => schemas
+            .iter()
+            .map(|schema| faults(cluster, applied, node, apply, Some(schema)))
+            .collect(),
+    }
+}
+
+fn faults(
+    cluster: &Cluster<'_>,
+    applied: &Applied<'_>,
+    node: &Node,
+    apply: Apply,
+    schema: Option<&Schema>,
+) -> Vec<Fault> {
+    // Compiling every pattern and rule is slow, and published CRDs have been tested.
+    let is_published = applied.object.template.is_some()
+        || applied
+            .object
+            .annotation("controller-gen.kubebuilder.io/version")
+            .is_some();
+    let depth = if is_published && !cluster.entrypoint.standalone {
+        CrdChecks::Structure
+    } else {
+        CrdChecks::Full
+    };
+    let result = apiserver::validate(
+        node,
+        schema,
+        &Options::new(cluster.kubernetes).with_apply(apply),
+        depth,
+    );
+    let checks = result
+        .checks
+        .into_iter()
+        .map(|violation| (violation, false));
+    let all = result
+        .schema
+        .into_iter()
+        .map(|violation| (violation, true))
+        .chain(checks);
+    all.map(|(violation, is_from_schema)| {
+        let is_builtin = cluster.is_builtin(applied);
+        let is_metadata = ["metadata.labels.", "metadata.annotations."]
+            .iter()
+            .any(|map| violation.path.contains(map));
+        let rule = match violation.kind {
+            Kind::NotValidated => RuleId::RENDER_GAP,
+            Kind::Type if is_metadata => RuleId::METADATA_NOT_STRING,
+            _ if !is_from_schema => RuleId::INVALID_VALUE,
+            Kind::Invalid | Kind::Duplicate if is_builtin => RuleId::INVALID_VALUE,
+            _ if is_builtin => RuleId::INVALID_BUILTIN,
+            Kind::UnknownField | Kind::IgnoredField => RuleId::UNKNOWN_FIELD,
+            _ => RuleId::SCHEMA_VIOLATION,
+        };
+        let is_dropped =
+            violation.kind == Kind::UnknownField && applied.drops_unknown_fields(apply, is_builtin);
+        Fault {
+            is_rejection: violation.kind.is_rejection() && !is_dropped,
+            violation,
+            rule,
+        }
+    })
+    .collect()
+}
+
+fn all_reject(by_schema: &[Vec<Fault>], fault: &Fault) -> bool {
+    let is_same = |other: &Fault| {
+        other.violation.path == fault.violation.path || other.violation.span == fault.violation.span
+    };
+    by_schema.iter().all(|faults| {
+        faults
+            .iter()
+            .any(|other| other.is_rejection && is_same(other))
+    })
+}
+
+fn is_apply_guessed(cluster: &Cluster<'_>, applied: &Applied<'_>) -> bool {
+    applied.object.template.is_some()
+        && applied.apply == Apply::ServerSide
+        && cluster.entrypoint.versions.flux_is_guess
+        && applier::server_side_setting(applied.component).is_none()
+}
+
+/// Whether the manifest may set only some fields of an object that something else creates.
+fn is_partial(cluster: &Cluster<'_>, applied: &Applied<'_>) -> bool {
+    let object = applied.object;
+    object.is_marked("kustomize.toolkit.fluxcd.io/ssa", "Merge")
+        || object.identity.namespace == "kube-system"
+            && object.is_marked("kustomize.toolkit.fluxcd.io/prune", "disabled")
+        || applied.apply == Apply::Normalized
+            && cluster.objects.iter().any(|other| {
+                other.id.component() != applied.id.component()
+                    && other.object.identity == object.identity
+                    && other.object.node != object.node
+            })
+}
+
+/// Whether adding a field could resolve a violation.
+fn concerns_absent_field(violation: &Violation) -> bool {
+    matches!(violation.kind, Kind::Required | Kind::NotFound | Kind::Rule)
+}
+
+/// Explains why the cluster may accept the object after all.
+fn doubt(cluster: &Cluster<'_>, applied: &Applied<'_>, fault: &Fault) -> Option<String> {
+    let identity = &applied.object.identity;
+    if concerns_absent_field(&fault.violation)
+        && let Some(mutator) = cluster.mutator(applied)
+    {
+        return Some(format!(
+            "{} `{}` may fill in the field",
+            mutator.identity.kind, mutator.identity.name
+        ));
+    }
+    if !fault.violation.version_dependent {
+        return None;
+    }
+    let of_flux = fault.rule != RuleId::INVALID_VALUE
+        && kubeapi::is_flux(&identity.group)
+        && cluster
+            .definitions
+            .of(&identity.group, &identity.kind)
+            .is_empty();
+    cluster.version_doubt(of_flux).or_else(|| {
+        let is_exact = cluster.schema(applied).is_none_or(Schema::is_exact);
+        (!is_exact).then(|| "the schema of a neighbouring release was used".to_owned())
+    })
+}
+
+/// Returns the object with spans that [`trace`] can follow.
+pub(crate) fn traceable(applied: &Applied<'_>) -> Node {
+    match applied.object.template {
+        Some(_) => locate::numbered(&applied.node),
+        None => applied.node.clone(),
+    }
+}
+
+/// Points a violation at the line that sets the value. Returns `None` if an unknown value or a
+/// failed substitution may have caused it.
+pub(crate) fn trace(
+    cluster: &Cluster<'_>,
+    applied: &Applied<'_>,
+    node: &Node,
+    violation: &Violation,
+) -> Option<Violation> {
+    let mut traced = violation.clone();
+    let is_about_value = !matches!(
+        violation.kind,
+        Kind::UnknownField | Kind::IgnoredField | Kind::NotValidated
+    );
+    if applied.object.template.is_none() {
+        let failed = inputs::failed_substitutions(applied.component, &applied.object.identity);
+        let is_cause =
+            |span: &Span| concerns_absent_field(violation) || overlaps(*span, violation.span);
+        return (!is_about_value || !failed.iter().any(is_cause)).then_some(traced);
+    }
+    if locate::is_located(violation.span) {
+        return Some(traced);
+    }
+    let field = Field::at_span(node, violation.span);
+    let in_values = field
+        .as_ref()
+        .and_then(|field| field.in_values(cluster, applied));
+    traced.span = in_values.unwrap_or(applied.node.span);
+    // Template functions such as `int` and `upper` make an unknown or secret value unrecognisable.
+    let is_copied = in_values.is_some()
+        && !concerns_absent_field(violation)
+        && field.as_ref().is_some_and(|field| !field.value.is_null());
+    if is_about_value
+        && !is_copied
+        && inputs::has_unknown_values(cluster.entrypoint, applied.component)
+    {
+        return None;
+    }
+    let reads_secret = applied
+        .component
+        .value_sources()
+        .iter()
+        .any(|source| source.reference.kind == "Secret");
+    if let Some(field) = field.filter(|_| {
+        reads_secret && in_values.is_none() && is_about_value && violation.kind != Kind::Required
+    }) {
+        let mut values = Vec::new();
+        secrets::scalars(field.value, &mut values);
+        for value in values {
+            secrets::mask(&mut traced.message, &value);
+        }
+    }
+    Some(traced)
+}
+
+fn overlaps(a: Span, b: Span) -> bool {
+    a.file == b.file && a.start <= b.end && b.start <= a.end
+}
+
+fn dropped_labels(applied: &Applied<'_>) -> Vec<Diagnostic> {
+    let labels = applier::non_string_labels(&applied.object.node)
+        .filter(|_| applied.apply == Apply::Normalized);
+    labels
+        .map(|label| {
+            let path = format!("metadata.labels.{}", label.key.text().map_or("", |key| key));
+            Diagnostic::about(
+                RuleId::METADATA_NOT_STRING,
+                applied,
+                label.value.span,
+                format!("`{path}` in {applied} is not a string"),
+            )
+            .key(&path)
+            .cause(path)
+            .level(Level::Warning)
+            .note("kustomize-controller silently drops all labels of the object")
+            .help("quote the value to make it a string")
+        })
+        .collect()
+}

@@ -1,0 +1,247 @@
+//! Checks that the cluster serves each object's kind and version.
+
+use std::collections::BTreeMap;
+
+use kubeapi::Release;
+use schema::Availability;
+use yaml::{Node, Span};
+
+use crate::{Applied, Cluster, Diagnostic, RuleId, describe, inputs};
+
+/// The reason why a kind is not served.
+struct Unserved {
+    rule: RuleId,
+    /// The rest of a sentence whose subject is the object.
+    problem: String,
+    help: String,
+    /// The field to point at.
+    field: &'static str,
+    doubt: Option<String>,
+}
+
+pub(crate) fn check(cluster: &Cluster<'_>) -> Vec<Diagnostic> {
+    let mut by_type: BTreeMap<_, Vec<&Applied<'_>>> = BTreeMap::new();
+    for applied in &cluster.objects {
+        if !["apiVersion", "kind"].iter().any(|field| {
+            applied
+                .node
+                .get(field)
+                .is_some_and(inputs::contains_unknown)
+        }) {
+            by_type
+                .entry((applied.api_version(), applied.object.identity.kind.as_str()))
+                .or_default()
+                .push(applied);
+        }
+    }
+    let mut found = Vec::new();
+    for ((api_version, kind), objects) in by_type {
+        let (group, _) = kubeapi::split_api_version(api_version);
+        let is_rendered = !cluster.definitions.of(group, kind).is_empty();
+        let unserved = match is_rendered {
+            true => by_crd(cluster, api_version, kind),
+            false => by_release(cluster, api_version, kind)
+                .or_else(|| by_controller(cluster, group, kind)),
+        };
+        let Some(unserved) = unserved else { continue };
+        let error = format!("no matches for kind \"{kind}\" in version \"{api_version}\"");
+        for applied in objects {
+            let span = applied
+                .node
+                .get(unserved.field)
+                .map_or(Span::NONE, |node| node.span);
+            let mut diagnostic = Diagnostic::about(
+                unserved.rule,
+                applied,
+                span,
+                format!("{applied} {}", unserved.problem),
+            )
+            .key(api_version)
+            .cause(&error)
+            .help(&unserved.help);
+            diagnostic.is_silent = is_rendered && !cluster.entrypoint.standalone;
+            let diagnostic = describe::rejected(cluster, applied, diagnostic, &error);
+            found.push(
+                unserved
+                    .doubt
+                    .iter()
+                    .fold(diagnostic, Diagnostic::uncertain),
+            );
+        }
+    }
+    found
+}
+
+fn by_crd(cluster: &Cluster<'_>, api_version: &str, kind: &str) -> Option<Unserved> {
+    let (group, version) = kubeapi::split_api_version(api_version);
+    let definitions = cluster.definitions.of(group, kind);
+    let served: Vec<_> = definitions
+        .iter()
+        .flat_map(|definition| definition.crd.served())
+        .collect();
+    served
+        .iter()
+        .all(|name| *name != version)
+        .then(|| Unserved {
+            rule: RuleId::UNSERVED_VERSION,
+            problem: format!("uses `{api_version}`, which the CRD does not serve"),
+            help: migrate(served.first().map(|version| format!("{group}/{version}"))),
+            field: "apiVersion",
+            doubt: None,
+        })
+}
+
+fn migrate(replacement: Option<String>) -> String {
+    match replacement {
+        Some(version) => format!("migrate the object to `apiVersion: {version}`"),
+        None => "remove the object: no version of this kind is served by default".to_owned(),
+    }
+}
+
+fn is_external(cluster: &Cluster<'_>, group: &str) -> bool {
+    cluster
+        .config
+        .externals
+        .crd_groups
+        .iter()
+        .any(|pattern| pattern.value.matches(group))
+}
+
+fn by_release(cluster: &Cluster<'_>, api_version: &str, kind: &str) -> Option<Unserved> {
+    let (group, _) = kubeapi::split_api_version(api_version);
+    let is_flux = kubeapi::is_flux(group);
+    let (rule, product, availability) = match is_flux {
+        true => (
+            RuleId::UNSERVED_VERSION,
+            "Flux",
+            schema::flux_availability(api_version, kind, cluster.flux),
+        ),
+        false => (
+            RuleId::INVALID_BUILTIN,
+            "Kubernetes",
+            schema::builtin_availability(api_version, kind, cluster.kubernetes),
+        ),
+    };
+    let uses = format!("uses `{api_version}`, which");
+    let mut field = "apiVersion";
+    let (problem, help, doubt) = match availability {
+        Availability::Removed {
+            release,
+            replacement,
+        } => {
+            // The guess is irrelevant if no supported release of Kubernetes serves the version.
+            let was_supported = Release::parse(&release).is_some_and(|removed| {
+                schema::has_builtin_table(Release(removed.0.saturating_sub(1)))
+            });
+            let doubt = cluster
+                .version_doubt(is_flux)
+                .filter(|_| is_flux || was_supported);
+            (
+                format!("{uses} was removed in {product} {release}"),
+                migrate(replacement),
+                doubt,
+            )
+        }
+        Availability::NotYet { release } => (
+            format!("{uses} requires {product} {release}"),
+            format!("upgrade {product}, or use an older API version"),
+            cluster.version_doubt(is_flux),
+        ),
+        Availability::Disabled { replacement } if !is_external(cluster, group) => (
+            format!("{uses} is disabled by default"),
+            match replacement {
+                Some(_) => migrate(replacement),
+                None => {
+                    format!("if the cluster enables it, add `{group}` to `externals.crdGroups`")
+                }
+            },
+            Some("the API server may enable it with `--runtime-config`".to_owned()),
+        ),
+        Availability::NoSuchVersion { replacement } => (
+            format!("{uses} is not a version of this kind"),
+            migrate(replacement),
+            None,
+        ),
+        Availability::NoSuchKind { nearest } if !is_external(cluster, group) => {
+            field = "kind";
+            let help = nearest.map_or_else(
+                || "check `apiVersion` and `kind`".to_owned(),
+                |kind| format!("did you mean `{kind}`?"),
+            );
+            (
+                format!("has a kind that `{api_version}` does not define"),
+                help,
+                None,
+            )
+        }
+        _ => return None,
+    };
+    Some(Unserved {
+        rule,
+        problem,
+        help,
+        field,
+        doubt,
+    })
+}
+
+/// Checks that the repository's installation of Flux, if it has one, includes a kind's controller.
+fn by_controller(cluster: &Cluster<'_>, group: &str, kind: &str) -> Option<Unserved> {
+    let controller = schema::flux_controller(group, kind)?;
+    if is_external(cluster, group) || cluster.entrypoint.standalone {
+        return None;
+    }
+    let is_default = schema::DEFAULT_FLUX_CONTROLLERS.contains(&controller);
+    let of_kind = |kind: &'static str| {
+        cluster
+            .objects
+            .iter()
+            .filter(move |applied| applied.object.identity.kind == kind)
+    };
+    let is_deployed =
+        |name: &str| of_kind("Deployment").any(|applied| applied.object.identity.name == name);
+    let (is_installed, help) = match of_kind("FluxInstance").next() {
+        Some(instance) => {
+            let listed = instance.node.path(&["spec", "components"]);
+            let names = listed.map(Node::items).unwrap_or_default();
+            let is_installed = names.is_empty() && is_default
+                || names.iter().any(|name| name.as_str() == Some(controller))
+                || listed.is_some_and(inputs::contains_unknown)
+                || !instance.component.is_rendered();
+            (
+                is_installed,
+                format!("add `{controller}` to `spec.components` of {instance}"),
+            )
+        }
+        None => {
+            let has_crds = !cluster
+                .definitions
+                .of("kustomize.toolkit.fluxcd.io", "Kustomization")
+                .is_empty();
+            let flag = if is_default {
+                "--components"
+            } else {
+                "--components-extra"
+            };
+            (
+                !has_crds || !is_deployed("kustomize-controller"),
+                format!("run `flux bootstrap` again with `{controller}` in {flag}"),
+            )
+        }
+    };
+    let unrendered = cluster
+        .components()
+        .map(|(_, component)| component)
+        .find(|component| {
+            !component.is_rendered()
+                && (!component.key.kind.installs_chart() || component.key.name.contains("flux"))
+        });
+    (!is_installed && !is_deployed(controller)).then(|| Unserved {
+        rule: RuleId::UNSERVED_VERSION,
+        problem: format!("requires {controller}, which is not installed"),
+        help,
+        field: "kind",
+        doubt: unrendered
+            .map(|component| format!("`{}` was not rendered and may install it", component.key)),
+    })
+}
