@@ -30,6 +30,14 @@ pub(crate) fn without_schema(rendered: &RenderedEntrypoint, verbose: bool) -> Op
     })
 }
 
+/// Summarises what was checked in one line.
+pub(crate) fn overview(rendered: &RenderedEntrypoint) -> String {
+    match rendered.standalone {
+        true => manifests(rendered),
+        false => crate::summary::components(&rendered.components),
+    }
+}
+
 /// Describes what plain manifests were validated against.
 pub(crate) fn manifests(rendered: &RenderedEntrypoint) -> String {
     let objects = rendered

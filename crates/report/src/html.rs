@@ -8,7 +8,7 @@ use crate::document::directory;
 use crate::escape::{html as escape, xml, xml_lines};
 use crate::format::count;
 use crate::section::{self, Section};
-use crate::summary::{bootstrap, components};
+use crate::summary::bootstrap;
 use crate::text::severity_name;
 use crate::{EntrypointResult, Run};
 
@@ -67,7 +67,7 @@ fn entrypoints(out: &mut String, run: &Run<'_>) {
             xml(&directory(&rendered.entrypoint)),
             number(result, Severity::Error),
             number(result, Severity::Warning),
-            xml(&components(&rendered.components)),
+            xml(&crate::coverage::overview(rendered)),
             xml(timing.strip_prefix("bootstrap: ").unwrap_or(&timing)),
         );
     }

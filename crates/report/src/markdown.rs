@@ -10,7 +10,7 @@ use crate::escape::{code, code_block, html_in_markdown, markdown as escape};
 use crate::format::count;
 use crate::notes::cut_between_members;
 use crate::section::{self, Section};
-use crate::summary::{bootstrap, components};
+use crate::summary::bootstrap;
 
 /// The size budget of a comment, in bytes. GitHub allows 65,536 characters.
 const MAX_BYTES: usize = 60_000;
@@ -101,7 +101,7 @@ fn entrypoints(out: &mut String, run: &Run<'_>) {
             code(&directory(&rendered.entrypoint)),
             of(Severity::Error),
             of(Severity::Warning),
-            components(&rendered.components),
+            crate::coverage::overview(rendered),
             timing,
         );
     }

@@ -23,5 +23,6 @@ mod rules;
 mod sources;
 mod template;
 mod timing;
+mod validate;
 mod vendor;
 mod verify;

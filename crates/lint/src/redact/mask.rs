@@ -16,7 +16,7 @@ impl SecretMask {
     /// Scans `text`, the contents of the file `name`, for secret values.
     pub fn new(name: &str, text: &str) -> SecretMask {
         let mut mask = SecretMask::default();
-        if !is_manifest(name) {
+        if !is_manifest(name, text) {
             // A secretGenerator may read this as an env or properties file.
             for (number, line) in text.lines().enumerate() {
                 mask.mask_assignment(number, line, 0);
@@ -32,7 +32,9 @@ impl SecretMask {
         let lines: Vec<Line<'_>> = text.lines().map(Line::parse).collect();
         for (at, line) in lines.iter().enumerate() {
             match line.key {
-                "kind" if line.plain_value() == "Secret" => mask.mask_secret(&lines, at),
+                "kind" if matches!(line.plain_value(), "Secret" | "SecretList") => {
+                    mask.mask_secret(&lines, at)
+                }
                 "secretGenerator" => mask.mask_generator(&lines, at),
                 "sops" => mask.mask_value(&lines, at),
                 "path" if is_secret_pointer(line.plain_value()) => {
@@ -76,7 +78,14 @@ impl SecretMask {
 
     /// Masks the data of the Secret whose `kind` is on line `at`.
     fn mask_secret(&mut self, lines: &[Line<'_>], at: usize) {
-        for number in siblings(lines, at, &["data", "stringData"]) {
+        // In a whole object, unlike a reference, an unknown key may be misspelled or misplaced data.
+        let is_object = !siblings(lines, at, |key| matches!(key, "metadata" | "items")).is_empty();
+        let is_data = |key: &str| match key {
+            "data" | "stringData" => true,
+            "apiVersion" | "kind" | "metadata" | "type" | "immutable" => false,
+            _ => is_object,
+        };
+        for number in siblings(lines, at, is_data) {
             self.mask_value(lines, number);
         }
     }
@@ -125,7 +134,7 @@ impl SecretMask {
 
     /// Masks the value of a JSON patch operation that targets a Secret's data.
     fn mask_patch_value(&mut self, lines: &[Line<'_>], at: usize) {
-        for number in siblings(lines, at, &["value"]) {
+        for number in siblings(lines, at, |key| key == "value") {
             self.mask_value(lines, number);
         }
     }
@@ -148,17 +157,22 @@ impl SecretMask {
     }
 }
 
-fn is_manifest(name: &str) -> bool {
+/// Whether a file is YAML or JSON. A pipe has no extension, so its content decides.
+fn is_manifest(name: &str, text: &str) -> bool {
     let extension = name.rsplit('.').next().unwrap_or_default();
-    matches!(extension, "yaml" | "yml" | "json" | "tpl") || name.ends_with("Kustomization")
+    matches!(extension, "yaml" | "yml" | "json" | "tpl")
+        || name.ends_with("Kustomization")
+        || ["apiVersion", "kind", "metadata"]
+            .iter()
+            .all(|key| text.contains(key))
 }
 
 fn is_secret_pointer(pointer: &str) -> bool {
     pointer.starts_with("/data") || pointer.starts_with("/stringData")
 }
 
-/// Returns the lines that define one of `keys` in the same mapping as line `at`.
-fn siblings(lines: &[Line<'_>], at: usize, keys: &[&str]) -> Vec<usize> {
+/// Returns the lines that define a wanted key in the same mapping as line `at`.
+fn siblings(lines: &[Line<'_>], at: usize, is_wanted: impl Fn(&str) -> bool) -> Vec<usize> {
     let (above, rest) = lines.split_at(at.min(lines.len()));
     let Some((anchor, below)) = rest.split_first() else {
         return Vec::new();
@@ -166,7 +180,7 @@ fn siblings(lines: &[Line<'_>], at: usize, keys: &[&str]) -> Vec<usize> {
     let ends =
         |line: &Line<'_>| !line.is_blank() && (line.indent < anchor.indent || line.is_separator());
     let starts = |line: &Line<'_>| line.dash_indent < line.indent && line.indent == anchor.indent;
-    let wanted = |line: &Line<'_>| line.indent == anchor.indent && keys.contains(&line.key);
+    let wanted = |line: &Line<'_>| line.indent == anchor.indent && is_wanted(line.key);
     let mut found = Vec::new();
     if !starts(anchor) {
         for (number, line) in above
