@@ -189,7 +189,9 @@ fn concerns_absent_field(violation: &Violation) -> bool {
 /// Explains why the cluster may accept the object after all.
 fn doubt(cluster: &Cluster<'_>, applied: &Applied<'_>, fault: &Fault) -> Option<String> {
     let identity = &applied.object.identity;
-    if concerns_absent_field(&fault.violation)
+    // The API server prunes nulls when it decodes the result of a mutation.
+    let is_null = fault.violation.message.contains("Invalid value: \"null\"");
+    if (is_null || concerns_absent_field(&fault.violation))
         && let Some(mutator) = cluster.mutator(applied)
     {
         return Some(format!(
