@@ -24,7 +24,7 @@ pub(crate) fn condense(violations: Vec<Violation>) -> Vec<Violation> {
                 || earlier
                     .suggestion
                     .as_ref()
-                    .is_some_and(|text| text.ends_with(&violation.message))
+                    .is_some_and(|text| text.contains(&violation.message))
         };
         if !violation.message.contains(ALL_OF) && !kept.iter().any(is_cause) {
             kept.push(violation);
@@ -272,6 +272,10 @@ fn check_number(value: &Node, shape: &Shape, path: &Path, context: &mut Context)
             ));
         }
     }
+    if shape.types == "integer" && type_of(value) == "number" {
+        let detail = format!("Checked value must be of type integer (default format) in {path}");
+        return context.report(unlocated(value, path, &detail));
+    }
     let overflows = match (shape.types.as_str(), shape.format.as_str()) {
         ("integer", "int32") => actual != f64::from(actual as i32),
         ("number", "float") => (actual as f32).is_infinite(),
@@ -353,12 +357,18 @@ fn check_junctors(value: &Node, shape: &Shape, path: &Path, context: &mut Contex
             .any(|found| found.version_dependent);
         let closest = results
             .iter()
-            .min_by_key(|found| found.len())
-            .and_then(|found| found.first());
-        violation.suggestion =
-            closest.map(|found| format!("the closest alternative fails with: {found}"));
+            .min_by_key(|found| condense(found.to_vec()).len())
+            .map_or(&[][..], Vec::as_slice);
+        context.charge(results.iter().map(|found| found.len().pow(2)).sum());
+        let messages: Vec<_> = closest.iter().map(|found| found.message.as_str()).collect();
+        violation.suggestion = (!closest.is_empty()).then(|| {
+            format!(
+                "the closest alternative fails with: {}",
+                messages.join("; ")
+            )
+        });
         context.report(violation);
-        if let Some(found) = closest {
+        for found in closest {
             context.report(found.clone());
         }
     }
