@@ -11,15 +11,15 @@ pub(crate) const MAP: u64 = 30;
 
 /// Returns the cost of scanning a string.
 pub(crate) fn traversal(length: u64) -> u64 {
-    length.div_ceil(10)
+    (length as f64 * 0.1).ceil() as u64
 }
 
 /// Returns the cost that a macro's expansion adds to an iteration.
 pub(crate) fn iteration(kind: Macro) -> u64 {
     match kind {
-        Macro::All => 3,
+        Macro::All | Macro::TransformMap => 3,
         Macro::Exists => 4,
-        Macro::ExistsOne | Macro::TransformMap | Macro::TransformMapEntry => 2,
+        Macro::ExistsOne | Macro::TransformMapEntry => 2,
         Macro::Map | Macro::SortBy => LIST + 2,
         Macro::Filter => LIST + 3,
         Macro::OptMap | Macro::OptFlatMap => 0,
@@ -54,14 +54,16 @@ pub(crate) fn call(function: &str, expr: &Expr, size: &dyn Fn(usize) -> u64) -> 
             traversal(size(0))
         }
         "replace" | "split" | "ip.isCanonical" => traversal(size(0).saturating_mul(2)),
-        "sets.contains" | "sets.intersects" | "sets.equivalent" => {
-            size(0).saturating_mul(size(1)).saturating_add(1)
-        }
+        "sets.equivalent" => size(0)
+            .saturating_mul(size(1))
+            .saturating_mul(2)
+            .saturating_add(1),
+        "sets.contains" | "sets.intersects" => size(0).saturating_mul(size(1)).saturating_add(1),
         _ if is_scan(function) => {
             if on_list {
                 size(0)
             } else {
-                size(0) / 10
+                traversal(size(0))
             }
         }
         "join" | "validate" => 0,
@@ -77,22 +79,49 @@ pub(crate) fn is_scan(function: &str) -> bool {
     )
 }
 
-/// Returns the cost of a call with the given arguments.
-pub(crate) fn runtime(function: &str, expr: &Expr, arguments: &[Value], dialect: Dialect) -> u64 {
-    match (arguments, &expr.children[..]) {
+/// Returns the cost of sorting or deduplicating `count` values, of which `first` is one.
+pub(crate) fn pairwise(count: usize, first: Option<&Value>) -> u64 {
+    let on_text = matches!(
+        first.map(Value::plain),
+        Some(Value::String(_) | Value::Bytes(_))
+    );
+    let factor = if on_text { 2.1 } else { 2.0 };
+    new_list((count as f64 * count as f64 * factor) as u64)
+}
+
+fn new_list(work: u64) -> u64 {
+    work.saturating_add(LIST + 1)
+}
+
+fn scan(item: &Value) -> u64 {
+    match item.plain() {
+        Value::List(_) | Value::Map(_) | Value::Unknown => 0,
+        Value::String(_) | Value::Bytes(_) => item.byte_len() as u64 / 10,
+        _ => 1,
+    }
+}
+
+/// Returns the cost of a completed call.
+pub(crate) fn runtime(
+    function: &str,
+    expr: &Expr,
+    arguments: &[Value],
+    result: Option<&Value>,
+    dialect: Dialect,
+) -> u64 {
+    let size = |value: Option<&Value>| value.and_then(Value::size).unwrap_or(1) as u64;
+    match (function, arguments) {
         _ if expr.constant || !matches!(dialect, Dialect::Kubernetes { .. }) => 0,
         // cel-go turns membership in a constant list into a free lookup.
-        (_, [_, list]) if function == "@in" && list.constant => 0,
-        ([Value::List(list), ..], _) if is_scan(function) => {
-            let item_cost = |item: &Value| match item.plain() {
-                Value::List(_) | Value::Map(_) | Value::Unknown => 0,
-                Value::String(_) | Value::Bytes(_) => item.byte_len() as u64 / 10,
-                _ => 1,
-            };
-            list.items().iter().map(item_cost).sum()
+        ("@in", _) if expr.children.last().is_some_and(|list| list.constant) => 0,
+        (_, [Value::List(list), ..]) if is_scan(function) => list.items().iter().map(scan).sum(),
+        (_, [value, ..]) if is_scan(function) => scan(value),
+        ("join", _) => traversal(2 * size(result)),
+        ("slice" | "reverse" | "lists.range", _) => new_list(size(result)),
+        ("flatten", [list]) => new_list(size(Some(list)).min(size(result))),
+        ("sort" | "distinct", [Value::List(list)]) => {
+            pairwise(list.items().len(), list.items().first())
         }
-        _ => call(function, expr, &|index| {
-            arguments.get(index).and_then(Value::size).unwrap_or(1) as u64
-        }),
+        _ => call(function, expr, &|index| size(arguments.get(index))),
     }
 }

@@ -10,6 +10,8 @@ pub(crate) struct Issue {
     offset: usize,
     message: String,
     unsupported: bool,
+    /// Whether cel-go finds it only when it instantiates the program, and so has no position.
+    instantiation: bool,
 }
 
 impl Issue {
@@ -18,11 +20,19 @@ impl Issue {
             offset,
             message: message.into(),
             unsupported: false,
+            instantiation: false,
         }
     }
 
     pub(crate) fn syntax(offset: usize, message: impl fmt::Display) -> Self {
         Issue::new(offset, format!("Syntax error: {message}"))
+    }
+
+    pub(crate) fn instantiation(offset: usize, message: String) -> Self {
+        Issue {
+            instantiation: true,
+            ..Issue::new(offset, message)
+        }
     }
 
     pub(crate) fn unsupported(offset: usize, message: impl Into<String>) -> Self {
@@ -65,6 +75,11 @@ impl CompileError {
     /// Whether the expression exceeds a limit of this crate. Upstream may accept it.
     pub fn is_unsupported(&self) -> bool {
         self.issues.iter().any(|issue| issue.unsupported)
+    }
+
+    /// Whether the expression type-checks, but a constant in it is invalid.
+    pub fn is_instantiation(&self) -> bool {
+        self.issues.iter().all(|issue| issue.instantiation)
     }
 
     fn locate(&self, issue: &Issue) -> (usize, usize) {

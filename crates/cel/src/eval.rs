@@ -175,7 +175,8 @@ impl<'a> Evaluator<'a> {
             }
             _ => None,
         };
-        self.charge(u64::from(found.is_some() && access != Access::Presence))?;
+        let charged = access == Access::Required || (access == Access::Optional && found.is_some());
+        self.charge(charged.into())?;
         match (access, found) {
             (Access::Presence, _) => Ok(found.is_some().into()),
             (Access::Optional, _) => Ok(Value::optional(found.cloned())),
@@ -227,13 +228,15 @@ impl<'a> Evaluator<'a> {
             }
             arguments.push(argument);
         }
-        self.charge(cost::runtime(
+        let result = library::call(function, method, &arguments, &expr.ty, &mut self.context);
+        let cost = cost::runtime(
             function,
             expr,
             &arguments,
+            result.as_ref().ok(),
             self.context.dialect,
-        ))?;
-        library::call(function, method, &arguments, &expr.ty, &mut self.context)
+        );
+        self.charge(cost).and(result)
     }
 
     /// Combines conditions commutatively: a decisive one overrides errors and undecided ones.
@@ -299,9 +302,13 @@ impl<'a> Evaluator<'a> {
             return Err(no_overload());
         };
         if let Macro::OptMap | Macro::OptFlatMap = kind {
+            self.charge(2)?;
+            let before = self.cost;
             let Some(content) = self.optional(range)? else {
                 return Ok(Value::Optional(None));
             };
+            // The expansion evaluates the receiver twice.
+            self.charge(self.cost - before + u64::from(kind == Macro::OptMap))?;
             self.locals.push((&variables[0], content));
             let value = self.eval(body)?;
             return Ok(if kind == Macro::OptMap {
@@ -346,7 +353,12 @@ impl<'a> Evaluator<'a> {
             return self.logic(kind == Macro::Exists, count, &mut |this, index| {
                 bind(this, index)?;
                 this.charge(cost::iteration(kind))?;
-                this.condition(body)
+                let value = this.condition(body)?;
+                if value == (kind == Macro::Exists) && index + 1 < count {
+                    // The loop condition runs once more.
+                    this.charge(cost::iteration(kind) - 1)?;
+                }
+                Ok(value)
             });
         }
         let is_predicate = matches!(kind, Macro::Filter | Macro::ExistsOne);
@@ -367,6 +379,9 @@ impl<'a> Evaluator<'a> {
                 };
                 rows.push((first, value));
             }
+        }
+        if kind == Macro::SortBy {
+            self.charge(2 + cost::pairwise(count, rows.first().map(|(_, key)| key)))?;
         }
         collect(kind, rows, &mut self.context.meter)
     }

@@ -8,6 +8,8 @@ pub const PER_CALL_LIMIT: u64 = 1_000_000;
 pub const RUNTIME_BUDGET: u64 = 10_000_000;
 /// cel-go's limit on the length of an expression.
 pub(crate) const MAX_CODE_POINTS: usize = 100_000;
+/// cel-go's limit on the height of a syntax tree.
+pub(crate) const MAX_HEIGHT: usize = 250;
 
 /// The nesting of expressions, types and values.
 pub(crate) const MAX_DEPTH: usize = 100;

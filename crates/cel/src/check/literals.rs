@@ -52,11 +52,12 @@ pub(super) fn check_arguments(root: &Expr, patterns: &Patterns, issues: &mut Vec
             _ => None,
         };
         if let Some(EvalError::Failed(message)) = error {
-            let message = match function.as_str() {
-                "matches" | "duration" | "timestamp" => format!("invalid {function} argument"),
-                _ => message,
-            };
-            issues.push(Issue::new(argument.offset, message));
+            issues.push(match function.as_str() {
+                "matches" | "duration" | "timestamp" => {
+                    Issue::new(argument.offset, format!("invalid {function} argument"))
+                }
+                _ => Issue::instantiation(argument.offset, message),
+            });
         }
     }
 }

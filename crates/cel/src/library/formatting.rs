@@ -1,7 +1,7 @@
 //! `string.format(list)`.
 //!
 //! Kubernetes pins an older version of the function, which prints collections as CEL literals and
-//! numbers by locale. Output that depends on the locale is undecided.
+//! numbers by locale. `%e` with a precision and large numbers with `%f` are undecided.
 
 use gostd::strconv::{FloatForm, format_float, quote};
 
@@ -68,6 +68,16 @@ fn float(value: f64, form: FloatForm, precision: Option<usize>) -> String {
     }
 }
 
+/// Rewrites `1.5e-03` as `1.5×10⁻⁰³`.
+fn superscript(scientific: &str) -> String {
+    let (mantissa, exponent) = scientific.split_once('e').unwrap_or_default();
+    let raise = |c| "⁰¹²³⁴⁵⁶⁷⁸⁹⁻".chars().nth("0123456789-".find(c)?);
+    format!(
+        "{mantissa}×10{}",
+        String::from_iter(exponent.chars().filter_map(raise))
+    )
+}
+
 fn integer(verb: char, magnitude: u64) -> String {
     match verb {
         'b' => format!("{magnitude:b}"),
@@ -93,6 +103,9 @@ impl Printer<'_> {
             ('x', Value::Bytes(bytes), _) => hex(bytes),
             ('f', Value::Double(n), _) if n.abs() < 999.0 => {
                 float(*n, FloatForm::Fixed, Some(precision))
+            }
+            ('e', Value::Double(n), _) if self.legacy && precision == 6 && n.is_normal() => {
+                superscript(&float(*n, FloatForm::Exponent, Some(precision)))
             }
             ('e' | 'f', ..) if self.legacy => return Err(EvalError::Undecided),
             ('d', _, Some(n)) if !self.legacy => float(n, FloatForm::Fixed, None),

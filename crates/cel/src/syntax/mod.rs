@@ -7,7 +7,7 @@ mod parser;
 use ecow::EcoString;
 
 use crate::error::Issue;
-use crate::limits::MAX_DEPTH;
+use crate::limits::MAX_HEIGHT;
 use crate::{Type, Value};
 
 pub(crate) use parser::parse;
@@ -82,7 +82,7 @@ impl Expr {
             .map(|child| child.height + 1)
             .max()
             .unwrap_or(0);
-        check_depth(height, offset)?;
+        check_depth(height, MAX_HEIGHT, offset)?;
         let foldable = match &kind {
             Kind::Literal(_) | Kind::List | Kind::Map => true,
             Kind::Call { function, .. } => crate::library::is_conversion(function),
@@ -124,9 +124,9 @@ impl Expr {
     }
 }
 
-fn check_depth(depth: usize, offset: usize) -> Result<(), Issue> {
-    if depth > MAX_DEPTH {
-        let message = format!("expression is nested more than {MAX_DEPTH} levels deep");
+fn check_depth(depth: usize, limit: usize, offset: usize) -> Result<(), Issue> {
+    if depth > limit {
+        let message = format!("expression is nested more than {limit} levels deep");
         return Err(Issue::unsupported(offset, message));
     }
     Ok(())

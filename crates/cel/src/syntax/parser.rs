@@ -6,7 +6,7 @@ use super::lexer::{Class, Token, tokenize, unquote};
 use super::{Access, Expr, Kind, check_depth, is_reserved, macros};
 use crate::error::Issue;
 use crate::library::Dialect;
-use crate::limits::MAX_CODE_POINTS;
+use crate::limits::{MAX_CODE_POINTS, MAX_DEPTH, MAX_HEIGHT};
 use crate::{Type, Value};
 
 type Parsed<T = Expr> = Result<T, Issue>;
@@ -116,7 +116,7 @@ impl<'a> Parser<'a> {
 
     fn expression(&mut self) -> Parsed {
         self.depth += 1;
-        check_depth(self.depth, self.peek(0).offset)?;
+        check_depth(self.depth, MAX_DEPTH, self.peek(0).offset)?;
         let mut expr = self.binary(0)?;
         let offset = self.peek(0).offset;
         if self.accept("?") {
@@ -131,9 +131,15 @@ impl<'a> Parser<'a> {
     /// Parses operators that bind more tightly than `above`.
     fn binary(&mut self, above: u8) -> Parsed {
         let mut left = self.unary()?;
+        // The height as cel-go counts it, or less.
+        let mut height = usize::from(matches!(left.kind, Kind::Select(..)));
         while precedence(self.peek(0).text) > above {
             let Token { text, offset, .. } = self.advance();
             self.depth += 1;
+            height += usize::from(!matches!(text, "||" | "&&"));
+            if height > MAX_HEIGHT {
+                return Err(Issue::new(offset, "max recursion depth exceeded"));
+            }
             let mut operands = vec![left, self.binary(precedence(text))?];
             left = match text {
                 "||" | "&&" => {

@@ -17,13 +17,26 @@ fn deep_nesting_is_unsupported_and_the_limit_fits_the_stack() {
         ("[", "]"),
         ("dyn(", ")"),
         ("[1].all(x, ", ")"),
-        ("", " == true"),
         ("false ? true : ", ""),
     ] {
         let nested = |depth| format!("{}true{}", open.repeat(depth), close.repeat(depth));
         assert!(env().compile(&nested(98)).unwrap().eval(&[]).result.is_ok());
         assert!(env().compile(&nested(5000)).unwrap_err().is_unsupported());
     }
+}
+
+#[test]
+fn operator_chains_have_upstreams_limit() {
+    let chain = |length| format!("true{}", " == true".repeat(length));
+    assert_eq!(eval(&chain(250)), Ok(true));
+    assert_eq!(
+        env().compile(&chain(251)).unwrap_err().message(),
+        "max recursion depth exceeded"
+    );
+    assert_eq!(
+        eval(&format!("[1]{} == [1]", ".map(x, x)".repeat(248))),
+        Ok(true)
+    );
 }
 
 #[test]

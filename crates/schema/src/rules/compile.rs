@@ -96,6 +96,17 @@ impl Rule {
                 Err(error) if error.is_unsupported() => {
                     Expression::Unsupported(error.message().to_string())
                 }
+                Err(error) if error.is_instantiation() => {
+                    let subject = if prefix.is_empty() {
+                        "program "
+                    } else {
+                        prefix
+                    };
+                    Expression::Invalid(format!(
+                        "{subject}instantiation failed: {}",
+                        error.message()
+                    ))
+                }
                 Err(error) => Expression::Invalid(format!("{prefix}compilation failed: {error}")),
             }
         };

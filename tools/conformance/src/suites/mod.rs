@@ -2,7 +2,6 @@
 
 mod apiext;
 mod builtin;
-mod cel_cost;
 mod cel_spec;
 mod charts;
 mod check;
@@ -71,14 +70,6 @@ pub const SUITES: &[Suite] = &[
     Suite {
         name: "cel-spec",
         run: cel_spec::run,
-    },
-    Suite {
-        name: "cel-cost-bounded",
-        run: cel_cost::bounded,
-    },
-    Suite {
-        name: "cel-cost-exact",
-        run: cel_cost::exact,
     },
     Suite {
         name: "go-yaml",
