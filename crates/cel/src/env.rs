@@ -124,6 +124,11 @@ impl Program {
         self.0.root.references(name)
     }
 
+    /// Returns a function that a parsed expression calls and its environment does not have.
+    pub fn undeclared_function(&self) -> Option<&str> {
+        self.0.root.undeclared_function(self.0.env.dialect)
+    }
+
     /// Returns a lower bound of the worst-case cost that the API server estimates.
     pub fn estimated_cost(&self) -> u64 {
         estimate::estimate(&self.0.root, &self.0.env)

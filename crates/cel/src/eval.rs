@@ -216,9 +216,17 @@ impl<'a> Evaluator<'a> {
     }
 
     fn strict_call(&mut self, function: &str, method: bool, expr: &'a Expr) -> Result<Value> {
+        let mut failure = None;
         let mut arguments = Vec::with_capacity(expr.children.len());
         for child in &expr.children {
-            let argument = self.operand(child)?;
+            let argument = match self.operand(child) {
+                // cel-go evaluates and charges unary and binary calls even if an operand fails.
+                Err(error @ EvalError::Failed(_)) if expr.children.len() <= 2 => {
+                    failure = failure.or(Some(error));
+                    Value::Null
+                }
+                result => result?,
+            };
             self.facts.merge(&argument.facts());
             self.context
                 .meter
@@ -228,7 +236,10 @@ impl<'a> Evaluator<'a> {
             }
             arguments.push(argument);
         }
-        let result = library::call(function, method, &arguments, &expr.ty, &mut self.context);
+        let result = match failure {
+            Some(error) => Err(error),
+            None => library::call(function, method, &arguments, &expr.ty, &mut self.context),
+        };
         let cost = cost::runtime(
             function,
             expr,

@@ -7,6 +7,7 @@ mod parser;
 use ecow::EcoString;
 
 use crate::error::Issue;
+use crate::library::Dialect;
 use crate::limits::MAX_HEIGHT;
 use crate::{Type, Value};
 
@@ -116,6 +117,19 @@ impl Expr {
             Kind::Literal(value) => Some(value),
             _ => None,
         }
+    }
+
+    pub(crate) fn undeclared_function(&self, dialect: Dialect) -> Option<&str> {
+        let nested = self
+            .children
+            .iter()
+            .find_map(|child| child.undeclared_function(dialect));
+        nested.or_else(|| match &self.kind {
+            Kind::Call { function, .. } if dialect.overloads(function).next().is_none() => {
+                Some(function)
+            }
+            _ => None,
+        })
     }
 
     pub(crate) fn references(&self, name: &str) -> bool {

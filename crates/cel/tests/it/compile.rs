@@ -65,6 +65,18 @@ fn flux_has_its_own_libraries() {
 }
 
 #[test]
+fn unbounded_sizes_count_only_in_modelled_releases() {
+    let cost = |minor| {
+        Env::kubernetes(minor)
+            .compile("'n=' + string(1)")
+            .unwrap()
+            .estimated_cost()
+    };
+    assert!(cost(34) > cel::RUNTIME_BUDGET);
+    assert_eq!((cost(33), cost(38)), (2, 2));
+}
+
+#[test]
 fn the_estimate_uses_declared_sizes() {
     let program = env().compile("self.names.all(n, n.contains('a'))").unwrap();
     assert_eq!(program.estimated_cost(), 2 + 10 * (3 + 1 + 10) + 1);
