@@ -137,6 +137,11 @@ fn read(manifest: &Manifest, source_map: &SourceMap) -> Vec<Decoded> {
             ))];
         }
     };
+    let text = if text.contains('\n') {
+        text
+    } else {
+        text.replace('\r', "\n").into()
+    };
     let text = text.trim_start_matches('\u{feff}');
     let file = source_map.add(manifest.name.as_str(), text);
     documents(text)
@@ -154,15 +159,14 @@ fn read(manifest: &Manifest, source_map: &SourceMap) -> Vec<Decoded> {
             let text = text.get(range).unwrap_or_default();
             let mut decoded = Vec::new();
             match parse(text, file) {
-                Ok(nodes) => {
-                    for mut node in nodes {
-                        node.each_span(&mut |span| *span = shift(*span));
-                        if text.contains("${") || text.contains("ENC[") {
-                            node.remove("sops");
-                            mark_unknown(&mut node);
-                        }
-                        decode(node, manifest.skips_other_documents, &mut decoded);
+                Ok(node) if node.is_null() => {}
+                Ok(mut node) => {
+                    node.each_span(&mut |span| *span = shift(*span));
+                    if text.contains("${") || text.contains("ENC[") {
+                        node.remove("sops");
+                        mark_unknown(&mut node);
                     }
+                    decode(node, manifest.skips_other_documents, &mut decoded);
                 }
                 Err(_) if manifest.skips_other_documents && !text.contains("apiVersion") => {}
                 Err(error) => decoded.push(Err((
@@ -185,7 +189,8 @@ fn documents(text: &str) -> Vec<Range<usize>> {
         let is_marker = line
             .strip_prefix("---")
             .is_some_and(|rest| rest.chars().next().is_none_or(char::is_whitespace));
-        if is_marker && !previous.starts_with('%')
+        if (is_marker || line.starts_with("%YAML") || previous == "...")
+            && !previous.starts_with('%')
             || is_json && line.starts_with('{') && previous.ends_with('}')
         {
             ranges.push(start..offset);
@@ -200,16 +205,16 @@ fn documents(text: &str) -> Vec<Range<usize>> {
     ranges
 }
 
-fn parse(text: &str, file: FileId) -> Result<Vec<Node>, yaml::Error> {
-    if text.trim_start().starts_with(['{', '['])
-        && let Ok(node) = yaml::from_json(text, file)
-    {
-        return Ok(vec![node]);
+/// Parses a document as kubectl does, with YAML 1.1 booleans such as `yes`.
+fn parse(text: &str, file: FileId) -> Result<Node, yaml::Error> {
+    if text.trim_start().starts_with(['{', '[']) {
+        if let Ok(node) = yaml::from_json(text, file) {
+            return Ok(node);
+        }
+        // `sigs_to_json` would ignore whatever follows the first value.
+        yaml::parse(text, file, &Limits::default())?;
     }
-    yaml::parse(text, file, &Limits::default())?
-        .into_iter()
-        .map(yaml::into_canonical)
-        .collect()
+    yaml::sigs_to_json(text, file, false)
 }
 
 /// Flags the values that Flux would substitute or decrypt.

@@ -176,7 +176,7 @@ pub(crate) fn merge_into_causes(
             inner.file == span.file
                 && span.start <= inner.start
                 && inner.start < span.end
-                && is_scalar(span, source_map)
+                && (*inner == span || is_scalar(span, source_map))
                 && symptom
                     .components
                     .iter()

@@ -111,6 +111,26 @@ pub(crate) fn failed_substitutions(component: &Component, identity: &Identity) -
         .collect()
 }
 
+/// Whether the cluster may replace a `${…}` that remains in a component's objects: substitution
+/// failed, or `postBuild` may come from outside Git or from a mutating webhook.
+pub(crate) fn may_be_substituted(cluster: &Cluster<'_>, component: &Component) -> bool {
+    let parent = component
+        .parents
+        .first()
+        .and_then(|index| cluster.entrypoint.components.get(*index));
+    let owner = parent
+        .filter(|_| !component.supports_substitution())
+        .unwrap_or(component);
+    !owner.is_rendered()
+        || owner.object.as_ref().is_none_or(|object| {
+            let applied = cluster
+                .objects
+                .iter()
+                .find(|applied| applied.object.identity == object.identity);
+            applied.is_some_and(|applied| cluster.mutator(applied).is_some())
+        })
+}
+
 /// Whether a release's chart is rendered with values that may differ in the cluster.
 pub(crate) fn has_unknown_values(entrypoint: &RenderedEntrypoint, release: &Component) -> bool {
     let is_unknown = |(applier, object): (&Component, &Object)| {

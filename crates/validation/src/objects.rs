@@ -60,6 +60,12 @@ fn check_object(cluster: &Cluster<'_>, applied: &Applied<'_>) -> Vec<Diagnostic>
             fault.rule != RuleId::INVALID_VALUE && !concerns_absent_field(&fault.violation)
         });
     }
+    faults.retain(|fault| {
+        !by_schema
+            .iter()
+            .flatten()
+            .any(|other| is_misspelling_of(other, fault))
+    });
     faults.into_iter().filter_map(|fault| {
         let diagnostic = describe::fault(cluster, applied, fault, &trace(cluster, applied, &node, &fault.violation)?);
         let doubt = if !fault.is_rejection {
@@ -149,6 +155,19 @@ fn faults(
     .collect()
 }
 
+/// Whether `unknown` is a rejected misspelling of the field that `missing` is about.
+fn is_misspelling_of(unknown: &Fault, missing: &Fault) -> bool {
+    let [(parent, written), (missing_parent, field)] = [unknown, missing].map(|fault| {
+        let path = fault.violation.path.as_str();
+        path.rsplit_once('.').unwrap_or(("", path))
+    });
+    unknown.is_rejection
+        && unknown.violation.kind == Kind::UnknownField
+        && missing.rule == RuleId::INVALID_VALUE
+        && parent == missing_parent
+        && schema::nearest(written, [field]).is_some()
+}
+
 fn all_reject(by_schema: &[Vec<Fault>], fault: &Fault) -> bool {
     let is_same = |other: &Fault| {
         other.violation.path == fault.violation.path || other.violation.span == fault.violation.span
@@ -235,6 +254,15 @@ pub(crate) fn trace(
         violation.kind,
         Kind::UnknownField | Kind::IgnoredField | Kind::NotValidated
     );
+    let field = Field::at_span(node, violation.span);
+    let has_placeholder = violation.message.contains("${")
+        || field
+            .as_ref()
+            .and_then(|field| field.value.text())
+            .is_some_and(|text| text.contains("${"));
+    if has_placeholder && inputs::may_be_substituted(cluster, applied.component) {
+        return None;
+    }
     if applied.object.template.is_none() {
         let failed = inputs::failed_substitutions(applied.component, &applied.object.identity);
         let is_cause =
@@ -244,7 +272,6 @@ pub(crate) fn trace(
     if locate::is_located(violation.span) {
         return Some(traced);
     }
-    let field = Field::at_span(node, violation.span);
     let in_values = field
         .as_ref()
         .and_then(|field| field.in_values(cluster, applied));

@@ -48,6 +48,20 @@ fn a_malformed_document_does_not_hide_the_next() {
 }
 
 #[test]
+fn reads_yaml_like_kubectl() {
+    let text = format!(
+        "# shop\n---\n{INVALID}\n...\n%YAML 1.1\n---\n{}\n---\n",
+        INVALID.replace("80", "&a yes")
+    );
+    for ending in ["\n", "\r\n", "\r"] {
+        assert_eq!(
+            findings(&[], "-", &text.replace('\n', ending)),
+            ["FL-V003 <stdin>:7", "FL-V003 <stdin>:15"]
+        );
+    }
+}
+
+#[test]
 fn reads_json_streams_and_lists() {
     let list = r#"{"apiVersion":"v1","kind":"NamespaceList","items":[{"metadata":{"name":"A"}}]}"#;
     assert_eq!(
