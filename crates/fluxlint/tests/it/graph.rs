@@ -21,7 +21,7 @@ digraph fluxlint {
       label="flux-system";
       style="rounded,filled"; color="#eaeef2"; fillcolor="#f6f8fa";
       n0_0 [label="flux-system", tooltip="flux-system/flux-system/n7 objects/nclusters/main/flux-system/gotk-sync.yaml:12", style="filled,bold", fillcolor="white"];
-      n0_1 [label="backups", tooltip="flux-system/backups/n2 objects/nclusters/main/apps.yaml:38", style="filled,bold", fillcolor="white"];
+      n0_1 [label="backups", tooltip="flux-system/backups/n2 objects/nnever becomes ready/nclusters/main/apps.yaml:38", style="filled", fillcolor="white", color="#d1242f"];
       n0_2 [label="crds", tooltip="flux-system/crds/n1 object/nclusters/main/infrastructure.yaml:1", style="filled,bold", fillcolor="white"];
       n0_3 [label="gateway", tooltip="flux-system/gateway/nbuild failed/nnever becomes ready/nclusters/main/apps.yaml:19", style="filled", fillcolor="#fff1e5", color="#d1242f"];
       n0_4 [label="infrastructure", tooltip="flux-system/infrastructure/n2 objects/npart of a deadlock/nclusters/main/infrastructure.yaml:17", style="filled", fillcolor="#ffd7d5", color="#d1242f"];
@@ -34,7 +34,7 @@ digraph fluxlint {
   n0_0 -> n0_3 [style="dotted", tooltip="flux-system/gateway is not created until its parent flux-system/flux-system applies successfully/nclusters/main/apps.yaml:19", color="#afb8c1"];
   n0_0 -> n0_4 [style="dotted", tooltip="flux-system/infrastructure is not created until its parent flux-system/flux-system applies successfully/nclusters/main/infrastructure.yaml:17", color="#afb8c1"];
   n0_0 -> n0_5 [style="dotted", tooltip="flux-system/shop is not created until its parent flux-system/flux-system applies successfully/nclusters/main/apps.yaml:1", color="#afb8c1"];
-  n0_2 -> n0_1 [style="solid", label="CRD Backup", tooltip="flux-system/backups cannot start until flux-system/crds is ready (dependsOn)/nclusters/main/apps.yaml:45", penwidth=3, color="#1f2328"];
+  n0_2 -> n0_1 [style="solid", label="CRD Backup", tooltip="flux-system/backups cannot start until flux-system/crds is ready (dependsOn)/nclusters/main/apps.yaml:45"];
   n0_4 -> n0_6 [style="solid", tooltip="flux-system/storage cannot start until flux-system/infrastructure is ready (dependsOn)/ninfrastructure/storage.yaml:8", penwidth=2.5, color="#d1242f", fontcolor="#d1242f"];
   n0_4 -> n0_6 [style="dotted", tooltip="flux-system/storage is not created until its parent flux-system/infrastructure applies successfully/ninfrastructure/storage.yaml:1", color="#afb8c1"];
   n0_6 -> n0_4 [style="dashed", label="wait", tooltip="flux-system/infrastructure waits for flux-system/storage to be ready (wait: true)/nclusters/main/infrastructure.yaml:28", constraint=false, penwidth=2.5, color="#d1242f", fontcolor="#d1242f"];
@@ -96,7 +96,7 @@ fn json() {
         serde_json::json!(["flux-system/infrastructure", "flux-system/storage"])
     );
     let path = entrypoint["criticalPath"].as_array().unwrap();
-    assert_eq!(path.last().unwrap(), "flux-system/backups");
+    assert_eq!(path.last().unwrap(), "flux-system/crds");
 }
 
 #[test]
