@@ -25,6 +25,38 @@ pub struct Controllers {
     /// with `--no-remote-bases=true`. Default: `true`.
     #[serde(default)]
     pub remote_bases: Option<Spanned<bool>>,
+    /// Controller arguments that are set outside Git, such as
+    /// `--feature-gates=UseHelm3Defaults=true`. They are appended to those in the repository.
+    #[serde(default)]
+    pub args: ControllerArgs,
+}
+
+/// Additional command-line arguments of each controller.
+#[derive(Clone, Debug, Default, PartialEq, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+#[non_exhaustive]
+pub struct ControllerArgs {
+    /// Arguments of kustomize-controller.
+    #[serde(default)]
+    pub kustomize: Vec<String>,
+    /// Arguments of helm-controller.
+    #[serde(default)]
+    pub helm: Vec<String>,
+    /// Arguments of source-controller.
+    #[serde(default)]
+    pub source: Vec<String>,
+}
+
+impl Controllers {
+    /// Returns `args` together with the argument that `remoteBases` stands for.
+    pub fn effective_args(&self) -> ControllerArgs {
+        let mut args = self.args.clone();
+        if let Some(allowed) = &self.remote_bases {
+            args.kustomize
+                .push(format!("--no-remote-bases={}", !allowed.value));
+        }
+        args
+    }
 }
 
 /// The `--concurrent` flag of each controller.

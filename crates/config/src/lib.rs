@@ -28,7 +28,7 @@ mod values;
 
 #[allow(deprecated)]
 pub use compat::*;
-pub use controllers::{Concurrency, Controllers};
+pub use controllers::{Concurrency, ControllerArgs, Controllers};
 pub use entrypoint::Entrypoint;
 pub use error::{Error, nearest};
 pub use externals::{

@@ -79,8 +79,10 @@ impl Project {
         };
         let source_map = self.new_source_map()?;
         let progress = options.progress.unwrap_or(&|_| {});
-        let mut repository =
-            pool::install(|| flux::render(self.tree().clone(), source_map, &settings, progress));
+        let args = self.config().controllers.effective_args();
+        let mut repository = pool::install(|| {
+            flux::render_with_args(self.tree().clone(), source_map, &settings, args, progress)
+        });
         if repository.worlds.is_empty() {
             return Err(no_entrypoint(self));
         }

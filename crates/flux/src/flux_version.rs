@@ -2,8 +2,8 @@
 
 use ecow::{EcoString, eco_format};
 
-/// The newest supported Flux version, which has kustomize-controller 1.9.
-pub(crate) const NEWEST: &str = "2.9";
+/// The newest supported Flux version, which has kustomize-controller 1.10.
+pub(crate) const NEWEST: &str = "2.10";
 
 /// The first version that fails on undefined variables by default.
 const STRICT_SINCE: (u32, u32) = (2, 9);
@@ -35,9 +35,16 @@ pub(crate) fn is_strict(hints: &FluxHints) -> bool {
 /// The first version whose helm-controller uses Helm 4.
 const HELM4_SINCE: (u32, u32) = (2, 8);
 
-/// Whether helm-controller uses Helm 3 defaults.
-pub(crate) fn has_helm3(hints: &FluxHints) -> bool {
-    major_minor(hints.version.as_deref()) < HELM4_SINCE
+/// Whether post-renderers skip hooks by default. They do with Helm 3, and again in the patch
+/// releases of Flux 2.8 from 2.8.6 on.
+pub(crate) fn post_render_skips_hooks(hints: &FluxHints) -> bool {
+    let version = hints.version.as_deref();
+    if major_minor(version) != HELM4_SINCE {
+        return major_minor(version) < HELM4_SINCE;
+    }
+    let patch = version.and_then(|version| version.split(['.', '-', '+']).nth(2));
+    // A wildcard selects the newest patch release.
+    patch.is_some_and(|patch| patch.parse::<u32>().ok().is_none_or(|patch| patch >= 6))
 }
 
 /// Returns the version to report: the specified one, or [`NEWEST`] if no minor version is

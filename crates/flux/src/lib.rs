@@ -15,6 +15,7 @@ mod chart;
 mod compat;
 mod compose;
 mod content;
+mod controllers;
 mod engine;
 mod entrypoint;
 pub mod envsubst;
@@ -51,4 +52,4 @@ pub use substitute::{ProvidedVariables, Variable};
 pub use version_range::{
     select_artifact_tag as artifact_tag, select_chart_version as chart_version,
 };
-pub use walk::render;
+pub use walk::{render, render_with_args};

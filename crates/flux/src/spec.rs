@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use ecow::{EcoString, eco_format};
 use model::{
-    ComponentKey, ComponentKind, Dependency, Duration, HealthExpression, HelmReleaseSpec,
-    KustomizationSpec, Object, Reference, Spec, SubstituteSource, duration,
+    ComponentKey, ComponentKind, Dependency, Duration, HealthExpression, HelmAction,
+    HelmReleaseSpec, KustomizationSpec, Object, Reference, Spec, SubstituteSource, duration,
 };
 use yaml::{Node, Span};
 
@@ -39,7 +39,7 @@ pub(crate) fn read(key: &ComponentKey, object: &Node) -> Spec {
     };
     match key.kind {
         ComponentKind::Kustomization => Spec::Kustomization(Box::new(spec.kustomization())),
-        ComponentKind::HelmRelease => Spec::HelmRelease(Box::new(spec.helm_release())),
+        ComponentKind::HelmRelease => Spec::HelmRelease(Box::new(spec.helm_release(key))),
     }
 }
 
@@ -103,13 +103,20 @@ impl SpecParser<'_> {
         }
     }
 
-    fn helm_release(&self) -> HelmReleaseSpec {
+    fn helm_release(&self, key: &ComponentKey) -> HelmReleaseSpec {
         let spec = self.spec;
         let chart = spec.path(&["chart", "spec"]);
         let version = chart.and_then(|chart| chart.get("version"));
         HelmReleaseSpec {
             depends_on: self.depends_on(),
             source: match chart.and_then(|chart| chart.get("sourceRef")) {
+                _ if has_inline_source(spec) => Some(Reference {
+                    api_version: None,
+                    kind: "OCIRepository".into(),
+                    namespace: key.namespace.clone(),
+                    name: eco_format!("{}-{}", key.namespace, key.name),
+                    span: chart.unwrap_or(spec).span,
+                }),
                 Some(node) => Some(self.reference(node, "HelmRepository")),
                 None => spec
                     .get("chartRef")
@@ -131,6 +138,13 @@ impl SpecParser<'_> {
             disable_wait: flag(spec.path(&["install", "disableWait"])),
             disable_wait_for_jobs: flag(spec.path(&["install", "disableWaitForJobs"])),
             disable_hooks: flag(spec.path(&["install", "disableHooks"])),
+            upgrade: self.action("upgrade"),
+            uninstalls_failed_upgrade: spec.str_at(&["upgrade", "remediation", "strategy"])
+                == Some("uninstall"),
+            rollback: self.action("rollback"),
+            uninstall: self.action("uninstall"),
+            test: self.action("test"),
+            hook_events: Vec::new(),
             tests: flag(spec.path(&["test", "enable"])),
             create_namespace: flag(spec.path(&["install", "createNamespace"])),
             target_namespace: text(spec.get("targetNamespace")),
@@ -140,6 +154,19 @@ impl SpecParser<'_> {
             service_account: self.service_account(),
             kube_config: self.kube_config(),
         }
+    }
+
+    fn action(&self, name: &str) -> HelmAction {
+        let mut action = HelmAction::default();
+        if let Some(node) = self.spec.get(name) {
+            let retries = node.path(&["remediation", "retries"]);
+            action.timeout = duration_of(node.get("timeout"));
+            action.retries = retries.and_then(Node::as_i64).unwrap_or(0);
+            action.retry_on_failure = node.str_at(&["strategy", "name"]) == Some("RetryOnFailure");
+            action.disable_wait = flag(node.get("disableWait"));
+            action.disable_hooks = flag(node.get("disableHooks"));
+        }
+        action
     }
 
     fn depends_on(&self) -> Vec<Dependency> {
@@ -257,4 +284,30 @@ pub(crate) fn flux_object(identity: model::Identity, spec: Node) -> Object {
         node: Arc::new(node.at(span)),
         template: None,
     }
+}
+
+/// Whether `chart` in a release's spec is the template of an OCIRepository (Flux 2.10).
+pub(crate) fn has_inline_source(spec: &Node) -> bool {
+    spec.str_at(&["chart", "kind"]) == Some("OCIRepository")
+}
+
+/// Returns the OCIRepository that helm-controller creates from a release's `spec.chart`.
+pub(crate) fn inline_source(release: &Object) -> Option<Object> {
+    let key = component_key(release)?;
+    let spec = release
+        .node
+        .get("spec")
+        .filter(|spec| has_inline_source(spec))?;
+    let reference = read(&key, &release.node).source()?.clone();
+    let identity = model::Identity {
+        group: SOURCE_GROUP.into(),
+        version: "v1".into(),
+        kind: reference.kind,
+        namespace: reference.namespace,
+        name: reference.name,
+    };
+    Some(flux_object(
+        identity,
+        spec.path(&["chart", "spec"])?.clone(),
+    ))
 }

@@ -1,14 +1,13 @@
 //! Selects a chart version or OCI tag for a version constraint.
 
-use ecow::EcoString;
+use ecow::{EcoString, eco_format};
+use gostd::regexp::Regexp;
 use helm::semver::{Constraint, Version};
 
 /// Selects a chart version in an HTTP repository: an exact match, or else the highest in the
 /// range. An empty constraint selects the highest stable version.
 pub fn select_chart_version(versions: &[EcoString], constraint: &str) -> Option<EcoString> {
-    best(versions, constraint, |version| {
-        is_strict(version.trim_start_matches('v'))
-    })
+    best(versions, constraint, is_exact)
 }
 
 /// Selects a chart version in a HelmRepository of type `oci`, where ranges only match tags
@@ -19,14 +18,50 @@ pub(crate) fn select_registry_version(tags: &[EcoString], constraint: &str) -> O
     best(&tags, constraint, is_strict)
 }
 
-/// Whether a constraint is a single version rather than a range.
+/// Whether a constraint is a single version rather than a range. Like Flux, this requires three
+/// numbers and allows leading zeros, as in `2025.02.03`.
 pub(crate) fn is_exact(constraint: &str) -> bool {
-    is_strict(constraint.strip_prefix('v').unwrap_or(constraint))
+    constraint.split('.').count() >= 3 && Version::parse(constraint).is_ok()
 }
 
 /// Selects the highest OCI tag in a range.
 pub fn select_artifact_tag(tags: &[EcoString], range: &str) -> Option<EcoString> {
-    highest(tags, range, |tag| is_strict(tag.trim_start_matches('v')))
+    highest(tags, range, is_exact)
+}
+
+/// The `semver` and `semverFilter` of an OCIRepository.
+pub(crate) struct TagSelector<'a> {
+    pub range: &'a str,
+    filter: Option<Regexp>,
+    /// Whether `layerSelector` names the media type of charts, in whose tags `_` stands for `+`.
+    is_chart: bool,
+}
+
+impl<'a> TagSelector<'a> {
+    pub fn new(range: &'a str, filter: Option<&str>, is_chart: bool) -> Result<Self, EcoString> {
+        let filter = filter.map(Regexp::new).transpose();
+        Ok(TagSelector {
+            range,
+            filter: filter.map_err(|error| eco_format!("invalid `semverFilter`: {error}"))?,
+            is_chart,
+        })
+    }
+
+    /// Selects the highest matching tag.
+    pub fn select(&self, tags: &[EcoString]) -> Option<EcoString> {
+        let filter = self.filter.as_ref();
+        let (tags, versions): (Vec<&EcoString>, Vec<EcoString>) = tags
+            .iter()
+            .filter(|tag| filter.is_none_or(|filter| filter.is_match(tag.as_bytes())))
+            .map(|tag| match self.is_chart {
+                true => (tag, tag.replace("_", "+")),
+                false => (tag, tag.clone()),
+            })
+            .unzip();
+        let selected = select_artifact_tag(&versions, self.range)?;
+        let index = versions.iter().position(|version| *version == selected)?;
+        tags.get(index).copied().cloned()
+    }
 }
 
 fn best(

@@ -68,6 +68,7 @@ type Charts = FxHashMap<ChartRequest, Arc<OnceLock<ChartResult>>>;
 pub(crate) struct Workspace<'a> {
     pub settings: &'a Settings,
     pub source_map: Arc<SourceMap>,
+    pub controller_args: config::ControllerArgs,
     repository: Tree,
     artifacts: Mutex<Artifacts>,
     charts: Mutex<Charts>,
@@ -79,6 +80,7 @@ impl<'a> Workspace<'a> {
         Workspace {
             settings,
             source_map,
+            controller_args: config::ControllerArgs::default(),
             repository,
             artifacts: Mutex::default(),
             charts: Mutex::default(),
@@ -121,8 +123,12 @@ impl<'a> Workspace<'a> {
                 .clone()
         };
         slot.get_or_init(|| {
-            let tree = select(&self.tree(&origin)?, filter)?;
-            Ok(self.open(tree))
+            let tree = self.tree(&origin)?;
+            // An override may contain only the directories that are rendered.
+            if !matches!(origin, Origin::Override(_)) {
+                check_sparse_checkout(&tree, filter)?;
+            }
+            Ok(self.open(select(&tree, filter)?))
         })
         .clone()
     }
@@ -259,6 +265,21 @@ fn unavailable(url: &str, reference: &str) -> EcoString {
     match reference {
         "" => eco_format!("{url} is not available offline"),
         reference => eco_format!("{url} at {reference} is not available offline"),
+    }
+}
+
+/// Fails like source-controller if a directory in `sparseCheckout` does not exist.
+fn check_sparse_checkout(tree: &Tree, filter: &FileFilter) -> Result<(), OpenError> {
+    let mut directories = filter.sparse.iter();
+    let missing =
+        directories.find(|dir| tree.probe(dir).is_none() && !yaml::unknown::contains(dir));
+    match missing {
+        // The directory of a submodule exists in a checkout, but not in the tree.
+        Some(dir) if tree.probe(".gitmodules").is_none() => Err(OpenError {
+            reason: eco_format!("sparse checkout dir '{dir}' does not exist in repository"),
+            certain: true,
+        }),
+        _ => Ok(()),
     }
 }
 

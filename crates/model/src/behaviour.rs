@@ -270,6 +270,15 @@ impl Component {
         }
     }
 
+    /// Returns the Helm settings of a component that installs a chart.
+    pub fn release(&self) -> Option<&crate::HelmReleaseSpec> {
+        if let Spec::HelmRelease(spec) = &self.spec {
+            Some(spec)
+        } else {
+            None
+        }
+    }
+
     /// Returns a field of the Flux object.
     pub fn field(&self, path: &[&str]) -> Option<&Node> {
         self.object.as_ref()?.node.path(path)

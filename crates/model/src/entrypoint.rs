@@ -79,6 +79,8 @@ pub struct RenderedEntrypoint {
     pub flux_version: EcoString,
     /// Whether an undefined variable fails a component.
     pub strict_substitution: bool,
+    /// The flags and feature gates of the Flux controllers.
+    pub flags: crate::ControllerFlags,
     /// Manifests that no entrypoint reaches and that are nearest to this one. Empty if only
     /// some entrypoints are rendered.
     pub unreached: Vec<Unreached>,

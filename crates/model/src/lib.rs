@@ -10,6 +10,7 @@ mod component;
 mod duration;
 mod durations;
 mod entrypoint;
+mod flags;
 mod key;
 mod kind;
 mod object;
@@ -26,12 +27,13 @@ pub use entrypoint::{
     Artifact, Assumption, HelmfileRelease, RenderedEntrypoint, Repository, SourceKey, Unreached,
     UnreachedFile,
 };
+pub use flags::{ControllerFlags, Flags};
 pub use key::{ComponentId, ComponentKey, ObjectId};
 pub use kind::ComponentKind;
 pub use object::{Identity, Object, Template};
 pub use problem::{Fault, Problem};
 pub use spec::{
-    Dependency, Duration, HealthExpression, HelmReleaseSpec, KustomizationSpec, Reference, Spec,
-    SubstituteSource,
+    Dependency, Duration, HealthExpression, HelmAction, HelmReleaseSpec, KustomizationSpec,
+    Reference, Spec, SubstituteSource,
 };
 pub use versions::Versions;

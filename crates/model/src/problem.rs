@@ -15,6 +15,10 @@ pub enum Fault {
     /// Anything else.
     #[default]
     Other,
+    /// The source is in another namespace, and the controller has `--no-cross-namespace-refs`.
+    CrossNamespace,
+    /// The source is an ExternalArtifact, and the controller lacks that feature gate.
+    ExternalArtifactDisabled,
 }
 
 /// One fact about a component's rendering.

@@ -163,17 +163,59 @@ pub struct HelmReleaseSpec {
     pub service_account: Option<Reference>,
     /// `kubeConfig.secretRef` or `configMapRef`.
     pub kube_config: Option<Reference>,
+    /// `upgrade`.
+    pub upgrade: HelmAction,
+    /// Whether `upgrade.remediation.strategy` is `uninstall` instead of `rollback`.
+    pub uninstalls_failed_upgrade: bool,
+    /// `rollback`.
+    pub rollback: HelmAction,
+    /// `uninstall`.
+    pub uninstall: HelmAction,
+    /// `test`.
+    pub test: HelmAction,
+    /// The events of the rendered chart's hooks, such as `pre-delete`: one entry per hook and event.
+    pub hook_events: Vec<EcoString>,
+}
+
+/// The settings of one Helm action of a release, such as `spec.upgrade`.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct HelmAction {
+    /// `timeout`.
+    pub timeout: Option<Duration>,
+    /// `remediation.retries`; negative if unlimited.
+    pub retries: i64,
+    /// Whether the strategy is `RetryOnFailure`.
+    pub retry_on_failure: bool,
+    /// `disableWait`.
+    pub disable_wait: bool,
+    /// `disableHooks`.
+    pub disable_hooks: bool,
 }
 
 /// The default timeout of a Helm action.
 const RELEASE_TIMEOUT: Duration = 300_000_000_000;
 
 impl HelmReleaseSpec {
+    /// Returns the settings of `spec.install`.
+    pub fn install(&self) -> HelmAction {
+        HelmAction {
+            timeout: self.install_timeout,
+            retries: self.install_retries.unwrap_or(0),
+            retry_on_failure: self.retry_on_failure,
+            disable_wait: self.disable_wait,
+            disable_hooks: self.disable_hooks,
+        }
+    }
+
+    /// Returns the timeout of an action: its own, else `timeout`, else 5 minutes.
+    pub fn timeout_of(&self, action: HelmAction) -> Duration {
+        action.timeout.or(self.timeout).unwrap_or(RELEASE_TIMEOUT)
+    }
+
     /// Returns the installation timeout: `install.timeout`, else `timeout`, else 5 minutes.
     pub fn effective_timeout(&self) -> Duration {
-        self.install_timeout
-            .or(self.timeout)
-            .unwrap_or(RELEASE_TIMEOUT)
+        self.timeout_of(self.install())
     }
 
     /// Returns the pause after a failed installation under `RetryOnFailure`, 5 minutes by
@@ -183,11 +225,21 @@ impl HelmReleaseSpec {
     }
 
     /// Returns the number of retries after a failed installation; negative if unlimited.
+    ///
+    /// `RetryOnFailure` retries an installation as an upgrade, so the upgrade's settings decide
+    /// what happens after the second failure.
     pub fn effective_retries(&self) -> i64 {
-        if self.retry_on_failure {
-            return -1;
+        if !self.retry_on_failure {
+            self.install_retries.unwrap_or(0)
+        } else if self.upgrade.retry_on_failure {
+            -1
+        } else if self.uninstalls_failed_upgrade {
+            // Each uninstall is followed by an installation and its retry.
+            self.upgrade.retries.saturating_mul(2).saturating_add(1)
+        } else {
+            // There is no successful revision to roll back to ("MissingRollbackTarget").
+            1
         }
-        self.install_retries.unwrap_or(0)
     }
 }
 

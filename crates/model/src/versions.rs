@@ -18,7 +18,7 @@ pub struct Versions {
 
 impl Versions {
     /// The minor release of Flux 2 that is assumed by default.
-    pub const NEWEST_FLUX: u16 = 9;
+    pub const NEWEST_FLUX: u16 = 10;
 
     /// Parses versions such as `1.33` and `v2.7.1`. For a missing version or a range, the newest
     /// supported release is guessed.

@@ -18,6 +18,8 @@ pub enum Difference {
     Late(usize, Phase),
     /// With the configured concurrency, convergence exceeds the predicted bound.
     Overdue,
+    /// After a commit, the changed component is ready later than predicted.
+    LateCommit(usize),
     /// The simulation did not reach a steady state.
     Unsettled,
 }
@@ -30,6 +32,7 @@ impl Difference {
             Difference::Missed(..) => "missed",
             Difference::Early(..) => "early",
             Difference::Late(..) => "late",
+            Difference::LateCommit(_) => "late commit",
             Difference::Overdue => "overdue",
             Difference::Unsettled => "restless",
         }

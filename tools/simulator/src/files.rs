@@ -100,6 +100,10 @@ fn config(plan: &Plan) -> String {
     if let Some((kustomize, helm)) = plan.concurrent {
         controllers["concurrent"] = json!({"kustomize": kustomize, "helm": helm});
     }
+    if plan.watch_configs {
+        let args = [crate::prepare::WATCH_ALL];
+        controllers["args"] = json!({"kustomize": args, "helm": args});
+    }
     config["controllers"] = controllers;
     config.to_string()
 }
@@ -192,6 +196,7 @@ fn release(unit: &Unit) -> Value {
     }});
     // With limited retries, a late dependency causes a race, which this test does not cover.
     spec["install"] = json!({"strategy": {"name": "RetryOnFailure"}});
+    spec["upgrade"] = spec["install"].clone();
     if !unit.reads.is_empty() {
         spec["valuesFrom"] = unit.reads.iter().map(read).collect();
     }

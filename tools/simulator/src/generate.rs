@@ -57,6 +57,18 @@ const RETRIES: &[u64] = &[30, 60, 120];
 
 /// Generates the plan for a seed.
 pub fn plan(seed: u64) -> Plan {
+    let mut plan = repository(seed);
+    plan.watch_configs = seed.is_multiple_of(5);
+    if seed % 5 == 4 {
+        // Let timeouts exceed the progress deadline of Deployments.
+        for timeout in plan.units.iter_mut().flat_map(|unit| &mut unit.timeout) {
+            *timeout *= 10;
+        }
+    }
+    plan
+}
+
+fn repository(seed: u64) -> Plan {
     let mut random = Random::new(seed);
     let mut maker = Maker {
         wild: random.once_in(3),

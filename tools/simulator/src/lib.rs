@@ -3,7 +3,7 @@
 //! [`generate`] creates random repositories, [`files`] writes them, fluxlint renders and links
 //! them, and [`run`] simulates the controllers on the rendered objects. Exactly the predicted
 //! components must become ready. No event may precede its prerequisites or exceed its predicted
-//! latest time.
+//! latest time. If everything converges, [`commit`] also checks the bound for a later commit.
 //!
 //! The simulation shares the assumptions of the analysis: pods start within the health check
 //! timeout once their prerequisites exist, sources are fetched instantly, and resources outside
@@ -13,6 +13,7 @@
 pub mod check;
 pub mod cluster;
 pub mod command;
+pub mod commit;
 pub mod delays;
 pub mod files;
 pub mod generate;

@@ -25,6 +25,8 @@ pub struct Plan {
     pub requeue: Option<u64>,
     /// `--concurrent` of kustomize-controller and helm-controller.
     pub concurrent: Option<(u32, u32)>,
+    /// Whether the controllers watch all ConfigMaps and Secrets.
+    pub watch_configs: bool,
 }
 
 /// A Kustomization or a HelmRelease.

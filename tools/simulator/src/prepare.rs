@@ -15,6 +15,9 @@ use crate::cluster::{Fact, FactId, Facts};
 /// One second in simulated time units.
 pub const SECOND: u64 = 1_000_000_000;
 
+/// The argument that makes a controller watch all ConfigMaps and Secrets.
+pub const WATCH_ALL: &str = "--watch-configs-label-selector=owner!=helm";
+
 /// A controller's work on one component.
 pub struct Job {
     /// Selects the controller.
@@ -108,6 +111,8 @@ pub struct Script {
     pub requeue: u64,
     /// For each workload, the shortest timeout among the components that apply or wait for it.
     pub health_timeout: FxHashMap<FactId, u64>,
+    /// Whether a new ConfigMap or Secret triggers the components that read it.
+    pub watch_configs: bool,
 }
 
 /// Prepares the simulation of a rendered entrypoint.
@@ -160,6 +165,12 @@ pub fn prepare(world: &RenderedEntrypoint, config: &Config) -> Script {
         start,
         requeue,
         health_timeout,
+        watch_configs: config
+            .controllers
+            .args
+            .kustomize
+            .iter()
+            .any(|arg| arg == WATCH_ALL),
     }
 }
 

@@ -32,6 +32,9 @@ pub fn answers(
                     linked.name(*at)
                 )
             }
+            Difference::LateCommit(at) => {
+                writeln!(text, "{}: {}", difference.name(), linked.name(*at))
+            }
             Difference::Overdue | Difference::Unsettled => writeln!(text, "{}", difference.name()),
         };
     }

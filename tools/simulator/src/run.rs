@@ -17,6 +17,8 @@ use crate::prepare::{Item, Job, SECOND, Script, Work, WorkKind};
 const STAGE: u64 = 60 * SECOND;
 /// The health polling interval.
 const POLL: u64 = 5 * SECOND;
+/// The default progress deadline of a Deployment.
+const PROGRESS_DEADLINE: u64 = 600 * SECOND;
 /// The initial and maximum back-off of the work queue.
 const BACK_OFF: (u64, u64) = (SECOND * 3 / 4, 900 * SECOND);
 /// An event limit that no run reaching a steady state exceeds.
@@ -78,6 +80,8 @@ enum SimEvent {
     Turn(usize),
     /// A reconciliation continues, unless it was superseded.
     Step(usize, u32),
+    /// A health check sees whether a Deployment has exceeded its progress deadline.
+    Deadline(usize, u32, FactId),
 }
 
 /// The progress of a reconciliation.
@@ -113,6 +117,7 @@ struct Watchers {
     work: Vec<Vec<Work>>,
     health: Vec<Vec<usize>>,
     source: Vec<Vec<usize>>,
+    config: Vec<Vec<usize>>,
     component: Vec<Vec<usize>>,
 }
 
@@ -122,11 +127,15 @@ impl Watchers {
         let mut watchers = Watchers {
             work: vec![Vec::new(); count],
             health: vec![Vec::new(); count],
+            config: vec![Vec::new(); count],
             source: vec![Vec::new(); count],
             component: vec![Vec::new(); count],
         };
         for (at, job) in script.jobs.iter().enumerate() {
             watchers.component[job.object].push(at);
+            for read in job.reads.iter().filter(|_| script.watch_configs) {
+                watchers.config[*read].push(at);
+            }
             for target in &job.targets {
                 watchers.health[*target].push(at);
             }
@@ -190,6 +199,14 @@ impl Simulation<'_> {
                 SimEvent::Turn(at) => self.take_turn(at, time),
                 SimEvent::Step(at, serial) if self.states[at].serial == serial => self.step(at),
                 SimEvent::Step(..) => {}
+                SimEvent::Deadline(at, serial, healthy) => {
+                    let state = &self.states[at];
+                    let is_waiting =
+                        state.serial == serial && matches!(state.at, Activity::Health(_));
+                    if is_waiting && !self.holds(healthy) {
+                        self.fail(at, Pause::Retry);
+                    }
+                }
             }
         }
         false
@@ -232,6 +249,11 @@ impl Simulation<'_> {
             self.turn(at, self.now);
         }
         self.source_appeared(fact);
+        for at in self.watchers.config[fact].clone() {
+            if self.holds(self.script.jobs[at].object) {
+                self.turn(at, self.now);
+            }
+        }
         for work in self.watchers.work[fact].clone() {
             self.work(&work);
         }
@@ -485,7 +507,23 @@ impl Simulation<'_> {
             return self.ready(at);
         }
         self.at(now + job.timeout, SimEvent::Step(at, serial));
+        for target in &job.targets {
+            if let Some(deadline) = self.progress_deadline(*target) {
+                self.at(deadline.max(now), SimEvent::Deadline(at, serial, *target));
+            }
+        }
         self.check_health(at);
+    }
+
+    /// Returns the time at which an existing Deployment fails unless it is healthy.
+    fn progress_deadline(&self, healthy: FactId) -> Option<u64> {
+        let facts = self.script.facts.all();
+        let Fact::Healthy(object) = facts[healthy] else {
+            return None;
+        };
+        let is_deployment =
+            matches!(&facts[object], Fact::Exists { kind, .. } if kind == "Deployment");
+        is_deployment.then_some(self.facts[object]? + PROGRESS_DEADLINE)
     }
 
     /// Checks health if the component is waiting for it. Success is observed at the next poll.
@@ -537,6 +575,10 @@ impl Simulation<'_> {
         let job = &self.script.jobs[at];
         let pause = match pause {
             Pause::Requeue => self.script.requeue,
+            // Only helm-controller adds jitter to this pause.
+            Pause::Retry if job.kind == ComponentKind::HelmRelease => {
+                job.retry + self.delays.up_to(job.retry / 20)
+            }
             Pause::Retry => job.retry,
             Pause::BackOff => {
                 state.failures += 1;

@@ -69,6 +69,14 @@ pub fn trial(plan: &Plan, seed: u64, mutate: bool) -> Result<Trial, String> {
         differences.insert(Difference::Overdue);
         outcomes.push((last, false));
     }
+    if prediction.converges(&linked) {
+        let components = world.components.iter().enumerate();
+        for (at, _) in components.filter(|(_, c)| c.key.kind == ComponentKind::Kustomization) {
+            if crate::commit::is_late(&linked, at, seed) {
+                differences.insert(Difference::LateCommit(at));
+            }
+        }
+    }
     let report = match differences.is_empty() {
         true => String::new(),
         false => super::report::answers(&linked, &prediction, &outcomes, &differences),

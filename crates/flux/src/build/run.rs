@@ -307,10 +307,7 @@ impl Builder<'_> {
     }
 
     fn reject_remote(&mut self, url: &str, span: Option<Span>) -> Outcome {
-        let message = eco_format!(
-            "kustomize build failed: remote base {url} is not allowed: the controller runs with --no-remote-bases"
-        );
-        self.fail(message, span)
+        self.fail(crate::controllers::effects::remote_base_denied(url), span)
     }
 
     /// Returns a name that is unique in the run, to derive the object's markers from.

@@ -17,10 +17,10 @@ use super::{
 use crate::Settings;
 use crate::chart::data;
 use crate::chart::used_values::UsedValues;
-use crate::mirror::{Certainty, ChartContent, ChartDirectory, SourceRequest, lookup_failure};
-use crate::version_range::{
-    is_exact, select_artifact_tag, select_chart_version, select_registry_version,
+use crate::mirror::{
+    Certainty, ChartContent, ChartDirectory, SourceRequest, lookup_failure, select_tag,
 };
+use crate::version_range::{TagSelector, is_exact, select_chart_version, select_registry_version};
 
 /// A loaded chart, shared between releases.
 pub(crate) struct LoadedChart {
@@ -252,15 +252,17 @@ fn artifact(
     url: &str,
     revision: &Revision,
 ) -> Result<LocatedChart, LoadError> {
-    let mirrors = settings.mirrors.iter();
     let ranged = revision
         .range
         .as_ref()
         .filter(|_| revision.digest.is_none());
     let tag = match ranged {
-        Some(range) => mirrors
-            .clone()
-            .find_map(|mirror| mirror.choose_tag(url, &|tags| select_artifact_tag(tags, range))),
+        Some(range) => {
+            let is_chart = revision.layer.is_some() && revision.other_layer().is_none();
+            let selector = TagSelector::new(range, revision.filter.as_deref(), is_chart)
+                .map_err(LoadError::Rejected)?;
+            select_tag(&settings.mirrors, url, &selector).map_err(LoadError::Failed)?
+        }
         None => Some(revision.tag.clone().unwrap_or_else(|| "latest".into())),
     };
     // If both a digest and a tag are set, assume that they refer to the same artifact.

@@ -51,6 +51,8 @@ impl ChartRequest {
                 }
                 false => prefetch(mirrors, &SourceRequest::Chart(url, chart, version)),
             },
+            // A request for the range would fetch a tag that the filter may exclude.
+            ChartLocation::Artifact { revision, .. } if revision.filter.is_some() => {}
             ChartLocation::Artifact { url, revision } => {
                 prefetch(mirrors, &revision.request(url, &revision.reference()));
             }
@@ -101,6 +103,8 @@ pub(crate) enum ChartLocation {
 pub(crate) struct Revision {
     pub digest: Option<EcoString>,
     pub range: Option<EcoString>,
+    /// `semverFilter`: a regular expression that the tags in `range` must match.
+    pub filter: Option<EcoString>,
     pub tag: Option<EcoString>,
     /// The media type from `spec.layerSelector`, if set.
     pub layer: Option<EcoString>,

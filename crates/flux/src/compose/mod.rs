@@ -55,6 +55,8 @@ pub(crate) struct Release {
     pub problems: Vec<Problem>,
     /// The chart's API queries.
     pub api_queries: ApiQueries,
+    /// The events of all hooks, including those that are not among the objects.
+    pub hook_events: Vec<EcoString>,
 }
 
 /// An error that prevents a release from rendering.
@@ -79,7 +81,8 @@ pub(crate) fn compose(request: &Request<'_>) -> Release {
     };
     let mut problems = std::mem::take(&mut merged.missing);
     let missing = !problems.is_empty();
-    let (result, api_queries) = run(request, &merged, &mut problems);
+    let mut hook_events = Vec::new();
+    let (result, api_queries) = run(request, &merged, &mut problems, &mut hook_events);
     let (outcome, objects) = match result {
         Ok(objects) if missing => (Outcome::Failed, objects),
         // The missing values may be the cause of the error.
@@ -100,6 +103,7 @@ pub(crate) fn compose(request: &Request<'_>) -> Release {
         objects,
         problems,
         api_queries,
+        hook_events,
     }
 }
 
@@ -131,6 +135,7 @@ pub(crate) fn from_error(error: RenderError) -> Release {
         objects: Vec::new(),
         problems,
         api_queries: ApiQueries::None,
+        hook_events: Vec::new(),
     }
 }
 
@@ -142,6 +147,7 @@ fn run(
     request: &Request<'_>,
     merged: &MergedValues,
     problems: &mut Vec<Problem>,
+    hook_events: &mut Vec<EcoString>,
 ) -> (Objects, ApiQueries) {
     let release = helm::Release {
         name: shorten_name(&release_name(request.key, request.spec)).into(),
@@ -167,6 +173,8 @@ fn run(
     let mut calls = Vec::new();
     if let Ok(output) = &first {
         api_queries = ApiQueries::Specific(output.apis.clone());
+        let events = output.hooks.iter().flat_map(|hook| &hook.events);
+        hook_events.extend(events.map(|event| EcoString::from(event.name())));
         problems.extend(unvalidated_schemas(request, output));
         // A render hook produces its own random values, so renders are not comparable.
         if request.settings.engine.is_none() {

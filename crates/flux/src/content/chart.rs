@@ -11,7 +11,7 @@ use crate::content::{Content, SourceTable};
 use crate::in_cluster::InCluster;
 use crate::source::definition::SourceOptions;
 use crate::source::unresolved_part;
-use crate::spec::{items, text};
+use crate::spec::{has_inline_source, items, text};
 
 /// The result of resolving a chart reference.
 pub(crate) enum ResolvedChart {
@@ -51,11 +51,11 @@ impl SourceTable<'_> {
         };
         let key = SourceKey::from(source);
         match template.and_then(|template| template.get("spec")) {
-            Some(spec) => {
+            Some(spec) if !object.get("spec").is_some_and(has_inline_source) => {
                 let namespace = source.namespace.clone();
                 self.resolve_template(cluster, &Template { spec, namespace })
             }
-            None => self.resolve_chart_ref(cluster, &key),
+            _ => self.resolve_chart_ref(cluster, &key),
         }
     }
 
@@ -100,13 +100,19 @@ impl SourceTable<'_> {
                 let revision = Revision {
                     digest: ref_field("digest"),
                     range: ref_field("semver"),
+                    filter: ref_field("semverFilter"),
                     tag: ref_field("tag"),
                     layer: match definition.options {
                         SourceOptions::Layer(layer) => Some(layer),
                         _ => None,
                     },
                 };
-                let parts = [&revision.digest, &revision.range, &revision.tag];
+                let parts = [
+                    &revision.digest,
+                    &revision.range,
+                    &revision.filter,
+                    &revision.tag,
+                ];
                 if let Some(unresolved) = unresolved_part(parts.into_iter().flatten().chain([&url]))
                 {
                     return ResolvedChart::Unavailable(eco_format!(

@@ -99,6 +99,9 @@ impl SourceTable<'_> {
             }
         }
         let includes = &definition.includes;
+        if let Some(reason) = invalid_include(includes, &parts) {
+            return Content::Absent(reason);
+        }
         let result = self.assemble_cached(Recipe::Included(includes.clone()), parts, |parts| {
             let mut mapped = Mapped::new();
             let base = ("", "");
@@ -144,6 +147,31 @@ impl SourceTable<'_> {
         });
         result
     }
+}
+
+/// Returns the reason why source-controller fails on an entry of `spec.include`. It renames
+/// `fromPath` to `toPath` and does not merge directories. `parts` starts with the checkout.
+fn invalid_include(includes: &[Include], parts: &[Arc<Documents>]) -> Option<EcoString> {
+    let (checkout, included) = parts.split_first()?;
+    for (index, (include, part)) in includes.iter().zip(included).enumerate() {
+        let Include { source, from, to } = include;
+        if yaml::unknown::contains(from) || yaml::unknown::contains(to) {
+            continue;
+        }
+        if part.tree().probe(from).is_none() {
+            return Some(eco_format!(
+                "`spec.include[{index}].fromPath` (`./{from}`) does not exist in {source}"
+            ));
+        }
+        let is_repeated = part.tree().probe(from) == Some(Kind::Directory)
+            && includes.iter().take(index).any(|earlier| earlier.to == *to);
+        if is_repeated || checkout.tree().probe(to) == Some(Kind::Directory) {
+            return Some(eco_format!(
+                "`spec.include[{index}].toPath` (`./{to}`) already exists, and Flux does not merge directories"
+            ));
+        }
+    }
+    None
 }
 
 fn copy_all(tree: &Tree, from: &str, to: &str, mapped: &mut Mapped) -> Result<(), EcoString> {

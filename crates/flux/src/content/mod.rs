@@ -19,11 +19,12 @@ use crate::entrypoint::RootSource;
 use crate::extract::Definitions;
 use crate::in_cluster::InCluster;
 use crate::mirror::url::canonical_url;
-use crate::mirror::{Checkout, SourceRequest, prefetch};
+use crate::mirror::{Checkout, SourceRequest, prefetch, select_tag};
 use crate::source::auth::register_auth;
 use crate::source::definition::{FileFilter, SourceDefinition, SourceOptions};
 use crate::source::unresolved_part;
 use crate::values::Values;
+use crate::version_range::TagSelector;
 use crate::workspace::{Origin, Workspace};
 
 /// Maximum nesting depth of included and generated sources.
@@ -36,7 +37,7 @@ pub(crate) enum Content {
     Tree(Arc<Documents>, Artifact),
     /// The content is unavailable, for this reason.
     Unavailable(EcoString),
-    /// The content is known not to exist at the source's URL.
+    /// The source certainly fails to produce an artifact.
     Absent(EcoString),
     /// The source is not defined.
     Missing,
@@ -136,7 +137,7 @@ impl<'a> SourceTable<'a> {
         let Some(definition) = definition else { return };
         let Some(url) = &definition.url else { return };
         let reference = reference(&definition);
-        if unresolved_part([url, &reference]).is_some() {
+        if unresolved_part([url, &reference]).is_some() || definition.filtered_range().is_some() {
             return;
         }
         let mirrors = &self.workspace.settings.mirrors;
@@ -300,10 +301,24 @@ impl<'a> SourceTable<'a> {
         let (Some(definition), Some(url)) = (definition, url) else {
             return false;
         };
-        if key.kind == "HelmRepository" {
+        if key.kind == "HelmRepository" || self.defaults_to_other_branch(definition, url) {
             return false;
         }
         self.workspace.is_repo_url(url) || self.same_as_root(definition, url)
+    }
+
+    /// Whether a GitRepository has the root's URL and no `ref`, while the root follows a branch
+    /// other than `master`. source-controller ignores the remote's default branch.
+    fn defaults_to_other_branch(&self, definition: &SourceDefinition, url: &str) -> bool {
+        if definition.reference.is_some() || !self.same_as_root(definition, url) {
+            return false;
+        }
+        let root = self.definition(&InCluster::local(self.root.key.clone()));
+        root.and_then(|root| root.reference).is_some_and(|branch| {
+            branch.starts_with("refs/heads/")
+                && branch != reference(definition)
+                && unresolved_part([&branch]).is_none()
+        })
     }
 
     /// Returns the repository directory at the root of a source's artifact. It is empty unless
@@ -381,8 +396,19 @@ impl<'a> SourceTable<'a> {
         if kind == "HelmRepository" {
             return Content::Unavailable("a HelmRepository provides charts, not manifests".into());
         }
+        let reference = match self.filtered_tag(definition, url) {
+            Ok(tag) => tag.unwrap_or(reference),
+            Err(failure) => return failure,
+        };
         let origin = origin(definition, url, &reference);
         match self.tree(origin, &definition.filter) {
+            Content::Unavailable(_) if self.defaults_to_other_branch(definition, url) => {
+                Content::Unavailable(
+                    "without `spec.ref`, Flux follows `master` instead of the branch that the \
+                     cluster syncs, and fails if it does not exist"
+                        .into(),
+                )
+            }
             Content::Unavailable(_) if self.is_other_revision(definition, url) => {
                 Content::Unavailable(eco_format!(
                     "{reference} is another revision of this repository"
@@ -390,6 +416,23 @@ impl<'a> SourceTable<'a> {
             }
             content => content,
         }
+    }
+
+    /// Resolves a range that has a `semverFilter`. Mirrors resolve other ranges themselves.
+    fn filtered_tag(
+        &self,
+        definition: &SourceDefinition,
+        url: &str,
+    ) -> Result<Option<EcoString>, Content> {
+        let Some((range, filter)) = definition.filtered_range() else {
+            return Ok(None);
+        };
+        if let Some(unresolved) = unresolved_part([&EcoString::from(filter)]) {
+            let reason = eco_format!("the source's `semverFilter` contains {unresolved}");
+            return Err(Content::Unavailable(reason));
+        }
+        let selector = TagSelector::new(range, Some(filter), false).map_err(Content::Absent)?;
+        select_tag(&self.workspace.settings.mirrors, url, &selector).map_err(Content::Unavailable)
     }
 
     fn is_other_revision(&self, definition: &SourceDefinition, url: &str) -> bool {

@@ -30,6 +30,10 @@ pub(crate) struct Definitions {
     pub apis: Vec<String>,
     /// The Flux version and feature gates.
     pub flux: FluxHints,
+    /// The events of a chart's hooks.
+    pub hook_events: Vec<EcoString>,
+    /// Flux controllers.
+    pub controllers: Vec<crate::controllers::Process>,
     /// Unsupported features.
     pub unsupported: Vec<Problem>,
 }
@@ -52,6 +56,12 @@ impl Definitions {
             self.flux.or(&hints::from_source(&definition));
             self.sources.push(definition);
         }
+        if let Some(source) = crate::spec::inline_source(object) {
+            self.sources
+                .extend(SourceDefinition::read(&Arc::new(source)));
+        }
+        self.controllers
+            .extend(crate::controllers::defined_by(object));
         self.apis.extend(crate::apis::registered_by(object));
         if let Some(provider) = Provider::of(object) {
             self.values.push(provider);
@@ -66,17 +76,17 @@ impl Definitions {
             self.outputs.push(output);
         }
         if let Some(instance) = instance(object) {
-            self.add_instance(object, instance);
+            self.add_instance(instance);
         }
         self.flux.or(&hints::from_object(object));
         self.unsupported.extend(unsupported::check(object));
     }
 
     /// Adds the source and Kustomization that a FluxInstance creates.
-    fn add_instance(&mut self, object: &Object, instance: Instance) {
+    fn add_instance(&mut self, instance: Instance) {
         self.flux.or(&FluxHints {
             version: instance.version,
-            strict: hints::strict_gate(&object.node),
+            strict: None,
         });
         let Some(sync) = instance.sync else {
             return;

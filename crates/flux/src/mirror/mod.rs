@@ -192,3 +192,31 @@ pub(crate) fn lookup_failure(
     let failures = mirrors.iter().filter_map(|mirror| mirror.absence(request));
     failures.max_by_key(|failure| failure.grounds)
 }
+
+/// Selects a tag in the first mirror that has a match. Fails if the range has tags, but the
+/// filter excludes all of them.
+pub(crate) fn select_tag(
+    mirrors: &[Arc<dyn Mirror>],
+    url: &str,
+    selector: &version_range::TagSelector<'_>,
+) -> Result<Option<EcoString>, EcoString> {
+    let is_excluded = std::cell::Cell::new(false);
+    let choose = |tags: &[EcoString]| {
+        let tag = selector.select(tags);
+        if tag.is_none() && version_range::select_artifact_tag(tags, selector.range).is_some() {
+            is_excluded.set(true);
+        }
+        tag
+    };
+    match mirrors
+        .iter()
+        .find_map(|mirror| mirror.choose_tag(url, &choose))
+    {
+        None if is_excluded.get() => Err(eco_format!(
+            "no available tag of {} in the range {} matches `semverFilter`",
+            url::canonical_url(url),
+            selector.range
+        )),
+        tag => Ok(tag),
+    }
+}

@@ -78,6 +78,13 @@ pub(crate) struct Include {
 }
 
 impl SourceDefinition {
+    /// Returns `semver` and `semverFilter` if both are in effect.
+    pub fn filtered_range(&self) -> Option<(&str, &str)> {
+        let range = self.reference.as_deref()?.strip_prefix("semver:")?;
+        let filter = self.object.node.str_at(&["spec", "ref", "semverFilter"])?;
+        (self.key.kind == "OCIRepository" && !filter.is_empty()).then_some((range, filter))
+    }
+
     /// Parses an object. Returns `None` if it is not a source.
     pub fn read(object: &Arc<Object>) -> Option<SourceDefinition> {
         let identity = &object.identity;

@@ -49,6 +49,7 @@ impl Walk<'_> {
             version: self.entrypoint.bootstrap.version.clone(),
             strict: None,
         });
+        self.read_controller_flags();
         self.record_root_source();
     }
 

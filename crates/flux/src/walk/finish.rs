@@ -26,10 +26,11 @@ impl Walk<'_> {
         let mut composites = std::mem::take(&mut self.composites);
         let root = &self.entrypoint.bootstrap.source;
         let mut sources = sources(self.workspace, root, &self.slots, &mut composites);
-        // Sources that only releases read are not opened.
+        // Chart repositories and chart artifacts are not opened as trees.
         for slot in reachable(&self.slots) {
-            if let Spec::Kustomization(spec) = &slot.spec
-                && let Some(reference) = &spec.source
+            if let Some(reference) = slot.spec.source()
+                && (!slot.key.kind.installs_chart()
+                    || (reference.kind == "GitRepository" && !slot.suspended))
             {
                 sources.content(&slot.flux_cluster, &reference.into());
             }
@@ -56,6 +57,7 @@ impl Walk<'_> {
             .map(|slot| component(slot, &new_index, &mut sources))
             .collect();
         clear_cluster_scoped_namespaces(&mut components);
+        crate::controllers::effects::apply(&self.flags, &mut components);
         if let (Some(span), Some(root)) = (self.over_limit, components.first_mut()) {
             root.problems.push(Problem::RenderGap {
                 what: "components beyond the limit per entrypoint".into(),
@@ -72,6 +74,7 @@ impl Walk<'_> {
             assumptions: self.assumptions(),
             flux_version: flux_version::display_version(&self.hints),
             strict_substitution: flux_version::is_strict(&self.hints),
+            flags: self.flags.clone(),
             components,
             versions: model::Versions::new(
                 self.workspace.settings.kube_version(&self.entrypoint.path),
@@ -139,6 +142,11 @@ impl Walk<'_> {
         }));
         preexisting.push(root);
         preexisting.retain(|identity| !is_rendered(components, identity));
+        // helm-controller creates an inline source on demand, so its release never lacks it.
+        let inline = components
+            .iter()
+            .filter_map(|c| crate::spec::inline_source(c.object.as_ref()?));
+        preexisting.extend(inline.map(|source| source.identity));
         preexisting
     }
 
@@ -263,13 +271,17 @@ fn component(slot: &Slot, new_index: &[Option<usize>], sources: &mut SourceTable
             *ignored = sources.ignores(&slot.flux_cluster, key, path);
         }
     }
+    let mut spec = slot.spec.clone();
+    if let Spec::HelmRelease(spec) = &mut spec {
+        spec.hook_events.clone_from(&slot.definitions.hook_events);
+    }
     Component {
         key: slot.key.clone(),
         home: slot.flux_cluster.clone(),
         cluster: slot.target_cluster.clone(),
         parents,
         object: slot.object.clone(),
-        spec: slot.spec.clone(),
+        spec,
         source: source.filter(|key| sources.is_known(&slot.flux_cluster, key)),
         suspended: slot.suspended,
         state: slot.state.clone(),
@@ -303,7 +315,9 @@ fn all_sources(
         .outputs
         .iter()
         .map(|(id, output)| (id.clone(), None, output.span));
-    let root = (InCluster::local(sources.root.key.clone()), None, Span::NONE);
+    let definition = sources.root.definition.as_ref();
+    let span = definition.map_or(Span::NONE, |definition| definition.object.node.span);
+    let root = (InCluster::local(sources.root.key.clone()), None, span);
     let mut all: Vec<_> = defined.chain(generated).chain([root]).collect();
     // A source object takes precedence over a generated one with the same key.
     all.sort_by(|a, b| (&a.0, a.1.is_none()).cmp(&(&b.0, b.1.is_none())));

@@ -20,7 +20,7 @@ use crate::walk::build::{self, Job};
 use crate::walk::component::{Cluster, Slot};
 use crate::walk::plan::{ComponentInputs, Plan};
 use crate::workspace::Workspace;
-use crate::{Progress, flux_version, spec};
+use crate::{Progress, controllers, flux_version, spec};
 
 /// A walk from one entrypoint.
 pub(crate) struct Walk<'a> {
@@ -32,6 +32,7 @@ pub(crate) struct Walk<'a> {
     /// The latest capabilities of each cluster.
     capabilities: FxHashMap<EcoString, Arc<helm::Capabilities>>,
     pub hints: FluxHints,
+    pub flags: model::ControllerFlags,
     /// Whether the root and its source are explicit or have already been inferred.
     pub inferred: bool,
     /// The first Flux object that exceeded the component limit.
@@ -59,6 +60,7 @@ impl<'a> Walk<'a> {
             composites: Vec::new(),
             capabilities: FxHashMap::default(),
             hints: FluxHints::default(),
+            flags: model::ControllerFlags::default(),
             over_limit: None,
             inferred: entrypoint.bootstrap.origin != BootstrapOrigin::Implied,
             entrypoint,
@@ -109,7 +111,7 @@ impl<'a> Walk<'a> {
     /// Returns new plans for the components that are out of date.
     fn changed_plans(&mut self) -> Plans {
         let strict = flux_version::is_strict(&self.hints);
-        let helm3 = flux_version::has_helm3(&self.hints);
+        let skips_hooks = flux_version::post_render_skips_hooks(&self.hints);
         let implied = self.entrypoint.bootstrap.origin == BootstrapOrigin::Implied;
         let values = self.values();
         let apis = self.apis();
@@ -135,6 +137,12 @@ impl<'a> Walk<'a> {
                     let latest = capabilities.clone();
                     self.capabilities
                         .insert(slot.target_cluster.clone(), latest);
+                    let flags = self.flags.for_object(
+                        &slot.flux_cluster,
+                        controllers::HELM,
+                        Some(&slot.node),
+                    );
+                    let helm3 = skips_hooks || flags.is_enabled("UseHelm3Defaults");
                     let cluster = Cluster {
                         capabilities,
                         helm3,
@@ -152,6 +160,22 @@ impl<'a> Walk<'a> {
         drop(sources);
         self.composites = composites;
         changed
+    }
+
+    /// Collects the flags of the controllers that the components install.
+    pub(super) fn read_controller_flags(&mut self) {
+        let processes = reachable(&self.slots).map(|slot| {
+            (
+                &slot.target_cluster,
+                slot.definitions.controllers.as_slice(),
+            )
+        });
+        self.flags = controllers::combine(processes, &self.workspace.controller_args);
+        let flags = self.flags.for_object("", controllers::KUSTOMIZE, None);
+        self.hints.strict = self
+            .hints
+            .strict
+            .or(flags.gate("StrictPostBuildSubstitutions"));
     }
 
     /// Indexes the ConfigMaps and Secrets of all components.

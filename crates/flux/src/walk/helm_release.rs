@@ -11,7 +11,7 @@ use crate::build::Outcome;
 use crate::chart::{ChartRequest, LoadError};
 use crate::compose::{self, Release, RenderError, Request, chart_span, version_span};
 use crate::engine::{ComposedRelease, Engine};
-use crate::extract::extract;
+use crate::extract::{Definitions, extract};
 use crate::values::ValuesSource;
 use crate::walk::build::{JobResult, state};
 use crate::workspace::Workspace;
@@ -25,7 +25,7 @@ pub(crate) struct ReleaseInputs {
     pub values: Vec<ValuesSource>,
     /// The cluster's Kubernetes version and APIs.
     pub capabilities: Arc<helm::Capabilities>,
-    /// Whether the controller uses Helm 3 defaults.
+    /// Whether post-renderers skip hooks by default, as in Helm 3.
     pub helm3: bool,
 }
 
@@ -89,7 +89,10 @@ pub(crate) fn build(
         },
     };
     JobResult {
-        definitions: extract(&release.objects),
+        definitions: Definitions {
+            hook_events: release.hook_events,
+            ..extract(&release.objects)
+        },
         state: state(release.outcome, release.objects),
         problems: release.problems,
         api_queries,

@@ -35,7 +35,20 @@ pub fn render(
     settings: &Settings,
     progress: &(dyn Fn(Progress<'_>) + Sync),
 ) -> Repository {
-    let workspace = Workspace::new(tree, source_map.clone(), settings);
+    let args = config::ControllerArgs::default();
+    render_with_args(tree, source_map, settings, args, progress)
+}
+
+/// Like [`render`], with controller arguments that are set outside the repository.
+pub fn render_with_args(
+    tree: Tree,
+    source_map: Arc<SourceMap>,
+    settings: &Settings,
+    controller_args: config::ControllerArgs,
+    progress: &(dyn Fn(Progress<'_>) + Sync),
+) -> Repository {
+    let mut workspace = Workspace::new(tree, source_map.clone(), settings);
+    workspace.controller_args = controller_args;
     let (mut worlds, build_inputs): (Vec<RenderedEntrypoint>, Vec<Vec<BuildInputs>>) =
         match workspace.repository() {
             Ok(documents) => entrypoints(&documents, &settings.entrypoints)

@@ -21,6 +21,7 @@ const LAYERS: &[&str] = &[
     "chart",
     "source",
     "artifact_generator",
+    "controllers",
     "instance",
     "values",
     "apis",

@@ -8,4 +8,5 @@ mod layering;
 mod recursion;
 mod sources;
 mod support;
+mod tags;
 mod values;

@@ -96,7 +96,6 @@ fn same_url_and_revision_resolve_to_this_repository() {
     };
     for same in [
         "{url: 'https://git.example.com/team/fleet.git', ref: {branch: main}}",
-        "{url: 'https://git.example.com/team/fleet'}",
         "{url: 'https://git.example.com/team/fleet', ref: {name: refs/heads/main}}",
     ] {
         assert_eq!(

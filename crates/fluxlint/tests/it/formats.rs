@@ -139,7 +139,7 @@ fn junit() {
       <failure type="FL-S001" message="variable `${domian}` is not defined for `flux-system/gateway`, but is used in ConfigMap `gateway/gateway`">error[FL-S001] undefined-variable: variable `${domian}` is not defined for `flux-system/gateway`, but is used in ConfigMap `gateway/gateway`
   --&gt; apps/gateway/config.yaml:6:13
   object: ConfigMap/gateway/gateway
-  note: Flux 2.9 fails the whole Kustomization (&quot;variable not set (strict mode)&quot;); objects that were already applied keep running
+  note: Flux 2.10 fails the whole Kustomization (&quot;variable not set (strict mode)&quot;); objects that were already applied keep running
   help: did you mean `${domain}`?</failure>
 ...
 </testsuites>

@@ -166,18 +166,18 @@ fn a_commit_concerns_what_comes_after_it() {
         .success()
         .stdout_eq(str![[r#"
 cluster: after a commit that changes flux-system/database
-at most 10m40s
-  GitRepository/flux-system/flux-system is polled at its interval: up to 2m
+at most 10m46s
+  GitRepository/flux-system/flux-system is polled at its interval: up to 2m06s
 
 critical path
-      2m      +2m  GitRepository/flux-system/flux-system is polled at its interval
-   7m05s   +5m05s  `flux-system/database` becomes healthy [cluster/kustomizations.yaml:8]
-   7m35s     +30s  `flux-system/shop` cannot start until `flux-system/database` is ready (`dependsOn`) [cluster/kustomizations.yaml:23]
-  10m40s   +3m05s  `flux-system/shop` becomes healthy [cluster/kustomizations.yaml:25]
+   2m06s   +2m06s  GitRepository/flux-system/flux-system is polled at its interval
+   7m11s   +5m05s  `flux-system/database` becomes healthy [cluster/kustomizations.yaml:8]
+   7m41s     +30s  `flux-system/shop` cannot start until `flux-system/database` is ready (`dependsOn`) [cluster/kustomizations.yaml:23]
+  10m46s   +3m05s  `flux-system/shop` becomes healthy [cluster/kustomizations.yaml:25]
 
 component             earliest    latest     slack  critical
-flux-system/database        0s     7m05s        0s  yes
-flux-system/shop            0s    10m40s        0s  yes
+flux-system/database        0s     7m11s        0s  yes
+flux-system/shop            0s    10m46s        0s  yes
 
 "#]]);
     let receiver = "\
@@ -197,7 +197,7 @@ spec:
     let files = [FILES, &[("cluster/receiver.yaml", receiver)]].concat();
     let reported = timing_of(&files, &["--scenario", "commit=shop"]).success();
     let text = String::from_utf8(reported.get_output().stdout.clone()).unwrap();
-    assert!(text.contains("at most 3m05s\n"), "{text}");
+    assert!(text.contains("at most 3m40s\n"), "{text}");
     assert!(
         text.contains("a Receiver notifies Flux of commits"),
         "{text}"

@@ -5,7 +5,10 @@ use kubeapi::Crd;
 use model::{Component, Measured, Object, Retry};
 use schedule::Delay;
 
+use crate::build::controllers;
 use crate::build::linked::Linked;
+pub(crate) use crate::build::release::Attempts;
+use crate::build::release::Release;
 use crate::types::{Cause, Event, Export, Import, apply_policy, resource};
 
 const SECOND: u64 = 1_000_000_000;
@@ -15,27 +18,6 @@ const STAGE: u64 = 60 * SECOND;
 const POLL: u64 = 5 * SECOND;
 /// The maximum backoff of a release that failed before Helm stored it (`--max-retry-delay`).
 const MAX_BACKOFF: u64 = 15 * 60 * SECOND;
-
-/// The installation attempts of a release to include in a delay.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Attempts {
-    /// All attempts that its retries allow.
-    All,
-    /// All attempts, or only the first if retries are unlimited.
-    Bounded,
-    /// Only the first attempt.
-    First,
-}
-
-/// Returns the delay between the start of a component and all its objects being applied.
-pub(crate) fn apply(component: &Component) -> Delay {
-    if !component.key.kind.applies_in_stages() {
-        return Delay::ZERO;
-    }
-    let stages = [definitions(component), has_classes(component)];
-    let waits = stages.iter().filter(|stage| **stage).count() as u64;
-    Delay::up_to(waits * STAGE)
-}
 
 /// Returns the duration of a component's first apply stage.
 pub(crate) fn first_stage(component: &Component) -> Delay {
@@ -65,14 +47,13 @@ fn has_classes(component: &Component) -> bool {
         .any(|object| object.identity.kind.ends_with("Class"))
 }
 
-/// Returns the delay between a component being applied and being ready. `timeout` overrides the
-/// component's own.
-pub(crate) fn health(component: &Component, attempts: Attempts, timeout: Option<u64>) -> Delay {
-    let timeout = timeout.unwrap_or_else(|| component.timeout());
-    match component.key.kind.installs_chart() {
-        true => release_health(component, attempts, timeout),
-        false => health_checks(component, timeout),
-    }
+/// Whether a component has an object of one of the comma-separated `group/Kind` pairs.
+fn has_kinds(component: &Component, kinds: &str) -> bool {
+    kinds.split(',').map(str::trim).any(|entry| {
+        let (group, kind) = entry.rsplit_once('/').unwrap_or(("", entry));
+        let mut objects = component.objects().iter();
+        objects.any(|object| object.identity.group == group && object.identity.kind == kind)
+    })
 }
 
 fn health_checks(component: &Component, timeout: u64) -> Delay {
@@ -88,34 +69,6 @@ fn health_checks(component: &Component, timeout: u64) -> Delay {
     }
 
     Delay::up_to(timeout.saturating_add(POLL))
-}
-
-/// Returns the duration of a Helm installation. The timeout applies separately to the objects,
-/// each hook and the tests, and again to the uninstall after a failed attempt.
-fn release_health(component: &Component, attempts: Attempts, timeout: u64) -> Delay {
-    let objects = u64::from(component.waits_for_all());
-    let waits = |hooks: [&str; 2]| timeout.saturating_mul(objects + count_hooks(component, hooks));
-    let tests = if component.runs_tests() { timeout } else { 0 };
-    let install = waits(["pre-install", "post-install"]).saturating_add(tests);
-    let uninstall = waits(["pre-delete", "post-delete"]);
-    match (component.retry_limit(), attempts) {
-        (_, Attempts::First) | (None, Attempts::Bounded) => Delay::up_to(install),
-        (Some(retries), _) => {
-            let again = uninstall.saturating_add(install).saturating_mul(retries);
-            Delay::up_to(install.saturating_add(again))
-        }
-        (None, Attempts::All) => Delay::unlimited(0),
-    }
-}
-
-/// Counts the hooks that run at these events.
-fn count_hooks(component: &Component, events: [&str; 2]) -> u64 {
-    let is_hook = |object: &Object| {
-        let hooks = object.annotation("helm.sh/hook").unwrap_or_default();
-        hooks.split(',').any(|hook| events.contains(&hook.trim()))
-    };
-    let objects = component.objects().iter();
-    objects.filter(|object| is_hook(object)).count() as u64
 }
 
 /// Returns the delay between an object being applied and being reconciled. Pods are assumed to
@@ -142,6 +95,62 @@ fn pod_startup(component: &Component) -> Delay {
 }
 
 impl Linked<'_> {
+    /// Returns the delay between the start of a component and all its objects being applied.
+    pub(crate) fn apply_delay(&self, component: &Component) -> Delay {
+        if !component.key.kind.applies_in_stages() {
+            return Delay::ZERO;
+        }
+        let custom = self
+            .world
+            .flags
+            .of(component)
+            .value("custom-apply-stage-kinds");
+        let custom = custom.is_some_and(|kinds| has_kinds(component, kinds));
+        let stages = [definitions(component), has_classes(component), custom];
+        let waits = stages.iter().filter(|stage| **stage).count() as u64;
+        Delay::up_to(waits * STAGE)
+    }
+
+    /// Returns the delay between a component being applied for the first time and being ready.
+    /// `timeout` overrides the component's own.
+    pub(crate) fn health_delay(
+        &self,
+        component: &Component,
+        attempts: Attempts,
+        timeout: Option<u64>,
+    ) -> Delay {
+        if let Some(release) = self.release(component, timeout) {
+            return release.install(attempts);
+        }
+        let timeout = timeout.unwrap_or_else(|| component.timeout());
+        let delay = health_checks(component, timeout);
+        if attempts == Attempts::First || !self.own_deployment_fails_early(component, timeout) {
+            return delay;
+        }
+        delay.plus(Delay::up_to(self.retry_cost(component).unwrap_or(0)))
+    }
+
+    /// Returns the timing settings of a release. `timeout` overrides its own.
+    pub(crate) fn release<'r>(
+        &'r self,
+        component: &'r Component,
+        timeout: Option<u64>,
+    ) -> Option<Release<'r>> {
+        Some(Release {
+            component,
+            spec: component.release()?,
+            flags: self.world.flags.of(component),
+            timeout,
+        })
+    }
+
+    /// Returns the time from a Kustomization's failure until it runs its health checks again.
+    /// kustomize-controller adds no jitter to this pause.
+    pub(crate) fn retry_cost(&self, component: &Component) -> Option<u64> {
+        let pause = component.retry_period()?;
+        Some(pause.saturating_add(self.apply_delay(component).worst.unwrap_or(0)))
+    }
+
     /// Returns the delay between the event of another component's object and its health check
     /// passing.
     pub(crate) fn until_healthy(&self, import: &Import, export: &Export) -> Delay {
@@ -166,9 +175,12 @@ impl Linked<'_> {
         matches!(self.event_of(import, export), Event::Working(..))
     }
 
-    /// Returns the interval at which dependencies are checked again.
-    pub(crate) fn requeue(&self) -> u64 {
-        self.controllers.requeue
+    /// Returns the interval at which a component's dependencies are checked again.
+    pub fn requeue(&self, at: usize) -> u64 {
+        self.component(at)
+            .map_or(self.controllers.requeue, |component| {
+                controllers::requeue(self.config, self.world.flags.of(component))
+            })
     }
 
     /// Returns the measured duration of a component.
@@ -186,9 +198,9 @@ impl Linked<'_> {
         match import.cause {
             Cause::Source => Delay::up_to(match component.retry_period() {
                 Some(pause) if !self.is_triggered_by_source(import.component) => {
-                    pause.max(self.requeue())
+                    pause.max(self.requeue(import.component))
                 }
-                _ => self.requeue(),
+                _ => self.requeue(import.component),
             }),
             // source-controller does not watch Secrets, and retries with exponential backoff.
             Cause::Credentials if import.acting.is_some() => Delay::up_to(MAX_BACKOFF),
@@ -197,12 +209,13 @@ impl Linked<'_> {
             // Other controllers watch the resources they require.
             _ if import.acting.is_some() => Delay::ZERO,
             Cause::HealthCheck => poll(),
+            _ if self.is_triggered_by(import) => Delay::ZERO,
             _ => Delay::up_to(match component.retry() {
                 Retry::Periodic { pause, .. } => pause,
                 // A release that Helm has stored is retried after the strategy's own pause.
                 Retry::Backoff {
                     pause: Some(pause), ..
-                } => MAX_BACKOFF.max(pause),
+                } => MAX_BACKOFF.max(self.world.flags.of(component).with_jitter(pause)),
                 _ => MAX_BACKOFF,
             }),
         }

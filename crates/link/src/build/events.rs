@@ -191,8 +191,10 @@ impl Builder<'_, '_> {
             [Phase::Start, Phase::Applied, Phase::Ready].map(|phase| self.event(at, phase));
         let own = Reason::new(EdgeKind::Own, component.span());
         self.graph
-            .precede(start, applied, delay::apply(component), own);
-        let health = delay::health(component, self.options.attempts, None);
+            .precede(start, applied, self.linked.apply_delay(component), own);
+        let health = self
+            .linked
+            .health_delay(component, self.options.attempts, None);
         let span = match component.explicit_timeout() {
             Some(_) => field_span(component, &["spec", "timeout"]),
             None => component.span(),
@@ -288,7 +290,7 @@ impl Builder<'_, '_> {
                     .linked
                     .component(target)
                     .map_or(&[][..], |component| &component.parents);
-                let requeue = Delay::up_to(self.linked.requeue());
+                let requeue = Delay::up_to(self.linked.requeue(import.component));
                 let producers: Vec<_> = parents
                     .iter()
                     .map(|parent| self.producer((*parent, Phase::Applied), requeue, reason))
@@ -296,7 +298,7 @@ impl Builder<'_, '_> {
                 self.graph.need(event, reason, producers);
             }
             Cause::DependsOn { .. } => {
-                let requeue = Delay::up_to(self.linked.requeue());
+                let requeue = Delay::up_to(self.linked.requeue(import.component));
                 let ready = self.event(target, Phase::Ready);
                 self.graph.precede(ready, event, requeue, reason);
             }

@@ -110,12 +110,6 @@ impl<'a> Linked<'a> {
 
     /// Whether Flux has at least this version. An unknown version counts as the newest.
     pub fn is_flux_since(&self, major: u32, minor: u32) -> bool {
-        let mut release = self.world.flux_version.trim_start_matches('v').split('.');
-        let mut number = || release.next().and_then(|n| n.parse::<u32>().ok());
-        match (number(), number()) {
-            (Some(is), Some(at)) if is == major => at >= minor,
-            (Some(is), _) => is > major,
-            (None, _) => true,
-        }
+        self.world.is_flux_since(major, minor)
     }
 }

@@ -56,19 +56,8 @@ impl Linked<'_> {
         }
         if parent.key.kind.installs_chart() {
             let hook = object.is_some_and(|o| o.annotation("helm.sh/hook").is_some());
-            return !hook && self.waits_for_custom(parent);
+            return !hook && !self.world.uses_legacy_wait(parent);
         }
         object.is_none_or(|object| apply_policy(object).waited_for)
-    }
-
-    /// Whether a release waits for custom resources. Helm's poller (Flux 2.8 and later) does;
-    /// the legacy strategy supports built-in kinds only.
-    fn waits_for_custom(&self, release: &Component) -> bool {
-        let object = release.object.as_ref();
-        let strategy = object.and_then(|o| o.node.str_at(&["spec", "waitStrategy", "name"]));
-        match strategy {
-            Some(strategy) => strategy == "poller",
-            None => self.is_flux_since(2, 8),
-        }
     }
 }

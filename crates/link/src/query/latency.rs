@@ -1,12 +1,12 @@
 //! The delay until Flux notices a commit or a changed ConfigMap or Secret.
 
 use catalog::SOURCE_GROUP;
-use model::{Component, Object, SourceKey};
-use schedule::{Delay, Producer};
+use model::{Object, SourceKey};
+use schedule::Delay;
 use yaml::Node;
 
 use crate::build::linked::Linked;
-use crate::types::{Cause, Event, FetchTrigger, Import, Reason, SourceLatency};
+use crate::types::{Cause, FetchTrigger, Import, SourceLatency};
 
 /// The interval that `flux bootstrap` sets on the root source, in nanoseconds.
 const DEFAULT: u64 = 60_000_000_000;
@@ -15,6 +15,7 @@ const NOTIFICATION_GROUP: &str = "notification.toolkit.fluxcd.io";
 impl Linked<'_> {
     /// Returns the delay between a commit and the next fetch of a component's source.
     pub fn source_latency(&self, component: usize) -> SourceLatency {
+        let home = self.component(component).map_or("", |c| c.home.as_str());
         let source = self.component(component).and_then(|c| c.source.clone());
         let found = source.as_ref().and_then(|source| self.source(source));
         let interval = found
@@ -22,14 +23,16 @@ impl Linked<'_> {
             .and_then(|text| text.parse::<config::Duration>().ok());
         let has_receiver = source
             .as_ref()
-            .is_some_and(|source| self.has_receiver(source));
+            .is_some_and(|source| self.has_receiver(source, found));
+        let node = found.map(|object| &*object.node);
+        let flags = self.world.flags.for_object(home, "source-controller", node);
         let (delay, basis) = match interval {
             _ if has_receiver => (0, FetchTrigger::Receiver),
             Some(interval) => (interval.nanos, FetchTrigger::Interval),
             None => (DEFAULT, FetchTrigger::Assumed),
         };
         SourceLatency {
-            delay,
+            delay: flags.with_jitter(delay),
             source,
             basis,
         }
@@ -45,10 +48,16 @@ impl Linked<'_> {
         })
     }
 
-    /// Whether a Receiver names the source.
-    fn has_receiver(&self, key: &SourceKey) -> bool {
+    /// Whether an active Receiver selects the source.
+    fn has_receiver(&self, key: &SourceKey, source: Option<&Object>) -> bool {
         let mut receivers = self.every_object().filter(|object| {
-            object.identity.kind == "Receiver" && object.identity.group == NOTIFICATION_GROUP
+            object.identity.kind == "Receiver"
+                && object.identity.group == NOTIFICATION_GROUP
+                && object
+                    .node
+                    .path(&["spec", "suspend"])
+                    .and_then(Node::as_bool)
+                    != Some(true)
         });
         receivers.any(|receiver| {
             let resources = receiver.node.path(&["spec", "resources"]);
@@ -58,9 +67,9 @@ impl Linked<'_> {
                 .any(|resource| {
                     let namespace = resource.str_at(&["namespace"]);
                     resource.str_at(&["kind"]) == Some(&key.kind)
-                        && resource
-                            .str_at(&["name"])
-                            .is_some_and(|name| name == "*" || name == key.name)
+                        && resource.str_at(&["name"]).is_some_and(|name| {
+                            name == key.name || (name == "*" && matches_labels(resource, source))
+                        })
                         && namespace.unwrap_or(&receiver.identity.namespace) == key.namespace
                 })
         })
@@ -72,33 +81,26 @@ impl Linked<'_> {
         components.flat_map(|component| component.objects().iter().map(AsRef::as_ref))
     }
 
-    /// Whether a change to a ConfigMap or Secret triggers its consumers immediately. This
-    /// requires the label `reconcile.fluxcd.io/watch: Enabled` and Flux 2.7 or later.
-    pub fn is_watched(&self, object: &Object) -> bool {
-        const WATCH: &str = "reconcile.fluxcd.io/watch";
-        self.is_flux_since(2, 7) && object.label(WATCH).is_some_and(|value| value == "Enabled")
-    }
-
     /// Returns the delay until a component is reconciled after its variables or values change.
-    pub(crate) fn change_latency(&self, import: &Import, producer: &Producer<Reason>) -> Delay {
-        if !matches!(import.cause, Cause::Substitute | Cause::Values) {
-            return Delay::ZERO;
+    pub(crate) fn change_latency(&self, import: &Import) -> Delay {
+        let is_read = matches!(import.cause, Cause::Substitute | Cause::Values);
+        match self.component(import.component) {
+            Some(reader) if is_read && !self.is_triggered_by(import) => {
+                let interval = reader.interval().unwrap_or(0);
+                Delay::up_to(self.world.flags.of(reader).with_jitter(interval))
+            }
+            _ => Delay::ZERO,
         }
-        let provider = self.graph.key(producer.event).and_then(Event::component);
-        let exports = self.exports.producers(&import.place);
-        let watched = provider.is_some_and(|(provider, _)| {
-            exports.iter().any(|export| {
-                let objects = self.component(provider).map_or(&[][..], |c| c.objects());
-                let object = export.object.and_then(|at| objects.get(at));
-                export.component == provider && object.is_some_and(|object| self.is_watched(object))
-            })
-        });
-        if watched {
-            return Delay::ZERO;
-        }
-        let interval = self
-            .component(import.component)
-            .and_then(Component::interval);
-        Delay::up_to(interval.unwrap_or(0))
     }
+}
+
+/// Whether a Receiver's wildcard entry selects a source. It is invalid without `matchLabels`.
+fn matches_labels(entry: &Node, source: Option<&Object>) -> bool {
+    let labels = entry.get("matchLabels").filter(|labels| labels.is_map());
+    labels.is_some_and(|labels| {
+        labels.entries().iter().all(|label| {
+            let value = source.and_then(|source| source.label(label.key.as_str()?));
+            value.is_some() && value == label.value.as_str()
+        })
+    })
 }

@@ -10,6 +10,7 @@ use rustc_hash::FxHashSet;
 use schedule::{Delay, End, Event as Node, Graph, Producer};
 use yaml::Span;
 
+use crate::build::fail_fast::{PROGRESS_DEADLINE, progress_deadline};
 use crate::build::linked::Linked;
 use crate::build::resolve::Providers;
 use crate::types::{Cause, ClusterResourceRef, Event, Phase, ResourceRef};
@@ -33,6 +34,8 @@ pub struct RetriesExhausted {
     pub worst: Option<u64>,
     /// Whether the requirement is inferred from values because the chart is not rendered.
     pub by_values: bool,
+    /// The progress deadline of a Deployment, if it ends an attempt before the timeout.
+    pub deadline: Option<u64>,
 }
 
 /// Maximum depth of the search in values.
@@ -44,6 +47,8 @@ struct PodRequirement {
     span: Span,
     events: Vec<(usize, Node)>,
     by_values: bool,
+    /// The shortest progress deadline of the Deployments that require it.
+    deadline: Option<u64>,
 }
 
 impl Linked<'_> {
@@ -51,12 +56,12 @@ impl Linked<'_> {
     pub fn exhausted_retries(&self) -> Vec<RetriesExhausted> {
         let components = self.world.components.iter().enumerate();
         components
-            .filter_map(|(at, component)| Some((at, retry_budget(component)?)))
-            .flat_map(|(at, budget)| self.late_requirements(at, budget))
+            .filter(|(_, component)| retry_budget(component, None).is_some())
+            .flat_map(|(at, component)| self.late_requirements(at, component))
             .collect()
     }
 
-    fn late_requirements(&self, release: usize, budget: u64) -> Vec<RetriesExhausted> {
+    fn late_requirements(&self, release: usize, component: &Component) -> Vec<RetriesExhausted> {
         let Some(start) = self.graph.find(&Event::Component(release, Phase::Start)) else {
             return Vec::new();
         };
@@ -92,6 +97,10 @@ impl Linked<'_> {
                 Some(first.saturating_sub(from))
             };
             let worst = after(&late);
+            let deadline = required
+                .deadline
+                .filter(|_| self.world.fails_fast(component));
+            let budget = retry_budget(component, deadline).unwrap_or(u64::MAX);
             if worst.is_none_or(|worst| worst > budget) {
                 let mut producers: Vec<usize> = required.events.iter().map(|(at, _)| *at).collect();
                 producers.dedup();
@@ -104,6 +113,7 @@ impl Linked<'_> {
                     best: soon.as_ref().and_then(after),
                     worst,
                     by_values: required.by_values,
+                    deadline: deadline.filter(|deadline| *deadline < component.timeout()),
                 });
             }
         }
@@ -129,6 +139,7 @@ impl Linked<'_> {
                     span: import.span,
                     events: events.collect(),
                     by_values: false,
+                    deadline: self.objects(import).filter_map(progress_deadline).min(),
                 });
             }
         }
@@ -171,6 +182,8 @@ impl Linked<'_> {
                     item: resource_ref.item,
                     span,
                     by_values: true,
+                    // Most charts run their pods in a Deployment.
+                    deadline: Some(PROGRESS_DEADLINE),
                 }
             })
             .collect()
@@ -228,12 +241,22 @@ impl Linked<'_> {
 
 /// Returns the total duration of all attempts. `None` if the component is suspended, does not
 /// wait or retries indefinitely.
-fn retry_budget(component: &Component) -> Option<u64> {
+fn retry_budget(component: &Component, deadline: Option<u64>) -> Option<u64> {
     if component.suspended || !component.waits_for_all() {
         return None;
     }
+    let spec = component.release()?;
     let attempts = component.retry_limit()?.saturating_add(1);
-    Some(component.timeout().saturating_mul(attempts))
+    let wait = |action| spec.timeout_of(action).min(deadline.unwrap_or(u64::MAX));
+    if !spec.retry_on_failure {
+        return Some(wait(spec.install()).saturating_mul(attempts));
+    }
+    // Each installation is retried once, as an upgrade. That succeeds if it does not wait.
+    let retry = spec
+        .effective_retry_interval()
+        .saturating_add(wait(spec.upgrade));
+    let both = wait(spec.install()).saturating_add(retry);
+    (!spec.upgrade.disable_wait).then(|| both.saturating_mul(attempts / 2))
 }
 
 /// Collects `env` and `envFrom` entries recursively. Any chart can only pass these to pods.

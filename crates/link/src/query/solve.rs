@@ -3,10 +3,11 @@
 use model::ComponentKind;
 use schedule::{Delay, End, Event as Node, Graph, Need, Pool, Producer, Task, Time, Times};
 
+use crate::build::controllers;
 use crate::build::delay::{self, Attempts};
 use crate::build::linked::Linked;
-use crate::build::resolve::Target;
-use crate::types::{Cause, EdgeKind, Event, Phase, Reason, Scenario, TimingQuery};
+use crate::query::commit::{Commit, Effect};
+use crate::types::{EdgeKind, Event, Phase, Reason, Scenario, TimingQuery};
 
 /// The worker pools, innermost first. A Kustomization occupies a worker while it waits for its
 /// releases, which need workers of helm-controller.
@@ -18,7 +19,9 @@ pub(crate) struct SolvedGraph {
     pub graph: Graph<Event, Reason>,
     pub best: Times,
     pub worst: Times,
-    /// In the order of [`POOLS`].
+    /// The kind and number of workers of each controller process, in the order of [`POOLS`].
+    pub processes: Vec<(ComponentKind, usize)>,
+    /// One pool per process.
     pub pools: Vec<Pool>,
     /// Per component, whether the scenario affects it.
     pub affected: Vec<bool>,
@@ -46,16 +49,32 @@ impl Linked<'_> {
         attempts: Attempts,
         limit_workers: bool,
     ) -> SolvedGraph {
+        let (commit, fetched) = match query.scenario {
+            Scenario::Commit(changed) => (
+                Some(Commit::new(self, changed, &query.without)),
+                self.source_latency(self.commit_reader(changed)).delay,
+            ),
+            _ => (None, 0),
+        };
+        let commit = commit.as_ref();
+        let effect = |event| commit.map_or(Effect::Changed, |commit| commit.effect(event));
         let mut plain = self.graph.adjusted(
-            |need| self.applies_in(query, need),
-            |need, producer| self.delay_in(query, attempts, need, producer),
+            |need| applies_in(query, need) && commit.is_none_or(|commit| commit.applies(need)),
+            |need, producer| self.delay_in(query, attempts, effect(need.event), need, producer),
         );
         if let Scenario::Failure(failed) = query.scenario {
             let ready = plain.event(Event::Component(failed, Phase::Ready));
             plain.need(ready, Reason::new(EdgeKind::Failed, yaml::Span::NONE), []);
         }
-        let affected = self.affected(query, &plain);
-        let tasks = tasks(&plain, &affected, self);
+        let affected = match commit {
+            Some(commit) => commit.affected(&plain),
+            None => vec![true; self.world.components.len()],
+        };
+        let (processes, tasks) = match limit_workers {
+            true => self.tasks(&plain, |start| effect(start) != Effect::None),
+            false => Default::default(),
+        };
+        let workers: Vec<usize> = processes.iter().map(|(_, workers)| *workers).collect();
         let mut late: Vec<Option<u64>> = vec![None; self.world.components.len()];
         let mut extra = 0;
         loop {
@@ -63,7 +82,6 @@ impl Linked<'_> {
             if self.find_late(&graph, query, extra, &mut late) {
                 continue;
             }
-            let workers = POOLS.map(|kind| self.controllers.workers(kind));
             let pools = match limit_workers {
                 true => graph.pools(&workers, &tasks),
                 false => Vec::new(),
@@ -73,14 +91,15 @@ impl Linked<'_> {
                 extra = wait;
                 continue;
             }
-            let at = |end| {
+            let at = |end, fetched| {
                 graph.times_given(end, |event| {
-                    self.fixed_time(query, end, &graph, event, &affected)
+                    commit?.fixed_time(&graph, event, fetched).map(Time::At)
                 })
             };
             return SolvedGraph {
-                best: at(End::Best),
-                worst: at(End::Worst),
+                best: at(End::Best, 0),
+                worst: at(End::Worst, fetched),
+                processes,
                 pools,
                 affected,
                 late,
@@ -89,63 +108,31 @@ impl Linked<'_> {
         }
     }
 
-    /// Whether a need applies in the scenario.
-    fn applies_in(&self, query: &TimingQuery, need: &Need<Reason>) -> bool {
-        let import = need.reason.import;
-        if import.is_some_and(|import| query.without.contains(&import)) {
-            return false;
-        }
-        let cause = import.and_then(|at| Some(self.imports.get(at)?.cause));
-        match (query.scenario, need.reason.why) {
-            (Scenario::Empty | Scenario::Failure(_), _) => true,
-            (
-                _,
-                EdgeKind::Own
-                | EdgeKind::Waits
-                | EdgeKind::HealthCheck
-                | EdgeKind::Suspended
-                | EdgeKind::Failed,
-            ) => true,
-            (Scenario::Restart, _) => false,
-            (Scenario::Commit(_), EdgeKind::AppliedBy) => true,
-            // If both share a source, the controller waits for the same revision. Otherwise the
-            // commit does not trigger the dependent component.
-            (Scenario::Commit(_), EdgeKind::DependsOn) => import
-                .and_then(|at| self.imports.get(at))
-                .is_some_and(|import| match self.target(import) {
-                    Target::Component(on) => self.share_source(import.component, on),
-                    Target::Object => false,
-                }),
-            (Scenario::Commit(_), _) => {
-                matches!(
-                    cause,
-                    Some(Cause::Substitute | Cause::Values | Cause::Source)
-                )
-            }
-        }
-    }
-
     fn delay_in(
         &self,
         query: &TimingQuery,
         attempts: Attempts,
+        effect: Effect,
         need: &Need<Reason>,
         producer: &Producer<Reason>,
     ) -> Delay {
         let phase = self.graph.key(need.event).and_then(Event::component);
         match (need.reason.why, phase) {
+            // Unchanged objects pass the first health check.
+            (EdgeKind::Own, Some((_, Phase::Ready))) if effect != Effect::Changed => delay::poll(),
+            (EdgeKind::Own, _) if effect != Effect::Changed => Delay::ZERO,
             (EdgeKind::Own, Some((at, Phase::Ready))) => self.health(query, attempts, at),
             (EdgeKind::Own, Some(_)) if query.scenario == Scenario::Restart => Delay::ZERO,
             (EdgeKind::Import, _) if matches!(query.scenario, Scenario::Commit(_)) => {
                 let import = need.reason.import.and_then(|at| self.imports.get(at));
-                import.map_or(Delay::ZERO, |import| self.change_latency(import, producer))
+                import.map_or(Delay::ZERO, |import| self.change_latency(import))
             }
             _ => producer.delay,
         }
     }
 
     /// Returns the delay between a component being applied and being ready.
-    fn health(&self, query: &TimingQuery, attempts: Attempts, at: usize) -> Delay {
+    pub(crate) fn health(&self, query: &TimingQuery, attempts: Attempts, at: usize) -> Delay {
         let Some(component) = self.component(at) else {
             return Delay::ZERO;
         };
@@ -154,73 +141,16 @@ impl Linked<'_> {
         if is_release && query.scenario == Scenario::Restart {
             return Delay::ZERO;
         }
-        let delay = delay::health(component, attempts, query.timeout(at));
+        let delay = match (query.scenario, self.release(component, query.timeout(at))) {
+            (Scenario::Commit(_), Some(release)) => release.upgrade(attempts),
+            _ => self.health_delay(component, attempts, query.timeout(at)),
+        };
         match self.measured(at) {
             None => delay,
             Some(measured) => match delay.worst {
                 Some(worst) => Delay::between(measured.least, worst),
                 None => Delay::unlimited(measured.least),
             },
-        }
-    }
-
-    /// Returns, per component, whether the scenario affects it.
-    fn affected(&self, query: &TimingQuery, graph: &Graph<Event, Reason>) -> Vec<bool> {
-        let components = self.world.components.len();
-        let Scenario::Commit(changed) = query.scenario else {
-            return vec![true; components];
-        };
-        let mut affected = vec![false; components];
-        let Some(start) = graph.find(&Event::Component(changed, Phase::Start)) else {
-            return affected;
-        };
-        let after = graph.after(start);
-        for event in graph.events() {
-            if after.get(event.index()) == Some(&true)
-                && let Some((at, _)) = graph.key(event).and_then(Event::component)
-                && let Some(slot) = affected.get_mut(at)
-            {
-                *slot = true;
-            }
-        }
-        affected
-    }
-
-    /// Returns the time of an event if the scenario fixes it.
-    fn fixed_time(
-        &self,
-        query: &TimingQuery,
-        end: End,
-        graph: &Graph<Event, Reason>,
-        event: Node,
-        affected: &[bool],
-    ) -> Option<Time> {
-        let at = graph.key(event).and_then(Event::component);
-        match (query.scenario, at) {
-            (Scenario::Commit(changed), Some((at, phase))) => {
-                if affected.get(at) != Some(&true) {
-                    return Some(Time::At(0));
-                }
-                // A component without an affected predecessor starts with the commit.
-                let has_cause = |need: &schedule::NeedId| {
-                    let producers = graph.get(*need).map_or(&[][..], |need| &need.producers);
-                    producers.iter().any(|producer| {
-                        let on = graph.key(producer.event).and_then(Event::component);
-                        on.is_some_and(|(on, _)| affected.get(on) == Some(&true))
-                    })
-                };
-                let caused = at != changed && graph.needs_of(event).iter().any(has_cause);
-                if phase != Phase::Start || caused {
-                    return None;
-                }
-                let pickup = match (end, self.share_source(at, changed)) {
-                    (End::Worst, true) => self.source_latency(changed).delay,
-                    _ => 0,
-                };
-                Some(Time::At(pickup))
-            }
-            (Scenario::Commit(_), None) => Some(Time::At(0)),
-            _ => None,
         }
     }
 
@@ -262,10 +192,10 @@ impl Linked<'_> {
             if slot.is_some() {
                 continue;
             }
-            let Some(retry_cost) = self.retry_cost(at) else {
+            let Some(component) = self.component(at) else {
                 continue;
             };
-            let Some(component) = self.component(at) else {
+            let Some(retry_cost) = self.retry_cost(component) else {
                 continue;
             };
             let limit = query.timeout(at).unwrap_or_else(|| component.timeout());
@@ -292,7 +222,9 @@ impl Linked<'_> {
                 })
                 .max();
             let too_late = match latest {
-                Some(Time::At(lag)) => lag.saturating_add(extra) > limit,
+                Some(Time::At(lag)) => {
+                    lag.saturating_add(extra) > limit || self.fails_early(at, limit)
+                }
                 Some(Time::Unlimited) => true,
                 Some(Time::Never) | None => false,
             };
@@ -329,12 +261,38 @@ impl Linked<'_> {
             .collect()
     }
 
-    /// Returns the time from a Kustomization's timeout until it runs its health checks again.
-    fn retry_cost(&self, at: usize) -> Option<u64> {
-        let component = self.component(at)?;
-        let pause = component.retry_period()?;
-        let apply = delay::apply(component).worst.unwrap_or(0);
-        Some(pause.saturating_add(apply))
+    /// Returns the controller processes and the reconciliations that occupy their workers. Each
+    /// shard is a process.
+    fn tasks(
+        &self,
+        graph: &Graph<Event, Reason>,
+        is_reconciled: impl Fn(Node) -> bool,
+    ) -> (Vec<(ComponentKind, usize)>, Vec<Task>) {
+        let (mut processes, mut tasks) = (Vec::new(), Vec::new());
+        let flags = &self.world.flags;
+        for kind in POOLS {
+            let mut shards = rustc_hash::FxHashMap::default();
+            let components = self.world.components.iter().enumerate();
+            for (at, component) in components.filter(|(_, c)| c.key.kind == kind) {
+                let pool = *shards.entry(flags.shard(component)).or_insert_with(|| {
+                    processes.push((
+                        kind,
+                        controllers::workers(self.config, kind, flags.of(component)),
+                    ));
+                    processes.len() - 1
+                });
+                let event = |phase| graph.find(&Event::Component(at, phase));
+                if let (Some(start), Some(end)) = (event(Phase::Start), event(Phase::Ready))
+                    && is_reconciled(start)
+                {
+                    tasks.push(Task { pool, start, end });
+                }
+            }
+            if shards.is_empty() {
+                processes.push((kind, self.controllers.workers(kind)));
+            }
+        }
+        (processes, tasks)
     }
 }
 
@@ -343,16 +301,19 @@ fn is_start(graph: &Graph<Event, Reason>, event: Node) -> bool {
     matches!(graph.key(event), Some(Event::Component(_, Phase::Start)))
 }
 
-fn tasks(graph: &Graph<Event, Reason>, affected: &[bool], linked: &Linked<'_>) -> Vec<Task> {
-    let components = linked.world.components.iter().enumerate();
-    components
-        .filter(|(at, _)| affected.get(*at) == Some(&true))
-        .filter_map(|(at, component)| {
-            Some(Task {
-                pool: POOLS.iter().position(|kind| *kind == component.key.kind)?,
-                start: graph.find(&Event::Component(at, Phase::Start))?,
-                end: graph.find(&Event::Component(at, Phase::Ready))?,
-            })
-        })
-        .collect()
+/// Whether a need remains after the query's what-if changes, and after a restart.
+fn applies_in(query: &TimingQuery, need: &Need<Reason>) -> bool {
+    let import = need.reason.import;
+    if import.is_some_and(|import| query.without.contains(&import)) {
+        return false;
+    }
+    query.scenario != Scenario::Restart
+        || matches!(
+            need.reason.why,
+            EdgeKind::Own
+                | EdgeKind::Waits
+                | EdgeKind::HealthCheck
+                | EdgeKind::Suspended
+                | EdgeKind::Failed
+        )
 }

@@ -3,7 +3,7 @@
 use ecow::EcoString;
 use schedule::{Event as Node, Graph, Time, Times};
 
-use crate::build::delay::{self, Attempts};
+use crate::build::delay::Attempts;
 use crate::build::linked::Linked;
 use crate::query::solve::{POOLS, SolvedGraph};
 use crate::types::{
@@ -30,7 +30,7 @@ impl Linked<'_> {
     /// Answers a timing query. Returns `None` if nothing becomes ready.
     pub fn timing_of(&self, query: &TimingQuery) -> Option<Timing> {
         let budget = self.solve(query, Attempts::All);
-        let unlimited = self.unlimited(&budget);
+        let unlimited = self.unlimited(query, &budget);
         let one_try = match unlimited.is_empty() {
             true => None,
             false => Some(self.solve(query, Attempts::Bounded)),
@@ -64,7 +64,7 @@ impl Linked<'_> {
             never: self.never(solved).len(),
             blocked: self.blocked(query, solved),
             pickup: match query.scenario {
-                Scenario::Commit(changed) => Some(self.source_latency(changed)),
+                Scenario::Commit(changed) => Some(self.source_latency(self.commit_reader(changed))),
                 _ => None,
             },
             measured: self.count_measured(solved),
@@ -84,7 +84,7 @@ impl Linked<'_> {
     /// `None` if nothing becomes ready.
     pub fn critical_of(&self, query: &TimingQuery) -> Option<u64> {
         let budget = self.solve_with(query, Attempts::All, false);
-        let solved = match self.unlimited(&budget).is_empty() {
+        let solved = match self.unlimited(query, &budget).is_empty() {
             true => budget,
             false => self.solve_with(query, Attempts::Bounded, false),
         };
@@ -122,15 +122,13 @@ impl Linked<'_> {
         found
     }
 
-    fn unlimited(&self, solved: &SolvedGraph) -> Vec<usize> {
+    fn unlimited(&self, query: &TimingQuery, solved: &SolvedGraph) -> Vec<usize> {
         let components = self.world.components.iter().enumerate();
         components
-            .filter(|(at, component)| {
+            .filter(|(at, _)| {
                 let ready = solved.graph.find(&Event::Component(*at, Phase::Ready));
                 solved.affected.get(*at) == Some(&true)
-                    && delay::health(component, Attempts::All, None)
-                        .worst
-                        .is_none()
+                    && self.health(query, Attempts::All, *at).worst.is_none()
                     && ready.is_some_and(|ready| solved.worst.at(ready) == Time::Unlimited)
             })
             .map(|(at, _)| at)
@@ -156,18 +154,24 @@ impl Linked<'_> {
         never
     }
 
+    /// Summarises each controller: the total wait of its shards, and the figures of the busiest.
     fn workers(&self, solved: &SolvedGraph) -> Vec<Workers> {
-        let pools = POOLS.into_iter().zip(&solved.pools);
-        pools
-            .map(|(kind, pool)| Workers {
+        let summarise = |kind: model::ComponentKind| {
+            let shards = solved.processes.iter().zip(&solved.pools);
+            let shards = shards.filter(|((of, _), _)| *of == kind);
+            let ((_, workers), busiest) = shards
+                .clone()
+                .max_by_key(|(_, pool)| pool.wait.unwrap_or(u64::MAX))?;
+            Some(Workers {
                 controller: kind.controller(),
                 kind,
-                workers: self.controllers.workers(kind),
-                enough: pool.enough,
-                held: pool.held,
-                wait: pool.wait,
+                workers: *workers,
+                enough: shards.clone().map(|(_, pool)| pool.enough).max()?,
+                held: busiest.held,
+                wait: shards.map(|(_, pool)| pool.wait).sum(),
             })
-            .collect()
+        };
+        POOLS.into_iter().filter_map(summarise).collect()
     }
 
     fn count_measured(&self, solved: &SolvedGraph) -> (usize, usize) {
@@ -196,9 +200,15 @@ impl Linked<'_> {
                             explained.message
                         )
                     }
+                    (Some(explained), _) if self.includes_early_failure(query, event, added) => {
+                        ecow::eco_format!(
+                            "{}; a Deployment exceeds its progress deadline first, which costs a retry",
+                            explained.message
+                        )
+                    }
                     (Some(explained), _) => explained.message.clone(),
                     (None, Scenario::Commit(changed)) if added > 0 => {
-                        ecow::eco_format!("{}", self.source_latency(changed))
+                        ecow::eco_format!("{}", self.source_latency(self.commit_reader(changed)))
                     }
                     (None, _) => "it has no prerequisites".into(),
                 };
@@ -212,6 +222,48 @@ impl Linked<'_> {
                 })
             })
             .collect()
+    }
+
+    /// Whether a Kustomization's step exceeds its timeout because of a progress deadline.
+    fn includes_early_failure(&self, query: &TimingQuery, event: &Event, added: u64) -> bool {
+        let Some((at, Phase::Ready)) = event.component() else {
+            return false;
+        };
+        self.component(at).is_some_and(|component| {
+            let timeout = query.timeout(at).unwrap_or_else(|| component.timeout());
+            added > timeout
+                && component.retry_period().is_some()
+                && self.own_deployment_fails_early(component, timeout)
+        })
+    }
+
+    /// Returns the Kustomizations that wait for a component whose measured duration exceeds
+    /// their timeout.
+    pub fn measured_inversions(&self) -> Vec<Inversion> {
+        let waits = self.graph.needs().map(|(_, need)| need);
+        let waits =
+            waits.filter(|need| matches!(need.reason.why, EdgeKind::Waits | EdgeKind::HealthCheck));
+        let inversion = |need: &schedule::Need<Reason>| {
+            let (parent, _) = self.graph.key(need.event)?.component()?;
+            let event = self.graph.key(need.producers.first()?.event)?;
+            let (child, phase) = event.component()?;
+            let takes = self.measured(child)?.most;
+            let timeout = self
+                .component(parent)
+                .filter(|c| c.retry_period().is_some())?
+                .timeout();
+            (phase == Phase::Ready && takes > timeout).then(|| Inversion {
+                parent,
+                timeout,
+                on: self.event_name(event),
+                component: Some(child),
+                takes,
+            })
+        };
+        let mut found: Vec<Inversion> = waits.filter_map(inversion).collect();
+        found.sort_by_key(|one| (one.parent, std::cmp::Reverse(one.takes)));
+        found.dedup_by_key(|one| one.parent);
+        found
     }
 
     fn windows(&self, solved: &SolvedGraph, horizon: u64) -> Vec<Window> {

@@ -2,6 +2,7 @@
 
 #![cfg(test)]
 
+mod behaviour;
 mod examples;
 mod fixture;
 mod imports;

@@ -151,16 +151,46 @@ impl Fetcher {
         let find = |refs: &Refs| match reference.strip_prefix("semver:") {
             Some(range) => {
                 let tag = choose(&refs.short("refs/tags/"), range)?;
-                refs.tag(&tag)
+                Some((refs.tag(&tag)?, refs.commits_of_version(&tag)))
             }
-            None => refs.commit(reference),
+            None => Some((refs.commit(reference)?, Vec::new())),
         };
         let (found, refs) = self.search(
             &names,
             |generation| self.refs(git, &names, generation),
             find,
         )?;
-        found.ok_or_else(|| no_reference(git, &refs, reference))
+        let (commit, equal) = found.ok_or_else(|| no_reference(git, &refs, reference))?;
+        Ok(self.newest_commit(git, equal).unwrap_or(commit))
+    }
+
+    /// Breaks a tie between equal versions by commit time, as source-controller does. Returns
+    /// `None` if there is no tie or the times are unavailable.
+    fn newest_commit(&self, git: &Git<'_>, commits: Vec<EcoString>) -> Option<EcoString> {
+        // Each commit costs one fetch.
+        const MAX_TIED: usize = 32;
+        if !(2..=MAX_TIED).contains(&commits.len()) {
+            return None;
+        }
+        let mut newest = None;
+        for commit in commits {
+            let what = eco_format!("the time of commit {commit} in {}", git.redacted);
+            let key = key("git-time", &[&git.redacted, &commit]);
+            let content = self.content(&Lookup::new(key, what, Validity::Permanent), || {
+                let scratch = self.cache.scratch_dir()?;
+                git.fetch(scratch.path(), &commit)?;
+                Ok(Fetched {
+                    bytes: git.commit_time(scratch.path(), &commit)?,
+                    facts: Facts::new(),
+                })
+            });
+            let time: i64 = String::from_utf8_lossy(&content.ok()?.0)
+                .trim()
+                .parse()
+                .ok()?;
+            newest = newest.max(Some((time, commit)));
+        }
+        newest.map(|(_, commit)| commit)
     }
 
     /// Lists the refs of a repository.

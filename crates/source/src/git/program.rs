@@ -160,6 +160,13 @@ impl<'a> Git<'a> {
         })
     }
 
+    /// Returns the committer time of a fetched commit, as seconds in decimal.
+    pub fn commit_time(&self, repository: &Path, commit: &str) -> Result<Vec<u8>, Error> {
+        let arguments = ["log", "-1", "--no-show-signature", "--format=%ct", commit];
+        let result = self.run_once(Some(repository), &arguments, false)?;
+        result.map_err(|(error, _)| error)
+    }
+
     /// Runs a git command that needs no network.
     fn run_local(&self, directory: &Path, arguments: &[&str]) -> Result<(), Error> {
         let result = self.run_once(Some(directory), arguments, false)?;

@@ -35,6 +35,19 @@ impl Refs {
         self.peeled(&eco_format!("refs/tags/{tag}"))
     }
 
+    /// Returns the distinct commits of the tags that equal `tag` apart from build metadata.
+    pub fn commits_of_version(&self, tag: &str) -> Vec<EcoString> {
+        fn version(tag: &str) -> Option<&str> {
+            tag.trim_start_matches('v').split('+').next()
+        }
+        let tags = self.short("refs/tags/");
+        let equal = tags.iter().filter(|other| version(other) == version(tag));
+        let mut commits: Vec<EcoString> = equal.filter_map(|tag| self.tag(tag)).collect();
+        commits.sort();
+        commits.dedup();
+        commits
+    }
+
     /// Returns the names that start with `prefix`, with the prefix removed.
     pub fn short(&self, prefix: &str) -> Vec<EcoString> {
         let names = self.0.iter().filter(|(name, _)| !name.ends_with("^{}"));

@@ -15,7 +15,8 @@ const MAX_VERSIONS: usize = 400_000;
 /// The maximum size of an index that cannot be streamed, in bytes.
 const MAX_TREE_BYTES: usize = 4 << 20;
 
-/// The versions of each chart in a repository, in index order.
+/// The versions of each chart in a repository, in index order. Of versions that differ only in
+/// build metadata, the most recently created comes first, because Flux prefers it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Index {
     charts: BTreeMap<String, Vec<IndexEntry>>,
@@ -106,6 +107,11 @@ struct Reader {
     versions: usize,
     /// The version that is being read.
     entry: IndexEntry,
+    /// Its `created` timestamp.
+    created: Option<String>,
+    /// For each version of the current chart without its build metadata, the first position and
+    /// the timestamp of the entry there.
+    first: BTreeMap<String, (usize, Option<String>)>,
 }
 
 impl Reader {
@@ -117,6 +123,7 @@ impl Reader {
             [Key("entries")] if event != Event::Close => self.index.charts.clear(),
             [Key("entries"), Key(chart)] if event != Event::Close => {
                 self.index.charts.insert((*chart).to_owned(), Vec::new());
+                self.first.clear();
             }
             [Key("entries"), Key(chart), At(_)] => match event {
                 Event::Close => self.add(chart),
@@ -125,6 +132,7 @@ impl Reader {
             [Key("entries"), Key(_), At(_), Key(field), rest @ ..] if event != Event::Close => {
                 match (*field, rest) {
                     ("version", []) => self.entry.version = text(event).unwrap_or_default(),
+                    ("created", []) => self.created = text(event),
                     ("digest", []) => self.entry.digest = text(event),
                     ("urls", []) => self.entry.url = None,
                     ("urls", [At(0)]) => self.entry.url = text(event),
@@ -137,12 +145,28 @@ impl Reader {
 
     fn add(&mut self, chart: &str) {
         let entry = std::mem::take(&mut self.entry);
+        let created = self.created.take();
         self.versions += 1;
         if entry.version.is_empty() || self.versions > MAX_VERSIONS {
             return;
         }
-        if let Some(versions) = self.index.charts.get_mut(chart) {
-            versions.push(entry);
+        let Some(versions) = self.index.charts.get_mut(chart) else {
+            return;
+        };
+        let precedence = entry.version.split('+').next().unwrap_or_default();
+        let last = versions.len();
+        let (first, newest) = self
+            .first
+            .entry(precedence.trim_start_matches('v').to_owned())
+            .or_insert_with(|| (last, created.clone()));
+        let is_preferred = versions
+            .get(*first)
+            .is_some_and(|other| other.version != entry.version)
+            && timestamp(created.as_deref()) > timestamp(newest.as_deref());
+        versions.push(entry);
+        if is_preferred {
+            versions.swap(*first, last);
+            *newest = created;
         }
     }
 
@@ -158,6 +182,12 @@ impl Reader {
         }
         Ok(self.index)
     }
+}
+
+/// Parses an RFC 3339 time into seconds and nanoseconds.
+fn timestamp(text: Option<&str>) -> Option<(i64, u32)> {
+    let time = gostd::time::Time::parse(b"2006-01-02T15:04:05Z07:00", text?.as_bytes()).ok()?;
+    Some((time.seconds, time.nanos))
 }
 
 /// A scalar's text, if it is not empty.
@@ -195,6 +225,19 @@ mod tests {
         ] {
             assert!(Index::read(invalid).is_err(), "{invalid}");
         }
+    }
+
+    #[test]
+    fn newest_of_equal_versions_comes_first() {
+        let text = "apiVersion: v1
+entries:
+  app:
+  - {version: 1.0.0+a, created: '2026-01-01T12:00:00+02:00'}
+  - {version: 1.0.0+b, created: '2026-01-01T11:00:00.5Z'}
+  - {version: 1.0.0+c, created: '2026-01-01T11:00:00Z'}
+";
+        let index = Index::read(text).unwrap();
+        assert_eq!(index.versions("app")[0].version, "1.0.0+b");
     }
 
     #[test]

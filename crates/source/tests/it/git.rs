@@ -263,3 +263,28 @@ fn classifies_failures() {
         );
     }
 }
+
+#[test]
+fn newest_commit_wins_among_equal_versions() {
+    let directory = tempfile::tempdir().unwrap();
+    let (dir, _) = repository(directory.path());
+    for (tag, revision, time) in [
+        ("v2.0.0+a", "v1.0.0", 1),
+        ("v2.0.0+b", "v1.1.0", 3),
+        ("v2.0.0+c", "main", 2),
+    ] {
+        let tree = git(&dir, &["rev-parse", &format!("{revision}^{{tree}}")]);
+        let person = format!("a <a@example.org> 170000000{time} +0000");
+        let commit = format!("tree {tree}\nauthor {person}\ncommitter {person}\n\nx\n");
+        std::fs::write(dir.join("commit"), commit).unwrap();
+        let commit = git(&dir, &["hash-object", "-w", "-t", "commit", "commit"]);
+        git(&dir, &["tag", tag, &commit]);
+    }
+    let address = format!("file://{}", dir.display());
+    for fetcher in [
+        fetcher(directory.path()),
+        crate::common::offline(directory.path()),
+    ] {
+        assert_eq!(content(&fetcher, &address, "semver:v2").unwrap(), "a: 2\n");
+    }
+}

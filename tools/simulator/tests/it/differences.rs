@@ -275,3 +275,14 @@ fn consumers_in_a_cycle_reconcile_at_their_interval() {
     );
     assert!(trial.converges);
 }
+
+/// Slow pods fail the health check at the progress deadline, and the retry comes much later.
+#[test]
+fn a_deployment_fails_before_the_timeout() {
+    let units = json!([
+        {"name": "web", "wait": true, "timeout": 900, "interval": 3600,
+         "things": [workload("web", json!([]))]},
+        {"name": "checker", "checks": checks("web"), "timeout": 900, "interval": 3600},
+    ]);
+    assert!(agree(units, json!({})).converges);
+}

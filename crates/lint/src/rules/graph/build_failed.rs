@@ -111,12 +111,21 @@ fn report_failure(
                 .key(name)
                 .key(legacy::quoted_in(message));
             let report = report.at(location.unwrap_or(Span::NONE));
-            match *fault == Fault::Undecoded {
-                true => report.help(
+            match fault {
+                Fault::Undecoded => report.help(
                     "add a `kustomization.yaml` that lists the manifests, or exclude this file \
                      in `.sourceignore`; otherwise Flux decodes every YAML file under the path",
                 ),
-                false => report,
+                Fault::CrossNamespace => report.help(
+                    "define the source in the component's own namespace; the controller runs with \
+                     `--no-cross-namespace-refs`, which `cluster.multitenant` of a FluxInstance \
+                     also sets",
+                ),
+                Fault::ExternalArtifactDisabled => report.help(
+                    "add `--feature-gates=ExternalArtifact=true` to the controller; the Flux CLI \
+                     and the Flux Operator do so when they install `source-watcher`",
+                ),
+                _ => report,
             }
         }
         Problem::SubstitutedTextInvalid {

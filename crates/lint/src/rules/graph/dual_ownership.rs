@@ -177,6 +177,12 @@ impl<'a> Conflict<'a> {
         self.owners.first().map(|owner| &owner.object.identity)
     }
 
+    fn components<'l>(&self, linked: &Linked<'l>) -> impl Iterator<Item = &'l Component> {
+        self.owners
+            .iter()
+            .filter_map(|owner| linked.component(owner.component))
+    }
+
     fn severity(&self, linked: &Linked<'_>) -> Severity {
         let own = self.owners.iter().filter(|owner| {
             let component = linked.component(owner.component);
@@ -187,6 +193,7 @@ impl<'a> Conflict<'a> {
         });
         match (own.count(), &self.difference) {
             (0 | 1, _) => Severity::Info,
+            _ if self.components(linked).all(refuses_adoption) => Severity::Error,
             (_, Some(found)) if !found.metadata_only => Severity::Error,
             _ => Severity::Warning,
         }
@@ -303,10 +310,10 @@ fn report(
         more => eco_format!(" and {}", phrases::count(more, "other object")),
     };
     let how = match (severity, &first.difference) {
-        (Severity::Error, _) => ", with different content",
-        (Severity::Warning, Some(_)) => ", with different labels or annotations",
-        (Severity::Warning, None) => ", with identical content",
         (Severity::Info, _) => ", but at most one of them keeps reconciling it",
+        (_, Some(found)) if found.metadata_only => ", with different labels or annotations",
+        (_, Some(_)) => ", with different content",
+        (_, None) => ", with identical content",
     };
     let message = eco_format!(
         "{} {all} apply {}{more}{how}",
@@ -350,8 +357,10 @@ fn report(
     if let Some(renamed) = renamed(linked, first) {
         report = report.detail_of(renamed.0, renamed.1, renamed.2);
     }
-    if severity > Severity::Info && first.difference.is_some() {
-        report = report.detail("each reconciliation overwrites the other component's changes");
+    if severity > Severity::Info
+        && let Some(consequence) = consequence(linked, first)
+    {
+        report = report.detail(consequence);
     }
     if severity > Severity::Info && components.iter().any(|at| prunes(linked, *at)) {
         report = report.detail(
@@ -359,12 +368,63 @@ fn report(
              component may prune it for all",
         );
     }
-    report
-        .help(
+    report.help(help(linked, first)).done();
+}
+
+/// Describes what the owners do to each other's copy.
+fn consequence(linked: &Linked<'_>, conflict: &Conflict<'_>) -> Option<EcoString> {
+    if let Some(release) = conflict.components(linked).find(|c| refuses_adoption(c)) {
+        return Some(eco_format!(
+            "`{}` sets `install.disableTakeOwnership`, so its installation fails if the object \
+             already exists (\"invalid ownership metadata\")",
+            release.key
+        ));
+    }
+    conflict.difference.as_ref()?;
+    let correcting: Vec<_> = conflict
+        .components(linked)
+        .filter(|c| corrects_drift(c))
+        .collect();
+    Some(match correcting.as_slice() {
+        [] => "the release that was installed or upgraded last determines the content".into(),
+        [one] => eco_format!(
+            "each Helm upgrade overwrites the object until `{}` reverts it",
+            one.key
+        ),
+        _ => "each reconciliation overwrites the other component's changes".into(),
+    })
+}
+
+/// Whether a component applies its objects again although its inputs are unchanged.
+fn corrects_drift(component: &Component) -> bool {
+    let mode = component.field(&["spec", "driftDetection", "mode"]);
+    !component.key.kind.installs_chart() || mode.and_then(Node::as_str) == Some("enabled")
+}
+
+fn refuses_adoption(component: &Component) -> bool {
+    let field = component.field(&["spec", "install", "disableTakeOwnership"]);
+    field.and_then(Node::as_bool) == Some(true)
+}
+
+/// Suggests the `ssa` annotation only where it works: Helm ignores it.
+fn help(linked: &Linked<'_>, conflict: &Conflict<'_>) -> &'static str {
+    let releases = conflict
+        .components(linked)
+        .filter(|c| c.key.kind.installs_chart());
+    match releases.count() {
+        0 => {
             "remove the object from all but one component, or annotate the other copies with \
-             `kustomize.toolkit.fluxcd.io/ssa: IfNotPresent`",
-        )
-        .done();
+             `kustomize.toolkit.fluxcd.io/ssa: IfNotPresent`"
+        }
+        1 if !conflict.components(linked).any(refuses_adoption) => {
+            "remove the object from all but one component, or annotate the Kustomization's copy \
+             with `kustomize.toolkit.fluxcd.io/ssa: IfNotPresent`"
+        }
+        _ => {
+            "remove the object from all but one component: disable or rename it in the release's \
+             values, or delete it with a `$patch: delete` patch in `spec.postRenderers`"
+        }
+    }
 }
 
 fn prunes(linked: &Linked<'_>, component: usize) -> bool {

@@ -28,9 +28,9 @@ pub(crate) const GROUPING: Grouping = Grouping {
         )
     },
     help: Some(|_| {
-        "set `install.remediation.retries: -1` or `install.strategy.name: RetryOnFailure` on \
-         each HelmRelease, or add the Kustomization that creates the object to `dependsOn` of \
-         the one that applies the release"
+        "set both `install.strategy.name` and `upgrade.strategy.name` to `RetryOnFailure` on each \
+         HelmRelease (before Flux 2.7: `install.remediation.retries: -1`), or add the \
+         Kustomization that creates the object to `dependsOn` of the one that applies the release"
             .into()
     }),
     keeps_member_help: false,
@@ -45,6 +45,19 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
             .key(legacy::quoted_in(&overrun.item))
             .at(overrun.span)
             .detail(arrival(linked, &overrun));
+        if retries_as_upgrade(linked, &overrun) {
+            report = report.detail(
+                "`RetryOnFailure` retries a failed install as an upgrade, and `upgrade.strategy` \
+                 does not retry that",
+            );
+        }
+        if let Some(deadline) = overrun.deadline {
+            report = report.detail(eco_format!(
+                "a Deployment fails the attempt after {} (`progressDeadlineSeconds`), before the \
+                 `timeout` expires",
+                phrases::duration(deadline)
+            ));
+        }
         for producer in &overrun.makers {
             if let Some(span) = linked.component(*producer).map(Component::span) {
                 let name = linked.name(*producer);
@@ -97,8 +110,20 @@ fn help(linked: &Linked<'_>, overrun: &RetriesExhausted) -> EcoString {
     let ordering = edge.map_or_else(EcoString::new, |edge| {
         eco_format!("{}; or ", dependency::help(linked, &edge))
     });
-    eco_format!(
-        "{ordering}set `install.remediation.retries: -1` or `install.strategy.name: \
-         RetryOnFailure` on `{release}`"
-    )
+    let setting = if retries_as_upgrade(linked, overrun) {
+        "both `install.strategy.name` and `upgrade.strategy.name` to `RetryOnFailure`"
+    } else if linked.is_flux_since(2, 7) {
+        "`install.remediation.retries: -1`, or both `install.strategy.name` and \
+         `upgrade.strategy.name` to `RetryOnFailure`,"
+    } else {
+        "`install.remediation.retries: -1`"
+    };
+    eco_format!("{ordering}set {setting} on `{release}`")
+}
+
+fn retries_as_upgrade(linked: &Linked<'_>, overrun: &RetriesExhausted) -> bool {
+    let spec = linked
+        .component(overrun.release)
+        .and_then(Component::release);
+    spec.is_some_and(|spec| spec.retry_on_failure)
 }

@@ -157,12 +157,16 @@ fn report_missing_content(
     source: Source<'_>,
     reason: &EcoString,
 ) {
-    let users = builders(linked, source.key);
+    let mut users = builders(linked, source.key);
+    if users.is_empty() {
+        let releases = self::users(linked, source.key, ComponentKind::HelmRelease);
+        users.extend(releases.map(|(at, _)| at));
+    }
     if users.is_empty() {
         return;
     }
     let message = eco_format!(
-        "{} refers to content that does not exist, so {} will not be applied",
+        "{} cannot produce an artifact, so {} will not be applied",
         describe(source.key),
         names(linked, &users)
     );
@@ -172,7 +176,7 @@ fn report_missing_content(
         .severity(Severity::Error)
         .at(source.span)
         .detail(reason.clone())
-        .help(NOT_FOUND_HELP)
+        .help("correct the name, version or path in the source, or publish the missing content")
         .done();
 }
 

@@ -71,13 +71,7 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
 /// Whether the release uses Helm 3's wait strategy, which requires an address. The poller, the
 /// default since Flux 2.8, does not.
 fn waits_for_addresses(linked: &Linked<'_>, component: &Component) -> bool {
-    let object = component.object.as_ref();
-    let strategy = object.and_then(|object| object.node.str_at(&["spec", "waitStrategy", "name"]));
-    let is_legacy = match strategy {
-        Some(strategy) => strategy == "legacy",
-        None => !linked.is_flux_since(2, 8),
-    };
-    is_legacy && component.waits_for_all()
+    linked.world.uses_legacy_wait(component) && component.waits_for_all()
 }
 
 fn needs_address(object: &Object) -> bool {

@@ -87,7 +87,7 @@ fn report(
         .key(&other)
         .at(first.span);
     // `dependsOn` would be no faster, because dependencies are polled at this interval.
-    if worst.is_some_and(|worst| worst <= linked.controllers.requeue) {
+    if worst.is_some_and(|worst| worst <= linked.requeue(consumer)) {
         report = report.severity(Severity::Info);
     }
     for import in imports.iter().take(4) {
@@ -96,7 +96,9 @@ fn report(
     if imports.len() > 4 {
         report = report.detail(eco_format!("and {} more", imports.len() - 4));
     }
-    if let Some(worst) = worst {
+    if imports.iter().all(|import| linked.is_triggered_by(import)) {
+        report = report.detail("the controller watches them, so it retries as soon as they exist");
+    } else if let Some(worst) = worst {
         report = report.detail(eco_format!(
             "a retry delays the bootstrap by up to {} ({})",
             phrases::duration(worst),

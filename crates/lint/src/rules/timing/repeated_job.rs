@@ -19,7 +19,7 @@ pub(crate) const RULE: Rule = Rule {
 
 const SECOND: u64 = 1_000_000_000;
 /// The TTL up to which a health check may miss the completed Job. Health is polled every five
-/// seconds, and a deleted object counts as not yet created.
+/// seconds, and before Flux 2.8 a deleted Job counts as not yet created.
 const SHORT_TTL: u64 = 30 * SECOND;
 
 fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
@@ -49,7 +49,10 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
                 .key(&object.identity)
                 .key(linked.name(at))
                 .object(&object.identity);
-            let report = match ttl <= SHORT_TTL && is_waited_for(component, object) {
+            let report = match ttl <= SHORT_TTL
+                && !linked.is_flux_since(2, 8)
+                && is_waited_for(component, object)
+            {
                 true => report.detail(
                     "the health check fails if the Job is deleted before Flux sees it complete",
                 ),

@@ -52,7 +52,8 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
         if reader == producer
             || !linked.share_source(reader, producer)
             || !is_live(linked, reader)
-            || linked.is_watched(object)
+            || linked.is_triggered_by(import)
+            || has_hash_suffix(&object.identity.name)
             || depends(linked, reader, producer)
         {
             continue;
@@ -73,6 +74,14 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
 fn object<'a>(linked: &Linked<'a>, producer: usize, position: usize) -> Option<&'a Object> {
     let objects = linked.component(producer)?.objects();
     objects.get(position).map(AsRef::as_ref)
+}
+
+/// Whether a name ends in the content hash of a kustomize generator. A change then renames the
+/// object, which changes the reader's spec and so triggers it.
+fn has_hash_suffix(name: &str) -> bool {
+    name.rsplit_once('-').is_some_and(|(_, hash)| {
+        hash.len() == 10 && hash.chars().all(|c| "2456789bcdfghkmt".contains(c))
+    })
 }
 
 fn is_live(linked: &Linked<'_>, at: usize) -> bool {
@@ -155,12 +164,20 @@ fn help(linked: &Linked<'_>, producer: usize, readers: &[usize]) -> EcoString {
         && readers
             .iter()
             .all(|reader| !dependency::creates_cycle(linked, *reader, producer));
-    let label = "label the object `reconcile.fluxcd.io/watch: Enabled` (Flux 2.7 and later)";
+    let reader = readers.first().and_then(|at| linked.component(*at));
+    let flags = reader.map(|reader| linked.world.flags.of(reader));
+    let mut label = match flags.and_then(|flags| flags.value("watch-configs-label-selector")) {
+        Some(selector) => eco_format!("label the object so that it matches `{selector}`"),
+        None => "label the object `reconcile.fluxcd.io/watch: Enabled` (Flux 2.7 and later)".into(),
+    };
+    if flags.is_some_and(|flags| flags.is_enabled("DisableConfigWatchers")) {
+        label.push_str(" and remove the feature gate `DisableConfigWatchers`");
+    }
     match possible {
         true => eco_format!(
             "{label}, or add `{}` to `dependsOn` of each Kustomization that reads it",
             linked.name(producer)
         ),
-        false => label.into(),
+        false => label,
     }
 }

@@ -13,7 +13,7 @@ use crate::{Evidence, FindingSource, Rule, Severity, Sink, legacy, phrases};
 pub(crate) const RULE: Rule = Rule {
     id: "FL-T008",
     name: "timeout-inversion",
-    severity: Severity::Warning,
+    severity: Severity::Info,
     evidence: Evidence::Advice,
     question: FindingSource::Timing,
     summary: "a Kustomization's `timeout` is shorter than its resources may need, or longer than its \
@@ -24,9 +24,12 @@ pub(crate) const RULE: Rule = Rule {
 /// The excess that is ignored, because stage waits and polling rarely take their maximum time.
 const TOLERANCE: u64 = 120_000_000_000;
 
-/// Groups timeouts that are too short. Those that are too long are rare and have no help.
+/// Groups timeouts that are too short in the worst case. Those that are too long are rare and
+/// have no help.
 pub(crate) const GROUPING: Grouping = Grouping {
-    group_by: |finding| finding.help.is_some().then(EcoString::new),
+    group_by: |finding| {
+        (finding.help.is_some() && finding.evidence == Evidence::Advice).then(EcoString::new)
+    },
     key: |_| legacy::t008_group(),
     message: |number, _| {
         eco_format!("{number} Kustomization timeouts may expire before the resources become ready")
@@ -41,20 +44,35 @@ pub(crate) const GROUPING: Grouping = Grouping {
 
 fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
     // A timeout that a patch sets on many Kustomizations is reported once.
-    let mut short: BTreeMap<Span, Vec<Inversion>> = BTreeMap::new();
-    for inversion in linked.inversions() {
-        if inversion.takes > inversion.timeout.saturating_add(TOLERANCE) {
+    let mut short: BTreeMap<(Span, bool), Vec<Inversion>> = BTreeMap::new();
+    let measured = linked.measured_inversions();
+    let mut possible = linked.inversions();
+    possible.retain(|one| {
+        one.takes > one.timeout.saturating_add(TOLERANCE)
+            && !measured.iter().any(|other| other.parent == one.parent)
+    });
+    for (inversions, is_measured) in [(measured, true), (possible, false)] {
+        for inversion in inversions {
             let span = timeout_span(linked, inversion.parent);
-            short.entry(span).or_default().push(inversion);
+            short
+                .entry((span, is_measured))
+                .or_default()
+                .push(inversion);
         }
     }
-    for (span, mut inversions) in short {
+    for ((span, is_measured), mut inversions) in short {
         inversions.sort_by_key(|one| std::cmp::Reverse(one.takes));
-        too_short(linked, span, &inversions, sink);
+        too_short(linked, span, &inversions, is_measured, sink);
     }
     let mut long: BTreeMap<(Span, u64, u64), Vec<usize>> = BTreeMap::new();
     for (at, component) in linked.world.components.iter().enumerate() {
-        if let Some((timeout, interval)) = too_long(component) {
+        if let Some((timeout, interval)) = too_long(component)
+            && !linked
+                .world
+                .flags
+                .of(component)
+                .is_enabled("CancelHealthCheckOnNewRevision")
+        {
             let key = (timeout_span(linked, at), timeout, interval);
             long.entry(key).or_default().push(at);
         }
@@ -75,7 +93,13 @@ fn timeout_span(linked: &Linked<'_>, at: usize) -> Span {
     }
 }
 
-fn too_short(linked: &Linked<'_>, span: Span, inversions: &[Inversion], sink: &mut Sink<'_>) {
+fn too_short(
+    linked: &Linked<'_>,
+    span: Span,
+    inversions: &[Inversion],
+    is_measured: bool,
+    sink: &mut Sink<'_>,
+) {
     let Some(inversion) = inversions.first() else {
         return;
     };
@@ -88,7 +112,8 @@ fn too_short(linked: &Linked<'_>, span: Span, inversions: &[Inversion], sink: &m
         Some(at) => eco_format!("`{}`", linked.name(at)),
         None => inversion.on.clone(),
     };
-    let message = eco_format!("`{name}` times out after {timeout}, but {on} can take {takes}");
+    let verb = if is_measured { "took" } else { "can take" };
+    let message = eco_format!("`{name}` times out after {timeout}, but {on} {verb} {takes}");
     let parents = inversions.iter().map(|one| one.parent);
     let mut report = sink
         .report(parents.chain(inversion.component), message)
@@ -99,6 +124,11 @@ fn too_short(linked: &Linked<'_>, span: Span, inversions: &[Inversion], sink: &m
             "`{name}` then reports \"HealthCheckFailed\" until its next retry, even if the \
              rollout succeeds"
         ));
+    if is_measured {
+        report = report
+            .severity(Severity::Warning)
+            .evidence(Evidence::Authoritative);
+    }
     if let Some(at) = inversion.component
         && let Some(component) = linked.component(at)
     {
@@ -111,9 +141,20 @@ fn too_short(linked: &Linked<'_>, span: Span, inversions: &[Inversion], sink: &m
             phrases::components(linked, &others)
         ));
     }
+    let interval = linked
+        .component(inversion.parent)
+        .and_then(Component::interval);
+    let fields = match interval.is_some_and(|interval| interval < inversion.takes) {
+        true => "`spec.timeout` and `spec.interval`",
+        false => "`spec.timeout`",
+    };
+    let alternative = match is_measured {
+        true => "more".into(),
+        false => eco_format!("lower the timeout of {on}"),
+    };
     report
         .help(eco_format!(
-            "raise `spec.timeout` of `{name}` to {takes} or lower the timeout of {on}; if \
+            "raise {fields} of `{name}` to {takes} or {alternative}; if \
              nothing depends on `{name}`, remove its `wait` and `healthChecks`"
         ))
         .done();
@@ -149,7 +190,6 @@ fn report_long(
     };
     sink.report(components.iter().copied(), message)
         .key(key)
-        .severity(Severity::Info)
         .at(span)
         .done();
 }

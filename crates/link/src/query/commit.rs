@@ -1,0 +1,194 @@
+//! The rollout of a commit on a cluster where everything is ready.
+//!
+//! A new revision triggers every Kustomization of the source, changed or not. Each waits until
+//! its dependencies on that source have applied the revision.
+
+use schedule::{Event as Node, Graph, Need};
+
+use crate::build::linked::Linked;
+use crate::types::{Cause, EdgeKind, Event, Phase, Reason};
+
+/// The effect of a commit on a component.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Effect {
+    /// It is not reconciled.
+    None,
+    /// It applies the new revision, but its objects stay the same and healthy.
+    Unchanged,
+    /// Its objects may change.
+    Changed,
+}
+
+/// A commit that changes one component and possibly everything downstream of it.
+pub(crate) struct Commit<'a> {
+    linked: &'a Linked<'a>,
+    target: usize,
+    effects: Vec<Effect>,
+}
+
+impl Linked<'_> {
+    /// Returns the component whose source delivers a commit to `changed`. A release is changed
+    /// through its manifest, which a Kustomization applies.
+    pub(crate) fn commit_reader(&self, changed: usize) -> usize {
+        let parent = |at: &usize| {
+            let component = self.component(*at)?;
+            let is_reader = component.key.kind.sorts_by_dependencies();
+            component.parents.first().copied().filter(|_| !is_reader)
+        };
+        let ancestors = std::iter::successors(Some(changed), parent);
+        ancestors
+            .take(self.world.components.len())
+            .last()
+            .unwrap_or(changed)
+    }
+
+    /// Whether both are Kustomizations that receive the same revisions.
+    fn share_revisions(&self, one: usize, other: usize) -> bool {
+        let home = |at| {
+            let component = self.component(at)?;
+            component
+                .key
+                .kind
+                .sorts_by_dependencies()
+                .then_some(&component.home)
+        };
+        home(one).is_some() && home(one) == home(other) && self.share_source(one, other)
+    }
+}
+
+impl<'a> Commit<'a> {
+    /// Computes the effects of a commit. `without` lists the imports to ignore.
+    pub fn new(linked: &'a Linked<'a>, target: usize, without: &[usize]) -> Self {
+        let reader = linked.commit_reader(target);
+        let components = linked.world.components.iter().enumerate();
+        let effects = components.map(|(at, component)| {
+            match !component.suspended && linked.share_revisions(at, reader) {
+                true => Effect::Unchanged,
+                false => Effect::None,
+            }
+        });
+        let mut commit = Commit {
+            linked,
+            target,
+            effects: effects.collect(),
+        };
+        let is_kept =
+            |need: &Need<Reason>| need.reason.import.is_none_or(|at| !without.contains(&at));
+        let graph = linked.graph.adjusted(
+            |need| is_kept(need) && commit.propagates_change(need),
+            |_, producer| producer.delay,
+        );
+        let start = graph.find(&Event::Component(target, Phase::Start));
+        let after = start.map(|start| graph.after(start)).unwrap_or_default();
+        for (event, _) in graph.events().zip(after).filter(|(_, is_after)| *is_after) {
+            if let Some(at) = commit.owner(event)
+                && let Some(effect) = commit.effects.get_mut(at)
+            {
+                *effect = Effect::Changed;
+            }
+        }
+        commit
+    }
+
+    fn propagates_change(&self, need: &Need<Reason>) -> bool {
+        let import = need
+            .reason
+            .import
+            .and_then(|at| self.linked.imports.get(at));
+        match (need.reason.why, import) {
+            (EdgeKind::Own | EdgeKind::Waits | EdgeKind::HealthCheck | EdgeKind::AppliedBy, _) => {
+                true
+            }
+            // helm-controller compares no revisions, so a release does not follow its dependency.
+            (EdgeKind::DependsOn, Some(import)) => need.producers.iter().any(|producer| {
+                let owner = self.owner(producer.event);
+                owner.is_some_and(|owner| self.linked.share_revisions(import.component, owner))
+            }),
+            (_, Some(import)) => matches!(
+                import.cause,
+                Cause::Substitute | Cause::Values | Cause::Source
+            ),
+            (_, None) => false,
+        }
+    }
+
+    fn owner(&self, event: Node) -> Option<usize> {
+        self.linked.graph.key(event)?.owner()
+    }
+
+    /// Returns the effect on the component that an event belongs to.
+    pub fn effect(&self, event: Node) -> Effect {
+        let effect = self.owner(event).and_then(|at| self.effects.get(at));
+        effect.copied().unwrap_or(Effect::None)
+    }
+
+    /// Whether a need can delay the rollout.
+    pub fn applies(&self, need: &Need<Reason>) -> bool {
+        let mut producers = need
+            .producers
+            .iter()
+            .map(|producer| self.effect(producer.event));
+        let is_target = self.owner(need.event) == Some(self.target);
+        match (self.effect(need.event), need.reason.why) {
+            (_, EdgeKind::Own) => true,
+            (Effect::None, _) => false,
+            (Effect::Changed, why) if need.producers.is_empty() => {
+                why != EdgeKind::Import && why != EdgeKind::DependsOn
+            }
+            // A component is not ready while it is reconciled, whatever its source.
+            (_, EdgeKind::DependsOn | EdgeKind::Waits | EdgeKind::HealthCheck) => {
+                producers.any(|effect| effect != Effect::None)
+            }
+            (_, EdgeKind::AppliedBy) if is_target => {
+                self.linked.commit_reader(self.target) != self.target
+                    && producers.all(|effect| effect != Effect::None)
+            }
+            _ => {
+                !is_target
+                    && self.propagates_change(need)
+                    && producers.any(|effect| effect == Effect::Changed)
+            }
+        }
+    }
+
+    /// Returns, per component, whether it is changed or a changed component waits for it.
+    pub fn affected(&self, graph: &Graph<Event, Reason>) -> Vec<bool> {
+        let mut affected = vec![false; self.effects.len()];
+        let mut seen = rustc_hash::FxHashSet::default();
+        let events = graph.events();
+        let mut stack: Vec<Node> = events
+            .filter(|event| self.effect(*event) == Effect::Changed)
+            .collect();
+        while let Some(event) = stack.pop() {
+            if self.effect(event) == Effect::None || !seen.insert(event) {
+                continue;
+            }
+            if let Some(slot) = self.owner(event).and_then(|at| affected.get_mut(at)) {
+                *slot = true;
+            }
+            let needs = graph
+                .needs_of(event)
+                .iter()
+                .filter_map(|need| graph.get(*need));
+            stack.extend(
+                needs
+                    .flat_map(|need| &need.producers)
+                    .map(|producer| producer.event),
+            );
+        }
+        affected
+    }
+
+    /// Returns the time of an event that waits for no other, given when the commit is fetched.
+    pub fn fixed_time(
+        &self,
+        graph: &Graph<Event, Reason>,
+        event: Node,
+        fetched: u64,
+    ) -> Option<u64> {
+        match self.effect(event) {
+            Effect::None => Some(0),
+            _ => graph.needs_of(event).is_empty().then_some(fetched),
+        }
+    }
+}
