@@ -145,7 +145,7 @@ pub fn unblock_suppressed(
 }
 
 /// Merges each violation into the substitution finding about the same value, if there is one.
-/// That finding gains the API server's error and its severity.
+/// If that finding is less severe, it gains the violation's severity and notes.
 pub(crate) fn merge_into_causes(
     findings: &mut Vec<Finding>,
     config: &Config,
@@ -171,12 +171,17 @@ pub(crate) fn merge_into_causes(
         let Some(span) = span.and_then(|span| source_map.resolve(span)) else {
             continue;
         };
+        let quotes_placeholder = symptom
+            .details
+            .first()
+            .is_some_and(|note| note.message.contains("${"));
         let cause = causes.iter().find(|(index, inner)| {
             let cause = &findings[*index];
-            inner.file == span.file
-                && span.start <= inner.start
-                && inner.start < span.end
-                && (*inner == span || is_scalar(span, source_map))
+            let is_same_value = inner.file == span.file
+                && (span.start..span.end).contains(&inner.start)
+                && (*inner == span || is_scalar(span, source_map));
+            // FL-S004 covers all placeholders of a component, but locates only some.
+            (is_same_value || cause.rule == "FL-S004" && quotes_placeholder)
                 && symptom
                     .components
                     .iter()
@@ -187,7 +192,7 @@ pub(crate) fn merge_into_causes(
         if let Some((cause, _)) = cause {
             let (severity, details) = (symptom.severity, symptom.details.clone());
             let cause = &mut findings[*cause];
-            if severity > cause.severity || severity == Severity::Error {
+            if severity > cause.severity {
                 cause.severity = severity;
                 cause.details.extend(details);
             }

@@ -121,7 +121,13 @@ pub(crate) fn may_be_substituted(cluster: &Cluster<'_>, component: &Component) -
     let owner = parent
         .filter(|_| !component.supports_substitution())
         .unwrap_or(component);
-    !owner.is_rendered()
+    // A root without a manifest may patch `postBuild` into its descendants.
+    cluster
+        .entrypoint
+        .components
+        .first()
+        .is_some_and(|root| root.object.is_none())
+        || !owner.is_rendered()
         || owner.object.as_ref().is_none_or(|object| {
             let applied = cluster
                 .objects

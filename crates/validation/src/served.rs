@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use kubeapi::Release;
 use schema::Availability;
 use yaml::{Node, Span};
 
@@ -46,6 +45,9 @@ pub(crate) fn check(cluster: &Cluster<'_>) -> Vec<Diagnostic> {
         let Some(unserved) = unserved else { continue };
         let error = format!("no matches for kind \"{kind}\" in version \"{api_version}\"");
         for applied in objects {
+            if error.contains("${") && inputs::may_be_substituted(cluster, applied.component) {
+                continue;
+            }
             let span = applied
                 .node
                 .get(unserved.field)
@@ -129,13 +131,7 @@ fn by_release(cluster: &Cluster<'_>, api_version: &str, kind: &str) -> Option<Un
             release,
             replacement,
         } => {
-            // The guess is irrelevant if no supported release of Kubernetes serves the version.
-            let was_supported = Release::parse(&release).is_some_and(|removed| {
-                schema::has_builtin_table(Release(removed.0.saturating_sub(1)))
-            });
-            let doubt = cluster
-                .version_doubt(is_flux)
-                .filter(|_| is_flux || was_supported);
+            let doubt = cluster.version_doubt(is_flux);
             (
                 format!("{uses} was removed in {product} {release}"),
                 migrate(replacement),
