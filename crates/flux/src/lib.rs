@@ -24,6 +24,7 @@ mod flux_version;
 mod generate;
 mod helmfile;
 pub mod ignore;
+mod ignored_input;
 mod in_cluster;
 mod instance;
 mod mirror;

@@ -10,6 +10,7 @@ use vfs::{Backend, DirEntry, Error, Filtered, Kind, Subtree, Tree};
 use yaml::SourceMap;
 
 use crate::chart::{self, ChartRequest, LoadError, LoadedChart};
+use crate::ignored_input::UsageLog;
 use crate::mirror::url::canonical_url;
 use crate::mirror::{BucketAddress, Checkout, Mirror, SourceRequest, lookup_failure};
 use crate::source::definition::{FileFilter, IgnoreRules};
@@ -72,6 +73,7 @@ pub(crate) struct Workspace<'a> {
     repository: Tree,
     artifacts: Mutex<Artifacts>,
     charts: Mutex<Charts>,
+    usage_log: Mutex<UsageLog>,
     overrides: Mutex<FxHashMap<usize, Arc<Documents>>>,
 }
 
@@ -84,6 +86,7 @@ impl<'a> Workspace<'a> {
             repository,
             artifacts: Mutex::default(),
             charts: Mutex::default(),
+            usage_log: Mutex::default(),
             overrides: Mutex::default(),
         }
     }
@@ -131,6 +134,11 @@ impl<'a> Workspace<'a> {
             Ok(self.open(select(&tree, filter)?))
         })
         .clone()
+    }
+
+    /// Returns the inputs that the finished entrypoints used.
+    pub fn usage_log(&self) -> MutexGuard<'_, UsageLog> {
+        lock(&self.usage_log)
     }
 
     /// Wraps a tree in a document cache.

@@ -462,6 +462,8 @@ fn load_file(
         )));
     }
     let kustomization = loader.documents().kustomization(&path)?;
+    let (file, _) = loader.documents().text(&path)?;
+    build.trace.borrow_mut().kustomizations.push(file);
     check(&kustomization, loader)?;
     build
         .warnings

@@ -31,23 +31,25 @@ use crate::transformer::{
 };
 
 impl Transformer {
-    /// Transforms the resources. Errors have upstream's messages.
-    pub fn run(&self, map: &mut ResMap, schema: &Schema) -> Result<(), Error> {
+    /// Transforms the resources. Returns false if a patch target or an image matches nothing.
+    /// Errors have upstream's messages.
+    pub fn run(&self, map: &mut ResMap, schema: &Schema) -> Result<bool, Error> {
         match self {
             Transformer::Annotations(pairs, fields) | Transformer::Labels(pairs, fields) => {
                 entries(map, pairs, fields)
             }
             Transformer::Hash => hash::append(map),
-            Transformer::Image(image, fields) => images(map, image, fields),
+            Transformer::Image(image, fields) => return images(map, image, fields),
             Transformer::Replacements(list) => replace_all(map, list),
-            Transformer::JsonPatch(step) => json_patch(map, step),
+            Transformer::JsonPatch(step) => return json_patch(map, step),
             Transformer::Namespace(step) => namespace(map, step, schema),
             Transformer::Prefix(text, fields) => affix(map, Affix::Prefix(text), fields),
             Transformer::Suffix(text, fields) => affix(map, Affix::Suffix(text), fields),
             Transformer::Replica(replica, fields) => replicas(map, replica, fields),
-            Transformer::StrategicMerge(step) => strategic_merge(map, step, schema),
+            Transformer::StrategicMerge(step) => return strategic_merge(map, step, schema),
             Transformer::ValueAdd(step) => value_add(map, step, schema),
-        }
+        }?;
+        Ok(true)
     }
 }
 
@@ -119,18 +121,19 @@ fn affix(map: &mut ResMap, affix: Affix<'_>, fields: &FieldSpecs) -> Result<(), 
     Ok(())
 }
 
-fn images(map: &mut ResMap, image: &Image, fields: &FieldSpecs) -> Result<(), Error> {
+fn images(map: &mut ResMap, image: &Image, fields: &FieldSpecs) -> Result<bool, Error> {
     let change = ImageChange::new(image);
+    let mut matched = false;
     for resource in map {
         if !resource.node().is_null() {
             syntax::check_any_metadata(resource.node(), resource.record.is_visible())?;
         }
-        change
-            .apply(resource.node_mut(), &fields.0)
+        matched |= change
+            .update(resource.node_mut(), &fields.0)
             .map_err(|e| at_resource(e, resource))?;
         resource.settle_links();
     }
-    Ok(())
+    Ok(matched)
 }
 
 fn is_cluster_scoped(gvk: &Gvk, schema: &Schema) -> bool {
@@ -228,10 +231,10 @@ fn strategic_merge(
     map: &mut ResMap,
     step: &StrategicMergeStep,
     schema: &Schema,
-) -> Result<(), Error> {
+) -> Result<bool, Error> {
     if let Some(target) = &step.target {
         let patch = match step.patches.as_slice() {
-            [] => return Ok(()),
+            [] => return Ok(true),
             [patch] => patch,
             _ => {
                 return Err(Error::new(eco_format!(
@@ -246,7 +249,8 @@ fn strategic_merge(
                 target.to_string()
             ))
         })?;
-        return patch_selected(map, &selected, patch, schema);
+        patch_selected(map, &selected, patch, schema)?;
+        return Ok(!selected.is_empty());
     }
     for patch in &step.patches {
         let id = patch.original_id();
@@ -269,7 +273,7 @@ fn strategic_merge(
             patch_selected(map, &[at], patch, schema)?;
         }
     }
-    Ok(())
+    Ok(true)
 }
 
 /// Applies one patch to several resources and removes the deleted ones. Fails on duplicate IDs.
@@ -414,14 +418,15 @@ fn drops_annotations(patch: &Node) -> bool {
         || annotations.is_some_and(|node| node.is_null() || replaces(node))
 }
 
-fn json_patch(map: &mut ResMap, step: &JsonPatchStep) -> Result<(), Error> {
+fn json_patch(map: &mut ResMap, step: &JsonPatchStep) -> Result<bool, Error> {
     let Some(target) = &step.target else {
         return Err(Error::new(eco_format!(
             "must specify a target for JSON patch {}",
             step.source
         )));
     };
-    for at in map.select(target)? {
+    let selected = map.select(target)?;
+    for &at in &selected {
         let Some(resource) = map.get_mut(at) else {
             continue;
         };
@@ -435,7 +440,7 @@ fn json_patch(map: &mut ResMap, step: &JsonPatchStep) -> Result<(), Error> {
             .map_err(|e| at_resource(e, resource))?;
         hide_annotations(resource);
     }
-    Ok(())
+    Ok(!selected.is_empty())
 }
 
 /// Simulates upstream's internal annotations for a JSON patch. The patch always finds

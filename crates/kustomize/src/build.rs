@@ -19,6 +19,7 @@ use crate::resmap::ResMap;
 use crate::sort;
 use crate::state::Build;
 use crate::syntax;
+use crate::trace::Trace;
 use crate::transformer::Transformer;
 use crate::vars;
 
@@ -31,7 +32,12 @@ const DEFAULT_VERSION: &str = "(devel)";
 /// Builds a directory like `kustomize build dir`. Errors have kustomize's message and the span
 /// of the cause.
 pub fn build(documents: &Documents, dir: &str, options: &Options) -> Result<Output, Error> {
-    run(documents, dir, None, options)
+    run(
+        documents,
+        dir,
+        None,
+        &Build::new(options, documents.sources()),
+    )
 }
 
 /// Like [`build`], but uses `kustomization` instead of the directory's kustomization file,
@@ -42,22 +48,43 @@ pub fn build_root(
     kustomization: Node,
     options: &Options,
 ) -> Result<Output, Error> {
+    build_traced(
+        documents,
+        dir,
+        kustomization,
+        options,
+        &mut Trace::default(),
+    )
+}
+
+/// Like [`build_root`], and appends the inputs that it uses to `trace`, even if it fails.
+pub fn build_traced(
+    documents: &Documents,
+    dir: &str,
+    kustomization: Node,
+    options: &Options,
+    trace: &mut Trace,
+) -> Result<Output, Error> {
     let kustomization = Kustomization::decode(&kustomization)?;
-    run(documents, dir, Some(Arc::new(kustomization)), options)
+    let build = Build::new(options, documents.sources());
+    build.trace.replace(std::mem::take(trace));
+    let result = run(documents, dir, Some(Arc::new(kustomization)), &build);
+    *trace = build.trace.take();
+    result
 }
 
 fn run(
     documents: &Documents,
     dir: &str,
     provided: Option<Arc<Kustomization>>,
-    options: &Options,
+    build: &Build<'_>,
 ) -> Result<Output, Error> {
+    let options = build.options;
     let loader = Loader::new(documents, dir, options)?;
     if let Some(provided) = &provided {
         check(provided, &loader)?;
     }
-    let build = Build::new(options, documents.sources());
-    let target = Target::root(&build, loader, provided)?;
+    let target = Target::root(build, loader, provided)?;
     let accumulator = target.accumulate(Accumulator::default())?;
     let tables = accumulator.tables();
     let Accumulator { mut map, vars, .. } = accumulator;
@@ -71,7 +98,7 @@ fn run(
     sort::apply(&mut map, file.sort_options.as_ref(), options.reorder)?;
     let is_enabled = |option: &str| file.build_metadata.iter().any(|known| known == option);
     if options.managed_by_label || is_enabled("managedByLabel") {
-        add_managed_by(&build, &mut map)?;
+        add_managed_by(build, &mut map)?;
     }
     let keep = Keep {
         origins: is_enabled("originAnnotations"),

@@ -34,11 +34,12 @@ mod sort;
 mod state;
 mod syntax;
 pub mod tables;
+mod trace;
 pub mod transform;
 mod transformer;
 mod vars;
 
-pub use build::{build, build_root};
+pub use build::{build, build_root, build_traced};
 pub use documents::Documents;
 pub use error::{Cause, Error};
 pub use id::{Gvk, ResId};
@@ -48,6 +49,7 @@ pub use resmap::ResMap;
 pub use resource::Resource;
 pub use selector::Selector;
 pub use syntax::{objects, objects_of};
+pub use trace::{EntryTarget, EntryUse, Trace};
 
 /// Runs the example of the README.
 #[cfg(doctest)]

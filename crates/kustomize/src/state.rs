@@ -16,6 +16,7 @@ use crate::resmap::ResMap;
 use crate::resource::Resource;
 use crate::syntax;
 use crate::tables::{self, BuiltIn, CommentSchema, Schema, comment_schemas};
+use crate::trace::Trace;
 use crate::transformer::Transformer;
 
 /// The OpenAPI document kustomize has built in.
@@ -39,6 +40,7 @@ pub(crate) struct Build<'a> {
     pub warnings: RefCell<Vec<EcoString>>,
     /// The errors skipped because of [`Options::keep_going`].
     pub faults: RefCell<Vec<Error>>,
+    pub trace: RefCell<Trace>,
     /// Directories entered so far.
     entered: Cell<usize>,
     sources: &'a SourceMap,
@@ -79,6 +81,7 @@ impl<'a> Build<'a> {
             scope_queried: Cell::default(),
             warnings: RefCell::default(),
             faults: RefCell::default(),
+            trace: RefCell::default(),
             entered: Cell::default(),
             sources,
             comments: RefCell::default(),
@@ -114,6 +117,12 @@ impl<'a> Build<'a> {
 
     /// Runs a transformer with the active schema.
     pub fn run(&self, step: &Transformer, map: &mut ResMap) -> Result<(), Error> {
+        let matched = self.transform(step, map)?;
+        self.trace.borrow_mut().record(step, matched);
+        Ok(())
+    }
+
+    fn transform(&self, step: &Transformer, map: &mut ResMap) -> Result<bool, Error> {
         map.check_pasts()?;
         let schema = self.schema.borrow().clone();
         if let Transformer::StrategicMerge(patches) = step {

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use ecow::{EcoString, eco_format};
-use yaml::Node;
+use yaml::{Node, Span};
 
 use crate::accumulate::Target;
 use crate::decode;
@@ -56,6 +56,8 @@ pub(crate) struct JsonPatchStep {
     /// Whether to record the targets' previous IDs: true for `patches`, false for
     /// `patchesJson6902`.
     pub records_id: bool,
+    /// The location of the entry.
+    pub span: Option<Span>,
 }
 
 /// One or more strategic-merge patches.
@@ -67,6 +69,8 @@ pub(crate) struct StrategicMergeStep {
     pub source: EcoString,
     /// Whether the patch comes from `patches`, which has different error messages.
     pub modern: bool,
+    /// The location of the entry.
+    pub span: Option<Span>,
 }
 
 /// A value to put into fields.
@@ -127,6 +131,7 @@ impl Transformer {
             target: None,
             source: EcoString::new(),
             modern: false,
+            span: None,
         }))
     }
 
@@ -231,6 +236,7 @@ fn load_patch(patch: &Patch, loader: &Loader<'_>) -> Result<Transformer, Error> 
                 target: patch.target.clone(),
                 source,
                 modern: true,
+                span: patch.span,
             }))
         }
         (Err(_), Ok(operations)) => Ok(Transformer::JsonPatch(JsonPatchStep {
@@ -238,6 +244,7 @@ fn load_patch(patch: &Patch, loader: &Loader<'_>) -> Result<Transformer, Error> 
             operations,
             source,
             records_id: true,
+            span: patch.span,
         })),
     }
 }
@@ -311,6 +318,7 @@ fn load_json_patch(patch: &Patch, loader: &Loader<'_>) -> Result<Transformer, Er
         operations,
         source: text.as_ref().into(),
         records_id: false,
+        span: patch.span,
     }))
 }
 

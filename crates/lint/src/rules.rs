@@ -92,7 +92,9 @@ rules! {
         "FL-V004" invalid_value,
         "FL-V008" metadata_not_string,
         "FL-V009" unknown_field,
+        "FL-V010" duplicate_key,
         "FL-V011" unread_value,
+        "FL-V013" no_effect,
     }
     sources {
         "FL-X001" source_unavailable,

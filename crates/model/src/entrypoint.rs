@@ -81,6 +81,8 @@ pub struct RenderedEntrypoint {
     pub strict_substitution: bool,
     /// The flags and feature gates of the Flux controllers.
     pub flags: crate::ControllerFlags,
+    /// Keys and entries that the builds accept and then ignore.
+    pub ignored_inputs: Vec<crate::IgnoredInput>,
     /// Manifests that no entrypoint reaches and that are nearest to this one. Empty if only
     /// some entrypoints are rendered.
     pub unreached: Vec<Unreached>,

@@ -11,6 +11,7 @@ mod duration;
 mod durations;
 mod entrypoint;
 mod flags;
+mod ignored;
 mod key;
 mod kind;
 mod object;
@@ -28,6 +29,7 @@ pub use entrypoint::{
     UnreachedFile,
 };
 pub use flags::{ControllerFlags, Flags};
+pub use ignored::{IgnoredInput, IgnoredReason};
 pub use key::{ComponentId, ComponentKey, ObjectId};
 pub use kind::ComponentKind;
 pub use object::{Identity, Object, Template};

@@ -21,6 +21,7 @@ use model::{ComponentKey, KustomizationSpec, Object, Problem, Reference};
 use yaml::Node;
 
 pub use run::build;
+pub(crate) use run::build_with_usage;
 
 use crate::engine::Engine;
 use crate::mirror::LookupFailure;

@@ -12,17 +12,24 @@ use yaml::{Node, Span};
 use super::{Built, Env, Outcome, Request, decode, missing_objects, path};
 use crate::engine::KustomizeBuild;
 use crate::generate;
+use crate::ignored_input::Usage;
 use crate::sops::{self, Encrypted};
 use crate::substitute::{Provider, Substitution, Variables};
 
 /// Builds one Kustomization. A failed build always reports at least one problem.
 pub fn build(request: &Request<'_>, env: &dyn Env) -> Built {
+    build_with_usage(request, env).0
+}
+
+/// Like [`build`], and also returns the inputs that it used.
+pub(crate) fn build_with_usage(request: &Request<'_>, env: &dyn Env) -> (Built, Usage) {
     let mut run = Builder {
         request,
         env,
         problems: Vec::new(),
         failed: false,
         partial_reason: None,
+        usage: Usage::default(),
     };
     let outcome = run.build();
     let (outcome, objects) = match (outcome, run.partial_reason) {
@@ -31,11 +38,12 @@ pub fn build(request: &Request<'_>, env: &dyn Env) -> Built {
         (Ok(nodes), None) => (Outcome::Rendered, nodes),
         (Err(status), _) => (status, Vec::new()),
     };
-    Built {
+    let built = Built {
         outcome,
         objects: decode::objects(objects),
         problems: run.problems,
-    }
+    };
+    (built, run.usage)
 }
 
 /// A remote base or file that could not be loaded.
@@ -53,6 +61,7 @@ struct Builder<'a> {
     failed: bool,
     /// The reason why some objects are unknown.
     partial_reason: Option<EcoString>,
+    usage: Usage,
 }
 
 impl Builder<'_> {
@@ -62,6 +71,7 @@ impl Builder<'_> {
         let generated = generate::generate(documents, &dir, self.request.object);
         let (kustomization, faults) =
             generated.map_err(|error| self.fail(error.message, error.span))?;
+        self.usage.root_file = generate::root_file(documents, &dir);
         for fault in faults {
             self.failed = true;
             let lost = self.missing_objects(fault.span);
@@ -157,7 +167,13 @@ impl Builder<'_> {
             Err(error) => {
                 options.leave_out_unavailable = !self.request.no_remote_bases;
                 options.keep_going = true;
-                let partial = kustomize::build_root(documents, dir, kustomization, &options);
+                let partial = kustomize::build_traced(
+                    documents,
+                    dir,
+                    kustomization,
+                    &options,
+                    &mut self.usage.trace,
+                );
                 self.recover(&error, partial.ok())?
             }
         };
@@ -174,13 +190,19 @@ impl Builder<'_> {
     }
 
     fn run_kustomize(
-        &self,
+        &mut self,
         documents: &Documents,
         dir: &str,
         kustomization: &Node,
         options: &Options,
     ) -> Result<Output, Error> {
-        let native = kustomize::build_root(documents, dir, kustomization.clone(), options);
+        let native = kustomize::build_traced(
+            documents,
+            dir,
+            kustomization.clone(),
+            options,
+            &mut self.usage.trace,
+        );
         let Some(engine) = self.request.engine else {
             return native;
         };

@@ -46,6 +46,8 @@ pub(crate) struct Request<'a> {
     pub helm3: bool,
     pub settings: &'a Settings,
     pub source_map: &'a Arc<SourceMap>,
+    /// Receives the inputs that the release uses.
+    pub usage: &'a std::cell::RefCell<crate::ignored_input::Usage>,
 }
 
 /// The result of rendering a release.

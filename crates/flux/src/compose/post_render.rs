@@ -153,7 +153,9 @@ impl<'a> PostRender<'a> {
         let memory = Memory::new([(INPUT, text.into_bytes())]);
         let tree = memory.map_err(|error| eco_format!("{error}"))?;
         let input = Documents::new(Tree::new(tree), self.request.source_map.clone());
-        let built = kustomize::build_root(&input, "", kustomization(spec), &Options::default());
+        let trace = &mut self.request.usage.borrow_mut().trace;
+        let built =
+            kustomize::build_traced(&input, "", kustomization(spec), &Options::default(), trace);
         let output = built.map_err(|error| eco_format!("{error}"))?;
         if let Ok((file, _)) = input.text(INPUT) {
             self.rendered.borrow_mut().push(file);

@@ -91,6 +91,12 @@ pub(super) fn merge(request: &Request<'_>) -> Result<MergedValues, Error> {
                 let values =
                     data::from_yaml(&text).map_err(|error| to_error(entry.unresolved(&error)))?;
                 layers.merge(&values);
+                if let ValuesSource::Object(source) = provided
+                    && entry.kind == "ConfigMap"
+                    && let Some(value) = source.node.path(&["data", &entry.key])
+                {
+                    request.usage.borrow_mut().values.push((text, value.span));
+                }
             }
             EntryValue::Unreadable(_) if entry.target.is_empty() => {
                 merged.incomplete.get_or_insert_with(|| {

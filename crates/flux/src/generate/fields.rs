@@ -331,3 +331,28 @@ fn text(value: &Node) -> Node {
     };
     Node::string(text).at(value.span)
 }
+
+/// Returns each key that [`copy_known`] drops, with the fields that are valid in its place.
+pub(crate) fn unknown_fields(input: &Node) -> Vec<(&Node, Vec<&'static str>)> {
+    let mut unknown = Vec::new();
+    let mut pending = vec![(input, KUSTOMIZATION)];
+    while let Some((object, known)) = pending.pop() {
+        for entry in object.entries() {
+            let name = entry.key.as_str().unwrap_or_default();
+            match known
+                .iter()
+                .find(|(field, _)| field.eq_ignore_ascii_case(name))
+            {
+                Some((_, Object(fields))) => pending.push((&entry.value, fields)),
+                Some((_, Objects(fields))) => {
+                    pending.extend(entry.value.items().iter().map(|item| (item, *fields)))
+                }
+                Some(_) => {}
+                // By convention, such keys only hold anchors.
+                None if name.starts_with(['.', '_']) || name.starts_with("x-") => {}
+                None => unknown.push((&entry.key, known.iter().map(|(field, _)| *field).collect())),
+            }
+        }
+    }
+    unknown
+}

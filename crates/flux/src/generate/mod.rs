@@ -8,7 +8,9 @@ mod scan;
 use ecow::{EcoString, eco_format};
 use kustomize::Documents;
 use vfs::Kind;
-use yaml::{Node, Span};
+use yaml::{FileId, Node, Span};
+
+pub(crate) use fields::unknown_fields;
 
 /// Kustomization file names, in lookup order.
 pub(crate) const FILE_NAMES: [&str; 3] =
@@ -57,6 +59,12 @@ pub(crate) fn generate(
     };
     merge::merge(&mut kustomization, documents, dir, object)?;
     Ok((kustomization, errors))
+}
+
+/// Returns the directory's kustomization file, unless the controller generates one.
+pub(crate) fn root_file(documents: &Documents, dir: &str) -> Option<FileId> {
+    let (file, _) = documents.text(&find(documents, dir).ok()??).ok()?;
+    Some(file)
 }
 
 /// Finds the kustomization file in a directory. Fails if there are several.

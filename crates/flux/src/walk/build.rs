@@ -12,6 +12,7 @@ use yaml::Node;
 use crate::apis;
 use crate::build::{self, Env, Outcome, Request};
 use crate::extract::{Definitions, extract};
+use crate::ignored_input::Usage;
 use crate::mirror::{Checkout, LookupFailure, Mirror, SourceRequest, lookup_failure};
 use crate::values::ValuesSource;
 use crate::walk::helm_release;
@@ -40,6 +41,7 @@ pub(crate) struct JobResult {
     pub state: State,
     pub problems: Vec<Problem>,
     pub definitions: Definitions,
+    pub usage: Usage,
     /// The chart's API queries.
     pub api_queries: apis::ApiQueries,
 }
@@ -64,6 +66,7 @@ pub(crate) fn build(workspace: &Workspace<'_>, job: &Job) -> JobResult {
             state: State::Opaque("internal error: inputs do not match the kind".into()),
             problems: Vec::new(),
             definitions: Definitions::default(),
+            usage: Usage::default(),
             api_queries: apis::ApiQueries::None,
         },
     }
@@ -82,7 +85,7 @@ fn kustomization(workspace: &Workspace<'_>, job: &KustomizationJob<'_>) -> JobRe
         engine: settings.engine.as_deref(),
     };
     let env = BuildEnv { job, settings };
-    let mut built = build::build(&request, &env);
+    let (mut built, usage) = build::build_with_usage(&request, &env);
     if let Some(documents) = unfiltered_repository(workspace, job, &built.problems) {
         let unfiltered = build::build(
             &Request {
@@ -98,6 +101,7 @@ fn kustomization(workspace: &Workspace<'_>, job: &KustomizationJob<'_>) -> JobRe
         definitions: extract(&built.objects),
         state: state(built.outcome, built.objects),
         problems: built.problems,
+        usage,
         api_queries: apis::ApiQueries::None,
     }
 }

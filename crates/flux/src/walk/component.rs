@@ -9,6 +9,7 @@ use yaml::Node;
 
 use crate::content::{Content, ResolvedChart, SourceTable};
 use crate::extract::Definitions;
+use crate::ignored_input::Usage;
 use crate::values::{Values, ValuesSource};
 use crate::walk::build::{self, Job};
 use crate::walk::fixpoint::ROOT;
@@ -46,6 +47,7 @@ pub(crate) struct Slot {
     pub api_queries: apis::ApiQueries,
     pub state: State,
     pub problems: Vec<Problem>,
+    pub usage: Usage,
     pub definitions: Arc<Definitions>,
 }
 
@@ -75,6 +77,7 @@ impl Slot {
             api_queries: apis::ApiQueries::None,
             state: State::Opaque("not built yet".into()),
             problems: Vec::new(),
+            usage: Usage::default(),
             definitions: Arc::default(),
         }
     }
@@ -268,6 +271,7 @@ impl Slot {
     pub fn set_result(&mut self, built: build::JobResult) {
         self.state = built.state;
         self.problems = built.problems;
+        self.usage = built.usage;
         self.api_queries = built.api_queries;
         self.definitions = Arc::new(built.definitions);
     }

@@ -58,6 +58,12 @@ impl Walk<'_> {
             .collect();
         clear_cluster_scoped_namespaces(&mut components);
         crate::controllers::effects::apply(&self.flags, &mut components);
+        let usages = order
+            .iter()
+            .filter_map(|index| Some(self.slots.get(*index)?.usage.clone()));
+        self.workspace
+            .usage_log()
+            .insert(self.entrypoint.path.clone(), usages.collect());
         if let (Some(span), Some(root)) = (self.over_limit, components.first_mut()) {
             root.problems.push(Problem::RenderGap {
                 what: "components beyond the limit per entrypoint".into(),
@@ -69,6 +75,7 @@ impl Walk<'_> {
         }
         RenderedEntrypoint {
             entrypoint: self.entrypoint.path.clone(),
+            ignored_inputs: Vec::new(),
             given: self.preexisting(&components),
             sources: all_sources(&sources, &self.charts()),
             assumptions: self.assumptions(),

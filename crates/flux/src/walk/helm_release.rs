@@ -50,6 +50,7 @@ pub(crate) fn build(
     inputs: &ReleaseInputs,
 ) -> JobResult {
     let mut api_queries = ApiQueries::None;
+    let usage = std::cell::RefCell::default();
     let rejected = |message: EcoString| RenderError::Rejected(message, chart_span(object));
     let release = match &inputs.chart {
         Err(message) => compose::from_error(rejected(message.clone())),
@@ -75,6 +76,7 @@ pub(crate) fn build(
                     helm3: inputs.helm3,
                     settings: workspace.settings,
                     source_map: &workspace.source_map,
+                    usage: &usage,
                 };
                 let release = compose::compose(&request);
                 if let Some(engine) = &workspace.settings.engine {
@@ -95,6 +97,7 @@ pub(crate) fn build(
         },
         state: state(release.outcome, release.objects),
         problems: release.problems,
+        usage: usage.into_inner(),
         api_queries,
     }
 }

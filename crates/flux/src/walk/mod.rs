@@ -71,6 +71,7 @@ pub fn render_with_args(
             entrypoint.helmfiles.clone_from(&releases);
         }
     }
+    crate::ignored_input::record(&workspace, &mut worlds);
     workspace.drop_in_background();
     Repository {
         texts: source_map,

@@ -76,17 +76,27 @@ impl<'a> ImageChange<'a> {
     /// those that the specs match. Skips CRDs. Fails if an image is not a scalar or a container
     /// is not a mapping.
     pub fn apply(&self, object: &mut Node, specs: &[FieldSpec]) -> Result<(), Error> {
+        self.update(object, specs).map(drop)
+    }
+
+    /// Like [`ImageChange::apply`], and returns whether any image matched.
+    pub(crate) fn update(&self, object: &mut Node, specs: &[FieldSpec]) -> Result<bool, Error> {
         if field_text(object, "kind") == Some("CustomResourceDefinition") {
-            return Ok(());
+            return Ok(false);
         }
         // Objects share their nodes with the files they were read from: only
         // what changes is copied.
-        if self.concerns_containers(object) {
+        let mut matched = self.concerns_containers(object);
+        if matched {
             self.containers(object)?;
         }
         let wanted = |spec: &&FieldSpec| concerns(object, spec, |slot| self.concerns(slot));
         let specs: Vec<&FieldSpec> = specs.iter().filter(wanted).collect();
-        each_place_of(object, specs, None, &mut |slot| self.change(slot))
+        each_place_of(object, specs, None, &mut |slot| {
+            matched = matched || self.concerns(slot);
+            self.change(slot)
+        })?;
+        Ok(matched)
     }
 
     /// Whether an image would be changed or cause an error.

@@ -1,0 +1,106 @@
+//! Patch and image entries that match nothing in any build.
+
+use ecow::{EcoString, eco_format};
+use kustomize::{EntryTarget, EntryUse, Selector};
+use model::{Component, IgnoredReason};
+use rustc_hash::FxHashSet;
+use yaml::{SourceMap, Span};
+
+use super::keys::Files;
+use super::{Build, Ignored};
+use crate::spec::items;
+
+pub(super) fn unmatched<'a>(
+    builds: &'a [Build<'a>],
+    files: &Files,
+    source_map: &SourceMap,
+) -> Vec<(&'a Build<'a>, Ignored)> {
+    let mut used = FxHashSet::default();
+    let mut candidates = Vec::new();
+    // A Kustomization that did not build might have included any Component.
+    let knows_all_consumers = builds
+        .iter()
+        .all(|build| build.component.is_rendered() || build.component.key.kind.installs_chart());
+    for build in builds {
+        let (is_complete, own) = (is_complete(build.component), spec_entries(build.component));
+        if !is_complete {
+            used.extend(own.iter().copied());
+        }
+        for entry in &build.usage.trace.entries {
+            if entry.matched || !is_complete {
+                used.insert(entry.span);
+            } else if knows_all_consumers
+                || own.contains(&entry.span)
+                || files.is_self_contained(entry.span.file)
+            {
+                candidates.push((build, entry));
+            }
+        }
+    }
+    candidates.retain(|(_, entry)| !used.contains(&entry.span));
+    if candidates.is_empty() {
+        return Vec::new();
+    }
+    // One file has a different ID in each artifact.
+    let line = |span: Span| {
+        source_map
+            .location(span)
+            .map(|location| (location.file, location.line))
+    };
+    let used: FxHashSet<_> = used.into_iter().map(line).collect();
+    candidates
+        .into_iter()
+        .filter(|(_, entry)| !used.contains(&line(entry.span)))
+        .map(|(build, entry)| (build, describe(entry)))
+        .filter(|(_, ignored)| !yaml::unknown::contains(&ignored.name))
+        .collect()
+}
+
+/// Whether the build saw every object. Optional values can enable further templates of a chart.
+fn is_complete(component: &Component) -> bool {
+    component.is_rendered()
+        && component
+            .value_sources()
+            .iter()
+            .all(|source| !source.optional)
+}
+
+/// Returns the locations of the patches and images in a Flux object.
+fn spec_entries(component: &Component) -> Vec<Span> {
+    items(component.field(&["spec", "postRenderers"]))
+        .filter_map(|renderer| renderer.get("kustomize"))
+        .chain(component.field(&["spec"]))
+        .flat_map(|parent| items(parent.get("patches")).chain(items(parent.get("images"))))
+        .map(|entry| entry.span)
+        .collect()
+}
+
+fn describe(entry: &EntryUse) -> Ignored {
+    let (name, reason) = match &entry.target {
+        EntryTarget::Patch(selector) => (format_selector(selector), IgnoredReason::UnmatchedPatch),
+        EntryTarget::Image(name) => (name.clone(), IgnoredReason::UnmatchedImage),
+    };
+    Ignored {
+        span: entry.span,
+        name,
+        reason,
+    }
+}
+
+fn format_selector(selector: &Selector) -> EcoString {
+    let id = &selector.id;
+    let fields = [
+        ("group", &id.gvk.group),
+        ("version", &id.gvk.version),
+        ("kind", &id.gvk.kind),
+        ("name", &id.name),
+        ("namespace", &id.namespace),
+        ("labelSelector", &selector.label_selector),
+        ("annotationSelector", &selector.annotation_selector),
+    ];
+    let set = fields.iter().filter(|(_, value)| !value.is_empty());
+    let set: Vec<_> = set
+        .map(|(field, value)| format!("{field}: {value}"))
+        .collect();
+    eco_format!("{{{}}}", set.join(", "))
+}

@@ -1,0 +1,100 @@
+//! Duplicate and unknown keys in the files that upstream decodes leniently.
+
+use model::IgnoredReason;
+use rayon::prelude::*;
+use rustc_hash::{FxHashMap, FxHashSet};
+use yaml::{FileId, Limits, Origin, Parsed, SourceMap, Span};
+
+use super::{Build, Ignored, Usage};
+use crate::generate;
+
+/// The kustomization files and JSON patches of all builds, each parsed once.
+pub(super) struct Files(FxHashMap<FileId, Parsed>);
+
+impl Files {
+    pub(super) fn parse(builds: &[Build<'_>], source_map: &SourceMap) -> Self {
+        let ids: FxHashSet<_> = builds
+            .iter()
+            .flat_map(|build| file_ids(build.usage))
+            .collect();
+        Files(
+            ids.into_par_iter()
+                .filter_map(|id| Some((id, parse(&source_map.get(id)?.text, id))))
+                .collect(),
+        )
+    }
+
+    /// Whether a file is a kustomization that transforms only its own resources.
+    pub(super) fn is_self_contained(&self, id: FileId) -> bool {
+        let document = self.0.get(&id).and_then(|file| file.documents.first());
+        document.is_some_and(|document| document.str_at(&["kind"]) != Some("Component"))
+    }
+
+    pub(super) fn ignored<'a>(
+        &self,
+        builds: &'a [Build<'a>],
+        source_map: &SourceMap,
+    ) -> Vec<(&'a Build<'a>, Ignored)> {
+        builds
+            .par_iter()
+            .flat_map_iter(|build| {
+                let files = file_ids(build.usage).filter_map(|id| self.0.get(&id));
+                let mut found: Vec<_> = files.flat_map(duplicates).collect();
+                for (text, span) in &build.usage.values {
+                    found.extend(
+                        parse_values(text, *span, source_map)
+                            .iter()
+                            .flat_map(duplicates),
+                    );
+                }
+                let root = build
+                    .usage
+                    .root_file
+                    .and_then(|id| self.0.get(&id)?.documents.first());
+                found.extend(root.into_iter().flat_map(generate::unknown_fields).map(
+                    |(key, known)| Ignored {
+                        span: key.span,
+                        name: key.text().cloned().unwrap_or_default(),
+                        reason: IgnoredReason::UnknownField(known),
+                    },
+                ));
+                found.into_iter().map(move |ignored| (build, ignored))
+            })
+            .collect()
+    }
+}
+
+fn file_ids(usage: &Usage) -> impl Iterator<Item = FileId> {
+    usage
+        .root_file
+        .iter()
+        .chain(&usage.trace.kustomizations)
+        .chain(&usage.trace.json_patches)
+        .copied()
+}
+
+/// Ignores syntax errors, which the build reports.
+fn parse(text: &str, file: FileId) -> Parsed {
+    yaml::parse_with_duplicates(text, file, &Limits::default()).unwrap_or_default()
+}
+
+fn duplicates(file: &Parsed) -> impl Iterator<Item = Ignored> {
+    file.duplicates.iter().map(|duplicate| Ignored {
+        span: duplicate.again,
+        name: duplicate.key.clone(),
+        reason: IgnoredReason::DuplicateKey(duplicate.first),
+    })
+}
+
+/// Parses a ConfigMap value, which is a generator's whole file or a block scalar.
+fn parse_values(text: &str, span: Span, source_map: &SourceMap) -> Option<Parsed> {
+    let span = source_map.resolve(span)?;
+    let file = source_map.get(span.file)?;
+    Some(match span.start {
+        0 => parse(&file.text, span.file),
+        _ => parse(
+            text,
+            source_map.add_virtual(file.name.clone(), text, Origin::Block(span)),
+        ),
+    })
+}

@@ -1,0 +1,99 @@
+//! Finds input that builds accept and then ignore. This runs after all entrypoints are rendered,
+//! because an entry of a shared directory only needs to match in one of them.
+
+mod entries;
+mod keys;
+
+use std::collections::BTreeMap;
+
+use ecow::EcoString;
+use kustomize::Trace;
+use model::{Component, ComponentId, IgnoredInput, IgnoredReason, RenderedEntrypoint};
+use rustc_hash::FxHashMap;
+use yaml::{FileId, Span};
+
+use crate::workspace::Workspace;
+
+/// The inputs that the build of one component used.
+#[derive(Clone, Default)]
+pub(crate) struct Usage {
+    pub trace: Trace,
+    /// The kustomization file at `spec.path`.
+    pub root_file: Option<FileId>,
+    /// The contents and locations of the values documents in ConfigMaps.
+    pub values: Vec<(EcoString, Span)>,
+}
+
+/// The usage of each component, by entrypoint path.
+pub(crate) type UsageLog = FxHashMap<EcoString, Vec<Usage>>;
+
+struct Build<'a> {
+    entrypoint: usize,
+    id: ComponentId,
+    component: &'a Component,
+    usage: &'a Usage,
+}
+
+#[derive(Clone)]
+struct Ignored {
+    span: Span,
+    name: EcoString,
+    reason: IgnoredReason,
+}
+
+/// Fills in [`RenderedEntrypoint::ignored_inputs`].
+pub(crate) fn record(workspace: &Workspace<'_>, entrypoints: &mut [RenderedEntrypoint]) {
+    let log = std::mem::take(&mut *workspace.usage_log());
+    let mut builds = Vec::new();
+    for (entrypoint, rendered) in entrypoints.iter().enumerate() {
+        let usages = log.get(&rendered.entrypoint).into_iter().flatten();
+        builds.extend(
+            rendered
+                .iter()
+                .zip(usages)
+                .map(|((id, component), usage)| Build {
+                    entrypoint,
+                    id,
+                    component,
+                    usage,
+                }),
+        );
+    }
+    let source_map = &workspace.source_map;
+    let files = keys::Files::parse(&builds, source_map);
+    let mut found = files.ignored(&builds, source_map);
+    if !workspace.settings.partial {
+        found.extend(entries::unmatched(&builds, &files, source_map));
+    }
+
+    let mut inputs = BTreeMap::new();
+    for (build, Ignored { span, name, reason }) in found {
+        let Some(location) = source_map.location(span) else {
+            continue;
+        };
+        let key = (
+            build.entrypoint,
+            location.file.clone(),
+            location.line,
+            name.clone(),
+        );
+        let input = inputs.entry(key).or_insert(IgnoredInput {
+            components: Vec::new(),
+            file: location.file,
+            span,
+            name,
+            reason,
+        });
+        if !input.components.contains(&build.id) {
+            input.components.push(build.id);
+        }
+    }
+    for ((index, file, ..), input) in inputs {
+        // Users cannot edit other repositories, whose files also have other consumers.
+        if let (Some(entrypoint), Some(_)) =
+            (entrypoints.get_mut(index), workspace.repository_file(&file))
+        {
+            entrypoint.ignored_inputs.push(input);
+        }
+    }
+}

@@ -1,0 +1,64 @@
+//! A record of the files and entries that a build used.
+
+use ecow::EcoString;
+use yaml::{FileId, Span};
+
+use crate::selector::Selector;
+use crate::transformer::Transformer;
+
+/// The inputs that [`build_traced`](crate::build_traced) used.
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct Trace {
+    /// The kustomization files that were loaded.
+    pub kustomizations: Vec<FileId>,
+    /// The JSON patches that were loaded.
+    pub json_patches: Vec<FileId>,
+    /// Each application of an entry that may match nothing without failing the build.
+    pub entries: Vec<EntryUse>,
+}
+
+/// One application of a patch or image entry.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct EntryUse {
+    /// What the entry selects.
+    pub target: EntryTarget,
+    /// The location of the entry.
+    pub span: Span,
+    /// Whether it selected anything.
+    pub matched: bool,
+}
+
+/// What an entry selects.
+#[derive(Clone, Debug)]
+pub enum EntryTarget {
+    /// The `target` of a patch.
+    Patch(Selector),
+    /// The `name` of an image.
+    Image(EcoString),
+}
+
+impl Trace {
+    pub(crate) fn record(&mut self, step: &Transformer, matched: bool) {
+        let (target, span) = match step {
+            Transformer::Image(image, _) => {
+                (Some(EntryTarget::Image(image.name.clone())), image.span)
+            }
+            Transformer::StrategicMerge(step) => {
+                (step.target.clone().map(EntryTarget::Patch), step.span)
+            }
+            Transformer::JsonPatch(step) => {
+                self.json_patches.push(step.operations.span.file);
+                (step.target.clone().map(EntryTarget::Patch), step.span)
+            }
+            _ => return,
+        };
+        self.entries
+            .extend(target.zip(span).map(|(target, span)| EntryUse {
+                target,
+                span,
+                matched,
+            }));
+    }
+}

@@ -1,0 +1,49 @@
+//! FL-V013: a kustomization field, patch or image entry has no effect.
+
+use link::Linked;
+use model::IgnoredReason;
+
+use crate::{Evidence, FindingKey, FindingSource, Rule, Severity, Sink, nearest};
+
+pub(crate) const RULE: Rule = Rule {
+    id: "FL-V013",
+    name: "no-effect",
+    severity: Severity::Warning,
+    evidence: Evidence::Authoritative,
+    question: FindingSource::Render,
+    summary: "a kustomization field, patch or image entry has no effect",
+    check,
+};
+
+fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
+    for input in &linked.world.ignored_inputs {
+        let name = &input.name;
+        let (message, note, help) = match &input.reason {
+            IgnoredReason::UnknownField(known) => (
+                format!("unknown field `{name}` in a kustomization file"),
+                "kustomize-controller silently drops it",
+                match nearest(name, known.iter().copied()) {
+                    Some(field) => format!("did you mean `{field}`?"),
+                    None => "remove the field, or check its indentation".to_owned(),
+                },
+            ),
+            IgnoredReason::UnmatchedPatch => (
+                format!("patch target `{name}` matches no object"),
+                "kustomize silently skips the patch in every build that uses it",
+                "correct the target, or remove the patch".to_owned(),
+            ),
+            IgnoredReason::UnmatchedImage => (
+                format!("image `{name}` matches no container"),
+                "kustomize silently skips the entry in every build that uses it",
+                "set `name` to the image as the manifests write it, or remove the entry".to_owned(),
+            ),
+            _ => continue,
+        };
+        sink.report(input.components.iter().map(|id| id.index()), message)
+            .key(FindingKey::new([&input.file, name]))
+            .at(input.span)
+            .detail(note)
+            .help(help)
+            .done();
+    }
+}
