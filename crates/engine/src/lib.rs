@@ -28,6 +28,7 @@ mod analysis;
 mod config_file;
 mod error;
 mod graph;
+mod kyverno;
 mod manifests;
 mod network;
 mod notices;

@@ -8,7 +8,7 @@ use crate::Snapshot;
 
 pub(crate) fn run(snapshot: &Snapshot, entrypoint: &RenderedEntrypoint, today: Date) -> Validation {
     let config = snapshot.config();
-    let mut validation = Validation::run(entrypoint, config);
+    let mut validation = Validation::run_with_kyverno(entrypoint, config, &crate::kyverno::run);
     lint::unblock_suppressed(
         &mut validation,
         entrypoint,

@@ -88,8 +88,12 @@ rules! {
     }
     validation {
         "FL-V001" schema_violation,
+        "FL-V002" pod_security,
         "FL-V003" invalid_builtin,
         "FL-V004" invalid_value,
+        "FL-V005" policy_violation,
+        "FL-V006" policy_invalid,
+        "FL-V007" kyverno_violation,
         "FL-V008" metadata_not_string,
         "FL-V009" unknown_field,
         "FL-V010" duplicate_key,

@@ -2,13 +2,14 @@
 
 use std::collections::BTreeSet;
 
+use admission::{Namespace, Request};
 use config::Config;
 use kubeapi::{Release, Scope};
 use model::{Component, ComponentId, Object, RenderedEntrypoint};
 use rayon::prelude::*;
 use rustc_hash::FxHashMap;
 use schema::{FluxRelease, Schema};
-use yaml::{Node, Text};
+use yaml::Text;
 
 use crate::definitions::Definitions;
 use crate::{Applied, applier};
@@ -173,50 +174,17 @@ impl<'a> Cluster<'a> {
         }
     }
 
-    /// Returns a mutating webhook configuration or policy whose rules match an object's creation.
-    /// Selectors and match conditions are not evaluated.
+    /// Returns a mutating webhook configuration or policy that may match an object's creation.
+    /// The namespace's labels and match conditions are not evaluated.
     pub fn mutator(&self, applied: &Applied<'_>) -> Option<&'a Object> {
         let identity = &applied.object.identity;
-        let plural = self
-            .plural(&identity.group, &identity.kind)
-            .map_or_else(|| regular_plural(&identity.kind), str::to_owned);
-        let wanted = [
-            ("operations", "CREATE"),
-            ("apiGroups", &identity.group),
-            ("resources", &plural),
-        ];
-        self.mutators.iter().copied().find(|mutator| {
-            let webhooks = mutator
-                .node
-                .get("webhooks")
-                .into_iter()
-                .flat_map(Node::items);
-            let lists =
-                webhooks
-                    .filter_map(|webhook| webhook.get("rules"))
-                    .chain(
-                        mutator
-                            .node
-                            .path(&["spec", "matchConstraints", "resourceRules"]),
-                    );
-            lists.flat_map(Node::items).any(|rule| {
-                wanted.iter().all(|(field, name)| {
-                    let patterns = rule.get(field).into_iter().flat_map(Node::items);
-                    patterns
-                        .filter_map(Node::as_str)
-                        .any(|pattern| [*name, "*", "*/*"].contains(&pattern))
-                })
-            })
-        })
-    }
-}
-
-fn regular_plural(kind: &str) -> String {
-    let kind = kind.to_ascii_lowercase();
-    match kind.strip_suffix('y') {
-        Some(stem) if !stem.ends_with(['a', 'e']) => format!("{stem}ies"),
-        _ if kind == "endpoints" => kind,
-        _ if kind.ends_with('s') => format!("{kind}es"),
-        _ => format!("{kind}s"),
+        let is_namespaced = self.scope(&identity.group, &identity.kind) != Some(Scope::Cluster);
+        let namespace = is_namespaced.then(|| Namespace::new(&identity.namespace, &[]));
+        let plural = self.plural(&identity.group, &identity.kind);
+        let request = Request::create(applied.node.clone(), plural, namespace.as_ref());
+        self.mutators
+            .iter()
+            .copied()
+            .find(|mutator| crate::admit::may_mutate(mutator, &request))
     }
 }

@@ -4,6 +4,7 @@
 //! graph is built. The graph blocks the components that a [`Diagnostic`] names, and the rules turn
 //! the same diagnostics into findings. To add a check, list it in `PASSES` in `pass.rs`.
 
+mod admit;
 mod applier;
 mod cluster;
 mod community;
@@ -18,6 +19,8 @@ mod pass;
 mod secrets;
 mod served;
 
+pub use admission::kyverno::Invocation as KyvernoInvocation;
+pub use admit::kyverno::KyvernoRunner;
 pub use applier::Applied;
 pub use cluster::{Cluster, clusters};
 pub use community::{MissingSchema, missing_schemas};

@@ -187,7 +187,7 @@ fn is_apply_guessed(cluster: &Cluster<'_>, applied: &Applied<'_>) -> bool {
 }
 
 /// Whether the manifest may set only some fields of an object that something else creates.
-fn is_partial(cluster: &Cluster<'_>, applied: &Applied<'_>) -> bool {
+pub(crate) fn is_partial(cluster: &Cluster<'_>, applied: &Applied<'_>) -> bool {
     let object = applied.object;
     object.is_marked("kustomize.toolkit.fluxcd.io/ssa", "Merge")
         || object.identity.namespace == "kube-system"

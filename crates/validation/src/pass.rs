@@ -4,13 +4,14 @@ use config::Config;
 use model::RenderedEntrypoint;
 use rayon::prelude::*;
 
-use crate::{Cluster, Diagnostic, clusters, secrets};
+use crate::{Cluster, Diagnostic, KyvernoRunner, clusters, secrets};
 
 const PASSES: &[fn(&Cluster<'_>) -> Vec<Diagnostic>] = &[
     crate::inputs::check,
     crate::served::check,
     crate::objects::check,
     crate::conflicts::check,
+    crate::admit::check,
     crate::community::check,
 ];
 
@@ -23,14 +24,26 @@ pub struct Validation {
 }
 
 impl Validation {
-    /// Validates every object that the entrypoint applies.
+    /// Validates every object that the entrypoint applies. Kyverno policies are only listed.
     pub fn run(entrypoint: &RenderedEntrypoint, config: &Config) -> Self {
+        Self::run_with_kyverno(entrypoint, config, &|_| {
+            Err("the `kyverno` program was not run".to_owned())
+        })
+    }
+
+    /// Like [`Validation::run`], and calls `kyverno` at most once per cluster.
+    pub fn run_with_kyverno(
+        entrypoint: &RenderedEntrypoint,
+        config: &Config,
+        kyverno: KyvernoRunner<'_>,
+    ) -> Self {
         let mut validation = Validation::default();
         for cluster in clusters(entrypoint, config) {
             let mut found: Vec<_> = PASSES
                 .par_iter()
                 .flat_map_iter(|pass| pass(&cluster))
                 .collect();
+            found.extend(crate::admit::kyverno::check(&cluster, kyverno));
             secrets::redact(&cluster, &mut found);
             validation.extend(found);
         }

@@ -10,7 +10,7 @@ use yaml::{FileId, Node};
 use crate::{Cluster, Diagnostic, inputs};
 
 /// Shorter values are replaced only as whole words, because they occur in unrelated text.
-const MIN_SUBSTRING_LEN: usize = 4;
+pub(crate) const MIN_SUBSTRING_LEN: usize = 4;
 
 pub(crate) fn redact(cluster: &Cluster<'_>, diagnostics: &mut [Diagnostic]) {
     let entrypoint = cluster.entrypoint;
@@ -42,6 +42,25 @@ pub(crate) fn redact(cluster: &Cluster<'_>, diagnostics: &mut [Diagnostic]) {
     }
 }
 
+/// Removes the Secret values that another component consumes from the notes of diagnostics.
+pub(crate) fn redact_consumed(
+    cluster: &Cluster<'_>,
+    id: ComponentId,
+    diagnostics: &mut [Diagnostic],
+) {
+    if diagnostics.is_empty() {
+        return;
+    }
+    let mut secrets = consumed(cluster.entrypoint, id);
+    secrets.sort_by_key(|secret| std::cmp::Reverse(secret.len()));
+    for (text, _) in diagnostics
+        .iter_mut()
+        .flat_map(|diagnostic| &mut diagnostic.notes)
+    {
+        secrets.iter().for_each(|secret| mask(text, secret));
+    }
+}
+
 /// Replaces a value, as written and as escaped in a quotation.
 pub(crate) fn mask(text: &mut String, secret: &str) {
     let secret = secret.trim();
@@ -65,7 +84,7 @@ pub(crate) fn mask(text: &mut String, secret: &str) {
 
 /// Returns the values of the Secrets that can reach a component's objects, directly or through
 /// the components that apply its inputs.
-fn consumed(entrypoint: &RenderedEntrypoint, id: ComponentId) -> Vec<String> {
+pub(crate) fn consumed(entrypoint: &RenderedEntrypoint, id: ComponentId) -> Vec<String> {
     let (mut secrets, mut seen) = (Vec::new(), BTreeSet::new());
     let mut pending = Vec::from_iter(entrypoint.component(id));
     while let Some(component) = pending.pop() {

@@ -3,7 +3,7 @@
 /// Matches a pattern in which `*` stands for any string and `?` for any byte.
 pub(super) fn matches(pattern: &str, text: &str) -> bool {
     let (mut pattern, mut text) = (pattern.as_bytes(), text.as_bytes());
-    let mut after_star = None;
+    let mut after_star: Option<(&[u8], &[u8])> = None;
     loop {
         (pattern, text) = match (pattern, text, after_star) {
             ([], [], _) => return true,

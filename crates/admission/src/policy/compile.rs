@@ -202,7 +202,9 @@ impl<'a> Compiler<'a> {
                 };
             }
             Ok(program) => {
-                let names = Vec::from_iter(types.iter().map(Type::to_string)).join(" ");
+                let names = Vec::from_iter(types.iter().map(Type::to_string))
+                    .join(" ")
+                    .replace("null", "null_type");
                 let expected = if types.len() == 1 {
                     names
                 } else {

@@ -118,3 +118,28 @@ fn a_baseline_suppresses_recorded_findings_and_reports_fixed_ones() {
     let stale = analyse(&open(&repository(""))).apply_baseline(&baseline);
     assert_eq!(stale.names, ["FL-G001 flux-system/apps"]);
 }
+
+#[test]
+fn a_shared_patch_needs_to_match_in_only_one_entrypoint() {
+    let cluster = |name| format!("components: [../common]\nconfigMapGenerator: [{{name: {name}}}]");
+    let common = "apiVersion: kustomize.config.k8s.io/v1alpha1
+kind: Component
+patches:
+  - {target: {name: b}, patch: '- {op: add, path: /data, value: {}}'}
+  - {target: {name: c}, patch: '- {op: add, path: /data, value: {}}'}";
+    let directory = TempRepo::from_files(&[
+        (".fluxlint.yaml", "entrypoints: [a, b]"),
+        ("common/kustomization.yaml", common),
+        ("a/kustomization.yaml", &cluster("a")),
+        ("b/kustomization.yaml", &cluster("b")),
+    ]);
+    let unmatched = |options: &RenderOptions<'_>| {
+        let snapshot = open(&directory).render(options).unwrap();
+        let inputs = &snapshot.entrypoints()[0].ignored_inputs;
+        Vec::from_iter(inputs.iter().map(|input| input.name.to_string()))
+    };
+    let mut options = RenderOptions::default();
+    assert_eq!(unmatched(&options), ["{name: c}"]);
+    options.entrypoints = vec!["a".to_owned()];
+    assert!(unmatched(&options).is_empty());
+}

@@ -14,6 +14,9 @@ fn examples_produce_the_expected_findings() {
     let bless = std::env::var_os("FLUXLINT_BLESS").is_some();
     let mut failures = Vec::new();
     for document in documents() {
+        if document.rule == "FL-V007" && testkit::program("kyverno").is_none() {
+            continue;
+        }
         let mut lines: Vec<String> = document.text.lines().map(String::from).collect();
         // In reverse, so that rewriting a block does not move the remaining ones.
         for example in document.examples.iter().rev() {

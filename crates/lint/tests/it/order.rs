@@ -166,6 +166,13 @@ fn shuffled(entrypoint: &RenderedEntrypoint, random: &mut Random) -> RenderedEnt
         to[*old] = new;
     }
     let mut entrypoint = entrypoint.clone();
+    for id in entrypoint
+        .ignored_inputs
+        .iter_mut()
+        .flat_map(|input| &mut input.components)
+    {
+        *id = model::ComponentId::new(to[id.index()]);
+    }
     let old = std::mem::take(&mut entrypoint.components);
     for index in from {
         let mut component = old[index].clone();

@@ -1,0 +1,113 @@
+//! Runs the `kyverno` program without credentials, and with time and size limits.
+
+use std::io::{self, Read, Write};
+use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
+use std::time::{Duration, Instant};
+use std::{env, fs, thread};
+
+use validation::KyvernoInvocation;
+
+const TIMEOUT: Duration = Duration::from_secs(60);
+const MAX_OUTPUT_BYTES: u64 = 256 << 20;
+
+/// Returns the program's standard output, or the reason why there is no report.
+pub(crate) fn run(invocation: &KyvernoInvocation) -> Result<String, String> {
+    let program = find().ok_or("the `kyverno` program is not on PATH")?;
+    execute(&program, invocation, TIMEOUT)
+        .map_err(|error| format!("`kyverno apply` failed: {error}"))
+}
+
+fn find() -> Option<PathBuf> {
+    env::split_paths(&env::var_os("PATH")?)
+        // A relative directory could be inside the untrusted repository.
+        .filter(|directory| directory.is_absolute())
+        .map(|directory| directory.join("kyverno"))
+        .find(|file| file.is_file())
+}
+
+fn execute(
+    program: &Path,
+    invocation: &KyvernoInvocation,
+    timeout: Duration,
+) -> io::Result<String> {
+    let directory = tempfile::tempdir()?;
+    for (name, contents) in &invocation.files {
+        fs::write(directory.path().join(name), contents)?;
+    }
+    // An empty home and environment hide the kubeconfig and registry credentials. Errors are
+    // discarded because they can quote whole objects.
+    let mut child = Command::new(program)
+        .args(&invocation.arguments)
+        .current_dir(directory.path())
+        .env_clear()
+        .env("HOME", directory.path())
+        .envs(env::var_os("PATH").map(|path| ("PATH", path)))
+        .stdin(Stdio::piped())
+        .stdout(Stdio::piped())
+        .stderr(Stdio::null())
+        .spawn()?;
+    let (mut stdin, stdout) = child
+        .stdin
+        .take()
+        .zip(child.stdout.take())
+        .ok_or(io::ErrorKind::BrokenPipe)?;
+    let input = invocation.stdin.clone();
+    thread::spawn(move || stdin.write_all(input.as_bytes()));
+    let reader = thread::spawn(move || io::read_to_string(stdout.take(MAX_OUTPUT_BYTES)));
+
+    let deadline = Instant::now() + timeout;
+    while child.try_wait()?.is_none() || !reader.is_finished() {
+        if Instant::now() >= deadline {
+            child.kill()?;
+            child.wait()?;
+            return Err(io::Error::other(format!(
+                "timed out after {} s",
+                timeout.as_secs()
+            )));
+        }
+        thread::sleep(Duration::from_millis(5));
+    }
+    let (status, output) = (
+        child.wait()?,
+        reader.join().map_err(|_| io::ErrorKind::BrokenPipe)??,
+    );
+    // Both violations and errors exit with 1.
+    match status.code() {
+        Some(0) => Ok(output),
+        Some(1) if output.lines().any(|line| line.starts_with('{')) => Ok(output),
+        _ => Err(io::Error::other(format!(
+            "no report ({status}); check that its version supports the policies"
+        ))),
+    }
+}
+
+#[cfg(all(test, unix))]
+mod tests {
+    use super::*;
+
+    fn shell(script: &'static str, timeout: Duration) -> io::Result<String> {
+        let mut invocation = KyvernoInvocation::new(&[], &[], &[]);
+        invocation.arguments = vec!["-c", script];
+        invocation.stdin = "objects".to_owned();
+        execute(Path::new("/bin/sh"), &invocation, timeout)
+    }
+
+    #[test]
+    fn objects_are_piped_and_the_environment_is_hidden() {
+        let output = shell("ls -A ~; cat; echo $CARGO_MANIFEST_DIR", TIMEOUT);
+        assert_eq!(output.unwrap(), "policies.yaml\nobjects\n");
+    }
+
+    #[test]
+    fn a_failure_needs_a_report() {
+        assert!(shell("echo {}; exit 1", TIMEOUT).is_ok());
+        assert!(shell("echo usage; exit 1", TIMEOUT).is_err());
+    }
+
+    #[test]
+    fn a_hanging_program_is_stopped() {
+        let error = shell("exec sleep 600", Duration::ZERO).unwrap_err();
+        assert!(error.to_string().starts_with("timed out"));
+    }
+}
