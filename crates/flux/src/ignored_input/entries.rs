@@ -22,7 +22,8 @@ pub(super) fn unmatched<'a>(
         .iter()
         .all(|build| build.component.is_rendered() || build.component.key.kind.installs_chart());
     for build in builds {
-        let (is_complete, own) = (is_complete(build.component), spec_entries(build.component));
+        let is_complete = is_complete(build.component) && !awaits_bootstrap(build, files);
+        let own = spec_entries(build.component);
         if !is_complete {
             used.extend(own.iter().copied());
         }
@@ -63,6 +64,13 @@ fn is_complete(component: &Component) -> bool {
             .value_sources()
             .iter()
             .all(|source| !source.optional)
+}
+
+/// Whether Flux's own manifests are still placeholders, which `flux bootstrap` fills in.
+fn awaits_bootstrap(build: &Build<'_>, files: &Files) -> bool {
+    let mut objects = build.component.objects().iter();
+    files.lists_flux_components(build.usage)
+        && !objects.any(|object| object.identity.name == "source-controller")
 }
 
 /// Returns the locations of the patches and images in a Flux object.

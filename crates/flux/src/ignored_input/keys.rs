@@ -30,6 +30,14 @@ impl Files {
         document.is_some_and(|document| document.str_at(&["kind"]) != Some("Component"))
     }
 
+    /// Whether a build lists the file that `flux bootstrap` writes the controllers to.
+    pub(super) fn lists_flux_components(&self, usage: &Usage) -> bool {
+        file_ids(usage)
+            .filter_map(|id| self.0.get(&id)?.documents.first()?.get("resources"))
+            .flat_map(yaml::Node::items)
+            .any(|resource| resource.as_str() == Some("gotk-components.yaml"))
+    }
+
     pub(super) fn ignored<'a>(
         &self,
         builds: &'a [Build<'a>],
