@@ -75,7 +75,7 @@ fn execute(
     // Both violations and errors exit with 1.
     match status.code() {
         Some(0) => Ok(output),
-        Some(1) if output.lines().any(|line| line.starts_with('{')) => Ok(output),
+        Some(1) if output.contains(r#""results":"#) => Ok(output),
         _ => Err(io::Error::other(format!(
             "no report ({status}); check that its version supports the policies"
         ))),
@@ -101,7 +101,7 @@ mod tests {
 
     #[test]
     fn a_failure_needs_a_report() {
-        assert!(shell("echo {}; exit 1", TIMEOUT).is_ok());
+        assert!(shell(r#"echo 'Mutated.{"results":[]}'; exit 1"#, TIMEOUT).is_ok());
         assert!(shell("echo usage; exit 1", TIMEOUT).is_err());
     }
 

@@ -123,8 +123,13 @@ impl<'a> Report<'a> {
     pub fn read(stdout: &str, policies: &'a [Policy<'a>], requests: &[Request<'_>]) -> Self {
         let mut report = Report::default();
         let names: Vec<_> = policies.iter().map(Policy::name).collect();
-        for line in stdout.lines() {
-            let Ok(document) = yaml::from_json(line, FileId::NONE) else {
+        // Indented lines belong to mutated objects, whose last message lacks a line break.
+        for line in stdout.lines().filter(|line| !line.starts_with(' ')) {
+            let json = line.trim_start_matches(|c: char| c != '{');
+            let Some(document) = yaml::from_json(json, FileId::NONE)
+                .ok()
+                .filter(Node::is_map)
+            else {
                 // Skipped policies are printed as a numbered list.
                 let skipped = line.split_once(". ").map(|(_, name)| name);
                 report.incomplete.extend(
