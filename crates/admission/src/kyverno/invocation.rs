@@ -39,7 +39,7 @@ impl Invocation {
             invocation.add_file(
                 "--exception",
                 "exceptions.yaml",
-                exceptions.iter().copied().cloned(),
+                exceptions.iter().copied().map(upgrade_exception),
             );
         }
         if invocation
@@ -61,6 +61,13 @@ impl Invocation {
         self.arguments.extend([flag, name]);
         self.files.push((name, stream(documents)));
     }
+}
+
+/// The program cannot load the older API versions, which have the same fields.
+fn upgrade_exception(exception: &Node) -> Node {
+    let mut exception = exception.clone();
+    exception.insert("apiVersion", Node::string("kyverno.io/v2"));
+    exception
 }
 
 fn stream(documents: impl IntoIterator<Item = Node>) -> String {
