@@ -23,11 +23,20 @@ impl Invocation {
     /// Prepares the evaluation of policies and PolicyExceptions for a list of requests.
     pub fn new(policies: &[Policy<'_>], exceptions: &[&Node], requests: &[Request<'_>]) -> Self {
         let command = "apply policies.yaml --resource /dev/stdin --policy-report --output-format json --audit-warn --continue-on-fail";
+        // The program prints every object once per mutating policy, which dominates its run time.
+        let policies = policies.iter().filter(|policy| {
+            policy.supported_rules().any(|rule| {
+                !rule.mutates
+                    || requests
+                        .iter()
+                        .any(|request| rule.may_match(&request.object))
+            })
+        });
         let mut invocation = Invocation {
             arguments: command.split(' ').collect(),
             files: vec![(
                 "policies.yaml",
-                stream(policies.iter().filter_map(Policy::manifest)),
+                stream(policies.filter_map(Policy::manifest)),
             )],
             stdin: stream(
                 requests
