@@ -85,7 +85,15 @@ impl Cidr {
 }
 
 pub(crate) fn check_cidr(field: Field) -> Option<Cidr> {
-    let text = field.text()?.trim();
+    check_cidr_text(field, field.text()?)
+}
+
+/// Checks a CIDR that may have surrounding whitespace.
+pub(crate) fn check_padded_cidr(field: Field) -> Option<Cidr> {
+    check_cidr_text(field, field.text()?.trim())
+}
+
+fn check_cidr_text(field: Field, text: &str) -> Option<Cidr> {
     let Some(cidr) = Cidr::parse(text) else {
         field.invalid("must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)");
         return None;

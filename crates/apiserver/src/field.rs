@@ -70,8 +70,9 @@ impl<'a> Field<'a> {
         let state = match node {
             Some(node) if node.unknown => State::Opaque,
             Some(node) if !node.is_null() => State::Set,
-            // Appliers differ in whether they drop null items and entries.
-            Some(_) if !matches!(step, Step::Field(_)) => State::Opaque,
+            // Appliers differ in whether they drop null entries of maps.
+            Some(_) if matches!(step, Step::Key(_)) => State::Opaque,
+            Some(_) => State::Absent,
             _ if self.is_absent() || self.is_set() && self.node.is_map() => State::Absent,
             _ => State::Opaque,
         };

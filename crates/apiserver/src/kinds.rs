@@ -6,8 +6,8 @@ use yaml::Node;
 use crate::field::Field;
 use crate::names::{self, Syntax};
 use crate::{
-    admission, api_service, autoscaling, config, disruption, endpoints, ingress, job, metadata,
-    network_policy, pod, quota, rbac, scheduling, service, storage, workload,
+    admission, api_service, autoscaling, config, disruption, endpoints, flow_control, ingress, job,
+    metadata, network_policy, pod, quota, rbac, scheduling, service, storage, workload,
 };
 
 /// Returns the API version and kind.
@@ -75,6 +75,10 @@ pub(crate) fn check(object: Field) {
         ("batch/v1", "CronJob") => job::check_cron_job(object),
         ("batch/v1", "Job") => job::check_job(object),
         ("discovery.k8s.io/v1", "EndpointSlice") => endpoints::check_slice(object),
+        ("flowcontrol.apiserver.k8s.io/v1", "FlowSchema") => flow_control::check_schema(spec),
+        ("flowcontrol.apiserver.k8s.io/v1", "PriorityLevelConfiguration") => {
+            flow_control::check_priority_level(spec)
+        }
         ("networking.k8s.io/v1", "Ingress") => ingress::check(object),
         ("networking.k8s.io/v1", "IngressClass") => ingress::check_class(spec),
         ("networking.k8s.io/v1", "NetworkPolicy") => network_policy::check(spec),

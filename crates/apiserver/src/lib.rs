@@ -25,6 +25,7 @@ mod cron;
 mod disruption;
 mod endpoints;
 mod field;
+mod flow_control;
 mod ingress;
 mod job;
 mod kinds;

@@ -53,7 +53,11 @@ pub(crate) fn check_quota(spec: Field) {
     quantity::check_list(spec.get("hard"), quota_resource);
     let scope = |name: &str| ensure(SCOPES.contains(&name), "unsupported scope");
     spec.each("scopes").for_each(|name| name.syntax(scope));
-    for requirement in spec.get("scopeSelector").each("matchExpressions") {
+    let requirements = spec.get("scopeSelector").get("matchExpressions");
+    for requirement in requirements
+        .items()
+        .map(|item| item.reported_as(requirements))
+    {
         requirement.get("scopeName").syntax(scope);
         let (operator, values) = (requirement.get("operator"), requirement.get("values"));
         match operator.text() {

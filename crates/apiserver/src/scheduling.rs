@@ -9,7 +9,8 @@ pub(crate) fn check_priority_class(object: Field) {
     match name.text() {
         None | Some("system-cluster-critical" | "system-node-critical") => {}
         Some(text) if text.starts_with("system-") => name.forbid(format_args!("priority class names with 'system-' prefix are reserved for system use only. error: {text} is not a known system priority class")),
-        Some(_) if value.int() > Some(1_000_000_000) => value.forbid("maximum allowed value of a user defined priority is 1000000000"),
+        // Server-side apply truncates the value to 32 bits.
+Some(_) if value.int().is_some_and(|value| value as i32 > 1_000_000_000) => value.forbid("maximum allowed value of a user defined priority is 1000000000"),
         Some(_) => {}
     }
     object

@@ -111,7 +111,10 @@ pub(crate) fn check_node_term(term: Field) {
         let values = requirement.get("values");
         if !matches!(requirement.get("operator").text(), Some("Gt" | "Lt")) {
             check_requirement(requirement);
-        } else if values.len() != 1 {
+            continue;
+        }
+        requirement.get("key").syntax(names::qualified);
+        if values.len() != 1 {
             values.missing("must be specified single value when `operator` is 'Lt' or 'Gt'");
         }
     }

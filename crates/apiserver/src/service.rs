@@ -82,7 +82,7 @@ fn check_exposure(spec: Field, kind: &str) {
             .if_set()
             .syntax(names::qualified);
         for range in spec.each("loadBalancerSourceRanges") {
-            address::check_cidr(range);
+            address::check_padded_cidr(range);
         }
     } else {
         for field in spec.find_all(&[

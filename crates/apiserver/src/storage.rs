@@ -62,8 +62,8 @@ pub(crate) fn check_claim(spec: Field) {
     let resources = spec.get("resources");
     let size = resources
         .get("requests")
-        .reported_as(resources)
-        .key("storage")
+        .get("storage")
+        .reported_as(resources.key("storage"))
         .require_set("");
     quantity::check_positive(size, "must be greater than zero");
     // The server drops a reference to another namespace, and an invalid `dataSource`.

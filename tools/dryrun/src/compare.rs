@@ -89,7 +89,11 @@ impl<'a> Comparison<'a> {
         tally: &mut Tally,
     ) -> Result<()> {
         let answer = self.oracle.answer(crd, json)?;
-        let object = yaml::from_json(json, FileId::NONE)?;
+        let mut object = yaml::from_json(json, FileId::NONE)?;
+        // The server does not receive the namespace either.
+        if let Some(metadata) = object.get_mut("metadata") {
+            metadata.remove("namespace");
+        }
         let text = |path: &[&str]| object.str_at(path).unwrap_or_default();
         let (api_version, kind) = (text(&["apiVersion"]), text(&["kind"]));
         let schema = match self.corpus.crds.get(crd) {

@@ -48,6 +48,7 @@ fn containers(spec: Field<'_>) -> impl Iterator<Item = Field<'_>> {
 
 fn check_spec<'a>(spec: Field<'a>, claim_templates: Option<Field<'a>>) {
     let volumes = volume::check_all(spec.get("volumes"), claim_templates);
+    let dropped = volume::dropped(spec.get("volumes"));
     let claims = spec
         .get("resourceClaims")
         .item_names()
@@ -56,7 +57,7 @@ fn check_spec<'a>(spec: Field<'a>, claim_templates: Option<Field<'a>>) {
     unique_names(containers(spec));
     for container in containers(spec) {
         container::check(container);
-        volume::check_mounts(container, volumes.as_ref());
+        volume::check_mounts(container, volumes.as_ref(), &dropped);
         security::check_container(container.get("securityContext"), spec);
         for claim in container.get("resources").each("claims") {
             claim

@@ -37,6 +37,7 @@ const TYPES: &[&str] = &[
     "scaleIO",
     "csi",
     "ephemeral",
+    "image",
 ];
 const HOST_PATH_TYPES: &[&str] = &[
     "",
@@ -57,6 +58,20 @@ const FIELD_PATHS: &[&str] = &[
 ];
 pub(crate) const SEVERAL_TYPES: &str = "may not specify more than 1 volume type";
 
+/// Returns the names of the volumes that the server drops with their mounts, because the
+/// `ImageVolume` feature gate is off.
+pub(super) fn dropped(volumes: Field<'_>) -> FxHashSet<&str> {
+    volumes
+        .items()
+        .filter(is_dropped)
+        .filter_map(|volume| volume.get("name").text())
+        .collect()
+}
+
+fn is_dropped(volume: &Field) -> bool {
+    !volume.since(35) && volume.find("image").is_some()
+}
+
 /// Checks the volumes and returns the names that containers can mount, if all are known.
 pub(super) fn check_all<'a>(
     volumes: Field<'a>,
@@ -73,12 +88,15 @@ pub(super) fn check_all<'a>(
     }
     // A claim template replaces the volume of the same name.
     let effective = || {
-        volumes.items().filter(|volume| {
-            volume
-                .get("name")
-                .text()
-                .is_none_or(|name| !mountable.contains(name))
-        })
+        volumes
+            .items()
+            .filter(|volume| !is_dropped(volume))
+            .filter(|volume| {
+                volume
+                    .get("name")
+                    .text()
+                    .is_none_or(|name| !mountable.contains(name))
+            })
     };
     unique_names(effective());
     effective().for_each(check_volume);
@@ -89,8 +107,7 @@ pub(super) fn check_all<'a>(
 fn check_volume(volume: Field) {
     volume.get("name").require().syntax(names::dns_label);
     // A volume without a type defaults to `emptyDir`.
-    let image = volume.find("image").filter(|image| image.since(35));
-    let mut sources = volume.find_all(TYPES).chain(image);
+    let mut sources = volume.find_all(TYPES);
     if let Some(source) = sources.next() {
         check_source(source);
     }
@@ -210,11 +227,23 @@ fn check_projected(volume: Field) {
     repeated(paths.into_iter()).for_each(|path| path.invalid("conflicting duplicate paths"));
 }
 
-pub(super) fn check_mounts(container: Field, volumes: Option<&FxHashSet<&str>>) {
+pub(super) fn check_mounts(
+    container: Field,
+    volumes: Option<&FxHashSet<&str>>,
+    dropped: &FxHashSet<&str>,
+) {
     let mounts = container.get("volumeMounts");
-    repeated(mounts.items().map(|mount| mount.get("mountPath").require()))
+    let effective = || {
+        mounts.items().filter(|mount| {
+            mount
+                .get("name")
+                .text()
+                .is_none_or(|name| !dropped.contains(name))
+        })
+    };
+    repeated(effective().map(|mount| mount.get("mountPath").require()))
         .for_each(|path| path.invalid("must be unique"));
-    for mount in mounts.items() {
+    for mount in effective() {
         mount.get("name").require().refers_to(volumes);
         // The server omits the index from these paths.
         let mount = mount.reported_as(mounts);

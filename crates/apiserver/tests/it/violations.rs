@@ -94,6 +94,15 @@ fn never_quotes_secret_values() {
 }
 
 #[test]
+fn checks_the_namespace_of_namespaced_kinds_only() {
+    for (kind, count) in [("ConfigMap", 1), ("Namespace", 0)] {
+        let mut object = object(kind, "");
+        object.set_path(&["metadata", "namespace"], Node::string("${NAME}"));
+        assert_eq!(messages(&object, 34).len(), count);
+    }
+}
+
+#[test]
 fn limits_the_number_of_violations() {
     let pod = object(
         "Pod",
