@@ -69,7 +69,7 @@ pub(super) fn dropped(volumes: Field<'_>) -> FxHashSet<&str> {
 }
 
 fn is_dropped(volume: &Field) -> bool {
-    !volume.since(35) && volume.find("image").is_some()
+    !volume.since(35) && !volume.get("image").is_absent()
 }
 
 /// Checks the volumes and returns the names that containers can mount, if all are known.
