@@ -21,12 +21,14 @@
 
 mod entry;
 mod fields;
+mod installers;
 mod lookup;
 mod operators;
 pub mod pods;
 mod types;
 
 pub use fields::named;
+pub use installers::{creates_namespace, installs_group};
 pub use lookup::{
     creates, creates_unknown_objects, is_unhealthy_until_reconciled, keys, kind_in_list_field,
     kind_in_name_field, kind_in_object_field, requires, value_source,

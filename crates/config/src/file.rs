@@ -66,6 +66,9 @@ pub struct Config {
     /// Findings to suppress.
     #[serde(default)]
     pub ignore: Vec<Spanned<Ignore>>,
+    /// Whether assumed resources count as missing. Set by `check --strict`, not by the file.
+    #[serde(skip)]
+    pub strict: bool,
 }
 
 impl Config {

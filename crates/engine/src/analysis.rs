@@ -72,6 +72,14 @@ impl Analysis {
         &self.results
     }
 
+    /// Returns the assumed resources, in the order of [`Snapshot::entrypoints`].
+    pub fn assumptions(&self) -> Vec<&[link::Assumption]> {
+        self.graphs
+            .iter()
+            .map(|graph| graph.linked().assumptions())
+            .collect()
+    }
+
     /// Returns the findings of all entrypoints.
     pub fn findings(&self) -> impl Iterator<Item = &Finding> {
         self.results.iter().flat_map(|result| &result.findings)

@@ -141,6 +141,11 @@ impl Project {
         &self.config
     }
 
+    /// Returns the content of the configuration file, if there is one.
+    pub fn config_text(&self) -> Option<&str> {
+        self.config_file.as_ref().map(|file| &*file.text)
+    }
+
     /// Returns the configuration for modification. Existing snapshots are not affected.
     pub fn config_mut(&mut self) -> &mut Config {
         &mut self.config

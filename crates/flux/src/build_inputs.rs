@@ -70,6 +70,15 @@ impl BuildInputs {
         }
     }
 
+    /// Adds the inputs of a Kustomization whose source is not known to be this artifact. The root
+    /// directory exists in every source, so that path is no indication.
+    pub fn add_unresolved(&mut self, object: &Node) {
+        let path = text(object.path(&["spec", "path"])).unwrap_or_default();
+        if !path.trim_matches(['.', '/']).is_empty() {
+            self.add_kustomization(object);
+        }
+    }
+
     /// Adds the inputs of Flux Kustomizations defined in the collected files. They would be
     /// applied if their parent's build succeeded.
     pub fn add_nested(&mut self) {
@@ -81,7 +90,7 @@ impl BuildInputs {
             }
             for file in new {
                 for object in flux_kustomizations(&self.documents, &file) {
-                    self.add_kustomization(&object);
+                    self.add_unresolved(&object);
                 }
                 seen.insert(file);
             }

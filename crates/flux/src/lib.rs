@@ -19,6 +19,7 @@ mod controllers;
 mod engine;
 mod entrypoint;
 pub mod envsubst;
+mod evidence;
 mod extract;
 mod flux_version;
 mod generate;

@@ -180,12 +180,12 @@ fn applied_kind(node: &Node) -> Option<EcoString> {
 }
 
 /// Returns the parent directory, or `None` at the top level.
-fn parent(path: &str) -> Option<&str> {
+pub(crate) fn parent(path: &str) -> Option<&str> {
     path.rsplit_once('/').map(|(dir, _)| dir)
 }
 
 /// Returns the ancestors of a path, nearest first and excluding the root.
-fn ancestors(path: &str) -> impl Iterator<Item = &str> {
+pub(crate) fn ancestors(path: &str) -> impl Iterator<Item = &str> {
     std::iter::successors(parent(path), |dir| parent(dir))
 }
 
@@ -214,7 +214,7 @@ fn is_below(path: &str, dir: &str) -> bool {
 }
 
 /// Counts the leading segments that two paths share.
-fn common_prefix_len(a: &str, b: &str) -> usize {
+pub(crate) fn common_prefix_len(a: &str, b: &str) -> usize {
     let pairs = a.split('/').zip(b.split('/'));
     pairs.take_while(|(a, b)| a == b).count()
 }

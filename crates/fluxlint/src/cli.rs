@@ -103,6 +103,10 @@ pub struct CheckArgs {
     #[command(flatten)]
     pub repo: RepoArgs,
 
+    /// Report assumed resources as missing. Only Git and `externals` then provide resources.
+    #[arg(long)]
+    pub strict: bool,
+
     #[command(flatten)]
     pub report: ReportArgs,
 
@@ -181,6 +185,11 @@ pub struct InitArgs {
     #[arg(long, value_name = "DIR")]
     pub repo: Option<PathBuf>,
 
+    /// A configuration whose settings, such as mirrors and versions, are used and copied.
+    /// Default: the existing .fluxlint.yaml.
+    #[arg(long, value_name = "FILE")]
+    pub config: Option<PathBuf>,
+
     /// Print the configuration instead of writing it.
     #[arg(long, visible_alias = "dry-run", conflicts_with = "force")]
     pub stdout: bool,
@@ -188,6 +197,9 @@ pub struct InitArgs {
     /// Overwrite an existing configuration.
     #[arg(long)]
     pub force: bool,
+
+    #[command(flatten)]
+    pub network: NetworkArgs,
 }
 
 #[derive(Args)]

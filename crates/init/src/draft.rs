@@ -12,9 +12,18 @@ pub(crate) struct Need {
     pub components: Vec<EcoString>,
     /// The location of the first reference.
     pub place: Option<Location>,
+    /// The evidence that the resource is created outside Git.
+    pub evidence: Option<EcoString>,
+    /// The reason to suspect a mistake instead.
+    pub doubt: Option<EcoString>,
 }
 
 impl Need {
+    /// Whether the entry takes effect, rather than being commented out.
+    pub fn is_active(&self) -> bool {
+        self.doubt.is_none() || self.evidence.is_some()
+    }
+
     /// Adds further consumers of the resource.
     pub fn add(&mut self, components: impl IntoIterator<Item = EcoString>, at: Option<Location>) {
         for component in components {
@@ -45,6 +54,12 @@ pub(crate) struct Substitution {
 pub(crate) struct Draft {
     /// The root directory of each cluster.
     pub entrypoints: Vec<EcoString>,
+    /// The sections that are copied from the existing configuration.
+    pub settings: String,
+    /// Whether `settings` includes the entrypoints.
+    pub keeps_entrypoints: bool,
+    /// The assumptions that `externals` cannot express.
+    pub other_assumptions: BTreeSet<EcoString>,
     /// `externals.namespaces`.
     pub namespaces: BTreeMap<EcoString, Need>,
     /// `externals.crdGroups`.
@@ -56,17 +71,60 @@ pub(crate) struct Draft {
 }
 
 impl Draft {
-    /// Returns the number of `externals` entries.
+    /// Iterates over all `externals` entries, including those that are commented out.
+    pub fn needs(&self) -> impl Iterator<Item = &Need> {
+        let substitutions = self.substitutions.values().map(|entry| &entry.need);
+        self.namespaces
+            .values()
+            .chain(self.crd_groups.values())
+            .chain(self.secrets.values())
+            .chain(substitutions)
+    }
+
+    /// Returns the number of active `externals` entries.
     pub fn len(&self) -> usize {
-        self.namespaces.len()
-            + self.crd_groups.len()
-            + self.secrets.len()
-            + self.substitutions.len()
+        self.needs().filter(|need| need.is_active()).count()
+    }
+
+    /// Comments out the entries that look like a misspelling of another entry.
+    pub fn doubt_similar_entries(&mut self) {
+        doubt_similar(self.namespaces.iter_mut().collect());
+        doubt_similar(self.crd_groups.iter_mut().collect());
+        doubt_similar(
+            self.secrets
+                .iter_mut()
+                .map(|((_, name), need)| (name, need))
+                .collect(),
+        );
+        doubt_similar(
+            self.substitutions
+                .iter_mut()
+                .map(|((.., name), entry)| (name, &mut entry.need))
+                .collect(),
+        );
     }
 
     /// Counts entries and variables. The draft is complete when the count stops growing.
     pub fn weight(&self) -> usize {
         let variables = self.substitutions.values().map(|s| s.variables.len());
         self.len() + variables.sum::<usize>()
+    }
+}
+
+/// Of two similar names, doubts the one with less evidence or fewer consumers, or both in a tie.
+fn doubt_similar(entries: Vec<(&EcoString, &mut Need)>) {
+    let support = |need: &Need| (need.evidence.is_some(), need.components.len());
+    let all: Vec<_> = entries
+        .iter()
+        .map(|(name, need)| (*name, support(need)))
+        .collect();
+    for (name, need) in entries {
+        if let Some((other, _)) = all
+            .iter()
+            .find(|(other, theirs)| *theirs >= support(need) && link::is_typo(name, other))
+        {
+            need.doubt
+                .get_or_insert_with(|| ecow::eco_format!("did you mean {other}?"));
+        }
     }
 }

@@ -1,92 +1,159 @@
-//! Collects the missing resources of an analysed entrypoint.
+//! Collects the assumed and missing resources of an analysed entrypoint.
 
 use ecow::{EcoString, eco_format};
-use link::{Cause, Import, Linked, Providers, ResourceRef};
+use link::{AssumptionBasis, Cause, Import, Linked, Providers, ResourceRef};
 use lint::{External, Finding};
 use yaml::SourceMap;
 
-use crate::draft::Draft;
+use crate::draft::{Draft, Need};
 
-/// Adds the `externals` entries that would resolve the findings.
-pub(crate) fn findings(draft: &mut Draft, findings: &[Finding], source_map: &SourceMap) {
+/// Adds the variables that external substitution sources must define.
+pub(crate) fn variables(draft: &mut Draft, findings: &[Finding], source_map: &SourceMap) {
     for finding in findings {
-        let Some(external) = &finding.external else {
+        if let Some(External::Substitution {
+            kind,
+            namespace,
+            name,
+            variable: Some(variable),
+        }) = &finding.external
+        {
+            let key = (kind.clone(), namespace.clone(), name.clone());
+            let entry = draft.substitutions.entry(key).or_default();
+            entry.variables.insert(variable.clone());
+            let components = finding.components.iter().map(|key| eco_format!("{key}"));
+            entry.need.add(
+                components,
+                finding.span.and_then(|span| source_map.location(span)),
+            );
+        }
+    }
+}
+
+/// Adds the assumptions, each with its evidence.
+pub(crate) fn assumptions(draft: &mut Draft, linked: &Linked<'_>, source_map: &SourceMap) {
+    for assumption in linked.assumptions() {
+        let evidence = &assumption.evidence;
+        if evidence.basis == AssumptionBasis::Platform {
             continue;
-        };
-        let at = finding.span.and_then(|span| source_map.location(span));
-        let components = finding.components.iter();
-        let components = components.map(|component| eco_format!("{component}"));
-        let need = match external {
-            External::Namespace(name) => draft.namespaces.entry(name.clone()).or_default(),
-            External::CrdGroup(group) => draft.crd_groups.entry(group.clone()).or_default(),
-            External::Substitution {
-                kind,
-                namespace,
-                name,
-                variable,
-            } => {
-                let key = (kind.clone(), namespace.clone(), name.clone());
-                let entry = draft.substitutions.entry(key).or_default();
-                entry.variables.extend(variable.clone());
-                &mut entry.need
+        }
+        let mut reason = evidence.reason.clone();
+        if let Some((file, line)) = evidence.location(source_map) {
+            reason.push_str(&format!(" ({file}:{line})"));
+        }
+        let mut is_declarable = false;
+        for import in assumption
+            .imports
+            .iter()
+            .filter_map(|at| linked.imports.get(*at))
+        {
+            if let Some(need) = add(draft, linked, import, source_map) {
+                is_declarable = true;
+                match evidence.basis {
+                    AssumptionBasis::Credentials => {
+                        need.doubt = need.doubt.take().or_else(|| doubt(linked, import))
+                    }
+                    _ => need.evidence = Some(reason.clone()),
+                }
             }
-        };
-        need.add(components, at);
+        }
+        if !is_declarable {
+            draft
+                .other_assumptions
+                .insert(eco_format!("{}: {reason}", assumption.claim));
+        }
     }
 }
 
-/// Adds Secrets without a producer that Flux objects, secret stores and issuers reference. They
-/// have no finding, because decryption keys and store credentials are normally created
-/// manually.
-pub(crate) fn secrets(draft: &mut Draft, linked: &Linked<'_>, source_map: &SourceMap) {
+/// Adds the missing resources, and decryption keys that are themselves encrypted.
+pub(crate) fn missing(draft: &mut Draft, linked: &Linked<'_>, source_map: &SourceMap) {
     for import in &linked.imports {
-        let is_own = matches!(
-            import.cause,
-            Cause::Decryption | Cause::KubeConfig | Cause::Values | Cause::Credentials
-        );
-        if !is_own || import.optional || !linked.is_known(&import.place.cluster) {
-            continue;
+        if linked.is_missing(import) && import.cause != Cause::HealthCheck {
+            if let Some(need) = add(draft, linked, import, source_map) {
+                need.doubt = need.doubt.take().or_else(|| doubt(linked, import));
+            }
+        } else if import.cause == Cause::Decryption
+            && matches!(linked.providers_of(import), Providers::Given)
+            && !linked.given.has(&import.place)
+            && !import.place.item.is_undecided()
+        {
+            add(draft, linked, import, source_map);
         }
-        let Some((namespace, name)) = secret(import) else {
-            continue;
-        };
-        if !is_created_outside_git(linked, import, namespace, name) {
-            continue;
-        }
-        let key = (namespace.clone(), name.clone());
-        let need = draft.secrets.entry(key).or_default();
-        let component = linked.name(import.component);
-        need.add([component], source_map.location(import.span));
     }
 }
 
-fn secret(import: &Import) -> Option<(&EcoString, &EcoString)> {
-    match &import.place.item {
+/// Adds the CRDs that deadlocks wait for. A cluster that runs got them from outside Flux.
+pub(crate) fn deadlocks(draft: &mut Draft, linked: &Linked<'_>, source_map: &SourceMap) {
+    for deadlock in linked
+        .deadlocks
+        .iter()
+        .filter(|deadlock| deadlock.rebuild_only)
+    {
+        for import in linked.deadlocked_crds(deadlock) {
+            if let Some(need) = add(draft, linked, import, source_map) {
+                need.evidence.get_or_insert_with(|| {
+                    "a rebuild deadlocks (FL-G002) unless these CRDs are installed before Flux"
+                        .into()
+                });
+            }
+        }
+    }
+}
+
+/// Records the consumer of an import, if `externals` can declare its resource.
+fn add<'d>(
+    draft: &'d mut Draft,
+    linked: &Linked<'_>,
+    import: &Import,
+    source_map: &SourceMap,
+) -> Option<&'d mut Need> {
+    let item = &import.place.item;
+    let need = match item {
+        ResourceRef::Namespace(name) => draft.namespaces.entry(name.clone()).or_default(),
         ResourceRef::Object {
             group,
             kind,
             namespace,
             name,
-        } if group.is_empty() && kind == "Secret" && !name.is_empty() => Some((namespace, name)),
-        _ => None,
-    }
+        } if group.is_empty() && !name.is_empty() => match (kind.as_str(), import.cause) {
+            ("ConfigMap", _) | ("Secret", Cause::Substitute) => {
+                let key = (kind.clone(), namespace.clone(), name.clone());
+                &mut draft.substitutions.entry(key).or_default().need
+            }
+            ("Secret", _) => draft
+                .secrets
+                .entry((namespace.clone(), name.clone()))
+                .or_default(),
+            _ => return None,
+        },
+        _ => draft
+            .crd_groups
+            .entry(item.defined_group()?.into())
+            .or_default(),
+    };
+    need.add(
+        [linked.name(import.component)],
+        source_map.location(import.span),
+    );
+    Some(need)
 }
 
-/// Whether a Secret must be created outside Git: it has no producer, or it is a decryption key
-/// that is itself encrypted. A name that resembles another Secret's does not count.
-fn is_created_outside_git(
-    linked: &Linked<'_>,
-    import: &Import,
-    namespace: &str,
-    name: &str,
-) -> bool {
-    let is_missing = match linked.providers_of(import) {
-        Providers::Nothing => true,
-        Providers::Given => !linked.given.has(&import.place) && !import.place.item.is_undecided(),
-        _ => false,
-    };
-    let names = linked.exports.names(&import.place.cluster, "", "Secret");
-    let here = names.iter().filter(|(other, _)| other == namespace);
-    let near = lint::nearest(name, here.map(|(_, name)| name.as_str()));
-    is_missing && near.is_none()
+/// Returns the reason to suspect a mistake rather than an external resource.
+fn doubt(linked: &Linked<'_>, import: &Import) -> Option<EcoString> {
+    let resource = &import.place;
+    if let Some(manifest) = linked.omitted_manifest(resource) {
+        return Some(eco_format!(
+            "{} defines it, but no kustomization lists that file",
+            manifest.file
+        ));
+    }
+    if let Some(near) = linked.near_match(resource) {
+        return Some(eco_format!("did you mean {near}?"));
+    }
+    if let Some(group) = resource.item.defined_group() {
+        let installed = linked.exports.kinds_of_group(&resource.cluster, group);
+        return (!installed.is_empty()).then(|| "Flux installs other CRDs of this group".into());
+    }
+    linked
+        .other_namespace(resource)
+        .map(|other| eco_format!("it exists in namespace {other}"))
 }

@@ -1,9 +1,8 @@
 //! Proposes a `.fluxlint.yaml` for a repository.
 //!
-//! [`propose_for`] analyses the repository without `externals`, and declares the missing
-//! resources that a person, a bootstrap script or a cloud provider plausibly creates. Probable
-//! typos are not declared, so their findings remain. The analysis is repeated with the new
-//! declarations until nothing else is missing.
+//! [`propose_for`] analyses the repository without `externals`, and declares the assumed and
+//! the missing resources. Probable mistakes are commented out, so their findings remain. The
+//! analysis is repeated with the new declarations until nothing else is missing.
 
 mod draft;
 mod gather;

@@ -29,7 +29,6 @@ const EXTERNALS: &str = "\
 # Resources that are created outside Git. fluxlint assumes that they exist.
 # Keep those that a person, a script or a cloud provider creates. Remove those
 # that should be in Git, so that they are reported again.
-externals:
 ";
 
 const NO_EXTERNALS: &str = "\
@@ -38,13 +37,67 @@ const NO_EXTERNALS: &str = "\
 # externals: {}
 ";
 
-const VALUES: &str = "      \
+const VALUES: &str = "  \
 # Add a value (`NAME: value`) to also check the fields that use the variable.
 ";
 
 /// Formats the final configuration.
 pub(crate) fn text(draft: &Draft) -> String {
     let mut out = String::from(HEAD);
+    if !draft.keeps_entrypoints {
+        entrypoints(&mut out, draft);
+    }
+    out.push_str(&draft.settings);
+    externals(&mut out, draft, None);
+    if !draft.other_assumptions.is_empty() {
+        out.push_str("\n# Further assumptions, which `externals` cannot express:\n");
+    }
+    for assumption in &draft.other_assumptions {
+        let _ = writeln!(out, "# - {}", clean(assumption));
+    }
+    out
+}
+
+/// Returns the top-level sections of a configuration that are not proposed again.
+pub(crate) fn settings(text: &str, with_entrypoints: bool) -> String {
+    let documents = yaml::parse(
+        text,
+        yaml::SourceMap::new().add("", text),
+        &yaml::Limits::default(),
+    )
+    .unwrap_or_default();
+    let entries = documents.first().map_or(&[][..], yaml::Node::entries);
+    let is_comment = |line: &str| line.is_empty() || line.starts_with('#') || line == "---";
+    let is_flow = text
+        .lines()
+        .find(|line| !is_comment(line))
+        .is_some_and(|line| line.starts_with('{'));
+    let end = text.rfind('}').filter(|_| is_flow).unwrap_or(text.len());
+    let ends = entries
+        .iter()
+        .skip(1)
+        .map(|entry| entry.key.span.start as usize)
+        .chain([end]);
+    let mut out = String::new();
+    for (entry, end) in entries.iter().zip(ends) {
+        let key = entry.key.as_str();
+        if key == Some("externals") || (key == Some("entrypoints") && !with_entrypoints) {
+            continue;
+        }
+        let mut lines: Vec<_> = text
+            .get(entry.key.span.start as usize..end)
+            .unwrap_or_default()
+            .trim_end()
+            .lines()
+            .collect();
+        // Trailing comments describe the next section.
+        while lines.pop_if(|line| is_comment(line)).is_some() {}
+        let _ = writeln!(out, "{}\n", lines.join("\n").trim_end_matches(','));
+    }
+    out
+}
+
+fn entrypoints(out: &mut String, draft: &Draft) {
     out.push_str(ENTRYPOINTS);
     for entrypoint in &draft.entrypoints {
         let path = if entrypoint.is_empty() {
@@ -55,71 +108,104 @@ pub(crate) fn text(draft: &Draft) -> String {
         let _ = writeln!(out, "  - {}", scalar(path));
     }
     out.push('\n');
-    externals(&mut out, draft, None);
-    out
 }
 
 /// Formats a configuration under which the variables that are still missing are reported.
 pub(crate) fn probe(draft: &Draft) -> String {
-    let mut out = String::new();
+    let mut out = draft.settings.clone();
     externals(&mut out, draft, Some(PROBE));
     out
 }
 
 fn externals(out: &mut String, draft: &Draft, probe: Option<&str>) {
-    if draft.len() == 0 {
+    if draft.needs().next().is_none() {
         return out.push_str(NO_EXTERNALS);
     }
-    out.push_str(EXTERNALS);
-    names(
-        out,
-        "namespaces",
-        ("uses", "use", "this namespace"),
-        draft.namespaces.iter(),
-    );
-    names(
-        out,
-        "crdGroups",
-        ("applies", "apply", "resources of this group"),
-        draft.crd_groups.iter(),
-    );
-    if !draft.secrets.is_empty() {
-        out.push_str("  secrets:\n");
-    }
-    for ((namespace, name), need) in &draft.secrets {
-        comment(out, ("reads", "read", "it"), need);
-        let _ = writeln!(out, "    - namespace: {}", scalar(namespace));
-        let _ = writeln!(out, "      name: {}", scalar(name));
-    }
-    if !draft.substitutions.is_empty() {
-        out.push_str("  substitutions:\n");
-    }
-    for ((kind, namespace, name), substitution) in &draft.substitutions {
-        comment(
+    let _ = writeln!(out, "{EXTERNALS}{}externals:", marker(draft.len() > 0));
+    for (key, verb, entries) in [
+        (
+            "namespaces",
+            ("uses", "use", "this namespace"),
+            &draft.namespaces,
+        ),
+        (
+            "crdGroups",
+            ("applies", "apply", "resources of this group"),
+            &draft.crd_groups,
+        ),
+    ] {
+        section(
             out,
-            ("reads", "read", "variables from it"),
-            &substitution.need,
+            key,
+            verb,
+            entries
+                .iter()
+                .map(|(name, need)| (format!("- {}", scalar(name)), need)),
         );
-        let _ = writeln!(out, "    - kind: {}", scalar(kind));
-        let _ = writeln!(out, "      namespace: {}", scalar(namespace));
-        let _ = writeln!(out, "      name: {}", scalar(name));
-        variables(out, kind, substitution, probe);
     }
+    let secrets = draft.secrets.iter().map(|((namespace, name), need)| {
+        (
+            format!(
+                "- namespace: {}\n  name: {}",
+                scalar(namespace),
+                scalar(name)
+            ),
+            need,
+        )
+    });
+    section(out, "secrets", ("reads", "read", "it"), secrets);
+    let substitutions =
+        draft
+            .substitutions
+            .iter()
+            .map(|((kind, namespace, name), substitution)| {
+                let mut entry = format!(
+                    "- kind: {}\n  namespace: {}\n  name: {}\n",
+                    scalar(kind),
+                    scalar(namespace),
+                    scalar(name)
+                );
+                variables(&mut entry, kind, substitution, probe);
+                (entry, &substitution.need)
+            });
+    section(
+        out,
+        "substitutions",
+        ("reads", "read", "variables from it"),
+        substitutions,
+    );
 }
 
-fn names<'a>(
+/// Writes a list of entries. Doubtful ones are commented out, as is a key without any other.
+fn section<'a>(
     out: &mut String,
     key: &str,
     verb: Verb,
-    entries: impl ExactSizeIterator<Item = (&'a EcoString, &'a Need)>,
+    entries: impl Iterator<Item = (String, &'a Need)>,
 ) {
-    if entries.len() > 0 {
-        let _ = writeln!(out, "  {key}:");
+    let entries: Vec<_> = entries.collect();
+    if !entries.is_empty() {
+        let _ = writeln!(
+            out,
+            "  {}{key}:",
+            marker(entries.iter().any(|(_, need)| need.is_active()))
+        );
     }
-    for (name, need) in entries {
+    for (entry, need) in entries {
         comment(out, verb, need);
-        let _ = writeln!(out, "    - {}", scalar(name));
+        if let Some(evidence) = &need.evidence {
+            let _ = writeln!(out, "    # Evidence: {}", clean(evidence));
+        } else if let Some(doubt) = &need.doubt {
+            let _ = writeln!(out, "    # Probably a mistake: {}", clean(doubt));
+        }
+        for line in entry.lines() {
+            let _ = writeln!(out, "    {}{line}", marker(need.is_active()));
+        }
     }
+}
+
+fn marker(is_active: bool) -> &'static str {
+    if is_active { "" } else { "# " }
 }
 
 fn variables(out: &mut String, kind: &str, substitution: &Substitution, probe: Option<&str>) {
@@ -131,9 +217,9 @@ fn variables(out: &mut String, kind: &str, substitution: &Substitution, probe: O
     if kind == "ConfigMap" {
         out.push_str(VALUES);
     }
-    out.push_str("      variables:\n");
+    out.push_str("  variables:\n");
     for name in names {
-        let _ = writeln!(out, "        {}:", scalar(name));
+        let _ = writeln!(out, "    {}:", scalar(name));
     }
 }
 

@@ -40,6 +40,17 @@ impl Proposal {
 /// Fails if the project cannot be rendered; see [`Project::render`].
 pub fn propose_for(project: &Project, options: &RenderOptions<'_>) -> Result<Proposal, Error> {
     let mut draft = Draft::default();
+    // Configured entrypoints can have settings of their own, so they are kept unless stale.
+    let configured = &project.config().entrypoints;
+    draft.keeps_entrypoints = options.entrypoints.is_empty()
+        && !configured.is_empty()
+        && configured.iter().all(|entrypoint| {
+            vfs::normalize(&entrypoint.path).is_ok_and(|path| project.tree().probe(&path).is_some())
+        });
+    draft.settings = print::settings(
+        project.config_text().unwrap_or_default(),
+        draft.keeps_entrypoints,
+    );
     for _ in 0..MAX_ROUNDS {
         let before = draft.weight();
         let snapshot = project
@@ -51,9 +62,13 @@ pub fn propose_for(project: &Project, options: &RenderOptions<'_>) -> Result<Pro
             .map(|rendered| rendered.entrypoint.clone())
             .collect();
         for (graph, result) in analysis.graphs().iter().zip(analysis.results()) {
-            gather::findings(&mut draft, &result.findings, snapshot.source_map());
-            gather::secrets(&mut draft, graph.linked(), snapshot.source_map());
+            let (linked, source_map) = (graph.linked(), snapshot.source_map());
+            gather::assumptions(&mut draft, linked, source_map);
+            gather::missing(&mut draft, linked, source_map);
+            gather::deadlocks(&mut draft, linked, source_map);
+            gather::variables(&mut draft, &result.findings, source_map);
         }
+        draft.doubt_similar_entries();
         if draft.weight() == before {
             break;
         }

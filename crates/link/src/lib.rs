@@ -36,6 +36,7 @@ pub use query::timing::Inversion;
 pub use query::unordered::Unordered;
 pub use query::unused::UnusedExternal;
 pub use types::apply_policy::{ApplyPolicy, apply_policy, is_early, is_hook};
+pub use types::assumption::{Assumption, AssumptionBasis, ImportState, ProviderEvidence};
 pub use types::deadlock::{Break, Deadlock};
 pub use types::edge::{EdgeKind, Explained, Reason};
 pub use types::event::{Event, Phase, UnrenderedKind};
@@ -44,6 +45,7 @@ pub use types::fields::field_span;
 pub use types::hint::{Hint, HintTarget};
 pub use types::import::{Cause, Import, Strength};
 pub use types::resource::{ClusterResourceRef, ResourceRef};
+pub use types::suggest::{is_typo, nearest};
 pub use types::timing::{
     Contribution, FetchTrigger, Scenario, SourceLatency, TimeRange, Timeline, Timing, TimingQuery,
     Window, Workers,

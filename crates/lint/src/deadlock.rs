@@ -1,19 +1,10 @@
 //! Classifies deadlocks, so that only one rule reports each cause.
 
-use link::{Cause, Deadlock, Export, Import, Linked, is_early, is_hook};
+use link::{Cause, Deadlock, Export, Import, Linked, Providers, is_early, is_hook};
 use model::Spec;
 
-/// Whether a rule other than FL-G002 reports the cause of a deadlock.
-///
-/// If a cycle exists only because an unrendered component might provide a missing resource,
-/// reporting that resource is more useful. CRDs are the exception: a missing CRD is only a
-/// warning, but it is an error that no chart can install it in time.
+/// Whether a chart waits for its own CRD, which FL-G007 reports instead of FL-G002.
 pub(crate) fn is_reported_elsewhere(linked: &Linked<'_>, deadlock: &Deadlock) -> bool {
-    is_within_chart(linked, deadlock) || is_possible_only(linked, deadlock)
-}
-
-/// Whether a chart waits for its own CRD (FL-G007).
-fn is_within_chart(linked: &Linked<'_>, deadlock: &Deadlock) -> bool {
     let imports = deadlock.imports.iter();
     deadlock.on_circle.len() == 1
         && deadlock.others.is_empty()
@@ -22,18 +13,14 @@ fn is_within_chart(linked: &Linked<'_>, deadlock: &Deadlock) -> bool {
             .any(|import| own_templated_crd(linked, import).is_some())
 }
 
-fn is_possible_only(linked: &Linked<'_>, deadlock: &Deadlock) -> bool {
-    deadlock
-        .circle_import
-        .and_then(|import| linked.imports.get(import))
-        .is_some_and(|import| import.cause != Cause::CustomResource)
-}
-
 /// Returns the CRD for an import if only the importing release's own templates provide it.
 pub(crate) fn own_templated_crd<'a>(linked: &'a Linked<'_>, import: &Import) -> Option<&'a Export> {
     let component = linked.component(import.component)?;
     let releases = matches!(component.spec, Spec::HelmRelease(_));
-    if import.cause != Cause::CustomResource || !releases || linked.given.has(&import.place) {
+    if import.cause != Cause::CustomResource
+        || !releases
+        || matches!(linked.providers_of(import), Providers::Given)
+    {
         return None;
     }
     // Helm resolves the kinds of all objects except hooks at once.

@@ -121,6 +121,10 @@ pub struct Finding {
     pub external: Option<External>,
     /// The names that identify the finding in fingerprints.
     pub key: FindingKey,
+    /// Whether the problem affects only the bootstrap of an empty cluster, not a running one.
+    pub rebuild_only: bool,
+    /// The missing resource or variable. Reports merge the findings of a rule that share it.
+    pub cause: Option<EcoString>,
 }
 
 impl Finding {

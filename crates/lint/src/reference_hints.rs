@@ -93,7 +93,8 @@ pub(crate) fn hint(linked: &Linked<'_>, import: &Import) -> Hint {
     let found = match import.cause {
         Cause::DependsOn { .. } => dependency(linked, import),
         Cause::Source => source(linked, import),
-        _ => health_check(linked, import),
+        Cause::HealthCheck => health_check(linked, import),
+        _ => Some(credentials(linked, import)),
     };
     found.unwrap_or_else(|| Hint {
         reasons: Vec::new(),
@@ -107,17 +108,29 @@ pub(crate) fn hint(linked: &Linked<'_>, import: &Import) -> Hint {
                 "add a manifest for {} to a path that Flux applies",
                 import.place.item
             ),
-            // The reference may be correct, because an unrendered chart may create the object.
-            _ if !linked.possible_producers_of(import).is_empty() => {
-                "unless an unrendered component creates the object, correct or remove the \
-                 `healthChecks` entry"
-                    .into()
-            }
             _ => "point the `healthChecks` entry at an object that this Kustomization applies, \
                  or remove it"
                 .into(),
         },
     })
+}
+
+fn credentials(linked: &Linked<'_>, import: &Import) -> Hint {
+    let other = linked.other_namespace(&import.place).map(|other| {
+        (
+            eco_format!(
+                "it exists in namespace `{other}`, but this reference cannot cross namespaces"
+            ),
+            Span::NONE,
+        )
+    });
+    Hint {
+        reasons: other.into_iter().collect(),
+        help: eco_format!(
+            "add a manifest for {}; if it is created outside Git, list it under `externals.secrets` in the fluxlint configuration",
+            import.place.item
+        ),
+    }
 }
 
 fn target(import: &Import) -> Option<(&EcoString, &EcoString)> {

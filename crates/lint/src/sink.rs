@@ -2,12 +2,11 @@
 
 use config::{Config, Level};
 use ecow::{EcoString, eco_format};
-use link::{Linked, ResourceRef};
+use link::{Event, Import, ImportState, Linked};
 use model::{ComponentKey, Identity};
 use yaml::Span;
 
 use crate::cluster::Observed;
-use crate::deadlock::is_reported_elsewhere;
 use crate::{
     Detail, Evidence, External, Finding, FindingKey, FindingSource, Fix, Rule, Severity, phrases,
 };
@@ -90,6 +89,8 @@ impl<'a> Sink<'a> {
             help: None,
             fix: Vec::new(),
             external: None,
+            rebuild_only: false,
+            cause: None,
             key: FindingKey::default(),
         };
         FindingBuilder {
@@ -210,72 +211,64 @@ impl FindingBuilder<'_, '_> {
         self
     }
 
-    /// Downgrades an error to a warning, with a note, if an unrendered component may provide
-    /// one of `imports` in time.
+    /// Downgrades an error to a warning, with a note, if one of `imports` is assumed to exist.
     pub fn downgrade_if_unrendered(self, imports: &[usize]) -> Self {
         let linked = self.sink.linked;
-        let (mut candidates, mut late) = (Vec::new(), Vec::new());
-        for import in imports {
-            let (in_time, too_late) = linked.partition_possible_producers(*import);
-            candidates.extend(in_time);
-            late.extend(too_late);
+        for import in imports.iter().filter_map(|at| linked.imports.get(*at)) {
+            if let ImportState::Assumed(evidence) = linked.state(import) {
+                let lowered = self.finding.severity.min(Severity::Warning);
+                return self
+                    .severity(lowered)
+                    .detail(eco_format!("not certain: {}", evidence.reason));
+            }
         }
-        let report = self.late(&distinct(late), imports);
-        let candidates = distinct(candidates);
-        if candidates.is_empty() {
-            return report;
-        }
-        let resource = resource(linked, imports);
-        let plural = if candidates.len() == 1 { "was" } else { "were" };
-        let lowered = report.finding.severity.min(Severity::Warning);
-        let names = phrases::components(linked, &candidates);
-        report.severity(lowered).push(
-            eco_format!("not certain: {names} {plural} not rendered and may create {resource}"),
-            single_span(linked, &candidates),
-            None,
-        )
+        self
     }
 
-    /// Adds a note on unrendered components that run too late to provide the imports. If the
-    /// only reason is a deadlock that is reported separately, this finding is downgraded.
-    fn late(self, late: &[usize], imports: &[usize]) -> Self {
-        if late.is_empty() {
+    /// Marks the finding as the report of a missing resource, which all of `imports` require.
+    /// Counts the blocked components, and replaces the help if a manifest was omitted.
+    pub(crate) fn missing(mut self, imports: &[&Import]) -> Self {
+        let Some(first) = imports.first() else {
             return self;
-        }
-        let linked = self.sink.linked;
-        let resource = resource(linked, imports);
-        if imports
-            .iter()
-            .all(|at| is_reported_as_deadlock(linked, *at))
-        {
-            let names = phrases::components(linked, late);
-            let (are, wait) = match late.len() {
-                1 => ("was", "is part"),
-                _ => ("were", "are part"),
-            };
-            let lowered = self.finding.severity.min(Severity::Warning);
-            return self.severity(lowered).push(
-                eco_format!(
-                    "not certain: {names} {are} not rendered and may create {resource}, but \
-                     {wait} of a deadlock (FL-G002)"
-                ),
-                single_span(linked, late),
-                None,
-            );
-        }
-        let names = phrases::components(linked, late);
-        let (are, wait) = match late.len() {
-            1 => ("was", "it waits"),
-            _ => ("were", "they wait"),
         };
-        self.push(
-            eco_format!(
-                "{names} {are} not rendered, but cannot create {resource} in time: {wait} for \
-                 the component that needs it"
-            ),
-            single_span(linked, late),
-            None,
-        )
+        if let Some(manifest) = self.sink.linked.omitted_manifest(&first.place)
+            && self.sink.linked.other_namespace(&first.place).is_none()
+        {
+            let help = self.finding.help.take().unwrap_or_default();
+            self = self.external(None).help(eco_format!("`{}` defines it, but Flux does not apply that file: list it under `resources` of a kustomization.yaml. Alternatively: {help}", manifest.file));
+        }
+        self.cause(eco_format!("{}", first.place.item))
+            .blocks(imports.iter().map(|import| import.event()))
+    }
+
+    /// Sets [`Finding::cause`].
+    pub(crate) fn cause(mut self, cause: impl Into<EcoString>) -> Self {
+        self.finding.cause = Some(cause.into());
+        self
+    }
+
+    /// Adds a note on the further components that wait for events which this problem prevents.
+    pub(crate) fn blocks(self, events: impl IntoIterator<Item = Event>) -> Self {
+        let linked = self.sink.linked;
+        let mut blocked = linked.blocked_from(events);
+        blocked.retain(|at| {
+            linked
+                .component(*at)
+                .is_some_and(|c| !self.finding.components.contains(&c.key))
+        });
+        match blocked.is_empty() {
+            true => self,
+            false => self.detail(eco_format!(
+                "blocked by it: {}",
+                phrases::components(linked, &blocked)
+            )),
+        }
+    }
+
+    /// Sets [`Finding::rebuild_only`].
+    pub(crate) fn rebuild_only(mut self, rebuild_only: bool) -> Self {
+        self.finding.rebuild_only = rebuild_only;
+        self
     }
 
     /// Records the finding.
@@ -317,48 +310,5 @@ impl FindingBuilder<'_, '_> {
             span: None,
             component: Some(key.clone()),
         })
-    }
-}
-
-/// Whether all possible providers of an import are late only because of a deadlock that FL-G002
-/// reports.
-fn is_reported_as_deadlock(linked: &Linked<'_>, import: usize) -> bool {
-    let Some(place) = linked.imports.get(import).map(|import| &import.place) else {
-        return false;
-    };
-    let is_same_resource = |late: &usize| {
-        let late = linked.imports.get(*late);
-        late.is_some_and(|late| late.place == *place)
-    };
-    let mut deadlocks = linked
-        .deadlocks
-        .iter()
-        .filter(|deadlock| deadlock.too_late.iter().any(is_same_resource))
-        .peekable();
-    deadlocks.peek().is_some() && deadlocks.all(|deadlock| !is_reported_elsewhere(linked, deadlock))
-}
-
-/// Describes the imported resource, as in "this Secret".
-fn resource(linked: &Linked<'_>, imports: &[usize]) -> EcoString {
-    let import = imports.first().and_then(|at| linked.imports.get(*at));
-    match import.map(|import| &import.place.item) {
-        Some(ResourceRef::Namespace(_)) => "this namespace".into(),
-        Some(ResourceRef::Crd { .. }) => "this CRD".into(),
-        Some(ResourceRef::Object { kind, .. }) => eco_format!("this {kind}"),
-        None => "it".into(),
-    }
-}
-
-fn distinct(mut components: Vec<usize>) -> Vec<usize> {
-    components.sort_unstable();
-    components.dedup();
-    components
-}
-
-/// Returns the location of the component if there is exactly one.
-fn single_span(linked: &Linked<'_>, components: &[usize]) -> Option<Span> {
-    match components {
-        [one] => linked.component(*one).map(model::Component::span),
-        _ => None,
     }
 }

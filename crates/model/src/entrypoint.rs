@@ -94,6 +94,10 @@ pub struct RenderedEntrypoint {
     pub community_schemas: BTreeMap<String, Arc<str>>,
     /// Whether this is a set of plain manifests in one synthetic component, without a graph.
     pub standalone: bool,
+    /// The resources that scripts and unapplied files define, strongest evidence first.
+    pub bootstrap_facts: Vec<crate::BootstrapFact>,
+    /// Whether the entrypoint has no bootstrap manifest, so that its root is a guess.
+    pub guessed: bool,
 }
 
 /// A release that a helmfile installs outside Flux, usually during the bootstrap.

@@ -5,6 +5,7 @@
 //! `behaviour.rs`. In `link`, add the controller's flags and worker pool.
 
 mod behaviour;
+mod bootstrap;
 mod compat;
 mod component;
 mod duration;
@@ -20,6 +21,7 @@ mod spec;
 mod versions;
 
 pub use behaviour::Retry;
+pub use bootstrap::{BootstrapFact, FactOrigin, Provision};
 pub use compat::*;
 pub use component::{Component, Rendered, State};
 pub use duration::duration;

@@ -10,7 +10,26 @@ use crate::order::{LocatedFinding, locate_sorted};
 
 /// Renders the run as a JSON document with a trailing newline.
 pub fn json(run: &Run<'_>) -> String {
-    let document = Document::of(run);
+    json_with_assumptions(run, &[])
+}
+
+/// Like [`json`], and also lists the assumed resources of each entrypoint.
+pub fn json_with_assumptions(run: &Run<'_>, assumptions: &[&[link::Assumption]]) -> String {
+    let mut document = Document::of(run);
+    for (entrypoint, assumptions) in document.entrypoints.iter_mut().zip(assumptions) {
+        for link::Assumption {
+            claim, evidence, ..
+        } in *assumptions
+        {
+            let (file, line) = evidence.location(&run.repository.texts).unzip();
+            entrypoint.assumptions.push(NoticeResult {
+                basis: Some(evidence.basis.name().into()),
+                message: format!("{claim}: {}", evidence.reason),
+                file: file.map(String::from),
+                line,
+            });
+        }
+    }
     // Serialising plain structs of strings and numbers into memory cannot fail.
     let mut text = serde_json::to_string_pretty(&document).unwrap_or_default();
     text.push('\n');
@@ -57,6 +76,7 @@ fn entrypoint(
         assumptions: (rendered.assumptions.iter())
             .map(|assumed| notice_at(&assumed.message, Some(assumed.span), source_map))
             .collect(),
+        converges: crate::summary::blocking_errors(result).next().is_none(),
         externals: ExternalsResult {
             entries: result.externals,
             unused: (result.unused_externals.iter())
@@ -82,6 +102,7 @@ pub(crate) fn directory(path: &str) -> String {
 fn notice_at(message: &str, span: Option<yaml::Span>, source_map: &SourceMap) -> NoticeResult {
     let location = span.and_then(|span| source_map.location(span));
     NoticeResult {
+        basis: None,
         message: message.into(),
         file: location.as_ref().map(|at| at.file.to_string()),
         line: location.map(|at| at.line),
@@ -105,6 +126,8 @@ fn finding(located: &LocatedFinding<'_>, source_map: &SourceMap) -> FindingResul
         fix,
         external: _,
         key: _,
+        rebuild_only,
+        cause: _,
     } = located.finding;
     let components: Vec<String> = components.iter().map(ToString::to_string).collect();
     let location = located.location.as_ref();
@@ -126,6 +149,7 @@ fn finding(located: &LocatedFinding<'_>, source_map: &SourceMap) -> FindingResul
         help: help.as_ref().map(ToString::to_string),
         fix: fix.iter().filter_map(|f| fix_of(f, source_map)).collect(),
         existing: None,
+        scope: rebuild_only.then(|| "bootstrap".into()),
     }
 }
 

@@ -3,11 +3,12 @@
 use std::borrow::Cow;
 
 /// Makes untrusted text safe for a terminal. Control and bidirectional characters become
-/// `\u{..}`, and line breaks and tabs become spaces.
+/// `\u{..}`, and line breaks and tabs become spaces. Placeholders become `<unknown>`.
 pub fn clean(text: &str) -> Cow<'_, str> {
-    if !text.chars().any(is_control) {
+    if !text.chars().any(is_control) && !yaml::unknown::contains(text) {
         return Cow::Borrowed(text);
     }
+    let text = yaml::unknown::replace(text, "<unknown>");
     let mut clean = String::with_capacity(text.len());
     for character in text.chars() {
         match character {
@@ -17,6 +18,17 @@ pub fn clean(text: &str) -> Cow<'_, str> {
         }
     }
     Cow::Owned(clean)
+}
+
+/// Cleans a text and removes its middle if it is long. Error chains end with their cause.
+pub(crate) fn abridge(text: &str) -> String {
+    const HALF: usize = 180;
+    let text = clean(text);
+    let mut offsets = text.char_indices().map(|(at, _)| at);
+    match (offsets.nth(HALF), offsets.nth_back(HALF)) {
+        (Some(head), Some(tail)) => format!("{} … {}", &text[..head], &text[tail..]),
+        _ => text.into_owned(),
+    }
 }
 
 /// Whether a character changes how others are shown.

@@ -126,8 +126,16 @@ struct SimilarityKey<'a> {
 
 impl<'a> SimilarityKey<'a> {
     fn of(finding: &'a Finding) -> Self {
-        let mut message = finding.message.to_string();
-        let mut erase = |name: String| message = message.replace(&format!("`{name}`"), "`*`");
+        let mut message = finding
+            .cause
+            .as_ref()
+            .unwrap_or(&finding.message)
+            .to_string();
+        let mut erase = |name: String| {
+            if finding.cause.is_none() {
+                message = message.replace(&format!("`{name}`"), "`*`");
+            }
+        };
         if let Some(component) = finding.components.first() {
             erase(component.to_string());
         }

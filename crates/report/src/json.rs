@@ -35,8 +35,10 @@ pub struct EntrypointResult {
     /// The number of objects for which no schema is available. Only their metadata is validated.
     pub objects_without_schema: usize,
     /// Assumptions that fluxlint made, such as the bootstrap method and the Kubernetes and Flux
-    /// versions.
+    /// versions, followed by the resources that are assumed to exist.
     pub assumptions: Vec<NoticeResult>,
+    /// Whether the bootstrap of an empty cluster converges if the assumptions hold.
+    pub converges: bool,
     /// Usage of the `externals` configuration.
     pub externals: ExternalsResult,
     /// Errors first, then by file, line, column and rule.
@@ -61,6 +63,10 @@ pub struct ExternalsResult {
 #[derive(Clone, Debug, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct NoticeResult {
+    /// For an assumed resource, the kind of evidence: `bootstrap`, `credentials`, `unrendered`,
+    /// `operator`, `webhook`, `guessed-root` or `platform`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub basis: Option<String>,
     /// The message.
     pub message: String,
     /// File, relative to the repository root.
@@ -85,6 +91,9 @@ pub struct FindingResult {
     pub evidence: EvidenceName,
     /// The analysis that produced the finding.
     pub source: SourceName,
+    /// `bootstrap` if the problem affects only a rebuild from an empty cluster.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub scope: Option<String>,
     /// The entrypoint's directory.
     pub entrypoint: String,
     /// The primary component: `namespace/name` for a Kustomization, or

@@ -8,6 +8,7 @@
 //! A [`Diagram`] is the graph of one entrypoint. Render it with [`dot`], [`mermaid`], [`svg`],
 //! [`page`] or [`graph_json`].
 
+mod assumptions;
 mod compat;
 mod coverage;
 mod document;
@@ -36,7 +37,7 @@ mod timing;
 
 #[allow(deprecated)]
 pub use compat::*;
-pub use document::{json, json_schema};
+pub use document::{json, json_schema, json_with_assumptions};
 pub use format::{clean, duration};
 pub use gantt::timing_svg;
 pub use github::github;
@@ -52,5 +53,5 @@ pub use lint::{EntrypointResult, Notice};
 pub use markdown::markdown;
 pub use run::Run;
 pub use sarif::sarif;
-pub use text::{TextOptions, text};
+pub use text::{TextOptions, text, text_with_assumptions};
 pub use timing::{ScenarioTiming, timing_json, timing_text};

@@ -1,6 +1,6 @@
 //! The summary after the findings: totals, rendering coverage, bootstrap time and run time.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
 
 use lint::{Finding, Severity};
@@ -8,14 +8,17 @@ use model::{Component, ComponentKind, RenderedEntrypoint, State};
 use yaml::SourceMap;
 
 use crate::document::directory;
-use crate::format::{clean, count, duration};
+use crate::format::{abridge, clean, count, duration};
 use crate::group::SimilarFindings;
 use crate::text::{TextOptions, severity_style};
 use crate::timing::worst_case;
 use crate::{EntrypointResult, Run, coverage};
 
-/// The maximum number of "not rendered" reasons printed per entrypoint.
-const MAX_REASONS: usize = 3;
+/// The maximum number of "not rendered" reasons printed without `-v`.
+const MAX_REASONS: usize = 2;
+
+/// The maximum number of entrypoints that get their own line without `-v`.
+const MAX_ENTRYPOINTS: usize = 8;
 
 /// Renders the summary with a trailing newline.
 pub(crate) fn summary(
@@ -40,12 +43,16 @@ pub(crate) fn summary(
         );
         return out;
     }
-    for (rendered, result) in run.repository.worlds.iter().zip(&run.judged) {
-        let several = run.repository.worlds.len() > 1;
-        entrypoint(&mut out, rendered, result, several, options.verbose);
-        if options.verbose {
-            let indent = if several { "  " } else { "" };
-            assumptions(&mut out, rendered, &run.repository.texts, indent);
+    let several = run.repository.worlds.len() > 1;
+    if several && !options.verbose {
+        overview(&mut out, run);
+    } else {
+        for (rendered, result) in run.repository.worlds.iter().zip(&run.judged) {
+            entrypoint(&mut out, rendered, result, several, options.verbose);
+            if options.verbose {
+                let indent = if several { "  " } else { "" };
+                assumptions(&mut out, rendered, &run.repository.texts, indent);
+            }
         }
     }
     externals(&mut out, &run.judged);
@@ -122,10 +129,62 @@ fn entrypoint(
         ""
     };
     let _ = writeln!(out, "{indent}{}", components(&rendered.components));
-    let reasons = unrendered_reasons(&rendered.components);
+    unrendered(
+        out,
+        &unrendered_reasons(&rendered.components),
+        indent,
+        verbose,
+    );
+    if let Some(line) = coverage::without_schema(rendered, verbose) {
+        let _ = writeln!(out, "{indent}{line}");
+    }
+    if let Some(line) = bootstrap(result) {
+        let _ = writeln!(out, "{indent}{line}");
+    }
+}
+
+/// Writes one line per entrypoint, and the reasons for unrendered components once for all.
+fn overview(out: &mut String, run: &Run<'_>) {
+    let mut all: Vec<_> = run.repository.worlds.iter().zip(&run.judged).collect();
+    all.sort_by_key(|(_, result)| blocking_errors(result).next().is_none());
+    for (rendered, result) in all.iter().take(MAX_ENTRYPOINTS) {
+        let guessed = if rendered.guessed { " (guessed)" } else { "" };
+        let _ = write!(
+            out,
+            "{}{guessed}: {}",
+            clean(&directory(&rendered.entrypoint)),
+            components(&rendered.components)
+        );
+        if let Some(line) = bootstrap(result) {
+            let _ = write!(out, "; {line}");
+        }
+        out.push('\n');
+    }
+    if all.len() > MAX_ENTRYPOINTS {
+        let _ = writeln!(
+            out,
+            "{} (-v lists them)",
+            count(all.len() - MAX_ENTRYPOINTS, "more entrypoint")
+        );
+    }
+    let reasons = unrendered_reasons(all.iter().flat_map(|(rendered, _)| &rendered.components));
+    unrendered(out, &reasons, "", false);
+    let gaps = all
+        .iter()
+        .filter_map(|(rendered, _)| coverage::without_schema(rendered, false));
+    for line in gaps.collect::<BTreeSet<_>>().iter().take(MAX_REASONS) {
+        let _ = writeln!(out, "{line}");
+    }
+}
+
+fn unrendered(out: &mut String, reasons: &[(String, usize)], indent: &str, verbose: bool) {
     let shown = if verbose { reasons.len() } else { MAX_REASONS };
     for (reason, number) in reasons.iter().take(shown) {
-        let _ = writeln!(out, "{indent}  not rendered: {number} × {}", clean(reason));
+        let _ = writeln!(
+            out,
+            "{indent}  not rendered: {number} × {}",
+            abridge(reason)
+        );
     }
     if reasons.len() > shown {
         let rest = reasons
@@ -137,12 +196,6 @@ fn entrypoint(
             out,
             "{indent}  not rendered: {rest} more (-v lists the reasons)"
         );
-    }
-    if let Some(line) = coverage::without_schema(rendered, verbose) {
-        let _ = writeln!(out, "{indent}{line}");
-    }
-    if let Some(line) = bootstrap(result) {
-        let _ = writeln!(out, "{indent}{line}");
     }
 }
 
@@ -182,7 +235,7 @@ fn externals(out: &mut String, results: &[EntrypointResult]) {
         .map(|unused| clean(&unused.what))
         .collect();
     if !unused.is_empty() {
-        let _ = write!(out, ", unused: {}", unused.join(", "));
+        let _ = write!(out, ", unused: {}", abridge(&unused.join(", ")));
     }
     out.push('\n');
 }
@@ -217,7 +270,9 @@ pub(crate) fn components(components: &[Component]) -> String {
 }
 
 /// Counts unrendered components by reason, most frequent first.
-fn unrendered_reasons(components: &[Component]) -> Vec<(String, usize)> {
+fn unrendered_reasons<'a>(
+    components: impl IntoIterator<Item = &'a Component>,
+) -> Vec<(String, usize)> {
     let mut reasons: BTreeMap<String, usize> = BTreeMap::new();
     for component in components {
         if let State::Opaque(reason) | State::Partial(_, reason) = &component.state {
@@ -229,21 +284,48 @@ fn unrendered_reasons(components: &[Component]) -> Vec<(String, usize)> {
     reasons
 }
 
-/// Summarises the bootstrap time in one line. A blocked bootstrap is stated as certain only if
-/// there is an error.
+/// Returns the errors that keep the bootstrap from converging. Two owners of one object, slowness
+/// and findings that only the configuration raises to errors block nothing.
+pub(crate) fn blocking_errors(result: &EntrypointResult) -> impl Iterator<Item = &Finding> {
+    let is_blocked = result.timing.as_ref().is_none_or(|timing| timing.never > 0);
+    result.findings.iter().filter(move |finding| {
+        finding.severity == Severity::Error
+            && finding.evidence != lint::Evidence::Advice
+            && finding.rule != "FL-G003"
+            && !finding.rule.starts_with("FL-O")
+            && (is_blocked
+                || lint::find(finding.rule).is_some_and(|rule| rule.severity == Severity::Error))
+    })
+}
+
+/// States in one line whether the bootstrap converges, and how long it takes.
 pub(crate) fn bootstrap(result: &EntrypointResult) -> Option<String> {
-    let timing = result.timing.as_ref()?;
-    if timing.never > 0 {
-        let never = count(timing.never, "component");
-        let is_error = |finding: &Finding| finding.severity == Severity::Error;
-        return Some(match result.findings.iter().any(is_error) {
-            true => format!("bootstrap: never ends, {never} cannot become ready"),
-            false => format!("bootstrap: may never end, {never} may not become ready"),
-        });
+    let never = result.timing.as_ref().map_or(0, |timing| timing.never);
+    if blocking_errors(result).next().is_some() {
+        let mut line = String::from("bootstrap: does not converge");
+        if never > 0 {
+            let _ = write!(line, ", {} cannot become ready", count(never, "component"));
+        }
+        if blocking_errors(result).all(|finding| finding.rebuild_only) {
+            line.push_str(" (a running cluster is not affected)");
+        }
+        return Some(line);
     }
-    let mut line = worst_case(timing);
+    let timing = result.timing.as_ref()?;
+    let mut line = format!(
+        "bootstrap: converges{}",
+        crate::assumptions::condition(timing.assumptions)
+    );
+    if never > 0 {
+        let _ = write!(
+            line,
+            ", except for {} (suspended, or blocked without a reported error)",
+            count(never, "component")
+        );
+    }
+    let _ = write!(line, "; {}", worst_case(timing));
     if timing.best > 0 {
         let _ = write!(line, ", best case {}", duration(timing.best));
     }
-    Some(format!("bootstrap: {line}"))
+    Some(line)
 }

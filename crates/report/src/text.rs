@@ -10,7 +10,7 @@ use yaml::{Location, SourceMap};
 use crate::Run;
 use crate::document::directory;
 use crate::excerpt::Excerpts;
-use crate::format::clean;
+use crate::format::{abridge, clean};
 use crate::group::{Group, SimilarFindings, similar_groups};
 use crate::notes::cut_between_members;
 use crate::order::locate_sorted;
@@ -21,6 +21,12 @@ const MAX_NAMES: usize = 5;
 
 /// The maximum number of notes printed per finding.
 const MAX_NOTES: usize = 7;
+
+/// The number of findings up to which all but timing advice are printed in full.
+const MAX_FULL: usize = 3;
+
+/// The maximum number of abbreviated errors printed per rule.
+const MAX_BRIEF_ERRORS: usize = 10;
 
 /// Options of the text format.
 #[derive(Clone, Copy, Debug)]
@@ -45,6 +51,15 @@ impl Default for TextOptions {
 
 /// Renders the run as text with ANSI colours, which the caller can strip.
 pub fn text(run: &Run<'_>, options: TextOptions) -> String {
+    text_with_assumptions(run, &[], options)
+}
+
+/// Like [`text`], and also lists the assumed resources of each entrypoint.
+pub fn text_with_assumptions(
+    run: &Run<'_>,
+    assumptions: &[&[link::Assumption]],
+    options: TextOptions,
+) -> String {
     let source_map = &run.repository.texts;
     let all = run.judged.iter();
     let all = all.flat_map(|result| locate_sorted(&result.findings, source_map));
@@ -61,12 +76,23 @@ pub fn text(run: &Run<'_>, options: TextOptions) -> String {
     }
     let is_info =
         |similar: &SimilarFindings<'_>| similar.first.first.finding.severity == Severity::Info;
-    for similar in &similar_groups {
-        if options.verbose || !is_info(similar) {
-            printer.similar(similar);
+    let shown: Vec<_> = similar_groups
+        .iter()
+        .filter(|similar| options.verbose || !is_info(similar))
+        .collect();
+    if options.verbose || shown.len() <= MAX_FULL {
+        let is_alone = shown.len() == 1;
+        for similar in shown {
+            match similar.first.first.finding.is_advisory() && !options.verbose && !is_alone {
+                true => printer.brief(similar, similar.len() - 1),
+                false => printer.similar(similar),
+            }
         }
+    } else {
+        printer.digest(shown);
     }
     if !options.quiet {
+        crate::assumptions::write(&mut printer.out, assumptions, source_map, options.verbose);
         printer
             .out
             .push_str(&summary(run, &similar_groups, options));
@@ -92,19 +118,89 @@ impl Printer<'_> {
         self.out.push('\n');
     }
 
-    fn similar(&mut self, similar: &SimilarFindings<'_>) {
-        let group = &similar.first;
-        let finding = group.first.finding;
+    /// Prints many findings by rule: the first error in full, and further errors and the first
+    /// warning without excerpt and notes.
+    fn digest(&mut self, mut remaining: Vec<&SimilarFindings<'_>>) {
+        let class = |similar: &SimilarFindings<'_>| {
+            let finding = similar.first.first.finding;
+            (finding.severity, finding.rule)
+        };
+        while let Some(first) = remaining.first().copied() {
+            let (same, others): (Vec<_>, Vec<_>) = remaining
+                .into_iter()
+                .partition(|similar| class(similar) == class(first));
+            remaining = others;
+            let total: usize = same.iter().map(|similar| similar.len()).sum();
+            if class(first).0 != Severity::Error && first.first.first.finding.is_advisory() {
+                self.mention(first, total - 1);
+                continue;
+            }
+            if class(first).0 != Severity::Error {
+                self.brief(first, total - 1);
+                continue;
+            }
+            self.similar(first);
+            for (index, similar) in same.iter().enumerate().skip(1).take(MAX_BRIEF_ERRORS) {
+                let covered = match index == MAX_BRIEF_ERRORS {
+                    true => same.iter().skip(index).map(|similar| similar.len()).sum(),
+                    false => similar.len(),
+                };
+                self.brief(similar, covered - 1);
+            }
+        }
+        if !self.out.ends_with("\n\n") {
+            self.out.push('\n');
+        }
+    }
+
+    /// Prints the message, location and help of a finding that stands for `more` others.
+    fn brief(&mut self, similar: &SimilarFindings<'_>, more: usize) {
+        self.mention(similar, more);
+        if let Some(help) = &similar.first.first.finding.help {
+            self.footer(2, "help", &clean(help));
+        }
+        self.out.push('\n');
+    }
+
+    /// Prints only the message and location.
+    fn mention(&mut self, similar: &SimilarFindings<'_>, more: usize) {
+        let located = &similar.first.first;
+        self.headline(located.finding);
+        let location = located.location.as_ref().map_or_else(
+            || clean(&directory(&located.finding.entrypoint)).into_owned(),
+            format_location,
+        );
+        let _ = match more {
+            0 => writeln!(self.out, " --> {location}"),
+            _ => writeln!(self.out, " --> {location} and {more} more (-v lists them)"),
+        };
+    }
+
+    /// Cleans a message, and shortens a long one unless the output is verbose.
+    fn fit(&self, message: &str) -> String {
+        match self.options.verbose {
+            true => clean(message).into_owned(),
+            false => abridge(message),
+        }
+    }
+
+    fn headline(&mut self, finding: &Finding) {
+        let message = self.fit(&finding.message);
         let style = severity_style(finding.severity);
         let bold = Style::new().bold();
         let _ = writeln!(
             self.out,
-            "{style}{}[{}] {}{style:#}{bold}: {}{bold:#}",
+            "{style}{}[{}] {}{style:#}{bold}: {message}{bold:#}",
             severity_name(finding.severity),
             finding.rule,
             finding.name,
-            clean(&finding.message),
         );
+    }
+
+    fn similar(&mut self, similar: &SimilarFindings<'_>) {
+        let group = &similar.first;
+        let finding = group.first.finding;
+        self.headline(finding);
         let margin = match &group.first.location {
             Some(location) => self.source(location, finding.severity),
             None => 2,
@@ -212,6 +308,10 @@ impl Printer<'_> {
     }
 
     fn footer(&mut self, margin: usize, label: &str, message: &str) {
+        let message = match label {
+            "help" => message.into(),
+            _ => self.fit(message),
+        };
         let (blue, bold) = (
             AnsiColor::BrightBlue.on_default().bold(),
             Style::new().bold(),

@@ -137,6 +137,12 @@ impl Text<'_> {
 
     fn notes(&mut self, timing: &Timing) {
         let mut notes = Vec::new();
+        if timing.assumptions > 0 {
+            notes.push(format!(
+                "these times apply{} (`fluxlint check -v` lists them)",
+                crate::assumptions::condition(timing.assumptions)
+            ));
+        }
         if let Some(pickup) = &timing.pickup {
             notes.push(format!("{pickup}: up to {}", duration(pickup.delay)));
         }
@@ -305,6 +311,8 @@ struct Entry {
     /// Components that only this scenario prevents from becoming ready.
     blocked: Vec<String>,
     never_ready: usize,
+    /// The number of assumptions that the times rely on.
+    assumptions: usize,
     unlimited: Vec<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pickup: Option<u64>,
@@ -387,6 +395,7 @@ fn entry(timed: &ScenarioTiming<'_>) -> Entry {
                 .collect()
         }),
         blocked: timing.map_or_else(Vec::new, |timing| names(&timing.blocked)),
+        assumptions: timing.map_or(0, |timing| timing.assumptions),
         never_ready: timing.map_or(timed.world.components.len(), |timing| timing.never),
         unlimited: timing.map_or_else(Vec::new, |timing| names(&timing.unlimited)),
         pickup: timing.and_then(|timing| Some(timing.pickup.as_ref()?.delay)),

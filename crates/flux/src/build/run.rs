@@ -419,8 +419,8 @@ impl Builder<'_> {
             match env.variables(reference) {
                 Some(provided) => variables.add(&Provider::Source(&provided)),
                 None if *optional => {}
+                // Linking decides whether the source exists. Its variables are unknown.
                 None => {
-                    self.failed = true;
                     let name = eco_format!(
                         "{}/{}/{}",
                         reference.kind,

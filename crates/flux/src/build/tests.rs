@@ -410,7 +410,7 @@ fn substitute_from_ignores_target_namespace() {
     let same_namespace = "apiVersion: v1\nkind: Secret\nmetadata: {name: s, namespace: flux-system}\nstringData: {X: v}\n";
     let wrong = case(&files, spec);
     let built = wrong.build_in(&Cluster::of(&[other_namespace]));
-    assert_eq!(built.outcome, Outcome::Failed);
+    assert_eq!(built.outcome, Outcome::Rendered);
     assert_eq!(wrong.problems(&built), ["missing s flux.yaml:11"]);
     let built = wrong.build_in(&Cluster::of(&[other_namespace, same_namespace]));
     assert_eq!(built.objects[0].node.str_at(&["data", "k"]), Some("v"));

@@ -82,13 +82,9 @@ pub(crate) fn compose(request: &Request<'_>) -> Release {
         }
     };
     let mut problems = std::mem::take(&mut merged.missing);
-    let missing = !problems.is_empty();
     let mut hook_events = Vec::new();
     let (result, api_queries) = run(request, &merged, &mut problems, &mut hook_events);
     let (outcome, objects) = match result {
-        Ok(objects) if missing => (Outcome::Failed, objects),
-        // The missing values may be the cause of the error.
-        Err(_) if missing => (Outcome::Failed, Vec::new()),
         Ok(objects) => match merged.incomplete {
             Some(reason) => (Outcome::Partial(reason), objects),
             None => (Outcome::Rendered, objects),

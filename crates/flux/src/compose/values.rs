@@ -86,6 +86,10 @@ pub(super) fn merge(request: &Request<'_>) -> Result<MergedValues, Error> {
                     reference: entry.reference.clone(),
                 });
                 merged.missing.extend(missing);
+                // Linking decides whether the source exists. Its values are unknown.
+                merged
+                    .incomplete
+                    .get_or_insert_with(|| "a `valuesFrom` source is not in the repository".into());
             }
             EntryValue::Text(text) if entry.target.is_empty() => {
                 let values =

@@ -24,7 +24,10 @@ impl Walk<'_> {
                 all.len() - 1
             });
             if let Some(inputs) = all.get_mut(index) {
-                inputs.add_kustomization(&slot.node);
+                match slot.documents() {
+                    Some(_) => inputs.add_kustomization(&slot.node),
+                    None => inputs.add_unresolved(&slot.node),
+                }
             }
         }
         for inputs in &mut all {

@@ -83,6 +83,7 @@ impl Walk<'_> {
             strict_substitution: flux_version::is_strict(&self.hints),
             flags: self.flags.clone(),
             components,
+            guessed: matches!(self.entrypoint.bootstrap.origin, BootstrapOrigin::Implied),
             versions: model::Versions::new(
                 self.workspace.settings.kube_version(&self.entrypoint.path),
                 self.hints.version.as_deref(),

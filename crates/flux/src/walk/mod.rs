@@ -22,7 +22,7 @@ use crate::entrypoint::entrypoints;
 use crate::walk::fixpoint::Walk;
 use crate::workspace::Workspace;
 use crate::{Progress, Settings};
-use crate::{helmfile, unreached};
+use crate::{evidence, helmfile, unreached};
 
 /// Renders all components of all entrypoints in a repository.
 ///
@@ -47,7 +47,7 @@ pub fn render_with_args(
     controller_args: config::ControllerArgs,
     progress: &(dyn Fn(Progress<'_>) + Sync),
 ) -> Repository {
-    let mut workspace = Workspace::new(tree, source_map.clone(), settings);
+    let mut workspace = Workspace::new(tree.clone(), source_map.clone(), settings);
     workspace.controller_args = controller_args;
     let (mut worlds, build_inputs): (Vec<RenderedEntrypoint>, Vec<Vec<BuildInputs>>) =
         match workspace.repository() {
@@ -61,6 +61,12 @@ pub fn render_with_args(
             // An unreadable tree has no entrypoints.
             Err(_) => Default::default(),
         };
+    let reached = build_inputs
+        .iter()
+        .flatten()
+        .flat_map(BuildInputs::origins)
+        .collect();
+    evidence::record(&tree, &source_map, &reached, settings.partial, &mut worlds);
     if let (Ok(documents), false) = (workspace.repository(), settings.partial) {
         let build_inputs: Vec<BuildInputs> = build_inputs.into_iter().flatten().collect();
         unreached::record(&documents, &build_inputs, &mut worlds);

@@ -251,7 +251,7 @@ fn target_path_infers_the_value_type() {
 }
 
 #[test]
-fn missing_values_references_fail_unless_optional() {
+fn missing_values_references_are_recorded_unless_optional() {
     let chart = echo_chart(&[("a", ".Values.a")], "a: chart");
     let run = |entry: &str, values: &str| {
         let text = release("show", &format!("valuesFrom: [{entry}]"));
@@ -262,7 +262,7 @@ fn missing_values_references_fail_unless_optional() {
     };
     let one = data("ConfigMap", "one", "data", "other.yaml", "a: b");
     let missing = run("{kind: ConfigMap, name: none}", &one);
-    assert!(matches!(component(&missing, WEB).state, State::Failed(_)));
+    assert!(matches!(component(&missing, WEB).state, State::Partial(..)));
     assert_eq!(
         problems(&missing, WEB),
         ["missing source: ConfigMap apps/none"]

@@ -12,6 +12,7 @@ const LAYERS: &[&str] = &[
     "entrypoint",
     "extract",
     "workspace",
+    "evidence",
     "unreached",
     "build_inputs",
     "helmfile",

@@ -19,6 +19,7 @@ pub fn run(args: &CheckArgs, quiet: bool) -> Result<Outcome, Error> {
         Selection::from_names(&args.report.only).map_err(|rule| rules::unknown(&rule))?;
     let mut project = project::open(&args.repo)?;
     selection.enable(project.config_mut());
+    project.config_mut().strict = args.strict;
     let mut render_options = project::render_options(&args.repo.network, &args.entrypoints);
     if let EngineChoice::Upstream = args.engine {
         render_options.hook = Some(Arc::new(Engine::new(verify::programs()?, Role::Replace)));
@@ -59,9 +60,14 @@ pub fn write_reports(
         .iter()
         .map(|(format, file)| (*format, Some(file.as_path())));
     for (format, file) in additional.chain([(args.format, args.output.as_deref())]) {
-        let text = render_report(&run, format, verbose, quiet, &|finding| {
-            analysis.is_failure(finding, threshold)
-        });
+        let text = render_report(
+            &run,
+            &analysis.assumptions(),
+            format,
+            verbose,
+            quiet,
+            &|finding| analysis.is_failure(finding, threshold),
+        );
         match format {
             ReportFormat::Text => output::write_styled(&text, file)?,
             _ => output::write(&text, file)?,
@@ -79,6 +85,7 @@ pub fn write_reports(
 /// Renders the report in the given format.
 fn render_report(
     run: &Run<'_>,
+    assumptions: &[&[link::Assumption]],
     format: ReportFormat,
     verbose: bool,
     quiet: bool,
@@ -91,9 +98,9 @@ fn render_report(
                 quiet,
                 ..TextOptions::default()
             };
-            report::text(run, options)
+            report::text_with_assumptions(run, assumptions, options)
         }
-        ReportFormat::Json => report::json(run),
+        ReportFormat::Json => report::json_with_assumptions(run, assumptions),
         ReportFormat::Sarif => report::sarif(run),
         ReportFormat::Gitlab => report::gitlab(run),
         ReportFormat::Github => report::github(run, verbose),

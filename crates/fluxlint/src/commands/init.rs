@@ -4,7 +4,7 @@ use std::fs::File;
 use std::io::{ErrorKind, Write};
 use std::path::Path;
 
-use engine::{ConfigSource, Error, OpenOptions, Project, RenderOptions};
+use engine::{ConfigSource, Error, OpenOptions, Project};
 
 use crate::Outcome;
 use crate::cli::InitArgs;
@@ -14,14 +14,24 @@ use crate::{output, project};
 pub fn run(args: &InitArgs, quiet: bool) -> Result<Outcome, Error> {
     let mut open_options = OpenOptions::default();
     open_options.root = args.repo.clone();
-    open_options.config = ConfigSource::Defaults;
-    let project = Project::open(&open_options)?;
+    open_options.config = args
+        .config
+        .clone()
+        .map(ConfigSource::File)
+        .unwrap_or_default();
+    let project = match Project::open(&open_options) {
+        // An invalid configuration must not prevent its own replacement.
+        Err(_) if args.config.is_none() => {
+            open_options.config = ConfigSource::Defaults;
+            Project::open(&open_options)?
+        }
+        opened => opened?,
+    };
     let path = project.resolve(config::FILE_NAME);
     if !args.stdout && !args.force && path.exists() {
         return Err(exists(&path));
     }
-    let mut options = RenderOptions::default();
-    options.entrypoints = args.entrypoints.clone();
+    let options = project::render_options(&args.network, &args.entrypoints);
     let proposal = project::with_progress(options, quiet, |options| {
         init::propose_for(&project, options)
     })?;

@@ -155,7 +155,7 @@ fn markdown() {
 
 | entrypoint | errors | warnings | rendered | bootstrap |
 |---|--:|--:|---|---|
-| `clusters/main` | 5 | [..] | 7 Kustomizations: 6 rendered (17 objects), 1 failed | never ends, 5 components cannot become ready |
+| `clusters/main` | 5 | [..] | 7 Kustomizations: 6 rendered (17 objects), 1 failed | does not converge, 5 components cannot become ready |
 
 <details><summary>🔴 <b>FL-G006 unserved-version</b>: Backup <code>backups/nightly</code> of <code>flux-system/backups</code> uses <code>storage.example.org/v1alpha1</code>, which the CRD does not serve</summary>
 
@@ -183,7 +183,7 @@ fn html() {
     broken("html").stdout_eq(str![[r#"
 <!DOCTYPE html>
 ...
-<tr><td><code>clusters/main</code></td><td>5</td><td>[..]</td><td>7 Kustomizations: 6 rendered (17 objects), 1 failed</td><td>never ends, 5 components cannot become ready</td></tr>
+<tr><td><code>clusters/main</code></td><td>5</td><td>[..]</td><td>7 Kustomizations: 6 rendered (17 objects), 1 failed</td><td>does not converge, 5 components cannot become ready</td></tr>
 ...
 <details class="error" open>
 <summary><b>error FL-G006 unserved-version</b>: Backup <code>backups/nightly</code> of <code>flux-system/backups</code> uses <code>storage.example.org/v1alpha1</code>, which the CRD does not serve</summary>

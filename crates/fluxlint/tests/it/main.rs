@@ -3,6 +3,7 @@
 #![cfg(test)]
 
 mod about;
+mod assumptions;
 #[cfg(unix)]
 mod browser;
 mod check;

@@ -103,6 +103,9 @@ fn external_resources_are_declared_with_their_consumers() {
         "  namespaces:
     # flux-system/apps (apps/objects.yaml:11) uses this namespace
     - legacy
+    # flux-system/apps (apps/objects.yaml:7) uses this namespace
+    # Probably a mistake: did you mean storefront?
+    # - storefrnt
   crdGroups:
     # flux-system/apps (apps/objects.yaml:18) applies resources of this group
     - example.org

@@ -1,5 +1,6 @@
 //! Runs the steps that build a [`Linked`].
 
+use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::OnceLock;
 
@@ -89,10 +90,18 @@ impl<'a> Linked<'a> {
             hints: OnceLock::new(),
             untriggered: OnceLock::new(),
             children: children(world),
+            assumed: BTreeMap::new(),
+            assumed_variables: BTreeMap::new(),
+            assumptions: Vec::new(),
             ranges,
             is_incomplete: world.components.iter().map(has_unknown_objects).collect(),
         };
         linked.graph = events::graph(&linked, GraphOptions::NECESSARY);
+        // Evidence depends on the order of components, and assumptions only remove edges.
+        if linked.assume_unresolved() | linked.assume_in_deadlocks() {
+            linked.graph = events::graph(&linked, GraphOptions::NECESSARY);
+        }
+        linked.assumptions = linked.list_assumptions();
         linked.firing = linked.graph.fire();
         linked.deadlocks = linked.find_deadlocks();
         linked

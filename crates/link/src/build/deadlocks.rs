@@ -1,18 +1,19 @@
 //! Translates cycles of the event graph into deadlocks between components.
 
+use std::collections::VecDeque;
+
 use rustc_hash::{FxHashMap, FxHashSet};
-use schedule::{Firing, Graph, Link, NeedId};
+use schedule::{Firing, Graph, Link, Need, NeedId};
 
 use crate::build::delay::Attempts;
 use crate::build::events::{self, GraphOptions};
 use crate::build::linked::Linked;
-use crate::types::{Break, Cause, ClusterResourceRef, Deadlock, EdgeKind, Event, Phase, Reason};
+use crate::types::{Break, Cause, Deadlock, EdgeKind, Event, Phase, Reason};
 
 impl Linked<'_> {
     /// Returns the proven deadlocks, then those inferred from component names.
     pub(crate) fn find_deadlocks(&self) -> Vec<Deadlock> {
-        let proven = Reader::new(self, &self.graph);
-        let mut found: Vec<Deadlock> = proven.deadlocks();
+        let mut found = self.proven_deadlocks();
         let likely = events::graph(
             self,
             GraphOptions {
@@ -23,6 +24,38 @@ impl Linked<'_> {
         let suggested = Reader::new(self, &likely);
         let suggested = suggested.deadlocks().into_iter();
         found.extend(suggested.filter(|deadlock| deadlock.likely));
+        found
+    }
+
+    /// Separates cycles of `dependsOn` from the larger deadlocks that contain them, because they
+    /// also block a running cluster.
+    fn proven_deadlocks(&self) -> Vec<Deadlock> {
+        if self.firing.order().len() == self.graph.len() {
+            return Vec::new();
+        }
+        let is_dependency = |need: &Need<Reason>| need.reason.why == EdgeKind::DependsOn;
+        let filtered = |keep: &dyn Fn(&Need<Reason>) -> bool| {
+            self.graph.adjusted(keep, |_, producer| producer.delay)
+        };
+        let dependencies =
+            filtered(&|need| is_dependency(need) || need.reason.why == EdgeKind::Own);
+        let cycles = dependencies.deadlocks();
+        let (reader, whole) = (
+            Reader::new(self, &dependencies),
+            Reader::new(self, &self.graph),
+        );
+        let mut found = Vec::new();
+        for cycle in &cycles {
+            let mut deadlock = reader.read(cycle);
+            let members = [deadlock.on_circle.as_slice(), &deadlock.others].concat();
+            deadlock.blocked = whole.blocked_components(cycle, &members);
+            found.push(deadlock);
+        }
+        let rest = filtered(&|need| {
+            !is_dependency(need) || !cycles.iter().any(|cycle| is_within(cycle, need))
+        });
+        found.extend(Reader::new(self, &rest).deadlocks());
+        found.sort_by_key(|deadlock| !deadlock.is_reached);
         found
     }
 }
@@ -52,8 +85,7 @@ impl<'a, 'b> Reader<'a, 'b> {
     }
 
     fn read(&self, deadlock: &schedule::Deadlock) -> Deadlock {
-        // Edges point from producer to consumer, but messages start from the waiting component.
-        let links: Vec<Link> = deadlock.cycle.iter().rev().copied().collect();
+        let links = self.first_cycle(deadlock);
         let between: Vec<Link> = links
             .iter()
             .copied()
@@ -82,8 +114,17 @@ impl<'a, 'b> Reader<'a, 'b> {
             .chain(self.imports_within(deadlock))
             .collect();
         Deadlock {
-            circle_import: between.iter().find_map(|link| self.hidden_import(*link)),
-            too_late: self.too_late(deadlock),
+            circle_import: None,
+            too_late: Vec::new(),
+            rebuild_only: self.graph.fires_within(&deadlock.members, |need| {
+                self.graph.get(need).is_some_and(|need| {
+                    matches!(
+                        need.reason.why,
+                        EdgeKind::Import | EdgeKind::Likely | EdgeKind::AppliedBy
+                    )
+                })
+            }),
+            is_reached: self.is_reached(deadlock),
             likely: between
                 .iter()
                 .any(|link| self.why(*link) == Some(EdgeKind::Likely)),
@@ -97,49 +138,98 @@ impl<'a, 'b> Reader<'a, 'b> {
         }
     }
 
-    /// Returns the import of an edge that starts at an unrendered component.
-    fn hidden_import(&self, link: Link) -> Option<usize> {
-        let (_, producer) = self.graph.link(link)?;
-        let hidden = matches!(self.graph.key(producer.event)?, Event::Unrendered(..));
-        producer.reason.import.filter(|_| hidden)
+    /// Returns the members that a cluster attempts first: those that wait for no other member in
+    /// a declared order, and so fail instead of waiting.
+    fn frontier(&self, deadlock: &schedule::Deadlock) -> Vec<schedule::Event> {
+        let mut frontier = deadlock.members.clone();
+        frontier.retain(|event| {
+            !self
+                .needs_within(deadlock, *event)
+                .any(|(_, need)| need.reason.why.is_declared())
+        });
+        frontier
     }
 
-    /// Returns the imports that stay unsatisfied even if all other missing resources exist,
-    /// because all their possible producers depend on them.
-    fn too_late(&self, deadlock: &schedule::Deadlock) -> Vec<usize> {
-        let hidden = deadlock
-            .members
+    /// Returns the needs of an event that only members of the deadlock can meet.
+    fn needs_within(
+        &self,
+        deadlock: &schedule::Deadlock,
+        event: schedule::Event,
+    ) -> impl Iterator<Item = (NeedId, &Need<Reason>)> {
+        let needs = self.graph.needs_of(event).iter();
+        needs
+            .filter_map(|id| Some((*id, self.graph.get(*id)?)))
+            .filter(|(_, need)| is_within(deadlock, need))
+    }
+
+    /// Returns the shortest cycle through the frontier, starting from the event that waits.
+    fn first_cycle(&self, deadlock: &schedule::Deadlock) -> Vec<Link> {
+        // Edges point from producer to consumer, but messages start from the waiting component.
+        let shortest: Vec<Link> = deadlock.cycle.iter().rev().copied().collect();
+        let frontier = self.frontier(deadlock);
+        if shortest
             .iter()
-            .filter(|event| matches!(self.graph.key(**event), Some(Event::Unrendered(..))));
-        let links = hidden.flat_map(|event| self.graph.links_from(*event));
-        let mut by_resource: FxHashMap<&ClusterResourceRef, Vec<(NeedId, usize)>> =
-            FxHashMap::default();
-        for link in links {
-            let need = self.graph.get(link.need).map(|need| need.event);
-            if let Some(at) = self.hidden_import(*link)
-                && let Some(import) = self.linked.imports.get(at)
-                && need.is_some_and(|event| deadlock.members.binary_search(&event).is_ok())
-            {
-                by_resource
-                    .entry(&import.place)
-                    .or_default()
-                    .push((link.need, at));
+            .filter_map(|link| self.graph.get(link.need))
+            .any(|need| frontier.contains(&need.event))
+        {
+            return shortest;
+        }
+        let cycles = frontier
+            .iter()
+            .filter_map(|event| self.cycle_through(deadlock, *event));
+        let owners = |cycle: &[Link]| -> FxHashSet<usize> {
+            cycle
+                .iter()
+                .filter_map(|link| self.component_of(self.graph.get(link.need)?.event))
+                .collect()
+        };
+        cycles
+            .min_by_key(Vec::len)
+            .filter(|cycle| owners(cycle) != owners(&shortest))
+            .unwrap_or(shortest)
+    }
+
+    fn cycle_through(
+        &self,
+        deadlock: &schedule::Deadlock,
+        start: schedule::Event,
+    ) -> Option<Vec<Link>> {
+        let mut reached_by = FxHashMap::default();
+        let mut queue = VecDeque::from([start]);
+        while !reached_by.contains_key(&start) {
+            let event = queue.pop_front()?;
+            for link in self.graph.links_from(event) {
+                let need = self.graph.get(link.need)?;
+                if is_within(deadlock, need) {
+                    reached_by.entry(need.event).or_insert_with(|| {
+                        queue.push_back(need.event);
+                        (*link, event)
+                    });
+                }
             }
         }
-        let all: FxHashSet<NeedId> = by_resource
-            .values()
-            .flatten()
-            .map(|(need, _)| *need)
-            .collect();
-        let mut late = Vec::new();
-        for missing in by_resource.values() {
-            let own: FxHashSet<NeedId> = missing.iter().map(|(need, _)| *need).collect();
-            let others = |need: NeedId| all.contains(&need) && !own.contains(&need);
-            if !self.graph.fires_within(&deadlock.members, others) {
-                late.extend(missing.iter().map(|(_, import)| *import));
-            }
+        let (mut cycle, mut event) = (Vec::new(), start);
+        while let Some((link, producer)) = reached_by.remove(&event) {
+            cycle.push(link);
+            event = producer;
         }
-        late
+        Some(cycle)
+    }
+
+    /// Whether a cluster gets as far as attempting a member.
+    fn is_reached(&self, deadlock: &schedule::Deadlock) -> bool {
+        let Linked { graph, firing, .. } = self.linked;
+        let frontier = self.frontier(deadlock);
+        frontier.is_empty()
+            || frontier
+                .iter()
+                .filter_map(|event| graph.find(self.graph.key(*event)?))
+                .any(|event| {
+                    firing
+                        .unmet(graph, event)
+                        .filter_map(|need| graph.get(need))
+                        .all(|need| !need.reason.why.is_declared())
+                })
     }
 
     fn imports_within(&self, deadlock: &schedule::Deadlock) -> Vec<usize> {
@@ -254,6 +344,17 @@ impl<'a, 'b> Reader<'a, 'b> {
             span: producer.reason.span,
         })
     }
+}
+
+/// Whether a need and all its producers belong to a deadlock.
+fn is_within(deadlock: &schedule::Deadlock, need: &Need<Reason>) -> bool {
+    let is_member = |event| deadlock.members.binary_search(&event).is_ok();
+    is_member(need.event)
+        && !need.producers.is_empty()
+        && need
+            .producers
+            .iter()
+            .all(|producer| is_member(producer.event))
 }
 
 /// Ranks a fix by the size of the edit.

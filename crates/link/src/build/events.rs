@@ -3,7 +3,7 @@
 //! Only necessary orderings become edges, so a cycle proves a deadlock. Undeclared orderings
 //! are edges too: Flux reaches them by failing and retrying, which only takes longer.
 
-use model::{Component, State};
+use model::Component;
 use schedule::{Delay, Event as Node, Graph, Producer};
 use validation::Blocks;
 use yaml::Span;
@@ -16,7 +16,8 @@ use crate::build::waits::{
     suspended_sources, waits_for_reconciliation, waits_for_source, waits_span,
 };
 use crate::types::{
-    Cause, EdgeKind, Event, Export, Import, Phase, Reason, UnrenderedKind, field_span, waits_for,
+    Cause, ClusterResourceRef, EdgeKind, Event, Export, Import, Phase, Reason, field_span,
+    waits_for,
 };
 
 /// Options for building the event graph.
@@ -82,7 +83,7 @@ pub(crate) fn graph(linked: &Linked<'_>, options: GraphOptions) -> Graph<Event, 
     for (at, import) in acting.into_iter().chain(others) {
         builder.import(at, import, &mut order);
     }
-    builder.unrendered();
+
     builder.graph
 }
 
@@ -101,11 +102,7 @@ impl Builder<'_, '_> {
 
     /// Returns the event that an import blocks.
     fn waiting(&mut self, import: &Import) -> Node {
-        let event = match import.acting {
-            Some(object) => Event::Working(import.component, object),
-            None => Event::Component(import.component, import.phase),
-        };
-        self.graph.event(event)
+        self.graph.event(import.event())
     }
 
     /// Adds object events. An object is reconciled after it is applied, unless it is suspended.
@@ -206,7 +203,7 @@ impl Builder<'_, '_> {
             self.graph
                 .need(start, Reason::new(EdgeKind::Suspended, span), []);
         }
-        if matches!(component.state, State::Failed(_)) {
+        if self.linked.fails_to_build(at) {
             let reason = Reason::new(EdgeKind::Failed, component.span());
             self.graph.need(start, reason, []);
         }
@@ -215,7 +212,11 @@ impl Builder<'_, '_> {
     /// Adds edges from the parents. A stage is dry-run as a whole, so a component exists only
     /// once one of its parents has applied all objects.
     fn parents(&mut self, at: usize, component: &Component) {
-        if self.linked.is_root(at) {
+        if self.linked.is_root(at)
+            || self
+                .linked
+                .is_bootstrapped(&ClusterResourceRef::of_component(component))
+        {
             return;
         }
         let reason = Reason::new(EdgeKind::AppliedBy, component.span());
@@ -423,55 +424,42 @@ impl Builder<'_, '_> {
         }
     }
 
-    /// Adds the edges of an import without a known producer. An unrendered component may
-    /// satisfy it; otherwise the event never fires. Imports that no rule reports as missing are
-    /// assumed to be external.
+    /// Blocks the event of an import without a producer, unless the resource is assumed to exist.
     fn add_unresolved(&mut self, at: usize, import: &Import) {
         let event = self.waiting(import);
         let reason = self.reason(at, import, None);
-        let is_reported = matches!(
-            import.cause,
-            Cause::DependsOn { .. }
-                | Cause::HealthCheck
-                | Cause::Source
-                | Cause::Substitute
-                | Cause::Namespace
-                | Cause::TargetNamespace
-        );
-        if !self.linked.is_known(&import.place.cluster) {
-            return;
-        }
-        if matches!(import.cause, Cause::CustomResource | Cause::Controller) && self.options.likely
-        {
-            return self.likely(event, reason, import);
-        }
-        if !is_reported {
-            return;
-        }
-        let candidates = self.linked.possible_producers_of(import);
-        if candidates.is_empty() {
+        if matches!(import.cause, Cause::CustomResource | Cause::Controller) {
+            if self.options.likely && self.linked.is_known(&import.place.cluster) {
+                self.likely(event, reason, import);
+            }
+        } else if self.linked.is_missing(import) {
             self.graph.need(event, reason, []);
-            return;
         }
-        // The graph of likely edges omits edges that are merely possible.
-        if self.options.likely {
-            return;
-        }
-        let category = UnrenderedKind::of(&import.place.item);
-        let hidden = Event::Unrendered(import.place.cluster.clone(), category);
-        let hidden = self.graph.event(hidden);
-        let reason = Reason {
-            why: EdgeKind::Import,
-            ..reason
-        };
-        self.graph.precede(hidden, event, Delay::ZERO, reason);
     }
 
     /// Adds edges from the unrendered components that probably install a CRD.
     fn likely(&mut self, event: Node, reason: Reason, import: &Import) {
-        let producers: Vec<_> = self
-            .linked
-            .likely_installers(import)
+        let linked = self.linked;
+        let mut installers = linked.likely_installers(import);
+        if installers.is_empty() {
+            return;
+        }
+        // Any other plausible installer resolves the cycle too.
+        installers.extend(
+            linked
+                .possible_producers_of(import)
+                .into_iter()
+                .filter(|at| {
+                    linked
+                        .component(*at)
+                        .is_some_and(|component| linked.could_create(component, &import.place.item))
+                }),
+        );
+        // A component applies its own CRDs first.
+        if import.cause == Cause::CustomResource && installers.contains(&import.component) {
+            return;
+        }
+        let producers: Vec<_> = installers
             .into_iter()
             .map(|installer| {
                 let reason = Reason {
@@ -481,41 +469,6 @@ impl Builder<'_, '_> {
                 self.producer((installer, Phase::Applied), Delay::ZERO, reason)
             })
             .collect();
-        if !producers.is_empty() {
-            self.graph.need(event, reason, producers);
-        }
-    }
-
-    /// Adds edges from unrendered components, whose objects exist no earlier than they are
-    /// applied.
-    fn unrendered(&mut self) {
-        let hidden: Vec<Event> = self
-            .graph
-            .events()
-            .filter_map(|event| self.graph.key(event))
-            .filter(|key| matches!(key, Event::Unrendered(..)))
-            .cloned()
-            .collect();
-        for key in hidden {
-            let Event::Unrendered(cluster, category) = key.clone() else {
-                continue;
-            };
-            let reason = Reason::new(EdgeKind::Suspect, Span::NONE);
-            let producers: Vec<_> = self
-                .linked
-                .unrendered(&cluster, category)
-                .into_iter()
-                .map(|candidate| {
-                    let span = self
-                        .linked
-                        .component(candidate)
-                        .map_or(Span::NONE, Component::span);
-                    let reason = Reason::new(EdgeKind::Suspect, span);
-                    self.producer((candidate, Phase::Applied), Delay::ZERO, reason)
-                })
-                .collect();
-            let event = self.graph.event(key);
-            self.graph.need(event, reason, producers);
-        }
+        self.graph.need(event, reason, producers);
     }
 }

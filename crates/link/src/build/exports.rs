@@ -10,8 +10,8 @@ use crate::build::namespaces::NamespaceLabels;
 use crate::build::rbac::Permissions;
 use crate::types::{
     ClusterResourceRef, CrdExport, Export, KindKey, NameKey, Phase, ProducedBy, ResourceRef,
-    apply_policy, by_identity, field_span, health_targets, is_early, object_id, object_span,
-    resource,
+    apply_policy, by_identity, core_object, field_span, health_targets, is_early, object_id,
+    object_span, resource,
 };
 
 /// A copy in every namespace that a pattern allows.
@@ -41,6 +41,8 @@ pub struct Exports {
     controlling: FxHashSet<ObjectId>,
     /// The objects in the `healthChecks` of another component.
     checked: FxHashSet<ObjectId>,
+    /// The bindings that name each ServiceAccount.
+    bindings: FxHashMap<ClusterResourceRef, Vec<Export>>,
     pub(crate) permissions: Permissions,
 }
 
@@ -207,6 +209,9 @@ impl Exports {
         {
             self.volumes.insert(NameKey::new(cluster, class));
         }
+        if identity.group == "rbac.authorization.k8s.io" {
+            self.add_binding(cluster, object, &own);
+        }
         if let Some(crd) = crd {
             let key = KindKey::new(cluster, &crd.group, &crd.kind);
             self.crds.entry(key).or_default().push(CrdExport {
@@ -226,6 +231,35 @@ impl Exports {
         let name = (identity.namespace.clone(), identity.name.clone());
         self.names.entry(key).or_default().push(name);
         self.add(cluster, item, own);
+    }
+
+    fn add_binding(&mut self, cluster: &EcoString, binding: &Object, export: &Export) {
+        for subject in binding
+            .node
+            .get("subjects")
+            .map_or(&[][..], yaml::Node::items)
+        {
+            if let (Some("ServiceAccount"), Some(name)) =
+                (subject.str_at(&["kind"]), subject.str_at(&["name"]))
+            {
+                let namespace = subject
+                    .str_at(&["namespace"])
+                    .unwrap_or(&binding.identity.namespace);
+                let account = ClusterResourceRef {
+                    cluster: cluster.clone(),
+                    item: core_object("ServiceAccount", &namespace.into(), name.into()),
+                };
+                self.bindings
+                    .entry(account)
+                    .or_default()
+                    .push(export.clone());
+            }
+        }
+    }
+
+    /// Returns the RoleBindings and ClusterRoleBindings that name a ServiceAccount.
+    pub(crate) fn bindings(&self, account: &ClusterResourceRef) -> &[Export] {
+        self.bindings.get(account).map_or(&[], Vec::as_slice)
     }
 
     fn add_created(

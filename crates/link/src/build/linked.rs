@@ -1,5 +1,6 @@
 //! The dependency graph of one entrypoint and its basic accessors.
 
+use std::collections::BTreeMap;
 use std::sync::OnceLock;
 
 use config::Config;
@@ -11,7 +12,10 @@ use schedule::{Firing, Graph};
 use crate::build::controllers::Controllers;
 use crate::build::exports::Exports;
 use crate::build::preexisting::Preexisting;
-use crate::types::{Deadlock, Event, Hint, Import, Phase, Reason, Timing, object_id};
+use crate::types::{
+    Assumption, ClusterResourceRef, Deadlock, Event, Hint, Import, Phase, ProviderEvidence, Reason,
+    Timing, object_id,
+};
 
 /// The dependency graph of a rendered entrypoint, with every import resolved.
 pub struct Linked<'a> {
@@ -51,6 +55,11 @@ pub struct Linked<'a> {
     pub(crate) ranges: Vec<std::ops::Range<usize>>,
     /// Per component, whether it may create objects that are not rendered.
     pub(crate) is_incomplete: Vec<bool>,
+    /// The resources that are assumed to exist.
+    pub(crate) assumed: BTreeMap<ClusterResourceRef, ProviderEvidence>,
+    /// The components whose undefined variables are assumed to be defined.
+    pub(crate) assumed_variables: BTreeMap<usize, ProviderEvidence>,
+    pub(crate) assumptions: Vec<Assumption>,
 }
 
 impl<'a> Linked<'a> {

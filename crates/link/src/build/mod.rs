@@ -1,10 +1,12 @@
 //! Construction of the graph. Start reading at [`assemble`].
 
 pub(crate) mod assemble;
+pub(crate) mod certainty;
 pub(crate) mod controllers;
 pub(crate) mod deadlocks;
 pub(crate) mod delay;
 pub(crate) mod events;
+pub(crate) mod evidence;
 pub(crate) mod explain;
 pub(crate) mod exports;
 pub(crate) mod fail_fast;
@@ -12,6 +14,7 @@ pub(crate) mod imports;
 pub(crate) mod linked;
 pub(crate) mod namespaces;
 pub(crate) mod order;
+pub(crate) mod plausible;
 pub(crate) mod preexisting;
 pub(crate) mod prerequisites;
 pub(crate) mod rbac;

@@ -3,7 +3,10 @@
 use model::ComponentKind;
 
 use crate::build::linked::Linked;
-use crate::types::{Cause, Event, Export, Import, ProducedBy, ResourceRef, component_key};
+use crate::types::{
+    AssumptionBasis, Cause, ClusterResourceRef, Event, Export, Import, ProducedBy, ResourceRef,
+    component_key,
+};
 
 /// The target of a `dependsOn` or `healthChecks` entry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -44,13 +47,20 @@ impl Linked<'_> {
         if let Target::Component(component) = self.target(import) {
             return Providers::Component(component);
         }
-        if import.place.item.is_undecided() || self.given.has(&import.place) {
+        if import.place.item.is_undecided()
+            || self.given.has(&import.place)
+            || self.is_bootstrapped(&import.place)
+        {
             return Providers::Given;
         }
         if import.cause == Cause::Controller {
             return self.controllers(import);
         }
-        let created = self.exports.producers(&import.place);
+        let mut created = self.exports.producers(&import.place);
+        // Impersonation needs only permissions, so a binding can stand in for the ServiceAccount.
+        if import.cause == Cause::ServiceAccount && !created.is_empty() {
+            created.extend(self.exports.bindings(&import.place));
+        }
         if import.cause == Cause::Decryption && self.is_self_encrypted(import, &created) {
             return Providers::Given;
         }
@@ -78,6 +88,13 @@ impl Linked<'_> {
             }
         }
         Providers::Nothing
+    }
+
+    /// Whether the bootstrap is assumed to create a resource before Flux starts.
+    pub(crate) fn is_bootstrapped(&self, resource: &ClusterResourceRef) -> bool {
+        self.assumed
+            .get(resource)
+            .is_some_and(|evidence| evidence.basis == AssumptionBasis::Bootstrap)
     }
 
     /// Returns the workloads that run the controller of a kind. They are unknown if the

@@ -2,7 +2,7 @@
 
 use crate::build::linked::Linked;
 use crate::build::resolve::{Providers, Target};
-use crate::types::{Cause, Import};
+use crate::types::{Cause, Deadlock, Import};
 
 impl Linked<'_> {
     /// Returns, per component, whether it is `root` or one of its descendants.
@@ -59,6 +59,22 @@ impl Linked<'_> {
         }
     }
 
+    /// Returns the imports of CRDs that one member of a deadlock needs and another installs.
+    pub fn deadlocked_crds(&self, deadlock: &Deadlock) -> impl Iterator<Item = &Import> {
+        let imports = deadlock
+            .imports
+            .iter()
+            .filter_map(|at| self.imports.get(*at));
+        imports.filter(|import| {
+            import.cause == Cause::CustomResource
+                && self.producers_of(import).iter().any(|producer| {
+                    *producer != import.component
+                        && (deadlock.on_circle.contains(producer)
+                            || deadlock.others.contains(producer))
+                })
+        })
+    }
+
     /// Returns the `dependsOn` entries of `of` that refer to `on`, as indices into
     /// [`Linked::imports`].
     pub fn dependencies(&self, of: usize, on: usize) -> Vec<usize> {
@@ -72,21 +88,14 @@ impl Linked<'_> {
             .collect()
     }
 
-    /// Returns the unrendered components that may satisfy an import in time, and those that are
-    /// themselves blocked by it.
+    /// Returns the unrendered components that may satisfy an import in time, and those that
+    /// are implausible or too late.
     pub fn partition_possible_producers(&self, import: usize) -> (Vec<usize>, Vec<usize>) {
         let Some(found) = self.imports.get(import) else {
             return (Vec::new(), Vec::new());
         };
         let candidates = self.possible_producers_of(found);
-        // A producer that is too late for one import of a resource is too late for all.
-        let too_late = self
-            .deadlocks
-            .iter()
-            .flat_map(|deadlock| &deadlock.too_late)
-            .filter_map(|late| self.imports.get(*late))
-            .any(|late| late.place == found.place);
-        match too_late {
+        match self.is_missing(found) {
             true => (Vec::new(), candidates),
             false => (candidates, Vec::new()),
         }

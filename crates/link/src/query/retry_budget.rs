@@ -171,7 +171,9 @@ impl Linked<'_> {
                     cluster: component.cluster.clone(),
                     item,
                 };
-                let exists = resource_ref.item.is_undecided() || self.given.has(&resource_ref);
+                let exists = resource_ref.item.is_undecided()
+                    || self.given.has(&resource_ref)
+                    || self.is_bootstrapped(&resource_ref);
                 let exports = self.exports.producers(&resource_ref);
                 let events = exports.iter().filter(|_| !exists).filter_map(|export| {
                     let event = self.graph.find(&self.creation_event(export))?;

@@ -144,8 +144,17 @@ impl Linked<'_> {
 
     /// Returns the other components that this one blocks, directly or transitively, sorted.
     pub fn blocked_by(&self, component: usize) -> Vec<usize> {
-        let ready = Event::Component(component, Phase::Ready);
-        let mut stack: Vec<Node> = self.graph.find(&ready).into_iter().collect();
+        let mut blocked = self.blocked_from([Event::Component(component, Phase::Ready)]);
+        blocked.retain(|at| *at != component);
+        blocked
+    }
+
+    /// Returns the components that cannot become ready because these events never fire, sorted.
+    pub fn blocked_from(&self, events: impl IntoIterator<Item = Event>) -> Vec<usize> {
+        let events = events
+            .into_iter()
+            .filter_map(|event| self.graph.find(&event));
+        let mut stack: Vec<Node> = events.filter(|event| !self.firing.fired(*event)).collect();
         let mut seen = vec![false; self.graph.len()];
         let mut blocked = Vec::new();
         while let Some(event) = stack.pop() {
@@ -153,9 +162,7 @@ impl Linked<'_> {
                 Some(seen) if !*seen => *seen = true,
                 _ => continue,
             }
-            if let Some(Event::Component(at, Phase::Ready)) = self.graph.key(event)
-                && *at != component
-            {
+            if let Some(Event::Component(at, Phase::Ready)) = self.graph.key(event) {
                 blocked.push(*at);
             }
             let links = self.graph.links_from(event).iter();

@@ -62,6 +62,7 @@ impl Linked<'_> {
             lanes: self.lanes(solved, critical, &chain),
             events: self.windows(solved, critical),
             never: self.never(solved).len(),
+            assumptions: self.assumptions().len(),
             blocked: self.blocked(query, solved),
             pickup: match query.scenario {
                 Scenario::Commit(changed) => Some(self.source_latency(self.commit_reader(changed))),

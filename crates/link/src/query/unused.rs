@@ -23,7 +23,7 @@ impl Linked<'_> {
         let externals = &self.config.externals;
         let items = || self.imports.iter().map(|import| &import.place.item);
         let group = |matches: &dyn Fn(&str) -> bool| {
-            items().any(|item| matches!(item, ResourceRef::Crd { group, .. } if matches(group)))
+            items().any(|item| item.defined_group().is_some_and(matches))
         };
         let mut unused = Vec::new();
         let mut check = |used: bool, what: EcoString, span: Span| {
@@ -46,11 +46,11 @@ impl Linked<'_> {
             check(named.contains(entry.name.as_str()), what, entry.span);
         }
         for entry in &externals.substitutions {
-            let read = self
-                .world
-                .components
-                .iter()
-                .flat_map(|c| &c.substitutes_from);
+            let read = self.world.components.iter().flat_map(|c| {
+                c.substitutes_from
+                    .iter()
+                    .chain(c.value_sources().iter().map(|source| &source.reference))
+            });
             let used = read.into_iter().any(|reference| {
                 reference.kind == entry.kind.as_str()
                     && reference.name == entry.name

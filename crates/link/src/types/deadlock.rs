@@ -8,7 +8,7 @@ use crate::types::import::Cause;
 /// Components that wait for each other.
 #[derive(Clone, Debug)]
 pub struct Deadlock {
-    /// The edges of a shortest cycle, each waiting for the next. Edges between the phases of
+    /// The edges of the first cycle that a cluster hits, each waiting for the next. Edges between the phases of
     /// one component are omitted.
     pub circle: Vec<Explained>,
     /// The distinct components on that cycle, in order.
@@ -24,11 +24,14 @@ pub struct Deadlock {
     pub only_dependencies: bool,
     /// Indices of the imports that the deadlock leaves unsatisfied.
     pub imports: Vec<usize>,
-    /// If the cycle passes through unrendered components, the index of the import that only
-    /// they could satisfy. They may not provide it at all, but nothing else does.
+    /// Always `None`: a resource that no unrendered component can create in time is missing.
     pub circle_import: Option<usize>,
-    /// All such imports in the deadlock.
+    /// Always empty, for the same reason.
     pub too_late: Vec<usize>,
+    /// Whether the deadlock disappears once all objects exist, as in a running cluster.
+    pub rebuild_only: bool,
+    /// Whether a bootstrap reaches this deadlock without being stopped by another problem.
+    pub is_reached: bool,
     /// Whether the deadlock relies on a CRD installer inferred from its name.
     pub likely: bool,
 }

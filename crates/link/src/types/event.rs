@@ -24,8 +24,7 @@ pub enum Event {
     /// An object is reconciled by its own controller. The fields are the component index and
     /// the index in [`model::Component::objects`].
     Working(usize, usize),
-    /// The first unrendered component of a cluster is applied. Its unknown objects may satisfy
-    /// an import.
+    /// Never part of a graph: what unrendered components provide is an [`crate::Assumption`].
     Unrendered(EcoString, UnrenderedKind),
 }
 

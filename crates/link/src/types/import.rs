@@ -3,7 +3,7 @@
 use model::Reference;
 use yaml::Span;
 
-use crate::types::event::Phase;
+use crate::types::event::{Event, Phase};
 use crate::types::resource::{ClusterResourceRef, ResourceRef};
 
 /// The reason for an import.
@@ -88,6 +88,14 @@ pub struct Import {
 }
 
 impl Import {
+    /// Returns the event that waits for the resource.
+    pub fn event(&self) -> Event {
+        match self.acting {
+            Some(object) => Event::Working(self.component, object),
+            None => Event::Component(self.component, self.phase),
+        }
+    }
+
     /// Returns the consequence of the resource being missing.
     pub fn strength(&self) -> Strength {
         match self.phase {

@@ -1,6 +1,7 @@
 //! Data types of the graph, and helpers that read a single object or component.
 
 pub(crate) mod apply_policy;
+pub(crate) mod assumption;
 pub(crate) mod deadlock;
 pub(crate) mod edge;
 pub(crate) mod event;
@@ -10,9 +11,11 @@ pub(crate) mod hint;
 pub(crate) mod import;
 pub(crate) mod keys;
 pub(crate) mod resource;
+pub(crate) mod suggest;
 pub(crate) mod timing;
 
 pub(crate) use apply_policy::*;
+pub(crate) use assumption::*;
 pub(crate) use deadlock::*;
 pub(crate) use edge::*;
 pub(crate) use event::*;
@@ -22,4 +25,5 @@ pub(crate) use hint::*;
 pub(crate) use import::*;
 pub(crate) use keys::*;
 pub(crate) use resource::*;
+pub(crate) use suggest::*;
 pub(crate) use timing::*;

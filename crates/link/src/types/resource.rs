@@ -80,7 +80,7 @@ impl ResourceRef {
 
     /// Returns the API group that this resource defines, if it is a CRD in either
     /// representation.
-    pub(crate) fn defined_group(&self) -> Option<&str> {
+    pub fn defined_group(&self) -> Option<&str> {
         match self {
             ResourceRef::Crd { group, .. } => Some(group),
             ResourceRef::Object {
@@ -89,6 +89,16 @@ impl ResourceRef {
                 name.split_once('.').map(|(_, group)| group)
             }
             _ => None,
+        }
+    }
+
+    /// Returns the namespace, which may be empty, and the name. A CRD is named by its kind.
+    pub(crate) fn namespaced_name(&self) -> (&str, &str) {
+        match self {
+            ResourceRef::Namespace(name) | ResourceRef::Crd { kind: name, .. } => ("", name),
+            ResourceRef::Object {
+                namespace, name, ..
+            } => (namespace, name),
         }
     }
 
@@ -144,6 +154,16 @@ pub struct ClusterResourceRef {
     pub cluster: EcoString,
     /// The resource.
     pub item: ResourceRef,
+}
+
+impl ClusterResourceRef {
+    /// Returns the reference to a component's Flux object.
+    pub(crate) fn of_component(component: &Component) -> Self {
+        ClusterResourceRef {
+            cluster: component.home.clone(),
+            item: ResourceRef::component(&component.key),
+        }
+    }
 }
 
 /// Whether objects of a group require a CRD that the bootstrap does not install.

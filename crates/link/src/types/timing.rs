@@ -63,6 +63,8 @@ pub struct Timing {
     pub lanes: Vec<Timeline>,
     /// The number of components that never become ready.
     pub never: usize,
+    /// The number of [`crate::Linked::assumptions`] that the times rely on.
+    pub assumptions: usize,
     /// Components that become ready in a bootstrap and not in this scenario.
     pub blocked: Vec<usize>,
     /// The load on each controller's worker pool.

@@ -460,7 +460,9 @@ fn only_an_active_matching_receiver_replaces_polling() {
         ("name: '*', matchLabels: {a: b}", "", 0),
         ("name: '*', matchLabels: {a: c}", "", 63),
     ] {
-        let spec = format!("spec: {{type: generic, secretRef: {{name: a}}, resources: [{{kind: GitRepository, {resource}}}], {more}}}");
+        let spec = format!(
+            "spec: {{type: generic, secretRef: {{name: a}}, resources: [{{kind: GitRepository, {resource}}}], {more}}}"
+        );
         let receiver = object("notification.toolkit.fluxcd.io/v1", "Receiver", "r", &spec);
         assert_eq!(
             repo.root(&receiver).seconds(Some("web")),

@@ -3,10 +3,7 @@
 use std::collections::BTreeMap;
 
 use ecow::EcoString;
-use link::{
-    Cause, Deadlock, Event, Explained, Export, Import, Linked, Phase, ProducedBy, Providers,
-    Reason, ResourceRef, Target,
-};
+use link::{Cause, Event, Explained, Import, Linked, Phase, Reason, ResourceRef, Target};
 use model::{Component, State};
 use rustc_hash::{FxHashMap, FxHashSet};
 use schedule::{Link, Need, NeedId};
@@ -201,9 +198,8 @@ impl<'a, 'b> Builder<'a, 'b> {
         let linked = self.linked;
         let mut troubles = Vec::new();
         let (mut possibly_blocked, mut certain) = (Vec::new(), FxHashSet::default());
-        let deadlocks = linked.deadlocks.iter();
-        for deadlock in deadlocks.filter(|deadlock| !is_only_missing(linked, deadlock)) {
-            let likely = deadlock.likely || is_self_dependency(linked, deadlock);
+        for deadlock in &linked.deadlocks {
+            let likely = deadlock.likely;
             for at in deadlock.on_circle.iter().chain(&deadlock.others) {
                 if let Some(node) = self.nodes.get_mut(*at) {
                     node.deadlock |= !likely;
@@ -285,40 +281,6 @@ impl<'a, 'b> Builder<'a, 'b> {
                 likely: false,
             }));
         }
-    }
-}
-
-/// Returns whether the cycle exists only because an unrendered component might create a missing
-/// resource. The missing resource is then the problem to show.
-fn is_only_missing(linked: &Linked<'_>, deadlock: &Deadlock) -> bool {
-    deadlock
-        .circle_import
-        .and_then(|import| linked.imports.get(import))
-        .is_some_and(|import| import.cause != Cause::CustomResource)
-}
-
-/// Returns whether a component waits only for one of its own manifests, which it reads before
-/// applying. A bootstrap script may apply that manifest first.
-fn is_self_dependency(linked: &Linked<'_>, deadlock: &Deadlock) -> bool {
-    let ([component], [_], Some(import)) = (
-        deadlock.on_circle.as_slice(),
-        deadlock.circle.as_slice(),
-        deadlock
-            .imports
-            .first()
-            .and_then(|at| linked.imports.get(*at)),
-    ) else {
-        return false;
-    };
-    let is_read = matches!(
-        import.cause,
-        Cause::Decryption | Cause::KubeConfig | Cause::Substitute
-    );
-    let is_own =
-        |export: &&Export| export.component == *component && export.how == ProducedBy::Manifest;
-    match linked.providers_of(import) {
-        Providers::Made(exports) if is_read => exports.iter().all(is_own),
-        _ => false,
     }
 }
 

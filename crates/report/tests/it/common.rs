@@ -101,6 +101,8 @@ pub fn finding(entrypoint: &str, severity: Severity, span: Span) -> Finding {
         help: Some("write `name: infrastructure`".into()),
         fix: vec![],
         external: None,
+        rebuild_only: false,
+        cause: None,
         key: lint::FindingKey::default(),
     }
 }
@@ -151,6 +153,7 @@ pub fn with_run<T>(test: impl FnOnce(&Run<'_>) -> T) -> T {
         events: vec![],
         lanes: vec![],
         never: 0,
+        assumptions: 0,
         blocked: vec![],
         workers: vec![],
         pickup: None,

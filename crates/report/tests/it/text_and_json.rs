@@ -51,13 +51,9 @@ warning[FL-S001] undefined-variable: `cluster` has no value
 
 1 error, 1 warning
 1 note not shown (-v shows them): 1 FL-G001 dangling-reference
-clusters/a:
-  1 Kustomization, 1 HelmRelease: 1 rendered (0 objects)
-    not rendered: 1 × charts are not rendered
-  bootstrap: worst case 12m30s or more
-clusters/b:
-  1 Kustomization, 1 HelmRelease: 1 rendered (0 objects)
-    not rendered: 1 × charts are not rendered
+clusters/a: 1 Kustomization, 1 HelmRelease: 1 rendered (0 objects); bootstrap: does not converge
+clusters/b: 1 Kustomization, 1 HelmRelease: 1 rendered (0 objects); bootstrap: does not converge
+  not rendered: 2 × charts are not rendered
 externals: 2 entries assumed to exist, unused: namespace legacy
 checked 2 entrypoints in 0.12 s
 ";

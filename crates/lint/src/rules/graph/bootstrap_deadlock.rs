@@ -3,11 +3,9 @@
 use std::collections::BTreeSet;
 
 use ecow::{EcoString, eco_format};
-use link::{
-    Break, Cause, Deadlock, EdgeKind, Import, Linked, ProducedBy, Providers, ResourceRef, Target,
-};
+use link::{Break, Cause, Deadlock, EdgeKind, Import, Linked, Target};
 
-use model::{Component, ComponentKind, HelmfileRelease};
+use model::Component;
 
 use crate::deadlock::is_reported_elsewhere;
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, legacy, phrases};
@@ -76,44 +74,13 @@ fn report(linked: &Linked<'_>, deadlock: &Deadlock, sink: &mut Sink<'_>) {
                  Flux",
             );
     }
-    if let Some(release) = installed_before(linked, deadlock) {
-        report = report.severity(Severity::Warning).detail_at(
-            "not certain: a helmfile also installs this release and its CRDs; if it runs before \
-             Flux, list their API groups under `externals.crdGroups`",
-            release.span,
-        );
+    if !deadlock.is_reached {
+        report = report.detail("a bootstrap gets this far only once another problem is fixed");
     }
-    if self_dependency(linked, deadlock).is_some_and(|own| own.has_manifest) {
-        report = report.severity(Severity::Warning).detail(
-            "not certain: the required object has a manifest in Git, so a bootstrap script may \
-             apply it before Flux starts",
-        );
-    }
-    report.help(help(linked, deadlock)).done();
-}
-
-/// Finds a helmfile release that installs a CRD for which the cycle waits.
-fn installed_before<'a>(linked: &Linked<'a>, deadlock: &Deadlock) -> Option<&'a HelmfileRelease> {
-    let is_on_cycle = |at: usize| deadlock.on_circle.contains(&at);
-    let imports = deadlock.imports.iter();
-    let waited = imports
-        .filter_map(|at| linked.imports.get(*at))
-        .filter(|import| import.cause == Cause::CustomResource && is_on_cycle(import.component));
-    waited
-        .flat_map(|import| match linked.providers_of(import) {
-            Providers::Made(exports) => exports.iter().map(|export| export.component).collect(),
-            _ => Vec::new(),
-        })
-        .filter(|producer| is_on_cycle(*producer))
-        .find_map(|producer| {
-            let key = &linked.component(producer)?.key;
-            let mut releases = linked.world.helmfiles.iter();
-            releases.find(|release| {
-                key.kind == ComponentKind::HelmRelease
-                    && release.name == key.name
-                    && release.namespace == key.namespace
-            })
-        })
+    report
+        .rebuild_only(deadlock.rebuild_only)
+        .help(help(linked, deadlock))
+        .done();
 }
 
 fn names(linked: &Linked<'_>, components: &[usize]) -> EcoString {
@@ -122,28 +89,28 @@ fn names(linked: &Linked<'_>, components: &[usize]) -> EcoString {
 }
 
 fn message(linked: &Linked<'_>, deadlock: &Deadlock) -> EcoString {
-    let who = match deadlock.on_circle.as_slice() {
-        [] => return "a dependency cycle blocks the bootstrap of an empty cluster".into(),
-        [one] => {
-            return eco_format!(
-                "`{}` waits for itself, so it never becomes ready on an empty cluster",
-                linked.name(*one)
-            );
-        }
-        several => names(linked, several),
+    let scope = match deadlock.rebuild_only {
+        true => " on an empty cluster (rebuild only)",
+        false => "",
     };
-    eco_format!(
-        "dependency cycle: {who} wait for each other and never become ready on an empty \
-         cluster"
-    )
+    match deadlock.on_circle.as_slice() {
+        [] => "a dependency cycle blocks the bootstrap of an empty cluster".into(),
+        [one] => eco_format!(
+            "`{}` waits for itself, so it never becomes ready{scope}",
+            linked.name(*one)
+        ),
+        several => eco_format!(
+            "dependency cycle: {} wait for each other and never become ready{scope}",
+            names(linked, several)
+        ),
+    }
 }
 
 fn help(linked: &Linked<'_>, deadlock: &Deadlock) -> EcoString {
-    if let Some(own) = self_dependency(linked, deadlock) {
+    if let Some(key) = self_dependency(linked, deadlock) {
         return eco_format!(
-            "if the object is created before Flux starts, list it under `{}` in the fluxlint \
-             configuration; otherwise move it to a Kustomization that is applied earlier",
-            own.externals
+            "if the object is created before Flux starts, list it under `{key}` in the fluxlint \
+             configuration; otherwise move it to a Kustomization that is applied earlier"
         );
     }
     let edit = match deadlock.breaks.first() {
@@ -159,11 +126,9 @@ fn help(linked: &Linked<'_>, deadlock: &Deadlock) -> EcoString {
             eco_format!("{edit}, then check again, because several cycles overlap")
         }
     };
-    let groups: BTreeSet<&EcoString> = cycle_imports(linked, deadlock)
-        .filter_map(|import| match &import.place.item {
-            ResourceRef::Crd { group, .. } if import.cause == Cause::CustomResource => Some(group),
-            _ => None,
-        })
+    let groups: BTreeSet<&str> = linked
+        .deadlocked_crds(deadlock)
+        .filter_map(|import| import.place.item.defined_group())
         .collect();
     if groups.is_empty() {
         return edit;
@@ -209,41 +174,16 @@ fn partial_break(linked: &Linked<'_>, import: &Import) -> Option<Break> {
     })
 }
 
-/// A component that creates an object which it needs before it can apply anything.
-struct SelfDependency {
-    /// The configuration key that declares the object as pre-existing.
-    externals: &'static str,
-    /// Whether the object has a manifest that can be applied by hand, as opposed to being
-    /// created by a controller.
-    has_manifest: bool,
-}
-
-fn self_dependency(linked: &Linked<'_>, deadlock: &Deadlock) -> Option<SelfDependency> {
-    let ([component], [_], Some(import)) = (
-        deadlock.on_circle.as_slice(),
-        deadlock.circle.as_slice(),
-        deadlock
-            .imports
-            .first()
-            .and_then(|at| linked.imports.get(*at)),
-    ) else {
-        return None;
-    };
-    let externals = match import.cause {
-        Cause::Decryption | Cause::KubeConfig => "externals.secrets",
-        Cause::Substitute => "externals.substitutions",
-        _ => return None,
-    };
-    let has_manifest = match linked.providers_of(import) {
-        Providers::Made(exports) => exports
-            .iter()
-            .all(|export| export.component == *component && export.how == ProducedBy::Manifest),
-        _ => false,
-    };
-    Some(SelfDependency {
-        externals,
-        has_manifest,
-    })
+/// If a component creates an object which it needs before it can apply anything, returns the
+/// configuration key that declares the object as pre-existing.
+fn self_dependency(linked: &Linked<'_>, deadlock: &Deadlock) -> Option<&'static str> {
+    let import = linked.imports.get(*deadlock.imports.first()?)?;
+    match import.cause {
+        _ if deadlock.circle.len() != 1 => None,
+        Cause::Decryption | Cause::KubeConfig => Some("externals.secrets"),
+        Cause::Substitute => Some("externals.substitutions"),
+        _ => None,
+    }
 }
 
 fn action(linked: &Linked<'_>, found: &Break) -> EcoString {

@@ -150,7 +150,9 @@ fn report_failure(
         _ => return,
     };
     let report = further_errors(report, name, &build.others);
-    unresolved(report, linked, &build.unresolved).done();
+    unresolved(report, linked, &build.unresolved)
+        .blocks([link::Event::Component(at, link::Phase::Start)])
+        .done();
 }
 
 fn missing(name: &str) -> EcoString {

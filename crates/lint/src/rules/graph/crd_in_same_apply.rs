@@ -64,8 +64,8 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
                  fails with \"no matches for kind\"",
             )
             .help(
-                "no change is needed for Flux; to support other tools, move the CRD to a \
-                 separate Kustomization",
+                "no change is needed for Flux; to support other tools, move the custom resources to \
+                 a child Kustomization",
             )
             .done();
     }
@@ -101,6 +101,7 @@ fn check_release(linked: &Linked<'_>, at: usize, sink: &mut Sink<'_>) {
         .key(&name)
         .key(legacy::names(&kinds))
         .severity(Severity::Error)
+        .rebuild_only(true)
         .at(first.span);
     for (what, object) in [
         ("the CRD", crd.object),

@@ -1,10 +1,10 @@
 //! FL-G001: a Flux object refers to an undefined object.
 
 use ecow::eco_format;
-use link::{Cause, Import, Linked, Providers};
+use link::{Cause, Import, Linked};
 
 use crate::reference_hints;
-use crate::{Evidence, FindingSource, Rule, Severity, Sink, legacy, phrases};
+use crate::{Evidence, FindingSource, Rule, Severity, Sink, legacy};
 
 pub(crate) const RULE: Rule = Rule {
     id: "FL-G001",
@@ -17,22 +17,29 @@ pub(crate) const RULE: Rule = Rule {
 };
 
 fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
-    for (at, import) in linked.imports.iter().enumerate() {
+    for import in &linked.imports {
         let is_checked = matches!(
             import.cause,
-            Cause::DependsOn { .. } | Cause::Source | Cause::HealthCheck
+            Cause::DependsOn { .. }
+                | Cause::Source
+                | Cause::HealthCheck
+                | Cause::Decryption
+                | Cause::KubeConfig
+                | Cause::Credentials
         );
         // FL-G013 reports Flux objects without a namespace.
         let exists = linked
             .component(import.component)
             .is_some_and(|component| !component.key.namespace.is_empty());
-        if is_checked && exists && linked.is_known(&import.place.cluster) {
-            check_reference(linked, at, import, sink);
+        // A source that its component waits for imports its credentials twice.
+        let is_repeated = import.cause == Cause::Credentials && import.phase == link::Phase::Ready;
+        if is_checked && !is_repeated && exists && linked.is_known(&import.place.cluster) {
+            check_reference(linked, import, sink);
         }
     }
 }
 
-fn check_reference(linked: &Linked<'_>, at: usize, import: &Import, sink: &mut Sink<'_>) {
+fn check_reference(linked: &Linked<'_>, import: &Import, sink: &mut Sink<'_>) {
     if let Some(found) = reference_hints::wrong_api_version(linked, import) {
         let message = eco_format!(
             "{}, but `{}` has no such kind",
@@ -49,7 +56,7 @@ fn check_reference(linked: &Linked<'_>, at: usize, import: &Import, sink: &mut S
             .help(found.help)
             .done();
     }
-    if !matches!(linked.providers_of(import), Providers::Nothing)
+    if !linked.is_missing(import)
         || reference_hints::may_be_cluster_wide(linked, import)
         // FL-G008 reports this along with the failed build.
         || linked.failed_producer(import).is_some()
@@ -68,7 +75,9 @@ fn check_reference(linked: &Linked<'_>, at: usize, import: &Import, sink: &mut S
         Cause::DependsOn { .. } => {
             eco_format!("`{name}` is never applied (\"DependencyNotReady\")")
         }
-        _ => eco_format!("`{name}` is never applied, because its source is not found"),
+        Cause::Source => eco_format!("`{name}` is never applied, because its source is not found"),
+        Cause::Credentials => "the source never produces an artifact".into(),
+        _ => eco_format!("`{name}` is never applied"),
     };
     let mut report = sink
         .report(
@@ -82,16 +91,5 @@ fn check_reference(linked: &Linked<'_>, at: usize, import: &Import, sink: &mut S
     for (reason, span) in hint.reasons {
         report = report.detail_at(reason, span);
     }
-    let producers = linked.possible_crd_creators(import);
-    if !producers.is_empty() {
-        let (names, run) = match producers.len() {
-            1 => (phrases::components(linked, &producers), "runs"),
-            _ => (phrases::components(linked, &producers), "run"),
-        };
-        report = report.severity(Severity::Warning).detail(eco_format!(
-            "not certain: {names} {run} a controller with RBAC permission to create it; if it \
-             does, list the API group under `externals.runtimeCRDs`"
-        ));
-    }
-    report.help(hint.help).downgrade_if_unrendered(&[at]).done();
+    report.help(hint.help).missing(&[import]).done();
 }

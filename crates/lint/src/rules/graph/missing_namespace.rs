@@ -3,10 +3,9 @@
 use std::collections::BTreeMap;
 
 use ecow::{EcoString, eco_format};
-use link::{Cause, ClusterResourceRef, Import, Linked, Providers, ResourceRef};
+use link::{Cause, ClusterResourceRef, Import, Linked, ResourceRef};
 use model::Component;
 
-use crate::suggest::nearest;
 use crate::{Evidence, External, FindingSource, Rule, Severity, Sink, legacy, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -23,19 +22,20 @@ pub(crate) const RULE: Rule = Rule {
 const MAX_LISTED: usize = 6;
 
 fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
-    let mut missing: BTreeMap<&ClusterResourceRef, Vec<(usize, &Import)>> = BTreeMap::new();
-    for (at, import) in linked.imports.iter().enumerate() {
+    let mut missing: BTreeMap<&ClusterResourceRef, Vec<&Import>> = BTreeMap::new();
+    for import in &linked.imports {
         if matches!(import.cause, Cause::Namespace | Cause::TargetNamespace)
-            && linked.is_known(&import.place.cluster)
-            && matches!(linked.providers_of(import), Providers::Nothing)
+            && linked.is_missing(import)
         {
-            missing.entry(&import.place).or_default().push((at, import));
+            missing.entry(&import.place).or_default().push(import);
         }
     }
+    for (at, component) in linked.world.components.iter().enumerate() {
+        check_remote_storage(linked, at, component, sink);
+    }
     for (place, imports) in missing {
-        let (at, imports): (Vec<usize>, Vec<&Import>) = imports.into_iter().unzip();
         if let ResourceRef::Namespace(name) = &place.item {
-            report(linked, place, name, (&at, &imports), sink);
+            report(linked, place, name, &imports, sink);
         }
     }
 }
@@ -44,7 +44,7 @@ fn report(
     linked: &Linked<'_>,
     place: &ClusterResourceRef,
     name: &str,
-    (at, imports): (&[usize], &[&Import]),
+    imports: &[&Import],
     sink: &mut Sink<'_>,
 ) {
     let Some(first) = imports.first() else { return };
@@ -76,13 +76,7 @@ fn report(
     for reason in ineffective_producers(linked, name, imports) {
         report = report.detail(reason);
     }
-    let known: Vec<&str> = linked
-        .exports
-        .namespaces(&place.cluster)
-        .into_iter()
-        .map(EcoString::as_str)
-        .collect();
-    let near = nearest(name, known);
+    let near = linked.near_match(place);
     let external = match near {
         Some(_) => None,
         None => Some(External::Namespace(name.into())),
@@ -99,7 +93,7 @@ fn report(
     report
         .help(eco_format!("{help}{add}"))
         .external(external)
-        .downgrade_if_unrendered(at)
+        .missing(imports)
         .done();
 }
 
@@ -156,4 +150,35 @@ fn ineffective_producers(linked: &Linked<'_>, name: &str, imports: &[&Import]) -
         ));
     }
     reasons
+}
+
+/// Checks the default storage namespace of a release in another cluster. That cluster's content
+/// is unknown, but it rarely has the namespace of the HelmRelease.
+fn check_remote_storage(linked: &Linked<'_>, at: usize, release: &Component, sink: &mut Sink<'_>) {
+    let Some(kube_config) = release.spec.kube_config() else {
+        return;
+    };
+    let name = &release.key.namespace;
+    let storage = ClusterResourceRef {
+        cluster: release.cluster.clone(),
+        item: ResourceRef::Namespace(name.clone()),
+    };
+    let Some(target) = release.target_namespace().filter(|target| *target != name) else {
+        return;
+    };
+    if !release.key.kind.installs_chart()
+        || release.field(&["spec", "storageNamespace"]).is_some()
+        || storage.item.is_undecided()
+        || linked.given.has(&storage)
+        || !linked.exports.producers(&storage).is_empty()
+    {
+        return;
+    }
+    let message = eco_format!(
+        "namespace `{name}` is never created in the target cluster of `{}`",
+        release.key
+    );
+    sink.report([at], message).key(name).key(linked.name(at)).severity(Severity::Warning).at(kube_config.span)
+.detail(eco_format!("Helm stores the release there, so unless it exists the install fails with: namespaces \"{name}\" not found"))
+.help(eco_format!("set `storageNamespace: {target}`")).done();
 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use ecow::{EcoString, eco_format};
-use link::{Cause, Import, Linked, Providers, ResourceRef};
+use link::{Cause, Import, Linked, ResourceRef};
 
 use crate::deadlock::is_reported_elsewhere;
 use crate::suggest::nearest;
@@ -33,34 +33,32 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
         .filter(|deadlock| !is_reported_elsewhere(linked, deadlock))
         .flat_map(|deadlock| deadlock.imports.iter().copied())
         .collect();
-    let mut groups: BTreeMap<Group<'_>, Vec<(usize, &Import)>> = BTreeMap::new();
+    let mut groups: BTreeMap<Group<'_>, Vec<&Import>> = BTreeMap::new();
     for (at, import) in linked.imports.iter().enumerate() {
         let ResourceRef::Crd { group, .. } = &import.place.item else {
             continue;
         };
         if import.cause == Cause::CustomResource
             && !reported.contains(&at)
-            && linked.is_known(&import.place.cluster)
-            && matches!(linked.providers_of(import), Providers::Nothing)
+            && linked.is_missing(import)
         {
             let cluster = &import.place.cluster;
             let partly = !linked.exports.kinds_of_group(cluster, group).is_empty();
             groups
                 .entry((cluster, group, partly))
                 .or_default()
-                .push((at, import));
+                .push(import);
         }
     }
     for ((cluster, group, partly), imports) in groups {
-        let (at, imports): (Vec<usize>, Vec<&Import>) = imports.into_iter().unzip();
-        report(linked, (cluster, group, partly), (&at, &imports), sink);
+        report(linked, (cluster, group, partly), &imports, sink);
     }
 }
 
 fn report(
     linked: &Linked<'_>,
     (cluster, group, partly): Group<'_>,
-    (at, imports): (&[usize], &[&Import]),
+    imports: &[&Import],
     sink: &mut Sink<'_>,
 ) {
     let Some(first) = imports.first() else { return };
@@ -83,18 +81,11 @@ fn report(
         phrases::list(&users),
         if users.len() == 1 { "uses" } else { "use" },
     );
-    let suspects = linked.possible_producers_of(first);
-    // An unrendered operator chart probably installs the CRD.
-    let severity = match suspects.is_empty() {
-        true => Severity::Warning,
-        false => Severity::Info,
-    };
     let mut report = sink
         .report(imports.iter().map(|import| import.component), message)
         .key(legacy::names(&kinds))
         .key(group)
         .key(legacy::names(&users))
-        .severity(severity)
         .at(first.span);
     if let Some(object) = linked.objects(first).next() {
         report = report.object(&object.identity);
@@ -132,11 +123,11 @@ fn report(
              list `{group}` under `externals.crdGroups` in the fluxlint configuration"
         ),
     };
-    let is_outside = near.is_none() && !partly && suspects.is_empty();
+    let is_outside = near.is_none() && !partly;
     report
         .help(help)
         .external(is_outside.then(|| External::CrdGroup(group.clone())))
-        .downgrade_if_unrendered(at)
+        .cause(group.clone())
         .done();
 }
 

@@ -3,10 +3,9 @@
 use std::collections::BTreeMap;
 
 use ecow::{EcoString, eco_format};
-use link::{Cause, ClusterResourceRef, Import, Linked, Providers, ResourceRef};
+use link::{Cause, ClusterResourceRef, Import, Linked, ResourceRef};
 use yaml::Span;
 
-use crate::suggest::nearest;
 use crate::{Evidence, External, FindingSource, Rule, Severity, Sink, legacy, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -15,7 +14,7 @@ pub(crate) const RULE: Rule = Rule {
     severity: Severity::Error,
     evidence: Evidence::Authoritative,
     question: FindingSource::Graph,
-    summary: "a ConfigMap or Secret required by `substituteFrom` is never created",
+    summary: "a ConfigMap or Secret required by `substituteFrom` or `valuesFrom` is never created",
     check,
 };
 
@@ -23,23 +22,21 @@ pub(crate) const RULE: Rule = Rule {
 const MAX_LISTED: usize = 6;
 
 fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
-    let mut missing: BTreeMap<&ClusterResourceRef, Vec<(usize, &Import)>> = BTreeMap::new();
-    for (at, import) in linked.imports.iter().enumerate() {
-        if import.cause == Cause::Substitute
-            && !import.optional
-            && linked.is_known(&import.place.cluster)
-            && matches!(linked.providers_of(import), Providers::Nothing)
-        {
-            missing.entry(&import.place).or_default().push((at, import));
+    let mut missing: BTreeMap<(Cause, &ClusterResourceRef), Vec<&Import>> = BTreeMap::new();
+    for import in &linked.imports {
+        if matches!(import.cause, Cause::Substitute | Cause::Values) && linked.is_missing(import) {
+            missing
+                .entry((import.cause, &import.place))
+                .or_default()
+                .push(import);
         }
     }
     for imports in missing.into_values() {
-        let (at, imports): (Vec<usize>, Vec<&Import>) = imports.into_iter().unzip();
-        report(linked, &at, &imports, sink);
+        report(linked, &imports, sink);
     }
 }
 
-fn report(linked: &Linked<'_>, at: &[usize], imports: &[&Import], sink: &mut Sink<'_>) {
+fn report(linked: &Linked<'_>, imports: &[&Import], sink: &mut Sink<'_>) {
     let Some(import) = imports.first() else {
         return;
     };
@@ -52,15 +49,22 @@ fn report(linked: &Linked<'_>, at: &[usize], imports: &[&Import], sink: &mut Sin
     else {
         return;
     };
-    let users: Vec<EcoString> = imports
+    let (content, field, reader) = match import.cause {
+        Cause::Values => ("values", "valuesFrom", "HelmRelease"),
+        _ => ("variables", "substituteFrom", "Kustomization"),
+    };
+    let mut users: Vec<EcoString> = imports
         .iter()
         .map(|import| linked.name(import.component))
         .collect();
+    if import.cause == Cause::Values {
+        users.dedup();
+    }
     let mut report = sink
         .report(
             imports.iter().map(|import| import.component),
             eco_format!(
-                "{} is never created, but {} {} variables from it",
+                "{} is never created, but {} {} {content} from it",
                 import.place.item,
                 phrases::list(&users),
                 if users.len() == 1 { "reads" } else { "read" }
@@ -70,6 +74,9 @@ fn report(linked: &Linked<'_>, at: &[usize], imports: &[&Import], sink: &mut Sin
         .key(legacy::names(&users))
         .at(import.span)
         .detail(match users.len() {
+            _ if import.cause == Cause::Values => {
+                "a release without its values is never installed (\"ValuesError\")"
+            }
             1 => {
                 "the Kustomization fails to build (\"post build failed\"), so none of its \
                  objects is applied"
@@ -93,20 +100,18 @@ fn report(linked: &Linked<'_>, at: &[usize], imports: &[&Import], sink: &mut Sin
     for (other, span, producer) in &other_namespaces {
         report = report.detail_of(
             eco_format!(
-                "`{}` creates {kind} `{other}/{name}`, but `substituteFrom` can only read from \
-                 the Kustomization's own namespace, `{namespace}`",
+                "`{}` creates {kind} `{other}/{name}`, but `{field}` can only read from \
+                 the {reader}'s own namespace, `{namespace}`",
                 linked.name(*producer)
             ),
             *span,
             *producer,
         );
     }
-    let names = linked.exports.names(&import.place.cluster, "", kind);
-    let here = names.iter().filter(|(other, _)| other == namespace);
-    let near = nearest(name, here.map(|(_, name)| name.as_str()));
+    let near = linked.near_match(&import.place);
     let help: EcoString = match (other_namespaces.first(), near) {
         (Some((other, ..)), _) => eco_format!(
-            "create {kind} `{name}` in namespace `{namespace}`, or move the Kustomization to \
+            "create {kind} `{name}` in namespace `{namespace}`, or move the {reader} to \
              `{other}`"
         ),
         (None, Some(near)) => eco_format!("did you mean {kind} `{near}`?"),
@@ -123,11 +128,7 @@ fn report(linked: &Linked<'_>, at: &[usize], imports: &[&Import], sink: &mut Sin
         name: name.clone(),
         variable: None,
     });
-    report
-        .help(help)
-        .external(external)
-        .downgrade_if_unrendered(at)
-        .done();
+    report.help(help).external(external).missing(imports).done();
 }
 
 /// Finds ExternalSecrets that target the object without creating it.

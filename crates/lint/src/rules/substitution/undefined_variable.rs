@@ -47,7 +47,10 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
                 });
             }
         }
-        for (name, uses) in variables {
+        for (name, uses) in variables
+            .into_iter()
+            .filter(|_| !linked.assumes_variables(at))
+        {
             report(linked, at, component, name, &uses, sink);
         }
         for problem in &component.problems {
@@ -77,7 +80,8 @@ fn report(
     let invalid_when_empty = uses
         .iter()
         .find_map(|one| invalid_when_empty(component, one));
-    let (severity, effect) = match (first.strict, &invalid_when_empty) {
+    let is_certain = !linked.is_strictness_guessed(at);
+    let (severity, effect) = match (first.strict && is_certain, &invalid_when_empty) {
         (true, _) => (
             Severity::Error,
             eco_format!(
@@ -87,6 +91,12 @@ fn report(
             ),
         ),
         (false, Some(why)) => (Severity::Error, why.clone()),
+        (false, None) if first.strict => (
+            Severity::Warning,
+            "recent Flux versions fail the whole Kustomization, and older ones substitute an \
+             empty string; set `fluxVersion` in the fluxlint configuration"
+                .into(),
+        ),
         (false, None) => (Severity::Warning, "it expands to an empty string".into()),
     };
     let mut report = sink
@@ -121,7 +131,14 @@ fn report(
              `kustomize.toolkit.fluxcd.io/substitute: disabled`"
         ),
     };
-    report.help(help).external(external.flatten()).done();
+    if first.strict && is_certain {
+        report = report.blocks([link::Event::Component(at, link::Phase::Start)]);
+    }
+    report
+        .cause(variable)
+        .help(help)
+        .external(external.flatten())
+        .done();
 }
 
 /// Finds a source outside Git that may define the variable: one declared external, or an
@@ -134,7 +151,10 @@ fn external_source(linked: &Linked<'_>, at: usize, variable: &str) -> Option<Ext
             && !import.place.item.is_undecided()
             && match linked.providers_of(import) {
                 Providers::Nothing => import.optional,
-                Providers::Given => linked.given.is_declared(&import.place),
+                Providers::Given => {
+                    linked.given.is_declared(&import.place)
+                        && linked.exports.producers(&import.place).is_empty()
+                }
                 _ => false,
             }
     });
@@ -184,7 +204,11 @@ fn check_default_in_crd(linked: &Linked<'_>, at: usize, problem: &Problem, sink:
             text,
             &linked.name(at),
         ))
-        .severity(Severity::Warning)
+        // Flux's own CRDs are generated, and have such expressions only in descriptions.
+        .severity(match object.name.ends_with(".toolkit.fluxcd.io") {
+            true => Severity::Info,
+            false => Severity::Warning,
+        })
         .object(object)
         .at(*span)
         .detail("expressions in a CRD are usually upstream documentation, not Flux variables")

@@ -1,0 +1,166 @@
+//! Searches the repository for resources that are created before Flux starts.
+//!
+//! Files are only searched, never executed, and `.sourceignore` does not hide them.
+
+mod manifests;
+mod paths;
+mod scripts;
+
+use std::sync::Arc;
+
+use ecow::EcoString;
+use kustomize::Documents;
+use model::{BootstrapFact, FactOrigin, Provision, RenderedEntrypoint};
+use rayon::prelude::*;
+use rustc_hash::FxHashSet;
+use vfs::{Kind, Tree};
+use yaml::SourceMap;
+
+use crate::build_inputs::BuildInputs;
+use crate::unreached::common_prefix_len;
+use paths::{Layout, Role};
+
+/// Size in bytes above which a file is not searched.
+const MAX_FILE_SIZE: usize = 8 << 20;
+
+/// The maximum number of paths that are followed from one script.
+const MAX_PATHS: usize = 200;
+
+/// Records the facts that concern each entrypoint. `reached` lists the files that builds read,
+/// and `partial` is set if the repository may have further entrypoints.
+pub(crate) fn record(
+    tree: &Tree,
+    source_map: &SourceMap,
+    reached: &FxHashSet<EcoString>,
+    partial: bool,
+    entrypoints: &mut [RenderedEntrypoint],
+) {
+    let search = Search {
+        layout: Layout::new(tree, reached, partial),
+        documents: Arc::new(Documents::new(tree.clone(), SourceMap::new())),
+    };
+    let found: Vec<Found> = search
+        .layout
+        .files
+        .par_iter()
+        .flat_map_iter(|file| search.file(file))
+        .collect();
+    let directories: Vec<EcoString> = entrypoints
+        .iter()
+        .map(|rendered| rendered.entrypoint.clone())
+        .collect();
+    for rendered in entrypoints {
+        let own = found.iter().filter(|found| {
+            !belongs_to_other(&found.defined_in, &rendered.entrypoint, &directories)
+        });
+        let mut facts: Vec<_> = own.map(|found| found.fact.clone()).collect();
+        let roots = rendered
+            .components
+            .iter()
+            .filter(|component| component.parents.is_empty());
+        for root in roots.filter_map(|root| source_map.location(root.span())) {
+            let objects = manifests::objects(&search.read(&root.file));
+            facts.extend(locate(objects, &root.file, FactOrigin::RootFile).map(|found| found.fact));
+        }
+        facts.sort_by_key(|fact| fact.origin);
+        rendered.bootstrap_facts = facts;
+    }
+}
+
+/// Whether a file is in the directory of another cluster.
+fn belongs_to_other(file: &str, entrypoint: &str, all: &[EcoString]) -> bool {
+    let own = common_prefix_len(file, entrypoint).max(1);
+    all.iter().any(|other| common_prefix_len(file, other) > own)
+}
+
+/// A fact and the file that defines its resource, which a script may only refer to.
+struct Found {
+    fact: BootstrapFact,
+    defined_in: EcoString,
+}
+
+fn locate(
+    provisions: Vec<(u32, Provision)>,
+    file: &EcoString,
+    origin: FactOrigin,
+) -> impl Iterator<Item = Found> {
+    provisions.into_iter().map(move |(line, provides)| Found {
+        fact: BootstrapFact {
+            provides,
+            origin,
+            file: file.clone(),
+            line,
+        },
+        defined_in: file.clone(),
+    })
+}
+
+struct Search<'a> {
+    layout: Layout<'a>,
+    documents: Arc<Documents>,
+}
+
+impl Search<'_> {
+    /// Reads a file. An unreadable or oversized one counts as empty.
+    fn read(&self, file: &str) -> String {
+        match self.documents.tree().read(file) {
+            Ok(bytes) if bytes.len() <= MAX_FILE_SIZE => {
+                String::from_utf8_lossy(&bytes).into_owned()
+            }
+            _ => String::new(),
+        }
+    }
+
+    fn file(&self, file: &EcoString) -> Vec<Found> {
+        let Some(role) = self.layout.role(file) else {
+            return Vec::new();
+        };
+        let text = self.read(file);
+        let origin = match role {
+            Role::Script => Some(FactOrigin::Script),
+            Role::Template | Role::Manifest => Some(FactOrigin::Unreached),
+            Role::Omitted => Some(FactOrigin::Omitted),
+            // Manifests in prose are usually illustrations.
+            Role::Readme => None,
+        };
+        let mut found = Vec::new();
+        if let Some(origin) = origin {
+            found.extend(locate(manifests::objects(&text), file, origin));
+        }
+        if matches!(role, Role::Script | Role::Template | Role::Readme) {
+            let script = scripts::search(&text, role == Role::Readme);
+            found.extend(locate(script.provides, file, FactOrigin::Script));
+            for (line, path) in script.applies.iter().take(MAX_PATHS) {
+                found.extend(self.applied(file, *line, path));
+            }
+        }
+        found
+    }
+
+    /// Returns the resources in the file or directory that a line of a script applies.
+    fn applied(&self, script: &EcoString, line: u32, path: &str) -> Vec<Found> {
+        let mut files = Vec::new();
+        let mut inputs = BuildInputs::new(self.documents.clone());
+        for path in self.layout.resolve(script, path) {
+            match self.documents.probe(&path) {
+                Some(Kind::Directory) => inputs.add_directory(&path),
+                _ => files.push(path),
+            }
+        }
+        files.extend(inputs.origins());
+        files.sort();
+        let mut found = Vec::new();
+        for file in &files {
+            let text = self.read(file);
+            let mut provisions = manifests::objects(&text);
+            if file.contains("kustomization.") {
+                provisions.extend(scripts::search(&text, false).provides);
+            }
+            found.extend(locate(provisions, file, FactOrigin::Script));
+        }
+        for Found { fact, .. } in &mut found {
+            (fact.file, fact.line) = (script.clone(), line);
+        }
+        found
+    }
+}

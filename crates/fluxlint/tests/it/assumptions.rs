@@ -1,0 +1,233 @@
+//! Assumed and missing resources in `check`, `timing` and `init`.
+
+use serde_json::Value;
+use testkit::TempRepo;
+
+use crate::common::{ROOT, fluxlint, tree};
+
+const READS_TOKEN: &str = "postBuild: {substituteFrom: [{kind: Secret, name: token}]}";
+const TOKEN: &str =
+    "apiVersion: v1\nkind: Secret\nmetadata:\n  name: token\n  namespace: flux-system\n";
+
+fn kustomization(name: &str, spec: &str) -> String {
+    format!(
+        "---\napiVersion: kustomize.toolkit.fluxcd.io/v1\nkind: Kustomization\n\
+         metadata: {{name: {name}, namespace: flux-system}}\nspec:\n  interval: 1m\n  prune: true\n  \
+         path: ./empty\n  sourceRef: {{kind: GitRepository, name: flux-system}}\n  {spec}\n"
+    )
+}
+
+fn repository(manifests: &str) -> TempRepo {
+    tree(&[
+        ("cluster/flux-system/gotk-sync.yaml", ROOT),
+        ("cluster/apps.yaml", manifests),
+        ("empty/kustomization.yaml", "resources: []\n"),
+    ])
+}
+
+fn run(repo: &TempRepo, args: &[&str]) -> String {
+    let output = fluxlint(args)
+        .arg("--repo")
+        .arg(repo.path())
+        .output()
+        .unwrap();
+    assert_ne!(output.status.code(), Some(2), "{output:?}");
+    String::from_utf8(output.stdout).unwrap()
+}
+
+fn errors(repo: &TempRepo) -> Vec<Value> {
+    let report: Value = serde_json::from_str(&run(repo, &["check", "--format", "json"])).unwrap();
+    let findings = report["entrypoints"][0]["findings"].as_array().unwrap();
+    findings
+        .iter()
+        .filter(|finding| finding["severity"] == "error")
+        .cloned()
+        .collect()
+}
+
+#[track_caller]
+fn assert_prints(repo: &TempRepo, args: &[&str], expected: &str) {
+    let output = run(repo, args);
+    assert!(output.contains(expected), "no {expected:?} in:\n{output}");
+}
+
+#[test]
+fn evidence_is_listed_with_its_location() {
+    for (file, text, line) in [
+        (
+            "up.sh",
+            "set -e\nkubectl -n flux-system create secret \\\n generic token\n",
+            2,
+        ),
+        (
+            "README.md",
+            "Run `kubectl create secret generic token`.\n",
+            1,
+        ),
+        (
+            "main.tf",
+            "resource \"kubernetes_secret\" \"a\" {\n  metadata {\n    name = \"token\"\n  }\n}\n",
+            1,
+        ),
+        ("bootstrap/seed.yaml.j2", TOKEN, 2),
+    ] {
+        let repo = repository(&kustomization("shop", READS_TOKEN));
+        repo.write(file, text);
+        repo.write(".sourceignore", file);
+        assert_prints(&repo, &["check"], &format!("[{file}:{line}]"));
+    }
+}
+
+#[test]
+fn commands_agree_on_an_assumption() {
+    let repo = repository(&kustomization("shop", READS_TOKEN));
+    assert_prints(&repo, &["check"], "does not converge");
+    repo.write("bootstrap/token.yaml", TOKEN);
+    assert_prints(&repo, &["check"], "converges if 1 assumption holds");
+    assert_prints(&repo, &["timing"], "if 1 assumption holds");
+    assert_prints(
+        &repo,
+        &["check", "--format", "json"],
+        "\"basis\": \"bootstrap\"",
+    );
+    assert_prints(&repo, &["check", "--strict"], "error[FL-S002]");
+    run(&repo, &["init"]);
+    assert!(
+        repo.read(".fluxlint.yaml")
+            .contains("bootstrap/token.yaml:2")
+    );
+    assert_prints(&repo, &["check", "--strict"], "bootstrap: converges;");
+}
+
+#[test]
+fn an_omitted_manifest_stays_an_error_after_init() {
+    let repo = repository(
+        &(kustomization("shop", READS_TOKEN) + &kustomization("web", "dependsOn: [{name: shop}]")),
+    );
+    repo.write("empty/token.yaml", TOKEN);
+    run(&repo, &["init"]);
+    assert_prints(&repo, &["check"], "`empty/token.yaml` defines it");
+    assert_prints(&repo, &["check"], "blocked by it: `flux-system/web`");
+}
+
+#[test]
+fn typos_stay_errors_after_init() {
+    let mut manifests = format!(
+        "{TOKEN}{}",
+        kustomization("shop", &READS_TOKEN.replace("token", "tokne"))
+    );
+    manifests +=
+        "---\n{apiVersion: v1, kind: ConfigMap, metadata: {name: a, namespace: kube-sytem}}\n";
+    manifests += "---\n{apiVersion: v1, kind: ConfigMap, metadata: {name: a, namespace: legacy}}\n";
+    let repo = repository(&manifests);
+    assert_eq!(errors(&repo).len(), 3);
+    run(&repo, &["init", "--offline"]);
+    assert_eq!(errors(&repo).len(), 2);
+    assert!(repo.read(".fluxlint.yaml").contains("# - kube-sytem"));
+}
+
+#[test]
+fn init_keeps_other_settings() {
+    let repo = repository(TOKEN);
+    for config in [
+        "kubeVersion: '1.33'\nexternals: {namespaces: [a]}\n",
+        "{externals: {}, kubeVersion: '1.33'}",
+    ] {
+        repo.write(".fluxlint.yaml", config);
+        assert_prints(&repo, &["init", "--stdout"], "\nkubeVersion: '1.33'\n");
+    }
+}
+
+#[test]
+fn an_unrelated_unrendered_component_does_not_excuse_a_dependency() {
+    let remote = kustomization("billing", "").replace("name: flux-system}", "name: billing}")
+        + "---\napiVersion: source.toolkit.fluxcd.io/v1\nkind: GitRepository\n\
+           metadata: {name: billing, namespace: flux-system}\n\
+           spec: {interval: 1m, url: 'https://git.example.org/billing'}\n";
+    for (dependency, expected) in [("database", 1), ("billing-api", 0)] {
+        let shop = kustomization("shop", &format!("dependsOn: [{{name: {dependency}}}]"));
+        assert_eq!(
+            errors(&repository(&(shop + &remote))).len(),
+            expected,
+            "{dependency}"
+        );
+    }
+}
+
+#[test]
+fn a_key_is_assumed_unless_it_is_in_another_namespace() {
+    let repo = repository(&kustomization(
+        "shop",
+        "decryption: {provider: sops, secretRef: {name: key}}",
+    ));
+    assert_prints(&repo, &["check"], "Secret `flux-system/key` exists");
+    repo.write(
+        ".fluxlint.yaml",
+        "externals: {secrets: [{namespace: default, name: key}]}",
+    );
+    assert_prints(&repo, &["check"], "error[FL-G001]");
+}
+
+#[test]
+fn a_dependency_cycle_is_separate_from_a_rebuild_cycle() {
+    let shop = kustomization(
+        "shop",
+        &format!("dependsOn: [{{name: web}}]\n  {READS_TOKEN}"),
+    )
+    .replace("./empty", "./shop");
+    let repo = repository(&(shop + &kustomization("web", "dependsOn: [{name: shop}]")));
+    repo.write("shop/token.yaml", TOKEN);
+    let scopes = || {
+        errors(&repo)
+            .iter()
+            .map(|error| error["scope"].to_string())
+            .collect::<Vec<_>>()
+    };
+    assert_eq!(scopes(), ["null", "\"bootstrap\""]);
+    repo.write("up.sh", "kubectl apply -f \"$ROOT/shop/token.yaml\"\n");
+    assert_eq!(scopes(), ["null"]);
+}
+
+#[test]
+fn a_suspended_component_does_not_prevent_convergence() {
+    let repo = repository(&kustomization("shop", "suspend: true"));
+    assert_prints(&repo, &["check"], "converges, except for 1 component");
+}
+
+#[test]
+fn a_binding_stands_in_for_an_impersonated_service_account() {
+    let repo = repository(
+        &kustomization("shop", "serviceAccountName: deployer").replace("./empty", "./shop"),
+    );
+    repo.write(
+        "shop/account.yaml",
+        TOKEN
+            .replace("Secret", "ServiceAccount")
+            .replace("token", "deployer"),
+    );
+    assert_prints(&repo, &["check"], "error[FL-G002]");
+    repo.write(
+        "cluster/binding.yaml",
+        "apiVersion: rbac.authorization.k8s.io/v1\nkind: RoleBinding\n\
+         metadata: {name: deployer, namespace: flux-system}\n\
+         roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: admin}\n\
+         subjects: [{kind: ServiceAccount, name: deployer}]\n",
+    );
+    assert_prints(&repo, &["check"], "bootstrap: converges;");
+}
+
+#[test]
+fn the_first_of_two_overlapping_cycles_is_reported() {
+    let shop = kustomization("shop", READS_TOKEN).replace("./empty", "./shop");
+    let repo = repository(&(shop + "---\n" + &TOKEN.replace("flux-system", "shop")));
+    repo.write("shop/token.yaml", TOKEN);
+    repo.write(
+        "shop/namespace.yaml",
+        "apiVersion: v1\nkind: Namespace\nmetadata: {name: shop}\n",
+    );
+    assert_prints(
+        &repo,
+        &["check"],
+        "`flux-system/flux-system` has objects in namespace `shop`",
+    );
+}

@@ -1,0 +1,148 @@
+//! Infers from names what a component that is not rendered may create.
+
+use catalog::SOURCE_GROUP;
+use ecow::EcoString;
+use model::{Component, Problem, State};
+
+use crate::build::linked::Linked;
+use crate::types::{ClusterResourceRef, ResourceRef, component_key};
+
+/// Words that do not relate one name to another.
+const GENERIC_WORDS: &[&str] = &[
+    "app",
+    "apps",
+    "base",
+    "charts",
+    "cluster",
+    "com",
+    "config",
+    "controller",
+    "crd",
+    "crds",
+    "flux",
+    "github",
+    "infra",
+    "kube",
+    "kubernetes",
+    "main",
+    "operator",
+    "system",
+];
+
+/// Words that mark an artifact as the installation manifests of a single project.
+const BUNDLE_WORDS: &[&str] = &["api", "controller", "crd", "crds", "manifests", "operator"];
+
+impl Linked<'_> {
+    /// Whether the unknown objects of a component plausibly include a resource.
+    pub(crate) fn could_create(&self, component: &Component, item: &ResourceRef) -> bool {
+        let (namespace, name) = item.namespaced_name();
+        if component.key.kind.installs_chart() {
+            let target = component.default_namespace().map_or("", EcoString::as_str);
+            return match item {
+                ResourceRef::Namespace(_) => name == target,
+                _ if item.is_flux() || namespace.is_empty() => self.is_related(component, item),
+                _ => namespace == target,
+            };
+        }
+        if component
+            .namespace_override()
+            .is_some_and(|target| !namespace.is_empty() && target != namespace)
+        {
+            return false;
+        }
+        let has_remote_base = component.problems.iter().any(|problem| {
+            matches!(
+                problem,
+                Problem::RemoteBase {
+                    available: false,
+                    ..
+                }
+            )
+        });
+        let is_bundle = has_remote_base
+            || self
+                .names(component)
+                .flat_map(words)
+                .any(|word| BUNDLE_WORDS.contains(&word));
+        self.is_related(component, item)
+            || match component.state {
+                // It applies a generator of arbitrary objects.
+                State::Rendered(_) => true,
+                // Its own error is the cause of whatever is missing.
+                State::Failed(_) => component.objects().is_empty() || !item.is_flux(),
+                State::Opaque(_) | State::Partial(..) => {
+                    !is_bundle && component_key(item).is_none()
+                }
+            }
+    }
+
+    /// Whether the names of a component suggest that it concerns a resource.
+    pub(crate) fn is_related(&self, component: &Component, item: &ResourceRef) -> bool {
+        if let Some(group) = item.defined_group() {
+            return self
+                .names(component)
+                .any(|name| catalog::installs_group(name, group));
+        }
+        let (namespace, name) = item.namespaced_name();
+        let namespace = if item.is_flux() { "" } else { namespace };
+        (words(name).chain(words(namespace)))
+            .filter(|word| word.len() > 2 && !GENERIC_WORDS.contains(word))
+            .any(|word| self.names(component).flat_map(words).any(|own| own == word))
+    }
+
+    /// Returns the names of a component, its chart or path, its source and the entries it lacks.
+    pub(crate) fn names<'s>(&'s self, component: &'s Component) -> impl Iterator<Item = &'s str> {
+        let bases = component
+            .problems
+            .iter()
+            .filter_map(|problem| match problem {
+                Problem::RemoteBase {
+                    url,
+                    available: false,
+                    ..
+                } => Some(url),
+                // The message names the entry that fails.
+                Problem::Build { message, .. } if !component.key.kind.installs_chart() => {
+                    Some(message)
+                }
+                _ => None,
+            });
+        [
+            Some(&component.key.name),
+            component.chart(),
+            component.path(),
+        ]
+        .into_iter()
+        .flatten()
+        .chain(bases)
+        .map(EcoString::as_str)
+        .chain(self.artifact_name(component))
+    }
+
+    /// Returns the last segment of the source's URL, unless the source serves unrelated content.
+    fn artifact_name(&self, component: &Component) -> Option<&str> {
+        let source = component.spec.source().filter(|source| {
+            source.kind != "HelmRepository"
+                && component.source != self.component(0).and_then(|root| root.source.clone())
+        })?;
+        let resource = ClusterResourceRef {
+            cluster: component.home.clone(),
+            item: ResourceRef::referenced(SOURCE_GROUP, source),
+        };
+        let export = *self.exports.producers(&resource).first()?;
+        let object = self
+            .component(export.component)?
+            .objects()
+            .get(export.object?)?;
+        object
+            .node
+            .str_at(&["spec", "url"])?
+            .trim_end_matches('/')
+            .rsplit('/')
+            .next()
+    }
+}
+
+fn words(text: &str) -> impl Iterator<Item = &str> {
+    text.split(|c: char| !c.is_alphanumeric())
+}

@@ -1,0 +1,50 @@
+//! What the files that Flux does not apply indicate about the initial state of a cluster.
+
+use ecow::EcoString;
+
+/// A statement found in a script, a template or a manifest.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct BootstrapFact {
+    /// The resource that the file provides.
+    pub provides: Provision,
+    /// The way in which it reaches the cluster.
+    pub origin: FactOrigin,
+    /// The file, relative to the repository's root. Scripts are kept out of the source map, so
+    /// that no report quotes them.
+    pub file: EcoString,
+    /// The line, from 1.
+    pub line: u32,
+}
+
+/// A resource that is provided outside Flux.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Provision {
+    /// A single object.
+    Object {
+        /// Kind.
+        kind: EcoString,
+        /// Namespace; empty if it is unset or templated.
+        namespace: EcoString,
+        /// Name.
+        name: EcoString,
+    },
+    /// A Helm chart, by its name or the name of its release.
+    Chart(EcoString),
+    /// Downloaded manifests, by the path of their URL.
+    Bundle(EcoString),
+}
+
+/// The way in which a [`Provision`] reaches the cluster.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
+pub enum FactOrigin {
+    /// A script, README, helmfile or machine configuration creates it or applies its manifest.
+    Script,
+    /// Its manifest is in the same file as the root Kustomization.
+    RootFile,
+    /// Its manifest or template is outside the reach of every entrypoint.
+    Unreached,
+    /// It does not: its manifest is among those of Flux, but no kustomization lists it.
+    Omitted,
+}
