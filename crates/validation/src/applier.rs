@@ -3,13 +3,10 @@
 use std::fmt;
 
 use model::{Component, Object, ObjectId, RenderedEntrypoint};
-use schema::{Apply, FluxRelease};
+use schema::Apply;
 use yaml::{Entry, Node};
 
 use crate::Blocks;
-
-/// The first release of Flux that installs charts with server-side apply.
-const HELM_SERVER_SIDE_SINCE: FluxRelease = FluxRelease(8);
 
 /// The built-in kinds that kustomize-controller does not decode into their Go types.
 const SENT_AS_WRITTEN: [&str; 4] = [
@@ -166,30 +163,15 @@ pub(crate) fn server_side_setting(component: &Component) -> Option<bool> {
         .as_bool()
 }
 
-/// Whether helm-controller installs charts with server-side apply unless a release opts out.
-pub(crate) fn helm_defaults_to_server_side(entrypoint: &RenderedEntrypoint) -> bool {
-    let objects = entrypoint.components.iter().flat_map(Component::objects);
-    let mut installers = objects.filter(|object| match object.identity.kind.as_str() {
-        "Deployment" => object.identity.name == "helm-controller",
-        "HelmRelease" => ["instance", "helmController"]
-            .iter()
-            .any(|key| object.node.path(&["spec", "values", key]).is_some()),
-        kind => kind == "FluxInstance",
-    });
-    FluxRelease(entrypoint.versions.flux) >= HELM_SERVER_SIDE_SINCE
-        && !installers.any(|object| yaml::to_json(&object.node).contains("UseHelm3Defaults=true"))
-}
-
 /// Returns the kind of request with which a component creates its objects.
-pub(crate) fn method(
-    entrypoint: &RenderedEntrypoint,
-    component: &Component,
-    helm_server_side: bool,
-) -> Apply {
+pub(crate) fn method(entrypoint: &RenderedEntrypoint, component: &Component) -> Apply {
+    let helm_server_side = || !entrypoint.uses_helm3_defaults(component);
     match component.key.kind.installs_chart() {
         _ if entrypoint.standalone => Apply::ServerSide,
         false => Apply::Normalized,
-        true if server_side_setting(component).unwrap_or(helm_server_side) => Apply::ServerSide,
+        true if server_side_setting(component).unwrap_or_else(helm_server_side) => {
+            Apply::ServerSide
+        }
         true => Apply::ClientSide,
     }
 }

@@ -56,7 +56,6 @@ fn type_key(applied: &Applied<'_>) -> [Text; 3] {
 
 impl<'a> Cluster<'a> {
     fn new(entrypoint: &'a RenderedEntrypoint, config: &'a Config, name: &'a str) -> Self {
-        let helm_server_side = applier::helm_defaults_to_server_side(entrypoint);
         let components: Vec<_> = entrypoint
             .iter()
             .filter(|(_, component)| component.cluster == name)
@@ -64,7 +63,7 @@ impl<'a> Cluster<'a> {
         let objects: Vec<Applied<'a>> = components
             .into_par_iter()
             .flat_map_iter(|(id, component)| {
-                let apply = applier::method(entrypoint, component, helm_server_side);
+                let apply = applier::method(entrypoint, component);
                 let objects = component.objects().iter().enumerate();
                 objects.filter_map(move |(index, object)| {
                     Applied::new(id.object(index), component, object, apply)

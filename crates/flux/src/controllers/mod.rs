@@ -31,6 +31,8 @@ enum Origin {
     /// Inline values for the flux-instance chart, which matter if the chart is not rendered.
     InstanceValues,
     Deployment,
+    /// Inline values for the community's flux2 chart, likewise.
+    ChartValues,
 }
 
 /// Returns the controller processes that an object defines.
@@ -46,6 +48,7 @@ pub(crate) fn defined_by(object: &Object) -> Vec<Process> {
             let spec = object.node.path(&["spec", "values", "instance"]);
             spec.filter(|spec| is_instance(spec))
                 .map(|spec| operator::processes(spec, Origin::InstanceValues))
+                .or_else(|| object.node.path(&["spec", "values"]).map(chart_values))
         }
         _ => None,
     };
@@ -58,6 +61,26 @@ fn is_instance(values: &Node) -> bool {
     fields
         .iter()
         .any(|field| values.get(field).is_some_and(Node::is_map))
+}
+
+fn chart_values(values: &Node) -> Vec<Process> {
+    let keys = ["kustomizeController", "helmController", "sourceController"];
+    let processes = keys
+        .into_iter()
+        .zip(CONTROLLERS)
+        .filter_map(|(key, controller)| {
+            let mut flags = Flags::default();
+            push_all(
+                &mut flags,
+                values.path(&[key, "container", "additionalArgs"])?,
+            );
+            Some(Process {
+                origin: Origin::ChartValues,
+                controller,
+                flags,
+            })
+        });
+    processes.collect()
 }
 
 fn deployment(object: &Object) -> Option<Process> {

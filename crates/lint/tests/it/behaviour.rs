@@ -191,6 +191,8 @@ fn gates_are_read_from_patches_deployments_and_configuration() {
         repo.root(&patched(target, gate)).passes("FL-G011");
     }
     repo.root(&controller(HELM, gate)).passes("FL-G011");
+    let values = format!("values: {{helmController: {{container: {{additionalArgs: [{gate}]}}}}}}");
+    repo.root(&release("flux", &values)).passes("FL-G011");
     repo.config(&format!("controllers: {{args: {{helm: [{gate}]}}}}"))
         .passes("FL-G011");
     repo.root(&patched("name: kustomize-controller", gate))
@@ -617,4 +619,14 @@ fn a_short_timeout_is_a_warning_only_if_measured() {
         let findings = analysis.findings().filter(|f| f.rule == "FL-T008");
         assert_eq!(findings.map(|f| f.severity).max(), Some(expected));
     }
+}
+
+#[test]
+fn helm3_defaults_drop_unknown_fields() {
+    let repo = Repo::chart(&deployment("shop", "nosuch: 1"))
+        .root(&release("shop", ""))
+        .config("{fluxVersion: 2.9, kubeVersion: '1.34'}");
+    repo.reports("FL-V009", "severity: Error");
+    repo.root(&controller(HELM, "--feature-gates=UseHelm3Defaults=true"))
+        .reports("FL-V009", "severity: Warning");
 }
