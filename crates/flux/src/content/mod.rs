@@ -350,9 +350,12 @@ impl<'a> SourceTable<'a> {
         let same_address = root.key.kind == definition.key.kind
             && root
                 .url
-                .is_some_and(|root| canonical_url(&root) == canonical_url(url));
+                .as_deref()
+                .is_some_and(|root| canonical_url(root) == canonical_url(url));
         let same_revision = match (&root.reference, &definition.reference) {
-            (Some(root), Some(other)) => root == other,
+            (Some(own), Some(other)) => {
+                own == other && root.filtered_range() == definition.filtered_range()
+            }
             _ => true,
         };
         same_address && same_revision
