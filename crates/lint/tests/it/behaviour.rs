@@ -626,7 +626,7 @@ fn helm3_defaults_drop_unknown_fields() {
     let repo = Repo::chart(&deployment("shop", "nosuch: 1"))
         .root(&release("shop", ""))
         .config("{fluxVersion: 2.9, kubeVersion: '1.34'}");
-    repo.reports("FL-V009", "severity: Error");
+    repo.reports("FL-V003", "severity: Error");
     repo.root(&controller(HELM, "--feature-gates=UseHelm3Defaults=true"))
-        .reports("FL-V009", "severity: Warning");
+        .reports("FL-V003", "severity: Warning");
 }
