@@ -22,8 +22,8 @@ pub struct Config {
     /// discovered automatically.
     #[serde(default)]
     pub entrypoints: Vec<Spanned<Entrypoint>>,
-    /// The Kubernetes version of the clusters, for charts and validation. Default: the newest
-    /// version that fluxlint supports.
+    /// The Kubernetes version of the clusters, for charts and validation. Default: detected in the
+    /// repository, otherwise the newest version that fluxlint supports.
     #[serde(default)]
     pub kube_version: Option<Spanned<Version>>,
     /// One or more Flux sources that point at this repository, in addition to the bootstrap
@@ -37,8 +37,8 @@ pub struct Config {
     /// Cache, overrides and mirrors for remote sources.
     #[serde(default)]
     pub sources: SourceSettings,
-    /// The Flux version. Default: read from `gotk-components.yaml` or the FluxInstance,
-    /// otherwise the newest version that fluxlint supports.
+    /// The Flux version. Default: detected in the repository, otherwise the newest version that
+    /// fluxlint supports.
     #[serde(default)]
     pub flux_version: Option<Spanned<Version>>,
     /// Directories or URLs with community JSON Schemas in the layout `group/kind_version.json`,

@@ -15,7 +15,8 @@ pub type RenderObserver<'a> = &'a (dyn Fn(Progress<'_>) + Sync);
 #[derive(Clone, Default)]
 #[non_exhaustive]
 pub struct RenderOptions<'a> {
-    /// The entrypoints to render. Defaults to the configured ones, or else the discovered ones.
+    /// The entrypoints to render, or directories that contain them.
+    /// Defaults to the configured ones, or else the discovered ones.
     pub entrypoints: Vec<String>,
     /// URLs of the repository itself, in addition to its Git remotes. A source with one of
     /// them is read from the project's tree.
@@ -68,9 +69,10 @@ impl Project {
                 .iter()
                 .map(|url| url.as_str().into()),
         );
+        let selection = settings::select(self, &options.entrypoints)?;
         let settings = Settings {
-            entrypoints: settings::entrypoints(self, &options.entrypoints)?,
-            partial: !options.entrypoints.is_empty(),
+            entrypoints: selection.entrypoints,
+            partial: selection.is_partial,
             overrides: settings::overrides(self)?,
             mirrors,
             repo_urls,
@@ -81,7 +83,14 @@ impl Project {
         let progress = options.progress.unwrap_or(&|_| {});
         let args = self.config().controllers.effective_args();
         let mut repository = pool::install(|| {
-            flux::render_with_args(self.tree().clone(), source_map, &settings, args, progress)
+            flux::render_with_args(
+                self.tree().clone(),
+                source_map,
+                &settings,
+                args,
+                &selection.directories,
+                progress,
+            )
         });
         if repository.worlds.is_empty() {
             return Err(no_entrypoint(self));

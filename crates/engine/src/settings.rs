@@ -12,17 +12,60 @@ use yaml::Span;
 use crate::network::is_url;
 use crate::{Error, Project};
 
-/// Resolves the requested entrypoints, or the configured ones if none is requested.
-pub(crate) fn entrypoints(
-    project: &Project,
-    requested: &[String],
-) -> Result<Vec<EcoString>, Error> {
-    if !requested.is_empty() {
-        return requested
-            .iter()
-            .map(|path| requested_entrypoint(project, path))
-            .collect();
+/// The part of a repository to render.
+#[derive(Default)]
+pub(crate) struct Selection {
+    /// Directories that are entrypoints.
+    pub entrypoints: Vec<EcoString>,
+    /// Directories in which to discover entrypoints.
+    pub directories: Vec<EcoString>,
+    /// Whether the repository may have other entrypoints.
+    pub is_partial: bool,
+}
+
+/// Selects the configured entrypoints in each requested directory, or else the directory.
+pub(crate) fn select(project: &Project, requested: &[String]) -> Result<Selection, Error> {
+    let requested: Vec<EcoString> = requested
+        .iter()
+        .map(|path| requested_entrypoint(project, path))
+        .collect::<Result<_, _>>()?;
+    if requested.iter().all(EcoString::is_empty) {
+        let entrypoints = configured_entrypoints(project)?;
+        let directories = if entrypoints.is_empty() {
+            requested
+        } else {
+            Vec::new()
+        };
+        return Ok(Selection {
+            entrypoints,
+            directories,
+            is_partial: false,
+        });
     }
+    let configured = project.config().entrypoints.iter();
+    let configured: Vec<EcoString> = configured
+        .filter_map(|entrypoint| directory(project.tree(), &entrypoint.path))
+        .collect();
+    let mut selection = Selection {
+        is_partial: true,
+        ..Selection::default()
+    };
+    for path in requested {
+        let is_inside =
+            |entrypoint: &&EcoString| Path::new(entrypoint.as_str()).starts_with(path.as_str());
+        let inside: Vec<EcoString> = configured.iter().filter(is_inside).cloned().collect();
+        if inside.is_empty() {
+            selection.directories.push(path);
+        } else if inside.contains(&path) {
+            selection.entrypoints.push(path);
+        } else {
+            selection.entrypoints.extend(inside);
+        }
+    }
+    Ok(selection)
+}
+
+fn configured_entrypoints(project: &Project) -> Result<Vec<EcoString>, Error> {
     let configured = project.config().entrypoints.iter();
     configured
         .map(|entrypoint| {
@@ -35,14 +78,18 @@ pub(crate) fn entrypoints(
 }
 
 /// Resolves a path relative to the repository's root or, as shells complete it, to the current
-/// directory.
+/// directory. Inside the repository, `.` is the current directory.
 fn requested_entrypoint(project: &Project, path: &str) -> Result<EcoString, Error> {
-    directory(project.tree(), path)
+    let from_root = directory(project.tree(), path);
+    from_root
+        .clone()
+        .filter(|path| !path.is_empty())
         .or_else(|| {
             let root = project.root()?.canonicalize().ok()?;
             let absolute = Path::new(path).canonicalize().ok()?;
             directory(project.tree(), absolute.strip_prefix(root).ok()?.to_str()?)
         })
+        .or(from_root)
         .ok_or_else(|| missing_directory(project, path))
 }
 

@@ -9,8 +9,6 @@ use kubeapi::Release;
 use model::Object;
 use rustc_hash::FxHashMap;
 
-use crate::Settings;
-
 /// The Helm version embedded in helm-controller.
 const HELM_VERSION: &str = "v4.2.1";
 
@@ -24,8 +22,7 @@ pub(crate) struct Apis {
 
 impl Apis {
     /// Starts with the built-in APIs of the entrypoint's Kubernetes version.
-    pub fn new(settings: &Settings, entrypoint: &str) -> Self {
-        let configured = settings.kube_version(entrypoint);
+    pub fn new(configured: Option<&str>) -> Self {
         let release = configured
             .and_then(Release::parse)
             .unwrap_or(kubeapi::NEWEST);
@@ -65,6 +62,7 @@ impl Apis {
         let built_in = self.built_in.iter();
         let versions: BTreeSet<&String> = built_in.chain(registered).collect();
         if let Some(before) = before
+            && self.kube_version == before.kube_version
             && before.api_versions.iter().eq(versions.iter().copied())
         {
             return before.clone();

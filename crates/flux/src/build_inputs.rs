@@ -106,7 +106,9 @@ impl BuildInputs {
             }
             match self.kustomization_file(&dir) {
                 Some(file) => {
-                    if let Ok(kustomization) = self.documents.kustomization(&file) {
+                    if let Some(kustomization) =
+                        crate::generate::load_leniently(&self.documents, &file)
+                    {
                         self.add_listed(&dir, &kustomization, &mut pending);
                     }
                     self.files.insert(file);

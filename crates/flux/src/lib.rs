@@ -1,8 +1,8 @@
 //! Renders a repository the way the Flux controllers do.
 //!
 //! Start at [`render`]. It discovers the entrypoints and walks each one, building every
-//! *component* (a Kustomization or HelmRelease) until nothing changes. External sources are
-//! resolved through [`Mirror`].
+//! *component* (a Kustomization, HelmRelease or ResourceSet) until nothing changes. External
+//! sources are resolved through [`Mirror`].
 //!
 //! A value that cannot be read from the repository, such as a SOPS-encrypted one, is
 //! represented by a *marker* string (see [`yaml::unknown`]).
@@ -28,7 +28,10 @@ pub mod ignore;
 mod ignored_input;
 mod in_cluster;
 mod instance;
+mod layout;
 mod mirror;
+mod provisioning;
+mod resource_set;
 mod settings;
 mod sops;
 mod source;

@@ -5,7 +5,8 @@ use std::sync::Arc;
 use ecow::{EcoString, eco_format};
 use model::{
     ComponentKey, ComponentKind, Dependency, Duration, HealthExpression, HelmAction,
-    HelmReleaseSpec, KustomizationSpec, Object, Reference, Spec, SubstituteSource, duration,
+    HelmReleaseSpec, KustomizationSpec, Object, ObjectDependency, Reference, ResourceSetSpec, Spec,
+    SubstituteSource, duration,
 };
 use yaml::{Node, Span};
 
@@ -15,13 +16,18 @@ pub(crate) const KUSTOMIZE_GROUP: &str = "kustomize.toolkit.fluxcd.io";
 pub(crate) const HELM_GROUP: &str = "helm.toolkit.fluxcd.io";
 /// The API group of sources.
 pub(crate) const SOURCE_GROUP: &str = "source.toolkit.fluxcd.io";
+/// The API group of the Flux Operator.
+pub(crate) const OPERATOR_GROUP: &str = "fluxcd.controlplane.io";
+/// The kind that provides inputs to ResourceSets.
+pub(crate) const INPUT_PROVIDER: &str = "ResourceSetInputProvider";
 
-/// Returns the component key of a Kustomization or HelmRelease.
+/// Returns the key of the component that an object defines.
 pub(crate) fn component_key(object: &Object) -> Option<ComponentKey> {
     let identity = &object.identity;
     let kind = match (identity.group.as_str(), identity.kind.as_str()) {
         (KUSTOMIZE_GROUP, "Kustomization") => ComponentKind::Kustomization,
         (HELM_GROUP, "HelmRelease") => ComponentKind::HelmRelease,
+        (OPERATOR_GROUP, "ResourceSet") => ComponentKind::ResourceSet,
         _ => return None,
     };
     Some(ComponentKey {
@@ -40,12 +46,29 @@ pub(crate) fn read(key: &ComponentKey, object: &Node) -> Spec {
     match key.kind {
         ComponentKind::Kustomization => Spec::Kustomization(Box::new(spec.kustomization())),
         ComponentKind::HelmRelease => Spec::HelmRelease(Box::new(spec.helm_release(key))),
+        ComponentKind::ResourceSet => Spec::ResourceSet(Box::new(spec.resource_set(object))),
     }
 }
 
-/// Whether `spec.suspend` is set.
+/// Whether an annotation makes the Flux Operator skip an object.
+pub(crate) fn is_disabled_for_operator(object: &Node) -> bool {
+    text(operator_annotation(object, "reconcile")).is_some_and(|value| value == "disabled")
+}
+
+fn operator_annotation<'a>(object: &'a Node, name: &str) -> Option<&'a Node> {
+    object.path(&[
+        "metadata",
+        "annotations",
+        &format!("{OPERATOR_GROUP}/{name}"),
+    ])
+}
+
+/// Whether the reconciliation of a component is suspended.
 pub(crate) fn is_suspended(object: &Node) -> bool {
-    flag(object.path(&["spec", "suspend"]))
+    match object.str_at(&["kind"]) {
+        Some("ResourceSet") => is_disabled_for_operator(object),
+        _ => flag(object.path(&["spec", "suspend"])),
+    }
 }
 
 /// Returns the text of a scalar, unless it is null or empty.
@@ -167,6 +190,30 @@ impl SpecParser<'_> {
             action.disable_hooks = flag(node.get("disableHooks"));
         }
         action
+    }
+
+    fn resource_set(&self, object: &Node) -> ResourceSetSpec {
+        let declared = items(self.spec.get("dependsOn")).map(|node| ObjectDependency {
+            reference: health_check(node),
+            ready: flag(node.get("ready")) && text(node.get("readyExpr")).is_none(),
+        });
+        let providers = items(self.spec.get("inputsFrom"))
+            .filter(|node| node.get("name").is_some())
+            .map(|node| ObjectDependency {
+                reference: Reference {
+                    api_version: Some(eco_format!("{OPERATOR_GROUP}/v1")),
+                    ..self.local(node, INPUT_PROVIDER)
+                },
+                ready: false,
+            });
+        let mut spec = ResourceSetSpec::default();
+        spec.dependencies = declared.chain(providers).collect();
+        spec.wait = flag(self.spec.get("wait"));
+        spec.has_steps = items(self.spec.get("steps")).count() > 1;
+        spec.interval = duration_of(operator_annotation(object, "reconcileEvery"));
+        spec.timeout = duration_of(operator_annotation(object, "reconcileTimeout"));
+        spec.service_account = self.service_account();
+        spec
     }
 
     fn depends_on(&self) -> Vec<Dependency> {

@@ -19,7 +19,7 @@ use crate::generate::FILE_NAMES;
 const MAX_FILE_SIZE: usize = 1 << 20;
 
 /// Names of directories whose manifests are not meant to be applied by Flux.
-const EXCLUDED_DIRECTORIES: [&str; 16] = [
+const EXCLUDED_DIRECTORIES: [&str; 18] = [
     "archive",
     "archived",
     "bootstrap",
@@ -29,12 +29,14 @@ const EXCLUDED_DIRECTORIES: [&str; 16] = [
     "docs",
     "example",
     "examples",
+    "fixtures",
     "node_modules",
     "sample",
     "samples",
     "template",
     "templates",
     "test",
+    "testdata",
     "tests",
 ];
 

@@ -10,6 +10,9 @@ use rustc_hash::FxHashMap;
 use crate::Settings;
 use crate::in_cluster::InCluster;
 
+/// Maximum length of a chain of `copyFrom` annotations.
+const MAX_COPIES: usize = 8;
+
 /// A ConfigMap or Secret, or an object from which a controller creates one.
 #[derive(Clone, Debug)]
 pub(crate) struct Provider {
@@ -132,8 +135,25 @@ impl<'a> Values<'a> {
         }
     }
 
-    /// Resolves a `substituteFrom` entry in `cluster`.
+    /// Resolves a `substituteFrom` entry in `cluster`. A copy that a ResourceSet creates resolves
+    /// to its original, or has unknown data.
     pub fn look_up(&self, cluster: &EcoString, reference: &Reference) -> ValuesSource {
+        let mut found = self.look_up_object(cluster, reference);
+        let mut copies = 0;
+        while let ValuesSource::Object(copy) = &found
+            && let Some(original) = copy.copied_from()
+        {
+            let original = self.look_up_object(cluster, &original);
+            copies += 1;
+            if original == ValuesSource::Missing || copies > MAX_COPIES {
+                return ValuesSource::Runtime(copy.clone(), None);
+            }
+            found = original;
+        }
+        found
+    }
+
+    fn look_up_object(&self, cluster: &EcoString, reference: &Reference) -> ValuesSource {
         let target = Target {
             kind: reference.kind.clone(),
             namespace: reference.namespace.clone(),

@@ -95,8 +95,8 @@ pub struct RepoArgs {
 
 #[derive(Args)]
 pub struct CheckArgs {
-    /// The root directory of each cluster, as passed to `flux bootstrap --path`. Default: the
-    /// configured entrypoints, or else the discovered ones.
+    /// The root directory of each cluster, as passed to `flux bootstrap --path`, or a directory
+    /// that contains some. Default: the configured entrypoints, or else the discovered ones.
     #[arg(value_name = "ENTRYPOINT")]
     pub entrypoints: Vec<String>,
 

@@ -58,6 +58,7 @@ pub(crate) fn count_by_kind(
     [
         (of(ComponentKind::Kustomization), "Kustomization"),
         (of(ComponentKind::HelmRelease), "HelmRelease"),
+        (of(ComponentKind::ResourceSet), "ResourceSet"),
     ]
     .into_iter()
     .filter(|(number, _)| *number > 0)

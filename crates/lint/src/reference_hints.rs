@@ -219,12 +219,14 @@ fn other_kind(
     let only = match kind {
         ComponentKind::Kustomization => "a Kustomization can only depend on Kustomizations",
         ComponentKind::HelmRelease => "a HelmRelease can only depend on HelmReleases",
+        ComponentKind::ResourceSet => return None,
     };
     let mut reasons = vec![(
         eco_format!("{} exists, but {only}", linked.describe_component(at)),
         span_of(linked, at),
     )];
     let help = match kind {
+        ComponentKind::ResourceSet => return None,
         ComponentKind::Kustomization => {
             let parents = linked.component(at)?.parents.iter();
             let applied_by = parents

@@ -34,6 +34,7 @@ impl Component {
         match &self.spec {
             Spec::Kustomization(spec) => spec.wait,
             Spec::HelmRelease(spec) => !spec.disable_wait,
+            Spec::ResourceSet(spec) => spec.wait,
         }
     }
 
@@ -42,6 +43,7 @@ impl Component {
         match &self.spec {
             Spec::Kustomization(spec) => spec.wait,
             Spec::HelmRelease(spec) => !spec.disable_wait && !spec.disable_wait_for_jobs,
+            Spec::ResourceSet(spec) => spec.wait,
         }
     }
 
@@ -49,7 +51,7 @@ impl Component {
     /// in.
     pub fn waits_by_default(&self) -> bool {
         match &self.spec {
-            Spec::Kustomization(_) => false,
+            Spec::Kustomization(_) | Spec::ResourceSet(_) => false,
             Spec::HelmRelease(_) => true,
         }
     }
@@ -64,7 +66,7 @@ impl Component {
                     &spec.health_checks
                 }
             }
-            Spec::HelmRelease(_) => &[],
+            Spec::HelmRelease(_) | Spec::ResourceSet(_) => &[],
         }
     }
 
@@ -78,6 +80,7 @@ impl Component {
         match &self.spec {
             Spec::Kustomization(spec) => spec.effective_timeout(),
             Spec::HelmRelease(spec) => spec.effective_timeout(),
+            Spec::ResourceSet(spec) => spec.effective_timeout(),
         }
     }
 
@@ -86,6 +89,7 @@ impl Component {
         match &self.spec {
             Spec::Kustomization(spec) => spec.timeout,
             Spec::HelmRelease(spec) => spec.timeout,
+            Spec::ResourceSet(spec) => spec.timeout,
         }
     }
 
@@ -94,6 +98,7 @@ impl Component {
         match &self.spec {
             Spec::Kustomization(spec) => spec.interval,
             Spec::HelmRelease(spec) => spec.interval,
+            Spec::ResourceSet(spec) => Some(spec.effective_interval()),
         }
     }
 
@@ -102,6 +107,7 @@ impl Component {
         match &self.spec {
             Spec::Kustomization(spec) => spec.interval,
             Spec::HelmRelease(_) => None,
+            Spec::ResourceSet(spec) => Some(spec.effective_interval()),
         }
     }
 
@@ -117,6 +123,10 @@ impl Component {
                 pause: spec
                     .retry_on_failure
                     .then(|| spec.effective_retry_interval()),
+            },
+            Spec::ResourceSet(_) => Retry::Backoff {
+                retries: None,
+                pause: None,
             },
         }
     }
@@ -140,7 +150,7 @@ impl Component {
     /// Whether readiness requires Helm tests to pass.
     pub fn runs_tests(&self) -> bool {
         match &self.spec {
-            Spec::Kustomization(_) => false,
+            Spec::Kustomization(_) | Spec::ResourceSet(_) => false,
             Spec::HelmRelease(spec) => spec.tests,
         }
     }
@@ -149,7 +159,7 @@ impl Component {
     pub fn prunes(&self) -> bool {
         match &self.spec {
             Spec::Kustomization(spec) => spec.prune,
-            Spec::HelmRelease(_) => true,
+            Spec::HelmRelease(_) | Spec::ResourceSet(_) => true,
         }
     }
 
@@ -157,7 +167,7 @@ impl Component {
     pub fn decrypts(&self) -> bool {
         match &self.spec {
             Spec::Kustomization(spec) => spec.decryption,
-            Spec::HelmRelease(_) => false,
+            Spec::HelmRelease(_) | Spec::ResourceSet(_) => false,
         }
     }
 
@@ -165,7 +175,7 @@ impl Component {
     pub fn decryption_secret(&self) -> Option<&Reference> {
         match &self.spec {
             Spec::Kustomization(spec) => spec.decryption_secret.as_ref(),
-            Spec::HelmRelease(_) => None,
+            Spec::HelmRelease(_) | Spec::ResourceSet(_) => None,
         }
     }
 
@@ -174,6 +184,7 @@ impl Component {
         match &self.spec {
             Spec::Kustomization(spec) => spec.service_account.as_ref(),
             Spec::HelmRelease(spec) => spec.service_account.as_ref(),
+            Spec::ResourceSet(spec) => spec.service_account.as_ref(),
         }
     }
 
@@ -181,7 +192,7 @@ impl Component {
     pub fn supports_substitution(&self) -> bool {
         match &self.spec {
             Spec::Kustomization(_) => true,
-            Spec::HelmRelease(_) => false,
+            Spec::HelmRelease(_) | Spec::ResourceSet(_) => false,
         }
     }
 
@@ -189,7 +200,7 @@ impl Component {
     pub fn has_post_build(&self) -> bool {
         match &self.spec {
             Spec::Kustomization(spec) => spec.post_build,
-            Spec::HelmRelease(_) => false,
+            Spec::HelmRelease(_) | Spec::ResourceSet(_) => false,
         }
     }
 
@@ -197,14 +208,14 @@ impl Component {
     pub fn variable_sources(&self) -> &[SubstituteSource] {
         match &self.spec {
             Spec::Kustomization(spec) => &spec.substitute_from,
-            Spec::HelmRelease(_) => &[],
+            Spec::HelmRelease(_) | Spec::ResourceSet(_) => &[],
         }
     }
 
     /// Returns the ConfigMaps and Secrets in `valuesFrom`.
     pub fn value_sources(&self) -> &[SubstituteSource] {
         match &self.spec {
-            Spec::Kustomization(_) => &[],
+            Spec::Kustomization(_) | Spec::ResourceSet(_) => &[],
             Spec::HelmRelease(spec) => &spec.values_from,
         }
     }
@@ -214,6 +225,7 @@ impl Component {
         match &self.spec {
             Spec::Kustomization(spec) => spec.target_namespace.as_ref(),
             Spec::HelmRelease(spec) => spec.target_namespace.as_ref(),
+            Spec::ResourceSet(_) => None,
         }
     }
 
@@ -222,14 +234,14 @@ impl Component {
     pub fn namespace_override(&self) -> Option<&EcoString> {
         match &self.spec {
             Spec::Kustomization(spec) => spec.target_namespace.as_ref(),
-            Spec::HelmRelease(_) => None,
+            Spec::HelmRelease(_) | Spec::ResourceSet(_) => None,
         }
     }
 
     /// Returns the namespace that objects without one receive when they are applied.
     pub fn default_namespace(&self) -> Option<&EcoString> {
         match &self.spec {
-            Spec::Kustomization(_) => None,
+            Spec::Kustomization(_) | Spec::ResourceSet(_) => None,
             Spec::HelmRelease(spec) => Some(
                 spec.target_namespace
                     .as_ref()
@@ -241,7 +253,7 @@ impl Component {
     /// Whether `install.createNamespace` is set. It has no effect without a target namespace.
     pub fn creates_namespace(&self) -> bool {
         match &self.spec {
-            Spec::Kustomization(_) => false,
+            Spec::Kustomization(_) | Spec::ResourceSet(_) => false,
             Spec::HelmRelease(spec) => spec.create_namespace,
         }
     }
@@ -250,14 +262,14 @@ impl Component {
     pub fn path(&self) -> Option<&EcoString> {
         match &self.spec {
             Spec::Kustomization(spec) => Some(&spec.path),
-            Spec::HelmRelease(_) => None,
+            Spec::HelmRelease(_) | Spec::ResourceSet(_) => None,
         }
     }
 
     /// Returns the chart name in `chart.spec.chart`.
     pub fn chart(&self) -> Option<&EcoString> {
         match &self.spec {
-            Spec::Kustomization(_) => None,
+            Spec::Kustomization(_) | Spec::ResourceSet(_) => None,
             Spec::HelmRelease(spec) => spec.chart.as_ref(),
         }
     }
@@ -265,7 +277,7 @@ impl Component {
     /// Returns `chart.spec.version` and its span.
     pub fn chart_version(&self) -> Option<(&EcoString, Span)> {
         match &self.spec {
-            Spec::Kustomization(_) => None,
+            Spec::Kustomization(_) | Spec::ResourceSet(_) => None,
             Spec::HelmRelease(spec) => Some((spec.version.as_ref()?, spec.version_span)),
         }
     }

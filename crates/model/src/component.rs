@@ -1,4 +1,4 @@
-//! A component: one Flux Kustomization or HelmRelease.
+//! A component: one Flux Kustomization, HelmRelease or ResourceSet.
 
 use ecow::EcoString;
 use std::sync::Arc;

@@ -66,7 +66,7 @@ pub struct Assumption {
 pub struct RenderedEntrypoint {
     /// The entrypoint's directory; empty for the repository's root.
     pub entrypoint: EcoString,
-    /// All components, roots first, in a stable order.
+    /// All components, the main root first, in a stable order.
     pub components: Vec<Component>,
     /// Each source with its content, and the identity and span of the object that defines it.
     pub sources: Vec<(SourceKey, Artifact, Option<Identity>, Span)>,

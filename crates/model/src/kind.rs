@@ -9,6 +9,8 @@ pub enum ComponentKind {
     Kustomization,
     /// `helm.toolkit.fluxcd.io` HelmRelease.
     HelmRelease,
+    /// `fluxcd.controlplane.io` ResourceSet, of the Flux Operator.
+    ResourceSet,
 }
 
 struct Properties {
@@ -23,7 +25,7 @@ struct Properties {
 
 impl ComponentKind {
     /// All kinds, in the order in which reports list them.
-    pub const ALL: &[ComponentKind] = &[Self::Kustomization, Self::HelmRelease];
+    pub const ALL: &[ComponentKind] = &[Self::Kustomization, Self::HelmRelease, Self::ResourceSet];
 
     fn properties(self) -> &'static Properties {
         match self {
@@ -43,6 +45,15 @@ impl ComponentKind {
                 renderer: "helm",
                 applies_in_stages: false,
                 installs_chart: true,
+                sorts_by_dependencies: false,
+            },
+            Self::ResourceSet => &Properties {
+                name: "ResourceSet",
+                group: "fluxcd.controlplane.io",
+                controller: "flux-operator",
+                renderer: "template",
+                applies_in_stages: true,
+                installs_chart: false,
                 sorts_by_dependencies: false,
             },
         }
@@ -73,7 +84,7 @@ impl ComponentKind {
         self.properties().controller
     }
 
-    /// Returns `kustomize` or `helm`. This is also the key under `controllers.concurrent`.
+    /// Returns `kustomize` or `helm`, as under `controllers.concurrent`, or `template`.
     pub fn renderer(self) -> &'static str {
         self.properties().renderer
     }

@@ -17,6 +17,7 @@ mod key;
 mod kind;
 mod object;
 mod problem;
+mod resource_set;
 mod spec;
 mod versions;
 
@@ -36,6 +37,7 @@ pub use key::{ComponentId, ComponentKey, ObjectId};
 pub use kind::ComponentKind;
 pub use object::{Identity, Object, Template};
 pub use problem::{Fault, Problem};
+pub use resource_set::{ObjectDependency, ResourceSetSpec};
 pub use spec::{
     Dependency, Duration, HealthExpression, HelmAction, HelmReleaseSpec, KustomizationSpec,
     Reference, Spec, SubstituteSource,

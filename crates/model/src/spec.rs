@@ -250,14 +250,17 @@ pub enum Spec {
     Kustomization(Box<KustomizationSpec>),
     /// A HelmRelease.
     HelmRelease(Box<HelmReleaseSpec>),
+    /// A ResourceSet.
+    ResourceSet(Box<crate::ResourceSetSpec>),
 }
 
 impl Spec {
-    /// Returns `dependsOn`.
+    /// Returns `dependsOn`, if its entries refer to components of the same kind.
     pub fn depends_on(&self) -> &[Dependency] {
         match self {
             Spec::Kustomization(spec) => &spec.depends_on,
             Spec::HelmRelease(spec) => &spec.depends_on,
+            Spec::ResourceSet(_) => &[],
         }
     }
 
@@ -266,6 +269,7 @@ impl Spec {
         match self {
             Spec::Kustomization(spec) => spec.source.as_ref(),
             Spec::HelmRelease(spec) => spec.source.as_ref(),
+            Spec::ResourceSet(_) => None,
         }
     }
 
@@ -274,6 +278,7 @@ impl Spec {
         match self {
             Spec::Kustomization(spec) => spec.kube_config.as_ref(),
             Spec::HelmRelease(spec) => spec.kube_config.as_ref(),
+            Spec::ResourceSet(_) => None,
         }
     }
 }

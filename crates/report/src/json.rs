@@ -268,7 +268,7 @@ pub struct ComponentResult {
     /// The directory in the source that is built.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub path: Option<String>,
-    /// The renderer: `kustomize` or `helm`.
+    /// The renderer: `kustomize`, `helm`, or `template` for a ResourceSet.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub render_mode: Option<String>,
     /// Present when it is suspended.

@@ -135,21 +135,17 @@ fn add_owner_labels(object: &mut Node, component: &Component) {
         .remove("labels")
         .filter(|labels| is_readable && labels.is_map());
     let mut labels = written.unwrap_or_else(|| Node::map::<&str>([]).at(metadata.span));
-    for (label, field, value) in [
-        (
-            "kustomize.toolkit.fluxcd.io/name",
-            "name",
-            &component.key.name,
-        ),
-        (
-            "kustomize.toolkit.fluxcd.io/namespace",
-            "namespace",
-            &component.key.namespace,
-        ),
+    let prefix = match component.resource_set() {
+        Some(_) => "resourceset.fluxcd.controlplane.io",
+        None => "kustomize.toolkit.fluxcd.io",
+    };
+    for (field, value) in [
+        ("name", &component.key.name),
+        ("namespace", &component.key.namespace),
     ] {
         let written = component.field(&["metadata", field]).cloned();
         labels.insert(
-            label,
+            &format!("{prefix}/{field}"),
             written.unwrap_or_else(|| Node::string(value.clone())),
         );
     }

@@ -231,7 +231,7 @@ fn variables(text: &str) -> Value {
 fn path(component: &Component) -> &str {
     match &component.spec {
         model::Spec::Kustomization(spec) => spec.path.as_str(),
-        model::Spec::HelmRelease(_) => "",
+        model::Spec::HelmRelease(_) | model::Spec::ResourceSet(_) => "",
     }
 }
 

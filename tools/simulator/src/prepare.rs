@@ -292,6 +292,8 @@ impl Reader<'_> {
                 job.timeout = timeout(spec.timeout, spec.interval);
                 job.retry = spec.retry_interval.or(spec.interval).unwrap_or(0);
             }
+            // The generator creates no ResourceSets.
+            Spec::ResourceSet(_) => {}
             Spec::HelmRelease(spec) => {
                 for from in spec.values_from.iter().filter(|from| !from.optional) {
                     job.reads.push(self.core(&home, &from.reference));
@@ -310,7 +312,7 @@ impl Reader<'_> {
         }
         for object in component.objects() {
             let stage = match component.key.kind {
-                ComponentKind::Kustomization => stage(object),
+                ComponentKind::Kustomization | ComponentKind::ResourceSet => stage(object),
                 ComponentKind::HelmRelease => 2,
             };
             let item = self.item(component, object);
@@ -654,10 +656,7 @@ impl Reader<'_> {
 const SOURCES: &str = "source.toolkit.fluxcd.io";
 
 fn flux_kind(kind: ComponentKind) -> (&'static str, &'static str) {
-    match kind {
-        ComponentKind::Kustomization => ("kustomize.toolkit.fluxcd.io", "Kustomization"),
-        ComponentKind::HelmRelease => ("helm.toolkit.fluxcd.io", "HelmRelease"),
-    }
+    (kind.group(), kind.name())
 }
 
 /// Returns the timeout of a Kustomization's health check.

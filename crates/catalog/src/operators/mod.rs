@@ -18,7 +18,6 @@ operators! {
     doppler,
     external_secrets,
     flux,
-    flux_operator,
     infisical,
     networking,
     object_bucket,

@@ -108,12 +108,6 @@ fn flux() {
 }
 
 #[test]
-fn flux_operator() {
-    let kind = "fluxcd.controlplane.io/ResourceSet";
-    assert!(look_up(kind, "spec: {}", catalog::creates_unknown_objects));
-}
-
-#[test]
 fn cert_manager() {
     creates(
         "cert-manager.io/Certificate",

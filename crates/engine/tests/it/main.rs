@@ -2,6 +2,8 @@
 
 #![cfg(test)]
 
+mod resource_sets;
+
 use engine::{Analysis, AnalysisOptions, OpenOptions, Project, RenderOptions, Snapshot};
 use link::Phase;
 use lint::Severity;
@@ -44,6 +46,20 @@ fn render(project: &Project) -> Snapshot {
 
 fn analyse(project: &Project) -> Analysis {
     render(project).analyse(&AnalysisOptions::default())
+}
+
+#[test]
+fn the_root_directory_selects_all_entrypoints() {
+    let directory = repository("");
+    let mut options = RenderOptions::default();
+    options.entrypoints.push(".".into());
+    let configured = open(&directory);
+    for project in [configured.with_config("{}").unwrap(), configured] {
+        assert_eq!(
+            project.render(&options).unwrap().entrypoints()[0].entrypoint,
+            "cluster"
+        );
+    }
 }
 
 #[test]

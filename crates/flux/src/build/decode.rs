@@ -7,7 +7,7 @@ use model::{Identity, Object};
 use yaml::{Entry, Node, Span};
 
 /// Returns an object's identity. Missing fields are empty.
-pub(super) fn identity(node: &Node) -> Identity {
+pub(crate) fn identity(node: &Node) -> Identity {
     let text = |path: &[&str]| EcoString::from(node.str_at(path).unwrap_or_default());
     let api_version = text(&["apiVersion"]);
     let (group, version) = kubeapi::split_api_version(&api_version);
@@ -21,7 +21,7 @@ pub(super) fn identity(node: &Node) -> Identity {
 }
 
 /// Whether an object has a non-empty name, kind and API version, of any scalar type.
-pub(super) fn has_identity(node: &Node) -> bool {
+pub(crate) fn has_identity(node: &Node) -> bool {
     let paths: [&[&str]; 3] = [&["metadata", "name"], &["kind"], &["apiVersion"]];
     paths.into_iter().all(|path| {
         let value = node.path(path).filter(|value| !value.is_null());
@@ -34,7 +34,7 @@ pub(super) fn has_identity(node: &Node) -> bool {
 /// objects without a name or API version are dropped.
 ///
 /// Fails if the kind is missing. A malformed API version causes the same error.
-pub(super) fn read(node: Node, into: &mut Vec<Node>) -> Result<(), (EcoString, Span)> {
+pub(crate) fn read(node: Node, into: &mut Vec<Node>) -> Result<(), (EcoString, Span)> {
     let version = node.str_at(&["apiVersion"]).unwrap_or_default();
     let is_malformed = version.matches('/').count() > 1;
     if is_malformed || node.str_at(&["kind"]).is_none_or(str::is_empty) {
@@ -66,7 +66,7 @@ fn is_kustomize(node: &Node) -> bool {
 
 /// Applies `spec.commonMetadata`. If that field is present, even empty, the controller converts
 /// the object's labels and annotations to `map[string]string`.
-pub(super) fn add_common_metadata(object: &mut Node, spec: &Node) {
+pub(crate) fn add_common_metadata(object: &mut Node, spec: &Node) {
     let Some(common) = spec.get("commonMetadata").filter(|common| common.is_map()) else {
         return;
     };
@@ -108,7 +108,7 @@ fn string_entries(node: &Node) -> Vec<Entry> {
 }
 
 /// Pairs each node with its identity.
-pub(super) fn objects(nodes: Vec<Node>) -> Vec<Arc<Object>> {
+pub(crate) fn objects(nodes: Vec<Node>) -> Vec<Arc<Object>> {
     nodes
         .into_iter()
         .map(|node| {

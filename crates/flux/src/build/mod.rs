@@ -8,7 +8,7 @@
 //! `commonMetadata` is applied. Owner labels, normalisation through typed schemas and
 //! server-side apply are out of scope.
 
-mod decode;
+pub(crate) mod decode;
 mod missing_objects;
 mod path;
 mod run;

@@ -1,13 +1,18 @@
-//! Infers the repository directory from which an OCI artifact or bucket was pushed.
+//! Infers the repository directory that is published as an artifact or as a repository of its own.
 //!
 //! After `flux push artifact --path DIR`, paths in the artifact are relative to `DIR`, which no
 //! manifest records.
+
+use std::collections::BTreeMap;
 
 use ecow::EcoString;
 use kustomize::Documents;
 use vfs::Kind;
 
+use crate::entrypoint::own_repository::path_of;
+use crate::entrypoint::scan::Manifest;
 use crate::generate::FILE_NAMES;
+use crate::layout::{ancestors, is_directory};
 
 /// Returns the root directory of a bootstrap's artifact; empty for the whole repository.
 ///
@@ -31,8 +36,25 @@ pub(crate) fn directory(documents: &Documents, file: &str, path: &str) -> EcoStr
     ancestors(file).find(is_root).unwrap_or_default().into()
 }
 
-/// Returns the ancestors of a file, outermost first.
-fn ancestors(file: &str) -> impl Iterator<Item = &str> {
-    let ends = file.match_indices('/').map(|(index, _)| index);
-    std::iter::once("").chain(ends.filter_map(|end| file.get(..end)))
+/// Returns the subdirectories from which the paths of most Kustomizations in them resolve, while
+/// they do not from the repository's root. Each is published as a repository or artifact.
+pub(super) fn subtrees(documents: &Documents, manifests: &[Manifest]) -> Vec<EcoString> {
+    let mut votes: BTreeMap<&str, isize> = BTreeMap::new();
+    for manifest in manifests {
+        let Some(path) = path_of(manifest).filter(|path| !path.is_empty()) else {
+            continue;
+        };
+        match ancestors(&manifest.file).find(|base| is_directory(documents.tree(), base, &path)) {
+            Some("") => {
+                ancestors(&manifest.file).for_each(|base| *votes.entry(base).or_default() -= 1)
+            }
+            Some(base) => *votes.entry(base).or_default() += 1,
+            None => {}
+        }
+    }
+    votes
+        .into_iter()
+        .filter(|(_, votes)| *votes > 0)
+        .map(|(base, _)| base.into())
+        .collect()
 }

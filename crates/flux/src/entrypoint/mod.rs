@@ -2,10 +2,12 @@
 //! discovered.
 
 mod artifact_root;
+pub(crate) mod discovery;
 mod namespace;
 pub(crate) mod overlays;
 mod own_repository;
 mod patched;
+mod provisioned;
 pub(crate) mod roots;
 pub(crate) mod scan;
 mod sibling_clusters;
@@ -13,7 +15,6 @@ mod sibling_clusters;
 use std::sync::Arc;
 
 use ecow::{EcoString, eco_format};
-use kustomize::Documents;
 use model::{Object, SourceKey};
 use yaml::Node;
 
@@ -31,6 +32,11 @@ pub(crate) struct Entrypoint {
 }
 
 impl Entrypoint {
+    /// Whether nothing in the repository defines the root.
+    pub fn is_implied(&self) -> bool {
+        self.bootstrap.origin == BootstrapOrigin::Implied
+    }
+
     /// Returns the path relative to the root source's artifact.
     pub fn path_in_source(&self) -> &str {
         let directory = self.bootstrap.source.directory.as_str();
@@ -52,6 +58,20 @@ pub(crate) struct Bootstrap {
     pub version: Option<EcoString>,
     /// The location of unapplied patches that may change the bootstrap objects.
     pub unapplied_patches: Option<yaml::Span>,
+    /// `file:line` of the definition of a provisioned root.
+    pub defined_at: EcoString,
+    /// Other Kustomizations that are created outside Flux.
+    pub other_roots: Vec<OtherRoot>,
+}
+
+/// An additional root of a cluster.
+#[derive(Clone, Debug)]
+pub(crate) struct OtherRoot {
+    pub kustomization: Arc<Object>,
+    /// The directory that it applies.
+    pub path: EcoString,
+    /// The file that creates it, possibly with a line number.
+    pub defined_at: EcoString,
 }
 
 /// The source that the bootstrap creates for this repository.
@@ -74,57 +94,10 @@ pub(crate) enum BootstrapOrigin {
     Instance,
     /// A Kustomization that applies its own directory.
     SelfApplied,
+    /// A script, or the configuration of a cloud extension.
+    Provisioned,
     /// No manifest. The defaults of `flux bootstrap` are assumed.
     Implied,
-}
-
-/// Returns the configured entrypoints, or discovers them if there are none.
-pub(crate) fn entrypoints(documents: &Documents, configured: &[EcoString]) -> Vec<Entrypoint> {
-    let scan = Scan::new(documents);
-    let roots = || roots::find(documents, &scan);
-    let is_self_applied = |root: &Entrypoint| root.bootstrap.origin == BootstrapOrigin::SelfApplied;
-    if !configured.is_empty() {
-        let paths = configured.iter().map(|path| canonical(path));
-        let mut configured: Vec<_> = paths.map(|path| entrypoint_at(&scan, path)).collect();
-        let implied =
-            |entrypoint: &Entrypoint| entrypoint.bootstrap.origin == BootstrapOrigin::Implied;
-        // A configured directory gets the same bootstrap as if it had been discovered.
-        if configured.iter().any(implied) {
-            let mut roots = roots();
-            roots.retain(is_self_applied);
-            for entrypoint in configured.iter_mut().filter(|e| implied(e)) {
-                if let Some(root) = roots.iter().find(|root| root.path == entrypoint.path) {
-                    *entrypoint = root.clone();
-                }
-            }
-        }
-        return configured;
-    }
-    let exists = |path: &EcoString| documents.tree().probe(path) == Some(vfs::Kind::Directory);
-    let mut found: Vec<Entrypoint> = scan
-        .paths()
-        .into_iter()
-        .filter(exists)
-        .map(|path| entrypoint_at(&scan, path))
-        .collect();
-    let (explicit, mut implied): (Vec<_>, Vec<_>) = roots().into_iter().partition(is_self_applied);
-    for root in explicit {
-        if found.iter().all(|known| known.path != root.path) {
-            found.push(root);
-        }
-    }
-    if !found.is_empty() {
-        sibling_clusters::retain(&mut implied, &found, &scan.kustomizations);
-    }
-    found.extend(implied);
-    found.sort_by(|a, b| a.path.cmp(&b.path));
-    found
-}
-
-/// Normalises a path. A path outside the repository is left unchanged and later reported as
-/// missing.
-fn canonical(path: &str) -> EcoString {
-    vfs::normalize(path).unwrap_or_else(|_| path.into())
 }
 
 fn entrypoint_at(scan: &Scan, path: EcoString) -> Entrypoint {
@@ -190,6 +163,8 @@ pub(crate) fn implied_from(path: &EcoString, source: SourceKey) -> Bootstrap {
         },
         version: None,
         unapplied_patches: None,
+        defined_at: EcoString::new(),
+        other_roots: Vec::new(),
     }
 }
 
@@ -232,5 +207,7 @@ pub(crate) fn pair(
         },
         version: None,
         unapplied_patches: None,
+        defined_at: EcoString::new(),
+        other_roots: Vec::new(),
     }
 }

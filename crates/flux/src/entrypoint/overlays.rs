@@ -10,6 +10,8 @@ use model::Object;
 use vfs::Kind;
 
 use crate::entrypoint::scan::{SyncConfig, gotk_sync};
+use crate::entrypoint::{Entrypoint, implied};
+use crate::layout;
 
 /// Returns a bootstrap for each overlay that includes `base` and sets its path.
 pub(crate) fn find(documents: &Documents, base: &SyncConfig) -> Vec<SyncConfig> {
@@ -17,6 +19,26 @@ pub(crate) fn find(documents: &Documents, base: &SyncConfig) -> Vec<SyncConfig> 
         .iter()
         .filter(|dir| includes(documents, dir, &base.file))
         .filter_map(|dir| overlay(documents, dir, base))
+        .collect()
+}
+
+/// Replaces a guessed entrypoint that is a shared base by its overlays, if it has any.
+pub(super) fn instead_of_base(documents: &Documents, base: Entrypoint) -> Vec<Entrypoint> {
+    if !base.is_implied() || !layout::is_shared(&base.path) {
+        return vec![base];
+    }
+    let inside = format!("{}/", base.path);
+    let mut overlays = directories(documents);
+    overlays.retain(|dir| includes(documents, dir, &inside));
+    if overlays.is_empty() {
+        return vec![base];
+    }
+    overlays
+        .into_iter()
+        .map(|path| Entrypoint {
+            bootstrap: implied(&path),
+            path,
+        })
         .collect()
 }
 

@@ -18,7 +18,7 @@ use crate::spec::text;
 #[derive(Default)]
 pub(crate) struct OwnRepository {
     /// The source that most Kustomizations with a local path use.
-    primary: Option<SourceKey>,
+    pub primary: Option<SourceKey>,
     /// The repository's canonical URLs.
     addresses: FxHashSet<EcoString>,
 }
@@ -93,11 +93,11 @@ impl OwnRepository {
     }
 }
 
-/// Returns a Kustomization's normalised `spec.path`, unless it contains a variable.
+/// Returns a Kustomization's normalised `spec.path`, unless it contains an unresolved variable.
 pub(crate) fn path_of(manifest: &Manifest) -> Option<EcoString> {
     let path = text(manifest.object.node.path(&["spec", "path"]))?;
     if path.contains("${") {
-        return None;
+        return manifest.own_directory.clone();
     }
     vfs::normalize(&path).ok()
 }

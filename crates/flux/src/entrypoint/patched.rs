@@ -84,6 +84,7 @@ fn root(documents: &Documents, patch: &Manifest, path: EcoString) -> Option<Entr
     let manifest = Manifest {
         file: patch.file.clone(),
         object: object.clone(),
+        own_directory: None,
         sources: sources_among(&objects),
     };
     (path_of(&manifest)? == path).then(|| Entrypoint {

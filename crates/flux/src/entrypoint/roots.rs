@@ -10,7 +10,7 @@ use vfs::Kind;
 
 use crate::entrypoint::own_repository::{OwnRepository, path_of};
 use crate::entrypoint::scan::{Manifest, Scan};
-use crate::entrypoint::{BootstrapOrigin, Entrypoint, implied, patched, self_applied};
+use crate::entrypoint::{BootstrapOrigin, Entrypoint, implied, overlays, patched, self_applied};
 use crate::generate::FILE_NAMES;
 
 /// Maximum nesting depth of kustomization files.
@@ -32,6 +32,7 @@ pub(crate) fn find(documents: &Documents, scan: &Scan) -> Vec<Entrypoint> {
             if own_repository.is_external(manifest, &path) {
                 return None;
             }
+            let path = vfs::join(&scan.subtree_of(&manifest.file), &path).ok()?;
             let files = included.directory(&path, 0);
             Some((path, files))
         })
@@ -49,10 +50,14 @@ pub(crate) fn find(documents: &Documents, scan: &Scan) -> Vec<Entrypoint> {
             continue;
         };
         match path {
-            Some(Some((path, _))) if applies(root, root) => found.push(Entrypoint {
-                path: path.clone(),
-                bootstrap: self_applied(&manifest.object, &manifest.sources),
-            }),
+            Some(Some((path, _))) if applies(root, root) => {
+                let mut bootstrap = self_applied(&manifest.object, &manifest.sources);
+                bootstrap.source.directory = scan.subtree_of(&manifest.file);
+                found.push(Entrypoint {
+                    path: path.clone(),
+                    bootstrap,
+                });
+            }
             _ => {
                 let path = included.enclosing_directory(&manifest.file);
                 let bootstrap = implied(&path);
@@ -63,6 +68,9 @@ pub(crate) fn find(documents: &Documents, scan: &Scan) -> Vec<Entrypoint> {
     let mut found = outermost(found, &mut included);
     drop_unlisted(&mut found, kustomizations);
     found
+        .into_iter()
+        .flat_map(|entrypoint| overlays::instead_of_base(documents, entrypoint))
+        .collect()
 }
 
 /// Removes copies of a self-applying Kustomization, such as a template or a manifest for manual
@@ -223,7 +231,7 @@ impl IncludedFiles<'_> {
     /// Returns the files that a kustomization file includes, recursively.
     fn listed(&mut self, dir: &str, file: EcoString, depth: usize) -> Files {
         let mut files = Files::default();
-        if let Ok(kustomization) = self.documents.kustomization(&file) {
+        if let Some(kustomization) = crate::generate::load_leniently(self.documents, &file) {
             let items = kustomization
                 .resources
                 .iter()

@@ -10,8 +10,11 @@ use rayon::prelude::*;
 use vfs::Kind;
 use yaml::Node;
 
-use crate::entrypoint::{Bootstrap, BootstrapOrigin, RootSource, artifact_root, namespace, pair};
+use crate::entrypoint::{
+    Bootstrap, BootstrapOrigin, OtherRoot, RootSource, artifact_root, namespace, pair,
+};
 use crate::instance::Instance;
+use crate::layout;
 use crate::source::definition::SourceDefinition;
 use crate::spec::{KUSTOMIZE_GROUP, text};
 
@@ -24,6 +27,8 @@ pub(crate) struct Scan {
     pub placeholders: Vec<EcoString>,
     /// Flux Kustomizations.
     pub kustomizations: Vec<Manifest>,
+    /// Subdirectories that are the root of an artifact.
+    subtrees: Vec<EcoString>,
     /// Possible FluxInstances, with their files.
     instances: Vec<(EcoString, InstanceCandidate)>,
 }
@@ -37,6 +42,7 @@ enum InstanceCandidate {
 }
 
 /// A bootstrap and the file that defines it.
+#[derive(Clone)]
 pub(crate) struct SyncConfig {
     /// The file.
     pub file: EcoString,
@@ -46,6 +52,7 @@ pub(crate) struct SyncConfig {
     pub directory: EcoString,
     origin: BootstrapOrigin,
     kustomization: Arc<Object>,
+    other_roots: Vec<OtherRoot>,
     source: Vec<Arc<Object>>,
     version: Option<EcoString>,
     unapplied_patches: Option<yaml::Span>,
@@ -58,6 +65,8 @@ pub(crate) struct Manifest {
     pub file: EcoString,
     /// The object.
     pub object: Arc<Object>,
+    /// The ancestor of the file that matches a path with variables.
+    pub own_directory: Option<EcoString>,
     /// The sources defined in the same file.
     pub sources: Vec<Arc<Object>>,
 }
@@ -73,7 +82,7 @@ const MAX_FILE_SIZE: usize = 1 << 20;
 
 impl Scan {
     /// Scans all YAML files. Unparsable files are skipped, since the build reports them.
-    pub fn new(documents: &Documents) -> Scan {
+    pub fn new(documents: &Documents, is_own_url: &dyn Fn(&str) -> bool) -> Scan {
         let found: Vec<Scan> = yaml_files(documents)
             .par_iter()
             .with_max_len(FILES_PER_TASK)
@@ -88,12 +97,98 @@ impl Scan {
         }
         scan.add_instances(documents);
         scan.add_overlays(documents);
-        for sync in &mut scan.syncs {
+        scan.resolve_variables(documents);
+        scan.subtrees = artifact_root::subtrees(documents, &scan.kustomizations);
+        scan.locate_syncs(documents, is_own_url);
+        scan
+    }
+
+    /// Returns the subdirectory from which the paths in a file resolve; empty for the root.
+    pub fn subtree_of(&self, file: &str) -> EcoString {
+        self.subtrees
+            .iter()
+            .rfind(|base| layout::contains(base, file))
+            .cloned()
+            .unwrap_or_default()
+    }
+
+    /// Sets the directory at the root of each bootstrap's artifact.
+    fn locate_syncs(&mut self, documents: &Documents, is_own_url: &dyn Fn(&str) -> bool) {
+        let tree = documents.tree();
+        let mut syncs = std::mem::take(&mut self.syncs);
+        let resolves = |sync: &SyncConfig| layout::is_directory(tree, "", &sync.path);
+        let own_urls: Vec<EcoString> = syncs
+            .iter()
+            .filter(|sync| resolves(sync))
+            .filter_map(SyncConfig::url)
+            .collect();
+        for sync in &mut syncs {
             if sync.is_pushed() {
                 sync.directory = artifact_root::directory(documents, &sync.file, &sync.path);
+            } else if sync
+                .url()
+                .is_some_and(|url| is_own_url(&url) || own_urls.contains(&url))
+            {
+                // The source is the whole repository, so a path that does not resolve is stale.
+                self.subtrees
+                    .retain(|base| !layout::contains(base, &sync.file));
+            } else if !resolves(sync) {
+                sync.directory = self.subtree_of(&sync.file);
             }
         }
-        scan
+        // The path `./` of an example exists in every repository.
+        syncs.retain(|sync| {
+            sync.repository_path().as_deref() != Some("")
+                || !layout::is_fixture(tree, "", layout::parent(&sync.file))
+        });
+        // A `gotk-sync.yaml` inside another root's directory may only hold ordinary Kustomizations.
+        let is_child = |sync: &SyncConfig| {
+            sync.origin == BootstrapOrigin::GotkSync
+                && !sync.contains(&sync.file)
+                && syncs
+                    .iter()
+                    .any(|root| root.key() != sync.key() && root.contains(&sync.file))
+        };
+        self.syncs = syncs
+            .iter()
+            .filter(|sync| !is_child(sync))
+            .cloned()
+            .collect();
+    }
+
+    /// Resolves paths with variables to the matching directory that contains the manifest. A
+    /// bootstrap outside all matches is shared by those that contain Kustomizations.
+    fn resolve_variables(&mut self, documents: &Documents) {
+        for manifest in &mut self.kustomizations {
+            let pattern = manifest
+                .object
+                .node
+                .str_at(&["spec", "path"])
+                .filter(|path| layout::has_variable(path));
+            manifest.own_directory =
+                pattern.and_then(|pattern| layout::matching_ancestor(pattern, &manifest.file));
+        }
+        for sync in std::mem::take(&mut self.syncs) {
+            if !layout::has_variable(&sync.path) {
+                self.syncs.push(sync);
+            } else if let Some(path) = layout::matching_ancestor(&sync.path, &sync.file) {
+                self.syncs.push(SyncConfig { path, ..sync });
+            } else {
+                let paths = layout::expand(documents.tree(), &sync.path)
+                    .into_iter()
+                    .filter(|path| {
+                        super::overlays::kustomization(documents, path).is_some()
+                            || self
+                                .kustomizations
+                                .iter()
+                                .any(|manifest| layout::contains(path, &manifest.file))
+                    });
+                self.syncs.extend(paths.map(|path| SyncConfig {
+                    path,
+                    ..sync.clone()
+                }));
+            }
+        }
     }
 
     fn add_instances(&mut self, documents: &Documents) {
@@ -140,7 +235,7 @@ impl Scan {
 }
 
 /// Returns all YAML files, sorted.
-fn yaml_files(documents: &Documents) -> Vec<EcoString> {
+pub(super) fn yaml_files(documents: &Documents) -> Vec<EcoString> {
     let mut files = Vec::new();
     // An unreadable directory is treated as empty.
     let _ = documents.tree().walk("", &mut |path, kind| {
@@ -203,6 +298,7 @@ fn scan_file(documents: &Documents, file: &EcoString) -> Scan {
         .extend(kustomizations.map(|object| Manifest {
             file: file.clone(),
             object,
+            own_directory: None,
             sources: sources.clone(),
         }));
     scan
@@ -214,13 +310,29 @@ pub(super) fn is_kustomization(object: &Object) -> bool {
 
 /// Reads the bootstrap from the objects of a `gotk-sync.yaml`.
 pub(crate) fn gotk_sync(file: &EcoString, objects: &[Arc<Object>]) -> Option<SyncConfig> {
-    let kustomization = objects.iter().find(|object| is_kustomization(object))?;
+    let kustomizations = objects.iter().filter(|object| is_kustomization(object));
+    let mut roots: Vec<OtherRoot> = kustomizations
+        .map(|object| OtherRoot {
+            kustomization: object.clone(),
+            path: text(object.node.path(&["spec", "path"])).unwrap_or_default(),
+            defined_at: file.clone(),
+        })
+        .collect();
+    let applies_file = |root: &OtherRoot| {
+        vfs::normalize(&root.path).is_ok_and(|path| namespace::is_within(file, &path))
+    };
+    let index = roots
+        .iter()
+        .position(applies_file)
+        .or((!roots.is_empty()).then_some(0))?;
+    let main = roots.remove(index);
     Some(SyncConfig {
         file: file.clone(),
-        path: text(kustomization.node.path(&["spec", "path"])).unwrap_or_default(),
+        path: main.path,
         directory: EcoString::new(),
         origin: BootstrapOrigin::GotkSync,
-        kustomization: kustomization.clone(),
+        kustomization: main.kustomization,
+        other_roots: roots,
         source: sources_among(objects),
         version: None,
         unapplied_patches: None,
@@ -273,12 +385,21 @@ fn from_values(file: &EcoString, values: &Node) -> Option<SyncConfig> {
 
 fn from_instance(file: &EcoString, instance: Instance) -> Option<SyncConfig> {
     let sync = instance.sync?;
+    // Terraform or `--set` completes these values.
+    if sync.path.is_empty()
+        && ["url", "endpoint"]
+            .iter()
+            .all(|field| sync.source.node.path(&["spec", field]).is_none())
+    {
+        return None;
+    }
     Some(SyncConfig {
         file: file.clone(),
         path: sync.path,
         directory: EcoString::new(),
         origin: BootstrapOrigin::Instance,
         kustomization: Arc::new(sync.kustomization),
+        other_roots: Vec::new(),
         source: vec![Arc::new(sync.source)],
         version: instance.version,
         unapplied_patches: sync.unapplied_patches,
@@ -302,6 +423,16 @@ impl SyncConfig {
         &self.source
     }
 
+    /// Whether a file is in the directory that the root applies.
+    fn contains(&self, file: &str) -> bool {
+        self.repository_path()
+            .is_some_and(|path| layout::contains(&path, file))
+    }
+
+    fn url(&self) -> Option<EcoString> {
+        self.bootstrap().source.definition?.url
+    }
+
     /// Whether the source is an OCIRepository or Bucket.
     fn is_pushed(&self) -> bool {
         let kind = self
@@ -316,6 +447,7 @@ impl SyncConfig {
         let bootstrap = pair(self.origin, &self.kustomization, &self.source);
         Bootstrap {
             version: self.version.clone(),
+            other_roots: self.other_roots.clone(),
             unapplied_patches: self.unapplied_patches,
             source: RootSource {
                 directory: self.directory.clone(),

@@ -11,6 +11,7 @@ use model::{ComponentKey, Object, Problem};
 use crate::artifact_generator::{GeneratedArtifact, outputs};
 use crate::flux_version::FluxHints;
 use crate::instance::Instance;
+use crate::provisioning::versions::Pin;
 use crate::source::definition::SourceDefinition;
 use crate::spec::component_key;
 use crate::values::Provider;
@@ -26,6 +27,10 @@ pub(crate) struct Definitions {
     pub outputs: Vec<GeneratedArtifact>,
     /// ConfigMaps and Secrets.
     pub values: Vec<Provider>,
+    /// ResourceSetInputProviders.
+    pub input_providers: Vec<Arc<Object>>,
+    /// The Kubernetes version that an upgrade plan installs.
+    pub kubernetes: Option<Pin>,
     /// Registered APIs, as `group/version` and `group/version/Kind`.
     pub apis: Vec<String>,
     /// The Flux version and feature gates.
@@ -62,6 +67,12 @@ impl Definitions {
         }
         self.controllers
             .extend(crate::controllers::defined_by(object));
+        if crate::resource_set::inputs::is_provider(object) {
+            self.input_providers.push(object.clone());
+        }
+        if self.kubernetes.is_none() {
+            self.kubernetes = Pin::from_upgrade_plan(object);
+        }
         self.apis.extend(crate::apis::registered_by(object));
         if let Some(provider) = Provider::of(object) {
             self.values.push(provider);

@@ -5,15 +5,11 @@ use ecow::{EcoString, eco_format};
 use model::{Object, Problem};
 use yaml::Node;
 
+use crate::resource_set::inputs;
 use crate::spec::SOURCE_GROUP;
 
 /// The group and kind of each unsupported generator, and a description of its output.
-const GENERATORS: [(&str, &str, &str); 16] = [
-    (
-        "fluxcd.controlplane.io",
-        "ResourceSet",
-        "objects from its templates",
-    ),
+const GENERATORS: [(&str, &str, &str); 15] = [
     (
         "fluxcd.controlplane.io",
         "ResourceSetInputProvider",
@@ -73,6 +69,9 @@ const POLICY_GROUPS: [&str; 2] = ["kyverno.io", "policies.kyverno.io"];
 /// Returns a problem if `object` is of an unsupported kind or uses an unsupported feature.
 pub(crate) fn check(object: &Object) -> Option<Problem> {
     let identity = &object.identity;
+    if inputs::is_provider(object) && inputs::is_static(&object.node) {
+        return None;
+    }
     let generator = GENERATORS
         .iter()
         .find(|(group, kind, _)| identity.group == *group && identity.kind == *kind);

@@ -5,8 +5,11 @@ mod fields;
 mod merge;
 mod scan;
 
+use std::sync::Arc;
+
 use ecow::{EcoString, eco_format};
 use kustomize::Documents;
+use kustomize::kustomization::Kustomization;
 use vfs::Kind;
 use yaml::{FileId, Node, Span};
 
@@ -103,6 +106,15 @@ fn from_file(documents: &Documents, path: &str) -> Result<Node, Error> {
     }
     kustomization.span = parsed.span;
     Ok(kustomization)
+}
+
+/// Loads a kustomization file, without the unknown fields that the controller drops from a root.
+pub(crate) fn load_leniently(documents: &Documents, path: &str) -> Option<Arc<Kustomization>> {
+    documents.kustomization(path).ok().or_else(|| {
+        Kustomization::decode(&from_file(documents, path).ok()?)
+            .ok()
+            .map(Arc::new)
+    })
 }
 
 /// Returns an empty kustomization.

@@ -26,11 +26,10 @@ pub(crate) fn version(spec: &Node) -> Option<EcoString> {
 
 /// Returns the newest Flux minor version in a manifests artifact, based on its tag.
 fn newest_flux_minor(artifact: &str) -> Option<u32> {
-    let (name, tag) = artifact.rsplit_once(':')?;
+    let (name, tag) = artifact.split('@').next()?.rsplit_once(':')?;
     if !name.ends_with("/flux-operator-manifests") {
         return None;
     }
-    let tag = tag.split('@').next().unwrap_or(tag);
     let mut parts = tag.strip_prefix('v').unwrap_or(tag).split('.');
     let (major, minor) = (parts.next()?, parts.next()?.parse::<u32>().ok()?);
     let (last, newest) = OPERATOR_VERSIONS.last().copied()?;
@@ -55,7 +54,7 @@ mod tests {
             newest_flux_minor(&format!("oci://ghcr.io/c/flux-operator-manifests:{tag}"))
         };
         assert_eq!(of("v0.37.0"), Some(7));
-        assert_eq!(of("v0.45.1"), Some(8));
+        assert_eq!(of("v0.45.1@sha256:0a"), Some(8));
         assert_eq!(of("v0.53.0"), Some(9));
         assert_eq!(of("v0.60.0"), None);
         assert_eq!(of("latest"), None);

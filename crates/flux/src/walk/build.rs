@@ -62,6 +62,9 @@ pub(crate) fn build(workspace: &Workspace<'_>, job: &Job) -> JobResult {
         (Spec::HelmRelease(spec), ComponentInputs::Release(inputs)) => {
             helm_release::build(workspace, &job.key, &job.node, spec, inputs)
         }
+        (Spec::ResourceSet(_), ComponentInputs::ResourceSet(providers)) => {
+            super::resource_set::build(&job.node, providers, &workspace.source_map)
+        }
         _ => JobResult {
             state: State::Opaque("internal error: inputs do not match the kind".into()),
             problems: Vec::new(),

@@ -198,7 +198,7 @@ impl Slot {
         )
     }
 
-    fn plan_with(&self, inputs: Result<ComponentInputs, EcoString>) -> Plan {
+    pub fn plan_with(&self, inputs: Result<ComponentInputs, EcoString>) -> Plan {
         Plan {
             node: self.node.clone(),
             inputs,
@@ -206,7 +206,7 @@ impl Slot {
     }
 
     /// Returns the reason why the component is not built, if any.
-    fn skip_reason(&self) -> Option<EcoString> {
+    pub fn skip_reason(&self) -> Option<EcoString> {
         if self.depth > MAX_DEPTH {
             return Some(eco_format!(
                 "components are nested more than {MAX_DEPTH} levels deep"

@@ -28,7 +28,11 @@ impl Walk<'_> {
         };
         let mut queue = VecDeque::from([ROOT]);
         self.mark_reachable(ROOT);
-        while let Some(index) = queue.pop_front() {
+        let mut other_roots = Vec::new();
+        while let Some(index) = queue
+            .pop_front()
+            .or_else(|| self.next_root().inspect(|root| other_roots.push(*root)))
+        {
             let Some(slot) = self.slots.get(index) else {
                 continue;
             };
@@ -46,11 +50,40 @@ impl Walk<'_> {
             }
         }
         self.hints.or(&FluxHints {
-            version: self.entrypoint.bootstrap.version.clone(),
+            version: self
+                .entrypoint
+                .bootstrap
+                .version
+                .clone()
+                .or_else(|| Some(self.flux_pin.as_ref()?.version.clone())),
             strict: None,
         });
         self.read_controller_flags();
+        for root in other_roots {
+            if let Some(slot) = self.slots.get_mut(root) {
+                slot.parents.clear();
+            }
+        }
         self.record_root_source();
+    }
+
+    /// Visits the next additional root that no component applies.
+    fn next_root(&mut self) -> Option<usize> {
+        let (key, object) = self
+            .entrypoint
+            .bootstrap
+            .other_roots
+            .iter()
+            .find_map(|root| {
+                let key = crate::spec::component_key(&root.kustomization)?;
+                let slot = self
+                    .index
+                    .get(&InCluster::local(key.clone()))
+                    .and_then(|index| self.slots.get(*index));
+                slot.is_none_or(|slot| !slot.reachable)
+                    .then(|| (key, root.kustomization.clone()))
+            })?;
+        self.visit(ROOT, &EcoString::new(), 0, &key, &object)
     }
 
     /// Records that `parent` applies a Flux object. Returns its slot on the first visit in this

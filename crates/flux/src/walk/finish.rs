@@ -12,7 +12,7 @@ use rustc_hash::{FxHashMap, FxHashSet};
 use yaml::Span;
 
 use crate::content::SourceTable;
-use crate::entrypoint::BootstrapOrigin;
+use crate::entrypoint::{BootstrapOrigin, OtherRoot};
 use crate::flux_version;
 use crate::in_cluster::InCluster;
 use crate::values::ValuesSource;
@@ -76,6 +76,7 @@ impl Walk<'_> {
         RenderedEntrypoint {
             entrypoint: self.entrypoint.path.clone(),
             ignored_inputs: Vec::new(),
+            guessed: self.is_guessed(),
             given: self.preexisting(&components),
             sources: all_sources(&sources, &self.charts()),
             assumptions: self.assumptions(),
@@ -83,11 +84,7 @@ impl Walk<'_> {
             strict_substitution: flux_version::is_strict(&self.hints),
             flags: self.flags.clone(),
             components,
-            guessed: matches!(self.entrypoint.bootstrap.origin, BootstrapOrigin::Implied),
-            versions: model::Versions::new(
-                self.workspace.settings.kube_version(&self.entrypoint.path),
-                self.hints.version.as_deref(),
-            ),
+            versions: model::Versions::new(self.kube_version(), self.hints.version.as_deref()),
             ..RenderedEntrypoint::default()
         }
     }
@@ -115,6 +112,13 @@ impl Walk<'_> {
         found
     }
 
+    /// Returns the additional roots that no component applies.
+    fn other_roots(&self) -> impl Iterator<Item = &OtherRoot> {
+        self.entrypoint.bootstrap.other_roots.iter().filter(|root| {
+            reachable(&self.slots).any(|slot| Arc::ptr_eq(&slot.node, &root.kustomization.node))
+        })
+    }
+
     fn is_reachable(&self, index: usize) -> bool {
         self.slots.get(index).is_some_and(|slot| slot.reachable)
     }
@@ -124,13 +128,14 @@ impl Walk<'_> {
         let bootstrap = &self.entrypoint.bootstrap;
         let root = bootstrap.kustomization.identity.clone();
         let source = &bootstrap.source;
-        let mut preexisting = vec![Identity {
+        let namespace = |name: &EcoString| Identity {
             group: EcoString::new(),
             version: "v1".into(),
             kind: "Namespace".into(),
             namespace: EcoString::new(),
-            name: root.namespace.clone(),
-        }];
+            name: name.clone(),
+        };
+        let mut preexisting = vec![namespace(&root.namespace)];
         preexisting.push(Identity {
             group: crate::spec::SOURCE_GROUP.into(),
             version: "v1".into(),
@@ -148,7 +153,14 @@ impl Walk<'_> {
             namespace: source.key.namespace.clone(),
             name,
         }));
+        if source.key.namespace != root.namespace && !source.key.namespace.is_empty() {
+            preexisting.push(namespace(&source.key.namespace));
+        }
         preexisting.push(root);
+        preexisting.extend(
+            self.other_roots()
+                .map(|root| root.kustomization.identity.clone()),
+        );
         preexisting.retain(|identity| !is_rendered(components, identity));
         // helm-controller creates an inline source on demand, so its release never lacks it.
         let inline = components
@@ -178,6 +190,12 @@ impl Walk<'_> {
                 root.namespace,
                 root.name
             )),
+            BootstrapOrigin::Provisioned => Some(eco_format!(
+                "{} creates Kustomization {}/{} for {path}, and {source} points to this repository",
+                bootstrap.defined_at,
+                root.namespace,
+                root.name
+            )),
             BootstrapOrigin::Implied => Some(eco_format!(
                 "Kustomization {}/{} bootstraps {path} (no bootstrap manifest found), and {source} points to this repository",
                 root.namespace,
@@ -202,10 +220,19 @@ impl Walk<'_> {
             .into_iter()
             .chain(pushed)
             .chain(patched)
-            .chain([Assumption {
-                message: flux_version::reason(&self.hints),
+            .chain(self.other_roots().map(|root| Assumption {
+                message: eco_format!(
+                    "{} also creates {} for {} in this cluster",
+                    root.defined_at,
+                    root.kustomization.identity,
+                    root.path
+                ),
+                span: root.kustomization.node.span,
+            }))
+            .chain(self.version_reasons().map(|message| Assumption {
+                message,
                 span: Span::NONE,
-            }])
+            }))
             .collect()
     }
 }

@@ -15,6 +15,7 @@ use crate::content::{CompositeArtifact, SourceTable};
 use crate::entrypoint::{BootstrapOrigin, Entrypoint, RootSource};
 use crate::flux_version::FluxHints;
 use crate::in_cluster::InCluster;
+use crate::provisioning::versions::{self, Pin, Product};
 use crate::values::Values;
 use crate::walk::build::{self, Job};
 use crate::walk::component::{Cluster, Slot};
@@ -33,6 +34,10 @@ pub(crate) struct Walk<'a> {
     capabilities: FxHashMap<EcoString, Arc<helm::Capabilities>>,
     pub hints: FluxHints,
     pub flags: model::ControllerFlags,
+    /// The Flux version in the provisioning files.
+    pub flux_pin: Option<Pin>,
+    /// The Kubernetes version in the provisioning files.
+    pub kubernetes_pin: Option<Pin>,
     /// Whether the root and its source are explicit or have already been inferred.
     pub inferred: bool,
     /// The first Flux object that exceeded the component limit.
@@ -52,7 +57,7 @@ struct Plans {
 }
 
 impl<'a> Walk<'a> {
-    pub fn new(workspace: &'a Workspace<'a>, entrypoint: Entrypoint) -> Self {
+    pub fn new(workspace: &'a Workspace<'a>, entrypoint: Entrypoint, pins: &[Pin]) -> Self {
         let mut walk = Walk {
             workspace,
             slots: Vec::new(),
@@ -61,6 +66,8 @@ impl<'a> Walk<'a> {
             capabilities: FxHashMap::default(),
             hints: FluxHints::default(),
             flags: model::ControllerFlags::default(),
+            flux_pin: versions::select(pins, Product::Flux, &entrypoint.path),
+            kubernetes_pin: versions::select(pins, Product::Kubernetes, &entrypoint.path),
             over_limit: None,
             inferred: entrypoint.bootstrap.origin != BootstrapOrigin::Implied,
             entrypoint,
@@ -128,9 +135,14 @@ impl<'a> Walk<'a> {
             .filter(|(_, slot)| slot.reachable)
         {
             let (mut plan, missing) = match &slot.spec {
+                Spec::Kustomization(_) if self.root_may_substitute_path(slot) => (
+                    slot.plan_with(Err("its path contains an unknown value".into())),
+                    false,
+                ),
                 Spec::Kustomization(spec) => {
                     slot.plan_kustomization(index, spec, &mut sources, &values, strict)
                 }
+                Spec::ResourceSet(_) => slot.plan_resource_set(&self.slots),
                 Spec::HelmRelease(spec) => {
                     let before = self.capabilities.get(&slot.target_cluster);
                     let capabilities = apis.capabilities(&slot.target_cluster, before);
@@ -193,7 +205,7 @@ impl<'a> Walk<'a> {
     /// `externals.crdGroups`.
     fn apis(&self) -> Apis {
         let settings = self.workspace.settings;
-        let mut apis = Apis::new(settings, &self.entrypoint.path);
+        let mut apis = Apis::new(self.kube_version());
         for slot in reachable(&self.slots) {
             apis.add(&slot.target_cluster, &slot.definitions.apis);
             let declared = slot.api_queries.declared(&settings.crd_groups);
@@ -277,7 +289,7 @@ fn chart_loads_first(jobs: Vec<(usize, Job)>) -> Vec<(usize, Job)> {
             .chart
             .as_ref()
             .is_ok_and(|request| charts.insert(FxBuildHasher.hash_one(request))),
-        ComponentInputs::Kustomization(_) => false,
+        ComponentInputs::Kustomization(_) | ComponentInputs::ResourceSet(_) => false,
     };
     let (mut first, rest): (Vec<_>, Vec<_>) = jobs.into_iter().partition(loads);
     first.extend(rest);

@@ -6,19 +6,24 @@ mod component;
 mod discover;
 mod finish;
 mod fixpoint;
+mod guesses;
 mod helm_release;
 mod plan;
+mod resource_set;
 mod root;
+mod versions;
 
 use std::sync::Arc;
 
+use ecow::EcoString;
 use model::{RenderedEntrypoint, Repository};
 use rayon::prelude::*;
 use vfs::Tree;
 use yaml::SourceMap;
 
 use crate::build_inputs::BuildInputs;
-use crate::entrypoint::entrypoints;
+use crate::entrypoint::discovery::Discovery;
+use crate::provisioning::Provisioning;
 use crate::walk::fixpoint::Walk;
 use crate::workspace::Workspace;
 use crate::{Progress, Settings};
@@ -35,32 +40,48 @@ pub fn render(
     settings: &Settings,
     progress: &(dyn Fn(Progress<'_>) + Sync),
 ) -> Repository {
-    let args = config::ControllerArgs::default();
-    render_with_args(tree, source_map, settings, args, progress)
+    render_with_args(
+        tree,
+        source_map,
+        settings,
+        config::ControllerArgs::default(),
+        &[],
+        progress,
+    )
 }
 
 /// Like [`render`], with controller arguments that are set outside the repository.
+///
+/// Also renders the entrypoints in `directories`, which are normalised paths.
+/// A directory that is an entrypoint, or contains none, is rendered as an entrypoint.
 pub fn render_with_args(
     tree: Tree,
     source_map: Arc<SourceMap>,
     settings: &Settings,
     controller_args: config::ControllerArgs,
+    directories: &[EcoString],
     progress: &(dyn Fn(Progress<'_>) + Sync),
 ) -> Repository {
     let mut workspace = Workspace::new(tree.clone(), source_map.clone(), settings);
     workspace.controller_args = controller_args;
-    let (mut worlds, build_inputs): (Vec<RenderedEntrypoint>, Vec<Vec<BuildInputs>>) =
-        match workspace.repository() {
-            Ok(documents) => entrypoints(&documents, &settings.entrypoints)
-                .into_par_iter()
-                .map(|entrypoint| {
-                    progress(Progress::Entrypoint(&entrypoint.path));
-                    Walk::new(&workspace, entrypoint).run(progress)
-                })
-                .unzip(),
-            // An unreadable tree has no entrypoints.
-            Err(_) => Default::default(),
+    // An unreadable tree has no entrypoints.
+    let Ok(artifact) = workspace.repository() else {
+        return Repository {
+            texts: source_map,
+            worlds: Vec::new(),
         };
+    };
+    let provisioning = Provisioning::search(&tree, &artifact);
+    let (entrypoints, requested) = Discovery::new(&workspace, artifact, &provisioning.roots)
+        .resolve(&settings.entrypoints, directories);
+    let (mut worlds, build_inputs): (Vec<RenderedEntrypoint>, Vec<Vec<BuildInputs>>) = entrypoints
+        .into_par_iter()
+        .map(|entrypoint| {
+            progress(Progress::Entrypoint(&entrypoint.path));
+            Walk::new(&workspace, entrypoint, &provisioning.pins).run(progress)
+        })
+        .unzip();
+    guesses::drop_nested(&mut worlds, &source_map, &requested);
     let reached = build_inputs
         .iter()
         .flatten()

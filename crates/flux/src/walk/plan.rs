@@ -30,6 +30,7 @@ impl Plan {
             (Ok(ComponentInputs::Release(a)), Ok(ComponentInputs::Release(b))) => {
                 a.is_same(b, apis)
             }
+            (Ok(ComponentInputs::ResourceSet(a)), Ok(ComponentInputs::ResourceSet(b))) => a == b,
             (Err(a), Err(b)) => a == b,
             _ => false,
         };
@@ -42,6 +43,8 @@ impl Plan {
 pub(crate) enum ComponentInputs {
     Kustomization(KustomizationInputs),
     Release(helm_release::ReleaseInputs),
+    /// The selected input providers.
+    ResourceSet(Vec<Arc<Node>>),
 }
 
 /// The resolved inputs of a Kustomization.

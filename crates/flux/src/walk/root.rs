@@ -8,14 +8,39 @@ use yaml::Node;
 
 use crate::entrypoint::BootstrapOrigin;
 use crate::in_cluster::InCluster;
-use crate::spec;
+use crate::walk::component::Slot;
 use crate::walk::fixpoint::{ROOT, Walk};
 use crate::walk::plan::{ComponentInputs, Plan};
+use crate::{layout, spec};
 
 impl Walk<'_> {
+    /// Whether no manifest defines the root, so that its spec is not fully known.
+    pub(super) fn is_guessed(&self) -> bool {
+        matches!(
+            self.entrypoint.bootstrap.origin,
+            BootstrapOrigin::Implied | BootstrapOrigin::Provisioned
+        )
+    }
+
+    /// Whether a guessed root applies this Kustomization and may define the variables in its path.
+    /// A Kustomization that defines one itself mistakenly expects it to apply to its own spec.
+    pub(super) fn root_may_substitute_path(&self, slot: &Slot) -> bool {
+        let path = slot.node.str_at(&["spec", "path"]).unwrap_or_default();
+        let mut own = slot
+            .node
+            .path(&["spec", "postBuild", "substitute"])
+            .into_iter()
+            .flat_map(Node::entries)
+            .filter_map(|entry| entry.key.text());
+        self.is_guessed()
+            && slot.depth == 1
+            && path.contains("${")
+            && !own.any(|name| path.contains(&format!("${{{name}}}")))
+    }
+
     /// Sets the root's Flux object, overriding its path with the entrypoint.
     pub(super) fn define_root(&mut self, object: &Arc<Object>) {
-        let has_manifest = self.entrypoint.bootstrap.origin != BootstrapOrigin::Implied;
+        let has_manifest = !self.is_guessed();
         let path = self.entrypoint.path_in_source();
         let spec_path = spec::text(object.node.path(&["spec", "path"])).unwrap_or_default();
         let same = vfs::normalize(&spec_path).is_ok_and(|spec_path| spec_path == path);
@@ -63,11 +88,22 @@ impl Walk<'_> {
         let Ok(documents) = self.workspace.repository() else {
             return;
         };
+        // If no path resolves from the repository's root, a subdirectory is published on its own.
+        let resolves = |base: &str, object: &Object| {
+            path_of(object).is_some_and(|path| {
+                !path.is_empty() && layout::is_directory(documents.tree(), base, &path)
+            })
+        };
+        let directory = layout::ancestors(&self.entrypoint.path)
+            .find(|base| {
+                kustomizations
+                    .clone()
+                    .any(|(_, object)| resolves(base, object))
+            })
+            .unwrap_or_default();
         let mut votes: Vec<(model::SourceKey, usize)> = Vec::new();
         for (_, object) in &mut kustomizations {
-            let is_local = path_of(object)
-                .is_some_and(|path| !path.is_empty() && documents.tree().probe(&path).is_some());
-            if !is_local {
+            if !resolves(directory, object) {
                 continue;
             }
             let source = crate::entrypoint::source_of(object);
@@ -81,7 +117,10 @@ impl Walk<'_> {
         // Ties go to the default source, then to the first.
         votes.sort_by_key(|(key, count)| (std::cmp::Reverse(*count), *key != default_source));
         if let Some((key, _)) = votes.into_iter().next() {
-            *bootstrap = crate::entrypoint::implied_from(&self.entrypoint.path, key);
+            bootstrap.kustomization =
+                crate::entrypoint::implied_from(&self.entrypoint.path, key.clone()).kustomization;
+            bootstrap.source.key = key;
+            bootstrap.source.directory = directory.into();
             let root = bootstrap.kustomization.clone();
             self.define_root(&root);
         }
@@ -107,6 +146,7 @@ impl Walk<'_> {
     pub(super) fn fall_back_to_repository(&self, plan: &mut Plan) {
         let path = &self.entrypoint.path;
         if let Ok(ComponentInputs::Kustomization(inputs)) = &mut plan.inputs
+            && self.entrypoint.bootstrap.source.directory.is_empty()
             && inputs.documents.tree().probe(path).is_none()
             && self.workspace.has_directory(path)
             && let Ok(repository) = self.workspace.repository()

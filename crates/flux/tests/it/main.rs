@@ -2,10 +2,12 @@
 
 #![cfg(test)]
 
+mod discovery;
 mod entrypoints;
 mod helm_releases;
 mod layering;
 mod recursion;
+mod resource_sets;
 mod sources;
 mod support;
 mod tags;

@@ -262,11 +262,11 @@ fn unbounded_recursion_stops_at_the_depth_limit() {
 
 #[test]
 fn unsupported_generators_are_reported() {
-    let set = "apiVersion: fluxcd.controlplane.io/v1\nkind: ResourceSet\nmetadata: {name: tenants, namespace: flux-system}\nspec: {resourcesTemplate: ''}\n";
+    let set = "apiVersion: templates.weave.works/v1alpha1\nkind: GitOpsSet\nmetadata: {name: tenants, namespace: flux-system}\nspec: {templates: []}\n";
     let rendered = render(&[("cluster/set.yaml", set)]);
     assert_eq!(
         problems(&rendered, "flux-system/flux-system"),
-        ["gap: ResourceSet creates objects from its templates"]
+        ["gap: GitOpsSet creates objects from its templates"]
     );
 }
 

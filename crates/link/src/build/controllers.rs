@@ -36,6 +36,8 @@ impl Controllers {
         match kind {
             ComponentKind::Kustomization => self.kustomize,
             ComponentKind::HelmRelease => self.helm,
+            // The operator's workers are not modelled.
+            ComponentKind::ResourceSet => usize::MAX,
         }
     }
 }

@@ -24,6 +24,7 @@ pub(crate) fn of(at: usize, component: &Component, exports: &Exports) -> Vec<Imp
         seen: FxHashMap::default(),
     };
     imports.depends_on();
+    imports.resource_set();
     imports.flux_object();
     for (position, object) in by_identity(component) {
         if apply_policy(object).applied {
@@ -56,6 +57,48 @@ impl Imports<'_> {
             };
             self.require_to_start(cause, ResourceRef::component(&key), dependency.span);
         }
+    }
+
+    /// Imports the dependencies of a ResourceSet and the originals of the objects that it copies.
+    fn resource_set(&mut self) {
+        let Some(spec) = self.component.resource_set() else {
+            return;
+        };
+        for dependency in &spec.dependencies {
+            self.object_dependency(dependency);
+        }
+        for (_, object) in by_identity(self.component) {
+            if let Some(original) = object.copied_from() {
+                self.reference(Cause::Values, "", &original);
+            }
+        }
+    }
+
+    fn object_dependency(&mut self, dependency: &model::ObjectDependency) {
+        let target = &dependency.reference;
+        let (group, _) =
+            kubeapi::split_api_version(target.api_version.as_deref().unwrap_or_default());
+        let resource_ref = self.in_target_cluster(health_item(group, target));
+        // The bootstrap installs Flux and its CRDs.
+        if target.kind == "FluxInstance"
+            || resource_ref
+                .item
+                .defined_group()
+                .is_some_and(kubeapi::is_flux)
+        {
+            return;
+        }
+        // A controller may create an object that has no manifest, as with a health check.
+        let is_rendered = !self.exports.producers(&resource_ref).is_empty();
+        let cause = match kubeapi::is_flux(group) || (is_rendered && !dependency.ready) {
+            true => Cause::DependsOn {
+                ready_expr: !dependency.ready,
+            },
+            false => Cause::HealthCheck,
+        };
+        let mut import = self.import(cause, resource_ref, Phase::Start, target.span);
+        import.reference = Some(target.clone());
+        self.push(import);
     }
 
     fn flux_object(&mut self) {
@@ -197,7 +240,12 @@ impl Imports<'_> {
 
     fn object(&mut self, position: usize, object: &Object) {
         let identity = &object.identity;
-        let applied = match is_late(object) {
+        // An earlier step may install what a later one requires.
+        let has_steps = self
+            .component
+            .resource_set()
+            .is_some_and(|spec| spec.has_steps);
+        let applied = match is_late(object) || has_steps {
             true => Phase::Ready,
             false => Phase::Applied,
         };

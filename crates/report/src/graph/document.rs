@@ -152,6 +152,8 @@ enum NodeKindName {
     Kustomization,
     /// A HelmRelease.
     HelmRelease,
+    /// A ResourceSet of the Flux Operator.
+    ResourceSet,
     /// A required resource that nothing creates.
     #[serde(rename = "missing")]
     Missing,
@@ -200,6 +202,7 @@ fn entrypoint(diagram: &Diagram) -> GraphResult {
                 kind: match node.kind {
                     Some(ComponentKind::Kustomization) => NodeKindName::Kustomization,
                     Some(ComponentKind::HelmRelease) => NodeKindName::HelmRelease,
+                    Some(ComponentKind::ResourceSet) => NodeKindName::ResourceSet,
                     None => NodeKindName::Missing,
                 },
                 namespace: node.kind.map(|_| node.namespace.to_string()),

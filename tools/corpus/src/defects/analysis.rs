@@ -45,6 +45,8 @@ pub struct ReleaseOrigin {
 pub struct Found {
     /// The rule's id.
     pub rule: &'static str,
+    /// Whether its severity is error.
+    pub is_error: bool,
     /// The components, as `namespace/name` of any kind.
     pub components: Vec<String>,
     /// The file it points at.
@@ -150,6 +152,7 @@ fn found(finding: &Finding, texts: &SourceMap) -> Vec<Found> {
         .collect();
     let one = |span: Option<Span>, text: String| Found {
         rule: finding.rule,
+        is_error: finding.severity == lint::Severity::Error,
         components: finding
             .components
             .iter()

@@ -20,6 +20,9 @@ use tally::Tally;
 /// The required pass rate among runnable rows, in percent.
 const NEEDED: f64 = 98.0;
 
+/// The required share of errors among the defects found, in percent.
+const NEEDED_ERRORS: f64 = 90.0;
+
 /// Runs the rows, optionally filtered by repository or kind. `--git DIR` contains the Git
 /// directories.
 pub fn command(mut args: Args) -> Result<(), String> {
@@ -50,9 +53,14 @@ pub fn command(mut args: Args) -> Result<(), String> {
             tally.add(row, broken, fixed, proof);
         }
     }
-    let percent = tally.print();
+    let (percent, errors) = tally.print();
     if percent < NEEDED {
         return Err(format!("{percent:.1} % is less than {NEEDED} %"));
+    }
+    if errors < NEEDED_ERRORS {
+        return Err(format!(
+            "{errors:.1} % errors is less than {NEEDED_ERRORS} %"
+        ));
     }
     Ok(())
 }

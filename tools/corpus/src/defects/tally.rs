@@ -14,6 +14,8 @@ pub struct Tally {
     kinds: BTreeMap<String, Counts>,
     not_run: BTreeMap<String, usize>,
     misses: Vec<String>,
+    /// Rows that are reported as errors.
+    errors: usize,
 }
 
 /// Rows of one kind.
@@ -75,6 +77,20 @@ impl Tally {
         } else if named || shadowed {
             counts.named += 1;
             counts.shadowed += usize::from(!named);
+            let mut reports = broken.found.iter().filter(|found| match named {
+                true => row.is_reported_by(found),
+                false => found.rule == "FL-G008",
+            });
+            if reports.clone().any(|found| found.is_error) {
+                self.errors += 1;
+            } else {
+                let text = reports.next().map_or("", |found| &found.text);
+                self.misses.push(format!(
+                    "{}\n    not an error at {}: {text}",
+                    title(row),
+                    row.broken
+                ));
+            }
         } else if row.is_unreached(broken) {
             counts.unreached += 1;
         } else {
@@ -83,8 +99,9 @@ impl Tally {
         }
     }
 
-    /// Prints the results and returns the pass rate among runnable rows, in percent.
-    pub fn print(&self) -> f64 {
+    /// Prints the results and returns the percentage of runnable rows that are found, and the
+    /// percentage of those that are errors.
+    pub fn print(&self) -> (f64, f64) {
         for miss in &self.misses {
             println!("{miss}");
         }
@@ -111,7 +128,9 @@ impl Tally {
         let well = total.named + total.unreached;
         let percent = 100.0 * well as f64 / total.run().max(1) as f64;
         println!("{well} of {} runnable rows: {percent:.1} %", total.run());
-        percent
+        let errors = 100.0 * self.errors as f64 / well.max(1) as f64;
+        println!("{} of those are errors: {errors:.1} %", self.errors);
+        (percent, errors)
     }
 }
 

@@ -2,7 +2,6 @@
 
 use ecow::{EcoString, eco_format};
 use link::{Linked, Workers};
-use model::ComponentKind;
 
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, legacy, phrases};
 
@@ -34,7 +33,7 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
             report = report.detail(eco_format!(
                 "{} can hold a worker at the same time while waiting for components that also \
                  need one",
-                phrases::count(pool.held, noun(pool.kind))
+                phrases::count(pool.held, pool.kind.name())
             ));
         }
         report.help(help(pool)).done();
@@ -58,21 +57,11 @@ fn message(pool: &Workers) -> EcoString {
 }
 
 fn help(pool: &Workers) -> EcoString {
-    let key = match pool.kind {
-        ComponentKind::Kustomization => "kustomize",
-        ComponentKind::HelmRelease => "helm",
-    };
+    let key = pool.kind.renderer();
     eco_format!(
         "set `--concurrent={}` on {} to avoid this; if it already has more workers, set \
          `controllers.concurrent.{key}` in the fluxlint configuration",
         pool.enough,
         pool.controller
     )
-}
-
-fn noun(kind: ComponentKind) -> &'static str {
-    match kind {
-        ComponentKind::Kustomization => "Kustomization",
-        ComponentKind::HelmRelease => "HelmRelease",
-    }
 }

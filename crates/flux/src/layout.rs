@@ -1,0 +1,164 @@
+//! Conventions in the directory names of repositories.
+
+use ecow::EcoString;
+use vfs::{Kind, Tree};
+
+/// Directories that contain test data, examples, templates or retired manifests.
+const FIXTURES: [&str; 16] = [
+    "archive",
+    "archived",
+    "attic",
+    "deprecated",
+    "docs",
+    "examples",
+    "fixtures",
+    "node_modules",
+    "samples",
+    "template",
+    "templates",
+    "test-data",
+    "test-fixtures",
+    "testdata",
+    "tests",
+    "vendor",
+];
+
+/// Names that show that a neighbouring `test` directory is an environment.
+const ENVIRONMENTS: [&str; 9] = [
+    "dev",
+    "development",
+    "live",
+    "main",
+    "prd",
+    "prod",
+    "production",
+    "stage",
+    "staging",
+];
+
+/// Words in paths that do not identify a cluster.
+const GENERIC: [&str; 12] = [
+    "",
+    "apps",
+    "base",
+    "bootstrap",
+    "cluster",
+    "clusters",
+    "config",
+    "flux",
+    "k8s",
+    "kube",
+    "kubernetes",
+    "system",
+];
+
+/// Maximum number of directories that a path with variables expands to.
+const MAX_MATCHES: usize = 256;
+
+/// Whether `path` is `ancestor` or inside it. The empty path contains all others.
+pub(crate) fn contains(ancestor: &str, path: &str) -> bool {
+    ancestor.is_empty()
+        || path
+            .strip_prefix(ancestor)
+            .is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
+}
+
+/// Returns the directory that contains `path`.
+pub(crate) fn parent(path: &str) -> &str {
+    path.rsplit_once('/').map_or("", |(parent, _)| parent)
+}
+
+/// Returns the ancestors of a path, outermost first.
+pub(crate) fn ancestors(path: &str) -> impl Iterator<Item = &str> {
+    let ends = path.match_indices('/').map(|(index, _)| index);
+    std::iter::once("").chain(ends.filter_map(|end| path.get(..end)))
+}
+
+/// Whether `path`, relative to `base`, is a directory.
+pub(crate) fn is_directory(tree: &Tree, base: &str, path: &str) -> bool {
+    vfs::join(base, path).is_ok_and(|path| tree.probe(&path) == Some(Kind::Directory))
+}
+
+/// Whether the part of `directory` below `scope` marks it as something that no cluster runs.
+pub(crate) fn is_fixture(tree: &Tree, scope: &str, directory: &str) -> bool {
+    let relative = directory.strip_prefix(scope).unwrap_or(directory);
+    let is_test = scope.is_empty() && (contains("test", directory) || contains("e2e", directory));
+    relative
+        .split('/')
+        .any(|name| FIXTURES.contains(&name.trim_matches(['.', '_'])))
+        || (is_test && !ENVIRONMENTS.iter().any(|name| is_directory(tree, "", name)))
+}
+
+/// Whether a directory is named as a base that clusters share.
+pub(crate) fn is_shared(directory: &str) -> bool {
+    let name = directory.rsplit('/').next().unwrap_or_default();
+    matches!(name.trim_matches('_'), "base" | "common" | "shared")
+}
+
+/// Counts the words that identify the cluster of `entrypoint` and also occur in `path`.
+pub(crate) fn affinity(entrypoint: &str, path: &str) -> usize {
+    const SEPARATORS: [char; 4] = ['/', '-', '_', '.'];
+    let path = path.trim_end_matches("main.tf");
+    let words = entrypoint
+        .split(SEPARATORS)
+        .filter(|word| !GENERIC.contains(word));
+    words
+        .filter(|word| path.split(SEPARATORS).any(|other| other == *word))
+        .count()
+}
+
+/// Whether a string contains a shell or template variable.
+pub(crate) fn has_variable(text: &str) -> bool {
+    text.contains(['$', '{'])
+}
+
+/// Returns the directories that `pattern` matches if each variable stands for part of one name.
+/// A pattern that consists only of variables matches nothing.
+pub(crate) fn expand(tree: &Tree, pattern: &str) -> Vec<EcoString> {
+    let Ok(pattern) = vfs::normalize(pattern) else {
+        return Vec::new();
+    };
+    if pattern.split('/').all(has_variable) {
+        return Vec::new();
+    }
+    let mut found = Vec::new();
+    let segments: Vec<&str> = pattern.split('/').collect();
+    // An unreadable directory is treated as empty.
+    let _ = tree.walk("", &mut |path, kind| {
+        let is_match = kind == Kind::Directory
+            && found.len() < MAX_MATCHES
+            && segments
+                .iter()
+                .zip(path.split('/'))
+                .all(|(segment, name)| matches_name(segment, name));
+        let is_complete = path.split('/').count() == segments.len();
+        if is_match && is_complete {
+            found.push(EcoString::from(path));
+        }
+        is_match && !is_complete
+    });
+    found.sort();
+    found
+}
+
+/// Returns the ancestor of `file` that `pattern` matches, as in [`expand`].
+pub(crate) fn matching_ancestor(pattern: &str, file: &str) -> Option<EcoString> {
+    let pattern = vfs::normalize(pattern).ok()?;
+    let ancestor = ancestors(file).nth(pattern.split('/').count())?;
+    let mut pairs = pattern.split('/').zip(ancestor.split('/'));
+    let is_match = pairs.all(|(segment, name)| matches_name(segment, name));
+    (is_match && !pattern.split('/').all(has_variable)).then(|| ancestor.into())
+}
+
+fn matches_name(pattern: &str, name: &str) -> bool {
+    let Some((prefix, rest)) = pattern.split_once(['$', '{']) else {
+        return pattern == name;
+    };
+    let suffix = rest
+        .rsplit_once(['}', ')'])
+        .map_or("", |(_, suffix)| suffix);
+    !is_shared(name)
+        && name
+            .strip_prefix(prefix)
+            .is_some_and(|name| name.ends_with(suffix))
+}

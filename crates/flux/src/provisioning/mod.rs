@@ -1,0 +1,116 @@
+//! Searches the files that create clusters and install Flux: scripts, Terraform, Bicep and
+//! machine configurations. They are never executed.
+//!
+//! These files may contain credentials, so results name a file and line but have no span.
+
+pub(crate) mod roots;
+pub(crate) mod versions;
+
+use ecow::EcoString;
+use kustomize::Documents;
+use rayon::prelude::*;
+use vfs::{Kind, Tree};
+
+use crate::layout;
+use roots::RootGroup;
+use versions::Pin;
+
+/// Size in bytes above which a file is not searched.
+const MAX_FILE_SIZE: usize = 256 << 10;
+
+/// The results of the search, ordered by file name.
+#[derive(Default)]
+pub(crate) struct Provisioning {
+    /// Kustomizations that are created without a manifest.
+    pub roots: Vec<RootGroup>,
+    /// Pinned versions.
+    pub pins: Vec<Pin>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Format {
+    Script,
+    /// Terraform or Bicep.
+    Infrastructure,
+    Yaml,
+    Readme,
+}
+
+impl Format {
+    fn of(path: &str) -> Option<Self> {
+        let path = path.to_ascii_lowercase();
+        match path.rsplit(['/', '.']).next()? {
+            "sh" | "bash" | "env" | "makefile" | "mk" | "justfile" | "just" => Some(Self::Script),
+            "yaml" | "yml" if path.contains("taskfile") => Some(Self::Script),
+            "yaml" | "yml" | "j2" => Some(Self::Yaml),
+            "tf" | "tfvars" | "tofu" | "hcl" | "bicep" => Some(Self::Infrastructure),
+            _ => (path == "readme.md").then_some(Self::Readme),
+        }
+    }
+}
+
+impl Provisioning {
+    /// Searches the whole checkout. Files in `artifact` are read through its cache.
+    pub fn search(checkout: &Tree, artifact: &Documents) -> Self {
+        let found: Vec<Self> = files(checkout)
+            .par_iter()
+            .filter_map(|(path, format)| {
+                let bytes = artifact.bytes(path).or_else(|_| checkout.read(path));
+                let bytes = bytes.ok().filter(|bytes| bytes.len() <= MAX_FILE_SIZE)?;
+                let text = std::str::from_utf8(&bytes).ok()?;
+                Some(Self {
+                    roots: roots::find(path, *format, text),
+                    pins: versions::find(path, *format, text),
+                })
+            })
+            .collect();
+        let mut all = Self::default();
+        for part in found {
+            all.roots.extend(part.roots);
+            all.pins.extend(part.pins);
+        }
+        all
+    }
+}
+
+/// Lists the files to search. Hidden directories hold CI jobs, whose clusters are disposable.
+fn files(tree: &Tree) -> Vec<(EcoString, Format)> {
+    let mut files = Vec::new();
+    // An unreadable directory is treated as empty.
+    let _ = tree.walk("", &mut |path, kind| {
+        if kind == Kind::File {
+            files.extend(Format::of(path).map(|format| (EcoString::from(path), format)));
+            return false;
+        }
+        let name = path.rsplit('/').next().unwrap_or(path);
+        (!name.starts_with('.') || name == ".taskfiles") && !layout::is_fixture(tree, "", path)
+    });
+    files.sort_by(|a, b| a.0.cmp(&b.0));
+    files
+}
+
+fn mentions(text: &str, needle: &str) -> bool {
+    memchr::memmem::find(text.as_bytes(), needle.as_bytes()).is_some()
+}
+
+/// Iterates over the lines that are not comments, trimmed and numbered from 1.
+fn lines(text: &str) -> impl Iterator<Item = (usize, &str)> + Clone {
+    (1..)
+        .zip(text.lines().map(str::trim))
+        .filter(|(_, line)| !line.starts_with('#') && !line.starts_with("//"))
+}
+
+/// Splits `key: value` or `key = value`. The key is unquoted, and the value is as written.
+fn assignment(line: &str) -> Option<(&str, &str)> {
+    let (key, value) = line.split_once([':', '='])?;
+    let key = key
+        .trim_end_matches([' ', '?'])
+        .trim_end_matches(" string")
+        .rsplit(' ')
+        .next()?;
+    Some((unquote(key), value.trim_start_matches([' ', '='])))
+}
+
+fn unquote(text: &str) -> &str {
+    text.trim_matches(['"', '\''])
+}

@@ -1,0 +1,134 @@
+//! Renders the ResourceSets of the Flux Operator.
+
+pub(crate) mod inputs;
+mod template;
+
+use std::sync::Arc;
+
+use ecow::EcoString;
+use helm::Data;
+use model::{Fault, Object, Problem};
+use rustc_hash::FxHashSet;
+use yaml::{Node, SourceMap, Span};
+
+use crate::build::{Outcome, decode};
+use crate::spec::{is_disabled_for_operator, items};
+use template::Template;
+
+/// Maximum number of objects that one ResourceSet generates, including duplicates.
+const MAX_OBJECTS: usize = 100_000;
+
+/// The result of rendering a ResourceSet.
+pub(crate) struct Generated {
+    pub outcome: Outcome,
+    pub objects: Vec<Arc<Object>>,
+    pub problems: Vec<Problem>,
+}
+
+/// The reason why rendering stopped.
+enum RenderError {
+    /// The operator fails with this message.
+    Failed(EcoString, Span),
+    /// A limit of fluxlint was reached.
+    Limit,
+}
+
+/// Renders the ResourceSet `object` with the input providers that it selects.
+pub(crate) fn render(object: &Node, providers: &[Arc<Node>], source_map: &SourceMap) -> Generated {
+    let spec = object.get("spec").unwrap_or(object);
+    let mut nodes = Vec::new();
+    let mut problems = Vec::new();
+    let result = inputs::combine(object, providers)
+        .and_then(|sets| generate(spec, &sets, source_map, &mut nodes));
+    let has_unknown = |node: &Node| yaml::unknown::contains(&yaml::to_json(node));
+    let incomplete = |reason: &str| match nodes.is_empty() {
+        true => Outcome::Opaque(reason.into()),
+        false => Outcome::Partial(reason.into()),
+    };
+    let outcome = match result {
+        Ok(()) if providers.iter().all(|provider| inputs::is_static(provider)) => Outcome::Rendered,
+        Ok(()) => incomplete("its inputs are unknown: a provider fetches them at run time"),
+        Err(RenderError::Limit) => {
+            problems.push(Problem::RenderGap {
+                what: "ResourceSet templates beyond the size limit".into(),
+                span: object.span,
+            });
+            Outcome::Opaque("its templates exceed the size limit".into())
+        }
+        Err(_) if has_unknown(spec) || providers.iter().any(|provider| has_unknown(provider)) => {
+            incomplete("its templates cannot be rendered with unknown values")
+        }
+        Err(RenderError::Failed(message, span)) => {
+            problems.push(Problem::Build {
+                message,
+                span: Some(span),
+                fault: Fault::Other,
+                lost: Vec::new(),
+            });
+            Outcome::Failed
+        }
+    };
+    if matches!(outcome, Outcome::Opaque(_)) {
+        nodes.clear();
+    }
+    if let Some(second) = items(spec.get("steps")).nth(1) {
+        problems.push(Problem::RenderGap {
+            what: "the order of a ResourceSet's steps".into(),
+            span: second.span,
+        });
+    }
+    Generated {
+        outcome,
+        objects: applied_objects(nodes, spec),
+        problems,
+    }
+}
+
+/// Executes each template with each input set.
+fn generate(
+    spec: &Node,
+    sets: &[Data],
+    source_map: &SourceMap,
+    nodes: &mut Vec<Node>,
+) -> Result<(), RenderError> {
+    if sets.is_empty() {
+        return Ok(());
+    }
+    let mut budget = gotmpl::Limits {
+        trace: true,
+        bytes: 64 << 20,
+        ..gotmpl::Limits::default()
+    };
+    for step in std::iter::once(spec).chain(items(spec.get("steps"))) {
+        let resources = items(step.get("resources")).map(Template::from_resource);
+        let text = step
+            .get("resourcesTemplate")
+            .map(|text| Template::from_text(text, source_map));
+        for template in resources.chain(text) {
+            let template = template?;
+            for set in sets {
+                template.execute(set, &mut budget, nodes)?;
+                if nodes.len() > MAX_OBJECTS {
+                    return Err(RenderError::Limit);
+                }
+            }
+        }
+    }
+    Ok(())
+}
+
+/// Drops disabled objects and all but the first of each identity, and adds `commonMetadata`. The data
+/// of a copy is unknown, because the operator reads it from the cluster.
+fn applied_objects(mut nodes: Vec<Node>, spec: &Node) -> Vec<Arc<Object>> {
+    let mut seen = FxHashSet::default();
+    nodes.retain(|node| !is_disabled_for_operator(node) && seen.insert(decode::identity(node)));
+    for node in &mut nodes {
+        decode::add_common_metadata(node, spec);
+        if let Some(original) = Object::new(node.clone()).and_then(|object| object.copied_from()) {
+            let data = yaml::unknown::marker(&format!("{}/{}", original.namespace, original.name));
+            node.insert("data", Node::string(data).at(original.span));
+        }
+        yaml::unknown::mark(node);
+    }
+    decode::objects(nodes)
+}

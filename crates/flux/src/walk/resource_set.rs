@@ -1,0 +1,51 @@
+//! Plans and builds one ResourceSet during the walk.
+
+use std::sync::Arc;
+
+use yaml::{Node, SourceMap};
+
+use crate::apis::ApiQueries;
+use crate::extract::extract;
+use crate::ignored_input::Usage;
+use crate::resource_set::{inputs, render};
+use crate::walk::build::{JobResult, state};
+use crate::walk::component::Slot;
+use crate::walk::fixpoint::reachable;
+use crate::walk::plan::{ComponentInputs, Plan};
+
+impl Slot {
+    /// Resolves a ResourceSet's input providers. Also returns whether one is missing.
+    pub fn plan_resource_set(&self, slots: &[Slot]) -> (Plan, bool) {
+        if let Some(reason) = self.skip_reason() {
+            return (self.plan_with(Err(reason)), false);
+        }
+        let available: Vec<&Arc<Node>> = reachable(slots)
+            .filter(|slot| slot.target_cluster == self.flux_cluster)
+            .flat_map(|slot| &slot.definitions.input_providers)
+            .filter(|provider| provider.identity.namespace == self.key.namespace)
+            .map(|provider| &provider.node)
+            .collect();
+        match inputs::select(&self.node, &available) {
+            Some(providers) => (
+                self.plan_with(Ok(ComponentInputs::ResourceSet(providers))),
+                false,
+            ),
+            None => (
+                self.plan_with(Err("its input provider is not defined".into())),
+                true,
+            ),
+        }
+    }
+}
+
+/// Renders the ResourceSet `object`.
+pub(super) fn build(object: &Node, providers: &[Arc<Node>], source_map: &SourceMap) -> JobResult {
+    let generated = render(object, providers, source_map);
+    JobResult {
+        definitions: extract(&generated.objects),
+        state: state(generated.outcome, generated.objects),
+        problems: generated.problems,
+        api_queries: ApiQueries::None,
+        usage: Usage::default(),
+    }
+}
