@@ -26,7 +26,7 @@ pub enum Provision {
         kind: EcoString,
         /// Namespace; empty if it is unset or templated.
         namespace: EcoString,
-        /// Name.
+        /// Name. A leading `*` stands for a variable.
         name: EcoString,
     },
     /// A Helm chart, by its name or the name of its release.

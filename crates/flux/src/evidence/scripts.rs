@@ -186,6 +186,16 @@ fn create_command(words: &[&str], before: &[&str]) -> Vec<Provision> {
                 .zip(&operands)
                 .all(|(expected, word)| *expected == "*" || expected == word)
         {
+            if let Some((_, suffix)) = name.rsplit_once("}-").filter(|(_, suffix)| is_name(suffix))
+                && let Some(namespace) =
+                    namespace_flag(words).filter(|namespace| is_name(namespace))
+            {
+                found.push(Provision::Object {
+                    kind: (*kind).into(),
+                    namespace: namespace.into(),
+                    name: format!("*-{suffix}").into(),
+                });
+            }
             found.extend(
                 expand(name, before)
                     .into_iter()

@@ -70,6 +70,11 @@ fn evidence_is_listed_with_its_location() {
             1,
         ),
         ("bootstrap/seed.yaml.j2", TOKEN, 2),
+        (
+            "up.sh",
+            "for name in key token; do\n  kubectl create secret generic $name\ndone\n",
+            2,
+        ),
     ] {
         let repo = repository(&kustomization("shop", READS_TOKEN));
         repo.write(file, text);
@@ -230,4 +235,11 @@ fn the_first_of_two_overlapping_cycles_is_reported() {
         &["check"],
         "`flux-system/flux-system` has objects in namespace `shop`",
     );
+}
+
+#[test]
+fn an_object_without_a_namespace_blocks_the_timing() {
+    let repo = repository("{apiVersion: v1, kind: ConfigMap, metadata: {name: a}}");
+    assert_prints(&repo, &["check"], "error[FL-G013]");
+    assert_prints(&repo, &["timing"], "nothing becomes ready");
 }

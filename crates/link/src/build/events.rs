@@ -203,6 +203,15 @@ impl Builder<'_, '_> {
             self.graph
                 .need(start, Reason::new(EdgeKind::Suspended, span), []);
         }
+        if let Some(object) = self
+            .linked
+            .without_namespace(component)
+            .iter()
+            .min_by_key(|object| object.identity.clone())
+        {
+            self.graph
+                .need(applied, Reason::new(EdgeKind::Failed, object.node.span), []);
+        }
         if self.linked.fails_to_build(at) {
             let reason = Reason::new(EdgeKind::Failed, component.span());
             self.graph.need(start, reason, []);

@@ -8,6 +8,7 @@ use rustc_hash::FxHashSet;
 use yaml::Node;
 
 use crate::build::linked::Linked;
+use crate::build::plausible::has_missing_base;
 use crate::build::resolve::Providers;
 use crate::types::{
     AssumptionBasis, Cause, ClusterResourceRef, Event, EvidenceLocation, Import, Phase, ProducedBy,
@@ -186,19 +187,24 @@ impl<'a> Linked<'a> {
             return None;
         }
         let is_own = match import.cause {
+            // A release that targets another namespace is defined next to Flux's own objects.
             Cause::Namespace => {
-                self.is_root(import.component)
-                    && self
-                        .objects(import)
-                        .any(|object| object.identity.kind == "Kustomization")
+                self.objects(import)
+                    .any(|object| match object.identity.kind.as_str() {
+                        "Kustomization" => self.is_root(import.component),
+                        "HelmRelease" => object
+                            .node
+                            .str_at(&["spec", "targetNamespace"])
+                            .is_some_and(|target| object.identity.namespace != target),
+                        _ => false,
+                    })
             }
-            Cause::Source | Cause::Substitute => {
-                !component.key.kind.installs_chart()
-                    && component.parents.iter().all(|parent| self.is_root(*parent))
-            }
+            Cause::Source | Cause::Substitute => true,
             _ => false,
         };
-        is_own.then(|| {
+        let is_top_level = !component.key.kind.installs_chart()
+            && component.parents.iter().all(|parent| self.is_root(*parent));
+        (is_own && is_top_level).then(|| {
             ProviderEvidence::new(
                 AssumptionBasis::GuessedRoot,
                 "the bootstrap of this entrypoint is not in the repository",
@@ -308,7 +314,16 @@ impl<'a> Linked<'a> {
         let (_, producer) = candidates
             .filter_map(|at| Some((at, self.component(at)?)))
             .filter(|(at, component)| {
-                self.could_create(component, &first.place.item) && !is_late(*at)
+                // Installation manifests usually include their namespace.
+                let is_own_base = has_missing_base(component)
+                    && imports.iter().any(|import| {
+                        import.component == *at
+                            && import.cause == Cause::Namespace
+                            && self
+                                .objects(import)
+                                .all(|object| !kubeapi::is_flux(&object.identity.group))
+                    });
+                (is_own_base || self.could_create(component, &first.place.item)) && !is_late(*at)
             })
             .filter(|(_, component)| {
                 !is_misplaced
@@ -440,7 +455,10 @@ fn provides(fact: &BootstrapFact, item: &ResourceRef) -> bool {
         ) => {
             let (wanted_namespace, wanted_name) = item.namespaced_name();
             kind == wanted
-                && name == wanted_name
+                && (name == wanted_name
+                    || name
+                        .strip_prefix('*')
+                        .is_some_and(|suffix| wanted_name.ends_with(suffix)))
                 && (namespace.is_empty()
                     || wanted_namespace.is_empty()
                     || namespace == wanted_namespace)

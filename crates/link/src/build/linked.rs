@@ -14,7 +14,7 @@ use crate::build::exports::Exports;
 use crate::build::preexisting::Preexisting;
 use crate::types::{
     Assumption, ClusterResourceRef, Deadlock, Event, Hint, Import, Phase, ProviderEvidence, Reason,
-    Timing, object_id,
+    Timing, apply_policy, object_id,
 };
 
 /// The dependency graph of a rendered entrypoint, with every import resolved.
@@ -91,6 +91,27 @@ impl<'a> Linked<'a> {
             .objects
             .iter()
             .filter_map(move |at| objects.get(*at).map(AsRef::as_ref))
+    }
+
+    /// Returns the namespaced objects that a component applies without a namespace, which Flux
+    /// rejects. Kinds with an unknown scope are omitted.
+    pub fn without_namespace<'c>(&self, component: &'c Component) -> Vec<&'c Object> {
+        // Helm puts objects into the release's namespace.
+        if component.default_namespace().is_some() {
+            return Vec::new();
+        }
+        let objects = component.objects().iter().map(|object| &**object);
+        objects
+            .filter(|object| {
+                let identity = &object.identity;
+                identity.namespace.is_empty()
+                    && apply_policy(object).applied
+                    && self
+                        .exports
+                        .scope(&component.cluster, &identity.group, &identity.kind)
+                        == Some(kubeapi::Scope::Namespaced)
+            })
+            .collect()
     }
 
     /// Whether a component ever reaches a phase.

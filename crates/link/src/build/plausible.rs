@@ -50,16 +50,7 @@ impl Linked<'_> {
         {
             return false;
         }
-        let has_remote_base = component.problems.iter().any(|problem| {
-            matches!(
-                problem,
-                Problem::RemoteBase {
-                    available: false,
-                    ..
-                }
-            )
-        });
-        let is_bundle = has_remote_base
+        let is_bundle = has_missing_base(component)
             || self
                 .names(component)
                 .flat_map(words)
@@ -145,4 +136,17 @@ impl Linked<'_> {
 
 fn words(text: &str) -> impl Iterator<Item = &str> {
     text.split(|c: char| !c.is_alphanumeric())
+}
+
+/// Whether a remote base of the component could not be fetched.
+pub(crate) fn has_missing_base(component: &Component) -> bool {
+    component.problems.iter().any(|problem| {
+        matches!(
+            problem,
+            Problem::RemoteBase {
+                available: false,
+                ..
+            }
+        )
+    })
 }

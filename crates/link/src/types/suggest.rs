@@ -38,23 +38,3 @@ fn is_one_word_more(a: &str, b: &str) -> bool {
     long.strip_prefix(short).filter(is_cut).is_some_and(word)
         || long.strip_suffix(short).filter(is_cut).is_some_and(word)
 }
-
-#[cfg(test)]
-mod tests {
-    use crate::types::suggest::nearest;
-
-    #[test]
-    fn suggests_only_similar_names() {
-        let names = [
-            "rook-ceph",
-            "cert-manager",
-            "grafana",
-            "app-cert-manager-issuers",
-        ];
-        assert_eq!(nearest("rook-ceph-operator", names), Some("rook-ceph"));
-        assert_eq!(nearest("certmanager", names), Some("cert-manager"));
-        assert_eq!(nearest("graphana", names), Some("grafana"));
-        assert_eq!(nearest("cert-manager-app", names), Some("cert-manager"));
-        assert_eq!(nearest("postgres", names), None);
-    }
-}

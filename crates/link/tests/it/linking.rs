@@ -342,3 +342,24 @@ fn keys_and_ports_come_from_the_producer() {
         .collect();
     assert_eq!(ports, [(Some("https"), 443), (None, 80)]);
 }
+
+#[test]
+fn suggests_only_similar_names() {
+    let names = [
+        "rook-ceph",
+        "cert-manager",
+        "grafana",
+        "app-cert-manager-issuers",
+    ];
+    assert_eq!(
+        link::nearest("rook-ceph-operator", names),
+        Some("rook-ceph")
+    );
+    assert_eq!(link::nearest("certmanager", names), Some("cert-manager"));
+    assert_eq!(link::nearest("graphana", names), Some("grafana"));
+    assert_eq!(
+        link::nearest("cert-manager-app", names),
+        Some("cert-manager")
+    );
+    assert_eq!(link::nearest("postgres", names), None);
+}

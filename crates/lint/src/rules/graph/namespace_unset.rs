@@ -1,9 +1,9 @@
 //! FL-G013: namespaced objects without a namespace.
 
 use ecow::{EcoString, eco_format};
-use kubeapi::Scope;
-use link::{Linked, apply_policy};
-use model::{Component, Object};
+
+use link::{Event, Linked, Phase};
+use model::Object;
 
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
@@ -22,33 +22,12 @@ const MAX_LISTED: usize = 8;
 
 fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
     for (at, component) in linked.world.components.iter().enumerate() {
-        // Helm puts objects into the release's namespace.
-        if component.default_namespace().is_some() {
-            continue;
-        }
-        let mut without: Vec<&Object> = component
-            .objects()
-            .iter()
-            .map(AsRef::as_ref)
-            .filter(|object| is_unset(linked, component, object))
-            .collect();
+        let mut without = linked.without_namespace(component);
         without.sort_by(|a, b| a.identity.cmp(&b.identity));
         if let Some((first, rest)) = without.split_first() {
             report(linked, at, first, rest, sink);
         }
     }
-}
-
-fn is_unset(linked: &Linked<'_>, component: &Component, object: &Object) -> bool {
-    let identity = &object.identity;
-    if !identity.namespace.is_empty() || !apply_policy(object).applied {
-        return false;
-    }
-    let scope = linked
-        .exports
-        .scope(&component.cluster, &identity.group, &identity.kind);
-    // Kinds with an unknown scope are not reported.
-    scope == Some(Scope::Namespaced)
 }
 
 fn report(linked: &Linked<'_>, at: usize, first: &Object, rest: &[&Object], sink: &mut Sink<'_>) {
@@ -81,6 +60,7 @@ fn report(linked: &Linked<'_>, at: usize, first: &Object, rest: &[&Object], sink
         );
     }
     report
+        .blocks([Event::Component(at, Phase::Applied)])
         .help(eco_format!(
             "set `metadata.namespace` on the object, or `spec.targetNamespace` on `{name}`"
         ))
