@@ -53,7 +53,7 @@ const GENERIC: [&str; 12] = [
 ];
 
 /// Maximum number of directories that a path with variables expands to.
-const MAX_MATCHES: usize = 256;
+pub(crate) const MAX_MATCHES: usize = 256;
 
 /// Whether `path` is `ancestor` or inside it. The empty path contains all others.
 pub(crate) fn contains(ancestor: &str, path: &str) -> bool {

@@ -90,6 +90,13 @@ fn entry(linked: &Linked<'_>, dependant: usize, dependency: usize) -> EcoString 
         return EcoString::new();
     };
     let name = &other.key.name;
+    if one.resource_set().is_some() {
+        let (kind, namespace) = (other.key.kind, &other.key.namespace);
+        return eco_format!(
+            "apiVersion: {}/v1, kind: {kind}, name: {name}, namespace: {namespace}, ready: true",
+            kind.group()
+        );
+    }
     match one.key.namespace == other.key.namespace {
         true => eco_format!("name: {name}"),
         false => eco_format!("name: {name}, namespace: {}", other.key.namespace),
@@ -103,6 +110,9 @@ pub(crate) fn add(
     dependency: usize,
 ) -> Option<(Span, EcoString)> {
     let (one, other) = (linked.component(dependant)?, linked.component(dependency)?);
+    if one.resource_set().is_some() || is_generated(linked, one) {
+        return None;
+    }
     let mut lines = vec![eco_format!("name: {}", other.key.name)];
     if one.key.namespace != other.key.namespace {
         lines.push(eco_format!("namespace: {}", other.key.namespace));
@@ -129,6 +139,16 @@ pub(crate) fn add(
         text.push_str(&eco_format!("{line}\n{pad}{next}"));
     }
     Some((point(first.span), text))
+}
+
+/// Whether a ResourceSet generates a component. All inputs share the template, so it cannot be
+/// edited for one component.
+pub(crate) fn is_generated(linked: &Linked<'_>, component: &Component) -> bool {
+    let mut parents = component
+        .parents
+        .iter()
+        .filter_map(|parent| linked.component(*parent));
+    parents.any(|parent| parent.resource_set().is_some())
 }
 
 /// Builds an edit that inserts lines before a key of `spec`.

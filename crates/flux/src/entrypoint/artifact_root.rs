@@ -7,12 +7,14 @@ use std::collections::BTreeMap;
 
 use ecow::EcoString;
 use kustomize::Documents;
+use model::Object;
 use vfs::Kind;
 
 use crate::entrypoint::own_repository::path_of;
 use crate::entrypoint::scan::Manifest;
+use crate::entrypoint::source_of;
 use crate::generate::FILE_NAMES;
-use crate::layout::{ancestors, is_directory};
+use crate::layout::{ancestors, contains, is_directory};
 
 /// Returns the root directory of a bootstrap's artifact; empty for the whole repository.
 ///
@@ -48,8 +50,10 @@ pub(super) fn subtrees(documents: &Documents, manifests: &[Manifest]) -> Vec<Eco
             Some("") => {
                 ancestors(&manifest.file).for_each(|base| *votes.entry(base).or_default() -= 1)
             }
-            Some(base) => *votes.entry(base).or_default() += 1,
-            None => {}
+            Some(base) if indicates_subtree(&manifest.object, base, &manifest.file) => {
+                *votes.entry(base).or_default() += 1
+            }
+            _ => {}
         }
     }
     votes
@@ -57,4 +61,18 @@ pub(super) fn subtrees(documents: &Documents, manifests: &[Manifest]) -> Vec<Eco
         .filter(|(_, votes)| *votes > 0)
         .map(|(base, _)| base.into())
         .collect()
+}
+
+/// Whether it is significant that the path of a Kustomization at `location` resolves from `base`.
+///
+/// A generated artifact has its own layout, and `./staging` in `clusters/staging` usually refers to
+/// a directory of that name in another source.
+pub(crate) fn indicates_subtree(kustomization: &Object, base: &str, location: &str) -> bool {
+    let path = kustomization
+        .node
+        .str_at(&["spec", "path"])
+        .unwrap_or_default();
+    let applies_itself = vfs::join(base, path).is_ok_and(|path| contains(&path, location));
+    source_of(kustomization).kind != "ExternalArtifact"
+        && (!applies_itself || location.ends_with("/gotk-sync.yaml"))
 }

@@ -1,7 +1,7 @@
 //! Entrypoints: the directories that root Kustomizations apply. They are configured or
 //! discovered.
 
-mod artifact_root;
+pub(crate) mod artifact_root;
 pub(crate) mod discovery;
 mod namespace;
 pub(crate) mod overlays;

@@ -57,6 +57,11 @@ pub(super) fn directories(documents: &Documents) -> Vec<EcoString> {
     found
 }
 
+/// Whether a directory is a kustomize Component, which cannot be a cluster.
+pub(super) fn is_component(documents: &Documents, dir: &str) -> bool {
+    kustomization(documents, dir).is_some_and(|file| file.component)
+}
+
 /// Loads a directory's kustomization file.
 pub(super) fn kustomization(documents: &Documents, dir: &str) -> Option<Arc<Kustomization>> {
     let mut files = crate::generate::FILE_NAMES.iter().filter_map(|name| {

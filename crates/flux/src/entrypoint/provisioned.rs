@@ -31,7 +31,7 @@ pub(super) fn entrypoints(
     };
     let alternatives = group.roots.iter().filter(|root| root.name == main.name);
     let paths = alternatives.flat_map(|root| layout::expand(tree, &root.path));
-    let entrypoints = paths.filter_map(|path| {
+    let entrypoints = paths.take(layout::MAX_MATCHES).filter_map(|path| {
         let mut roots = resolve(tree, group, &source, &path);
         let index = roots.iter().position(|root| root.path == path)?;
         let mut bootstrap = pair(
@@ -102,6 +102,7 @@ fn resolve(tree: &Tree, group: &RootGroup, source: &SourceKey, entrypoint: &str)
                 .into_iter()
                 .map(move |path| (root, path))
         })
+        .take(2 * layout::MAX_MATCHES)
         .collect();
     let score = |path: &str| (path == entrypoint, layout::affinity(entrypoint, path));
     let selected: Vec<_> = candidates

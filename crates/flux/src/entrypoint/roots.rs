@@ -66,6 +66,7 @@ pub(crate) fn find(documents: &Documents, scan: &Scan) -> Vec<Entrypoint> {
         }
     }
     let mut found = outermost(found, &mut included);
+    found.retain(|root| !root.is_implied() || !overlays::is_component(documents, &root.path));
     drop_unlisted(&mut found, kustomizations);
     found
         .into_iter()

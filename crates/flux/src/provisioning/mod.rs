@@ -18,6 +18,9 @@ use versions::Pin;
 /// Size in bytes above which a file is not searched.
 const MAX_FILE_SIZE: usize = 256 << 10;
 
+/// Maximum number of Kustomizations that are read from all files.
+const MAX_ROOTS: usize = 128;
+
 /// The results of the search, ordered by file name.
 #[derive(Default)]
 pub(crate) struct Provisioning {
@@ -69,6 +72,12 @@ impl Provisioning {
             all.roots.extend(part.roots);
             all.pins.extend(part.pins);
         }
+        let mut remaining = MAX_ROOTS;
+        all.roots.retain_mut(|group| {
+            group.roots.truncate(remaining);
+            remaining -= group.roots.len();
+            !group.roots.is_empty()
+        });
         all
     }
 }

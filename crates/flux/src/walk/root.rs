@@ -7,6 +7,7 @@ use model::{ComponentKey, ComponentKind, Object};
 use yaml::Node;
 
 use crate::entrypoint::BootstrapOrigin;
+use crate::entrypoint::artifact_root::indicates_subtree;
 use crate::in_cluster::InCluster;
 use crate::walk::component::Slot;
 use crate::walk::fixpoint::{ROOT, Walk};
@@ -91,7 +92,9 @@ impl Walk<'_> {
         // If no path resolves from the repository's root, a subdirectory is published on its own.
         let resolves = |base: &str, object: &Object| {
             path_of(object).is_some_and(|path| {
-                !path.is_empty() && layout::is_directory(documents.tree(), base, &path)
+                !path.is_empty()
+                    && layout::is_directory(documents.tree(), base, &path)
+                    && (base.is_empty() || indicates_subtree(object, base, &self.entrypoint.path))
             })
         };
         let directory = layout::ancestors(&self.entrypoint.path)

@@ -81,6 +81,19 @@ fn paths_may_start_in_a_subdirectory() {
 }
 
 #[test]
+fn a_path_named_like_its_cluster_is_no_subtree() {
+    for kind in ["ExternalArtifact", "GitRepository"] {
+        let apps = kustomization("apps", "./eu", "").replace("GitRepository", kind);
+        let rendered = render_with(&[("clusters/eu/apps.yaml", &apps)], &Settings::default());
+        assert_eq!(
+            keys(&rendered),
+            ["flux-system/flux-system", "flux-system/apps"]
+        );
+        assert!(!component(&rendered, "flux-system/apps").is_rendered());
+    }
+}
+
+#[test]
 fn variables_in_a_root_path_match_directories() {
     let (web, root) = (
         kustomization("web", "./apps/web", ""),

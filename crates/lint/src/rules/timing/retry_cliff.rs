@@ -39,19 +39,13 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
             phrases::duration(interval)
         );
         let span = field_span(component, &["spec", "interval"]);
-        let mut parents = component
-            .parents
-            .iter()
-            .filter_map(|parent| linked.component(*parent));
-        let is_generated = parents.any(|parent| parent.resource_set().is_some());
         let report = sink
             .report([at], message)
             .key(linked.name(at))
             .key("retryInterval")
             .at(span);
         let report = match dependency::insert_before(component, "interval", "retryInterval: 1m") {
-            // All inputs share the template, so the edit would be applied once for each.
-            _ if is_generated => report.severity(Severity::Info),
+            _ if dependency::is_generated(linked, component) => report.severity(Severity::Info),
             Some((span, text)) => report.fix(span, text),
             None => report,
         };
