@@ -84,6 +84,8 @@ fn config(plan: &Plan) -> String {
         .map(|(group, key)| json!({"group": group, "providedBy": key}))
         .collect();
     let mut config = json!({
+        // Under a guessed version, an undefined variable does not fail a component.
+        "fluxVersion": "2.10",
         "externals": {
             "namespaces": plan.namespaces,
             "crdGroups": plan.groups,

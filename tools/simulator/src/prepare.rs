@@ -296,7 +296,9 @@ impl Reader<'_> {
             Spec::ResourceSet(_) => {}
             Spec::HelmRelease(spec) => {
                 for from in spec.values_from.iter().filter(|from| !from.optional) {
-                    job.reads.push(self.core(&home, &from.reference));
+                    let of = &from.reference;
+                    job.reads
+                        .push(self.exists(&home, "", &of.kind, &of.namespace, &of.name));
                 }
                 job.account = spec
                     .service_account

@@ -5,10 +5,10 @@ use std::collections::BTreeSet;
 use config::Config;
 use engine::{Project, RenderOptions, Snapshot};
 use link::Linked;
-use model::{ComponentKind, Object, Rendered, State, World};
+use model::{ComponentKind, Object, Rendered, RenderedEntrypoint, State};
 use serde_json::Value;
 use vfs::{Memory, Tree};
-use yaml::Sources;
+use yaml::SourceMap;
 
 use crate::check::{Difference, Prediction, is_overdue};
 use crate::delays::{DelayBias, Delays};
@@ -106,12 +106,14 @@ fn render(written: &Files) -> Result<Snapshot, String> {
 }
 
 /// Returns the rendered entrypoint with the plan's chart objects added to its releases.
-fn with_charts(snapshot: &Snapshot, written: &Files) -> Result<World, String> {
+fn with_charts(snapshot: &Snapshot, written: &Files) -> Result<RenderedEntrypoint, String> {
     let mut world = snapshot
         .entrypoints()
         .last()
         .ok_or("no entrypoint")?
         .clone();
+    // The simulated bootstrap creates only the root, so nothing else may be assumed of it.
+    world.guessed = false;
     for component in &mut world.components {
         let key = &component.key;
         let chart = written
@@ -126,7 +128,7 @@ fn with_charts(snapshot: &Snapshot, written: &Files) -> Result<World, String> {
 }
 
 fn object(value: &Value) -> Result<std::sync::Arc<Object>, String> {
-    let texts = Sources::new();
+    let texts = SourceMap::new();
     let text = value.to_string();
     let file = texts.add("chart", text.as_str());
     let nodes =
@@ -138,7 +140,7 @@ fn object(value: &Value) -> Result<std::sync::Arc<Object>, String> {
 }
 
 /// Simulates several runs, the last one with limited workers.
-fn outcomes(world: &World, config: &Config, seed: u64) -> Vec<(Outcome, bool)> {
+fn outcomes(world: &RenderedEntrypoint, config: &Config, seed: u64) -> Vec<(Outcome, bool)> {
     let script = prepare(world, config);
     let few = 1 + usize::try_from(seed % 3).unwrap_or(0);
     let few = [few, few];
