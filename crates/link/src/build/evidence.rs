@@ -18,8 +18,13 @@ use crate::types::{
 impl<'a> Linked<'a> {
     /// Returns a manifest of the resource that no kustomization lists.
     pub fn omitted_manifest(&self, resource: &ClusterResourceRef) -> Option<&'a BootstrapFact> {
+        // The unknown bootstrap of a guessed entrypoint may apply Flux's namespace from elsewhere.
+        let is_flux_namespace = self.world.guessed
+            && matches!(&resource.item, ResourceRef::Namespace(name)
+if self.world.components.iter().any(|c| c.parents == [0] && !c.key.kind.installs_chart() && c.key.namespace == *name));
         self.world.bootstrap_facts.iter().find(|fact| {
             !is_evidence(fact, &resource.item)
+                && (!is_flux_namespace || fact.file.starts_with(self.world.entrypoint.as_str()))
                 && matches!(fact.provides, Provision::Object { .. })
                 && provides(fact, &resource.item)
         })
@@ -176,14 +181,17 @@ impl<'a> Linked<'a> {
         let component = self
             .component(import.component)
             .filter(|_| self.world.guessed)?;
-        // A configured entrypoint has `externals` for this, which cannot declare the sources of a
-        // platform that has its own namespace.
-        let is_platform_source = import.cause == Cause::Source
-            && component.key.namespace != "flux-system"
-            && self
-                .component(0)
-                .is_some_and(|root| root.key.namespace == component.key.namespace);
-        if !self.config.entrypoints.is_empty() && !is_platform_source {
+        // Kustomizations in a namespace that Git does not create belong to an unknown platform.
+        let home = ClusterResourceRef {
+            cluster: component.home.clone(),
+            item: ResourceRef::Namespace(component.key.namespace.clone()),
+        };
+        let is_on_platform = component.key.namespace != "flux-system"
+            && self.exports.producers(&home).is_empty()
+            && !kubeapi::BUILTIN_NAMESPACES.contains(&component.key.namespace.as_str());
+        // A configured entrypoint uses `externals` instead, which cannot declare Flux objects.
+        if !(self.config.entrypoints.is_empty() || (is_on_platform && import.place.item.is_flux()))
+        {
             return None;
         }
         let is_own = match import.cause {
@@ -200,6 +208,8 @@ impl<'a> Linked<'a> {
                     })
             }
             Cause::Source | Cause::Substitute => true,
+            // The real root is in that namespace, under an unknown name.
+            Cause::DependsOn { .. } => is_on_platform && !self.given.has_bootstrap(&home),
             _ => false,
         };
         let is_top_level = !component.key.kind.installs_chart()
