@@ -202,6 +202,8 @@ impl<'a> Evaluator<'a> {
                 } else {
                     Access::Optional
                 };
+                // cel-go wraps a literal operand in an attribute, which costs as much as a variable.
+                self.charge(matches!(operand.kind, Kind::List | Kind::Map).into())?;
                 let operand = self.operand(operand)?;
                 let key = self.attribute(key)?.detach(&mut self.facts);
                 self.access(operand, &key, access)

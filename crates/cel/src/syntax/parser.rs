@@ -193,6 +193,9 @@ impl<'a> Parser<'a> {
         } else {
             Access::Required
         };
+        if matches!(self.peek(0).text, "true" | "false" | "null") {
+            return Err(self.unexpected("IDENTIFIER", false));
+        }
         let name = self.advance();
         if !matches!(name.class, Class::Ident | Class::QuotedIdent) {
             let text = if name.class == Class::End {
