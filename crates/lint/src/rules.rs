@@ -98,6 +98,7 @@ rules! {
         "FL-V009" unknown_field,
         "FL-V010" duplicate_key,
         "FL-V011" unread_value,
+        "FL-V012" invalid_expression,
         "FL-V013" no_effect,
     }
     sources {

@@ -12,6 +12,7 @@ mod conflicts;
 mod definitions;
 mod describe;
 mod diagnostic;
+mod expressions;
 mod inputs;
 mod locate;
 mod objects;

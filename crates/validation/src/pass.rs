@@ -12,6 +12,7 @@ const PASSES: &[fn(&Cluster<'_>) -> Vec<Diagnostic>] = &[
     crate::objects::check,
     crate::conflicts::check,
     crate::admit::check,
+    crate::expressions::check,
     crate::community::check,
 ];
 
