@@ -17,7 +17,7 @@ for (let step = 0; step < 4; step++) all("#zoom-in")[0].click();
 seen.zooms = !visible("main .node");
 all("#fit")[0].click();
 seen.refits = visible("main .node");
-all("#search")[0].value = "shop";
+all("#search")[0].value = "infra";
 all("#search")[0].dispatchEvent(new Event("input"));
 seen.finds = visible("main .node.on");
 seen.dims = all("main .edge[data-from] path").every((path) => getComputedStyle(path).stroke === "rgb(234, 238, 242)");
