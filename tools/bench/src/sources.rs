@@ -10,7 +10,7 @@ use engine::{AnalysisOptions, NetworkOptions, RenderOptions};
 use harness::args::Args;
 use harness::process::median;
 use serde_json::json;
-use source::{Spent, Statistics};
+use source::{PhaseTimes, Statistics};
 
 /// The default repositories: those with the most releases.
 const REPOSITORIES: [&str; 4] = [
@@ -102,12 +102,12 @@ fn measure(
 
 fn print(repository: &Repository, what: &str, rows: &[Row]) {
     let wall = median(rows.iter().map(|row| row.wall).collect());
-    let of = |pick: fn(&Spent) -> Duration| {
+    let of = |pick: fn(&PhaseTimes) -> Duration| {
         median(rows.iter().map(|row| pick(&row.statistics.spent)).collect())
     };
     let ms = |time: Duration| format!("{:.1}", time.as_secs_f64() * 1e3);
     let threads = rayon::current_num_threads() as f64;
-    let share = of(Spent::total).as_secs_f64() / (wall.as_secs_f64() * threads);
+    let share = of(PhaseTimes::total).as_secs_f64() / (wall.as_secs_f64() * threads);
     let first = rows.first().map(|row| row.statistics).unwrap_or_default();
     println!(
         "{:<26} {:>4} {:<7} {:>6}ms {:>6} {:>8.1} | {:>7} {:>7} {:>7} {:>7} {:>7} | {:>5.1}%",

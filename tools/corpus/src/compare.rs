@@ -9,7 +9,7 @@ use ecow::EcoString;
 use engine::RenderOptions;
 use harness::oracle::{Pool, Response};
 use harness::{parallel, paths};
-use model::{Component, ComponentKind, Problem, Repository as Rendered, State, World};
+use model::{Component, ComponentKind, Problem, RenderedEntrypoint, Repository as Rendered, State};
 use serde_json::{Value, json};
 use yaml::Node;
 
@@ -102,7 +102,7 @@ impl<'a> Artifacts<'a> {
     fn of(
         &mut self,
         rendered: &Rendered,
-        world: &World,
+        world: &RenderedEntrypoint,
         component: &Component,
     ) -> Result<Result<PathBuf, String>, String> {
         if let Some(reference) = component.spec.source()
@@ -145,7 +145,7 @@ impl<'a> Artifacts<'a> {
 }
 
 /// Whether the component's source is this repository.
-pub fn is_own(world: &World, component: &Component) -> bool {
+pub fn is_own(world: &RenderedEntrypoint, component: &Component) -> bool {
     component.source.as_ref().is_some_and(|key| {
         world.sources.iter().any(|(source, artifact, _, _)| {
             source == key && *artifact == model::Artifact::Repository
@@ -154,7 +154,7 @@ pub fn is_own(world: &World, component: &Component) -> bool {
 }
 
 /// `spec.ignore` of the component's source, where an object of the tree has it.
-fn ignore_of(world: &World, component: &Component) -> Option<String> {
+fn ignore_of(world: &RenderedEntrypoint, component: &Component) -> Option<String> {
     let key = component.source.as_ref()?;
     let objects = world.components.iter().flat_map(Component::objects);
     objects
@@ -183,7 +183,7 @@ fn ignore_of_problem(rendered: &Rendered, component: &Component) -> Option<Strin
     documents.first()?.str_at(&["ignore"]).map(str::to_owned)
 }
 
-fn request(pool: &Pool, world: &World, component: &Component, root: &Path) -> Value {
+fn request(pool: &Pool, world: &RenderedEntrypoint, component: &Component, root: &Path) -> Value {
     let object = component
         .object
         .as_ref()
@@ -248,7 +248,7 @@ fn implied(component: &Component) -> Value {
 
 /// Returns the `substituteFrom` objects, with markers for values that are not in Git, and
 /// separately those that are created at run time.
-fn sources(world: &World, component: &Component) -> (Vec<Value>, Vec<Value>) {
+fn sources(world: &RenderedEntrypoint, component: &Component) -> (Vec<Value>, Vec<Value>) {
     let objects = || world.components.iter().flat_map(Component::objects);
     let (mut known, mut missing) = (Vec::new(), Vec::new());
     for input in &component.substitutes_from {

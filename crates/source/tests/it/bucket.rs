@@ -163,7 +163,7 @@ fn classifies_failures() {
     assert!(matches!(error, Error::TooLarge { .. }), "{error}");
     let (error, server) = fails(|request| {
         let host = request.header("host").unwrap();
-        status(307, "").with("location", &format!("http://{host}/moved"))
+        status(307, "").with("location", format!("http://{host}/moved"))
     });
     assert!(
         error
