@@ -77,7 +77,7 @@ fn first_mismatch<'a>(selector: Field<'a>, labels: Field<'a>) -> Option<&'a str>
         let values = requirement.get("values");
         let fails = match requirement.get("operator").text()? {
             "In" => {
-                !values.is_empty()
+                values.items().next().is_some()
                     && label.is_none_or(|label| values.items().all(|value| value.is_not(label)))
             }
             "NotIn" => label.is_some_and(|label| values.items().any(|value| value.is(label))),

@@ -140,6 +140,20 @@ const GAP_PHRASES: &[(&str, &str)] = &[
     (" creates objects from ", " makes the objects of "),
     (" creates inputs for ", " makes inputs of "),
     (" creates ", " makes "),
+    (" was not checked: ", " is not judged: "),
+    ("its metaschema ", "its own schema "),
+    (
+        "validation exceeds the step or depth limit",
+        "judging takes too long",
+    ),
+    (
+        "a replacement in embedded YAML with",
+        "a replacement inside of YAML text that has",
+    ),
+    (
+        "the name suffix hash of a generated object whose kind changed to",
+        "the suffix that kustomize gives to the name of a generated object that became a",
+    ),
     ("the objects it contains", "the objects it holds"),
     ("objects for its instances", "the objects of its instances"),
     (
