@@ -54,8 +54,28 @@ fn wait_includes_generated_components() {
 }
 
 #[test]
-fn a_copied_secret_needs_no_data() {
+fn a_copied_secret_needs_an_original_but_no_data() {
     let copy = "resources: [{apiVersion: v1, kind: Secret, type: kubernetes.io/dockerconfigjson, \
         metadata: {name: auth, namespace: shop, annotations: {fluxcd.controlplane.io/copyFrom: flux-system/auth}}}]";
-    assert_eq!(errors("", copy), [""; 0]);
+    assert_eq!(errors("", copy), ["FL-S002"]);
+}
+
+#[test]
+fn dynamic_inputs_excuse_only_names_that_the_template_can_generate() {
+    let set = "{apiVersion: fluxcd.controlplane.io/v1, kind: ResourceSet, metadata: {name: set, namespace: flux-system}, \
+        spec: {inputsFrom: [{name: pulls}], resources: [{kind: Kustomization, metadata: {name: 'pr-<< inputs.id >>'}}]}}\n---\n\
+        {apiVersion: fluxcd.controlplane.io/v1, kind: ResourceSetInputProvider, metadata: {name: pulls, namespace: flux-system}, spec: {type: GitHubPullRequest}}";
+    for (name, fails) in [("pr-7", false), ("database", true)] {
+        let directory = repository(&format!("dependsOn: [{{name: {name}}}]"));
+        std::fs::write(
+            directory.path().join("cluster/set.yaml"),
+            format!("---\n{set}"),
+        )
+        .unwrap();
+        assert_eq!(
+            analyse(&open(&directory)).fails(Severity::Error),
+            fails,
+            "{name}"
+        );
+    }
 }

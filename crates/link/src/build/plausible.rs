@@ -50,6 +50,9 @@ impl Linked<'_> {
         {
             return false;
         }
+        if template_could_create(component, item) {
+            return true;
+        }
         let is_bundle = has_missing_base(component)
             || self
                 .names(component)
@@ -149,4 +152,28 @@ pub(crate) fn has_missing_base(component: &Component) -> bool {
             }
         )
     })
+}
+
+/// Whether the templates of an unrendered ResourceSet have an object's kind and a name that may
+/// expand to its name.
+fn template_could_create(component: &Component, item: &ResourceRef) -> bool {
+    let (ResourceRef::Object { kind, name, .. }, Some(_), Some(spec)) =
+        (item, component.resource_set(), component.field(&["spec"]))
+    else {
+        return false;
+    };
+    let text = yaml::emit_v2(spec);
+    let mut patterns = text
+        .lines()
+        .filter_map(|line| line.trim_start().strip_prefix("name: "));
+    text.contains(&format!("kind: {kind}"))
+        && patterns.any(|pattern| {
+            let pattern = pattern.trim_matches(['"', '\'']);
+            let suffix = pattern.rsplit_once(">>").map_or("", |(_, suffix)| suffix);
+            pattern
+                .split_once("<<")
+                .map_or(name == pattern, |(prefix, _)| {
+                    name.starts_with(prefix) && name.ends_with(suffix)
+                })
+        })
 }

@@ -25,7 +25,13 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
         if component.suspended || observed.of(linked, at).is_some() {
             continue;
         }
-        if component.home.is_empty() {
+        // An export of Flux's own kinds has no ResourceSets.
+        let is_exported = component.resource_set().is_none()
+            || observed
+                .state
+                .iter()
+                .any(|(key, _)| key.kind == component.key.kind);
+        if component.home.is_empty() && is_exported {
             only_in_repository(linked, &observed, at, sink);
         }
     }

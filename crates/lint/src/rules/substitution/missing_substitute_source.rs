@@ -49,7 +49,11 @@ fn report(linked: &Linked<'_>, imports: &[&Import], sink: &mut Sink<'_>) {
     else {
         return;
     };
+    let is_copied = linked
+        .component(import.component)
+        .is_some_and(|component| component.resource_set().is_some());
     let (content, field, reader) = match import.cause {
+        _ if is_copied => ("data", "copyFrom", "ResourceSet"),
         Cause::Values => ("values", "valuesFrom", "HelmRelease"),
         _ => ("variables", "substituteFrom", "Kustomization"),
     };
@@ -74,6 +78,7 @@ fn report(linked: &Linked<'_>, imports: &[&Import], sink: &mut Sink<'_>) {
         .key(legacy::names(&users))
         .at(import.span)
         .detail(match users.len() {
+            _ if is_copied => "the ResourceSet fails to copy it, so none of its objects is applied",
             _ if import.cause == Cause::Values => {
                 "a release without its values is never installed (\"ValuesError\")"
             }
@@ -96,7 +101,11 @@ fn report(linked: &Linked<'_>, imports: &[&Import], sink: &mut Sink<'_>) {
     for (reason, span, producer) in non_creating_external_secrets(linked, import) {
         report = report.detail_of(reason, span, producer);
     }
-    let other_namespaces = other_namespaces(linked, import);
+    let other_namespaces = match is_copied {
+        // The copies usually have the same name.
+        true => Vec::new(),
+        false => other_namespaces(linked, import),
+    };
     for (other, span, producer) in &other_namespaces {
         report = report.detail_of(
             eco_format!(
