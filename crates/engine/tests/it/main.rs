@@ -63,6 +63,20 @@ fn the_root_directory_selects_all_entrypoints() {
 }
 
 #[test]
+fn an_unrendered_sibling_does_not_excuse_a_dependency() {
+    for (name, fails) in [("core-storage-pools", false), ("core-dns", true)] {
+        let directory = repository(&format!("dependsOn: [{{name: {name}}}]"));
+        let unrendered = kustomization("core-storage", "./${DIRECTORY}", "");
+        std::fs::write(directory.path().join("cluster/storage.yaml"), unrendered).unwrap();
+        assert_eq!(
+            analyse(&open(&directory)).fails(Severity::Error),
+            fails,
+            "{name}"
+        );
+    }
+}
+
+#[test]
 fn two_snapshots_are_independent() {
     let directory = repository("");
     let before = render(&open(&directory));

@@ -79,9 +79,19 @@ impl Linked<'_> {
         }
         let (namespace, name) = item.namespaced_name();
         let namespace = if item.is_flux() { "" } else { namespace };
-        (words(name).chain(words(namespace)))
-            .filter(|word| word.len() > 2 && !GENERIC_WORDS.contains(word))
-            .any(|word| self.names(component).flat_map(words).any(|own| own == word))
+        let is_distinctive = |word: &&str| word.len() > 2 && !GENERIC_WORDS.contains(word);
+        let is_shared = |word: &str| self.names(component).flat_map(words).any(|own| own == word);
+        // Siblings such as `core-dns` and `core-storage` only share a naming convention.
+        let is_sibling = component_key(item).is_some()
+            && !words(name).filter(is_distinctive).all(is_shared)
+            && !words(&component.key.name)
+                .filter(is_distinctive)
+                .all(|own| words(name).any(|word| word == own));
+        !is_sibling
+            && words(name)
+                .chain(words(namespace))
+                .filter(is_distinctive)
+                .any(is_shared)
     }
 
     /// Returns the names of a component, its chart or path, its source and the entries it lacks.
