@@ -38,6 +38,7 @@ mod source;
 mod spec;
 mod substitute;
 mod unreached;
+mod usage;
 mod values;
 mod version_range;
 mod walk;

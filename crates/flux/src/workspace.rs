@@ -10,10 +10,10 @@ use vfs::{Backend, DirEntry, Error, Filtered, Kind, Subtree, Tree};
 use yaml::SourceMap;
 
 use crate::chart::{self, ChartRequest, LoadError, LoadedChart};
-use crate::ignored_input::UsageLog;
 use crate::mirror::url::canonical_url;
 use crate::mirror::{BucketAddress, Checkout, Mirror, SourceRequest, lookup_failure};
 use crate::source::definition::{FileFilter, IgnoreRules};
+use crate::usage::UsageLog;
 use crate::{Settings, SourceOverride, ignore};
 
 /// The origin of a source's files.

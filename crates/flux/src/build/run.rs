@@ -12,9 +12,9 @@ use yaml::{Node, Span};
 use super::{Built, Env, Outcome, Request, decode, missing_objects, path};
 use crate::engine::KustomizeBuild;
 use crate::generate;
-use crate::ignored_input::Usage;
 use crate::sops::{self, Encrypted};
 use crate::substitute::{Provider, Substitution, Variables};
+use crate::usage::Usage;
 
 /// Builds one Kustomization. A failed build always reports at least one problem.
 pub fn build(request: &Request<'_>, env: &dyn Env) -> Built {

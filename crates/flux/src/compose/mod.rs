@@ -47,7 +47,7 @@ pub(crate) struct Request<'a> {
     pub settings: &'a Settings,
     pub source_map: &'a Arc<SourceMap>,
     /// Receives the inputs that the release uses.
-    pub usage: &'a std::cell::RefCell<crate::ignored_input::Usage>,
+    pub usage: &'a std::cell::RefCell<crate::usage::Usage>,
 }
 
 /// The result of rendering a release.

@@ -5,8 +5,9 @@ use rayon::prelude::*;
 use rustc_hash::{FxHashMap, FxHashSet};
 use yaml::{FileId, Limits, Origin, Parsed, SourceMap, Span};
 
-use super::{Build, Ignored, Usage};
+use super::{Build, Ignored};
 use crate::generate;
+use crate::usage::Usage;
 
 /// The kustomization files and JSON patches of all builds, each parsed once.
 pub(super) struct Files(FxHashMap<FileId, Parsed>);

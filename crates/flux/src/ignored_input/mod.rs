@@ -7,25 +7,11 @@ mod keys;
 use std::collections::BTreeMap;
 
 use ecow::EcoString;
-use kustomize::Trace;
 use model::{Component, ComponentId, IgnoredInput, IgnoredReason, RenderedEntrypoint};
-use rustc_hash::FxHashMap;
-use yaml::{FileId, Span};
+use yaml::Span;
 
+use crate::usage::Usage;
 use crate::workspace::Workspace;
-
-/// The inputs that the build of one component used.
-#[derive(Clone, Default)]
-pub(crate) struct Usage {
-    pub trace: Trace,
-    /// The kustomization file at `spec.path`.
-    pub root_file: Option<FileId>,
-    /// The contents and locations of the values documents in ConfigMaps.
-    pub values: Vec<(EcoString, Span)>,
-}
-
-/// The usage of each component, by entrypoint path.
-pub(crate) type UsageLog = FxHashMap<EcoString, Vec<Usage>>;
 
 struct Build<'a> {
     entrypoint: usize,

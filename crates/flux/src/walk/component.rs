@@ -9,7 +9,7 @@ use yaml::Node;
 
 use crate::content::{Content, ResolvedChart, SourceTable};
 use crate::extract::Definitions;
-use crate::ignored_input::Usage;
+use crate::usage::Usage;
 use crate::values::{Values, ValuesSource};
 use crate::walk::build::{self, Job};
 use crate::walk::fixpoint::ROOT;

@@ -6,8 +6,8 @@ use yaml::{Node, SourceMap};
 
 use crate::apis::ApiQueries;
 use crate::extract::extract;
-use crate::ignored_input::Usage;
 use crate::resource_set::{inputs, render};
+use crate::usage::Usage;
 use crate::walk::build::{JobResult, state};
 use crate::walk::component::Slot;
 use crate::walk::fixpoint::reachable;

@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 const LAYERS: &[&str] = &[
     "compat",
     "walk",
+    "ignored_input",
     // Discovery and source resolution.
     "content",
     "entrypoint",
@@ -42,6 +43,7 @@ const LAYERS: &[&str] = &[
     "layout",
     "spec",
     "in_cluster",
+    "usage",
     "lib",
 ];
 
