@@ -626,6 +626,11 @@ impl Reader<'_> {
             let mut own = job.stages.iter().flatten().map(|item| item.object);
             start.extend(job.key.filter(|key| own.any(|object| object == *key)));
         }
+        // Inputs among the root's own manifests are applied together with the root.
+        for root in jobs.iter().filter(|job| job.root) {
+            let own = root.stages.iter().flatten().map(|item| item.object);
+            start.extend(own.filter(|object| root.reads.contains(object)));
+        }
         let outside = std::mem::take(&mut self.outside);
         start.extend(outside.into_iter().filter(|fact| !created.contains(fact)));
         for (number, fact) in self.facts.all().iter().enumerate() {

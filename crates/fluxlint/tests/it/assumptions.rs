@@ -243,3 +243,17 @@ fn an_object_without_a_namespace_blocks_the_timing() {
     assert_prints(&repo, &["check"], "error[FL-G013]");
     assert_prints(&repo, &["timing"], "nothing becomes ready");
 }
+
+#[test]
+fn suspended_provider_blocks_without_an_error() {
+    let repo = repository(
+        &(kustomization("shop", READS_TOKEN) + &kustomization("paused", "suspend: true")),
+    );
+    assert_eq!(errors(&repo), [] as [Value; 0]);
+    assert_prints(&repo, &["check"], "except for 2 components");
+    assert_prints(
+        &repo,
+        &["check", "-v"],
+        "`flux-system/paused` is a likely provider, but is suspended",
+    );
+}

@@ -40,6 +40,16 @@ impl Linked<'_> {
         self.is_checked(import) && matches!(self.state(import), ImportState::Missing)
     }
 
+    /// Whether an import is missing, or only suspended components could provide it.
+    pub(crate) fn is_never_created(&self, import: &Import) -> bool {
+        self.is_checked(import)
+            && match self.state(import) {
+                ImportState::Resolved => false,
+                ImportState::Assumed(evidence) => evidence.is_suspended,
+                ImportState::Missing => true,
+            }
+    }
+
     /// Whether a rule checks that the imported resource exists.
     pub(crate) fn is_checked(&self, import: &Import) -> bool {
         let has_rule = match import.cause {

@@ -441,7 +441,7 @@ impl Builder<'_, '_> {
             if self.options.likely && self.linked.is_known(&import.place.cluster) {
                 self.likely(event, reason, import);
             }
-        } else if self.linked.is_missing(import) {
+        } else if self.linked.is_never_created(import) {
             self.graph.need(event, reason, []);
         }
     }

@@ -147,9 +147,10 @@ if self.world.components.iter().any(|c| c.parents == [0] && !c.key.kind.installs
             .map(from_fact)
             .or_else(|| self.bootstrap_evidence(&import.place))
             .or_else(|| {
-                let manifest = exports
-                    .iter()
-                    .find(|export| export.how == ProducedBy::Manifest)?;
+                // The bootstrap may apply the root's manifests, but not those of its children.
+                let manifest = exports.iter().find(|export| {
+                    export.how == ProducedBy::Manifest && export.component == import.component
+                })?;
                 (self.is_root(import.component) && import.phase == Phase::Start).then(|| {
                     ProviderEvidence::new(
                         AssumptionBasis::Bootstrap,
@@ -340,15 +341,21 @@ if self.world.components.iter().any(|c| c.parents == [0] && !c.key.kind.installs
                     || (!component.key.kind.installs_chart()
                         && matches!(component.state, State::Opaque(_)))
             })
-            .min_by_key(|(_, component)| !self.is_related(component, &first.place.item))?;
-        Some(ProviderEvidence::new(
-            AssumptionBasis::Unrendered,
-            eco_format!(
-                "`{}` is a likely provider, but is not fully rendered",
-                producer.key
-            ),
-            producer.span(),
-        ))
+            .min_by_key(|(_, component)| {
+                (
+                    component.suspended,
+                    !self.is_related(component, &first.place.item),
+                )
+            })?;
+        let state = match producer.suspended {
+            true => "suspended",
+            false => "not fully rendered",
+        };
+        let reason = eco_format!("`{}` is a likely provider, but is {state}", producer.key);
+        Some(ProviderEvidence {
+            is_suspended: producer.suspended,
+            ..ProviderEvidence::new(AssumptionBasis::Unrendered, reason, producer.span())
+        })
     }
 
     /// Returns the components with undefined variables that a mutating webhook may define.
@@ -489,6 +496,7 @@ fn from_fact(fact: &BootstrapFact) -> ProviderEvidence {
         basis: AssumptionBasis::Bootstrap,
         reason,
         location: EvidenceLocation::Line(fact.file.clone(), fact.line),
+        is_suspended: false,
     }
 }
 

@@ -28,6 +28,9 @@ pub struct ProviderEvidence {
     /// The evidence as a clause.
     pub reason: EcoString,
     pub(crate) location: EvidenceLocation,
+    /// Whether all plausible providers are suspended. The resource may then exist in a running
+    /// cluster, but not in an empty one.
+    pub(crate) is_suspended: bool,
 }
 
 #[derive(Clone, Debug)]
@@ -43,6 +46,7 @@ impl ProviderEvidence {
             basis,
             reason: reason.into(),
             location: EvidenceLocation::Span(span),
+            is_suspended: false,
         }
     }
 
@@ -96,7 +100,8 @@ impl AssumptionBasis {
 pub enum ImportState<'a> {
     /// A rendered component, Kubernetes, the Flux installation or `externals` provides it.
     Resolved,
-    /// There is evidence of a provider, and the graph continues as if it exists.
+    /// There is evidence of a provider. Unless that is suspended, the graph continues as if the
+    /// resource exists.
     Assumed(&'a ProviderEvidence),
     /// It has no provider.
     Missing,

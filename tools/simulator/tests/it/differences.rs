@@ -286,3 +286,28 @@ fn a_deployment_fails_before_the_timeout() {
     ]);
     assert!(agree(units, json!({})).converges);
 }
+
+/// A suspended Kustomization is not rendered, but cannot provide anything either.
+#[test]
+fn suspended_component_provides_no_namespace() {
+    let units = json!([
+        {"name": "paused", "suspend": true},
+        {"name": "web", "things": [secret("shop", "login")]},
+    ]);
+    assert!(!agree(units, json!({})).converges);
+}
+
+/// The bootstrap applies the root's inputs only if they are among the root's own manifests.
+#[test]
+fn root_cannot_read_inputs_from_its_child() {
+    let things = json!([secret("flux-system", "input")]);
+    for (field, value) in [
+        ("reads", needs_secret("input")),
+        ("decryption", json!("input")),
+    ] {
+        let mut plan = json!({"self_applied": true, "root": {"name": "flux-system", field: value}});
+        assert!(!agree(json!([{"name": "child", "things": things}]), plan.clone()).converges);
+        plan["root"]["things"] = things.clone();
+        assert!(agree(json!([{"name": "child"}]), plan).converges);
+    }
+}
