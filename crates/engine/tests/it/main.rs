@@ -77,6 +77,27 @@ fn an_unrendered_sibling_does_not_excuse_a_dependency() {
 }
 
 #[test]
+fn a_failed_application_does_not_hide_an_unrelated_dependency() {
+    let directory = repository("");
+    let children = [
+        kustomization("blog", "absent", ""),
+        kustomization("wiki", "absent", "dependsOn: [{name: storage}]"),
+    ];
+    std::fs::write(
+        directory.path().join("apps/all.yaml"),
+        children.join("---\n"),
+    )
+    .unwrap();
+    let analysis = analyse(&open(&directory));
+    assert!(
+        analysis.results()[0]
+            .findings
+            .iter()
+            .any(|finding| finding.rule == "FL-G001")
+    );
+}
+
+#[test]
 fn two_snapshots_are_independent() {
     let directory = repository("");
     let before = render(&open(&directory));

@@ -62,6 +62,16 @@ impl Linked<'_> {
             || match component.state {
                 // It applies a generator of arbitrary objects.
                 State::Rendered(_) => true,
+                // Below the top level, a Kustomization usually deploys a single application.
+                State::Failed(_)
+                    if component_key(item).is_some()
+                        && component
+                            .parents
+                            .first()
+                            .is_some_and(|parent| !self.is_root(*parent)) =>
+                {
+                    false
+                }
                 // Its own error is the cause of whatever is missing.
                 State::Failed(_) => component.objects().is_empty() || !item.is_flux(),
                 State::Opaque(_) | State::Partial(..) => {
