@@ -198,6 +198,7 @@ mod tests {
 
     fn found(rule: &'static str, component: &str, text: &str) -> Found {
         Found {
+            is_error: true,
             rule,
             components: vec![format!("flux-system/{component}")],
             file: String::new(),
