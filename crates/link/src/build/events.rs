@@ -468,6 +468,18 @@ impl Builder<'_, '_> {
         if import.cause == Cause::CustomResource && installers.contains(&import.component) {
             return;
         }
+        // An unrelated candidate that waits for the consumer cannot resolve the cycle, and would be
+        // reported in place of the real installer.
+        let is_related = |at: &usize| {
+            linked
+                .component(*at)
+                .is_some_and(|component| linked.is_related(component, &import.place.item))
+        };
+        if installers.iter().any(is_related) {
+            installers.retain(|at| {
+                is_related(at) || !linked.events_before(*at).contains(&import.event())
+            });
+        }
         let producers: Vec<_> = installers
             .into_iter()
             .map(|installer| {

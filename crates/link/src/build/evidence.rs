@@ -322,7 +322,7 @@ if self.world.components.iter().any(|c| c.parents == [0] && !c.key.kind.installs
         let is_misplaced =
             first.cause != Cause::HealthCheck && self.other_namespace(&first.place).is_some();
         let candidates = self.possible_producers(&first.place).into_iter();
-        let (_, producer) = candidates
+        let (at, producer) = candidates
             .filter_map(|at| Some((at, self.component(at)?)))
             .filter(|(at, component)| {
                 // Installation manifests usually include their namespace.
@@ -354,6 +354,7 @@ if self.world.components.iter().any(|c| c.parents == [0] && !c.key.kind.installs
         let reason = eco_format!("`{}` is a likely provider, but is {state}", producer.key);
         Some(ProviderEvidence {
             is_suspended: producer.suspended,
+            producer: Some(at),
             ..ProviderEvidence::new(AssumptionBasis::Unrendered, reason, producer.span())
         })
     }
@@ -400,7 +401,7 @@ if self.world.components.iter().any(|c| c.parents == [0] && !c.key.kind.installs
     }
 
     /// Returns the events that the repository orders before the apply of a component.
-    fn events_before(&self, component: usize) -> FxHashSet<&Event> {
+    pub(crate) fn events_before(&self, component: usize) -> FxHashSet<&Event> {
         let mut before = FxHashSet::default();
         let mut stack = Vec::from_iter(
             self.graph
@@ -497,6 +498,7 @@ fn from_fact(fact: &BootstrapFact) -> ProviderEvidence {
         reason,
         location: EvidenceLocation::Line(fact.file.clone(), fact.line),
         is_suspended: false,
+        producer: None,
     }
 }
 

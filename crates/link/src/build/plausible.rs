@@ -53,6 +53,15 @@ impl Linked<'_> {
         if template_could_create(component, item) {
             return true;
         }
+        // The local files are rendered, so only a remote base can define a further component.
+        if component_key(item).is_some()
+            && matches!(component.state, State::Partial(..))
+            && has_missing_base(component)
+            && component.key.name != name
+            && !missing_bases(component).any(|url| base_could_define(url, name))
+        {
+            return false;
+        }
         let is_bundle = has_missing_base(component)
             || self
                 .names(component)
@@ -89,7 +98,6 @@ impl Linked<'_> {
         }
         let (namespace, name) = item.namespaced_name();
         let namespace = if item.is_flux() { "" } else { namespace };
-        let is_distinctive = |word: &&str| word.len() > 2 && !GENERIC_WORDS.contains(word);
         let is_shared = |word: &str| self.names(component).flat_map(words).any(|own| own == word);
         // Siblings such as `core-dns` and `core-storage` only share a naming convention.
         let is_sibling = component_key(item).is_some()
@@ -157,21 +165,46 @@ impl Linked<'_> {
     }
 }
 
+fn is_distinctive(word: &&str) -> bool {
+    word.len() > 2 && !GENERIC_WORDS.contains(word)
+}
+
 fn words(text: &str) -> impl Iterator<Item = &str> {
     text.split(|c: char| !c.is_alphanumeric())
 }
 
 /// Whether a remote base of the component could not be fetched.
 pub(crate) fn has_missing_base(component: &Component) -> bool {
-    component.problems.iter().any(|problem| {
-        matches!(
-            problem,
+    missing_bases(component).next().is_some()
+}
+
+/// Returns the URLs of the remote bases that could not be fetched.
+fn missing_bases(component: &Component) -> impl Iterator<Item = &str> {
+    component
+        .problems
+        .iter()
+        .filter_map(|problem| match problem {
             Problem::RemoteBase {
+                url,
                 available: false,
                 ..
-            }
-        )
-    })
+            } => Some(url.as_str()),
+            _ => None,
+        })
+}
+
+/// Whether the URL of a remote base suggests that it defines a component of this name. Installation
+/// manifests rarely contain Flux objects, so their URL must have every word of the name.
+fn base_could_define(url: &str, name: &str) -> bool {
+    let path = url.split_once('?').map_or(url, |(path, _)| path);
+    let last = path
+        .trim_end_matches('/')
+        .rsplit('/')
+        .next()
+        .unwrap_or(path);
+    let is_bundle = words(last).any(|word| BUNDLE_WORDS.contains(&word));
+    let is_shared = |word: &str| words(path).any(|own| own == word);
+    words(name).all(is_shared) || (!is_bundle && words(name).filter(is_distinctive).any(is_shared))
 }
 
 /// Whether the templates of an unrendered ResourceSet have an object's kind and a name that may

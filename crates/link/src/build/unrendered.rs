@@ -34,6 +34,11 @@ impl Linked<'_> {
         })
     }
 
+    /// Returns the unrendered component that is assumed to provide an import.
+    pub fn assumed_producer(&self, import: &Import) -> Option<usize> {
+        self.assumed.get(&import.place)?.producer
+    }
+
     /// Returns the unrendered components that may create a resource. If there are any, the
     /// resource is not certain to be missing.
     ///

@@ -31,6 +31,8 @@ pub struct ProviderEvidence {
     /// Whether all plausible providers are suspended. The resource may then exist in a running
     /// cluster, but not in an empty one.
     pub(crate) is_suspended: bool,
+    /// The unrendered component that is the likely provider.
+    pub(crate) producer: Option<usize>,
 }
 
 #[derive(Clone, Debug)]
@@ -47,6 +49,7 @@ impl ProviderEvidence {
             reason: reason.into(),
             location: EvidenceLocation::Span(span),
             is_suspended: false,
+            producer: None,
         }
     }
 

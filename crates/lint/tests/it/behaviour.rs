@@ -630,3 +630,66 @@ fn helm3_defaults_drop_unknown_fields() {
     repo.root(&controller(HELM, "--feature-gates=UseHelm3Defaults=true"))
         .reports("FL-V003", "severity: Warning");
 }
+
+#[test]
+fn a_remote_base_excuses_only_dependencies_that_its_url_suggests() {
+    let repo = |base: &str, dependency: &str| {
+        Repo::default()
+            .root(&kustomization("cache", ""))
+            .file(
+                "cache/kustomization.yaml",
+                &format!("resources: ['https://example.org/{base}']"),
+            )
+            .app(
+                "shop",
+                &format!("dependsOn: [{{name: {dependency}}}]"),
+                &config_map("shop"),
+            )
+    };
+    repo("upgrades.yaml", "cache-storage").reports("FL-G001", "cache-storage");
+    repo("cache/crd.yaml", "cache-cluster").reports("FL-G001", "cache-cluster");
+    repo("fleet/cache.yaml", "cache-cluster").passes("FL-G001");
+    repo("fleet/cache-operator.yaml", "cache-operator").passes("FL-G001");
+}
+
+#[test]
+fn a_malformed_manifest_is_reported_with_its_dependents() {
+    let repo = Repo::chart(&config_map("shop"))
+        .app("database", "", &release("database", "values: *undefined"))
+        .file("database/kustomization.yaml", "resources: [all.yaml]")
+        .app(
+            "shop",
+            "",
+            &release("shop", "dependsOn: [{name: database}]"),
+        );
+    repo.reports(
+        "FL-G008",
+        "shop` depends on HelmRelease `flux-system/database`, which is probably missing",
+    );
+    repo.passes("FL-G001");
+}
+
+#[test]
+fn a_likely_cycle_names_the_related_installer() {
+    let remote = |name: &str| {
+        release(name, "")
+            .replace("./chart", name)
+            .replace(SOURCE, "sourceRef: {kind: HelmRepository, name: bitnami}")
+    };
+    let objects = [
+        kustomization("dashboard", "")
+            .replace(SOURCE, "sourceRef: {kind: GitRepository, name: absent}"),
+        object(
+            SOURCES,
+            "HelmRepository",
+            "bitnami",
+            "spec: {url: 'https://example.org'}",
+        ),
+        remote("postgresql"),
+        remote("sealed-secrets"),
+        object("bitnami.com/v1alpha1", "SealedSecret", "token", "spec: {}"),
+    ];
+    Repo::default()
+        .app("apps", "", &objects.concat())
+        .reports("FL-G002", "sealed-secrets` probably installs");
+}

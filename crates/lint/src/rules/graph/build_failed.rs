@@ -28,7 +28,7 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
         .filter(|import| is_checked_reference(import))
     {
         if matches!(linked.providers_of(import), Providers::Nothing)
-            && let Some(at) = linked.failed_producer(import)
+            && let Some(at) = linked.failed_producer(import).or_else(|| assumed_dependency(linked, import))
         {
             unresolved.entry(at).or_default().push(import);
         }
@@ -44,6 +44,12 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
             report_failure(linked, at, first, &build, sink);
         }
     }
+}
+
+/// Returns the component that is assumed to define a dependency. A malformed or absent manifest
+/// does not reveal which objects it defines.
+fn assumed_dependency(linked: &Linked<'_>, import: &Import) -> Option<usize> {
+    linked.assumed_producer(import).filter(|_| matches!(import.cause, Cause::DependsOn { .. }))
 }
 
 /// Context reported along with the first error of a build.
@@ -244,9 +250,13 @@ fn unresolved<'s, 'a>(
     unresolved: &[&Import],
 ) -> FindingBuilder<'s, 'a> {
     for import in unresolved {
+        let state = match linked.failed_producer(import) {
+            Some(_) => "missing",
+            None => "probably missing",
+        };
         report = report.detail_of(
             eco_format!(
-                "{}, which is missing because this build fails",
+                "{}, which is {state} because this build fails",
                 linked.describe_import(import)
             ),
             import.span,
