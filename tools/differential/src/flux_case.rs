@@ -142,6 +142,14 @@ fn objects(repository: &Repository) -> Result<Vec<Value>, Vec<String>> {
         .into_iter()
         .find(|component| component.key.name == "case")
         .ok_or_else(|| vec!["the Kustomization was not discovered".to_owned()])?;
+    // Rendering continues without a required source, whereas the controller stops.
+    if component
+        .problems
+        .iter()
+        .any(|problem| matches!(problem, Problem::MissingSubstituteSource { .. }))
+    {
+        return Err(component.problems.iter().map(message).collect());
+    }
     match &component.state {
         State::Rendered(rendered) => rendered
             .objects

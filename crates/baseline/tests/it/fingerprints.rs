@@ -1,7 +1,7 @@
 //! Pins the baseline, SARIF and GitLab fingerprints of released findings.
 //!
 //! `released-fingerprints.txt` is the released program's output for lint's test cases and for
-//! `variants.md`. Change a line only if the files of its example change.
+//! `variants.md`. Change a line only if its example changes or its finding is no longer reported.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -62,7 +62,7 @@ fn examples(document: &str) -> Vec<Files<'_>> {
 /// Returns `RULE baseline|report FINGERPRINT` lines, with fingerprints cut to 16 digits.
 fn fingerprints(mut files: Files<'_>) -> Vec<String> {
     let source_map = SourceMap::new();
-    let config = files
+    let mut config = files
         .get(config::FILE_NAME)
         .map(|text| Config::parse(config::FILE_NAME, text, &source_map).unwrap())
         .unwrap_or_default();
@@ -71,8 +71,10 @@ fn fingerprints(mut files: Files<'_>) -> Vec<String> {
         .map(|text| observed::read_state(CLUSTER_STATE, text.as_bytes(), &source_map).unwrap());
     let files = files.iter().map(|(path, text)| (*path, text.as_bytes()));
     let tree = Tree::new(Memory::new(files).unwrap());
-    let mut settings = Settings::from_config(&config);
-    settings.entrypoints = vec!["clusters/main".into()];
+    // An entrypoint that is not configured counts as a guess, which turns findings into assumptions.
+    let defaults = Config::parse("defaults", "entrypoints: [clusters/main]", &source_map);
+    config.entrypoints = defaults.unwrap().entrypoints;
+    let settings = Settings::from_config(&config);
     let repository = flux::render(tree, source_map.clone(), &settings, &|_| {});
     let linked = Linked::new(&repository.worlds[0], &config);
     let result = lint::check_against_cluster(&linked, state.as_ref(), &source_map, None);
