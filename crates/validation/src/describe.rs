@@ -69,6 +69,16 @@ fn help(applied: &Applied<'_>, violation: &Violation) -> Option<String> {
             owner.kind
         ));
     }
+    if applied.object.template.is_some()
+        && let Some(help) = violation
+            .suggestion
+            .as_ref()
+            .filter(|help| help.starts_with("quote the value"))
+    {
+        return Some(format!(
+            "{help}; if it is already quoted, the template needs `| quote`"
+        ));
+    }
     let is_from_template = applied.object.template.is_some() && violation.span == applied.node.span;
     violation.suggestion.clone().or_else(|| Some(match violation.kind {
         Kind::NotValidated => return None,

@@ -7,6 +7,9 @@ use yaml::{Node, Span};
 
 use crate::{Applied, Cluster, Diagnostic, RuleId, describe, inputs};
 
+/// Kubernetes releases whose API removals apply even if the cluster's version is a guess.
+const LONG_GONE: [&str; 2] = ["1.16", "1.22"];
+
 /// The reason why a kind is not served.
 struct Unserved {
     rule: RuleId,
@@ -40,7 +43,8 @@ pub(crate) fn check(cluster: &Cluster<'_>) -> Vec<Diagnostic> {
         let unserved = match is_rendered {
             true => by_crd(cluster, api_version, kind),
             false => by_release(cluster, api_version, kind)
-                .or_else(|| by_controller(cluster, group, kind)),
+                .or_else(|| by_controller(cluster, group, kind))
+                .or_else(|| by_group(cluster, group, kind)),
         };
         let Some(unserved) = unserved else { continue };
         let error = format!("no matches for kind \"{kind}\" in version \"{api_version}\"");
@@ -93,6 +97,31 @@ fn by_crd(cluster: &Cluster<'_>, api_version: &str, kind: &str) -> Option<Unserv
         })
 }
 
+/// Reports a group such as `app`, which is not built in and is not a valid group for a CRD.
+fn by_group(cluster: &Cluster<'_>, group: &str, kind: &str) -> Option<Unserved> {
+    if group.contains('.') || kubeapi::is_builtin(group) || is_external(cluster, group) {
+        return None;
+    }
+    let is_aggregated = cluster.objects.iter().any(|applied| {
+        applied.object.identity.kind == "APIService"
+            && applied.node.path(&["spec", "group"]).and_then(Node::as_str) == Some(group)
+    });
+    // No kind has the version `v0`, so the answer names the version that is served.
+    let help = match schema::builtin_availability("v0", kind, cluster.kubernetes) {
+        Availability::NoSuchVersion {
+            replacement: Some(served),
+        } => format!("did you mean `apiVersion: {served}`?"),
+        _ => "use the full name of the API group, which for a CRD contains a dot".to_owned(),
+    };
+    (!is_aggregated).then(|| Unserved {
+        rule: RuleId::INVALID_BUILTIN,
+        problem: format!("uses the unknown API group `{group}`"),
+        help,
+        field: "apiVersion",
+        doubt: None,
+    })
+}
+
 fn migrate(replacement: Option<String>) -> String {
     match replacement {
         Some(version) => format!("migrate the object to `apiVersion: {version}`"),
@@ -131,7 +160,8 @@ fn by_release(cluster: &Cluster<'_>, api_version: &str, kind: &str) -> Option<Un
             release,
             replacement,
         } => {
-            let doubt = cluster.version_doubt(is_flux);
+            let is_long_gone = !is_flux && LONG_GONE.contains(&release.as_str());
+            let doubt = cluster.version_doubt(is_flux).filter(|_| !is_long_gone);
             (
                 format!("{uses} was removed in {product} {release}"),
                 migrate(replacement),

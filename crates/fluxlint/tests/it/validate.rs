@@ -169,3 +169,29 @@ fn only_reported_errors_block_the_graph() {
         );
     }
 }
+
+#[test]
+fn impossible_api_versions_are_errors_without_a_kubernetes_version() {
+    for api_version in ["app/v1", "extensions/v1beta1"] {
+        let input = format!(
+            "apiVersion: {api_version}\nkind: Deployment\nmetadata: {{name: a, namespace: default}}"
+        );
+        let files = [("cluster/gotk-sync.yaml", ROOT), ("cluster/a.yaml", &input)];
+        for args in [["validate", "cluster/a.yaml"], ["check", "cluster"]] {
+            let (status, report) = run(&files, &args, "");
+            assert_eq!(status, 1, "{report}");
+            assert!(
+                report.contains("`apiVersion: apps/v1`") && !report.contains("FL-G005"),
+                "{report}"
+            );
+        }
+    }
+}
+
+#[test]
+fn the_help_for_a_syntax_error_is_to_fix_it() {
+    let input = INVALID.replace("80", "@80");
+    let files = [("cluster/gotk-sync.yaml", ROOT), ("cluster/a.yaml", &input)];
+    let (_, report) = run(&files, &["check", "cluster"], "");
+    assert!(report.contains("help: fix the YAML syntax"), "{report}");
+}

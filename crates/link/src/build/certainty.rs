@@ -231,7 +231,7 @@ impl Linked<'_> {
         let platform = (first.cause == Cause::CustomResource).then(|| {
             ProviderEvidence::new(
                 AssumptionBasis::Platform,
-                "only the platform can provide them (FL-G005)",
+                "no component installs them (FL-G005)",
                 first.span,
             )
         });

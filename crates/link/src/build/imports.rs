@@ -259,7 +259,8 @@ impl Imports<'_> {
             let span = object_span(object, &["metadata", "namespace"]);
             self.require(position, Cause::Namespace, applied, item, span);
         }
-        if is_custom(&identity.group) {
+        // No CRD can define a group without a dot; validation reports it.
+        if is_custom(&identity.group) && identity.group.contains('.') {
             let item = ResourceRef::Crd {
                 group: identity.group.clone(),
                 kind: identity.kind.clone(),

@@ -118,6 +118,10 @@ fn report_failure(
                 .key(legacy::quoted_in(message));
             let report = report.at(location.unwrap_or(Span::NONE));
             match fault {
+                // Excluding a manifest that has a typo would prune its objects.
+                Fault::Undecoded if message.contains("yaml: ") => report.help(
+                    "fix the YAML syntax; if the file is not a manifest, exclude it in `.sourceignore`",
+                ),
                 Fault::Undecoded => report.help(
                     "add a `kustomization.yaml` that lists the manifests, or exclude this file \
                      in `.sourceignore`; otherwise Flux decodes every YAML file under the path",
