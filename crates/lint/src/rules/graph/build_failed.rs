@@ -119,7 +119,7 @@ fn report_failure(
             let report = report.at(location.unwrap_or(Span::NONE));
             match fault {
                 // Excluding a manifest that has a typo would prune its objects.
-                Fault::Undecoded if message.contains("yaml: ") => report.help(
+                Fault::Undecoded if message.contains("MalformedYAMLError") => report.help(
                     "fix the YAML syntax; if the file is not a manifest, exclude it in `.sourceignore`",
                 ),
                 Fault::Undecoded => report.help(
