@@ -162,13 +162,17 @@ fn classifies_failures() {
     let (error, _) = fails(|_| ok("").body(Body::Endless));
     assert!(matches!(error, Error::TooLarge { .. }), "{error}");
     let (error, server) = fails(|request| {
-        let host = request.header("host").unwrap();
+        // The same server under another name is a different origin.
+        let host = request
+            .header("host")
+            .unwrap()
+            .replace("127.0.0.1", "localhost");
         status(307, "").with("location", format!("http://{host}/moved"))
     });
     assert!(
         error
             .to_string()
-            .contains(&format!("redirects to {}", server.http("/moved"))),
+            .contains(&format!("redirects to http://localhost:{}/", server.port())),
         "{error}"
     );
     assert_eq!(server.requests().len(), 1);
