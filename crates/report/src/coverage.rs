@@ -16,7 +16,14 @@ pub(crate) fn without_schema(rendered: &RenderedEntrypoint, verbose: bool) -> Op
         .iter()
         .take(if verbose { usize::MAX } else { MAX_KINDS });
     let mut kinds: Vec<_> = shown
-        .map(|kind| format!("{} {}", kind.objects, clean(&kind.kind)))
+        .map(|kind| {
+            format!(
+                "{} {} ({})",
+                kind.objects,
+                clean(&kind.kind),
+                clean(&kind.api_version)
+            )
+        })
         .collect();
     if kinds.len() < missing.len() {
         kinds.push(count(missing.len() - kinds.len(), "more kind"));

@@ -312,7 +312,7 @@ suppressed by the baseline: 1
 checked 1 entrypoint in [..]
 
 "#]]);
-    // Something new is told, what is mended is pointed out and taken out.
+    // New findings are reported. Fixed ones are listed as stale, then removed.
     let other = LOST.replace("lost", "elsewhere");
     std::fs::write(dir.path().join("cluster/settings.yaml"), other).unwrap();
     let gone = str![[r#"

@@ -115,7 +115,7 @@ fn a_vendored_directory_replaces_the_network() {
     );
     assert_eq!(rendered, run(&cache, false, &["render", "--repo", repo]).1);
 
-    // What lies there is fetched no more, by whoever has no cache either.
+    // Vendored content is not fetched again, even with an empty cache.
     let asked = server.take().len();
     assert_eq!(asked, 3);
     let (status, reported, _) = run(&none, false, &[&vendor[..], &["--config", config]].concat());

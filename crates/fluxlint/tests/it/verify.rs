@@ -140,7 +140,7 @@ error: no upstream program found
 
 #[test]
 fn the_upstream_engine_checks_the_programs_output() {
-    // The program has the component depend on one that nobody defines.
+    // The program's output depends on an undefined component.
     let made = programs("s/prune: true/dependsOn: [{name: nobody}]/");
     let repo = fleet();
     let native = ["check", "--only", "FL-G001", "--quiet"];

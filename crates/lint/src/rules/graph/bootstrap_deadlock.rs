@@ -44,7 +44,7 @@ fn report(linked: &Linked<'_>, deadlock: &Deadlock, sink: &mut Sink<'_>) {
             _ => report.detail(wait.message.clone()),
         };
         if let Some(made) = wait.made {
-            report = report.detail_at("the required resource comes from here", made);
+            report = report.detail_at("the resource in the previous note comes from here", made);
         }
     }
     if !deadlock.others.is_empty() {

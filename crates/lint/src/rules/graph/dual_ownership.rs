@@ -411,7 +411,16 @@ fn help(linked: &Linked<'_>, conflict: &Conflict<'_>) -> &'static str {
     let releases = conflict
         .components(linked)
         .filter(|c| c.key.kind.installs_chart());
+    let mut templates = conflict
+        .owners
+        .iter()
+        .filter_map(|owner| owner.object.template.as_ref());
     match releases.count() {
+        // Neither values nor post-renderers affect a chart's `crds/` directory.
+        2.. if templates.all(|template| template.definitions) => {
+            "set `install.crds` and `upgrade.crds` to `Skip` in all but one of the releases, which \
+             must then provide all CRDs that the others need"
+        }
         0 => {
             "remove the object from all but one component, or annotate the other copies with \
              `kustomize.toolkit.fluxcd.io/ssa: IfNotPresent`"

@@ -36,6 +36,15 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
                 phrases::count(pool.held, pool.kind.name())
             ));
         }
+        let flags = first
+            .and_then(|at| linked.component(at))
+            .map(|c| linked.world.flags.of(c));
+        if flags.is_some_and(|flags| !flags.is_complete() && flags.value("concurrent").is_none()) {
+            report = report.detail(eco_format!(
+                "the arguments of {} were not rendered, so its number of workers is assumed",
+                pool.controller
+            ));
+        }
         report.help(help(pool)).done();
     }
 }
