@@ -1,4 +1,4 @@
-//! Which versions of the built-in kinds a release serves.
+//! The versions of the built-in kinds that each release serves.
 
 use kubeapi::{Release, split_api_version};
 

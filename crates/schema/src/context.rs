@@ -11,7 +11,7 @@ const MAX_STEPS: usize = 4_000_000;
 pub(crate) const MAX_DEPTH: usize = 128;
 const MAX_VIOLATIONS: usize = 100;
 
-/// How an object reaches the API server.
+/// The method by which an object is applied.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub enum Apply {
     /// Server-side apply of the object as written.
@@ -30,7 +30,7 @@ pub enum Apply {
 pub struct Options {
     /// The release of Kubernetes.
     pub release: Release,
-    /// How the object is applied.
+    /// The apply method.
     pub apply: Apply,
 }
 

@@ -1,4 +1,4 @@
-//! How kustomize-controller and helm-controller send an object to the API server.
+//! Models the apply requests of kustomize-controller and helm-controller.
 
 use std::fmt;
 

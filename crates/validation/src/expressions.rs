@@ -14,7 +14,7 @@ const RULE: RuleId = RuleId {
     name: "invalid-expression",
 };
 
-/// How a controller compiles an expression.
+/// A controller's settings for compiling an expression.
 enum Signature {
     /// It is only parsed. Its variables are the top-level fields of the checked object.
     Status,

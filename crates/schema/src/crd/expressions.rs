@@ -21,7 +21,7 @@ struct Walk<'a> {
     in_metadata: bool,
     /// The API server does not validate defaults below `additionalProperties`.
     in_map: bool,
-    /// How often a value can occur in one object, if the schema bounds that.
+    /// The maximum number of occurrences of a value in one object, if the schema bounds it.
     cardinality: Option<u64>,
     /// The outermost enclosing list whose items have no identity.
     uncorrelatable: Option<&'a Path<'a>>,

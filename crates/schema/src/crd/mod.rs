@@ -20,7 +20,7 @@ const MAX_SELECTABLE_FIELDS: usize = 8;
 const DNS_1035_LABEL: &str = "a DNS-1035 label must consist of lower case alphanumeric characters or '-', start with an alphabetic character, and end with an alphanumeric character";
 const DNS_SUBDOMAIN: &str = "a lowercase RFC 1123 subdomain must consist of lower case alphanumeric characters, '-' or '.', and must start and end with an alphanumeric character";
 
-/// How much of a CRD to validate.
+/// The extent of CRD validation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum CrdChecks {
     /// Names, versions, conversion and the structural schema: one pass that compiles nothing.
