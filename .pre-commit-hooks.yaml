@@ -5,6 +5,7 @@
   entry: packaging/pre-commit.sh
   language: script
   # A change can break any other file, so the whole repository is checked.
-  files: '\.(yaml|yml|json|toml|env)$|(^|/)(\.sourceignore|\.sops\.yaml)$'
+  # A `files` filter would skip commits that only delete files.
+  always_run: true
   pass_filenames: false
   require_serial: true

@@ -92,3 +92,20 @@ fn print_downloads(statistics: &Statistics) {
     }
     anstream::eprintln!("{}", parts.join(", "));
 }
+
+/// Returns a function that makes the project's file names relative to the root of its Git
+/// repository. Names of files in remote sources stay unchanged.
+pub fn git_paths(project: &Project) -> impl Fn(&str) -> String {
+    let prefix = git_prefix(project).unwrap_or_default();
+    move |file| match vfs::join(&prefix, file) {
+        Ok(path) if !prefix.is_empty() && project.tree().probe(file).is_some() => path.into(),
+        _ => file.into(),
+    }
+}
+
+fn git_prefix(project: &Project) -> Option<String> {
+    let root = project.root()?.canonicalize().ok()?;
+    let top = root.ancestors().find(|dir| dir.join(".git").exists())?;
+    let prefix = root.strip_prefix(top).ok()?.to_str()?;
+    Some(prefix.replace(std::path::MAIN_SEPARATOR, "/"))
+}

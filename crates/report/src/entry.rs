@@ -11,6 +11,10 @@ use crate::fingerprint::fingerprint;
 use crate::group::{Group, groups};
 use crate::order::locate_sorted;
 
+/// Converts a file name into a path from the root of the Git repository, which CI services
+/// require. It does not affect fingerprints.
+pub type MapPath<'a> = &'a dyn Fn(&str) -> String;
+
 /// A deduplicated finding.
 pub(crate) struct Entry<'a> {
     /// The finding, its components and entrypoints.
@@ -28,11 +32,24 @@ impl<'a> Entry<'a> {
         self.group.first.finding
     }
 
-    /// Returns the finding's file, or the entrypoint directory for formats that require a path.
-    pub fn file(&self) -> String {
-        match &self.location {
-            Some(location) => location.file.to_string(),
-            None => directory(&self.finding().entrypoint),
+    /// Returns a file and line for formats that require them. A finding without a location is
+    /// attributed to the first Flux object or manifest of its entrypoint.
+    pub fn file_and_line(&self, run: &Run<'_>) -> (String, u32) {
+        let entrypoint = &self.finding().entrypoint;
+        let location = self.location.clone().or_else(|| {
+            let mut worlds = run.repository.worlds.iter();
+            let components = &worlds
+                .find(|rendered| rendered.entrypoint == *entrypoint)?
+                .components;
+            let objects = components.iter().flat_map(|component| component.objects());
+            let spans = components.iter().map(|component| component.span());
+            spans
+                .chain(objects.map(|object| object.node.span))
+                .find_map(|span| run.repository.texts.location(span))
+        });
+        match location {
+            Some(location) => (location.file.to_string(), location.line),
+            None => (directory(entrypoint), 1),
         }
     }
 

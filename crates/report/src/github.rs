@@ -6,7 +6,7 @@ use lint::Severity;
 use yaml::SourceMap;
 
 use crate::Run;
-use crate::entry::{Entry, count_severity, entries};
+use crate::entry::{Entry, MapPath, count_severity, entries};
 use crate::escape::{github_log, github_message, github_property};
 use crate::format::{clean, count};
 use crate::text::{format_location, format_note, severity_name};
@@ -17,6 +17,11 @@ const MAX_ANNOTATIONS: usize = 10;
 /// Renders the run as workflow commands, errors first. Findings over GitHub's limit are printed
 /// in a log group. Notes are included only if `verbose` is set.
 pub fn github(run: &Run<'_>, verbose: bool) -> String {
+    github_with_paths(run, verbose, &str::to_owned)
+}
+
+/// Like [`github`], for a run in a subdirectory of the Git repository.
+pub fn github_with_paths(run: &Run<'_>, verbose: bool, paths: MapPath<'_>) -> String {
     let source_map = &run.repository.texts;
     let entries = entries(run);
     let mut out = String::new();
@@ -29,7 +34,7 @@ pub fn github(run: &Run<'_>, verbose: bool) -> String {
         let of = of.filter(|entry| entry.finding().severity == severity);
         for (at, entry) in of.enumerate() {
             match at < MAX_ANNOTATIONS {
-                true => annotation(&mut out, entry, source_map),
+                true => annotation(&mut out, entry, source_map, paths),
                 false => overflow.push(entry),
             }
         }
@@ -53,7 +58,7 @@ pub fn github(run: &Run<'_>, verbose: bool) -> String {
     out
 }
 
-fn annotation(out: &mut String, entry: &Entry<'_>, source_map: &SourceMap) {
+fn annotation(out: &mut String, entry: &Entry<'_>, source_map: &SourceMap, paths: MapPath<'_>) {
     let finding = entry.finding();
     let command = match finding.severity {
         Severity::Error => "error",
@@ -66,7 +71,7 @@ fn annotation(out: &mut String, entry: &Entry<'_>, source_map: &SourceMap) {
         let _ = write!(
             out,
             "file={},line={},col={},",
-            github_property(&location.file),
+            github_property(&paths(&location.file)),
             location.line,
             location.column
         );

@@ -4,20 +4,28 @@ use lint::Severity;
 use serde_json::{Value, json};
 
 use crate::Run;
-use crate::entry::{Entry, entries};
+use crate::entry::{Entry, MapPath, entries};
 use crate::format::clean;
 
 /// Renders the run as a Code Quality report with a trailing newline. Fingerprints do not depend
 /// on line numbers, so a merge request does not show moved findings as new.
 pub fn gitlab(run: &Run<'_>) -> String {
-    let issues: Vec<Value> = entries(run).iter().map(issue).collect();
+    gitlab_with_paths(run, &str::to_owned)
+}
+
+/// Like [`gitlab`], for a run in a subdirectory of the Git repository.
+pub fn gitlab_with_paths(run: &Run<'_>, paths: MapPath<'_>) -> String {
+    let issues: Vec<Value> = entries(run)
+        .iter()
+        .map(|entry| issue(entry, run, paths))
+        .collect();
     // A value of strings and numbers always serialises.
     let mut text = serde_json::to_string_pretty(&issues).unwrap_or_default();
     text.push('\n');
     text
 }
 
-fn issue(entry: &Entry<'_>) -> Value {
+fn issue(entry: &Entry<'_>, run: &Run<'_>, paths: MapPath<'_>) -> Value {
     let finding = entry.finding();
     // The merge request widget shows only the description.
     let mut description = format!("{}: {}", finding.name, clean(&finding.message));
@@ -25,7 +33,7 @@ fn issue(entry: &Entry<'_>) -> Value {
         description.push_str(". Help: ");
         description.push_str(&clean(help));
     }
-    let line = entry.location.as_ref().map_or(1, |at| at.line);
+    let (file, line) = entry.file_and_line(run);
     json!({
         "description": description,
         "check_name": finding.rule,
@@ -36,7 +44,7 @@ fn issue(entry: &Entry<'_>) -> Value {
             Severity::Info => "info",
         },
         "location": {
-            "path": entry.file(),
+            "path": paths(&file),
             "lines": { "begin": line },
         },
     })

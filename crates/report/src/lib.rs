@@ -38,10 +38,11 @@ mod timing;
 #[allow(deprecated)]
 pub use compat::*;
 pub use document::{json, json_schema, json_with_assumptions};
+pub use entry::MapPath;
 pub use format::{clean, duration};
 pub use gantt::timing_svg;
-pub use github::github;
-pub use gitlab::gitlab;
+pub use github::{github, github_with_paths};
+pub use gitlab::{gitlab, gitlab_with_paths};
 pub use graph::{
     Cycle, Diagram, Edge, EdgeKind, Grouping, Node, NodeState, Selection, UnknownComponentError,
     dot, graph_json, graph_schema, mermaid, page, svg,
@@ -52,6 +53,6 @@ pub use junit::junit;
 pub use lint::{EntrypointResult, Notice};
 pub use markdown::markdown;
 pub use run::Run;
-pub use sarif::sarif;
+pub use sarif::{sarif, sarif_with_paths};
 pub use text::{TextOptions, text, text_with_assumptions};
 pub use timing::{ScenarioTiming, timing_json, timing_text};

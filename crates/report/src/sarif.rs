@@ -1,12 +1,12 @@
 //! Findings as SARIF 2.1.0, for code scanning.
 
 use annotate_snippets::Renderer;
-use lint::{Detail, Finding, Severity};
+use lint::{Detail, Finding, Notice, Severity};
 use serde_json::{Map, Value, json};
 use yaml::{Location, SourceMap};
 
 use crate::Run;
-use crate::entry::{Entry, entries};
+use crate::entry::{Entry, MapPath, entries};
 use crate::escape::uri;
 use crate::excerpt::Excerpts;
 use crate::format::clean;
@@ -18,22 +18,32 @@ const ROOT: &str = "%SRCROOT%";
 /// The maximum number of related locations per finding.
 const MAX_RELATED: usize = 50;
 
+/// The maximum number of results. GitHub rejects a run with more.
+const MAX_RESULTS: usize = 25_000;
+
 /// Renders the run as a SARIF log with a trailing newline. Identical findings from several
 /// entrypoints become one result.
 pub fn sarif(run: &Run<'_>) -> String {
+    sarif_with_paths(run, &str::to_owned)
+}
+
+/// Like [`sarif`], for a run in a subdirectory of the Git repository.
+pub fn sarif_with_paths(run: &Run<'_>, paths: MapPath<'_>) -> String {
     let source_map = &run.repository.texts;
-    let entries = entries(run);
+    let mut entries = entries(run);
+    let truncation = truncate(&mut entries);
     let mut rules: Vec<&'static str> = entries.iter().map(|entry| entry.finding().rule).collect();
     rules.sort_unstable();
     rules.dedup();
     let mut excerpts = Excerpts::new(source_map, Renderer::plain());
     let results: Vec<Value> = entries
         .iter()
-        .map(|entry| result(entry, &rules, source_map, &mut excerpts))
+        .map(|entry| result(entry, &rules, run, paths, &mut excerpts))
         .collect();
     let notices: Vec<Value> = run
         .notices
         .iter()
+        .chain(&truncation)
         .map(|notice| {
             let location = notice.span.and_then(|span| source_map.location(span));
             let mut notification = json!({
@@ -41,7 +51,8 @@ pub fn sarif(run: &Run<'_>) -> String {
                 "message": { "text": plain(&notice.message) },
             });
             if let Some(location) = location {
-                notification["locations"] = json!([physical_location(&location, source_map)]);
+                notification["locations"] =
+                    json!([physical_location(&location, source_map, paths)]);
             }
             notification
         })
@@ -69,6 +80,21 @@ pub fn sarif(run: &Run<'_>) -> String {
     let mut text = serde_json::to_string_pretty(&log).unwrap_or_default();
     text.push('\n');
     text
+}
+
+/// Drops the least severe findings over the limit, and returns a notice if there were any.
+fn truncate(entries: &mut Vec<Entry<'_>>) -> Option<Notice> {
+    let total = entries.len();
+    if total <= MAX_RESULTS {
+        return None;
+    }
+    entries.sort_by_key(|entry| std::cmp::Reverse(entry.finding().severity));
+    entries.truncate(MAX_RESULTS);
+    let message = format!("only the {MAX_RESULTS} most severe of {total} findings are listed");
+    Some(Notice {
+        message: message.into(),
+        span: None,
+    })
 }
 
 fn rule(id: &str) -> Value {
@@ -101,16 +127,18 @@ fn rule(id: &str) -> Value {
 fn result(
     entry: &Entry<'_>,
     rules: &[&str],
-    source_map: &SourceMap,
+    run: &Run<'_>,
+    paths: MapPath<'_>,
     excerpts: &mut Excerpts<'_>,
 ) -> Value {
+    let source_map = &run.repository.texts;
     let finding = entry.finding();
     let mut result = json!({
         "ruleId": finding.rule,
         "ruleIndex": rules.binary_search(&finding.rule).unwrap_or_default(),
         "level": level(finding.severity),
         "message": { "text": message(finding, source_map) },
-        "locations": [location(entry, source_map, excerpts)],
+        "locations": [location(entry, run, paths, excerpts)],
         "partialFingerprints": { "fluxlint/v1": entry.fingerprint },
         "properties": {
             "entrypoints": entry.entrypoints(),
@@ -125,7 +153,7 @@ fn result(
         .collect();
     if !located.is_empty() {
         let related = located.iter().enumerate().map(|(at, (detail, location))| {
-            let mut related = physical_location(location, source_map);
+            let mut related = physical_location(location, source_map, paths);
             related["id"] = json!(at + 1);
             related["message"] = json!({ "text": plain(&detail.message) });
             related
@@ -135,14 +163,14 @@ fn result(
     // Viewers display a code flow as a sequence of steps.
     if located.len() > 1 {
         let steps = located.iter().map(|(detail, location)| {
-            let mut step = physical_location(location, source_map);
+            let mut step = physical_location(location, source_map, paths);
             step["message"] = json!({ "text": plain(&detail.message) });
             json!({ "location": step })
         });
         let steps: Vec<Value> = steps.collect();
         result["codeFlows"] = json!([{ "threadFlows": [{ "locations": steps }] }]);
     }
-    let changes = changes(finding, source_map);
+    let changes = changes(finding, source_map, paths);
     if !changes.is_empty() {
         let text = finding.help.as_ref().map_or("suggested fix", |help| help);
         result["fixes"] = json!([{
@@ -167,10 +195,16 @@ fn message(finding: &Finding, source_map: &SourceMap) -> String {
     text
 }
 
-fn location(entry: &Entry<'_>, source_map: &SourceMap, excerpts: &mut Excerpts<'_>) -> Value {
+fn location(
+    entry: &Entry<'_>,
+    run: &Run<'_>,
+    paths: MapPath<'_>,
+    excerpts: &mut Excerpts<'_>,
+) -> Value {
+    let source_map = &run.repository.texts;
     let mut location = match &entry.location {
         Some(location) => {
-            let mut value = physical_location(location, source_map);
+            let mut value = physical_location(location, source_map, paths);
             if let Some((line, hidden)) = excerpts.line(location) {
                 let region = &mut value["physicalLocation"]["region"];
                 region["snippet"] = json!({ "text": clean(&line) });
@@ -181,7 +215,13 @@ fn location(entry: &Entry<'_>, source_map: &SourceMap, excerpts: &mut Excerpts<'
             }
             value
         }
-        None => json!({ "physicalLocation": { "artifactLocation": artifact(&entry.file()) } }),
+        None => {
+            let (file, line) = entry.file_and_line(run);
+            json!({ "physicalLocation": {
+                "artifactLocation": artifact(&paths(&file)),
+                "region": { "startLine": line },
+            }})
+        }
     };
     let names = entry.components().into_iter();
     let mut logical: Vec<Value> = names
@@ -197,7 +237,7 @@ fn location(entry: &Entry<'_>, source_map: &SourceMap, excerpts: &mut Excerpts<'
     location
 }
 
-fn physical_location(location: &Location, source_map: &SourceMap) -> Value {
+fn physical_location(location: &Location, source_map: &SourceMap, paths: MapPath<'_>) -> Value {
     let mut region = Map::new();
     region.insert("startLine".into(), json!(location.line));
     region.insert("startColumn".into(), json!(location.column));
@@ -211,7 +251,7 @@ fn physical_location(location: &Location, source_map: &SourceMap) -> Value {
         region.insert("endColumn".into(), json!(column));
     }
     json!({ "physicalLocation": {
-        "artifactLocation": artifact(&location.file),
+        "artifactLocation": artifact(&paths(&location.file)),
         "region": region,
     }})
 }
@@ -224,14 +264,14 @@ fn artifact(path: &str) -> Value {
     }
 }
 
-fn changes(finding: &Finding, source_map: &SourceMap) -> Vec<Value> {
+fn changes(finding: &Finding, source_map: &SourceMap, paths: MapPath<'_>) -> Vec<Value> {
     let fixes = finding.fix.iter();
     fixes
         .filter_map(|fix| {
             let location = source_map.location(fix.span)?;
             let span = location.span;
             Some(json!({
-                "artifactLocation": artifact(&location.file),
+                "artifactLocation": artifact(&paths(&location.file)),
                 "replacements": [{
                     "deletedRegion": {
                         "byteOffset": span.start,

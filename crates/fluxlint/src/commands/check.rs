@@ -5,7 +5,7 @@ use std::time::Instant;
 
 use engine::{Analysis, AnalysisOptions, Error};
 use lint::{Finding, Notice, Selection};
-use report::{Run, TextOptions};
+use report::{MapPath, Run, TextOptions};
 use upstream::{Engine, Role};
 
 use crate::cli::{CheckArgs, EngineChoice, ReportArgs, ReportFormat};
@@ -35,7 +35,16 @@ pub fn run(args: &CheckArgs, quiet: bool) -> Result<Outcome, Error> {
         return baseline::write(path, &analysis).map(|()| Outcome::Clean);
     }
     let stale = baseline::apply(&args.baseline, &mut analysis)?;
-    write_reports(analysis, stale, &args.report, started, args.verbose, quiet)
+    let paths = project::git_paths(&project);
+    write_reports(
+        analysis,
+        stale,
+        &args.report,
+        &paths,
+        started,
+        args.verbose,
+        quiet,
+    )
 }
 
 /// Writes the reports of an analysis with additional notices, and decides the exit status.
@@ -43,6 +52,7 @@ pub fn write_reports(
     analysis: Analysis,
     notices: impl IntoIterator<Item = Notice>,
     args: &ReportArgs,
+    paths: MapPath<'_>,
     started: Instant,
     verbose: bool,
     quiet: bool,
@@ -64,6 +74,7 @@ pub fn write_reports(
             &run,
             &analysis.assumptions(),
             format,
+            paths,
             verbose,
             quiet,
             &|finding| analysis.is_failure(finding, threshold),
@@ -87,6 +98,7 @@ fn render_report(
     run: &Run<'_>,
     assumptions: &[&[link::Assumption]],
     format: ReportFormat,
+    paths: MapPath<'_>,
     verbose: bool,
     quiet: bool,
     fails: &dyn Fn(&Finding) -> bool,
@@ -101,9 +113,9 @@ fn render_report(
             report::text_with_assumptions(run, assumptions, options)
         }
         ReportFormat::Json => report::json_with_assumptions(run, assumptions),
-        ReportFormat::Sarif => report::sarif(run),
-        ReportFormat::Gitlab => report::gitlab(run),
-        ReportFormat::Github => report::github(run, verbose),
+        ReportFormat::Sarif => report::sarif_with_paths(run, paths),
+        ReportFormat::Gitlab => report::gitlab_with_paths(run, paths),
+        ReportFormat::Github => report::github_with_paths(run, verbose, paths),
         ReportFormat::Junit => report::junit(run, fails),
         ReportFormat::Markdown => report::markdown(run, verbose),
         ReportFormat::Html => report::html(run),

@@ -39,6 +39,7 @@ pub fn run(args: &ValidateArgs, quiet: bool) -> Result<Outcome, Error> {
         analysis,
         Vec::new(),
         &args.report,
+        &str::to_owned,
         started,
         args.verbose,
         quiet,

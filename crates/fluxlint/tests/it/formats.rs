@@ -39,7 +39,7 @@ fn sarif() {
               "artifactChanges": [
                 {
                   "artifactLocation": {
-                    "uri": "apps/backups/nightly.yaml",
+                    "uri": "[..]apps/backups/nightly.yaml",
                     "uriBaseId": "%SRCROOT%"
                   },
                   "replacements": [
@@ -75,7 +75,7 @@ fn sarif() {
               ],
               "physicalLocation": {
                 "artifactLocation": {
-                  "uri": "apps/backups/nightly.yaml",
+                  "uri": "[..]apps/backups/nightly.yaml",
                   "uriBaseId": "%SRCROOT%"
                 },
                 "region": {
@@ -105,7 +105,7 @@ fn gitlab() {
       "lines": {
         "begin": 1
       },
-      "path": "apps/backups/nightly.yaml"
+      "path": "[..]apps/backups/nightly.yaml"
     },
     "severity": "critical"
   },
@@ -116,11 +116,11 @@ fn gitlab() {
 #[test]
 fn github() {
     broken("github").stdout_eq(str![[r#"
-::error file=apps/backups/nightly.yaml,line=1,col=13,title=FL-G006 unserved-version::Backup `backups/nightly` of `flux-system/backups` uses `storage.example.org/v1alpha1`, which the CRD does not serve%0A- the CRD that `flux-system/crds` installs serves `v1` [crds/backups.yaml:4:9]%0A- the apply fails with: no matches for kind "Backup" in version "storage.example.org/v1alpha1"%0AHelp: set `apiVersion: storage.example.org/v1`
-::error file=apps/gateway/config.yaml,line=6,col=13,title=FL-S001 undefined-variable::[..]
-::error file=apps/shop/kustomization.yaml,line=3,col=12,title=FL-G004 missing-namespace::[..]
-::error file=clusters/main/apps.yaml,line=8,col=13,title=FL-G001 dangling-reference::[..]
-::error file=clusters/main/infrastructure.yaml,line=28,col=9,title=FL-G002 bootstrap-deadlock::[..]
+::error file=[..]apps/backups/nightly.yaml,line=1,col=13,title=FL-G006 unserved-version::Backup `backups/nightly` of `flux-system/backups` uses `storage.example.org/v1alpha1`, which the CRD does not serve%0A- the CRD that `flux-system/crds` installs serves `v1` [crds/backups.yaml:4:9]%0A- the apply fails with: no matches for kind "Backup" in version "storage.example.org/v1alpha1"%0AHelp: set `apiVersion: storage.example.org/v1`
+::error file=[..]apps/gateway/config.yaml,line=6,col=13,title=FL-S001 undefined-variable::[..]
+::error file=[..]apps/shop/kustomization.yaml,line=3,col=12,title=FL-G004 missing-namespace::[..]
+::error file=[..]clusters/main/apps.yaml,line=8,col=13,title=FL-G001 dangling-reference::[..]
+::error file=[..]clusters/main/infrastructure.yaml,line=28,col=9,title=FL-G002 bootstrap-deadlock::[..]
 ...
 fluxlint: 5 errors, [..]
 
@@ -350,4 +350,41 @@ error: invalid value 'json' for '--output <FILE>': this flag takes a file name; 
 For more information, try '--help'.
 
 "#]]);
+}
+
+#[test]
+fn ci_paths_start_at_the_git_root() {
+    let manifest = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\n";
+    let repo = crate::common::tree(&[("infra/cluster/a.yaml", manifest)]);
+    let report = |format| {
+        let args = ["check", "--repo", "infra", "cluster", "--format", format];
+        let output = crate::common::fluxlint(&args)
+            .current_dir(repo.path())
+            .output();
+        String::from_utf8(output.unwrap().stdout).unwrap()
+    };
+    let formats = ["sarif", "gitlab", "github"];
+    let outside_git = formats.map(report);
+    repo.git(&["init", "--quiet"]);
+    for (before, after) in outside_git.iter().zip(formats.map(report)) {
+        assert!(after.contains("infra/cluster/a.yaml"), "{after}");
+        // In particular, the fingerprints are the same.
+        assert_eq!(
+            *before,
+            after.replace("infra/cluster/a.yaml", "cluster/a.yaml")
+        );
+    }
+
+    // Without a Flux object, notes about the whole entrypoint have no location of their own.
+    repo.write(
+        "infra/cluster/a.yaml",
+        manifest.replace("ConfigMap", "Namespace"),
+    );
+    let log: serde_json::Value = serde_json::from_str(&report("sarif")).unwrap();
+    let location = &log["runs"][0]["results"][0]["locations"][0]["physicalLocation"];
+    assert_eq!(
+        location["artifactLocation"]["uri"], "infra/cluster/a.yaml",
+        "{log}"
+    );
+    assert_eq!(location["region"]["startLine"], 1);
 }

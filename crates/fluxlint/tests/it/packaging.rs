@@ -123,6 +123,8 @@ fn the_action_annotates_reports_and_fails() {
 fn the_hook_checks_the_current_repository() {
     let hooks = parse(".pre-commit-hooks.yaml");
     let hook = &hooks.items()[0];
+    // pre-commit does not count deleted files as changed.
+    assert_eq!(hook.get("always_run").unwrap().as_bool(), Some(true));
     let entry = hook.str_at(&["entry"]).unwrap();
     let broken = root().join("examples/broken");
     if let Some(output) = script(entry, &broken, &[], &["clusters/main"]) {

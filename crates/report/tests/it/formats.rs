@@ -433,3 +433,12 @@ fn no_format_leaks_secrets_or_control_characters() {
         assert!(!text.contains("</script>\u{1b}"), "{name}");
     }
 }
+
+#[test]
+fn sarif_drops_the_least_severe_results_over_the_limit() {
+    let log = with_many(25_002, 0, report::sarif);
+    assert_eq!(log.matches("\"ruleId\"").count(), 25_000);
+    assert!(log.contains("25000 most severe of 25002"));
+    // The last finding is an error, and every third one is a warning.
+    assert!(log.contains("app-25001") && !log.contains("app-24999"));
+}
