@@ -42,6 +42,19 @@ impl Error {
         self
     }
 
+    /// Points at a tab or an invisible character if that is the likely cause.
+    pub(crate) fn explain_whitespace(mut self, sources: &SourceMap) -> Self {
+        if let Some(span) = self.span
+            && let Some(file) = sources.get(span.file)
+            && let Some((name, span)) = crate::misplaced_whitespace(&file, span)
+        {
+            self.message = format!("{}; the line contains {name}", self.message);
+            self.help = Some("replace it with ordinary spaces".into());
+            self.span = Some(span);
+        }
+        self
+    }
+
     /// Prepends `key` to the error's path.
     pub(crate) fn under_key(mut self, key: impl Into<String>) -> Self {
         self.path.insert(0, key.into());

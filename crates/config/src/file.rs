@@ -2,7 +2,7 @@
 
 use schemars::JsonSchema;
 use serde::Deserialize;
-use yaml::{Node, SourceMap};
+use yaml::{FileId, Node, SourceMap};
 
 use crate::decode::Decoder;
 use crate::rules::{is_rule, unknown_rule};
@@ -13,6 +13,9 @@ use crate::{
 
 /// The name of the configuration file in the repository root.
 pub const FILE_NAME: &str = ".fluxlint.yaml";
+
+/// The accepted names of the configuration file, in order of precedence.
+pub const FILE_NAMES: [&str; 2] = [FILE_NAME, ".fluxlint.yml"];
 
 /// Settings that fluxlint cannot infer from the repository. Every key is optional.
 #[derive(Clone, Debug, Default, PartialEq, Deserialize, JsonSchema)]
@@ -81,6 +84,10 @@ impl Config {
     /// key, or a value of the wrong type or format.
     pub fn parse(name: &str, text: &str, sources: &SourceMap) -> Result<Config, Error> {
         let file = sources.add(name, text);
+        Self::parse_file(text, file).map_err(|error| error.explain_whitespace(sources))
+    }
+
+    fn parse_file(text: &str, file: FileId) -> Result<Config, Error> {
         let parsed = yaml::parse_with_duplicates(text, file, &yaml::Limits::default())
             .map_err(|error| Error::new(error.cause.as_str()).at(error.span))?;
         if let Some(duplicate) = parsed.duplicates.first() {

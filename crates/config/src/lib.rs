@@ -22,6 +22,7 @@ mod rules;
 mod schema;
 mod sources;
 mod spanned;
+mod text;
 mod timing;
 mod unimplemented;
 mod values;
@@ -34,7 +35,7 @@ pub use error::{Error, nearest};
 pub use externals::{
     ExternalSecret, ExternalSubstitution, Externals, RuntimeCrd, SubstitutionKind, Variables,
 };
-pub use file::{Config, FILE_NAME};
+pub use file::{Config, FILE_NAME, FILE_NAMES};
 pub use images::{Contracts, Images};
 pub use policy::{Assertion, Ignore, Match};
 pub use reference::markdown;
@@ -43,6 +44,7 @@ pub use rules::{Level, Rules};
 pub use schema::json_schema;
 pub use sources::{Mirror, Override, SourceKind, SourceSettings};
 pub use spanned::Spanned;
+pub use text::{decode_text, misplaced_whitespace};
 pub use timing::Timing;
 pub use unimplemented::UnimplementedKey;
 pub use values::{Date, Duration, Pattern, Version};

@@ -9,7 +9,8 @@ use serde::de::{Deserialize, Deserializer, Visitor};
 
 use crate::decode::TEXT;
 
-/// A Kubernetes or Flux version, such as `1.33` or `1.33.2`, with an optional leading `v`.
+/// A Kubernetes or Flux version, such as `1.33` or `1.33.2`, with an optional leading `v`. A
+/// distribution's suffix, as in `v1.31.4+k3s1` or `v1.31.4-eks-2d5f260`, is ignored.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Version {
     /// The major version.
@@ -26,7 +27,18 @@ impl FromStr for Version {
     fn from_str(text: &str) -> Result<Self, String> {
         let wrong =
             || format!("`{text}` is not a valid version; use a value such as 1.33 or 1.33.2");
-        let mut parts = text.strip_prefix('v').unwrap_or(text).split('.');
+        let is_suffix = |c: char| c.is_ascii_alphanumeric() || "+-.".contains(c);
+        let core = match text.split_once(['+', '-']) {
+            Some((core, suffix))
+                if core.split('.').count() == 3
+                    && !suffix.is_empty()
+                    && suffix.chars().all(is_suffix) =>
+            {
+                core
+            }
+            _ => text,
+        };
+        let mut parts = core.strip_prefix('v').unwrap_or(core).split('.');
         let mut number = || parts.next().map(|part| part.parse().map_err(|_| wrong()));
         let major = number().ok_or_else(wrong)??;
         let minor = number().ok_or_else(wrong)??;
@@ -212,7 +224,7 @@ macro_rules! text_value {
 text_value!(Version, {
     "description": "A version, such as `1.33` or `1.33.2`.",
     "type": ["string", "number"],
-    "pattern": r"^v?\d+\.\d+(\.\d+)?$"
+    "pattern": r"^v?\d+\.\d+(\.\d+([+-][0-9A-Za-z.+-]+)?)?$"
 });
 text_value!(Duration, {
     "description": "A duration, such as `90s`, `5m` or `1h30m`.",
@@ -239,6 +251,10 @@ mod tests {
         let version: Version = "v1.30".parse().unwrap();
         assert_eq!((version.major, version.minor, version.patch), (1, 30, None));
         assert_eq!("1.33.2".parse::<Version>().unwrap().to_string(), "1.33.2");
+        for text in ["v1.31.4+k3s1", "v1.31.4-eks-2d5f260", "1.31.4-gke.100"] {
+            assert_eq!(text.parse::<Version>().unwrap().to_string(), "1.31.4");
+        }
+        assert!("1.30-1.31".parse::<Version>().is_err());
         assert!("1".parse::<Version>().is_err());
         assert!("1.2.3.4".parse::<Version>().is_err());
         assert!("1.x".parse::<Version>().is_err());

@@ -4,7 +4,7 @@ use std::fmt::Display;
 use std::io::ErrorKind;
 use std::path::Path;
 
-use config::{Config, FILE_NAME};
+use config::{Config, FILE_NAMES};
 use vfs::Tree;
 use yaml::SourceMap;
 
@@ -23,35 +23,38 @@ impl ConfigFile {
     pub fn from_path(path: &Path) -> Result<Self, Error> {
         let name = path.display().to_string();
         let bytes = std::fs::read(path).map_err(|error| unreadable(&name, error))?;
-        Self::decode(&name, bytes)
+        Self::decode(&name, &bytes)
     }
 
     /// Reads the configuration in a directory, even if Git ignores it.
     pub fn from_directory(root: &Path) -> Result<Option<Self>, Error> {
-        match std::fs::read(root.join(FILE_NAME)) {
-            Ok(bytes) => Self::decode(FILE_NAME, bytes).map(Some),
-            Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
-            Err(error) => Err(unreadable(FILE_NAME, error)),
+        for name in FILE_NAMES {
+            match std::fs::read(root.join(name)) {
+                Ok(bytes) => return Self::decode(name, &bytes).map(Some),
+                Err(error) if error.kind() == ErrorKind::NotFound => {}
+                Err(error) => return Err(unreadable(name, error)),
+            }
         }
+        Ok(None)
     }
 
     /// Reads the configuration in the root of a tree.
     pub fn from_tree(tree: &Tree) -> Result<Option<Self>, Error> {
-        match tree.read(FILE_NAME) {
-            Ok(bytes) => Self::decode(FILE_NAME, bytes.to_vec()).map(Some),
-            Err(vfs::Error::NotFound(_)) => Ok(None),
-            Err(error) => Err(unreadable(FILE_NAME, error)),
+        for name in FILE_NAMES {
+            match tree.read(name) {
+                Ok(bytes) => return Self::decode(name, &bytes).map(Some),
+                Err(vfs::Error::NotFound(_)) => {}
+                Err(error) => return Err(unreadable(name, error)),
+            }
         }
+        Ok(None)
     }
 
-    fn decode(name: &str, bytes: Vec<u8>) -> Result<Self, Error> {
-        let text = String::from_utf8(bytes).map_err(|error| {
-            Error::new(format!("the configuration {name} is not UTF-8 text"))
-                .because(error.utf8_error())
-        })?;
+    fn decode(name: &str, bytes: &[u8]) -> Result<Self, Error> {
+        let text = config::decode_text(bytes).map_err(|error| unreadable(name, error))?;
         Ok(ConfigFile {
             name: name.into(),
-            text,
+            text: text.into(),
         })
     }
 

@@ -182,9 +182,12 @@ impl Project {
 fn find_root() -> Result<PathBuf, Error> {
     let current = std::env::current_dir()
         .map_err(|error| Error::new("cannot determine the current directory").because(error))?;
-    let root = current
-        .ancestors()
-        .find(|dir| dir.join(".git").exists() || dir.join(config::FILE_NAME).is_file());
+    let root = current.ancestors().find(|dir| {
+        dir.join(".git").exists()
+            || config::FILE_NAMES
+                .iter()
+                .any(|name| dir.join(name).is_file())
+    });
     Ok(root.unwrap_or(&current).to_path_buf())
 }
 

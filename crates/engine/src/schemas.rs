@@ -31,7 +31,7 @@ impl Catalog<'_> {
                 }
             }
         };
-        let text = String::from_utf8_lossy(&bytes);
+        let text = config::decode_text(&bytes).map_err(|error| error.to_string())?;
         Schema::from_json_schema(&text).map_err(|error| error.to_string())?;
         Ok(Some(text.into()))
     }

@@ -211,7 +211,7 @@ fn flux_kustomizations(documents: &Documents, file: &str) -> Vec<Node> {
         return Vec::new();
     }
     let mentions_flux = documents
-        .bytes(file)
+        .utf8_bytes(file)
         .is_ok_and(|bytes| memmem::find(&bytes, KUSTOMIZE_GROUP.as_bytes()).is_some());
     let objects = match mentions_flux.then(|| documents.objects(file)) {
         Some(Ok(objects)) => objects,

@@ -154,7 +154,7 @@ fn inspect(documents: &Documents, path: &EcoString) -> Option<UnreachedFile> {
             span: lists.map(|item| item.span).next()?,
         });
     }
-    let bytes = documents.bytes(path).ok()?;
+    let bytes = documents.utf8_bytes(path).ok()?;
     let has = |text: &str| memmem::find(&bytes, text.as_bytes()).is_some();
     if bytes.len() > MAX_FILE_SIZE || !has("apiVersion") || !has("kind") {
         return None;

@@ -86,6 +86,8 @@ fn run(
     }
     let target = Target::root(build, loader, provided)?;
     let accumulator = target.accumulate(Accumulator::default())?;
+    let ignored = target.loader.take_ignored_documents();
+    build.trace.borrow_mut().ignored_documents.extend(ignored);
     let tables = accumulator.tables();
     let Accumulator { mut map, vars, .. } = accumulator;
     map.check_pasts()?;

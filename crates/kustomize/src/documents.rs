@@ -9,6 +9,7 @@ use rustc_hash::{FxBuildHasher, FxHashMap};
 use vfs::{Kind, Tree};
 use yaml::{FileId, Node, Origin, SourceMap, Span};
 
+use crate::encoding;
 use crate::error::{Cause, Error};
 use crate::kustomization::Kustomization;
 use crate::options::Remote;
@@ -90,7 +91,30 @@ impl Documents {
         self.file(path).bytes(self)
     }
 
-    /// Returns a file's ID in the source map and its contents. Fails on invalid UTF-8.
+    /// Like [`Documents::bytes`], but converts UTF-16 to UTF-8, for searching without parsing.
+    pub fn utf8_bytes(&self, path: &str) -> Result<Arc<[u8]>, vfs::Error> {
+        let bytes = self.bytes(path)?;
+        if encoding::is_utf16(&bytes)
+            && let Ok(text) = yaml::decode(&bytes, FileId::NONE)
+        {
+            return Ok(text.as_bytes().into());
+        }
+        Ok(bytes)
+    }
+
+    /// Returns the separator after which kustomize ignores the documents of a UTF-16 file.
+    pub(crate) fn ignored_documents(&self, path: &str) -> Option<Span> {
+        self.bytes(path)
+            .ok()
+            .filter(|bytes| encoding::is_utf16(bytes))?;
+        let (id, read) = self.text(path).ok()?;
+        let file = self.sources.get(id)?;
+        encoding::has_content(file.text.get(read.len()..)?)
+            .then(|| Span::new(id, read.len(), read.len() + "---".len()))
+    }
+
+    /// Returns a file's ID in the source map and its contents: of a UTF-16 file, only the first
+    /// document. Fails on an invalid encoding.
     pub fn text(&self, path: &str) -> Result<(FileId, Arc<str>), Error> {
         self.file(path).text(self)
     }
@@ -186,14 +210,9 @@ impl File {
             let bytes = self
                 .bytes(documents)
                 .map_err(|e| Error::new(e.to_string()))?;
-            let text = std::str::from_utf8(&bytes).map_err(|_| {
-                Error::new("MalformedYAMLError: yaml: invalid UTF-8").of(Cause::Malformed)
-            })?;
-            let text: Arc<str> = text.into();
             let name =
                 ecow::eco_format!("{}{}", documents.prefix, documents.tree.origin(&self.path));
-            let id = documents.sources.add(name, text.clone());
-            Ok((id, text))
+            encoding::load(&bytes, name, &documents.sources)
         };
         self.text.get_or_init(load).clone()
     }

@@ -9,6 +9,7 @@ mod apply;
 mod build;
 mod decode;
 mod documents;
+mod encoding;
 mod error;
 pub mod field_spec;
 mod generate;

@@ -21,6 +21,7 @@ pub(crate) struct Loader<'a> {
     current: Rc<Root<'a>>,
     options: &'a Options,
     remotes: Rc<RefCell<Vec<RemoteUse>>>,
+    ignored_documents: Rc<RefCell<Vec<yaml::Span>>>,
 }
 
 struct Root<'a> {
@@ -77,6 +78,7 @@ impl<'a> Loader<'a> {
             }),
             options,
             remotes: Rc::default(),
+            ignored_documents: Rc::default(),
         })
     }
 
@@ -88,6 +90,11 @@ impl<'a> Loader<'a> {
     /// The documents it reads from.
     pub fn documents(&self) -> &Documents {
         self.current.documents.get()
+    }
+
+    /// Returns and clears the separators in UTF-16 files after which documents were ignored.
+    pub fn take_ignored_documents(&self) -> Vec<yaml::Span> {
+        self.ignored_documents.take()
     }
 
     /// Returns and clears the remote URLs encountered so far.
@@ -156,6 +163,7 @@ impl<'a> Loader<'a> {
             current: Rc::new(current),
             options: self.options,
             remotes: self.remotes.clone(),
+            ignored_documents: self.ignored_documents.clone(),
         }
     }
 
@@ -317,16 +325,7 @@ impl<'a> Loader<'a> {
         match self.find(item)? {
             Found::File(documents, path) => documents.text(&path),
             Found::Fetched(bytes) => {
-                let text: Arc<str> = std::str::from_utf8(&bytes)
-                    .map_err(|_| {
-                        Error::new("MalformedYAMLError: yaml: invalid UTF-8").of(Cause::Malformed)
-                    })?
-                    .into();
-                let id = self
-                    .documents()
-                    .sources()
-                    .add(item.text.clone(), text.clone());
-                Ok((id, text))
+                crate::encoding::load(&bytes, item.text.clone(), self.documents().sources())
             }
         }
     }
@@ -334,7 +333,11 @@ impl<'a> Loader<'a> {
     /// Parses the Kubernetes objects in a referenced file. YAML errors include the file name.
     pub fn objects(&self, item: &Item) -> Result<Arc<[Node]>, Error> {
         let objects = match self.find(item)? {
-            Found::File(documents, path) => documents.objects(&path),
+            Found::File(documents, path) => {
+                let ignored = documents.ignored_documents(&path);
+                self.ignored_documents.borrow_mut().extend(ignored);
+                documents.objects(&path)
+            }
             Found::Fetched(_) => self
                 .text(item)
                 .and_then(|(id, text)| syntax::objects(&text, id).map(Arc::from)),

@@ -14,6 +14,8 @@ pub struct Trace {
     pub kustomizations: Vec<FileId>,
     /// The JSON patches that were loaded.
     pub json_patches: Vec<FileId>,
+    /// The separators in UTF-16 files after which documents were ignored.
+    pub ignored_documents: Vec<Span>,
     /// Each application of an entry that may match nothing without failing the build.
     pub entries: Vec<EntryUse>,
 }

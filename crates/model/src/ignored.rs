@@ -32,4 +32,6 @@ pub enum IgnoredReason {
     UnmatchedPatch,
     /// The image entry matches no image in any build.
     UnmatchedImage,
+    /// The document is not the first one in a UTF-16 file.
+    Utf16Document,
 }

@@ -420,7 +420,9 @@ fn default_values(found: &LocatedChart, request: &ChartRequest) -> Result<Option
                 "no values file found at path '{path}'"
             )));
         };
-        let values = data::from_yaml(&String::from_utf8_lossy(&bytes)).map_err(|error| {
+        let text =
+            yaml::decode(&bytes, FileId::NONE).unwrap_or_else(|_| String::from_utf8_lossy(&bytes));
+        let values = data::from_yaml(&text).map_err(|error| {
             rejected(eco_format!(
                 "unmarshaling values from '{path}' failed: {error}"
             ))

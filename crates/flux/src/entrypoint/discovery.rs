@@ -228,7 +228,7 @@ fn with_reincluded_files(workspace: &Workspace<'_>) -> Option<Arc<Documents>> {
         } else {
             &checkout
         };
-        let Ok(bytes) = documents.bytes(&file) else {
+        let Ok(bytes) = documents.utf8_bytes(&file) else {
             continue;
         };
         if ["  ignore: ", "kind: GitRepository"]

@@ -250,7 +250,7 @@ pub(super) fn yaml_files(documents: &Documents) -> Vec<EcoString> {
 
 fn scan_file(documents: &Documents, file: &EcoString) -> Scan {
     let mut scan = Scan::default();
-    let Ok(bytes) = documents.bytes(file) else {
+    let Ok(bytes) = documents.utf8_bytes(file) else {
         return scan;
     };
     if bytes.len() > MAX_FILE_SIZE {

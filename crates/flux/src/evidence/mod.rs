@@ -104,9 +104,9 @@ impl Search<'_> {
     /// Reads a file. An unreadable or oversized one counts as empty.
     fn read(&self, file: &str) -> String {
         match self.documents.tree().read(file) {
-            Ok(bytes) if bytes.len() <= MAX_FILE_SIZE => {
-                String::from_utf8_lossy(&bytes).into_owned()
-            }
+            Ok(bytes) if bytes.len() <= MAX_FILE_SIZE => config::decode_text(&bytes)
+                .unwrap_or_else(|_| String::from_utf8_lossy(&bytes))
+                .into_owned(),
             _ => String::new(),
         }
     }

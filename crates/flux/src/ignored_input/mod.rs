@@ -48,6 +48,7 @@ pub(crate) fn record(workspace: &Workspace<'_>, entrypoints: &mut [RenderedEntry
     let source_map = &workspace.source_map;
     let files = keys::Files::parse(&builds, source_map);
     let mut found = files.ignored(&builds, source_map);
+    found.extend(builds.iter().flat_map(ignored_documents));
     if !workspace.settings.partial {
         found.extend(entries::unmatched(&builds, &files, source_map));
     }
@@ -82,4 +83,16 @@ pub(crate) fn record(workspace: &Workspace<'_>, entrypoints: &mut [RenderedEntry
             entrypoint.ignored_inputs.push(input);
         }
     }
+}
+
+fn ignored_documents<'a>(build: &'a Build<'a>) -> impl Iterator<Item = (&'a Build<'a>, Ignored)> {
+    build
+        .usage
+        .trace
+        .ignored_documents
+        .iter()
+        .map(move |&span| {
+            let (name, reason) = ("---".into(), IgnoredReason::Utf16Document);
+            (build, Ignored { span, name, reason })
+        })
 }

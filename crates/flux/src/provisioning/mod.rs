@@ -60,7 +60,7 @@ impl Provisioning {
             .filter_map(|(path, format)| {
                 let bytes = artifact.bytes(path).or_else(|_| checkout.read(path));
                 let bytes = bytes.ok().filter(|bytes| bytes.len() <= MAX_FILE_SIZE)?;
-                let text = std::str::from_utf8(&bytes).ok()?;
+                let text = &config::decode_text(&bytes).ok()?;
                 Some(Self {
                     roots: roots::find(path, *format, text),
                     pins: versions::find(path, *format, text),

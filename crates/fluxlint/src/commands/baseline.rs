@@ -59,7 +59,7 @@ fn stale_notice(path: &Path, stale: &Stale) -> Notice {
 
 fn read(path: &Path) -> Result<Baseline, Error> {
     let name = path.display();
-    let text = std::fs::read_to_string(path).map_err(|cause| {
+    let bytes = std::fs::read(path).map_err(|cause| {
         let error = Error::new(format!("cannot read the baseline {name}")).because(&cause);
         match cause.kind() {
             ErrorKind::NotFound => error.help(format!(
@@ -68,6 +68,8 @@ fn read(path: &Path) -> Result<Baseline, Error> {
             _ => error,
         }
     })?;
+    let text = config::decode_text(&bytes)
+        .map_err(|cause| Error::new(format!("cannot read the baseline {name}")).because(cause))?;
     Baseline::parse(&text).map_err(|cause| {
         Error::new(format!("{name} is not a valid baseline"))
             .because(cause)

@@ -27,7 +27,10 @@ pub fn run(args: &InitArgs, quiet: bool) -> Result<Outcome, Error> {
         }
         opened => opened?,
     };
-    let path = project.resolve(config::FILE_NAME);
+    let existing = config::FILE_NAMES
+        .into_iter()
+        .find(|name| project.resolve(name).exists());
+    let path = project.resolve(existing.unwrap_or(config::FILE_NAME));
     if !args.stdout && !args.force && path.exists() {
         return Err(exists(&path));
     }

@@ -37,6 +37,11 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
                 "kustomize silently skips the entry in every build that uses it",
                 "set `name` to the image as the manifests write it, or remove the entry".to_owned(),
             ),
+            IgnoredReason::Utf16Document => (
+                "only the first document of this UTF-16 file is applied".to_owned(),
+                "kustomize silently drops the others",
+                "save the file as UTF-8".to_owned(),
+            ),
             _ => continue,
         };
         sink.report(input.components.iter().map(|id| id.index()), message)
