@@ -48,6 +48,7 @@ mod workspace;
 pub use compat::{Absence, Asked, Grounds, HeldSecret, Introduction, Name, Provided};
 pub use engine::{ChartRender, ComposedRelease, Engine, KustomizeBuild};
 pub use mirror::auth::{SecretData, SourceAuth};
+pub use mirror::url::storable_url;
 pub use mirror::{
     AddressMirror, BucketAddress, Certainty, ChartContent, Checkout, Choose, IndexMirror,
     LookupFailure, Mirror, RequestKey, SourceRequest, absent_entry,

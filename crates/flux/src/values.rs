@@ -70,11 +70,13 @@ impl PartialEq for ValuesSource {
 }
 
 impl Provider {
-    /// Returns the ConfigMap or Secret that `object` provides, if any.
+    /// Returns the ConfigMap or Secret that `object` provides, if any. ServiceAccounts with pull
+    /// Secrets are included, because sources find their credentials through them.
     pub fn of(object: &Arc<Object>) -> Option<Provider> {
         let identity = &object.identity;
         match (identity.group.as_str(), identity.kind.as_str()) {
-            ("", "ConfigMap" | "Secret") => Some(Provider {
+            ("", "ServiceAccount") if object.node.get("imagePullSecrets").is_none() => None,
+            ("", "ConfigMap" | "Secret" | "ServiceAccount") => Some(Provider {
                 target: Target {
                     kind: identity.kind.clone(),
                     namespace: identity.namespace.clone(),

@@ -10,9 +10,10 @@ use ecow::EcoString;
 use crate::auth::{Access, Credentials, Environment, Login};
 use crate::cache::{Absence, Cache, Entry, Facts, InUse, Record, now};
 use crate::helm::Index;
-use crate::http::{Client, NetworkLimits, Traffic};
+use crate::http::{Client, NetworkLimits, Proxy, Traffic};
 use crate::listing::{Generation, Timestamped};
 use crate::timings::{Phase, PhaseTimers, PhaseTimes};
+use crate::url::Url;
 use crate::{BusyGuard, Cancellation, Error, UrlRewrites, lock};
 
 /// Options for a [`Fetcher`].
@@ -95,6 +96,8 @@ pub struct Fetcher {
     pub(crate) instead: UrlRewrites,
     /// Registry tokens by host and repository.
     pub(crate) tokens: Mutex<HashMap<(EcoString, EcoString), Login>>,
+    /// The base URL to use for each registry that may lack TLS.
+    pub(crate) registries: Mutex<HashMap<RegistryKey, Arc<OnceLock<Url>>>>,
     pub(crate) indexes: Mutex<HashMap<(EcoString, Generation), IndexSlot>>,
     /// The SSH command that the local Git configuration uses.
     pub(crate) ssh: OnceLock<String>,
@@ -108,6 +111,8 @@ pub struct Fetcher {
     pub(crate) phases: PhaseTimers,
 }
 
+/// A registry's HTTPS URL, its proxy, and whether the source sets `insecure`.
+type RegistryKey = (Url, Option<Proxy>, bool);
 type Slot = Arc<OnceLock<Result<Record, Error>>>;
 /// A chart index, parsed at most once.
 pub(crate) type IndexSlot = Arc<OnceLock<Result<Timestamped<Arc<Index>>, Error>>>;
@@ -182,6 +187,7 @@ impl Fetcher {
             credentials: Credentials::new(options.environment),
             instead: options.instead,
             tokens: Mutex::default(),
+            registries: Mutex::default(),
             indexes: Mutex::default(),
             ssh: OnceLock::new(),
             in_use: OnceLock::new(),

@@ -14,12 +14,12 @@ use crate::auth::Access;
 use crate::cache::{Digest, Facts, key};
 use crate::fetch::{Fetched, Fetcher, Lookup, Validity};
 use crate::helm::check_digest;
-use crate::http::Reply;
+use crate::http::{Reply, Request};
 use crate::listing::{Generation, Timestamped};
 use crate::oci_manifest::{ACCEPT, Descriptor, HELM_CHART, Manifest};
 use crate::timings::Phase;
 use crate::url::{Url, redacted};
-use crate::{Error, nearest};
+use crate::{Error, lock, nearest};
 
 /// The maximum manifest size in bytes.
 const MAX_MANIFEST: u64 = 4 << 20;
@@ -31,9 +31,10 @@ const MAX_PAGES: usize = 1_000;
 
 /// A repository in a registry.
 pub(crate) struct OciRepository {
-    /// The base URL for requests.
-    pub server: Url,
-    /// The registry as written in the source.
+    https: Url,
+    /// The fallback for a registry that may lack TLS.
+    http: Option<Url>,
+    /// The registry as written in the source, without credentials.
     pub registry: EcoString,
     pub repository: EcoString,
     pub access: Access,
@@ -104,9 +105,9 @@ impl Fetcher {
     fn fetch_tags(&self, repo: &OciRepository) -> Result<Vec<String>, Error> {
         let mut all = Vec::new();
         let path = format!("/v2/{}/tags/list?n=1000", repo.repository);
-        let mut next = Some(repo.server.with_path(&path));
+        let server = self.registry_server(repo);
+        let mut url = server.with_path(&path);
         for _ in 0..MAX_PAGES {
-            let Some(url) = next.take() else { break };
             let reply = self.registry_get_url(repo, &url, "application/json", MAX_TAGS)?;
             if !reply.is_success() {
                 return Err(reply.failure(repo.redacted(), None));
@@ -114,9 +115,37 @@ impl Fetcher {
             let page: Tags = serde_json::from_slice(&reply.body)
                 .map_err(|error| Error::answer(repo.redacted(), error))?;
             all.extend(page.tags.unwrap_or_default());
-            next = next_page(&reply)?.filter(|next| next.same_server(&repo.server));
+            match next_page(&reply, &server)? {
+                Some(next) => url = next,
+                None => return Ok(all),
+            }
         }
-        Ok(all)
+        let why = format!("the tag list has more than {MAX_PAGES} pages");
+        Err(Error::answer(repo.redacted(), why))
+    }
+
+    /// Returns the base URL for requests. Where plain HTTP is allowed, probes HTTPS once per run.
+    pub(crate) fn registry_server(&self, repo: &OciRepository) -> Url {
+        let Some(http) = &repo.http else {
+            return repo.https.clone();
+        };
+        let access = &repo.access;
+        let key = (repo.https.clone(), access.proxy.clone(), access.insecure);
+        let slot = lock(&self.registries).entry(key).or_default().clone();
+        let server = slot.get_or_init(|| {
+            let status = self.client.probe(&Request {
+                tls: access.tls.as_ref(),
+                proxy: access.proxy.as_ref(),
+                ..Request::new(&repo.https.with_path("/v2/"), MAX_MANIFEST)
+            });
+            match status {
+                None => http.clone(),
+                // Port 443 belongs to something other than the registry.
+                Some(404) if http.port() != repo.https.port() => http.clone(),
+                Some(_) => repo.https.clone(),
+            }
+        });
+        server.clone()
     }
 
     /// Resolves a tag to a digest.
@@ -328,11 +357,12 @@ impl Fetcher {
             true => ("registry-1.docker.io", repository.into()),
             false => (registry, repository.into()),
         };
-        let insecure = access.insecure || is_loopback(host);
-        let scheme = if insecure { "http" } else { "https" };
+        let https = Url::parse(&format!("https://{host}/")).map_err(|_| reject())?;
+        let http = Url::parse(&format!("http://{host}/"))?;
         Ok(OciRepository {
-            server: Url::parse(&format!("{scheme}://{host}/"))?,
-            registry: registry.into(),
+            http: (access.insecure || is_local(&http)).then_some(http),
+            https,
+            registry: registry.rsplit('@').next().unwrap_or(registry).into(),
             repository,
             access,
         })
@@ -378,28 +408,32 @@ fn no_such_layer(
     }
 }
 
-/// Whether a registry is on loopback, where OCI tools default to plain HTTP.
-fn is_loopback(registry: &str) -> bool {
-    let Ok(url) = Url::parse(&format!("https://{registry}/")) else {
-        return false;
-    };
-    let host = url.host().trim_start_matches('[').trim_end_matches(']');
-    match host.parse::<IpAddr>() {
-        Ok(address) => address.is_loopback(),
-        Err(_) => host == "localhost",
-    }
+/// Whether go-containerregistry falls back to plain HTTP for a registry without `insecure`.
+fn is_local(registry: &Url) -> bool {
+    registry.is_loopback()
+        || registry.host().ends_with(".localhost")
+        || matches!(registry.ip(), Some(IpAddr::V4(ip)) if ip.is_private())
 }
 
-/// Returns the next page's URL from the `Link` header: `<…>; rel="next"`.
-fn next_page(reply: &Reply) -> Result<Option<Url>, Error> {
-    let Some(link) = reply.header("link") else {
+/// Returns the next page's URL from the `Link` headers: `<…>; rel="next"`.
+fn next_page(reply: &Reply, registry: &Url) -> Result<Option<Url>, Error> {
+    let links = reply
+        .header_values("link")
+        .flat_map(|value| value.split('<'));
+    let mut links = links.filter_map(|link| link.split_once('>'));
+    let Some((target, _)) = links.find(|(_, parameters)| parameters.contains("next")) else {
         return Ok(None);
     };
-    let target = link
-        .split_once('<')
-        .and_then(|(_, rest)| rest.split_once('>'));
-    match target {
-        Some((target, rest)) if rest.contains("next") => reply.url.join(target).map(Some),
-        _ => Ok(None),
+    let next = reply.url.join(target)?;
+    // Behind a proxy that terminates TLS, a registry does not know its public scheme and port.
+    match [&reply.url, registry]
+        .iter()
+        .find(|server| server.host() == next.host())
+    {
+        Some(server) => Ok(Some(server.with_path(next.path()))),
+        None => {
+            let why = format!("the tag list continues on another host, {}", next.host());
+            Err(Error::answer(reply.url.bare(), why))
+        }
     }
 }

@@ -5,7 +5,7 @@ use serde::Deserialize;
 
 use crate::auth::Login;
 use crate::fetch::Fetcher;
-use crate::http::{Reply, Request};
+use crate::http::{Reply, Request, TlsFiles, Verification};
 use crate::oci::OciRepository;
 use crate::url::Url;
 use crate::{Error, lock};
@@ -40,8 +40,8 @@ impl Fetcher {
         accept: &str,
         limit: u64,
     ) -> Result<Reply, Error> {
-        let url = repo
-            .server
+        let url = self
+            .registry_server(repo)
             .with_path(&format!("/v2/{}/{path}", repo.repository));
         self.registry_get_url(repo, &url, accept, limit)
     }
@@ -55,14 +55,19 @@ impl Fetcher {
     ) -> Result<Reply, Error> {
         let headers = [("accept", accept)];
         let send = |login: Option<&Login>| {
-            self.client.send(&Request {
-                headers: &headers,
-                login,
-                tls: repo.access.tls.as_ref(),
-                proxy: repo.access.proxy.as_ref(),
-                ..Request::new(url, limit)
-            })
+            self.registry_send(
+                repo,
+                &Request {
+                    headers: &headers,
+                    login,
+                    ..Request::new(url, limit)
+                },
+            )
         };
+        // A paged list can continue on the server that the registry redirected to.
+        if !url.same_server(&self.registry_server(repo)) {
+            return send(None);
+        }
         let slot = (repo.registry.clone(), repo.repository.clone());
         let known = lock(&self.tokens).get(&slot).cloned();
         let reply = send(known.as_ref())?;
@@ -79,7 +84,9 @@ impl Fetcher {
                 .filter(|_| sent)
                 .map(|login| login.whence.clone()),
         };
-        let challenge = reply.header("www-authenticate").and_then(challenge);
+        let challenge = reply
+            .header_values("www-authenticate")
+            .find_map(first_supported);
         let login = match challenge {
             Some(Challenge::Bearer {
                 realm,
@@ -105,6 +112,26 @@ impl Fetcher {
         Ok(reply)
     }
 
+    /// Sends a request to a registry or its token service with the source's connection settings.
+    fn registry_send(&self, repo: &OciRepository, request: &Request<'_>) -> Result<Reply, Error> {
+        let access = &repo.access;
+        // As in source-controller, `certSecretRef` takes precedence over `insecure`.
+        let verification = match access.insecure && access.tls.is_none() {
+            true => Verification::Skip,
+            false => Verification::Verify,
+        };
+        let tls = match request.url.host() == self.registry_server(repo).host() {
+            true => access.tls.clone(),
+            false => access.tls.as_ref().map(TlsFiles::without_client),
+        };
+        let request = Request {
+            tls: tls.as_ref(),
+            proxy: access.proxy.as_ref(),
+            ..*request
+        };
+        self.client.send_with(&request, verification, |_| false)
+    }
+
     /// Requests a pull token for a repository.
     fn token(
         &self,
@@ -114,8 +141,9 @@ impl Fetcher {
         scope: &str,
         credentials: Option<&Login>,
     ) -> Result<Login, Error> {
-        let realm = repo.server.join(realm)?;
-        if credentials.is_some() && repo.server.is_secure() && !realm.is_secure() {
+        let server = self.registry_server(repo);
+        let realm = server.join(realm)?;
+        if credentials.is_some() && server.is_secure() && !realm.is_secure() {
             let why = eco_format!(
                 "the registry requests credentials at the insecure URL {}",
                 realm.bare()
@@ -133,11 +161,13 @@ impl Fetcher {
                     ("refresh_token", refresh),
                 ];
                 let form = query(form);
-                self.client.send(&Request {
-                    content: Some(("application/x-www-form-urlencoded", form.as_bytes())),
-                    proxy: repo.access.proxy.as_ref(),
-                    ..Request::new(&realm, MAX_TOKEN)
-                })?
+                self.registry_send(
+                    repo,
+                    &Request {
+                        content: Some(("application/x-www-form-urlencoded", form.as_bytes())),
+                        ..Request::new(&realm, MAX_TOKEN)
+                    },
+                )?
             }
             None => {
                 let service = service.map(|service| ("service", service));
@@ -152,11 +182,13 @@ impl Fetcher {
                     realm.request_uri(),
                     query(params)
                 ))?;
-                self.client.send(&Request {
-                    login: credentials,
-                    proxy: repo.access.proxy.as_ref(),
-                    ..Request::new(&url, MAX_TOKEN)
-                })?
+                self.registry_send(
+                    repo,
+                    &Request {
+                        login: credentials,
+                        ..Request::new(&url, MAX_TOKEN)
+                    },
+                )?
             }
         };
         if !reply.is_success() {
@@ -198,6 +230,20 @@ fn query<'a>(pairs: impl IntoIterator<Item = (&'a str, &'a str)>) -> String {
         format!("{key}={value}")
     });
     pairs.collect::<Vec<_>>().join("&")
+}
+
+/// Returns the first `Basic` or `Bearer` challenge in a comma-separated list.
+fn first_supported(header: &str) -> Option<Challenge> {
+    const MAX_ITEMS: usize = 64;
+    let mut is_quoted = false;
+    let separators = header.match_indices(|c: char| {
+        is_quoted ^= c == '"';
+        c == ',' && !is_quoted
+    });
+    let starts = std::iter::once(0).chain(separators.map(|(at, _)| at + 1));
+    starts
+        .take(MAX_ITEMS)
+        .find_map(|start| challenge(header.get(start..)?))
 }
 
 fn challenge(header: &str) -> Option<Challenge> {

@@ -1,6 +1,7 @@
 //! HTTP URLs.
 
 use std::fmt;
+use std::net::IpAddr;
 
 use ecow::{EcoString, eco_format};
 
@@ -64,7 +65,10 @@ impl Url {
             return Url::parse(&format!("{scheme}://{rest}"));
         }
         if reference.chars().any(char::is_control) {
-            let why = eco_format!("a reference found at {self} contains control characters");
+            let why = eco_format!(
+                "a reference found at {} contains control characters",
+                self.bare()
+            );
             return Err(Error::Address(why));
         }
         let base = self.path.split(['?', '#']).next().unwrap_or("/");
@@ -77,7 +81,37 @@ impl Url {
                 format!("{directory}/{relative}")
             }
         };
-        Ok(self.with_path(&path))
+        Ok(self.with_path(&without_dot_segments(&path)))
+    }
+
+    /// Resolves a chart's URL against this repository URL. As in Helm, a relative URL inherits
+    /// the query, which may be a signature.
+    pub(crate) fn join_chart(&self, reference: &str) -> Result<Url, Error> {
+        let chart = self.below("").join(reference)?;
+        match self.path.split_once('?') {
+            Some((_, query)) if !is_absolute(reference) && chart.same_server(self) => {
+                Ok(chart.with_path(&format!("{}?{query}", split_query(&chart.path).0)))
+            }
+            _ => Ok(chart),
+        }
+    }
+
+    /// Returns the path and query.
+    pub(crate) fn path(&self) -> &str {
+        &self.path
+    }
+
+    pub(crate) fn port(&self) -> u16 {
+        self.port
+    }
+
+    /// Returns the host if it is an IP address.
+    pub(crate) fn ip(&self) -> Option<IpAddr> {
+        self.host.trim_matches(['[', ']']).parse().ok()
+    }
+
+    pub(crate) fn is_loopback(&self) -> bool {
+        self.host == "localhost" || self.ip().is_some_and(|ip| ip.is_loopback())
     }
 
     /// Appends a path, treating this URL as a directory. Preserves the query.
@@ -179,6 +213,30 @@ fn is_absolute(reference: &str) -> bool {
     })
 }
 
+/// Splits a URL or path before its query or fragment.
+fn split_query(text: &str) -> (&str, &str) {
+    text.split_at(text.find(['?', '#']).unwrap_or(text.len()))
+}
+
+/// Resolves `.` and `..` in an absolute path, which object stores would take literally.
+fn without_dot_segments(target: &str) -> String {
+    let (path, query) = split_query(target);
+    let mut segments = Vec::new();
+    for segment in path.split('/').skip(1) {
+        match segment {
+            "." => {}
+            ".." => {
+                segments.pop();
+            }
+            name => segments.push(name),
+        }
+    }
+    if path.ends_with("/.") || path.ends_with("/..") {
+        segments.push("");
+    }
+    format!("/{}{query}", segments.join("/"))
+}
+
 fn rooted(path: &str) -> EcoString {
     match path.starts_with('/') {
         true => path.into(),
@@ -241,20 +299,22 @@ fn hex(digit: u8) -> Option<u8> {
 /// Removes the credentials, query and control characters from a URL of any scheme, for use in
 /// messages.
 pub fn redacted(text: &str) -> EcoString {
-    let end = text.find(['?', '#']).unwrap_or(text.len());
-    let text = text.get(..end).unwrap_or_default();
-    let clean = |text: &str| -> EcoString { text.chars().filter(|c| !c.is_control()).collect() };
-    match text.split_once("://") {
-        Some((scheme, rest)) => {
-            let end = rest.find('/').unwrap_or(rest.len());
-            let (authority, path) = rest.split_at(end);
-            let host = authority
-                .rsplit_once('@')
-                .map_or(authority, |(_, host)| host);
-            clean(&format!("{scheme}://{host}{path}"))
-        }
-        None => clean(text),
-    }
+    let start = split_query(text).0.find("://").map_or(0, |at| at + 3);
+    let (scheme, rest) = text.split_at(start);
+    let authority = rest.split(['/', '?', '#']).next().unwrap_or_default();
+    let userinfo_end = match authority.rsplit_once('@') {
+        // The user in `git@host:path` is not secret.
+        Some((user, _)) if scheme.is_empty() && !user.contains(':') => None,
+        Some((user, _)) => Some(user.len()),
+        // An unescaped `/`, `?` or `#` in a password ends the authority early.
+        None if authority.contains(':') && host_and_port(authority).is_none() => rest.rfind('@'),
+        None => None,
+    };
+    let rest = userinfo_end
+        .and_then(|at| rest.get(at + 1..))
+        .unwrap_or(rest);
+    let characters = scheme.chars().chain(split_query(rest).0.chars());
+    characters.filter(|c| !c.is_control()).collect()
 }
 
 #[cfg(test)]

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard};
 
-use ecow::{EcoString, eco_format};
+use ecow::EcoString;
 use flux::{
     BucketAddress, ChartContent, Checkout, Choose, IndexMirror, LookupFailure, Mirror, RequestKey,
     SourceAuth, SourceRequest,
@@ -197,22 +197,5 @@ impl Mirror for Recording {
 
     fn introduce(&self, source: &SourceAuth<'_>) {
         self.inner.introduce(source);
-    }
-}
-
-/// Removes credentials from a URL.
-pub(crate) fn without_credentials(url: &str) -> EcoString {
-    let Some((scheme, rest)) = url.split_once("://") else {
-        return url.into();
-    };
-    let (authority, path) = match rest.find('/') {
-        Some(at) => rest.split_at(at),
-        None => (rest, ""),
-    };
-    match authority.rsplit_once('@') {
-        // An SSH user name is part of the URL and is not secret.
-        Some((user, _)) if scheme.contains("ssh") && !user.contains(':') => url.into(),
-        Some((_, host)) => eco_format!("{scheme}://{host}{path}"),
-        None => url.into(),
     }
 }

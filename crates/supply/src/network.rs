@@ -7,7 +7,7 @@ use flux::{
     BucketAddress, Certainty, ChartContent, Choose, LookupFailure, Mirror, SecretData, SourceAuth,
     SourceRequest,
 };
-use source::auth::{SshKey, docker_login};
+use source::auth::{SshKey, docker_login, pull_secret_login};
 use source::http::{Proxy, TlsFiles};
 use source::{Access, Bucket, Checkout, Error, Fetcher, Login};
 use vfs::Tree;
@@ -142,10 +142,7 @@ impl Mirror for Network {
         let access = Access {
             insecure: source.insecure,
             pass_credentials: source.pass_credentials,
-            login: source
-                .secrets
-                .iter()
-                .find_map(|secret| login(secret, source.url)),
+            login: source_login(source),
             tls: source.secrets.iter().find_map(certificates),
             ssh: source.secrets.iter().find_map(ssh_key),
             proxy: source.proxy.and_then(proxy),
@@ -219,6 +216,21 @@ fn resolve_tag(fetcher: &Fetcher, url: &str, reference: &str) -> Result<EcoStrin
         return Ok(tag.into());
     };
     fetcher.oci_tag(url, range, &|tags| flux::artifact_tag(tags, range))
+}
+
+/// Selects a source's credentials. An OCIRepository accepts only image pull Secrets.
+fn source_login(source: &SourceAuth<'_>) -> Option<Login> {
+    let mut secrets = source.secrets.iter();
+    if source.kind != "OCIRepository" {
+        return secrets.find_map(|secret| login(secret, source.url));
+    }
+    let pull_secrets = secrets.filter_map(|secret| {
+        let json = secret
+            .get(".dockerconfigjson")
+            .or(secret.get(".dockercfg"))?;
+        Some((json, eco_format!("Secret {}", secret.name)))
+    });
+    pull_secret_login(pull_secrets, source.url)
 }
 
 /// Reads credentials from a source's Secret.

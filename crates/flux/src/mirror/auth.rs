@@ -9,7 +9,7 @@ pub struct SourceAuth<'a> {
     pub kind: &'a str,
     /// `spec.url`.
     pub url: &'a str,
-    /// `spec.insecure`: plain HTTP.
+    /// `spec.insecure`: plain HTTP or an untrusted certificate.
     pub insecure: bool,
     /// `spec.passCredentials`: also send credentials to other hosts listed in the index.
     pub pass_credentials: bool,

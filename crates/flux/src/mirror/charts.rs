@@ -33,8 +33,8 @@ impl ChartDirectory<'_> {
     /// Returns the versions and URLs of a chart in `index.yaml`.
     fn index(&self, chart: &str) -> Option<Vec<(EcoString, Vec<EcoString>)>> {
         let bytes = self.tree.read(&self.join(INDEX)?).ok()?;
-        let text = std::str::from_utf8(&bytes).ok()?;
-        let index = yaml::sigs_to_json(text, FileId::NONE, false).ok()?;
+        let text = yaml::decode(&bytes, FileId::NONE).ok()?;
+        let index = yaml::sigs_to_json(&text, FileId::NONE, false).ok()?;
         let entries = index.get("entries")?.get(chart).map(Node::items);
         let read = |entry: &Node| {
             let urls = entry.get("urls").map(Node::items).unwrap_or_default();
@@ -98,8 +98,8 @@ impl ChartDirectory<'_> {
             return None;
         }
         let bytes = self.tree.read(&path).ok()?;
-        let text = std::str::from_utf8(&bytes).ok()?;
-        let metadata = yaml::sigs_to_json(text, FileId::NONE, false).ok()?;
+        let text = yaml::decode(&bytes, FileId::NONE).ok()?;
+        let metadata = yaml::sigs_to_json(&text, FileId::NONE, false).ok()?;
         metadata.get("version")?.text().cloned()
     }
 

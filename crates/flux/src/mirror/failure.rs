@@ -4,7 +4,7 @@ use ecow::EcoString;
 use rustc_hash::FxHashMap;
 use serde_json::Value;
 
-use crate::mirror::url::{canonical_url, without_userinfo};
+use crate::mirror::url::{index_key, storable_url};
 use crate::mirror::{IndexMirror, SourceRequest};
 
 /// A failed lookup in a mirror.
@@ -93,7 +93,7 @@ pub fn absent_entry(name: &RequestKey, failure: &LookupFailure) -> Value {
     let (kind, url, chart, reference) = name;
     let mut entry = serde_json::json!({
         "kind": kind,
-        "url": without_userinfo(url).as_str(),
+        "url": storable_url(url).as_str(),
         "reason": failure.reason.as_str(),
         "missing": failure.is_certain(),
     });
@@ -130,8 +130,8 @@ fn read(entry: &Value) -> Option<(RequestKey, LookupFailure)> {
 /// Normalises the URL in a key for comparison.
 fn normalize((kind, url, chart, reference): RequestKey) -> RequestKey {
     let url = match kind {
-        "http" | "bucket" => without_userinfo(&url),
-        _ => canonical_url(&url),
+        "http" | "bucket" => storable_url(&url),
+        _ => index_key(&url),
     };
     (kind, url, chart, reference)
 }

@@ -6,7 +6,7 @@ use ecow::{EcoString, eco_format};
 use rustc_hash::FxHashMap;
 use vfs::{ArchiveLimits, Tree, unpack_tar_gz};
 
-use crate::mirror::url::{canonical_url, without_userinfo};
+use crate::mirror::url::{index_key, storable_url};
 use crate::mirror::{
     BucketAddress, ChartContent, LookupFailure, LookupFailures, Mirror, SourceRequest,
 };
@@ -60,8 +60,10 @@ impl IndexMirror {
         let bytes = tree
             .read("index.json")
             .map_err(|error| eco_format!("{error}"))?;
+        let text =
+            config::decode_text(&bytes).map_err(|error| eco_format!("index.json: {error}"))?;
         let index: serde_json::Value =
-            serde_json::from_slice(&bytes).map_err(|error| eco_format!("index.json: {error}"))?;
+            serde_json::from_str(&text).map_err(|error| eco_format!("index.json: {error}"))?;
         let section = |kind: &str| {
             let urls = index
                 .get(kind)
@@ -71,7 +73,7 @@ impl IndexMirror {
             let mut found: FxHashMap<EcoString, Vec<IndexEntry>> = FxHashMap::default();
             for (url, references) in urls {
                 let references = references.as_object().into_iter().flatten();
-                let entries = found.entry(canonical_url(url)).or_default();
+                let entries = found.entry(index_key(url)).or_default();
                 entries.extend(
                     references.filter_map(|(reference, value)| IndexEntry::read(reference, value)),
                 );
@@ -83,7 +85,7 @@ impl IndexMirror {
         for (url, charts) in repositories.into_iter().flatten() {
             for (chart, versions) in charts.as_object().into_iter().flatten() {
                 let versions = versions.as_object().into_iter().flatten();
-                helm.entry((canonical_url(url), chart.into()))
+                helm.entry((index_key(url), chart.into()))
                     .or_default()
                     .extend(
                         versions.filter_map(|(version, value)| IndexEntry::read(version, value)),
@@ -102,7 +104,7 @@ impl IndexMirror {
             helm,
             absent: LookupFailures::read(index.get("absent")),
             http: http
-                .filter_map(|(url, file)| Some((url.into(), file.as_str()?.into())))
+                .filter_map(|(url, file)| Some((storable_url(url), file.as_str()?.into())))
                 .collect(),
             tree,
             unpacked: Mutex::default(),
@@ -156,7 +158,7 @@ fn find<'a>(
     url: &str,
     reference: &str,
 ) -> Option<&'a IndexEntry> {
-    let entries = index.get(&canonical_url(url))?;
+    let entries = index.get(&index_key(url))?;
     let exact = entries.iter().find(|entry| entry.reference == reference);
     exact.or_else(|| entries.iter().find(|entry| entry.matches(reference)))
 }
@@ -205,24 +207,23 @@ impl Mirror for IndexMirror {
     }
 
     fn file(&self, url: &str) -> Option<Arc<[u8]>> {
-        let bare = || self.http.get(&*without_userinfo(url));
-        self.read(self.http.get(url).or_else(bare)?)
+        self.read(self.http.get(&storable_url(url))?)
     }
 
     fn chart_versions(&self, url: &str, chart: &str) -> Vec<EcoString> {
-        let entries = self.helm.get(&(canonical_url(url), chart.into()));
+        let entries = self.helm.get(&(index_key(url), chart.into()));
         let entries = entries.into_iter().flatten();
         entries.map(|entry| entry.reference.clone()).collect()
     }
 
     fn chart(&self, url: &str, chart: &str, version: &str) -> Option<ChartContent> {
-        let mut entries = self.helm.get(&(canonical_url(url), chart.into()))?.iter();
+        let mut entries = self.helm.get(&(index_key(url), chart.into()))?.iter();
         let entry = entries.find(|entry| entry.reference == version)?;
         self.read(&entry.file).map(ChartContent::Archive)
     }
 
     fn tags(&self, url: &str) -> Vec<EcoString> {
-        let entries = self.oci.get(&canonical_url(url)).into_iter().flatten();
+        let entries = self.oci.get(&index_key(url)).into_iter().flatten();
         entries.map(|entry| entry.reference.clone()).collect()
     }
 

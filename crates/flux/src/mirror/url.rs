@@ -1,6 +1,22 @@
 //! Normalisation of Git and OCI URLs.
 
 use ecow::{EcoString, eco_format};
+use sha2::{Digest, Sha256};
+
+/// The parameter that replaces a query in a stored URL.
+const QUERY_DIGEST: &str = "query-sha256";
+/// Query parameters that select content. Any other may be a token.
+const PUBLIC_PARAMETERS: [&str; 9] = [
+    "at",
+    "format",
+    "inline",
+    "path",
+    "raw",
+    "ref",
+    "ref_type",
+    "version",
+    QUERY_DIGEST,
+];
 
 /// Normalises a repository URL to `host/path` for comparison.
 ///
@@ -23,16 +39,39 @@ pub(crate) fn canonical_url(url: &str) -> EcoString {
     }
 }
 
-/// Removes the user name and password from a URL.
-pub(crate) fn without_userinfo(url: &str) -> EcoString {
-    let parts = url.split_once("://").and_then(|(scheme, rest)| {
-        let authority = rest.split('/').next()?;
-        let (user, _) = authority.rsplit_once('@')?;
-        Some((scheme, rest.get(user.len() + 1..)?))
+/// Returns a URL without credentials, for storing in a file. Applying it twice changes nothing.
+///
+/// A query that may contain a token is replaced with its digest, because it may also select the
+/// content.
+pub fn storable_url(url: &str) -> EcoString {
+    let (base, query) = url.split_at(url.find(['?', '#']).unwrap_or(url.len()));
+    let base = without_userinfo(base);
+    let is_public = query.split(['?', '&', ';', '#']).skip(1).all(|parameter| {
+        PUBLIC_PARAMETERS.contains(&parameter.split('=').next().unwrap_or_default())
     });
-    match parts {
-        Some((scheme, rest)) => eco_format!("{scheme}://{rest}"),
-        None => url.into(),
+    if is_public {
+        return eco_format!("{base}{query}");
+    }
+    let mut url = eco_format!("{base}?{QUERY_DIGEST}=");
+    for byte in Sha256::digest(query.trim_end_matches('/')).iter().take(16) {
+        url.push_str(&eco_format!("{byte:02x}"));
+    }
+    url
+}
+
+/// Returns the key of a repository in a mirror index.
+pub(crate) fn index_key(url: &str) -> EcoString {
+    canonical_url(&storable_url(url))
+}
+
+/// Removes the user name and password, but keeps an SSH user name, which is not secret.
+fn without_userinfo(url: &str) -> EcoString {
+    let (scheme, rest) = url.split_at(url.find("://").map_or(0, |at| at + 3));
+    let (authority, path) = rest.split_at(rest.find('/').unwrap_or(rest.len()));
+    let is_ssh = scheme.is_empty() || scheme.contains("ssh");
+    match authority.rsplit_once('@') {
+        Some((user, host)) if !is_ssh || user.contains(':') => eco_format!("{scheme}{host}{path}"),
+        _ => url.into(),
     }
 }
 

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use ecow::{EcoString, eco_format};
-use model::Reference;
+use model::{Object, Reference};
 use yaml::Node;
 
 use crate::mirror::Mirror;
@@ -23,28 +23,33 @@ pub(crate) fn register_auth(
     let Some(url) = &definition.url else { return };
     let spec_field = |path: &[&str]| definition.object.node.get("spec")?.path(path);
     let flag = |field: &str| spec_field(&[field]).and_then(Node::as_bool) == Some(true);
-    let secret = |field: &str| {
-        let node = spec_field(&[field, "name"])?;
+    let object = |kind: &str, name: Option<&Node>| {
         let reference = Reference {
             api_version: None,
-            kind: "Secret".into(),
+            kind: kind.into(),
             namespace: definition.key.namespace.clone(),
-            name: text(Some(node))?,
-            span: node.span,
+            name: text(name)?,
+            span: name?.span,
         };
         match look_up(&reference) {
-            ValuesSource::Object(object) => Some(SecretData {
-                name: eco_format!("{}/{}", reference.namespace, reference.name),
-                data: data(&object.node),
-            }),
+            ValuesSource::Object(object) => Some(object),
             _ => None,
         }
     };
-    let secrets: Vec<SecretData> = ["secretRef", "certSecretRef"]
-        .into_iter()
-        .filter_map(secret)
-        .collect();
-    let proxy = secret("proxySecretRef");
+    let secret = |field: &str| object("Secret", spec_field(&[field, "name"]));
+    let mut secrets = Vec::from_iter(secret("secretRef"));
+    if definition.key.kind == "OCIRepository" {
+        if let Some(account) = object("ServiceAccount", spec_field(&["serviceAccountName"]))
+            && let Some(references) = account.node.get("imagePullSecrets")
+        {
+            let references = references.items().iter();
+            secrets.extend(references.filter_map(|item| object("Secret", item.get("name"))));
+        }
+        secrets.retain(|secret| is_pull_secret(secret));
+    }
+    secrets.extend(secret("certSecretRef"));
+    let secrets: Vec<_> = secrets.iter().map(|secret| secret_data(secret)).collect();
+    let proxy = secret("proxySecretRef").as_deref().map(secret_data);
     let provider = text(spec_field(&["provider"])).unwrap_or_default();
     for mirror in mirrors {
         mirror.introduce(&SourceAuth {
@@ -56,6 +61,20 @@ pub(crate) fn register_auth(
             secrets: &secrets,
             proxy: proxy.as_ref(),
         });
+    }
+}
+
+fn is_pull_secret(secret: &Object) -> bool {
+    matches!(
+        secret.node.str_at(&["type"]),
+        Some("kubernetes.io/dockerconfigjson" | "kubernetes.io/dockercfg")
+    )
+}
+
+fn secret_data(secret: &Object) -> SecretData {
+    SecretData {
+        name: eco_format!("{}/{}", secret.identity.namespace, secret.identity.name),
+        data: data(&secret.node),
     }
 }
 

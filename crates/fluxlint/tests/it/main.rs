@@ -8,6 +8,7 @@ mod assumptions;
 mod browser;
 mod check;
 mod common;
+mod credentials;
 mod dependencies;
 mod docs;
 mod examples;

@@ -117,6 +117,11 @@ fn inline_login(file: &Value, registry: &str, whence: &EcoString) -> Option<Logi
     let servers = file.get("auths")?.as_object()?;
     let mut found = servers.iter();
     let (_, entry) = found.find(|(server, _)| is_server(server, registry))?;
+    entry_login(entry, whence)
+}
+
+/// Returns the credentials in one entry of `auths`.
+pub(super) fn entry_login(entry: &Value, whence: &EcoString) -> Option<Login> {
     let text = |key: &str| {
         let text = entry.get(key).and_then(Value::as_str);
         text.filter(|text| !text.is_empty())
@@ -140,7 +145,7 @@ fn is_server(name: &str, registry: &str) -> bool {
     host.eq_ignore_ascii_case(registry) || (is_docker_hub(host) && is_docker_hub(registry))
 }
 
-fn is_docker_hub(host: &str) -> bool {
+pub(super) fn is_docker_hub(host: &str) -> bool {
     let names = ["docker.io", "index.docker.io", "registry-1.docker.io"];
     names.contains(&host) || host == DOCKER_HUB
 }

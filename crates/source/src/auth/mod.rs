@@ -8,6 +8,7 @@ mod aws;
 mod docker;
 mod helm;
 mod netrc;
+mod pull_secret;
 mod ssh;
 
 use std::collections::HashMap;
@@ -28,6 +29,7 @@ pub(crate) use aws::Keys;
 use docker::DockerConfig;
 use helm::HelmRepositories;
 use netrc::Netrc;
+pub use pull_secret::pull_secret_login;
 pub use ssh::SshKey;
 
 /// The maximum size of a credentials file, in bytes.
@@ -119,7 +121,7 @@ pub struct Access {
     pub ssh: Option<SshKey>,
     /// Whether to send a chart repository's credentials to other hosts listed in its index.
     pub pass_credentials: bool,
-    /// Whether the registry uses plain HTTP.
+    /// Whether the registry may use plain HTTP or an untrusted certificate.
     pub insecure: bool,
     /// The proxy for requests to this source.
     pub proxy: Option<Proxy>,

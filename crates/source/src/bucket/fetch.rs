@@ -12,8 +12,8 @@ use object_store::list::{PaginatedListOptions, PaginatedListStore};
 use object_store::path::Path;
 use object_store::{ObjectStoreExt, RetryConfig};
 
-use super::Bucket;
 use super::service::{Service, block_on};
+use super::{Bucket, region};
 use crate::auth::{Keys, Login};
 use crate::cache::Facts;
 use crate::fetch::{Fetched, Fetcher};
@@ -41,16 +41,30 @@ struct Reader<'a> {
 
 impl Fetcher {
     pub(super) fn fetch_bucket(&self, bucket: &Bucket, server: &Url) -> Result<Fetched, Error> {
-        let reader = self.reader(bucket, server)?;
-        let objects = reader.list()?;
-        let bytes = reader.pack(&objects)?;
+        let initial = region::initial(bucket);
+        let mut reader = self.reader(bucket, server, initial)?;
+        let mut objects = reader.list();
+        let reported = lock(&reader.service.reported_region).take();
+        if let Some(region) = reported
+            && region != initial
+            && bucket.region.is_empty()
+        {
+            reader = self.reader(bucket, server, &region)?;
+            objects = reader.list();
+        }
+        let bytes = reader.pack(&objects?)?;
         Ok(Fetched {
             bytes,
             facts: Facts::new(),
         })
     }
 
-    fn reader<'a>(&self, bucket: &'a Bucket, server: &Url) -> Result<Reader<'a>, Error> {
+    fn reader<'a>(
+        &self,
+        bucket: &'a Bucket,
+        server: &Url,
+        region: &str,
+    ) -> Result<Reader<'a>, Error> {
         let access = self.credentials.access(&bucket.address());
         let secret_keys = access.login.as_ref().and_then(|login| {
             let (name, secret) = login.pair()?;
@@ -73,13 +87,12 @@ impl Fetcher {
                 Login::basic(access, secret, keys.whence.clone())
             }),
             failure: Default::default(),
-        };
-        let region = match bucket.region.as_str() {
-            "" => "us-east-1",
-            region => region,
+            reported_region: Default::default(),
         };
         let mut builder = AmazonS3Builder::new()
-            .with_endpoint(server.request_uri().trim_end_matches('/'))
+            .with_endpoint(region::bucket_url(bucket, server, region))
+            // The endpoint already includes the bucket's name.
+            .with_virtual_hosted_style_request(true)
             .with_bucket_name(bucket.name.as_str())
             .with_region(region)
             .with_allow_http(bucket.insecure)

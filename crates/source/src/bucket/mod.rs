@@ -7,6 +7,8 @@
 #[cfg(feature = "bucket")]
 mod fetch;
 #[cfg(feature = "bucket")]
+mod region;
+#[cfg(feature = "bucket")]
 mod service;
 
 use ecow::{EcoString, eco_format};
@@ -26,7 +28,7 @@ pub struct Bucket {
     pub name: EcoString,
     /// The key prefix; empty for all objects.
     pub prefix: EcoString,
-    /// The region; empty for the default.
+    /// The region; empty to detect it.
     pub region: EcoString,
     /// Whether the server uses plain HTTP.
     pub insecure: bool,
@@ -35,7 +37,7 @@ pub struct Bucket {
 impl Bucket {
     /// Returns `endpoint/name`, as used in messages and by [`Fetcher::register_access`].
     pub fn address(&self) -> EcoString {
-        eco_format!("{}/{}", self.endpoint, self.name)
+        eco_format!("{}/{}", redacted(&self.endpoint), self.name)
     }
 
     fn server(&self) -> Result<Url, Error> {

@@ -14,8 +14,9 @@ use object_store::client::{
 };
 use ureq::http::{Method, Response, header};
 
+use super::region;
 use crate::auth::Login;
-use crate::http::{Client, Proxy, Request, TlsFiles};
+use crate::http::{Client, Proxy, Request, TlsFiles, Verification};
 use crate::url::Url;
 use crate::{Error, lock};
 
@@ -33,6 +34,8 @@ pub(super) struct Service {
     pub login: Option<Login>,
     /// The last failure. The library's own errors do not always preserve the cause.
     pub failure: Arc<Mutex<Option<Error>>>,
+    /// The bucket's region according to the last response.
+    pub reported_region: Arc<Mutex<Option<EcoString>>>,
 }
 
 impl std::fmt::Debug for Service {
@@ -57,13 +60,19 @@ impl Service {
         let headers: Vec<(&str, &str)> = headers
             .filter_map(|(name, value)| Some((name.as_str(), value.to_str().ok()?)))
             .collect();
-        let reply = self.client.send(&Request {
+        let request = Request {
             headers: &headers,
             tls: self.tls.as_ref(),
             proxy: self.proxy.as_ref(),
             stays: true,
             ..Request::new(&url, self.limit)
-        })?;
+        };
+        let reply = self
+            .client
+            .send_with(&request, Verification::Verify, |reply| {
+                region::reported(reply).is_some()
+            })?;
+        *lock(&self.reported_region) = region::reported(&reply).map(EcoString::from);
         // An object may have been deleted after it was listed.
         let is_object = !url.request_uri().contains("list-type=");
         if !(reply.is_success() || (reply.status == 404 && is_object)) {

@@ -3,7 +3,7 @@
 use ecow::EcoString;
 use serde::{Deserialize, Serialize};
 
-use super::now;
+use super::{now, stored_key};
 use crate::Error;
 
 /// A cache entry that records that the requested item does not exist.
@@ -86,7 +86,7 @@ impl Absence {
             _ => return None,
         };
         let written = Stored {
-            key: self.key.to_string(),
+            key: stored_key(&self.key),
             absent,
             answered: self.answered,
         };

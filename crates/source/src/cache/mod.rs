@@ -32,6 +32,7 @@ pub use collect::{Collected, Usage};
 pub use digest::Digest;
 pub use record::{Facts, Record};
 
+use crate::url::redacted;
 use crate::{BusyGuard, Cancellation, Error};
 
 /// The layout version. Each version has its own subdirectory.
@@ -66,10 +67,10 @@ impl Entry {
         content.or_else(|| Absence::read(bytes).map(Entry::Absent))
     }
 
-    fn key(&self) -> &str {
+    fn key_mut(&mut self) -> &mut EcoString {
         match self {
-            Entry::Content(record) => &record.key,
-            Entry::Absent(absence) => &absence.key,
+            Entry::Content(record) => &mut record.key,
+            Entry::Absent(absence) => &mut absence.key,
         }
     }
 }
@@ -132,7 +133,20 @@ impl Cache {
         let mut bytes = Vec::new();
         let file = File::open(self.key_path(key)).ok()?;
         file.take(MAX_RECORD).read_to_end(&mut bytes).ok()?;
-        Entry::read(&bytes).filter(|entry| entry.key() == key)
+        let mut entry = Entry::read(&bytes)?;
+        let stored = std::mem::replace(entry.key_mut(), key.into());
+        if stored == stored_key(key) {
+            return Some(entry);
+        }
+        if stored != key {
+            return None;
+        }
+        // Version 0.1.0 stored tokens in keys. A read-only cache stays usable as it is.
+        let _ = match &entry {
+            Entry::Content(record) => self.put(record),
+            Entry::Absent(absence) => self.put_absence(absence),
+        };
+        Some(entry)
     }
 
     /// Returns the record for a key, ignoring negative entries.
@@ -337,6 +351,14 @@ pub fn default_directory() -> Option<PathBuf> {
 pub(crate) fn key(kind: &str, parts: &[&str]) -> EcoString {
     // The separator is unambiguous: URLs and references with newlines are rejected.
     eco_format!("{kind}\n{}", parts.join("\n"))
+}
+
+/// Returns a key as it is written to disk: as its digest if a URL in it may have credentials.
+fn stored_key(key: &str) -> String {
+    match key.lines().all(|part| redacted(part) == part) {
+        true => key.into(),
+        false => Digest::of(key.as_bytes()).to_string(),
+    }
 }
 
 #[cfg(test)]

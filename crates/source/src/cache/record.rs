@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use ecow::EcoString;
 use serde::{Deserialize, Serialize};
 
-use super::{Digest, now};
+use super::{Digest, now, stored_key};
 
 /// Metadata about a blob, such as its commit or HTTP validators.
 pub type Facts = BTreeMap<String, String>;
@@ -57,7 +57,7 @@ impl Record {
 
     pub(super) fn to_bytes(&self) -> Vec<u8> {
         let written = Stored {
-            key: self.key.to_string(),
+            key: stored_key(&self.key),
             sha256: self.digest.hex().into(),
             fetched: self.fetched,
             facts: self.facts.clone(),

@@ -72,7 +72,7 @@ impl Fetcher {
         remaining: &mut usize,
     ) -> Result<Tree, Error> {
         let what = eco_format!("{} at {commit}", git.redacted);
-        let files = key("git-files", &[&git.redacted, commit]);
+        let files = key("git-files", &[&git.remote, commit]);
         let lookup = Lookup::new(files, what, Validity::Permanent);
         let (bytes, record) = self.content(&lookup, || self.fetch_tree(git, commit))?;
         let unpack = || match checkout.links {
@@ -119,7 +119,7 @@ impl Fetcher {
                 return Err(Error::answer(&git.redacted, why));
             }
             *remaining -= 1;
-            let address = submodule::address(&git.redacted, &declared.url);
+            let address = submodule::address(&git.remote, &declared.url);
             let inner = git.submodule(&self.instead.rewrite(&address))?;
             let tree = self.checkout(&inner, commit, checkout, depth + 1, remaining)?;
             copy_tree(&tree, path, &mut all)
@@ -147,7 +147,7 @@ impl Fetcher {
         if is_commit(reference) {
             return Ok(reference.to_ascii_lowercase().into());
         }
-        let names = key("git-refs", &[&git.redacted]);
+        let names = key("git-refs", &[&git.remote]);
         let find = |refs: &Refs| match reference.strip_prefix("semver:") {
             Some(range) => {
                 let tag = choose(&refs.short("refs/tags/"), range)?;
@@ -175,7 +175,7 @@ impl Fetcher {
         let mut newest = None;
         for commit in commits {
             let what = eco_format!("the time of commit {commit} in {}", git.redacted);
-            let key = key("git-time", &[&git.redacted, &commit]);
+            let key = key("git-time", &[&git.remote, &commit]);
             let content = self.content(&Lookup::new(key, what, Validity::Permanent), || {
                 let scratch = self.cache.scratch_dir()?;
                 git.fetch(scratch.path(), &commit)?;

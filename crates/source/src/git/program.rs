@@ -32,6 +32,8 @@ pub(super) struct Git<'a> {
     fetcher: &'a Fetcher,
     /// The URL without credentials.
     pub redacted: EcoString,
+    /// The URL that `git` receives. Never use it in messages.
+    pub remote: EcoString,
     host: EcoString,
     transport: Transport,
     login: Option<Login>,
@@ -71,7 +73,7 @@ impl<'a> Git<'a> {
             return reject("has no valid host");
         }
         let mut access = fetcher.credentials.access(address);
-        let (redacted, login) = match transport {
+        let (remote, login) = match transport {
             Transport::Http => {
                 let url = Url::parse(address)?;
                 let own = url
@@ -79,13 +81,13 @@ impl<'a> Git<'a> {
                     .map(|(user, password)| Login::basic(user, password, "the URL"));
                 (eco_format!("{url}"), access.login.take().or(own))
             }
-            // An SSH user name is part of the URL and is not secret.
             Transport::Ssh => (address.into(), None),
             Transport::File => (redacted(address), None),
         };
         Ok(Git {
             fetcher,
-            redacted,
+            redacted: display_url(&remote),
+            remote,
             host: host.into(),
             transport,
             login,
@@ -118,7 +120,7 @@ impl<'a> Git<'a> {
     /// Lists the refs and their commits.
     pub fn list(&self) -> Result<Vec<u8>, Error> {
         self.following_redirects(|git| {
-            let arguments = ["ls-remote", "--quiet", "--", git.redacted.as_str()];
+            let arguments = ["ls-remote", "--quiet", "--", git.remote.as_str()];
             git.run(None, &arguments)
         })
     }
@@ -134,7 +136,7 @@ impl<'a> Git<'a> {
     }
 
     fn fetch_into(&self, into: &Path, commit: &str) -> Result<(), Error> {
-        let address = self.redacted.as_str();
+        let address = self.remote.as_str();
         let common = ["fetch", "--quiet", "--no-tags", "--no-write-fetch-head"];
         let shallow = [&common[..], &["--depth=1", "--", address, commit]].concat();
         let all = "+refs/heads/*:refs/heads/*";
@@ -510,4 +512,16 @@ impl<'a> Git<'a> {
 
 fn is_redirect(status: u16) -> bool {
     matches!(status, 301 | 302 | 303 | 307 | 308)
+}
+
+/// Redacts a URL, but keeps an SSH user name, which is not secret.
+fn display_url(remote: &str) -> EcoString {
+    let rest = remote.split_once("://").map_or(remote, |(_, rest)| rest);
+    let has_password = rest
+        .rsplit_once('@')
+        .is_some_and(|(user, _)| user.contains(':'));
+    match has_password || remote.contains(['?', '#']) {
+        true => redacted(remote),
+        false => remote.into(),
+    }
 }

@@ -124,10 +124,11 @@ impl Fetcher {
             });
         }
         let facts = conditional::facts(&reply);
-        let text = String::from_utf8(reply.body)
+        let text = yaml::decode(&reply.body, yaml::FileId::NONE)
             .map_err(|_| Error::answer(at.bare(), "the index is not valid UTF-8"))?;
         let index = Index::read(&text).map_err(|why| Error::answer(at.bare(), why))?;
         drop(text);
+        drop(reply);
         let bytes = serde_json::to_vec(&index);
         Ok(FetchOutcome::New(Fetched {
             bytes: bytes.map_err(|error| Error::answer(at.bare(), error))?,
@@ -152,10 +153,7 @@ impl Fetcher {
         if archive.starts_with("oci://") {
             return self.oci_chart_at(archive);
         }
-        let at = match archive.contains("://") || archive.starts_with('/') {
-            true => url.join(archive)?,
-            false => url.below(archive),
-        };
+        let at = url.join_chart(archive)?;
         let digest = entry.digest.as_deref().and_then(Digest::parse);
         let hex = digest.as_ref().map_or("", Digest::hex);
         let lookup = Lookup::new(

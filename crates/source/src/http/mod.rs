@@ -6,10 +6,12 @@
 
 mod body;
 mod failure;
+mod forward;
 mod host;
 mod private;
 mod proxy;
 mod retry;
+mod system_proxy;
 mod tls;
 
 use std::collections::HashMap;
@@ -30,9 +32,12 @@ pub use tls::{Pem, TlsFiles};
 use crate::auth::Login;
 use crate::url::Url;
 use crate::{Error, lock};
+use forward::ForwardConnector;
 use host::Host;
 pub(crate) use host::Trust;
 use private::FilteringResolver;
+use system_proxy::SystemProxy;
+pub(crate) use tls::Verification;
 
 /// The maximum number of redirects per request.
 const MAX_REDIRECTS: usize = 10;
@@ -133,9 +138,13 @@ pub struct Reply {
 impl Reply {
     /// Returns the first header with the given lower-case name.
     pub fn header(&self, name: &str) -> Option<&str> {
-        let mut headers = self.headers.iter();
-        let found = headers.find(|(known, _)| known == name)?;
-        Some(&found.1)
+        self.header_values(name).next()
+    }
+
+    /// Returns all headers with the given lower-case name.
+    pub(crate) fn header_values<'a>(&'a self, name: &str) -> impl Iterator<Item = &'a str> {
+        let found = self.headers.iter().filter(move |(known, _)| known == name);
+        found.map(|(_, value)| value.as_str())
     }
 
     /// Whether the status is 2xx.
@@ -172,13 +181,17 @@ type HostKey = (EcoString, Option<Proxy>);
 #[derive(PartialEq, Eq, Hash)]
 struct AgentKey {
     tls: Option<TlsFiles>,
+    verification: Verification,
     proxy: Option<Proxy>,
+    is_system_proxy: bool,
+    is_secure: bool,
 }
 
 /// A blocking HTTP client.
 pub struct Client {
     limits: NetworkLimits,
     no_private_network: bool,
+    system_proxy: SystemProxy,
     agents: Mutex<HashMap<AgentKey, Agent>>,
     hosts: Mutex<HashMap<HostKey, Arc<Host>>>,
     requests: AtomicU64,
@@ -191,6 +204,7 @@ impl Client {
         Client {
             limits,
             no_private_network,
+            system_proxy: SystemProxy::new(|name| std::env::var(name).ok()),
             agents: Mutex::default(),
             hosts: Mutex::default(),
             requests: AtomicU64::new(0),
@@ -209,11 +223,31 @@ impl Client {
     /// Sends a request and follows redirects. A status that is not retried is returned as a
     /// [`Reply`], even if it is unsuccessful.
     pub fn send(&self, request: &Request<'_>) -> Result<Reply, Error> {
+        self.send_with(request, Verification::Verify, |_| false)
+    }
+
+    /// Returns the status of one attempt, whatever the server's certificate. A failure does not
+    /// mark the host as unreachable.
+    pub(crate) fn probe(&self, request: &Request<'_>) -> Option<u16> {
+        let reply = self.send_once(request, Verification::Skip, request.url);
+        Some(reply.ok()?.status)
+    }
+
+    /// Like [`Client::send`], but returns a redirect for which `is_final` is true.
+    pub(crate) fn send_with(
+        &self,
+        request: &Request<'_>,
+        verification: Verification,
+        is_final: impl Fn(&Reply) -> bool,
+    ) -> Result<Reply, Error> {
         let mut request = request.clone();
         let mut at = request.url.clone();
         let trust = request.tls.map(TlsFiles::without_client);
         for _ in 0..=MAX_REDIRECTS {
-            let reply = self.send_with_retries(&request, &at)?;
+            let reply = self.send_with_retries(&request, verification, &at)?;
+            if is_final(&reply) {
+                return Ok(reply);
+            }
             let Some(next) = redirect(&reply)? else {
                 return Ok(reply);
             };
@@ -235,17 +269,22 @@ impl Client {
     }
 
     /// Sends a request and retries transient failures.
-    fn send_with_retries(&self, request: &Request<'_>, at: &Url) -> Result<Reply, Error> {
+    fn send_with_retries(
+        &self,
+        request: &Request<'_>,
+        verification: Verification,
+        at: &Url,
+    ) -> Result<Reply, Error> {
         let host = self.host(at, request.proxy);
-        let trust = match request.tls {
-            Some(_) => Trust::Custom,
-            None => Trust::System,
+        let trust = match (request.tls, verification) {
+            (None, Verification::Verify) => Trust::System,
+            _ => Trust::Custom,
         };
         for attempt in 1.. {
             host.wait_for_backoff(self.limits.longest_pause)?;
             let result = {
                 let _permit = host.acquire();
-                host.try_reach(trust, || self.send_once(request, at))
+                host.try_reach(trust, || self.send_once(request, verification, at))
             };
             let last = attempt >= self.limits.tries;
             match retry::decide(&result, last, attempt, &self.limits) {
@@ -265,13 +304,18 @@ impl Client {
         Err(Error::answer(at.bare(), "no request was sent"))
     }
 
-    fn send_once(&self, request: &Request<'_>, at: &Url) -> Result<Reply, Error> {
+    fn send_once(
+        &self,
+        request: &Request<'_>,
+        verification: Verification,
+        at: &Url,
+    ) -> Result<Reply, Error> {
         if self.no_private_network && private::is_private_name(at.host()) {
             return Err(Error::PrivateNetwork {
                 host: at.authority(),
             });
         }
-        let agent = self.agent(request, at)?;
+        let agent = self.agent(request, verification, at)?;
         self.requests.fetch_add(1, Ordering::Relaxed);
         let started = Instant::now();
         let answer =
@@ -330,25 +374,33 @@ impl Client {
         hosts.entry(key).or_insert_with(new).clone()
     }
 
-    fn agent(&self, request: &Request<'_>, at: &Url) -> Result<Agent, Error> {
+    fn agent(
+        &self,
+        request: &Request<'_>,
+        verification: Verification,
+        at: &Url,
+    ) -> Result<Agent, Error> {
         let agent_key = AgentKey {
             tls: request.tls.cloned(),
-            proxy: request.proxy.cloned(),
+            verification,
+            proxy: request
+                .proxy
+                .or_else(|| self.system_proxy.select(at))
+                .cloned(),
+            is_system_proxy: request.proxy.is_none(),
+            is_secure: at.is_secure(),
         };
         let mut agents = lock(&self.agents);
         if let Some(agent) = agents.get(&agent_key) {
             return Ok(agent.clone());
         }
-        let proxy = match &agent_key.proxy {
-            Some(proxy) => Some(proxy.open()?),
-            None => ureq::Proxy::try_from_env(),
-        };
+        let proxy = agent_key.proxy.as_ref().map(Proxy::open).transpose()?;
         let config = Agent::config_builder()
             .http_status_as_error(false)
             .max_redirects(0)
             .max_redirects_will_error(false)
             .user_agent(USER_AGENT)
-            .tls_config(tls::config(request.tls, at)?)
+            .tls_config(tls::config(request.tls, verification, at)?)
             .proxy(proxy)
             .timeout_resolve(Some(self.limits.connect))
             .timeout_connect(Some(self.limits.connect))
@@ -357,9 +409,11 @@ impl Client {
             .timeout_global(Some(self.limits.whole))
             .max_idle_connections_per_host(self.limits.parallel)
             .build();
-        let system_proxy = agent_key.proxy.is_none();
-        let resolver = FilteringResolver::new(self.no_private_network, system_proxy);
-        let agent = Agent::with_parts(config, DefaultConnector::default(), resolver);
+        let resolver = FilteringResolver::new(self.no_private_network, agent_key.is_system_proxy);
+        let agent = match agent_key.proxy.is_some() && !agent_key.is_secure {
+            true => Agent::with_parts(config, ForwardConnector, resolver),
+            false => Agent::with_parts(config, DefaultConnector::default(), resolver),
+        };
         agents.insert(agent_key, agent.clone());
         Ok(agent)
     }

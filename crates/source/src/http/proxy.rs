@@ -32,7 +32,16 @@ impl Proxy {
         }
     }
 
+    pub(super) fn is_socks(&self) -> bool {
+        let parts = self.address.split_once("://");
+        parts.is_some_and(|(scheme, _)| scheme.to_lowercase().starts_with("socks"))
+    }
+
     pub(super) fn open(&self) -> Result<ureq::Proxy, Error> {
+        if self.is_socks() {
+            let why = "SOCKS proxies are only supported for Git; use an HTTP proxy or a mirror";
+            return Err(Error::Address(why.into()));
+        }
         ureq::Proxy::new(&self.address()).map_err(|_| {
             let redacted = redacted(&self.address);
             Error::Address(eco_format!("invalid proxy URL `{redacted}`"))
@@ -68,6 +77,7 @@ mod tests {
             "http://me:p%40ss%3Aw@proxy.example.com:3128"
         );
         assert!(proxy.open().is_ok());
+        assert!(Proxy::new("socks5://proxy.test", None).open().is_err());
         assert_eq!(format!("{proxy:?}"), "Proxy(http://proxy.example.com:3128)");
         assert!(Proxy::new("no address ://", None).open().is_err());
     }

@@ -12,6 +12,13 @@ use crate::url::Url;
 /// A file in PEM form.
 pub type Pem = Arc<[u8]>;
 
+/// Whether the server's certificate is checked.
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+pub(crate) enum Verification {
+    Verify,
+    Skip,
+}
+
 /// Certificates and a key in PEM form.
 #[derive(Clone, PartialEq, Eq, Hash, Default)]
 pub struct TlsFiles {
@@ -25,7 +32,7 @@ pub struct TlsFiles {
 
 impl TlsFiles {
     /// Returns a copy without the client certificate.
-    pub(super) fn without_client(&self) -> TlsFiles {
+    pub(crate) fn without_client(&self) -> TlsFiles {
         TlsFiles {
             client: None,
             ..self.clone()
@@ -73,7 +80,11 @@ const BUNDLES: [&str; 6] = [
 /// The maximum bundle size in bytes. A typical bundle has a few hundred certificates.
 const MAX_BUNDLE: u64 = 16 << 20;
 
-pub(super) fn config(files: Option<&TlsFiles>, at: &Url) -> Result<TlsConfig, Error> {
+pub(super) fn config(
+    files: Option<&TlsFiles>,
+    verification: Verification,
+    at: &Url,
+) -> Result<TlsConfig, Error> {
     let reject = |why: &str| Error::Tls {
         host: at.authority(),
         why: eco_format!("{why}"),
@@ -99,6 +110,7 @@ pub(super) fn config(files: Option<&TlsFiles>, at: &Url) -> Result<TlsConfig, Er
     Ok(TlsConfig::builder()
         .root_certs(roots)
         .client_cert(client)
+        .disable_verification(verification == Verification::Skip)
         .build())
 }
 

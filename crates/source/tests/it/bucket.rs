@@ -202,3 +202,35 @@ fn classifies_failures() {
     assert!(matches!(error, Error::TooLarge { .. }), "{error}");
     assert_eq!(server.requests().len(), 1, "no object is fetched");
 }
+
+#[test]
+fn an_unset_region_is_detected() {
+    for refusal in [
+        status(301, "").with("x-amz-bucket-region", "eu-west-1"),
+        status(400, "<Error><Region>eu-west-1</Region></Error>"),
+    ] {
+        let directory = tempfile::tempdir().unwrap();
+        let server = serve(move |request| match request.header("authorization") {
+            Some(signature) if signature.contains("/eu-west-1/s3/") => answer(request),
+            _ => refusal.clone(),
+        });
+        let fetch = |region: &str| {
+            let bucket = Bucket {
+                region: region.into(),
+                ..bucket(&server, "")
+            };
+            let fetcher = fetcher(directory.path());
+            let login = Some(Login::basic("key", "s3cret", "Secret"));
+            fetcher.register_access(
+                &bucket.address(),
+                Access {
+                    login,
+                    ..Access::default()
+                },
+            );
+            fetcher.bucket(&bucket)
+        };
+        assert!(fetch("us-west-2").is_err());
+        assert_eq!(&*fetch("").unwrap().read("base/b.yaml").unwrap(), b"b: 1\n");
+    }
+}

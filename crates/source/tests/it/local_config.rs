@@ -13,6 +13,7 @@ use source::{Access, Checkout, Error, Fetcher};
 
 /// Environment variables for the child process: cache directory and URL to fetch.
 const DIRECTORY: &str = "FLUXLINT_TEST_DIRECTORY";
+const ALLOW_PRIVATE: &str = "FLUXLINT_TEST_ALLOW_PRIVATE";
 const GIT: &str = "FLUXLINT_TEST_GIT";
 const INDEX: &str = "FLUXLINT_TEST_INDEX";
 
@@ -28,7 +29,7 @@ fn child_process() {
             .map(|tree| String::from_utf8(tree.read("a.yaml").unwrap().to_vec()).unwrap()),
         (_, Ok(address)) => {
             let mut options = options(&directory);
-            options.no_private_network = true;
+            options.no_private_network = std::env::var_os(ALLOW_PRIVATE).is_none();
             let index = Fetcher::new(options).index(&address);
             index.map(|index| index.charts().count().to_string())
         }
@@ -47,6 +48,8 @@ fn run(directory: &Path, environment: &[(&str, &str)]) -> String {
     for name in [
         "HTTP_PROXY",
         "http_proxy",
+        "HTTPS_PROXY",
+        "https_proxy",
         "ALL_PROXY",
         "all_proxy",
         "NO_PROXY",
@@ -178,10 +181,10 @@ fn honours_configured_ssh_command() {
     assert!(output.starts_with("authentication-required"), "{output}");
 }
 
-/// Starts a proxy that responds on behalf of every host.
+/// Starts a proxy that responds on behalf of every host and refuses tunnels.
 fn proxy(answer: impl Fn(&Request) -> Response + Send + Sync + 'static) -> Server {
     serve(move |request| match request.method.as_str() {
-        "CONNECT" => ok(""),
+        "CONNECT" => status(403, ""),
         _ => answer(request),
     })
 }
@@ -284,4 +287,60 @@ fn names_do_not_lead_into_private_networks() {
     let tree = restricted.git(&address, "main", Checkout::default(), &|_, _| None);
     let error = tree.map(|_| ()).unwrap_err();
     assert!(matches!(error, Error::PrivateNetwork { .. }), "{error}");
+}
+
+#[test]
+fn each_scheme_has_its_own_proxy_and_loopback_has_none() {
+    let directory = tempfile::tempdir().unwrap();
+    let plain = proxy(|request| match request.target.ends_with("/moved") {
+        true => ok(EMPTY),
+        false => status(302, "").with("location", "/moved"),
+    });
+    let (secure, direct) = (proxy(|_| ok(EMPTY)), serve(|_| ok(EMPTY)));
+    let (http, https) = (format!("127.0.0.1:{}", plain.port()), secure.http(""));
+    let fetch = |url: &str| {
+        run(
+            directory.path(),
+            &[
+                (INDEX, url),
+                (ALLOW_PRIVATE, "1"),
+                ("http_proxy", &http),
+                ("HTTPS_PROXY", &https),
+            ],
+        )
+    };
+    assert_eq!(fetch("http://charts.test"), "1");
+    assert!(fetch("https://charts.test").contains("proxy error"));
+    assert_eq!(fetch(&direct.http("")), "1");
+    let targets = |server: &Server| Vec::from_iter(server.requests().into_iter().map(|r| r.target));
+    assert_eq!(
+        targets(&plain),
+        ["http://charts.test/index.yaml", "http://charts.test/moved"]
+    );
+    assert_eq!(targets(&secure), ["charts.test:443"]);
+}
+
+#[test]
+fn only_local_and_insecure_registries_fall_back_to_http() {
+    let server = proxy(|_| ok(r#"{"tags": ["1"]}"#));
+    for (host, insecure, succeeds) in [
+        ("registry.localhost", false, true),
+        ("registry.test", true, true),
+        ("registry.test", false, false),
+    ] {
+        let directory = tempfile::tempdir().unwrap();
+        let address = format!("oci://{host}:{}/app", server.port());
+        let fetcher = fetcher(directory.path());
+        let proxy = Some(Proxy::new(&server.http(""), None));
+        fetcher.register_access(
+            &address,
+            Access {
+                proxy,
+                insecure,
+                ..Access::default()
+            },
+        );
+        assert_eq!(fetcher.tags(&address).is_ok(), succeeds, "{host}");
+        assert_eq!(server.take()[0].request.method, "CONNECT");
+    }
 }

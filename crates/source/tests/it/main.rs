@@ -14,3 +14,4 @@ mod processes;
 mod refresh;
 mod ssh;
 mod tls;
+mod urls;

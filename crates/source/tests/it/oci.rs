@@ -310,3 +310,71 @@ fn error_mentions_cloud_provider() {
     assert_eq!(error.class(), "authentication-required");
     assert!(error.to_string().contains("`provider: aws`"), "{error}");
 }
+
+#[test]
+fn unsupported_challenges_are_skipped() {
+    for headers in [
+        &["Negotiate", "Bearer realm=\"/token\""][..],
+        &["Digest realm=\"a, Basic b\", Bearer realm=\"/token\""],
+    ] {
+        let directory = tempfile::tempdir().unwrap();
+        let server =
+            serve(
+                move |request| match (request.path(), request.header("authorization")) {
+                    ("/token", _) => ok(r#"{"token": "t"}"#),
+                    (_, Some("Bearer t")) => ok(r#"{"tags": ["1"]}"#),
+                    _ => headers.iter().fold(status(401, ""), |response, value| {
+                        response.with("www-authenticate", *value)
+                    }),
+                },
+            );
+        assert_eq!(
+            fetcher(directory.path()).tags(&server.oci("/app")).unwrap(),
+            ["1"]
+        );
+    }
+}
+
+#[test]
+fn tag_lists_are_complete_or_fail() {
+    let tags = |origin: &'static str| {
+        let directory = tempfile::tempdir().unwrap();
+        let server = serve(move |request| {
+            let port = request.header("host").unwrap().rsplit(':').next().unwrap();
+            let link = format!("</back>; rel=prev, <{origin}:{port}/more>; rel=next");
+            match request.path() {
+                "/more" => ok(r#"{"tags": ["2"]}"#),
+                _ => ok(r#"{"tags": ["1"]}"#).with("link", link),
+            }
+        });
+        fetcher(directory.path()).tags(&server.oci("/app"))
+    };
+    assert_eq!(tags("https://127.0.0.1").unwrap(), ["1", "2"]);
+    let error = tags("http://localhost").unwrap_err().to_string();
+    assert!(error.contains("continues on another host"), "{error}");
+}
+
+#[test]
+fn pull_secrets_match_by_wildcard_and_longest_path() {
+    let keys = [
+        "*.example.test",
+        "https://a.example.test/v2/",
+        "a.example.test/team",
+    ];
+    let entries = keys.map(|key| format!(r#""{key}": {{"username": "{key}", "password": "p"}}"#));
+    let json = format!("{{{}}}", entries.join(","));
+    for (url, key) in [
+        ("oci://b.example.test/app", Some(keys[0])),
+        ("oci://a.example.test/app", Some(keys[1])),
+        ("oci://a.example.test/team/app", Some(keys[2])),
+        ("oci://a.b.example.test/app", None),
+        ("oci://a.example.test:5000/app", None),
+    ] {
+        let login = source::auth::pull_secret_login([(json.as_bytes(), "Secret".into())], url);
+        assert_eq!(
+            login,
+            key.map(|key| source::Login::basic(key, "p", "Secret")),
+            "{url}"
+        );
+    }
+}

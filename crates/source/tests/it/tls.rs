@@ -264,3 +264,40 @@ fn child_process() {
         assert_eq!(fetcher.index(&at).is_ok(), trusted, "alone: {alone}");
     }
 }
+
+#[test]
+fn insecure_registries_may_have_an_untrusted_certificate() {
+    let directory = tempfile::tempdir().unwrap();
+    let dir = directory.path();
+    if prepare(dir).is_none() {
+        testkit::skip("openssl is not available");
+        return;
+    }
+    std::fs::create_dir_all(dir.join("v2/app/manifests")).unwrap();
+    std::fs::write(dir.join("v2/app/manifests/1"), r#"{"layers": []}"#).unwrap();
+    let server = serve(dir, &[]);
+    let address = format!("oci://127.0.0.1:{}/app", server.port);
+    for (insecure, authority, error) in [
+        (false, None, Some("tls")),
+        (true, None, None),
+        (false, Some("ca.crt"), None),
+        (true, Some("client.crt"), Some("tls")),
+    ] {
+        let cache = tempfile::tempdir().unwrap();
+        let fetcher = crate::common::fetcher(cache.path());
+        let tls = authority.map(|name| TlsFiles {
+            authority: Some(file(dir, name)),
+            ..TlsFiles::default()
+        });
+        fetcher.register_access(
+            &address,
+            Access {
+                insecure,
+                tls,
+                ..Access::default()
+            },
+        );
+        let result = fetcher.digest(&address, "1");
+        assert_eq!(result.as_ref().err().map(Error::class), error, "{result:?}");
+    }
+}
