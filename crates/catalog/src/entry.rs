@@ -10,6 +10,7 @@ pub(crate) type Path = &'static str;
 /// Matches any kind, or any group except the core group.
 pub(crate) const ANY: &str = "*";
 pub(crate) const SECRET: GroupKind = GroupKind::new("", "Secret");
+pub(crate) const NAMESPACE: GroupKind = GroupKind::new("", "Namespace");
 pub(crate) const CONFIG_MAP: GroupKind = GroupKind::new("", "ConfigMap");
 
 /// One declaration of an operator.
@@ -49,6 +50,8 @@ pub(crate) enum Fact {
 pub(crate) enum Name {
     /// The name of the creating object.
     Own,
+    /// A prefix, followed by the name of the creating object.
+    Prefix(&'static str),
     /// The name of the creating object, followed by a suffix.
     Suffix(&'static str),
     /// A field. Nothing is created without it.

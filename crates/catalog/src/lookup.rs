@@ -122,6 +122,7 @@ fn names(object: Resource<'_>, name: &Name) -> Vec<(EcoString, Span)> {
     let node = object.node;
     match name {
         Name::Own => vec![(object.name.into(), node.span)],
+        Name::Prefix(prefix) => vec![(eco_format!("{prefix}{}", object.name), node.span)],
         Name::Suffix(suffix) => vec![(eco_format!("{}{suffix}", object.name), node.span)],
         Name::Field(path) => named(node, path).into_iter().collect(),
         Name::FieldOrOwn(path) => {

@@ -29,5 +29,6 @@ operators! {
     secret_generator,
     sops_secrets,
     strimzi,
+    tenancy,
     vault,
 }

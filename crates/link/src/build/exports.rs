@@ -269,6 +269,9 @@ impl Exports {
         namespaces: &NamespaceLabels,
         export: Export,
     ) {
+        if created.kind.group.is_empty() && created.kind.kind == "Namespace" {
+            return self.add(cluster, ResourceRef::Namespace(created.name), export);
+        }
         let item = |namespace: &EcoString| ResourceRef::Object {
             group: created.kind.group.into(),
             kind: created.kind.kind.into(),
