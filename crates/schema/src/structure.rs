@@ -95,7 +95,7 @@ impl Walk {
             }
         };
         let mut violation = Violation::new(kind, path, value.span, message);
-        violation.suggestion = type_suggestion(value, shape);
+        suggest_type(&mut violation, value, shape);
         Some(violation)
     }
 
@@ -275,7 +275,8 @@ fn decode_error(value: &Node, shape: &Shape, apply: Apply) -> Option<(ViolationK
     })
 }
 
-pub(crate) fn type_suggestion(value: &Node, shape: &Shape) -> Option<String> {
+/// Adds the suggestion for a value of the wrong type.
+pub(crate) fn suggest_type(violation: &mut Violation, value: &Node, shape: &Shape) {
     let text = value.text().map_or("", |text| text);
     let suggestion = match (shape.types.as_str(), type_of(value)) {
         (_, "null") => "remove the field, or give it a value",
@@ -289,14 +290,17 @@ pub(crate) fn type_suggestion(value: &Node, shape: &Shape) -> Option<String> {
         {
             "add a unit, as in `30s` or `10m`"
         }
-        ("string", "integer" | "number" | "boolean") => "quote the value to make it a string",
+        ("string", "integer" | "number" | "boolean") => {
+            violation.needs_quotes = true;
+            "quote the value to make it a string"
+        }
         ("integer" | "number", "string") if text.parse::<f64>().is_ok() => "remove the quotes",
         ("boolean", _) => "write `true` or `false`, without quotes",
         ("array", _) => "write a list: start each item with `- `",
         ("object", "array") => "write a mapping, without `- `",
-        _ => return None,
+        _ => return,
     };
-    Some(suggestion.to_owned())
+    violation.suggestion = Some(suggestion.to_owned());
 }
 
 /// Describes an undeclared field. Suggests a similar name, or the child that declares this one.

@@ -8,7 +8,7 @@ use crate::context::{Context, contains_unknown, is_unknown, key_of, weight};
 use crate::lists::{OldChildren, is_ratcheted};
 use crate::path::{Path, is_within};
 use crate::shape::{LazyShape, Shape, Size, is_meta_field, number, type_of};
-use crate::structure::{type_suggestion, unknown_field};
+use crate::structure::{suggest_type, unknown_field};
 use crate::violation::display_value;
 use crate::{Violation, ViolationKind, embedded, formats};
 
@@ -63,7 +63,7 @@ pub(crate) fn check(
         let detail = format!("must be of type {}: \"{actual}\"", shape.types);
         let mut violation = invalid(path, &Node::string(actual).at(value.span), detail);
         violation.kind = ViolationKind::Type;
-        violation.suggestion = type_suggestion(value, shape);
+        suggest_type(&mut violation, value, shape);
         context.report(violation);
     }
     check_enumeration(value, shape, path, context);

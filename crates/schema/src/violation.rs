@@ -57,6 +57,8 @@ pub struct Violation {
     pub message: String,
     /// A sentence that suggests a fix.
     pub suggestion: Option<String>,
+    /// Whether the suggestion is to quote a number or boolean.
+    pub needs_quotes: bool,
     /// Whether another release of Kubernetes or Flux may accept the field.
     pub version_dependent: bool,
 }
@@ -70,6 +72,7 @@ impl Violation {
             span,
             message: message.to_string(),
             suggestion: None,
+            needs_quotes: false,
             version_dependent: false,
         }
     }

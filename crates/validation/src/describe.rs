@@ -70,10 +70,8 @@ fn help(applied: &Applied<'_>, violation: &Violation) -> Option<String> {
         ));
     }
     if applied.object.template.is_some()
-        && let Some(help) = violation
-            .suggestion
-            .as_ref()
-            .filter(|help| help.starts_with("quote the value"))
+        && violation.needs_quotes
+        && let Some(help) = &violation.suggestion
     {
         return Some(format!(
             "{help}; if it is already quoted, the template needs `| quote`"
