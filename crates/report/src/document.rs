@@ -5,8 +5,12 @@ use model::{Component, Problem, RenderedEntrypoint, State};
 use yaml::SourceMap;
 
 use crate::Run;
+use crate::graph::labels::truncate;
 use crate::json::*;
 use crate::order::{LocatedFinding, locate_sorted};
+
+/// The maximum length of `notRendered`, which can quote every schema violation of a chart.
+const MAX_REASON_CHARS: usize = 500;
 
 /// Renders the run as a JSON document with a trailing newline.
 pub fn json(run: &Run<'_>) -> String {
@@ -214,7 +218,9 @@ fn component(component: &Component, rendered: &RenderedEntrypoint) -> ComponentR
         rendered: component.is_rendered(),
         objects: component.objects().len(),
         not_rendered: match &component.state {
-            State::Opaque(reason) | State::Partial(_, reason) => Some(reason.to_string()),
+            State::Opaque(reason) | State::Partial(_, reason) => {
+                Some(truncate(reason, MAX_REASON_CHARS))
+            }
             _ => None,
         },
         error: match &component.state {

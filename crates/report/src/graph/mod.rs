@@ -7,7 +7,7 @@ mod build;
 mod diagram;
 mod document;
 mod dot;
-mod labels;
+pub(crate) mod labels;
 mod layout;
 mod legend;
 mod mermaid;

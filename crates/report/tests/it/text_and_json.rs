@@ -260,3 +260,20 @@ fn redaction_covers_the_message_and_the_key() {
     assert_eq!(redacted[0].message, "`********` is invalid");
     assert_eq!(redacted[0].key_names(), ["********", "********", "token"]);
 }
+
+#[test]
+fn json_shortens_the_reason_for_not_rendering() {
+    let mut rendered = entrypoint("a");
+    rendered.components[1].state = model::State::Opaque("é".repeat(5000).into());
+    let json = report::json(&Run {
+        version: "0.0.0",
+        elapsed: Duration::ZERO,
+        repository: &Repository {
+            texts: SourceMap::new(),
+            worlds: vec![rendered],
+        },
+        judged: vec![EntrypointResult::default()],
+        notices: vec![],
+    });
+    assert!(json.contains(&format!("\"{}…\"", "é".repeat(499))));
+}
