@@ -19,6 +19,10 @@ pub enum Fault {
     CrossNamespace,
     /// The source is an ExternalArtifact, and the controller lacks that feature gate.
     ExternalArtifactDisabled,
+    /// A file in a directory without a kustomization file is not valid YAML.
+    Malformed,
+    /// A path under `resources` does not exist. The rest of the build is rendered.
+    MissingEntry,
 }
 
 /// One fact about a component's rendering.

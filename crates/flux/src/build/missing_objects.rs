@@ -5,7 +5,9 @@ use ecow::EcoString;
 use kustomize::Documents;
 use model::{Identity, Object};
 use vfs::Kind;
-use yaml::Span;
+use yaml::{Limits, Span};
+
+use crate::spec::items;
 
 /// Maximum number of files scanned per build error.
 const MAX_FILES: usize = 500;
@@ -42,6 +44,23 @@ pub(super) fn under_entry(documents: &Documents, span: Span) -> Vec<Identity> {
         );
     }
     missing
+}
+
+/// Whether `span` is an entry of `resources` whose path does not exist. Other absent files, such
+/// as patches, make the build skip manifests that do exist.
+pub(super) fn is_absent_entry(documents: &Documents, span: Span) -> bool {
+    let exists = |path: &str| documents.tree().probe(path).is_some();
+    // The files of other repositories have names that are not paths in the artifact.
+    let Some(source) = documents
+        .sources()
+        .get(span.file)
+        .filter(|source| exists(&source.name))
+    else {
+        return false;
+    };
+    let parsed = yaml::parse(&source.text, span.file, &Limits::default()).unwrap_or_default();
+    items(parsed.first().and_then(|file| file.get("resources"))).any(|item| item.span == span)
+        && entry(documents, span).is_some_and(|path| !exists(&path))
 }
 
 /// Resolves the path at `span` relative to the file that contains it.

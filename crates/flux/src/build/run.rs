@@ -5,7 +5,7 @@ use kustomize::git_url;
 use kustomize::kustomization::Kustomization;
 use kustomize::{Cause, Documents, Error, Options, Output, RemoteUse, ResId, Resource};
 use model::{Fault, Identity, Problem, SubstituteSource};
-use rustc_hash::FxHashMap;
+use rustc_hash::{FxHashMap, FxHashSet};
 use vfs::Kind;
 use yaml::{Node, Span};
 
@@ -78,7 +78,10 @@ impl Builder<'_> {
             self.problems.push(Problem::Build {
                 message: fault.message,
                 span: fault.span.filter(|span| !span.is_none()),
-                fault: Fault::Undecoded,
+                fault: match fault.cause {
+                    Cause::Malformed => Fault::Malformed,
+                    _ => Fault::Undecoded,
+                },
                 lost,
             });
         }
@@ -269,8 +272,30 @@ impl Builder<'_> {
             self.failed = true;
             self.fail(eco_format!("kustomize build failed: {fault}"), fault.span);
         }
+        self.mark_missing_entries(&partial.faults);
         self.partial_reason = unavailable.map(|unavailable| unavailable.reason);
         Ok(partial)
+    }
+
+    /// Marks the errors for which the lenient retry skipped only a path that does not exist.
+    fn mark_missing_entries(&mut self, skipped: &[Error]) {
+        let missing: FxHashSet<Span> = skipped
+            .iter()
+            .filter(|error| error.cause == Cause::Missing)
+            .filter_map(|error| error.span)
+            .filter(|span| missing_objects::is_absent_entry(self.request.documents, *span))
+            .collect();
+        for problem in &mut self.problems {
+            if let Problem::Build {
+                span: Some(span),
+                fault: fault @ Fault::Other,
+                ..
+            } = problem
+                && missing.contains(span)
+            {
+                *fault = Fault::MissingEntry;
+            }
+        }
     }
 
     /// Reports a remote base that does not exist.

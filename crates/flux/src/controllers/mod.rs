@@ -28,10 +28,10 @@ pub(crate) struct Process {
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Origin {
     Instance,
-    /// Inline values for the flux-instance chart, which matter if the chart is not rendered.
+    /// Values for the flux-instance chart, which matter if the chart is not rendered.
     InstanceValues,
     Deployment,
-    /// Inline values for the community's flux2 chart, likewise.
+    /// Values for the community's flux2 chart, likewise.
     ChartValues,
 }
 
@@ -44,15 +44,18 @@ pub(crate) fn defined_by(object: &Object) -> Vec<Process> {
             let spec = object.node.get("spec");
             spec.map(|spec| operator::processes(spec, Origin::Instance))
         }
-        (HELM_GROUP, "HelmRelease") => {
-            let spec = object.node.path(&["spec", "values", "instance"]);
-            spec.filter(|spec| is_instance(spec))
-                .map(|spec| operator::processes(spec, Origin::InstanceValues))
-                .or_else(|| object.node.path(&["spec", "values"]).map(chart_values))
-        }
+        (HELM_GROUP, "HelmRelease") => object.node.path(&["spec", "values"]).map(from_values),
         _ => None,
     };
     processes.unwrap_or_default()
+}
+
+/// Returns the processes that values for the flux-instance or flux2 chart define.
+pub(crate) fn from_values(values: &Node) -> Vec<Process> {
+    match values.get("instance").filter(|spec| is_instance(spec)) {
+        Some(spec) => operator::processes(spec, Origin::InstanceValues),
+        None => chart_values(values),
+    }
 }
 
 /// Whether the value `instance` of a release describes a FluxInstance.

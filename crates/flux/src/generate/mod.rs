@@ -26,6 +26,8 @@ pub(crate) struct Error {
     pub(crate) message: EcoString,
     /// The location of the error.
     pub(crate) span: Option<Span>,
+    /// The category of the error.
+    pub(crate) cause: kustomize::Cause,
 }
 
 impl Error {
@@ -33,6 +35,7 @@ impl Error {
         Error {
             message: message.into(),
             span: Some(span).filter(|span| !span.is_none()),
+            cause: kustomize::Cause::default(),
         }
     }
 }
@@ -42,6 +45,7 @@ impl From<kustomize::Error> for Error {
         Error {
             message: eco_format!("{error}"),
             span: error.span,
+            cause: error.cause,
         }
     }
 }

@@ -77,7 +77,10 @@ fn check(documents: &Documents, path: &str) -> Result<(), Error> {
                     .text(path)
                     .map_or(Span::NONE, |(file, _)| Span::new(file, 0, 0))
             });
-            Err(Error::new(message, span))
+            Err(Error {
+                cause: error.cause,
+                ..Error::new(message, span)
+            })
         }
     }
 }

@@ -41,6 +41,8 @@ pub(crate) struct Slot {
     pub depth: usize,
     /// Whether it is reachable from the root in this round.
     pub reachable: bool,
+    /// Whether its source was defined in any round so far.
+    pub had_source: bool,
     plan: Option<Plan>,
     builds: usize,
     /// The API queries of the last build.
@@ -72,6 +74,7 @@ impl Slot {
             parents: Vec::new(),
             depth,
             reachable: false,
+            had_source: false,
             plan: None,
             builds: 0,
             api_queries: apis::ApiQueries::None,
@@ -100,7 +103,7 @@ impl Slot {
     }
 
     /// Resolves a Kustomization's current inputs. Also returns whether a referenced object is
-    /// missing.
+    /// missing. With `fallback`, the root's source replaces an undefined one.
     pub fn plan_kustomization(
         &self,
         index: usize,
@@ -108,6 +111,7 @@ impl Slot {
         sources: &mut SourceTable<'_>,
         values: &Values<'_>,
         strict: bool,
+        fallback: bool,
     ) -> (Plan, bool) {
         let skip = |reason: EcoString| (self.plan_with(Err(reason)), false);
         if index != ROOT
@@ -118,8 +122,8 @@ impl Slot {
         if yaml::unknown::contains(&spec.path) {
             return skip("its path contains an unknown value".into());
         }
-        let content = match (&spec.source, index) {
-            (_, ROOT) => sources.content(&self.flux_cluster, &sources.root.key.clone()),
+        let content = match (&spec.source, index == ROOT || fallback) {
+            (_, true) => sources.content(&self.flux_cluster, &sources.root.key.clone()),
             (Some(reference), _) => sources.content(&self.flux_cluster, &reference.into()),
             (None, _) => return skip("it has no sourceRef".into()),
         };
@@ -145,7 +149,7 @@ impl Slot {
             .iter()
             .map(|entry| values.look_up(&self.flux_cluster, &entry.reference))
             .collect();
-        let missing = provided.contains(&ValuesSource::Missing);
+        let missing = fallback || provided.contains(&ValuesSource::Missing);
         let inputs = KustomizationInputs {
             documents,
             values: provided,
@@ -261,6 +265,7 @@ impl Slot {
             Err(reason) => {
                 self.state = State::Opaque(reason);
                 self.problems = Vec::new();
+                self.usage = Usage::default();
                 self.definitions = Arc::default();
                 None
             }

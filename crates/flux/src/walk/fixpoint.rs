@@ -127,6 +127,7 @@ impl<'a> Walk<'a> {
         let mut sources = sources(self.workspace, root, &self.slots, &mut composites);
         sources.register_auth(&values);
         prefetch(&self.slots, &sources);
+        let fallbacks = self.source_fallbacks(&sources);
         let mut changed = Plans::default();
         for (index, slot) in self
             .slots
@@ -140,7 +141,8 @@ impl<'a> Walk<'a> {
                     false,
                 ),
                 Spec::Kustomization(spec) => {
-                    slot.plan_kustomization(index, spec, &mut sources, &values, strict)
+                    let fallback = fallbacks.contains(&index);
+                    slot.plan_kustomization(index, spec, &mut sources, &values, strict, fallback)
                 }
                 Spec::ResourceSet(_) => slot.plan_resource_set(&self.slots),
                 Spec::HelmRelease(spec) => {
@@ -169,29 +171,19 @@ impl<'a> Walk<'a> {
                 changed.add(index, plan, missing);
             }
         }
+        for slot in &mut self.slots {
+            slot.had_source |= slot
+                .spec
+                .source()
+                .is_some_and(|source| sources.is_known(&slot.flux_cluster, &source.into()));
+        }
         drop(sources);
         self.composites = composites;
         changed
     }
 
-    /// Collects the flags of the controllers that the components install.
-    pub(super) fn read_controller_flags(&mut self) {
-        let processes = reachable(&self.slots).map(|slot| {
-            (
-                &slot.target_cluster,
-                slot.definitions.controllers.as_slice(),
-            )
-        });
-        self.flags = controllers::combine(processes, &self.workspace.controller_args);
-        let flags = self.flags.for_object("", controllers::KUSTOMIZE, None);
-        self.hints.strict = self
-            .hints
-            .strict
-            .or(flags.gate("StrictPostBuildSubstitutions"));
-    }
-
     /// Indexes the ConfigMaps and Secrets of all components.
-    fn values(&self) -> Values<'a> {
+    pub(super) fn values(&self) -> Values<'a> {
         let mut values = Values::new(self.workspace.settings);
         for slot in reachable(&self.slots) {
             for provider in &slot.definitions.values {

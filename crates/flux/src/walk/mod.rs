@@ -3,6 +3,7 @@
 mod build;
 mod build_inputs;
 mod component;
+mod controller_flags;
 mod discover;
 mod finish;
 mod fixpoint;
@@ -11,6 +12,7 @@ mod helm_release;
 mod plan;
 mod resource_set;
 mod root;
+mod undefined_source;
 mod versions;
 
 use std::sync::Arc;

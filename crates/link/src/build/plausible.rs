@@ -2,10 +2,10 @@
 
 use catalog::SOURCE_GROUP;
 use ecow::EcoString;
-use model::{Component, Problem, State};
+use model::{Component, Fault, Problem, State};
 
 use crate::build::linked::Linked;
-use crate::types::{ClusterResourceRef, ResourceRef, component_key};
+use crate::types::{ClusterResourceRef, ResourceRef, component_key, resource};
 
 /// Words that do not relate one name to another.
 const GENERIC_WORDS: &[&str] = &[
@@ -52,6 +52,10 @@ impl Linked<'_> {
         }
         if template_could_create(component, item) {
             return true;
+        }
+        // A file that does not exist defines nothing, and removing its entry leaves the reference.
+        if component_key(item).is_some() && lacks_only_missing_entries(component) {
+            return false;
         }
         // The local files are rendered, so only a remote base can define a further component.
         if component_key(item).is_some()
@@ -171,6 +175,25 @@ fn is_distinctive(word: &&str) -> bool {
 
 fn words(text: &str) -> impl Iterator<Item = &str> {
     text.split(|c: char| !c.is_alphanumeric())
+}
+
+/// Whether a build fails on paths that do not exist, and all its other objects are known.
+fn lacks_only_missing_entries(component: &Component) -> bool {
+    let mut faults = component
+        .problems
+        .iter()
+        .filter_map(|problem| match problem {
+            Problem::Build { fault, .. } => Some(*fault),
+            _ => None,
+        })
+        .peekable();
+    faults.peek().is_some()
+        && faults.all(|fault| fault == Fault::MissingEntry)
+        && !has_missing_base(component)
+        && !component
+            .objects()
+            .iter()
+            .any(|object| catalog::creates_unknown_objects(resource(object)))
 }
 
 /// Whether a remote base of the component could not be fetched.

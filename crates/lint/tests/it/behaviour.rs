@@ -670,6 +670,133 @@ fn a_malformed_manifest_is_reported_with_its_dependents() {
 }
 
 #[test]
+fn the_help_for_an_undecodable_file_depends_on_its_syntax() {
+    let repo = |text: &str| Repo::default().app("shop", "", text);
+    repo("a: b: c").reports("FL-G008", "fix the YAML syntax");
+    repo("a: b").reports("FL-G008", "add a `kustomization.yaml`");
+}
+
+#[test]
+fn an_absent_manifest_does_not_define_a_dependency() {
+    let repo = Repo::default()
+        .app("storage", "", &config_map("storage"))
+        .app("shop", "dependsOn: [{name: database}]", &config_map("shop"))
+        .file(
+            "storage/kustomization.yaml",
+            "resources: [all.yaml, database]",
+        );
+    repo.reports("FL-G008", "storage/database");
+    repo.reports("FL-G001", "flux-system/database");
+    for other in [
+        "patches: [{path: absent.yaml}]",
+        "components: [absent]",
+        "configurations: [absent.yaml]",
+        "transformers: [absent.yaml]",
+        "replacements: [{path: absent.yaml}]",
+        "configMapGenerator: [{name: a, files: [absent.yaml]}]",
+    ] {
+        let defined = repo
+            .file("storage/database/ks.yaml", &kustomization("database", ""))
+            .file(
+                "storage/database/kustomization.yaml",
+                &format!("resources: [ks.yaml]\n{other}"),
+            );
+        defined.reports("FL-G008", "absent");
+        assert_eq!(defined.findings("FL-G001"), "", "{other}");
+    }
+}
+
+/// A repository whose root source is `fleet`, with a Kustomization in `apps/shop`.
+fn with_source(source: &str, path: &str) -> Repo {
+    let from = |name: &str, source: &str, path: &str| {
+        kustomization(name, "")
+            .replace(
+                "GitRepository, name: flux-system",
+                &format!("GitRepository, name: {source}"),
+            )
+            .replace(&format!("./{name}"), path)
+    };
+    Repo::default()
+        .root(&git("fleet", ""))
+        .root(&from("root", "fleet", "./clusters/main"))
+        .root(&from("apps", "fleet", "./apps"))
+        .file("apps/kustomization.yaml", "resources: [shop/ks.yaml]")
+        .file("apps/shop/ks.yaml", &from("shop", source, path))
+}
+
+#[test]
+fn files_are_checked_if_an_undefined_source_means_this_repository() {
+    for (source, path) in [("flux-system", "./old/shop"), ("copied", "./apps/shop/app")] {
+        let repo = with_source(source, path);
+        repo.reports("FL-G001", &format!("flux-system/{source}"));
+        repo.reports("FL-G008", path);
+        repo.reports("FL-G008", "its source is not defined");
+    }
+    with_source("copied", "./apps/shop/app")
+        .file(
+            "apps/shop/app/kustomization.yaml",
+            "resources: [absent.yaml]",
+        )
+        .reports("FL-G008", "absent.yaml");
+    with_source("renamed", "./base/shop")
+        .file("base/shop/kustomization.yaml", "resources: [absent.yaml]")
+        .reports("FL-G008", "absent.yaml");
+    with_source("upstream", "./clusters/main").passes("FL-G003");
+    with_source("upstream", "./deploy")
+        .file("deploy/values.yaml", "a: b")
+        .passes("FL-G008");
+    with_source("upstream", "./apps/shopping").passes("FL-G008");
+}
+
+#[test]
+fn a_source_that_only_its_own_files_define_stays_undefined() {
+    let repo = with_source("other", "./apps/shop/app").file(
+        "apps/shop/app/source.yaml",
+        &git("other", "").replace("fleet", "other"),
+    );
+    repo.reports("FL-G001", "flux-system/other");
+    repo.passes("FL-X003");
+}
+
+#[test]
+fn a_tenant_resource_provides_its_namespace() {
+    for (version, kind, namespace) in [
+        (
+            "security.giantswarm.io/v1alpha1",
+            "Organization",
+            "org-acme",
+        ),
+        ("kubeflow.org/v1", "Profile", "acme"),
+    ] {
+        let tenant = object(version, kind, "acme", "");
+        let settings = config_map("shop").replace("flux-system", namespace);
+        let repo = Repo::default().app("shop", "", &settings);
+        repo.reports("FL-G004", namespace);
+        for rule in ["FL-G002", "FL-G004"] {
+            repo.app("tenants", "", &tenant).passes(rule);
+        }
+        // The dry run of the ConfigMap fails, so the tenant is never applied.
+        repo.file("shop/all.yaml", &tenant)
+            .reports("FL-G002", namespace);
+    }
+}
+
+#[test]
+fn flags_are_read_from_the_values_files_of_an_unrendered_instance() {
+    let file = "data: {values.yaml: 'instance: {distribution: {}, cluster: {multitenant: true}}'}";
+    let repo = |inline: &str| {
+        let values = format!("valuesFrom: [{{kind: ConfigMap, name: flux}}], values: {{{inline}}}");
+        Repo::default()
+            .root(&object("v1", "ConfigMap", "flux", file))
+            .root(&release("flux-instance", &values).replace("GitRepository", "HelmRepository"))
+            .root(&kustomization("shop", "").replacen("flux-system", "default", 1))
+            .file("shop/all.yaml", &config_map("shop"))
+    };
+    repo("instance: {kustomize: {}}").reports("FL-G008", "--no-cross-namespace-refs");
+    repo("instance: {cluster: {multitenant: false}}").passes("FL-G008");
+}
+
+#[test]
 fn a_likely_cycle_names_the_related_installer() {
     let remote = |name: &str| {
         release(name, "")

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use ecow::{EcoString, eco_format};
 use link::{Cause, Import, Linked, Providers};
-use model::{Fault, Identity, Problem};
+use model::{Component, Fault, Identity, Problem};
 use yaml::Span;
 
 use crate::sink::FindingBuilder;
@@ -48,8 +48,8 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
     }
 }
 
-/// Returns the component that is assumed to define a dependency. A malformed or absent manifest
-/// does not reveal which objects it defines.
+/// Returns the component that is assumed to define a dependency. A malformed manifest does not
+/// reveal which objects it defines.
 fn assumed_dependency(linked: &Linked<'_>, import: &Import) -> Option<usize> {
     linked
         .assumed_producer(import)
@@ -123,7 +123,7 @@ fn report_failure(
             let report = report.at(location.unwrap_or(Span::NONE));
             match fault {
                 // Excluding a manifest that has a typo would prune its objects.
-                Fault::Undecoded if message.contains("MalformedYAMLError") => report.help(
+                Fault::Malformed => report.help(
                     "fix the YAML syntax; if the file is not a manifest, exclude it in `.sourceignore`",
                 ),
                 Fault::Undecoded => report.help(
@@ -163,10 +163,31 @@ fn report_failure(
             ),
         _ => return,
     };
-    let report = further_errors(report, name, &build.others);
+    let mut report = further_errors(report, name, &build.others);
+    if linked.component(at).is_some_and(is_built_without_source) {
+        report = report.detail(
+            "its source is not defined, so the files of this repository were checked instead",
+        );
+    }
     unresolved(report, linked, &build.unresolved)
         .blocks([link::Event::Component(at, link::Phase::Start)])
         .done();
+}
+
+fn is_built_without_source(component: &Component) -> bool {
+    component.path().is_some()
+        && !component.parents.is_empty()
+        && component.source.is_none()
+        && component.problems.iter().any(|problem| {
+            matches!(
+                problem,
+                Problem::PathMissing { .. }
+                    | Problem::Build {
+                        fault: Fault::MissingEntry,
+                        ..
+                    }
+            )
+        })
 }
 
 fn missing(name: &str) -> EcoString {
