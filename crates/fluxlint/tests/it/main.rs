@@ -11,6 +11,7 @@ mod common;
 mod credentials;
 mod dependencies;
 mod docs;
+mod encodings;
 mod examples;
 mod formats;
 mod graph;
