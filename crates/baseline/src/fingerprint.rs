@@ -2,9 +2,9 @@
 
 use std::fmt::Write;
 
-use lint::Finding;
+use lint::{Finding, Member};
 use sha2::{Digest, Sha256};
-use yaml::SourceMap;
+use yaml::{SourceMap, Span};
 
 /// The length of the truncated digest, enough to distinguish findings of one component and
 /// rule.
@@ -19,20 +19,50 @@ const MAX_SUBJECT: usize = 200;
 /// Positions, file names and wording are not included, so the result survives moved lines,
 /// renamed files and fluxlint upgrades.
 pub fn fingerprint(finding: &Finding, source_map: &SourceMap) -> String {
+    let subject = subject(finding.span, source_map);
+    let names = subject
+        .as_deref()
+        .map_or_else(|| finding.key_names(), |text| vec![text]);
+    hash(
+        finding,
+        finding.components.first(),
+        finding.object.as_ref(),
+        &names,
+    )
+}
+
+/// Like [`fingerprint`], for one member of a finding.
+pub(crate) fn member_fingerprint(
+    finding: &Finding,
+    member: &Member,
+    source_map: &SourceMap,
+) -> String {
+    let subject = subject(member.span, source_map);
+    hash(
+        finding,
+        member.component.as_ref(),
+        member.object.as_ref(),
+        &[subject.as_deref().unwrap_or(&member.key)],
+    )
+}
+
+fn hash(
+    finding: &Finding,
+    component: Option<impl ToString>,
+    object: Option<impl ToString>,
+    names: &[&str],
+) -> String {
+    let component = component.map(|key| key.to_string()).unwrap_or_default();
+    let object = object
+        .map(|identity| identity.to_string())
+        .unwrap_or_default();
     let mut digest = Sha256::new();
-    let mut add = |part: &str| {
+    for part in [finding.rule, &finding.entrypoint, &component, &object]
+        .iter()
+        .chain(names)
+    {
         digest.update((part.len() as u64).to_le_bytes());
         digest.update(part.as_bytes());
-    };
-    add(finding.rule);
-    add(&finding.entrypoint);
-    let component = finding.components.first().map(ToString::to_string);
-    add(&component.unwrap_or_default());
-    let object = finding.object.as_ref().map(ToString::to_string);
-    add(&object.unwrap_or_default());
-    match subject(finding, source_map) {
-        Some(subject) => add(&subject),
-        None => finding.key_names().into_iter().for_each(&mut add),
     }
     let mut text = String::with_capacity(2 * BYTES);
     for byte in digest.finalize().iter().take(BYTES) {
@@ -41,9 +71,9 @@ pub fn fingerprint(finding: &Finding, source_map: &SourceMap) -> String {
     text
 }
 
-/// Returns the source text at the finding's span, if it is one short line.
-fn subject(finding: &Finding, source_map: &SourceMap) -> Option<String> {
-    let span = source_map.location(finding.span?)?.span;
+/// Returns the source text at a span, if it is one short line.
+fn subject(span: Option<Span>, source_map: &SourceMap) -> Option<String> {
+    let span = source_map.location(span?)?.span;
     let file = source_map.get(span.file)?;
     let text = file
         .text

@@ -1,7 +1,7 @@
 //! Baselines of pre-existing findings.
 //!
 //! [`Baseline::record`] stores the current findings so that later runs report only new ones. A
-//! finding is matched by its [`fingerprint`] and stays suppressed unless its severity
+//! finding stays suppressed unless it gains a [member](lint::Member) or its severity
 //! increases. Entries that no longer match are reported as stale, so that the file only
 //! shrinks.
 
@@ -9,6 +9,7 @@ mod compat;
 mod fingerprint;
 mod matching;
 mod record;
+mod version1;
 
 pub use fingerprint::fingerprint;
 pub use matching::{Matching, Stale};

@@ -1,64 +1,153 @@
 //! Matches findings against a baseline.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use lint::Finding;
 use yaml::SourceMap;
 
-use crate::fingerprint;
-use crate::record::{Baseline, Entry, Level};
+use crate::record::{Baseline, Entry, Level, members};
+use crate::{fingerprint, version1};
+
+/// The maximum number of new members that a note names.
+const MAX_LISTED: usize = 5;
 
 /// Tracks which baseline entries a run has matched.
 pub struct Matching<'a> {
     entries: &'a [Entry],
-    /// The number of findings that each entry can still suppress.
+    /// The indices of the entry and member of each unmatched member, by fingerprint and severity.
+    unmatched: BTreeMap<&'a str, BTreeMap<Level, Vec<(usize, usize)>>>,
+    /// The indices of the matched members of each entry.
+    matched: Vec<BTreeSet<usize>>,
+    /// The number of findings that each entry without members can still suppress.
     remaining: Vec<usize>,
-    /// Entries by fingerprint.
+    /// The entries without members, by fingerprint.
     by_fingerprint: BTreeMap<&'a str, Vec<usize>>,
+    /// The entries without members that record a group.
+    groups: Vec<usize>,
     suppressed: usize,
 }
 
 impl<'a> Matching<'a> {
     /// Starts with no entry matched.
     pub fn new(baseline: &'a Baseline) -> Self {
-        let mut by_fingerprint: BTreeMap<&str, Vec<usize>> = BTreeMap::new();
-        for (at, entry) in baseline.entries.iter().enumerate() {
-            by_fingerprint
-                .entry(&entry.fingerprint)
-                .or_default()
-                .push(at);
-        }
-        Matching {
+        let mut matching = Matching {
             entries: &baseline.entries,
+            unmatched: BTreeMap::new(),
+            matched: vec![BTreeSet::new(); baseline.entries.len()],
             remaining: baseline.entries.iter().map(|entry| entry.count).collect(),
-            by_fingerprint,
+            by_fingerprint: BTreeMap::new(),
+            groups: Vec::new(),
             suppressed: 0,
+        };
+        for (at, entry) in baseline.entries.iter().enumerate() {
+            for (index, member) in entry.members.iter().enumerate() {
+                let levels = matching.unmatched.entry(&member.fingerprint).or_default();
+                levels.entry(entry.severity).or_default().push((at, index));
+            }
+            if entry.members.is_empty() {
+                matching
+                    .by_fingerprint
+                    .entry(&entry.fingerprint)
+                    .or_default()
+                    .push(at);
+                matching
+                    .groups
+                    .extend((version1::group_size(entry) > 1).then_some(at));
+            }
         }
+        matching
     }
 
-    /// Removes recorded findings, up to the recorded count and severity.
+    /// Removes the findings whose members are all recorded, up to the recorded count and
+    /// severity. A partly recorded finding gains a note that names the new members.
     pub fn suppress(&mut self, findings: &mut Vec<Finding>, source_map: &SourceMap) {
-        findings.retain(|finding| {
-            let severity = Level::from(finding.severity);
-            let by_fingerprint = self
-                .by_fingerprint
-                .get(fingerprint(finding, source_map).as_str());
-            let entry = by_fingerprint.into_iter().flatten().copied().find(|at| {
-                let recorded = self.entries.get(*at).map(|entry| entry.severity);
-                self.remaining
-                    .get(*at)
-                    .is_some_and(|remaining| *remaining > 0)
-                    && recorded >= Some(severity)
-            });
-            match entry.and_then(|at| self.remaining.get_mut(at)) {
-                Some(remaining) => {
-                    *remaining -= 1;
-                    self.suppressed += 1;
-                    false
-                }
-                None => true,
-            }
+        let before = findings.len();
+        findings.retain_mut(|finding| {
+            !self.match_members(finding, source_map) && !self.match_whole(finding, source_map)
         });
+        // Exact matches take precedence.
+        findings.retain(|finding| !self.match_remainder(finding));
+        self.suppressed += before - findings.len();
+    }
+
+    fn match_members(&mut self, finding: &mut Finding, source_map: &SourceMap) -> bool {
+        let mut new = members(finding, source_map);
+        new.retain(|member| {
+            self.take_member(&member.fingerprint, finding.severity.into())
+                .is_none()
+        });
+        if new.len() == finding.members.len() {
+            return false;
+        }
+        let names: BTreeSet<_> = new
+            .iter()
+            .map(|member| format!("`{}`", member.component))
+            .collect();
+        if !names.is_empty() {
+            let more = if names.len() > MAX_LISTED {
+                " and others"
+            } else {
+                ""
+            };
+            let listed = Vec::from_iter(names.into_iter().take(MAX_LISTED)).join(", ");
+            finding.prepend_note(format!("the baseline records only a part of this finding; the new part involves {listed}{more}"));
+        }
+        new.is_empty()
+    }
+
+    fn take_member(&mut self, fingerprint: &str, severity: Level) -> Option<()> {
+        let mut levels = self.unmatched.get_mut(fingerprint)?.range_mut(severity..);
+        let (entry, member) = levels.find_map(|(_, members)| members.pop())?;
+        self.matched[entry].insert(member);
+        Some(())
+    }
+
+    fn match_whole(&mut self, finding: &Finding, source_map: &SourceMap) -> bool {
+        let candidates = self
+            .by_fingerprint
+            .get(fingerprint(finding, source_map).as_str());
+        let Some(&at) = candidates
+            .into_iter()
+            .flatten()
+            .find(|at| self.is_available(**at, finding))
+        else {
+            return false;
+        };
+        // The entry of a group that has grown is not stale.
+        self.remaining[at] -= 1;
+        version1::covers(&self.entries[at], finding)
+    }
+
+    fn match_remainder(&mut self, finding: &Finding) -> bool {
+        let Some(&at) = self.groups.iter().find(|at| {
+            self.is_available(**at, finding) && version1::is_remainder(&self.entries[**at], finding)
+        }) else {
+            return false;
+        };
+        self.remaining[at] -= 1;
+        true
+    }
+
+    fn is_available(&self, at: usize, finding: &Finding) -> bool {
+        self.remaining[at] > 0 && self.entries[at].severity >= finding.severity.into()
+    }
+
+    /// Returns an entry without its unmatched findings and members.
+    fn matched_part(&self, at: usize) -> Entry {
+        let entry = &self.entries[at];
+        let members: Vec<_> = self.matched[at]
+            .iter()
+            .map(|index| entry.members[*index].clone())
+            .collect();
+        let count = match entry.members.is_empty() {
+            true => entry.count - self.remaining[at],
+            false => entry.count.min(members.len()),
+        };
+        Entry {
+            count,
+            members,
+            ..entry.clone()
+        }
     }
 
     /// Returns the number of suppressed findings.
@@ -69,23 +158,18 @@ impl<'a> Matching<'a> {
     /// Returns the unmatched entries. The predicates select the entrypoints and rules that the
     /// run checked; other entries are never stale.
     pub fn stale(&self, entrypoint: impl Fn(&str) -> bool, rule: impl Fn(&str) -> bool) -> Stale {
-        let entries = self.entries.iter().zip(&self.remaining);
-        let entries = entries.map(|(entry, remaining)| {
-            let seen = entrypoint(&entry.entrypoint) && rule(&entry.rule);
-            (entry, if seen { *remaining } else { 0 })
-        });
         let mut stale = Stale::default();
-        for (entry, gone) in entries {
-            if gone > 0 {
-                stale.gone += gone;
-                stale.names.push(name(entry));
+        for (at, entry) in self.entries.iter().enumerate() {
+            let rest = match entrypoint(&entry.entrypoint) && rule(&entry.rule) {
+                true => self.matched_part(at),
+                false => entry.clone(),
+            };
+            if rest != *entry {
+                stale.gone += (entry.count - rest.count).max(1);
+                stale.names.push(name(entry, &rest));
             }
-            if gone < entry.count {
-                let count = entry.count - gone;
-                stale.rest.entries.push(Entry {
-                    count,
-                    ..entry.clone()
-                });
+            if rest.count > 0 {
+                stale.rest.entries.push(rest);
             }
         }
         stale
@@ -95,7 +179,7 @@ impl<'a> Matching<'a> {
 /// Baseline entries that no longer match a finding.
 #[derive(Clone, Debug, Default)]
 pub struct Stale {
-    /// The number of recorded findings that no longer occur.
+    /// The number of recorded findings that no longer occur, or have lost members.
     pub gone: usize,
     /// The rule and component of each wholly or partly stale entry.
     pub names: Vec<String>,
@@ -103,8 +187,13 @@ pub struct Stale {
     pub rest: Baseline,
 }
 
-fn name(entry: &Entry) -> String {
-    match entry.component.as_str() {
+fn name(entry: &Entry, rest: &Entry) -> String {
+    let fixed = (entry.members.iter().enumerate())
+        .find(|(index, member)| rest.count > 0 && rest.members.get(*index) != Some(member));
+    match fixed
+        .map_or(&entry.component, |(_, member)| &member.component)
+        .as_str()
+    {
         "" => format!("{} in {}", entry.rule, entry.entrypoint),
         component => format!("{} {component}", entry.rule),
     }

@@ -7,10 +7,10 @@ use lint::{Finding, Severity};
 use serde::{Deserialize, Serialize};
 use yaml::SourceMap;
 
-use crate::fingerprint;
+use crate::fingerprint::{fingerprint, member_fingerprint};
 
-/// The version of the format.
-const VERSION: u32 = 1;
+/// The version of the format. Version 1 has no members.
+const VERSION: u32 = 2;
 
 /// A set of recorded findings.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -31,12 +31,37 @@ pub(crate) struct Entry {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub file: Option<String>,
     pub severity: Level,
-    /// For readers of the file; not used for matching.
+    /// For readers of the file. Matching uses it only if there are no members.
     #[serde(default)]
     pub message: String,
     pub fingerprint: String,
     #[serde(default = "one", skip_serializing_if = "is_one")]
     pub count: usize,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub members: Vec<Member>,
+}
+
+/// A recorded [`lint::Member`].
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct Member {
+    /// For readers of the file.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub component: String,
+    pub fingerprint: String,
+}
+
+pub(crate) fn members(finding: &Finding, source_map: &SourceMap) -> Vec<Member> {
+    (finding.members.iter())
+        .map(|member| Member {
+            component: member
+                .component
+                .as_ref()
+                .map(ToString::to_string)
+                .unwrap_or_default(),
+            fingerprint: member_fingerprint(finding, member, source_map),
+        })
+        .collect()
 }
 
 fn one() -> usize {
@@ -93,9 +118,9 @@ impl Baseline {
     /// Fails if the JSON does not have the format and version that [`Baseline::text`] writes.
     pub fn parse(text: &str) -> Result<Baseline, Error> {
         let file: File = serde_json::from_str(text).map_err(|e| Error(e.to_string()))?;
-        if file.version != VERSION {
+        if !(1..=VERSION).contains(&file.version) {
             return Err(Error(format!(
-                "unsupported baseline version {} (expected {VERSION}); upgrade fluxlint",
+                "unsupported baseline version {} (expected at most {VERSION}); upgrade fluxlint",
                 file.version
             )));
         }
@@ -117,12 +142,30 @@ impl Baseline {
             let new = entry(finding, source_map);
             entries
                 .entry((new.fingerprint.clone(), new.severity))
-                .and_modify(|entry| entry.count += 1)
+                .and_modify(|entry| {
+                    entry.count += 1;
+                    entry.members.extend_from_slice(&new.members);
+                })
                 .or_insert(new);
         }
         let mut entries: Vec<_> = entries.into_values().collect();
+        entries.iter_mut().for_each(|entry| entry.members.sort());
         entries.sort();
         Baseline { entries }
+    }
+
+    /// Removes secrets from the recorded names. This does not affect matching.
+    pub fn redact(&mut self, redactor: &lint::Redactor) {
+        for entry in &mut self.entries {
+            let members = entry.members.iter_mut().map(|member| &mut member.component);
+            for text in members
+                .chain(&mut entry.object)
+                .chain(&mut entry.file)
+                .chain([&mut entry.component])
+            {
+                *text = redactor.message(text).into_owned();
+            }
+        }
     }
 
     /// Copies the entries of entrypoints that this run did not check from an older baseline.
@@ -138,8 +181,10 @@ impl Baseline {
 
     /// Serializes the baseline as sorted JSON with a trailing newline.
     pub fn text(&self) -> String {
+        // Pruning an old file must leave it readable for the release that wrote it.
+        let has_members = self.entries.iter().any(|entry| !entry.members.is_empty());
         let file = File {
-            version: VERSION,
+            version: if has_members { VERSION } else { 1 },
             findings: self.entries.clone(),
         };
         // Serializing strings and numbers cannot fail.
@@ -171,11 +216,12 @@ fn entry(finding: &Finding, source_map: &SourceMap) -> Entry {
         message: finding.message.to_string(),
         fingerprint: fingerprint(finding, source_map),
         count: 1,
+        members: members(finding, source_map),
     }
 }
 
 /// Returns the entrypoint's path, with `.` for the repository root.
-fn directory(entrypoint: &str) -> String {
+pub(crate) fn directory(entrypoint: &str) -> String {
     match entrypoint {
         "" => ".".into(),
         path => path.into(),

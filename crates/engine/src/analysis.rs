@@ -34,6 +34,8 @@ pub struct Analysis {
 
 impl Snapshot {
     /// Links every entrypoint and runs the rules on it.
+    ///
+    /// Every component that fails to build has an error, unless the user has suppressed it.
     pub fn analyse(&self, options: &AnalysisOptions) -> Analysis {
         let today = options.today.unwrap_or_else(today);
         let graphs = self.graphs_on(options.observations.durations(), today);
@@ -46,6 +48,9 @@ impl Snapshot {
         let mut notices = notices::collect(self, &options.rules, &used, today);
         notices.extend_from_slice(self.notices());
         notices.extend_from_slice(options.observations.notices());
+        for notice in &mut notices {
+            notice.message = self.redactor().message(&notice.message).as_ref().into();
+        }
         Analysis {
             snapshot: self.clone(),
             graphs,
@@ -111,6 +116,7 @@ impl Analysis {
     /// entrypoint was not analysed.
     pub fn record_baseline(&self, previous: Option<&Baseline>) -> Baseline {
         let mut baseline = Baseline::record(self.findings(), self.snapshot.source_map());
+        baseline.redact(self.snapshot.redactor());
         if let Some(previous) = previous {
             baseline.keep_unchecked(previous, |name| self.has_entrypoint(name));
         }
@@ -151,7 +157,10 @@ fn run_rules(
     options.rules.retain(&mut outcome.findings);
     let result = EntrypointResult {
         kube_release: Some(linked.world.versions.kubernetes.to_string().into()),
-        findings: lint::redact_findings(outcome.findings, source_map),
+        findings: graph
+            .snapshot()
+            .redactor()
+            .findings(outcome.findings, source_map),
         timing: outcome.timing,
         externals: linked.config.externals.len(),
         unused_externals: linked.unused_externals(),

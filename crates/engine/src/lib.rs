@@ -35,6 +35,7 @@ mod notices;
 mod observations;
 mod pool;
 mod project;
+mod redaction;
 mod render;
 mod revision;
 mod schemas;

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use config::Config;
-use lint::Notice;
+use lint::{Notice, Redactor};
 use model::{RenderedEntrypoint, Repository};
 use source::Statistics;
 use yaml::{SourceMap, Span};
@@ -20,6 +20,7 @@ struct Contents {
     is_partial: bool,
     fetch_statistics: Option<Statistics>,
     notices: Vec<Notice>,
+    redactor: Arc<Redactor>,
 }
 
 impl Snapshot {
@@ -30,16 +31,23 @@ impl Snapshot {
         fetch_statistics: Option<Statistics>,
         notices: Vec<Notice>,
     ) -> Self {
+        let redactor = Arc::new(crate::pool::install(|| Redactor::new(&repository, &config)));
         Snapshot(Arc::new(Contents {
             repository,
             config,
             is_partial,
             fetch_statistics,
             notices,
+            redactor,
         }))
     }
 
-    /// Returns the rendered repository.
+    /// Returns the redactor that everything printed or stored about this snapshot must pass.
+    pub fn redactor(&self) -> &Arc<Redactor> {
+        &self.0.redactor
+    }
+
+    /// Returns the rendered repository, including its secrets.
     pub fn repository(&self) -> &Repository {
         &self.0.repository
     }

@@ -3,16 +3,21 @@
 use anstyle::{AnsiColor, Style};
 use engine::Error;
 
+use crate::output;
+
 /// Prints an error with its causes and remedy to standard error.
 pub fn print(error: &Error) {
     let red = AnsiColor::BrightRed.on_default().bold();
     let bold = Style::new().bold();
-    anstream::eprintln!("{red}error{red:#}{bold}: {}{bold:#}", error.message);
+    output::eprint(&format!(
+        "{red}error{red:#}{bold}: {}{bold:#}",
+        error.message
+    ));
     for cause in &error.causes {
-        anstream::eprintln!("  {bold}cause{bold:#}: {cause}");
+        output::eprint(&format!("  {bold}cause{bold:#}: {cause}"));
     }
     if let Some(help) = &error.help {
-        anstream::eprintln!("  {bold}help{bold:#}: {help}");
+        output::eprint(&format!("  {bold}help{bold:#}: {help}"));
     }
 }
 
@@ -20,13 +25,13 @@ pub fn print(error: &Error) {
 pub fn report_panics() {
     std::panic::set_hook(Box::new(|panic| {
         let location = panic.location().map(ToString::to_string);
-        eprintln!(
+        output::eprint(&format!(
             "error: internal error: {} ({})\n  \
              This is a bug in fluxlint {}, not in your repository. Please report it to the\n  \
              maintainers, with this message and the command.",
             panic.payload_as_str().unwrap_or("unknown"),
             location.as_deref().unwrap_or("unknown location"),
             env!("CARGO_PKG_VERSION"),
-        );
+        ));
     }));
 }

@@ -1,12 +1,48 @@
-//! Writes results to files and standard output.
+//! Writes results to files and the standard streams, without secrets.
 
+use std::borrow::Cow;
 use std::io::{ErrorKind, Write};
 use std::path::{Path, PathBuf};
+use std::sync::{Arc, PoisonError, RwLock};
 
-use engine::Error;
+use engine::{Error, Snapshot};
+use lint::Redactor;
 
-/// Writes to a file or to standard output. A closed pipe is not an error.
+/// The redactors of the snapshots that this process has rendered.
+static REDACTORS: RwLock<Vec<Arc<Redactor>>> = RwLock::new(Vec::new());
+
+/// Keeps the secrets of a snapshot out of all further output.
+pub fn protect(snapshot: &Snapshot) {
+    let mut redactors = REDACTORS.write().unwrap_or_else(PoisonError::into_inner);
+    if !redactors
+        .iter()
+        .any(|known| Arc::ptr_eq(known, snapshot.redactor()))
+    {
+        redactors.push(snapshot.redactor().clone());
+    }
+}
+
+fn redact(text: &str, method: for<'a> fn(&Redactor, &'a str) -> Cow<'a, str>) -> String {
+    let redactors = REDACTORS.read().unwrap_or_else(PoisonError::into_inner);
+    // The default redactor removes the credentials of URLs before anything is rendered.
+    let text = method(&Redactor::default(), text).into_owned();
+    redactors
+        .iter()
+        .fold(text, |text, redactor| method(redactor, &text).into_owned())
+}
+
+/// Prints a redacted line to standard error.
+pub fn eprint(line: &str) {
+    anstream::eprintln!("{}", redact(line, Redactor::message));
+}
+
+/// Writes a redacted report to a file or to standard output.
 pub fn write(text: &str, to: Option<&Path>) -> Result<(), Error> {
+    write_verbatim(&redact(text, Redactor::document), to)
+}
+
+/// Writes manifests, or data that is already redacted. A closed pipe is not an error.
+pub fn write_verbatim(text: &str, to: Option<&Path>) -> Result<(), Error> {
     let Some(path) = to else {
         return check(std::io::stdout().lock().write_all(text.as_bytes()));
     };
@@ -54,7 +90,11 @@ fn temporary_path(path: &Path) -> PathBuf {
 pub fn write_styled(text: &str, to: Option<&Path>) -> Result<(), Error> {
     match to {
         Some(_) => write(&anstream::adapter::strip_str(text).to_string(), to),
-        None => check(anstream::stdout().lock().write_all(text.as_bytes())),
+        None => check(
+            anstream::stdout()
+                .lock()
+                .write_all(redact(text, Redactor::document).as_bytes()),
+        ),
     }
 }
 

@@ -46,9 +46,10 @@ impl Progress {
 
     /// Records rendering progress. Can be called from any thread, and never blocks.
     pub fn event(&self, event: flux::Progress<'_>) {
-        if let flux::Progress::Built(key) = event {
+        if let flux::Progress::Built(_) = event {
             let built = self.0.built.fetch_add(1, Ordering::Relaxed) + 1;
-            self.0.draw(|| format!("{built} built, last {key}"));
+            // A name may come from a Secret, which is known only after rendering.
+            self.0.draw(|| format!("{built} built"));
         }
     }
 

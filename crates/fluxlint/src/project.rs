@@ -5,7 +5,7 @@ use source::Statistics;
 
 use crate::cli::{NetworkArgs, RepoArgs};
 use crate::interrupt;
-use crate::output::count;
+use crate::output::{self, count};
 use crate::progress::Progress;
 
 /// Opens the repository and reads its configuration.
@@ -52,6 +52,7 @@ pub fn render(
     quiet: bool,
 ) -> Result<Snapshot, Error> {
     let snapshot = with_progress(options, quiet, |options| project.render(options))?;
+    output::protect(&snapshot);
     if let (Some(statistics), false) = (snapshot.fetch_statistics(), quiet) {
         print_downloads(statistics);
     }

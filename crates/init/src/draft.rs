@@ -81,6 +81,54 @@ impl Draft {
             .chain(substitutions)
     }
 
+    /// Removes secrets from the comments, and replaces entries with a secret name by a comment.
+    pub fn redact(&mut self, redactor: &lint::Redactor) {
+        let mut notes = std::mem::take(&mut self.other_assumptions);
+        let mut keep = |key: &str, name: &str, need: &mut Need| {
+            let file = need.place.as_mut().map(|location| &mut location.file);
+            for text in need
+                .components
+                .iter_mut()
+                .chain(&mut need.evidence)
+                .chain(&mut need.doubt)
+                .chain(file)
+            {
+                *text = redactor.message(text).as_ref().into();
+            }
+            let is_secret = redactor.contains_secret(name);
+            if is_secret {
+                notes.insert(
+                    format!(
+                        "add `{name}` to `externals.{key}` yourself: its name comes from a Secret"
+                    )
+                    .into(),
+                );
+            }
+            !is_secret
+        };
+        self.namespaces
+            .retain(|name, need| keep("namespaces", name, need));
+        self.crd_groups
+            .retain(|name, need| keep("crdGroups", name, need));
+        self.secrets.retain(|(namespace, name), need| {
+            keep("secrets", &format!("{namespace}/{name}"), need)
+        });
+        self.substitutions.retain(|(_, namespace, name), entry| {
+            entry
+                .variables
+                .retain(|variable| !redactor.contains_secret(variable));
+            keep(
+                "substitutions",
+                &format!("{namespace}/{name}"),
+                &mut entry.need,
+            )
+        });
+        self.other_assumptions = notes
+            .iter()
+            .map(|note| redactor.message(note).as_ref().into())
+            .collect();
+    }
+
     /// Returns the number of active `externals` entries.
     pub fn len(&self) -> usize {
         self.needs().filter(|need| need.is_active()).count()

@@ -51,11 +51,13 @@ pub fn propose_for(project: &Project, options: &RenderOptions<'_>) -> Result<Pro
         project.config_text().unwrap_or_default(),
         draft.keeps_entrypoints,
     );
+    let mut redactors = Vec::new();
     for _ in 0..MAX_ROUNDS {
         let before = draft.weight();
         let snapshot = project
             .with_config(&print::probe(&draft))?
             .render(options)?;
+        redactors.push(snapshot.redactor().clone());
         let analysis = snapshot.analyse(&AnalysisOptions::default());
         let entrypoints = snapshot.entrypoints().iter();
         draft.entrypoints = entrypoints
@@ -72,6 +74,9 @@ pub fn propose_for(project: &Project, options: &RenderOptions<'_>) -> Result<Pro
         if draft.weight() == before {
             break;
         }
+    }
+    for redactor in redactors.iter().rev() {
+        draft.redact(redactor);
     }
     Ok(Proposal::new(draft))
 }

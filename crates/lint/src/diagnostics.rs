@@ -73,6 +73,14 @@ fn report_group(linked: &Linked<'_>, group: &[&Diagnostic], sink: &mut Sink<'_>)
     if let Some(object) = first.object.and_then(|id| linked.world.object(id)) {
         finding = finding.object(&object.identity);
     }
+    for member in group {
+        let object = member.object.and_then(|id| linked.world.object(id));
+        finding = finding.member(
+            member.component.index(),
+            object.map(|object| &object.identity),
+            member.key.join("\n"),
+        );
+    }
     if first.is_community {
         finding = finding.community();
     }

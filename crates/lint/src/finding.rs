@@ -125,9 +125,73 @@ pub struct Finding {
     pub rebuild_only: bool,
     /// The missing resource or variable. Reports merge the findings of a rule that share it.
     pub cause: Option<EcoString>,
+    /// The occurrences that the finding covers, by default one per component.
+    pub members: Vec<Member>,
+}
+
+/// One occurrence of a problem. Baselines record each member, so that they cannot hide a new one.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Member {
+    /// The affected component.
+    pub component: Option<ComponentKey>,
+    /// The affected object, if it identifies the occurrence.
+    pub object: Option<Identity>,
+    /// The offending value, if its source text identifies the occurrence.
+    pub span: Option<Span>,
+    /// The names that identify the occurrence otherwise. For hashing, not for display.
+    pub key: EcoString,
+    /// The index into [`Finding::details`] at which the notes of a merged finding start.
+    pub first_note: Option<usize>,
 }
 
 impl Finding {
+    /// Returns the index of the first note of each finding that was merged into this one.
+    pub fn merged_notes(&self) -> impl Iterator<Item = usize> {
+        self.members.iter().filter_map(|member| member.first_note)
+    }
+
+    /// Adds a note before all others.
+    pub fn prepend_note(&mut self, message: impl Into<EcoString>) {
+        self.details.insert(
+            0,
+            Detail {
+                message: message.into(),
+                span: None,
+                component: None,
+            },
+        );
+        for member in &mut self.members {
+            member.first_note = member.first_note.map(|index| index + 1);
+        }
+    }
+
+    /// Returns one member per component.
+    pub(crate) fn default_members(&self) -> Vec<Member> {
+        let shared = match &self.cause {
+            // The object, span and key change when the first component is fixed. The cause does not.
+            Some(cause) => Member {
+                key: crate::key::names_in(cause),
+                ..Member::default()
+            },
+            None => Member {
+                object: self.object.clone(),
+                span: self.span,
+                key: self.key_names().join("\n").into(),
+                ..Member::default()
+            },
+        };
+        if self.components.is_empty() {
+            return vec![shared];
+        }
+        (self.components.iter())
+            .map(|key| Member {
+                component: Some(key.clone()),
+                ..shared.clone()
+            })
+            .collect()
+    }
+
     /// Whether this is timing advice: a finding of any `FL-T` rule except FL-T100, which enforces
     /// a budget that the user configured.
     pub fn is_advisory(&self) -> bool {

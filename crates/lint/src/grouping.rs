@@ -54,6 +54,7 @@ fn merge(mut all: Vec<Finding>, grouping: &Grouping) -> Option<Finding> {
     let number = all.len();
     let mut all = all.into_iter();
     let mut merged = all.next()?;
+    mark_first_note(&mut merged, 0);
     if number > 1 {
         merged.key = (grouping.key)(&merged);
         let message = (grouping.message)(number, &merged);
@@ -65,7 +66,9 @@ fn merge(mut all: Vec<Finding>, grouping: &Grouping) -> Option<Finding> {
             merged.details.extend(help_note(first, grouping));
         }
     }
-    for member in all {
+    for mut member in all {
+        mark_first_note(&mut member, merged.details.len());
+        merged.members.append(&mut member.members);
         let note = detail(member.message.clone(), &member);
         merged.details.push(note);
         merged.details.extend(member.details);
@@ -79,6 +82,12 @@ fn merge(mut all: Vec<Finding>, grouping: &Grouping) -> Option<Finding> {
         merged.fix.extend(member.fix);
     }
     Some(merged)
+}
+
+fn mark_first_note(finding: &mut Finding, index: usize) {
+    if let Some(member) = finding.members.first_mut() {
+        member.first_note = Some(index);
+    }
 }
 
 fn help_note(help: Option<EcoString>, grouping: &Grouping) -> Option<Detail> {

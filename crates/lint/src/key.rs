@@ -73,6 +73,14 @@ impl Finding {
     }
 }
 
+/// Returns the names that a phrase quotes, without its wording, or else the whole phrase.
+pub(crate) fn names_in(phrase: &str) -> EcoString {
+    match phrase.contains('`') {
+        true => quoted(phrase).join("\n").into(),
+        false => phrase.into(),
+    }
+}
+
 fn quoted(text: &str) -> Vec<&str> {
     text.split('`').skip(1).step_by(2).collect()
 }

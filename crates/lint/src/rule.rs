@@ -22,3 +22,10 @@ pub struct Rule {
     /// Checks one entrypoint.
     pub check: fn(&Linked<'_>, &mut Sink<'_>),
 }
+
+impl Rule {
+    /// Whether the configuration disables the rule.
+    pub(crate) fn is_off(&self, config: &config::Config) -> bool {
+        config.rules.level(self.id, self.name) == Some(config::Level::Off)
+    }
+}

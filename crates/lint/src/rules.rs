@@ -62,6 +62,7 @@ rules! {
     }
     runtime {
         "FL-R010" unstable_render,
+        "FL-R015" values_reference,
     }
     substitution {
         "FL-S001" undefined_variable,

@@ -1,6 +1,6 @@
 //! Runs all rules on a rendered entrypoint.
 
-use config::{Config, Date, Level};
+use config::{Config, Date};
 use ecow::EcoString;
 use link::{Linked, Timing};
 use model::RenderedEntrypoint;
@@ -11,7 +11,7 @@ use yaml::SourceMap;
 use crate::cluster::Observed;
 use crate::grouping::group;
 use crate::rules::REGISTRY;
-use crate::{Finding, Rule, Sink, diagnostics, suppression};
+use crate::{Finding, Rule, Sink, diagnostics, failures, suppression};
 
 /// The result of checking one entrypoint.
 #[derive(Clone, Debug)]
@@ -67,6 +67,7 @@ pub fn check_against_cluster(
         .map(|entry| run_rule(entry.rule, linked, None))
         .collect();
     let mut findings: Vec<Finding> = found.into_iter().flatten().collect();
+    findings.extend(failures::unexplained(linked, &findings));
     suppress(&mut findings);
     diagnostics::merge_into_causes(&mut findings, config, source_map);
     for entry in REGISTRY {
@@ -104,7 +105,7 @@ fn run_rule<'a>(
     linked: &'a Linked<'a>,
     observed: Option<Observed<'a>>,
 ) -> Vec<Finding> {
-    if linked.config.rules.level(rule.id, rule.name) == Some(Level::Off) {
+    if rule.is_off(linked.config) {
         return Vec::new();
     }
     let sink = Sink::new(linked, rule);

@@ -8,7 +8,8 @@ use yaml::Span;
 
 use crate::cluster::Observed;
 use crate::{
-    Detail, Evidence, External, Finding, FindingKey, FindingSource, Fix, Rule, Severity, phrases,
+    Detail, Evidence, External, Finding, FindingKey, FindingSource, Fix, Member, Rule, Severity,
+    phrases,
 };
 
 /// Collects the findings of one rule and fills in the rule's metadata.
@@ -91,6 +92,7 @@ impl<'a> Sink<'a> {
             external: None,
             rebuild_only: false,
             cause: None,
+            members: Vec::new(),
             key: FindingKey::default(),
         };
         FindingBuilder {
@@ -241,6 +243,22 @@ impl FindingBuilder<'_, '_> {
             .blocks(imports.iter().map(|import| import.event()))
     }
 
+    /// Adds to [`Finding::members`], instead of the default of one member per component.
+    pub(crate) fn member(
+        mut self,
+        component: usize,
+        object: Option<&Identity>,
+        key: impl Into<EcoString>,
+    ) -> Self {
+        self.finding.members.push(Member {
+            component: self.sink.linked.component(component).map(|c| c.key.clone()),
+            object: object.cloned(),
+            key: key.into(),
+            ..Member::default()
+        });
+        self
+    }
+
     /// Sets [`Finding::cause`].
     pub(crate) fn cause(mut self, cause: impl Into<EcoString>) -> Self {
         self.finding.cause = Some(cause.into());
@@ -276,6 +294,9 @@ impl FindingBuilder<'_, '_> {
         let template_note = self.template_note();
         let mut finding = self.finding;
         finding.details.extend(template_note);
+        if finding.members.is_empty() {
+            finding.members = finding.default_members();
+        }
         if let Some(level) = self.sink.level {
             finding.severity = level;
         }

@@ -132,6 +132,7 @@ fn finding(located: &LocatedFinding<'_>, source_map: &SourceMap) -> FindingResul
         key: _,
         rebuild_only,
         cause: _,
+        members: _,
     } = located.finding;
     let components: Vec<String> = components.iter().map(ToString::to_string).collect();
     let location = located.location.as_ref();

@@ -3,7 +3,7 @@
 //! Every report is rendered from a [`Run`]. [`text`], [`markdown`] and [`html`] are
 //! human-readable; [`json`], [`sarif`], [`gitlab`], [`github`] and [`junit`] are
 //! machine-readable. All formats sort findings the same way and mask Secret values in source
-//! excerpts. The caller redacts messages with [`lint::redact_findings`].
+//! excerpts. The caller redacts messages and names with a [`lint::Redactor`].
 //!
 //! A [`Diagram`] is the graph of one entrypoint. Render it with [`dot`], [`mermaid`], [`svg`],
 //! [`page`] or [`graph_json`].

@@ -113,7 +113,7 @@ fn rejects_invalid_files() {
         "",
         "[]",
         "{\"version\": 1}",
-        "{\"version\": 2, \"findings\": []}",
+        "{\"version\": 3, \"findings\": []}",
     ] {
         assert!(Baseline::parse(text).is_err(), "{text}");
     }
@@ -122,4 +122,82 @@ fn rejects_invalid_files() {
             .unwrap()
             .is_empty()
     );
+}
+
+const APPS: &str = "clusters/main/apps.yaml";
+
+/// Returns Kustomizations without `retryInterval`. `ab c` means that `a` depends on `b`.
+fn apps(graph: &str) -> String {
+    let documents = graph.split(' ').map(|node| {
+        let (name, dependencies) = node.split_at(1);
+        let dependencies: Vec<_> = dependencies
+            .chars()
+            .map(|on| format!("{{name: {on}}}"))
+            .collect();
+        format!(
+            "apiVersion: kustomize.toolkit.fluxcd.io/v1\nkind: Kustomization\n\
+             metadata: {{name: {name}, namespace: flux-system}}\n\
+             spec:\n  interval: 1h\n  prune: true\n  path: ./empty\n  dependsOn: [{}]\n  \
+             sourceRef: {{kind: GitRepository, name: flux-system}}\n",
+            dependencies.join(", ")
+        )
+    });
+    documents.collect::<Vec<_>>().join("---\n")
+}
+
+const EMPTY: (&str, &str) = ("empty/kustomization.yaml", "resources: []\n");
+
+fn compare_apps(baseline: &Baseline, graph: &str) -> (Vec<&'static str>, baseline::Stale) {
+    let (mut findings, source_map) = check(&[(APPS, &apps(graph)), EMPTY]);
+    let mut matching = Matching::new(baseline);
+    matching.suppress(&mut findings, &source_map);
+    (
+        findings.iter().map(|finding| finding.rule).collect(),
+        matching.stale(|_| true, |_| true),
+    )
+}
+
+#[test]
+fn groups_match_by_member() {
+    let baseline = record(&[(APPS, &apps("a b c")), EMPTY]);
+    for (graph, new, gone) in [
+        ("a b c", 0, 0),
+        ("a b c d", 1, 0),
+        ("a b d", 1, 1),
+        ("b c", 0, 1),
+        ("c", 0, 1),
+    ] {
+        let (rules, stale) = compare_apps(&baseline, graph);
+        assert_eq!((rules.len(), stale.gone), (new, gone), "{graph}");
+    }
+    let (_, stale) = compare_apps(&baseline, "a c");
+    assert_eq!(stale.names, ["FL-T007 flux-system/b"]);
+    assert_eq!(compare_apps(&stale.rest, "a b c").0, ["FL-T007"]);
+}
+
+#[test]
+fn version_1_groups_match_by_size() {
+    let text = record(&[(APPS, &apps("a b c")), EMPTY]).text();
+    let mut file: serde_json::Value = serde_json::from_str(&text).unwrap();
+    file["version"] = 1.into();
+    for entry in file["findings"].as_array_mut().unwrap() {
+        entry.as_object_mut().unwrap().remove("members");
+    }
+    let baseline = Baseline::parse(&file.to_string()).unwrap();
+    for (graph, new) in [
+        ("a b c", 0),
+        ("a b c d", 1),
+        ("a b", 0),
+        ("b c", 0),
+        ("b c d", 1),
+    ] {
+        assert_eq!(compare_apps(&baseline, graph).0.len(), new, "{graph}");
+    }
+}
+
+#[test]
+fn a_new_cycle_within_a_recorded_deadlock_is_reported() {
+    let baseline = record(&[(APPS, &apps("ab bac cb")), EMPTY]);
+    assert!(compare_apps(&baseline, "ab bac cb").0.is_empty());
+    assert_eq!(compare_apps(&baseline, "ab bac cba").0, ["FL-G002"]);
 }

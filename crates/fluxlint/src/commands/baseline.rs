@@ -17,7 +17,7 @@ const MAX_LISTED: usize = 3;
 pub fn write(path: &Path, analysis: &Analysis) -> Result<(), Error> {
     let previous = path.exists().then(|| read(path)).transpose()?;
     let baseline = analysis.record_baseline(previous.as_ref());
-    output::write(&baseline.text(), Some(path))?;
+    output::write_verbatim(&baseline.text(), Some(path))?;
     let findings = count(baseline.len(), "finding", "findings");
     output::write(
         &format!("recorded {findings} in {}\n", path.display()),
@@ -34,7 +34,7 @@ pub fn apply(args: &BaselineArgs, analysis: &mut Analysis) -> Result<Option<Noti
     let stale = analysis.apply_baseline(&read(path)?);
     match (stale.gone, args.update_baseline) {
         (0, _) => Ok(None),
-        (_, true) => output::write(&stale.rest.text(), Some(path)).map(|()| None),
+        (_, true) => output::write_verbatim(&stale.rest.text(), Some(path)).map(|()| None),
         (_, false) => Ok(Some(stale_notice(path, &stale))),
     }
 }

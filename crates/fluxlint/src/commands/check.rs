@@ -57,10 +57,12 @@ pub fn write_reports(
     verbose: bool,
     quiet: bool,
 ) -> Result<Outcome, Error> {
+    output::protect(analysis.snapshot());
+    let repository = analysis.snapshot().redacted_repository();
     let run = Run {
         version: env!("CARGO_PKG_VERSION"),
         elapsed: started.elapsed(),
-        repository: analysis.snapshot().repository(),
+        repository: &repository,
         notices: analysis.notices().iter().cloned().chain(notices).collect(),
         judged: analysis.results().to_vec(),
     };

@@ -25,7 +25,7 @@ pub fn run(args: &RenderArgs, quiet: bool) -> Result<Outcome, Error> {
         ObjectFormat::Yaml => yaml(&parts, snapshot.entrypoints().len() > 1),
         ObjectFormat::Json => json_list(&parts),
     };
-    output::write(&text, args.output.as_deref())?;
+    output::write_verbatim(&text, args.output.as_deref())?;
     Ok(Outcome::Clean)
 }
 

@@ -17,7 +17,7 @@ pub fn run(args: &TimingArgs, quiet: bool) -> Result<Outcome, Error> {
     let snapshot = project::snapshot(&args.repo, &args.entrypoints, quiet)?;
     let observations = observations::read(&snapshot, &args.observed, None)?;
     for notice in observations.notices() {
-        anstream::eprintln!("note: {}", notice.message);
+        output::eprint(&format!("note: {}", notice.message));
     }
     let graphs = snapshot.graphs_with(observations.durations());
     let answers: Vec<_> = graphs

@@ -37,14 +37,14 @@ pub fn run(args: &VendorArgs, quiet: bool) -> Result<Outcome, Error> {
     if !missing.is_empty() {
         report(&missing, &snapshot);
         if !args.partial {
-            anstream::eprintln!(
+            output::eprint(&format!(
                 "{}: nothing was written; use --partial to write the available sources",
                 output::count(
                     missing.len(),
                     "source is unavailable",
                     "sources are unavailable"
                 )
-            );
+            ));
             return Ok(Outcome::Findings);
         }
     }
@@ -167,11 +167,11 @@ fn remote_bases(rendered: &RenderedEntrypoint) -> Vec<(String, String, Span)> {
 
 fn report(missing: &Missing, snapshot: &Snapshot) {
     for (reason, users) in missing {
-        anstream::eprintln!("missing: {reason}");
+        output::eprint(&format!("missing: {reason}"));
         for (consumer, span) in users {
             match snapshot.location(*span) {
-                None => anstream::eprintln!("  for {consumer}"),
-                Some(location) => anstream::eprintln!("  for {consumer} [{location}]"),
+                None => output::eprint(&format!("  for {consumer}")),
+                Some(location) => output::eprint(&format!("  for {consumer} [{location}]")),
             }
         }
     }

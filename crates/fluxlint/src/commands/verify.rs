@@ -15,8 +15,11 @@ pub fn run(args: &VerifyArgs, quiet: bool) -> Result<Outcome, Error> {
     let engine = Arc::new(Engine::new(programs()?, Role::Compare));
     let mut options = project::render_options(&args.repo.network, &args.entrypoints);
     options.hook = Some(engine.clone());
-    project::render(&project::open(&args.repo)?, options, quiet)?;
-    let comparisons = engine.comparisons();
+    let snapshot = project::render(&project::open(&args.repo)?, options, quiet)?;
+    let mut comparisons = engine.comparisons();
+    for comparison in &mut comparisons {
+        redact(&mut comparison.verdict, snapshot.redactor());
+    }
     let text = match args.format {
         Format::Text => text(&comparisons, &missing(&engine), quiet),
         Format::Json => json(&comparisons),
@@ -26,6 +29,38 @@ pub fn run(args: &VerifyArgs, quiet: bool) -> Result<Outcome, Error> {
     match comparisons.iter().any(differs) {
         true => Ok(Outcome::Findings),
         false => Ok(Outcome::Clean),
+    }
+}
+
+/// Removes secrets from the errors and values of a verdict.
+fn redact(verdict: &mut Verdict, redactor: &lint::Redactor) {
+    let mut texts = Vec::new();
+    match verdict {
+        Verdict::Equal(_) | Verdict::BothRefuse => {}
+        Verdict::NotCompared(reason) => texts.push(reason),
+        Verdict::Differs(differences) => {
+            for difference in differences {
+                match difference {
+                    Difference::OnlyUpstreamRefuses(error)
+                    | Difference::OnlyNativeRefuses(error) => texts.push(error),
+                    Difference::Content { changes, .. } => {
+                        texts.extend(changes.iter_mut().flat_map(|change| {
+                            change
+                                .native
+                                .iter_mut()
+                                .chain(&mut change.upstream)
+                                .chain([&mut change.path])
+                        }))
+                    }
+                    Difference::OnlyNative(_)
+                    | Difference::OnlyUpstream(_)
+                    | Difference::Order(..) => {}
+                }
+            }
+        }
+    }
+    for text in texts {
+        *text = redactor.message(text).as_ref().into();
     }
 }
 

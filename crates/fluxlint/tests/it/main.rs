@@ -23,6 +23,7 @@ mod packaging;
 mod render;
 mod rev;
 mod rules;
+mod secrets;
 mod sources;
 mod template;
 mod timing;

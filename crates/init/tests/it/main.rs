@@ -212,8 +212,10 @@ fn hostile_names_stay_names() {
 
 /// Whether an `externals` entry could resolve the finding.
 fn covered(finding: &Finding) -> bool {
-    matches!(finding.rule, "FL-G004" | "FL-S001" | "FL-S002" | "FL-G005")
-        && finding.severity > lint::Severity::Info
+    matches!(
+        finding.rule,
+        "FL-G004" | "FL-S001" | "FL-S002" | "FL-R015" | "FL-G005"
+    ) && finding.severity > lint::Severity::Info
 }
 
 /// Asserts that the proposal leaves no finding that an entry could resolve.

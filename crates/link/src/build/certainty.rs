@@ -91,7 +91,7 @@ impl Linked<'_> {
     }
 
     /// Whether a component fails to build even if the assumptions hold.
-    pub(crate) fn fails_to_build(&self, at: usize) -> bool {
+    pub fn fails_to_build(&self, at: usize) -> bool {
         let is_harmless = |problem: &Problem| {
             matches!(
                 problem,

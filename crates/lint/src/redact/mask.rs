@@ -15,6 +15,74 @@ pub(crate) const REDACTED: &str = "********";
 impl SecretMask {
     /// Scans `text`, the contents of the file `name`, for secret values.
     pub fn new(name: &str, text: &str) -> SecretMask {
+        let mut mask = SecretMask::for_keys(name, text);
+        for (number, column) in SecretMask::plaintext(text).columns() {
+            mask.mask_from(number, column);
+        }
+        mask
+    }
+
+    /// Locates only the unencrypted secret values of a manifest, without SOPS metadata or the
+    /// file names of a generator.
+    pub(super) fn plaintext(text: &str) -> SecretMask {
+        let mut mask = SecretMask::default();
+        if !["Secret", "secretGenerator", "stringData", "/data"]
+            .iter()
+            .any(|word| text.contains(word))
+        {
+            return mask;
+        }
+        let lines: Vec<Line<'_>> = text.lines().map(Line::parse).collect();
+        // A patch file does not name its target.
+        let is_patch_file = !text.contains("kind");
+        let mut sops = SecretMask::default();
+        for (at, line) in lines
+            .iter()
+            .enumerate()
+            .filter(|(_, line)| !line.is_blank())
+        {
+            match (line.key, line.plain_value()) {
+                ("kind", "Secret") => {
+                    mask.mask_secret(&lines, at);
+                    for data in siblings(&lines, at, |key| matches!(key, "data" | "stringData")) {
+                        mask.mask_stray_lines(&lines, data);
+                    }
+                }
+                ("kind", "SecretGenerator") => {
+                    for literals in siblings(&lines, at, |key| key == "literals") {
+                        mask.mask_literals(&lines, literals);
+                    }
+                }
+                ("stringData", _) if !is_schema(&lines, at) => mask.mask_value(&lines, at),
+                ("secretGenerator", _) => mask.mask_literals(&lines, at),
+                ("target", _) if block(&lines, at).any(|(_, line)| line.has_secret_kind()) => {
+                    for patch in siblings(&lines, at, |key| key == "patch") {
+                        mask.mask_patch(&lines, patch);
+                    }
+                }
+                ("path", path)
+                    if path.starts_with("/stringData")
+                        || is_patch_file && is_secret_pointer(path) =>
+                {
+                    mask.mask_patch_value(&lines, at)
+                }
+                ("sops", _) => sops.mask_value(&lines, at),
+                _ => {}
+            }
+            if line.has_secret_kind()
+                || line.raw.contains("/stringData")
+                || is_patch_file && line.raw.contains("/data/")
+            {
+                mask.mask_flow(at, line);
+            }
+        }
+        mask.0.retain(|number, _| sops.column(*number).is_none());
+        mask
+    }
+
+    /// Locates the text that is removed from the keys of findings. Fingerprints depend on the
+    /// result, so extend [`SecretMask::plaintext`] instead.
+    pub(super) fn for_keys(name: &str, text: &str) -> SecretMask {
         let mut mask = SecretMask::default();
         if !is_manifest(name, text) {
             // A secretGenerator may read this as an env or properties file.
@@ -50,12 +118,84 @@ impl SecretMask {
     /// Returns `line` with its secret part replaced, and the byte column of the replacement.
     /// `number` is zero-based.
     pub fn apply(&self, number: usize, line: &str) -> (String, Option<usize>) {
-        match self.0.get(&number) {
-            Some(column) if *column < line.len() => {
-                let shown = line.get(..*column).unwrap_or_default();
-                (format!("{shown}{REDACTED}"), Some(*column))
-            }
+        match self.visible(number, line) {
+            shown if shown.len() < line.len() => (format!("{shown}{REDACTED}"), Some(shown.len())),
             _ => (line.into(), None),
+        }
+    }
+
+    /// Returns the part of a line before its secret value or the credentials of a URL.
+    pub(super) fn visible<'a>(&self, number: usize, line: &'a str) -> &'a str {
+        let credentials = super::url::credentials(line)
+            .into_iter()
+            .map(|range| range.start);
+        let end = credentials
+            .chain(self.column(number))
+            .fold(line.len(), usize::min);
+        line.get(..end).unwrap_or_default()
+    }
+
+    pub(super) fn column(&self, number: usize) -> Option<usize> {
+        self.0.get(&number).copied()
+    }
+
+    /// Returns each masked line with its column.
+    pub(super) fn columns(&self) -> impl Iterator<Item = (usize, usize)> {
+        self.0.iter().map(|(number, column)| (*number, *column))
+    }
+
+    /// Masks comments in a Secret's data, and values that lack their indentation or colon.
+    fn mask_stray_lines(&mut self, lines: &[Line<'_>], at: usize) {
+        let indent = lines.get(at).map_or(0, |line| line.indent);
+        for (number, line) in lines.iter().enumerate().skip(at + 1) {
+            let is_nested = line.indent > indent;
+            if line.raw.starts_with("---") || !is_nested && !line.is_blank() && !line.key.is_empty()
+            {
+                break;
+            }
+            if line.is_blank() == is_nested {
+                self.mask_from(number, line.indent);
+            } else if let Some(end) = line.key.find([' ', '=']).filter(|_| is_nested) {
+                // The colon after the key is missing, and the value contains one.
+                self.mask_from(number, line.raw.floor_char_boundary(line.indent + end + 1));
+            }
+        }
+    }
+
+    /// Masks the `literals` below line `at`, also if they are written as a mapping.
+    fn mask_literals(&mut self, lines: &[Line<'_>], at: usize) {
+        for (start, line) in block(lines, at) {
+            let Some(column) = line.after_key("literals") else {
+                continue;
+            };
+            self.mask_from(start, column);
+            for (number, item) in block(lines, start).skip(1) {
+                let separator = item.raw.trim_end_matches('=').find(['=', ':']);
+                self.mask_from(number, separator.map_or(item.indent, |at| at + 1));
+            }
+        }
+    }
+
+    /// Masks the values in an inline patch of a Secret, except those that set its metadata.
+    fn mask_patch(&mut self, lines: &[Line<'_>], at: usize) {
+        let mut sets_metadata = false;
+        for (number, line) in block(lines, at) {
+            sets_metadata &= line.dash_indent == line.indent;
+            match line.key {
+                "path" => sets_metadata = line.plain_value().starts_with("/metadata"),
+                _ if sets_metadata => {}
+                "data" | "value" => self.mask_value(lines, number),
+                _ => self.mask_flow(number, line),
+            }
+        }
+    }
+
+    fn mask_flow(&mut self, number: usize, line: &Line<'_>) {
+        for column in ["data", "stringData", "value"]
+            .into_iter()
+            .filter_map(|key| line.after_key(key))
+        {
+            self.mask_from(number, column);
         }
     }
 
@@ -158,13 +298,25 @@ impl SecretMask {
 }
 
 /// Whether a file is YAML or JSON. A pipe has no extension, so its content decides.
-fn is_manifest(name: &str, text: &str) -> bool {
+pub(super) fn is_manifest(name: &str, text: &str) -> bool {
     let extension = name.rsplit('.').next().unwrap_or_default();
     matches!(extension, "yaml" | "yml" | "json" | "tpl")
         || name.ends_with("Kustomization")
         || ["apiVersion", "kind", "metadata"]
             .iter()
             .all(|key| text.contains(key))
+}
+
+/// Whether the key on line `at` is a property in an OpenAPI schema.
+fn is_schema(lines: &[Line<'_>], at: usize) -> bool {
+    block(lines, at).any(|(_, line)| line.key == "type" && line.plain_value() == "object")
+}
+
+/// Returns line `at` and the lines nested in it, with their numbers.
+fn block<'l, 'a>(lines: &'l [Line<'a>], at: usize) -> impl Iterator<Item = (usize, &'l Line<'a>)> {
+    let indent = lines.get(at).map_or(0, |line| line.indent);
+    (lines.iter().enumerate().skip(at))
+        .take_while(move |(number, line)| *number == at || line.is_blank() || line.indent > indent)
 }
 
 fn is_secret_pointer(pointer: &str) -> bool {
@@ -263,6 +415,26 @@ impl<'a> Line<'a> {
         let value = self.value().trim_end_matches(',');
         let value = value.split(" #").next().unwrap_or_default();
         unquote(value.trim())
+    }
+
+    /// Returns the column after `key:`, which may be inside a flow mapping.
+    fn after_key(&self, key: &str) -> Option<usize> {
+        self.raw.match_indices(key).find_map(|(start, _)| {
+            let rest = self.raw[start + key.len()..]
+                .trim_start_matches(['"', '\'', '\\'])
+                .strip_prefix(':')?;
+            (!self.raw[..start].ends_with(char::is_alphanumeric))
+                .then(|| self.raw.len() - rest.trim_start().len())
+        })
+    }
+
+    fn has_secret_kind(&self) -> bool {
+        self.raw.contains("Secret")
+            && self.after_key("kind").is_some()
+            && self
+                .raw
+                .split(|c: char| !c.is_alphanumeric())
+                .any(|word| word == "Secret")
     }
 
     fn is_blank(&self) -> bool {

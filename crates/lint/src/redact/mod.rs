@@ -1,6 +1,10 @@
-//! Removes Secret values from findings, whose messages quote the source that they point at.
+//! Removes Secret values from output: by origin with [`Redactor`], and by location with
+//! [`SecretMask`] and [`redact_findings`].
 
 mod mask;
+mod origins;
+mod redactor;
+mod url;
 
 use std::collections::HashMap;
 
@@ -10,11 +14,13 @@ use yaml::{FileId, SourceMap, Span};
 use crate::Finding;
 use mask::REDACTED;
 pub use mask::SecretMask;
+pub use redactor::Redactor;
 
 /// Minimum length of a redacted value. Shorter strings would match unrelated text.
 const MIN_SECRET_LEN: usize = 4;
 
-/// Replaces the Secret values that the findings quote with asterisks.
+/// Replaces the Secret values that the findings point at with asterisks.
+/// [`Redactor::findings`] also covers values from other locations.
 ///
 /// A plain variable reference such as `${name}` is kept, because users need it to find the
 /// problem.
@@ -68,6 +74,10 @@ fn redact(finding: &mut Finding, secret: &str) {
     };
     redact(&mut finding.message);
     finding.key.redact(secret, REDACTED);
+    finding
+        .members
+        .iter_mut()
+        .for_each(|member| redact(&mut member.key));
     finding.help.iter_mut().for_each(redact);
     for detail in &mut finding.details {
         redact(&mut detail.message);
@@ -93,10 +103,10 @@ fn secret_span(
     let file = source_map.get(location.span.file)?;
     let mask = masks
         .entry(location.span.file)
-        .or_insert_with(|| SecretMask::new(&file.name, &file.text));
+        .or_insert_with(|| SecretMask::for_keys(&file.name, &file.text));
     let line = (location.line as usize).checked_sub(1)?;
     let raw = file.line(location.line)?;
-    let (_, hidden) = mask.apply(line, raw);
+    let hidden = mask.column(line).filter(|column| *column < raw.len());
     let (hidden, start) = (hidden?, *file.line_starts().get(line)?);
     if hidden > location.span.start.saturating_sub(start) as usize {
         return None;

@@ -4,6 +4,7 @@
 
 mod behaviour;
 mod examples;
+mod failures;
 mod fixture;
 mod imports;
 mod markdown;

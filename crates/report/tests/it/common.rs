@@ -103,6 +103,7 @@ pub fn finding(entrypoint: &str, severity: Severity, span: Span) -> Finding {
         external: None,
         rebuild_only: false,
         cause: None,
+        members: Vec::new(),
         key: lint::FindingKey::default(),
     }
 }

@@ -188,7 +188,7 @@ fn published_schema_is_up_to_date() {
 }
 
 /// Renders, as text and Markdown, a finding with three notes for each of three components.
-fn render_long_finding(message: &str) -> (String, String) {
+fn render_long_finding(message: &str, merged_notes: &[usize]) -> (String, String) {
     let mut long = finding("a", Severity::Warning, Span::NONE);
     let component = |name: &str| Some(key(ComponentKind::Kustomization, name));
     let notes = ["apps", "b", "c"].into_iter().flat_map(|name| {
@@ -207,6 +207,11 @@ fn render_long_finding(message: &str) -> (String, String) {
         })
         .collect();
     long.message = message.into();
+    for index in merged_notes {
+        let mut member = lint::Member::default();
+        member.first_note = Some(*index);
+        long.members.push(member);
+    }
     with_run(|run| {
         let run = Run {
             judged: vec![EntrypointResult {
@@ -225,7 +230,7 @@ fn render_long_finding(message: &str) -> (String, String) {
 
 #[test]
 fn merged_findings_are_cut_between_members() {
-    let (text, markdown) = render_long_finding("3 Kustomizations may time out");
+    let (text, markdown) = render_long_finding("3 Kustomizations may time out", &[0, 3, 6]);
     for output in [text, markdown] {
         assert!(
             output.contains("child-b") && output.contains(" 1 more"),
@@ -240,7 +245,7 @@ fn merged_findings_are_cut_between_members() {
 
 #[test]
 fn other_long_findings_keep_their_last_note() {
-    let (text, _) = render_long_finding("these components wait for each other");
+    let (text, _) = render_long_finding("these components wait for each other", &[]);
     assert!(
         text.contains("2 more (-v lists them)\n  = note: it waits for child-c"),
         "{text}"

@@ -8,6 +8,7 @@ use link::{Break, Cause, Deadlock, EdgeKind, Import, Linked, Target};
 use model::Component;
 
 use crate::deadlock::is_reported_elsewhere;
+use crate::key::names_in;
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, legacy, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -35,6 +36,9 @@ fn report(linked: &Linked<'_>, deadlock: &Deadlock, sink: &mut Sink<'_>) {
         .key(legacy::g002(linked, &deadlock.on_circle));
     if let Some(span) = deadlock.circle.iter().find_map(|wait| wait.span) {
         report = report.at(span);
+    }
+    for (component, key) in baseline_members(linked, deadlock) {
+        report = report.member(component, None, key);
     }
     for wait in &deadlock.circle {
         report = match (wait.span, wait.component) {
@@ -81,6 +85,22 @@ fn report(linked: &Linked<'_>, deadlock: &Deadlock, sink: &mut Sink<'_>) {
         .rebuild_only(deadlock.rebuild_only)
         .help(help(linked, deadlock))
         .done();
+}
+
+/// Returns the components of a deadlock and their unmet imports. A new cycle among the same
+/// components adds an import, or starts to affect a running cluster.
+fn baseline_members(linked: &Linked<'_>, deadlock: &Deadlock) -> BTreeSet<(usize, EcoString)> {
+    let scope = if deadlock.rebuild_only {
+        "bootstrap"
+    } else {
+        "always"
+    };
+    let components = deadlock.on_circle.iter().chain(&deadlock.others);
+    (deadlock.imports.iter())
+        .filter_map(|at| linked.imports.get(*at))
+        .map(|import| (import.component, names_in(&import.place.item.to_string())))
+        .chain(components.map(|at| (*at, scope.into())))
+        .collect()
 }
 
 fn names(linked: &Linked<'_>, components: &[usize]) -> EcoString {

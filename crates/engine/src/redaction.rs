@@ -1,0 +1,53 @@
+//! The view of a snapshot from which reports are rendered.
+
+use ecow::EcoString;
+use model::{Artifact, Problem, Repository, State};
+
+use crate::Snapshot;
+
+impl Snapshot {
+    /// Returns the repository with secrets removed from its errors, for use in reports. Objects
+    /// and names are unchanged, so pass the report through [`lint::Redactor::document`].
+    pub fn redacted_repository(&self) -> Repository {
+        let mut repository = self.repository().clone();
+        let mut texts = Vec::new();
+        for entrypoint in &mut repository.worlds {
+            texts.extend(
+                entrypoint
+                    .assumptions
+                    .iter_mut()
+                    .map(|assumption| &mut assumption.message),
+            );
+            for (_, artifact, ..) in &mut entrypoint.sources {
+                if let Artifact::Unavailable(reason) | Artifact::Absent(reason) = artifact {
+                    texts.push(reason);
+                }
+            }
+            for component in &mut entrypoint.components {
+                if let State::Partial(_, reason) | State::Opaque(reason) = &mut component.state {
+                    texts.push(reason);
+                }
+                texts.extend(component.problems.iter_mut().filter_map(description));
+            }
+        }
+        for text in texts {
+            *text = self.redactor().message(text).as_ref().into();
+        }
+        repository
+    }
+}
+
+fn description(problem: &mut Problem) -> Option<&mut EcoString> {
+    match problem {
+        Problem::Build { message: text, .. }
+        | Problem::ChartUnavailable { reason: text, .. }
+        | Problem::InvalidVariableName { name: text, .. }
+        | Problem::PathMissing { path: text, .. }
+        | Problem::RemoteBase { url: text, .. }
+        | Problem::RenderGap { what: text, .. }
+        | Problem::SubstitutedTextInvalid { message: text, .. }
+        | Problem::UndefinedVariable { name: text, .. }
+        | Problem::UnsupportedExpression { message: text, .. } => Some(text),
+        _ => None,
+    }
+}

@@ -1,0 +1,69 @@
+//! Guarantees that every component that fails to build has a finding.
+
+use std::collections::BTreeSet;
+
+use ecow::eco_format;
+use link::Linked;
+use model::Problem;
+
+use crate::{Finding, Sink, find};
+
+/// The rules that report why a build fails.
+const EXPLANATIONS: [&str; 8] = [
+    "FL-G008", "FL-G012", "FL-R015", "FL-S001", "FL-S002", "FL-S005", "FL-S006", "FL-X001",
+];
+
+/// Reports the failed components that `findings` do not explain as FL-G008.
+///
+/// Pass the findings before suppression: a failure that the user has suppressed stays suppressed,
+/// as does one whose rule is turned off.
+pub(crate) fn unexplained(linked: &Linked<'_>, findings: &[Finding]) -> Vec<Finding> {
+    let mut failed: Vec<_> = (linked.world.components.iter().enumerate())
+        .filter(|(at, _)| !linked.world.standalone && linked.fails_to_build(*at))
+        .collect();
+    let Some(fallback) =
+        find("FL-G008").filter(|rule| !failed.is_empty() && !rule.is_off(linked.config))
+    else {
+        return Vec::new();
+    };
+    let mut disabled = Vec::new();
+    for rule in EXPLANATIONS
+        .into_iter()
+        .filter_map(find)
+        .filter(|rule| rule.is_off(linked.config))
+    {
+        let mut sink = Sink::new(linked, rule);
+        (rule.check)(linked, &mut sink);
+        disabled.extend(sink.into_findings());
+    }
+    let explained: BTreeSet<_> = (findings.iter().chain(&disabled))
+        .filter(|finding| EXPLANATIONS.contains(&finding.rule))
+        .filter(|finding| {
+            finding.severity == crate::Severity::Error
+                || linked
+                    .config
+                    .rules
+                    .level(finding.rule, finding.name)
+                    .is_some()
+        })
+        .flat_map(|finding| &finding.components)
+        .collect();
+    failed.retain(|(_, component)| !explained.contains(&component.key));
+    let mut sink = Sink::new(linked, fallback);
+    for (at, component) in failed {
+        let name = linked.name(at);
+        let mut report = sink
+            .report([at], eco_format!("`{name}` cannot be built"))
+            .key(name)
+            .at(component.span());
+        for problem in &component.problems {
+            if let Problem::Build { message, span, .. } = problem {
+                report = report.detail_at(message.clone(), span.unwrap_or_default());
+            }
+        }
+        report
+            .help("`fluxlint check --format json` shows the cause as the component's `error`")
+            .done();
+    }
+    sink.into_findings()
+}
