@@ -4,6 +4,13 @@ use std::fmt;
 
 use gostd::strconv::quote;
 
+/// The number of nested executions above which an error names only the outermost and innermost.
+const MAX_TRACE: usize = 32;
+/// Maximum length in bytes of the message for an exceeded limit or a runaway recursion.
+const MAX_BRIEF_MESSAGE: usize = 600;
+/// Maximum length in bytes of other messages, which may quote a whole template.
+const MAX_MESSAGE: usize = 64 << 10;
+
 /// An error from parsing or executing a template. Displays Go's message.
 #[derive(Clone, Debug)]
 pub struct Error(Box<Inner>);
@@ -15,6 +22,8 @@ struct Inner {
     message: String,
     tag: Option<&'static str>,
     cause: Option<Error>,
+    /// The number of nested executions, including those omitted from `cause`.
+    depth: usize,
 }
 
 /// The category of an [`Error`].
@@ -70,10 +79,15 @@ impl Error {
     }
 
     fn new(kind: ErrorKind, place: Option<Place>, failure: Failure) -> Self {
+        let max = match failure.limit || failure.depth > MAX_TRACE {
+            true => MAX_BRIEF_MESSAGE,
+            false => MAX_MESSAGE,
+        };
         Error(Box::new(Inner {
             kind,
             place,
-            message: failure.message,
+            message: abbreviate(failure.message, max),
+            depth: failure.depth,
             tag: failure.tag,
             cause: failure.cause,
         }))
@@ -114,6 +128,16 @@ impl Error {
     }
 }
 
+/// Omits the middle of a message that is longer than `max` bytes.
+fn abbreviate(message: String, max: usize) -> String {
+    if message.len() <= max {
+        return message;
+    }
+    let (head, _) = message.split_at(message.floor_char_boundary(max / 2));
+    let (_, tail) = message.split_at(message.ceil_char_boundary(message.len() - max / 2));
+    format!("{head} ... {tail}")
+}
+
 impl fmt::Display for Error {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let message = &self.0.message;
@@ -138,6 +162,8 @@ pub struct Failure {
     tag: Option<&'static str>,
     limit: bool,
     cause: Option<Error>,
+    /// The number of nested executions, including those omitted from `cause`.
+    depth: usize,
 }
 
 impl Failure {
@@ -150,7 +176,7 @@ impl Failure {
     }
 
     /// Creates a failure for an exceeded limit.
-    pub(crate) fn limit(message: impl Into<String>) -> Self {
+    pub fn limit(message: impl Into<String>) -> Self {
         Failure {
             limit: true,
             ..Failure::from(message.into())
@@ -192,6 +218,7 @@ impl From<String> for Failure {
             tag: None,
             limit: false,
             cause: None,
+            depth: 0,
         }
     }
 }
@@ -204,7 +231,14 @@ impl From<&str> for Failure {
 
 impl From<Error> for Failure {
     fn from(error: Error) -> Self {
+        let depth = error.0.depth + 1;
+        // Each level repeats the messages below it, which is quadratic in the depth.
+        let error = match depth > MAX_TRACE || error.kind() == ErrorKind::Limit {
+            true => error.root().clone(),
+            false => error,
+        };
         Failure {
+            depth,
             message: error.to_string(),
             tag: None,
             limit: error.kind() == ErrorKind::Limit,

@@ -14,6 +14,9 @@ use crate::files::Shared;
 use crate::funcs::Rendering;
 use crate::funcs::templates::{SET, without_no_value};
 
+/// Maximum output of all templates of a release, in MiB.
+const MAX_OUTPUT_MIB: usize = 32;
+
 static FUNCTIONS: LazyLock<Arc<Functions>> = LazyLock::new(|| {
     let mut all = Functions::new();
     crate::funcs::add(&mut all);
@@ -94,6 +97,7 @@ pub struct Compiled {
     order: Vec<(String, String)>,
     /// Files by the path of their chart.
     files: HashMap<String, Shared>,
+    system_entropy: bool,
 }
 
 impl Compiled {
@@ -130,7 +134,16 @@ impl Compiled {
             set,
             order,
             files,
+            system_entropy: false,
         })
+    }
+
+    /// Selects the system's random source and clock, or placeholders.
+    pub(crate) fn with_system_entropy(self, system_entropy: bool) -> Self {
+        Compiled {
+            system_entropy,
+            ..self
+        }
     }
 
     /// Renders the chart. `top` holds `Values`, `Release` and `Capabilities`.
@@ -148,13 +161,15 @@ impl Compiled {
         scope: impl Fn(&str, &str) -> Option<(Map, String)>,
     ) -> Result<Rendered, Error> {
         let mut host = Rendering::new(options.strict, options.lint);
-        host.uniform = options.uniform;
+        host.system_entropy = self.system_entropy;
+        host.uniform = options.uniform && !self.system_entropy;
         host.again = options.again;
         let host = Rc::new(host);
         let strict = self.set.clone().missing_key(MissingKey::Error);
         let set = if options.strict { &strict } else { &self.set };
         let mut rendered = Rendered::default();
         let mut limits = options.limits.clone();
+        let mut output_bytes = 0;
         for (path, owner) in &self.order {
             let name = path.rsplit('/').next().unwrap_or(path);
             if name.starts_with('_') {
@@ -170,6 +185,12 @@ impl Compiled {
             host.looked_up.set(false);
             let output = set.execute_with(path, as_values(&map), &limits, host.clone());
             let output = output.map_err(|e| Error::execute(&e, host.looked_up.get()))?;
+            output_bytes += output.text.len();
+            if output_bytes > MAX_OUTPUT_MIB << 20 {
+                return Err(Error::plain(format!(
+                    "{path}: the chart's output exceeds the limit of {MAX_OUTPUT_MIB} MiB"
+                )));
+            }
             limits.steps = limits.steps.saturating_sub(output.steps);
             limits.bytes = limits.bytes.saturating_sub(output.bytes);
             rendered

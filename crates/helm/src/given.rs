@@ -120,7 +120,7 @@ pub fn check_name(name: &str) -> Result<(), String> {
     ))
 }
 
-/// Renders a `--name-template`.
+/// Renders a `--name-template` with the system's random source and clock.
 ///
 /// # Errors
 ///
@@ -129,7 +129,10 @@ pub fn name_of_template(text: &str) -> Result<String, String> {
     let mut set = Templates::new(functions());
     set.parse("name-template", text)
         .map_err(|e| e.to_string())?;
-    let output = set.execute("name-template", Value::Nil, &Limits::default());
+    let mut host = crate::funcs::Rendering::new(false, false);
+    host.system_entropy = true;
+    let host = std::rc::Rc::new(host);
+    let output = set.execute_with("name-template", Value::Nil, &Limits::default(), host);
     let output = output.map_err(|e| e.to_string())?;
     Ok(String::from_utf8_lossy(&output.text).into_owned())
 }

@@ -7,6 +7,9 @@ use yaml::{FileId, Node, Tag};
 use crate::error::Error;
 use crate::hook::{Hook, HookEvent};
 
+/// Maximum size of the parsed documents of a release, in MiB.
+const MAX_PARSED_MIB: usize = 192;
+
 /// A document that a release installs.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Manifest {
@@ -80,6 +83,7 @@ pub struct Documents {
 /// Fails on invalid YAML, or if a document's kind, name or annotations have the wrong type.
 pub fn documents(texts: &BTreeMap<String, String>) -> Result<Documents, Error> {
     let mut found = Documents::default();
+    let mut size = 0;
     for (path, text) in texts {
         let name = path.rsplit('/').next().unwrap_or_default();
         if name.starts_with('_') {
@@ -88,13 +92,21 @@ pub fn documents(texts: &BTreeMap<String, String>) -> Result<Documents, Error> {
         for document in split(text) {
             let mut tree = yaml::parse_unambiguous(document, FileId::NONE);
             let head = match tree.as_deref().and_then(Head::of) {
-                Some(head) => head,
+                Some(head) => {
+                    size += tree.iter().flatten().map(Node::size).sum::<usize>();
+                    head
+                }
                 None => {
                     tree = None;
-                    Head::read(document)
+                    Head::read(document, &mut size)
                         .map_err(|e| Error::plain(format!("YAML parse error on {path}: {e}")))?
                 }
             };
+            if size > MAX_PARSED_MIB << 20 {
+                return Err(Error::plain(format!(
+                    "{path}: the chart's output exceeds the limit of {MAX_PARSED_MIB} MiB in memory"
+                )));
+            }
             found.add(path, document, head, tree);
         }
     }
@@ -240,9 +252,11 @@ impl Head {
         Some(head)
     }
 
-    fn read(document: &str) -> Result<Self, String> {
+    /// Adds the size of the parsed document to `size`.
+    fn read(document: &str, size: &mut usize) -> Result<Self, String> {
         let node = yaml::sigs_to_json(document, FileId::NONE, false)
             .map_err(|e| format!("error converting YAML to JSON: {e}"))?;
+        *size += node.size();
         let mut head = Head::default();
         if node.is_null() {
             return Ok(head);

@@ -23,6 +23,7 @@ pub struct Package {
     chart: Chart,
     /// Whether values can affect which subcharts are enabled.
     has_conditions: bool,
+    system_entropy: bool,
     parsed: RwLock<HashMap<String, Arc<Slot>>>,
 }
 
@@ -115,7 +116,17 @@ impl Package {
         Package {
             has_conditions: has_conditions(&chart),
             chart,
+            system_entropy: false,
             parsed: RwLock::default(),
+        }
+    }
+
+    /// Like [`Package::new`], but templates use the system's random source and clock instead of
+    /// placeholders. Use this if the output may be applied to a cluster.
+    pub fn with_system_entropy(chart: Chart) -> Self {
+        Package {
+            system_entropy: true,
+            ..Package::new(chart)
         }
     }
 
@@ -212,9 +223,9 @@ impl Package {
         }
         let top = request.release.top(&values, request.capabilities);
         fits_cluster(&chart, request.capabilities).map_err(|e| e.with_rendered(BTreeMap::new()))?;
-        let compiled = enabled
-            .compiled
-            .get_or_init(|| Compiled::new(chart.clone()));
+        let compiled = enabled.compiled.get_or_init(|| {
+            Ok(Compiled::new(chart.clone())?.with_system_entropy(self.system_entropy))
+        });
         let compiled = compiled
             .as_ref()
             .map_err(|e| e.clone().with_rendered(BTreeMap::new()))?;

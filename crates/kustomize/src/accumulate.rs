@@ -177,6 +177,9 @@ impl<'b, 'a> Target<'b, 'a> {
         let objects = self.loader.objects(entry);
         if let Ok(objects) = &objects {
             self.build.record_kinds(objects)?;
+            for object in objects.iter() {
+                self.build.budget.add_object(object)?;
+            }
         }
         let Err(as_file) = self.add_file(accumulator, entry, objects) else {
             return Ok(());
@@ -340,7 +343,7 @@ impl<'b, 'a> Target<'b, 'a> {
             let origin = self.built_in_origin(name);
             for generator in generators {
                 match generate::object(kind, generator, global, &self.loader) {
-                    Ok(object) => add_generated(accumulator, object, origin.as_ref())?,
+                    Ok(object) => add_generated(self.build, accumulator, object, origin.as_ref())?,
                     Err(error) => self.build.tolerate(Err(error))?,
                 }
             }
@@ -348,7 +351,7 @@ impl<'b, 'a> Target<'b, 'a> {
         for (generator, span, origin) in plugins {
             let objects = generator.run(&self.loader).map_err(|e| e.at(span))?;
             for object in objects {
-                add_generated(accumulator, object, origin.as_ref())?;
+                add_generated(self.build, accumulator, object, origin.as_ref())?;
             }
         }
         Ok(())
@@ -487,10 +490,12 @@ pub(crate) fn check(kustomization: &Kustomization, loader: &Loader<'_>) -> Resul
 
 /// Adds a generated object and records its origin.
 fn add_generated(
+    build: &Build<'_>,
     accumulator: &mut Accumulator,
     mut object: Resource,
     origin: Option<&Origin>,
 ) -> Result<(), Error> {
+    build.budget.add_object(object.node())?;
     if object.record.origin.is_none() {
         object.record.origin = origin.cloned();
     }

@@ -6,6 +6,7 @@ use ecow::eco_format;
 use rustc_hash::FxHashSet;
 use yaml::{Node, Span};
 
+use crate::budget::Budget;
 use crate::error::Error;
 use crate::field_spec::{FieldSpec, FieldSpecs};
 use crate::hash;
@@ -23,7 +24,7 @@ use crate::transform::merge::Merge;
 use crate::transform::metadata::set_entries;
 use crate::transform::namespace::{SetNamespace, Subjects};
 use crate::transform::rename::{Affix, add_affix, keeps_name};
-use crate::transform::replacement::replace_all;
+use crate::transform::replacement::replace_within;
 use crate::transform::replicas::set_count;
 use crate::transform::value_add::add_value;
 use crate::transformer::{
@@ -33,20 +34,23 @@ use crate::transformer::{
 impl Transformer {
     /// Transforms the resources. Returns false if a patch target or an image matches nothing.
     /// Errors have upstream's messages.
-    pub fn run(&self, map: &mut ResMap, schema: &Schema) -> Result<bool, Error> {
+    pub fn run(&self, map: &mut ResMap, budget: &Budget, schema: &Schema) -> Result<bool, Error> {
         match self {
             Transformer::Annotations(pairs, fields) | Transformer::Labels(pairs, fields) => {
+                for (key, value) in pairs {
+                    budget.add(key.len() + value.text.len(), map.len(), value.span)?;
+                }
                 entries(map, pairs, fields)
             }
             Transformer::Hash => hash::append(map),
             Transformer::Image(image, fields) => return images(map, image, fields),
-            Transformer::Replacements(list) => replace_all(map, list),
-            Transformer::JsonPatch(step) => return json_patch(map, step),
+            Transformer::Replacements(list) => replace_within(map, list, budget),
+            Transformer::JsonPatch(step) => return json_patch(map, step, budget),
             Transformer::Namespace(step) => namespace(map, step, schema),
             Transformer::Prefix(text, fields) => affix(map, Affix::Prefix(text), fields),
             Transformer::Suffix(text, fields) => affix(map, Affix::Suffix(text), fields),
             Transformer::Replica(replica, fields) => replicas(map, replica, fields),
-            Transformer::StrategicMerge(step) => return strategic_merge(map, step, schema),
+            Transformer::StrategicMerge(step) => return strategic_merge(map, step, schema, budget),
             Transformer::ValueAdd(step) => value_add(map, step, schema),
         }?;
         Ok(true)
@@ -231,6 +235,7 @@ fn strategic_merge(
     map: &mut ResMap,
     step: &StrategicMergeStep,
     schema: &Schema,
+    budget: &Budget,
 ) -> Result<bool, Error> {
     if let Some(target) = &step.target {
         let patch = match step.patches.as_slice() {
@@ -249,6 +254,7 @@ fn strategic_merge(
                 target.to_string()
             ))
         })?;
+        budget.add(patch.node().size(), selected.len(), patch.node().span)?;
         patch_selected(map, &selected, patch, schema)?;
         return Ok(!selected.is_empty());
     }
@@ -418,7 +424,7 @@ fn drops_annotations(patch: &Node) -> bool {
         || annotations.is_some_and(|node| node.is_null() || replaces(node))
 }
 
-fn json_patch(map: &mut ResMap, step: &JsonPatchStep) -> Result<bool, Error> {
+fn json_patch(map: &mut ResMap, step: &JsonPatchStep, budget: &Budget) -> Result<bool, Error> {
     let Some(target) = &step.target else {
         return Err(Error::new(eco_format!(
             "must specify a target for JSON patch {}",
@@ -436,7 +442,7 @@ fn json_patch(map: &mut ResMap, step: &JsonPatchStep) -> Result<bool, Error> {
         if resource.record.is_visible() {
             show_annotations(resource);
         }
-        json_patch::apply(resource, step.operations.items())
+        json_patch::apply_within(budget, resource, step.operations.items())
             .map_err(|e| at_resource(e, resource))?;
         hide_annotations(resource);
     }

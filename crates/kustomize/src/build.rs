@@ -85,7 +85,10 @@ fn run(
         check(provided, &loader)?;
     }
     let target = Target::root(build, loader, provided)?;
-    let accumulator = target.accumulate(Accumulator::default())?;
+    // An exceeded limit has no upstream message, so it is reported without the chain of bases.
+    let accumulator = target
+        .accumulate(Accumulator::default())
+        .map_err(|error| build.budget.exceeded().cloned().unwrap_or(error))?;
     let ignored = target.loader.take_ignored_documents();
     build.trace.borrow_mut().ignored_documents.extend(ignored);
     let tables = accumulator.tables();
@@ -94,7 +97,7 @@ fn run(
     hash::append(&mut map)?;
     map.check_pasts()?;
     name_reference::fix(&mut map, &tables)?;
-    vars::expand(&mut map, &vars, &tables.var_reference)?;
+    vars::expand(&mut map, &vars, &tables.var_reference, &build.budget)?;
     drop_local(&mut map)?;
     let file = &*target.kustomization;
     sort::apply(&mut map, file.sort_options.as_ref(), options.reorder)?;

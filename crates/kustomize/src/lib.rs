@@ -6,6 +6,7 @@
 
 mod accumulate;
 mod apply;
+mod budget;
 mod build;
 mod decode;
 mod documents;

@@ -7,6 +7,7 @@ use ecow::{EcoString, eco_format};
 use rustc_hash::FxHashSet;
 use yaml::{FileId, Node, SourceMap};
 
+use crate::budget::Budget;
 use crate::error::Error;
 use crate::id::Gvk;
 use crate::kustomization::Pairs;
@@ -41,6 +42,7 @@ pub(crate) struct Build<'a> {
     /// The errors skipped because of [`Options::keep_going`].
     pub faults: RefCell<Vec<Error>>,
     pub trace: RefCell<Trace>,
+    pub budget: Budget,
     /// Directories entered so far.
     entered: Cell<usize>,
     sources: &'a SourceMap,
@@ -82,6 +84,7 @@ impl<'a> Build<'a> {
             warnings: RefCell::default(),
             faults: RefCell::default(),
             trace: RefCell::default(),
+            budget: Budget::default(),
             entered: Cell::default(),
             sources,
             comments: RefCell::default(),
@@ -92,6 +95,7 @@ impl<'a> Build<'a> {
     /// a separate option.
     pub fn tolerate(&self, result: Result<(), Error>) -> Result<(), Error> {
         match result {
+            Err(error) if self.budget.exceeded().is_some() => Err(error),
             Err(error) if self.options.keep_going && error.remote.is_none() => {
                 let mut faults = self.faults.borrow_mut();
                 if faults.len() < MAX_FAULTS {
@@ -134,14 +138,14 @@ impl<'a> Build<'a> {
                     None => Schema::built_in(),
                     Some(chosen) => chosen.as_ref().map_err(Clone::clone)?,
                 };
-                return step.run(map, &base.with_comments(&comments.schemas));
+                return step.run(map, &self.budget, &base.with_comments(&comments.schemas));
             }
         }
         match schema {
-            None => step.run(map, Schema::built_in()),
-            Some(Ok(schema)) => step.run(map, &schema),
+            None => step.run(map, &self.budget, Schema::built_in()),
+            Some(Ok(schema)) => step.run(map, &self.budget, &schema),
             Some(Err(error)) if step.needs_schema(map) => Err(error),
-            Some(Err(_)) => step.run(map, Schema::built_in()),
+            Some(Err(_)) => step.run(map, &self.budget, Schema::built_in()),
         }
     }
 

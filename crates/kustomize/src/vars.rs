@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use ecow::{EcoString, eco_format};
 use yaml::{Node, Span, Tag, Tagging, Value};
 
+use crate::budget::Budget;
 use crate::error::Error;
 use crate::field_spec::FieldSpecs;
 use crate::kustomization::Var;
@@ -82,7 +83,12 @@ fn describe(var: &Var, field: &str) -> EcoString {
 }
 
 /// Expands `$(NAME)` in the given fields. Fails on an unbound var or a non-string field.
-pub(crate) fn expand(map: &mut ResMap, vars: &VarSet, fields: &FieldSpecs) -> Result<(), Error> {
+pub(crate) fn expand(
+    map: &mut ResMap,
+    vars: &VarSet,
+    fields: &FieldSpecs,
+    budget: &Budget,
+) -> Result<(), Error> {
     let values = values(map, vars)?;
     if values.is_empty() {
         return Ok(());
@@ -95,6 +101,7 @@ pub(crate) fn expand(map: &mut ResMap, vars: &VarSet, fields: &FieldSpecs) -> Re
             }
             let mut changes = Vec::new();
             locate(resource.node(), path, &mut |node, node_path| {
+                charge(node, &values, budget)?;
                 collect(node, node_path, &values, &mut changes)
             })
             .map_err(|e| {
@@ -217,6 +224,19 @@ fn step<'a>(node: &'a Node, part: &str) -> Option<&'a Node> {
         Value::Sequence(items) => items.get(name.parse::<usize>().ok()?),
         _ => node.get(name),
     }
+}
+
+/// Charges the values that a field or its direct children refer to.
+fn charge(node: &Node, values: &BTreeMap<EcoString, Node>, budget: &Budget) -> Result<(), Error> {
+    let entries = node.entries().iter().map(|entry| &entry.value);
+    let texts = entries
+        .chain(node.items())
+        .chain([node])
+        .filter_map(Node::text);
+    texts
+        .flat_map(|text| text.split('$').skip(1))
+        .filter_map(|tail| values.get(reference(tail)?.0))
+        .try_for_each(|value| budget.copy(value, node.span))
 }
 
 type Changes = Vec<(NodePath, Node)>;

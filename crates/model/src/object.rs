@@ -72,6 +72,8 @@ pub struct Template {
     /// Whether the file is in `crds/`. Helm applies these before rendering the chart, and they
     /// are not part of the release.
     pub definitions: bool,
+    /// See [`Object::placeholders`].
+    pub placeholders: Vec<EcoString>,
 }
 
 /// The annotation that marks a Helm hook.
@@ -91,6 +93,16 @@ impl Object {
     pub fn hook(&self) -> Option<&str> {
         self.template.as_ref()?;
         self.annotation(HOOK)
+    }
+
+    /// Returns the JSON pointers of the values that a chart derives from randomness or the clock.
+    /// They are fixed placeholders here and differ in a cluster. An empty pointer stands for the
+    /// whole object, for example if its name is random.
+    pub fn placeholders(&self) -> &[EcoString] {
+        match &self.template {
+            Some(template) => &template.placeholders,
+            None => &[],
+        }
     }
 
     /// Whether a label or annotation has this value. Like kustomize-controller, this ignores case.

@@ -4,6 +4,7 @@ use memchr::{memchr, memmem};
 
 use crate::decode::{DecodeMode, decode};
 use crate::expand::expand;
+use crate::limits::Totals;
 use crate::read::raw::{RawDocument, RawKind, RawNode, RawReader};
 use crate::read::{Dialect, Grammar, input::stop, line_numbers, tree::TreeSink};
 use crate::{Error, ErrorKind, FileId, Limits, Node, Span, Tag, Text};
@@ -50,8 +51,9 @@ pub fn parse(text: &str, file: FileId, limits: &Limits) -> Result<Vec<Node>, Err
 
 fn parts(text: &str, file: FileId, limits: &Limits) -> Result<Vec<Node>, Error> {
     let mut read = Vec::new();
+    let mut totals = Totals::default();
     for part in split(text, file)? {
-        read.extend(document(text, part, file, limits)?);
+        read.extend(document(text, part, file, limits, &mut totals)?);
     }
     // Aliases are expanded only after every part has parsed.
     read.into_iter()
@@ -177,10 +179,12 @@ pub fn parse_raw(text: &str, file: FileId, limits: &Limits) -> Result<Vec<RawDoc
 /// Fails if go-yaml or encoding/json rejects the input, or it exceeds `limits`.
 pub fn values(text: &str, file: FileId, limits: &Limits) -> Result<Vec<Node>, Error> {
     let documents = parse_raw(text, file, limits)?;
+    let mut totals = Totals::default();
     documents
         .iter()
         .map(|document| {
-            document.check_depth(limits)?;
+            document.check_limits(limits)?;
+            totals.add(document.totals(), document.span(), limits)?;
             decode(document, text, Dialect::V3, DecodeMode::Lenient)
         })
         .collect()
@@ -228,19 +232,23 @@ fn document(
     (start, end): (usize, usize),
     file: FileId,
     limits: &Limits,
+    totals: &mut Totals,
 ) -> Result<Option<Document>, Error> {
     let part = text.get(start..end).unwrap_or_default();
     if stop(part).is_some() {
-        return through_raw(part, start, file, limits);
+        return through_raw(part, start, file, limits, totals);
     }
     let mut sink = TreeSink::new(file, start, limits);
     match Grammar::new(part, Dialect::V3).document(&mut sink) {
         Ok(false) => Ok(None),
-        Ok(true) => Ok(sink
-            .finish()
-            .filter(|node| !node.is_null())
-            .map(Document::Tree)),
-        Err(_) if sink.indirect => through_raw(part, start, file, limits),
+        Ok(true) => {
+            totals.add(sink.totals(), Span::new(file, start, start), limits)?;
+            Ok(sink
+                .finish()
+                .filter(|node| !node.is_null())
+                .map(Document::Tree))
+        }
+        Err(_) if sink.indirect => through_raw(part, start, file, limits, totals),
         Err(error_at) => Err(malformed(line_numbers::error(
             error_at,
             part,
@@ -256,9 +264,13 @@ fn through_raw(
     start: usize,
     file: FileId,
     limits: &Limits,
+    totals: &mut Totals,
 ) -> Result<Option<Document>, Error> {
     let mut reader = RawReader::new(part, Dialect::V3, file, start, limits);
     let raw = reader.next().map_err(malformed)?;
+    if let Some(raw) = &raw {
+        totals.add(raw.totals(), raw.span(), limits)?;
+    }
     let kept = raw.filter(|raw| raw.node(raw.root).is_none_or(|root| root.tag != Tag::Null));
     Ok(kept.map(Document::Raw))
 }

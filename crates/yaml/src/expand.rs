@@ -17,7 +17,7 @@ use crate::{Entry, Error, ErrorKind, Limits, Node, Span, Tag, Tagging, Value};
 ///
 /// Fails if a merge is invalid, an anchor contains itself, or the result exceeds `limits`.
 pub(crate) fn expand(document: &RawDocument, limits: &Limits) -> Result<Node, Error> {
-    document.check_depth(limits)?;
+    document.check_limits(limits)?;
     with_stack(document.depth, || {
         let mut expander = Expander {
             document,

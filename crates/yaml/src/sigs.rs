@@ -32,7 +32,7 @@ pub fn sigs_to_json(text: &str, file: FileId, strict: bool) -> Result<Node, Erro
     let mut reader = RawReader::new(text, Dialect::V2, file, 0, &limits);
     match reader.next()? {
         Some(document) => {
-            document.check_depth(&limits)?;
+            document.check_limits(&limits)?;
             let mode = if strict {
                 DecodeMode::Strict
             } else {

@@ -16,6 +16,9 @@ use crate::sops::{self, Encrypted};
 use crate::substitute::{Provider, Substitution, Variables};
 use crate::usage::Usage;
 
+/// Maximum size of the objects of one build after substitution, in MiB.
+const MAX_SUBSTITUTED_MIB: usize = 256;
+
 /// Builds one Kustomization. A failed build always reports at least one problem.
 pub fn build(request: &Request<'_>, env: &dyn Env) -> Built {
     build_with_usage(request, env).0
@@ -420,13 +423,30 @@ impl Builder<'_> {
             strict: request.strict,
             sources: request.documents.sources(),
         };
+        let mut size = 0;
         self.check_ids(nodes, |run, node| {
+            if size > MAX_SUBSTITUTED_MIB << 20 {
+                return;
+            }
             let identity = decode::identity(node);
             let result = substitution.apply(node, &identity);
             run.problems.extend(result.problems);
             run.failed |= result.failed;
+            size += result.node.size();
             *node = result.node;
-        })
+        })?;
+        if size <= MAX_SUBSTITUTED_MIB << 20 {
+            return Ok(());
+        }
+        self.problems.push(Problem::Build {
+            message: eco_format!(
+                "variable substitution exceeds the limit of {MAX_SUBSTITUTED_MIB} MiB per build"
+            ),
+            span: post_build.map(|node| node.span),
+            fault: Fault::Other,
+            lost: Vec::new(),
+        });
+        Err(Outcome::Failed)
     }
 
     /// Collects the variables of `substituteFrom`.

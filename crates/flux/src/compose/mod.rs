@@ -184,7 +184,7 @@ fn run(
         .and_then(|output| objects::objects(request, &release, output));
     let result = match first {
         Ok(mut objects) => {
-            let unstable = unstable::detect(request, &release, values, calls, &objects);
+            let unstable = unstable::detect(request, &release, values, calls, &mut objects);
             problems.extend(unused_values::detect(request).into_iter().chain(unstable));
             if has_markers {
                 objects.iter_mut().for_each(unknown::mark);

@@ -148,6 +148,7 @@ fn template(loaded: &LoadedChart, path: &str, definitions: bool) -> Arc<Template
         chart: eco_format!("{}-{}", loaded.name, loaded.version),
         path: path.into(),
         definitions,
+        placeholders: Vec::new(),
     })
 }
 

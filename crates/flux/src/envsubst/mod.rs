@@ -111,7 +111,7 @@ impl std::fmt::Display for Failure {
 }
 
 /// Maximum output size in bytes.
-const MAX_OUTPUT: usize = 64 << 20;
+const MAX_OUTPUT: usize = 16 << 20;
 
 /// Expands `text` with the variables from `lookup`.
 pub fn expand(text: &str, lookup: &Lookup<'_, '_>) -> Result<Expansion, Failure> {

@@ -43,6 +43,8 @@ pub(crate) struct Slot {
     pub reachable: bool,
     /// Whether its source was defined in any round so far.
     pub had_source: bool,
+    /// Whether it exceeded a limit and is not built again.
+    pub refused: bool,
     plan: Option<Plan>,
     builds: usize,
     /// The API queries of the last build.
@@ -75,6 +77,7 @@ impl Slot {
             depth,
             reachable: false,
             had_source: false,
+            refused: false,
             plan: None,
             builds: 0,
             api_queries: apis::ApiQueries::None,
@@ -270,6 +273,19 @@ impl Slot {
                 None
             }
         }
+    }
+
+    /// Fails the component permanently and discards its objects.
+    pub fn refuse(&mut self, message: EcoString) {
+        self.refused = true;
+        self.state = State::Failed(model::Rendered::default());
+        self.definitions = Arc::default();
+        self.problems = vec![Problem::Build {
+            message,
+            span: None,
+            fault: model::Fault::Other,
+            lost: Vec::new(),
+        }];
     }
 
     /// Stores the result of a build.

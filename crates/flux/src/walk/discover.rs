@@ -11,9 +11,6 @@ use crate::in_cluster::InCluster;
 use crate::walk::component::Slot;
 use crate::walk::fixpoint::{ROOT, Walk};
 
-/// Maximum number of components per entrypoint.
-const MAX_COMPONENTS: usize = 50_000;
-
 impl Walk<'_> {
     /// Traverses the latest build results from the root and updates each component's spec and
     /// parents.
@@ -109,10 +106,7 @@ impl Walk<'_> {
         }
         let index = match existing {
             Some(index) => index,
-            None if self.slots.len() >= MAX_COMPONENTS => {
-                self.over_limit.get_or_insert(object.node.span);
-                return None;
-            }
+            None if !self.admit_child_of(parent) => return None,
             None => self.add(cluster.clone(), key.clone(), depth),
         };
         let slot = self.slots.get_mut(index)?;

@@ -64,12 +64,6 @@ impl Walk<'_> {
         self.workspace
             .usage_log()
             .insert(self.entrypoint.path.clone(), usages.collect());
-        if let (Some(span), Some(root)) = (self.over_limit, components.first_mut()) {
-            root.problems.push(Problem::RenderGap {
-                what: "components beyond the limit per entrypoint".into(),
-                span,
-            });
-        }
         if let Some(root) = components.first_mut() {
             root.problems.extend(sources.unsupported_submodules());
         }

@@ -40,12 +40,17 @@ pub(crate) struct Walk<'a> {
     pub kubernetes_pin: Option<Pin>,
     /// Whether the root and its source are explicit or have already been inferred.
     pub inferred: bool,
-    /// The first Flux object that exceeded the component limit.
-    pub over_limit: Option<yaml::Span>,
+    /// The components that exceeded a limit in this round, with their errors.
+    pub over_limit: FxHashMap<usize, EcoString>,
+    /// The number of components that were created by recursion.
+    pub recursive: usize,
 }
 
 /// The root component's slot.
 pub(crate) const ROOT: usize = 0;
+
+/// The number of builds between checks for runaway growth.
+const BATCH_SIZE: usize = 256;
 
 /// The changed plans of one round, with their slots.
 #[derive(Default)]
@@ -68,7 +73,8 @@ impl<'a> Walk<'a> {
             flags: model::ControllerFlags::default(),
             flux_pin: versions::select(pins, Product::Flux, &entrypoint.path),
             kubernetes_pin: versions::select(pins, Product::Kubernetes, &entrypoint.path),
-            over_limit: None,
+            over_limit: FxHashMap::default(),
+            recursive: 0,
             inferred: entrypoint.bootstrap.origin != BootstrapOrigin::Implied,
             entrypoint,
         };
@@ -87,32 +93,57 @@ impl<'a> Walk<'a> {
     ) -> (RenderedEntrypoint, Vec<BuildInputs>) {
         loop {
             self.find_components();
+            if self.fail_over_limit() {
+                continue;
+            }
             let plans = self.changed_plans().select_round();
             if plans.is_empty() {
                 break;
             }
-            let jobs = plans.into_iter().filter_map(|(index, plan)| {
-                Some((index, self.slots.get_mut(index)?.schedule(plan)?))
-            });
-            let jobs: Vec<_> = chart_loads_first(jobs.collect());
-            let workspace = self.workspace;
-            let built: Vec<_> = jobs
-                .into_iter()
-                .par_bridge()
-                .map(|(index, job)| {
-                    let outcome = build::build(workspace, &job);
-                    progress(Progress::Built(&job.key));
-                    (index, outcome)
-                })
-                .collect();
-            for (index, outcome) in built {
-                if let Some(slot) = self.slots.get_mut(index) {
-                    slot.set_result(outcome);
-                }
-            }
+            self.run_round(plans, progress);
         }
         let build_inputs = self.build_inputs();
         (self.finish(), build_inputs)
+    }
+
+    /// Runs plans in batches. Stops early if they define many components, so that the limits are
+    /// checked before these multiply further. The next round plans the remainder again.
+    fn run_round(&mut self, plans: Vec<(usize, Plan)>, progress: &(dyn Fn(Progress<'_>) + Sync)) {
+        let mut plans = plans.into_iter();
+        let mut defined = 0;
+        while !plans.as_slice().is_empty() && defined <= self.slots.len() {
+            defined += self.run_batch(plans.by_ref().take(BATCH_SIZE).collect(), progress);
+        }
+    }
+
+    /// Runs plans in parallel and returns the number of components that they define.
+    fn run_batch(
+        &mut self,
+        plans: Vec<(usize, Plan)>,
+        progress: &(dyn Fn(Progress<'_>) + Sync),
+    ) -> usize {
+        let jobs = plans
+            .into_iter()
+            .filter_map(|(index, plan)| Some((index, self.slots.get_mut(index)?.schedule(plan)?)));
+        let jobs: Vec<_> = chart_loads_first(jobs.collect());
+        let workspace = self.workspace;
+        let built: Vec<_> = jobs
+            .into_iter()
+            .par_bridge()
+            .map(|(index, job)| {
+                let outcome = build::build(workspace, &job);
+                progress(Progress::Built(&job.key));
+                (index, outcome)
+            })
+            .collect();
+        let mut defined = 0;
+        for (index, outcome) in built {
+            defined += outcome.definitions.components.len();
+            if let Some(slot) = self.slots.get_mut(index) {
+                slot.set_result(outcome);
+            }
+        }
+        defined
     }
 
     /// Returns new plans for the components that are out of date.
@@ -167,7 +198,7 @@ impl<'a> Walk<'a> {
             if index == ROOT && implied {
                 self.fall_back_to_repository(&mut plan);
             }
-            if !slot.is_up_to_date(&plan) {
+            if !slot.refused && !slot.is_up_to_date(&plan) {
                 changed.add(index, plan, missing);
             }
         }

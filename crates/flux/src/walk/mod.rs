@@ -9,6 +9,7 @@ mod finish;
 mod fixpoint;
 mod guesses;
 mod helm_release;
+mod limits;
 mod plan;
 mod resource_set;
 mod root;

@@ -1,5 +1,6 @@
 //! `fluxlint render`: prints the objects that Flux would apply.
 
+use std::collections::BTreeSet;
 use std::fmt::Write;
 use std::sync::Arc;
 
@@ -9,6 +10,9 @@ use model::{Component, Object, RenderedEntrypoint, State};
 use crate::Outcome;
 use crate::cli::{ObjectFormat, RenderArgs};
 use crate::{output, project};
+
+/// The maximum number of names that a warning lists.
+const MAX_LISTED: usize = 5;
 
 /// Objects of one component.
 struct Part<'a> {
@@ -26,7 +30,54 @@ pub fn run(args: &RenderArgs, quiet: bool) -> Result<Outcome, Error> {
         ObjectFormat::Json => json_list(&parts),
     };
     output::write_verbatim(&text, args.output.as_deref())?;
+    warn_of_placeholders(&parts);
+    if args.components.is_empty() && args.objects.is_empty() {
+        warn_of_failures(snapshot.entrypoints());
+    }
     Ok(Outcome::Clean)
+}
+
+fn warn_of_placeholders(parts: &[Part<'_>]) {
+    let objects = parts.iter().flat_map(|part| &part.objects);
+    let names = objects.filter_map(|object| {
+        let pointers = object.placeholders();
+        let fields = match pointers.len() {
+            0 => return None,
+            1..=MAX_LISTED => pointers.join(" "),
+            count => format!("({count} fields)"),
+        };
+        Some(format!("{} {fields}", object.identity))
+    });
+    warn(
+        "the output contains predictable placeholders for random values, keys or the time",
+        names.collect(),
+        "do not apply these objects to a cluster; `fluxlint template` generates real values",
+    );
+}
+
+fn warn_of_failures(entrypoints: &[RenderedEntrypoint]) {
+    let components = entrypoints.iter().flat_map(|rendered| &rendered.components);
+    let failed = components.filter(|component| matches!(component.state, State::Failed(_)));
+    warn(
+        "the output is incomplete because these components failed to build",
+        failed.map(|component| component.key.to_string()).collect(),
+        "run `fluxlint check` to see the cause",
+    );
+}
+
+/// Prints a warning with a list to standard error, unless the list is empty.
+fn warn(message: &str, items: BTreeSet<String>, help: &str) {
+    if items.is_empty() {
+        return;
+    }
+    output::eprint(&format!("warning: {message}:"));
+    for item in items.iter().take(MAX_LISTED) {
+        output::eprint(&format!("  {}", item.trim_end()));
+    }
+    if items.len() > MAX_LISTED {
+        output::eprint(&format!("  and {} more", items.len() - MAX_LISTED));
+    }
+    output::eprint(&format!("  help: {help}"));
 }
 
 /// Returns the requested components and objects.

@@ -47,3 +47,36 @@ pub fn fluxlint(args: &[&str]) -> Command {
 pub fn tree(files: &[(&str, &str)]) -> TempRepo {
     TempRepo::from_files(files)
 }
+
+/// Creates a repository with a HelmRelease of the chart in `chart`, which has one template.
+pub fn release_of(template: &str) -> TempRepo {
+    let release = "\
+apiVersion: helm.toolkit.fluxcd.io/v2
+kind: HelmRelease
+metadata: {name: app, namespace: flux-system}
+spec:
+  interval: 1m
+  chart:
+    spec: {chart: ./chart, sourceRef: {kind: GitRepository, name: flux-system}}
+";
+    tree(&[
+        ("cluster/root.yaml", ROOT),
+        ("cluster/release.yaml", release),
+        (
+            "chart/Chart.yaml",
+            "{apiVersion: v2, name: app, version: 1.0.0}",
+        ),
+        ("chart/templates/a.yaml", template),
+    ])
+}
+
+/// Runs the program in `repo`. Returns whether it succeeded, its stdout and its stderr.
+pub fn run_in(repo: &TempRepo, args: &[&str]) -> (bool, String, String) {
+    let output = fluxlint(args).current_dir(repo.path()).output().unwrap();
+    let text = |bytes| String::from_utf8(bytes).unwrap();
+    (
+        output.status.success(),
+        text(output.stdout),
+        text(output.stderr),
+    )
+}

@@ -176,6 +176,7 @@ impl Machine<'_> {
     }
 
     fn returned(&mut self, result: Eval, name: &[u8], node: Id) -> Eval {
+        let result = result.and_then(|value| self.run.check_memory().map(|()| value));
         result.map_err(|failure| {
             self.at = node;
             let name = gostd::unicode::text(name);

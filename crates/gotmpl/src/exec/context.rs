@@ -10,6 +10,7 @@ use crate::error::{Error, Failure, Place};
 use crate::parse::ast::Id;
 use crate::parse::show;
 use crate::template::{Template, Templates, no_template};
+use crate::value::memory::{self, Allocation, MAX_LIVE_BYTES, MAX_VALUE_BYTES};
 use crate::value::{Str, Value};
 
 /// State shared by all templates of one execution.
@@ -21,6 +22,8 @@ pub(crate) struct Run {
     pub nesting: usize,
     /// The stack pointer at the start of the execution.
     pub stack: usize,
+    /// The live bytes of this thread at the start of the execution.
+    pub baseline: usize,
     pub out: Vec<u8>,
     /// The depth of executions started by functions, whose output is captured.
     pub inner: usize,
@@ -87,6 +90,8 @@ impl Run {
     }
 
     pub fn charge(&mut self, bytes: usize) -> Result<(), Failure> {
+        check_size(bytes.max(self.out.len()))?;
+        self.check_memory()?;
         self.bytes = self.bytes.saturating_add(bytes as u64);
         match self.bytes > self.limits.bytes {
             true => Err(self.too_many_bytes()),
@@ -94,11 +99,36 @@ impl Run {
         }
     }
 
+    /// Fails if the execution retains too much memory.
+    pub fn check_memory(&self) -> Result<(), Failure> {
+        match memory::live().saturating_sub(self.baseline) > MAX_LIVE_BYTES {
+            true => Err(too_large("the template's memory use", MAX_LIVE_BYTES)),
+            false => Ok(()),
+        }
+    }
+
     #[cold]
     fn too_many_bytes(&self) -> Failure {
         let max = self.limits.bytes;
-        Failure::limit(format!("the template makes more than {max} bytes of text"))
+        Failure::limit(format!(
+            "the template produces more than {max} bytes of text"
+        ))
     }
+}
+
+fn check_size(bytes: usize) -> Result<(), Failure> {
+    match bytes > MAX_VALUE_BYTES {
+        true => Err(too_large("a value or the output", MAX_VALUE_BYTES)),
+        false => Ok(()),
+    }
+}
+
+#[cold]
+fn too_large(what: &str, max: usize) -> Failure {
+    let max = max >> 20;
+    Failure::limit(format!(
+        "{what} exceeds the limit of {max} MiB; does it grow in a loop?"
+    ))
 }
 
 /// A call site.
@@ -148,6 +178,22 @@ impl Context<'_> {
         self.run.charge(bytes)
     }
 
+    /// Fails if a single value of this size would be too large. Charges nothing.
+    pub fn check_size(&self, bytes: usize) -> Result<(), Failure> {
+        check_size(bytes)
+    }
+
+    /// Runs `body` while `bytes` that the function allocates itself count as live memory.
+    pub fn with_memory<T>(
+        &mut self,
+        bytes: usize,
+        body: impl FnOnce(&mut Self) -> Result<T, Failure>,
+    ) -> Result<T, Failure> {
+        let _allocation = Allocation::new(bytes.min(MAX_LIVE_BYTES + 1));
+        self.run.check_memory()?;
+        body(self)
+    }
+
     /// Counts steps that a function is about to take.
     pub fn steps(&mut self, steps: u64) -> Result<(), Failure> {
         self.run.steps = self.run.steps.saturating_add(steps);
@@ -171,6 +217,7 @@ fn execute(set: &Templates, run: &mut Run, name: &str, dot: Value) -> Result<Str
     };
     let buffer = std::mem::take(&mut run.spare);
     let outer = std::mem::replace(&mut run.out, buffer);
+    let _allocation = Allocation::new(outer.len());
     run.inner += 1;
     let result = Machine::new(set, run, template, dot).run();
     run.inner -= 1;

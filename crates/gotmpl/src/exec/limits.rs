@@ -1,6 +1,8 @@
 //! Resource limits.
 
 /// Limits of one execution, functions and templates that it calls included.
+///
+/// In addition, one value or output is limited to 32 MiB, and all live values to 192 MiB.
 #[derive(Clone, Debug)]
 pub struct Limits {
     /// Maximum number of actions and calls.

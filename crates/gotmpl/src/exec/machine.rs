@@ -15,7 +15,7 @@ use crate::error::{Error, Failure};
 use crate::fmt::print_value;
 use crate::parse::ast::{Ast, Branch, Id, Kind, ROOT, Span};
 use crate::template::{Template, Templates, no_template};
-use crate::value::Value;
+use crate::value::{Value, memory};
 
 /// Executes a template of a set.
 pub(crate) fn run(
@@ -34,6 +34,7 @@ pub(crate) fn run(
         bytes: 0,
         nesting: 0,
         stack: stack_pointer(),
+        baseline: memory::live(),
         out: Vec::new(),
         inner: 0,
         trace: limits.trace.then(Trace::default),

@@ -22,7 +22,7 @@ pub fn sprintf(format: &[u8], values: &[Value]) -> Vec<u8> {
         reordered: false,
         index_is_good: true,
     };
-    while state.directive(&mut printer) {}
+    while !printer.is_full() && state.directive(&mut printer) {}
     if !state.reordered && state.next < values.len() {
         state.extra(&mut printer);
     }

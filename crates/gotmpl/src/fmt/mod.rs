@@ -1,4 +1,6 @@
 //! Go's `fmt`: how values print, with every verb and flag.
+//!
+//! Output is truncated above 32 MiB, a size that an execution rejects.
 
 mod flags;
 mod format;
@@ -8,6 +10,7 @@ pub use format::sprintf;
 pub(crate) use print::Printer;
 
 use crate::value::Value;
+use crate::value::memory::MAX_VALUE_BYTES;
 
 /// Formats a value with `%v`.
 pub fn sprint_one(value: &Value) -> Vec<u8> {
@@ -20,7 +23,7 @@ pub fn sprint_one(value: &Value) -> Vec<u8> {
 pub(crate) fn print_value(out: &mut Vec<u8>, value: &Value) {
     match value {
         // Fast path: templates mostly print strings.
-        Value::String(text) => out.extend_from_slice(text),
+        Value::String(text) if out.len() <= MAX_VALUE_BYTES => out.extend_from_slice(text),
         _ => Printer::new(out).argument(value, 'v'),
     }
 }

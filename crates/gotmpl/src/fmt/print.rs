@@ -1,5 +1,6 @@
 //! Formats a value for a verb.
 
+use crate::value::memory::MAX_VALUE_BYTES;
 use crate::value::{List, Map, Obj, UintKind, Value, is_pointer};
 
 use super::flags::{Flags, Integer};
@@ -28,6 +29,11 @@ impl<'o> Printer<'o> {
         self.out.extend_from_slice(text.as_bytes());
     }
 
+    /// Whether the output is already too large for an execution to accept.
+    pub fn is_full(&self) -> bool {
+        self.out.len() > MAX_VALUE_BYTES
+    }
+
     /// Prints one argument.
     pub fn argument(&mut self, value: &Value, verb: char) {
         match (value, verb) {
@@ -41,7 +47,7 @@ impl<'o> Printer<'o> {
 
     /// A value, `depth` levels inside the argument.
     fn value(&mut self, value: &Value, verb: char, depth: usize) {
-        if depth > MAX_DEPTH {
+        if depth > MAX_DEPTH || self.is_full() {
             self.write("...");
             return;
         }
@@ -203,6 +209,9 @@ impl<'o> Printer<'o> {
         }
         self.write(if sharp { "{" } else { "[" });
         for (at, item) in list.items().iter().enumerate() {
+            if self.is_full() {
+                break;
+            }
             self.between(at);
             self.value(item, verb, depth + 1);
         }
@@ -220,6 +229,9 @@ impl<'o> Printer<'o> {
         self.write(if sharp { "{" } else { "map[" });
         let mut at = 0;
         map.each(|key, item| {
+            if self.is_full() {
+                return;
+            }
             self.between(at);
             at += 1;
             self.value(&Value::String(key.clone()), verb, depth + 1);

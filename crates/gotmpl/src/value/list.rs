@@ -4,6 +4,7 @@ use std::fmt;
 use std::rc::Rc;
 
 use super::drop::unlink;
+use super::memory::Allocation;
 use super::types::{ANY_SLICE, SliceType, Type};
 use super::{Str, Value};
 
@@ -19,6 +20,7 @@ struct Data {
     ty: &'static SliceType,
     nil: bool,
     items: Vec<Value>,
+    _allocation: Allocation,
 }
 
 impl Drop for Data {
@@ -36,6 +38,7 @@ impl List {
         let data = Rc::new(Data {
             ty,
             nil: false,
+            _allocation: Allocation::new(size_of::<Data>() + items.capacity() * size_of::<Value>()),
             items,
         });
         List {
@@ -50,6 +53,7 @@ impl List {
         let data = Rc::new(Data {
             ty,
             nil: true,
+            _allocation: Allocation::new(size_of::<Data>()),
             items: Vec::new(),
         });
         List {

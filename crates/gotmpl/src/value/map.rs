@@ -6,6 +6,7 @@ use std::fmt;
 use std::rc::Rc;
 
 use super::drop::unlink;
+use super::memory::Allocation;
 use super::types::{ANY_MAP, MapType, Type};
 use super::{Str, Value};
 
@@ -19,6 +20,15 @@ pub struct Map {
 struct Data {
     nil: bool,
     entries: RefCell<BTreeMap<Str, Value>>,
+    allocation: Allocation,
+}
+
+/// Estimates the memory of a map. A B-tree allocates a whole node for its first entry.
+fn bytes_for(entries: usize) -> usize {
+    match entries {
+        0 => 64,
+        _ => (96 * entries).max(640),
+    }
 }
 
 impl Drop for Data {
@@ -39,6 +49,7 @@ impl Map {
             ty,
             data: Rc::new(Data {
                 nil: false,
+                allocation: Allocation::new(bytes_for(entries.len())),
                 entries: RefCell::new(entries),
             }),
         }
@@ -50,6 +61,7 @@ impl Map {
             ty,
             data: Rc::new(Data {
                 nil: true,
+                allocation: Allocation::new(bytes_for(0)),
                 entries: RefCell::new(BTreeMap::new()),
             }),
         }
@@ -98,6 +110,7 @@ impl Map {
     pub fn insert(&self, key: Str, value: Value) {
         if !self.data.nil {
             self.data.entries.borrow_mut().insert(key, value);
+            self.data.allocation.resize(bytes_for(self.len()));
         }
     }
 

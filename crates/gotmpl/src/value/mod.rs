@@ -7,6 +7,7 @@ mod drop;
 mod func;
 mod list;
 mod map;
+pub(crate) mod memory;
 mod object;
 mod text;
 pub mod types;

@@ -6,6 +6,8 @@ use std::ops::Deref;
 use std::rc::Rc;
 use std::sync::Arc;
 
+use super::memory;
+
 /// A Go string: bytes that may be invalid UTF-8. Clones share them.
 #[derive(Clone)]
 pub struct Str(Bytes);
@@ -14,9 +16,32 @@ pub struct Str(Bytes);
 enum Bytes {
     Static(&'static [u8]),
     /// Created during execution.
-    Local(Rc<[u8]>),
+    Local(Local),
     /// Part of a parsed template, which threads share.
     Shared(Arc<[u8]>),
+}
+
+/// Shared bytes that count as live memory.
+#[derive(Clone)]
+struct Local(Rc<[u8]>);
+
+impl Local {
+    /// The reference counts and the allocator's padding.
+    const OVERHEAD: usize = 32;
+
+    fn new(bytes: &[u8]) -> Self {
+        memory::allocate(Self::OVERHEAD + bytes.len());
+        Local(Rc::from(bytes))
+    }
+}
+
+impl Drop for Local {
+    #[inline]
+    fn drop(&mut self) {
+        if Rc::strong_count(&self.0) == 1 {
+            memory::release(Self::OVERHEAD + self.0.len());
+        }
+    }
 }
 
 impl Str {
@@ -32,7 +57,7 @@ impl Str {
     pub fn bytes(&self) -> &[u8] {
         match &self.0 {
             Bytes::Static(bytes) => bytes,
-            Bytes::Local(bytes) => bytes,
+            Bytes::Local(bytes) => &bytes.0,
             Bytes::Shared(bytes) => bytes,
         }
     }
@@ -117,7 +142,7 @@ impl From<&[u8]> for Str {
     fn from(bytes: &[u8]) -> Self {
         match bytes {
             [] => Str::EMPTY,
-            _ => Str(Bytes::Local(Rc::from(bytes))),
+            _ => Str(Bytes::Local(Local::new(bytes))),
         }
     }
 }

@@ -1,11 +1,11 @@
-//! Date functions. The controller's local zone is UTC. There is no time zone database, so named
-//! zones are treated as UTC and the call is recorded.
+//! Date functions. The controller's local zone is UTC. Deterministic renders do not read the
+//! system's time zone database: they treat named zones as UTC and record the call.
 
 use gotmpl::time::{Time, Zone, format_duration, parse_duration};
 use gotmpl::value::Type;
 use gotmpl::{Args, Context, Functions, Value};
 
-use super::{ANY, TEXT, charged_string, unstable};
+use super::{ANY, TEXT, charged_string, entropy, unstable};
 
 /// `time.Time` as a parameter.
 const TIME: Type = Type::Host("time.Time");
@@ -30,8 +30,22 @@ fn shown(cx: &mut Context<'_>, layout: &[u8], value: &Value, zone: &str) -> supe
     if !matches!(zone, "" | "UTC" | "Local" | "GMT") {
         unstable::record(cx, "zone");
     }
-    let text = time.within(Zone::utc()).format(layout);
+    let zone = entropy::is_enabled(cx).then(|| named_zone(zone, &time));
+    let text = time
+        .within(zone.flatten().unwrap_or_else(Zone::utc))
+        .format(layout);
     charged_string(cx, text)
+}
+
+/// Looks up a zone's offset at `time` in the system's database.
+fn named_zone(name: &str, time: &Time) -> Option<Zone> {
+    let zone = jiff::tz::TimeZone::get(name).ok()?;
+    let info = zone.to_offset_info(jiff::Timestamp::from_second(time.seconds).ok()?);
+    Some(Zone {
+        offset: info.offset().seconds(),
+        name: info.abbreviation().into(),
+        local: false,
+    })
 }
 
 /// Parses a time as local, unless it specifies `UTC` or `Z`.

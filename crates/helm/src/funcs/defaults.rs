@@ -3,7 +3,7 @@
 use gotmpl::value::Type;
 use gotmpl::{Failure, Functions, Value};
 
-use super::ANY;
+use super::{ANY, limits};
 
 /// Nil, zero, or without elements.
 pub(crate) fn is_empty(value: &Value) -> bool {
@@ -39,7 +39,8 @@ pub(super) fn add(all: &mut Functions) {
     all.add("fail", &[super::TEXT], |_, args| {
         Err(Failure::tagged("fail", args.text(0)))
     });
-    all.add("deepEqual", &[ANY, ANY], |_, args| {
+    all.add("deepEqual", &[ANY, ANY], |cx, args| {
+        limits::check_expanded(cx, args.get(0))?;
         Ok(Value::Bool(deep_equal(args.get(0), args.get(1))))
     });
 }

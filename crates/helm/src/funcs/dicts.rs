@@ -4,7 +4,7 @@ use gotmpl::value::types::{ANY_MAP, ANY_SLICE, STRING_SLICE};
 use gotmpl::value::{List, Map, Str, Type};
 use gotmpl::{Args, Failure, Functions, Value};
 
-use super::{ANY, TEXT, list_of, merge, text};
+use super::{ANY, TEXT, limits, list_of, merge, text};
 
 /// Returns a map argument, failing like Go if it is nil.
 fn writable<'a>(args: &'a Args<'_>, at: usize) -> Result<&'a Map, Failure> {
@@ -20,12 +20,14 @@ fn map_at<'a>(args: &'a Args<'_>, at: usize) -> Result<&'a Map, Failure> {
 }
 
 pub(super) fn add(all: &mut Functions) {
-    all.add_variadic("dict", &[ANY], |_, args| {
+    all.add_variadic("dict", &[ANY], |cx, args| {
         let map = Map::new(&ANY_MAP);
         for pair in args.all().chunks(2) {
             if let Some((key, rest)) = pair.split_first() {
                 let value = rest.first().cloned().unwrap_or_else(|| Value::from(""));
-                map.insert(Str::from(text(key)), value);
+                let key = text(key);
+                cx.check_size(key.len())?;
+                map.insert(Str::from(key), value);
             }
         }
         Ok(map.into())
@@ -143,7 +145,9 @@ pub(super) fn copy(value: &Value, depth: usize, count: &mut u64) -> Result<Value
     if depth > MAX_DEPTH {
         return Err("the value nests too deeply".into());
     }
-    *count += 1;
+    // A map takes as much memory as several elements.
+    *count += if matches!(value, Value::Map(_)) { 4 } else { 1 };
+    limits::check_count(*count as usize)?;
     Ok(match value {
         Value::List(list) if !list.is_nil() => {
             let items = list.items().iter();

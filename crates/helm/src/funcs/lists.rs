@@ -5,7 +5,7 @@ use gotmpl::value::{List, Type};
 use gotmpl::{Failure, Functions, Value};
 
 use super::strings::texts;
-use super::{ANY, cast, defaults, elements, kind, list_of, text};
+use super::{ANY, cast, defaults, elements, kind, limits, list_of, text};
 
 /// Returns the elements of a list, or Go's error for other types.
 fn items(value: &Value, doing: &str) -> Result<Vec<Value>, Failure> {
@@ -51,6 +51,7 @@ pub(super) fn add(all: &mut Functions) {
     growing(all);
     choosing(all);
     all.add("sortAlpha", &[ANY], |cx, args| {
+        limits::check_printed(cx, args.all())?;
         let value = args.get(0);
         let mut sorted: Vec<Vec<u8>> = match elements(value) {
             Some(_) => texts(value).items().iter().map(text).collect(),
@@ -169,6 +170,7 @@ fn growing(all: &mut Functions) {
             joined.extend(elements(list).ok_or_else(|| {
                 Failure::from(format!("Cannot concat type {} as list", kind(list)))
             })?);
+            limits::check_count(joined.len())?;
         }
         match joined.is_empty() {
             true => Ok(Value::List(List::nil(&ANY_SLICE))),
@@ -184,6 +186,7 @@ fn choosing(all: &mut Functions) {
         list_of(cx, &ANY_SLICE, items)
     });
     both(all, "uniq", &[ANY], false, |cx, args| {
+        limits::check_expanded(cx, args.get(0))?;
         let mut kept: Vec<Value> = Vec::new();
         for item in items(args.get(0), "find uniq on")? {
             cx.steps(kept.len() as u64)?;
@@ -194,12 +197,14 @@ fn choosing(all: &mut Functions) {
         list_of(cx, &ANY_SLICE, kept)
     });
     both(all, "without", &[ANY, ANY], true, |cx, args| {
+        limits::check_expanded(cx, args.get(0))?;
         let mut items = items(args.get(0), "find without on")?;
         let omitted = args.rest(1);
         items.retain(|item| !omitted.iter().any(|one| defaults::deep_equal(item, one)));
         list_of(cx, &ANY_SLICE, items)
     });
-    both(all, "has", &[ANY, ANY], false, |_, args| {
+    both(all, "has", &[ANY, ANY], false, |cx, args| {
+        limits::check_expanded(cx, args.get(0))?;
         if matches!(args.get(1), Value::Nil) {
             return Ok(Value::Bool(false));
         }

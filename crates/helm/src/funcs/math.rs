@@ -6,7 +6,7 @@ use gotmpl::value::Type;
 use gotmpl::value::types::INT_SLICE;
 use gotmpl::{Failure, Functions, Value};
 
-use super::{ANY, cast, list_of, text_of};
+use super::{ANY, cast, limits, list_of, text_of};
 use crate::decimal::Decimal;
 
 pub(super) fn add(all: &mut Functions) {
@@ -144,9 +144,6 @@ fn floats(all: &mut Functions) {
     });
 }
 
-/// Maximum length of a generated sequence.
-const MAX_SEQUENCE_LEN: usize = 10_000_000;
-
 fn steps(start: i64, stop: i64, step: i64) -> Result<Vec<i64>, Failure> {
     let mut numbers = Vec::new();
     let down = stop < start;
@@ -155,9 +152,7 @@ fn steps(start: i64, stop: i64, step: i64) -> Result<Vec<i64>, Failure> {
     }
     let mut number = start;
     while if down { number > stop } else { number < stop } {
-        if numbers.len() >= MAX_SEQUENCE_LEN {
-            return Err(format!("a list of more than {MAX_SEQUENCE_LEN} numbers").into());
-        }
+        limits::check_count(numbers.len() + 1)?;
         numbers.push(number);
         number = number.saturating_add(step);
     }

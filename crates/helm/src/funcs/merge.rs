@@ -5,6 +5,7 @@ use gotmpl::value::{Map, Type};
 use gotmpl::{Failure, Functions, Value};
 
 use super::defaults::is_empty;
+use super::limits;
 
 /// Maximum nesting depth.
 const MAX_DEPTH: usize = 250;
@@ -45,6 +46,7 @@ pub(crate) fn merge(
     }
     for (key, value) in source.entries() {
         *count += 1;
+        limits::check_count(*count as usize)?;
         if matches!(value, Value::Nil) {
             if overwrite {
                 target.insert(key, value);

@@ -1,7 +1,7 @@
 //! Template functions: Sprig 3.3 without `env` and `expandenv`, plus Helm's own.
 //!
-//! Random and time-dependent functions return deterministic placeholders, and [`Unstable`]
-//! records their calls.
+//! Random and time-dependent functions return deterministic placeholders by default, and
+//! [`Unstable`] records their calls.
 
 mod cases;
 mod cast;
@@ -9,7 +9,9 @@ mod crypto;
 mod dates;
 mod defaults;
 mod dicts;
+mod entropy;
 mod hashes;
+mod limits;
 mod lists;
 mod math;
 mod merge;
@@ -94,6 +96,7 @@ fn elements(value: &Value) -> Option<Vec<Value>> {
 
 /// Returns a list value and charges it to the step limit.
 fn list_of(cx: &mut Context<'_>, ty: &'static SliceType, items: Vec<Value>) -> FuncResult {
+    limits::check_count(items.len())?;
     cx.steps(items.len() as u64)?;
     Ok(Value::List(List::new(ty, items)))
 }

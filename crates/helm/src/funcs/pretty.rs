@@ -6,13 +6,14 @@ use gotmpl::time::Time;
 use gotmpl::{Functions, Value};
 use yaml::{Node, Style, Tag, Tagging};
 
-use super::{ANY, charged_string};
+use super::{ANY, charged_string, limits};
 
 /// Maximum nesting depth.
 const MAX_DEPTH: usize = 200;
 
 pub(super) fn add(all: &mut Functions) {
     all.add("toYamlPretty", &[ANY], |cx, args| {
+        limits::check_expanded(cx, args.get(0))?;
         let node = node(args.get(0), 0);
         let text = node.map(|node| yaml::emit_v3_indented(&node));
         let mut text = text.unwrap_or_default();

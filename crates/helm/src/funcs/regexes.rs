@@ -8,7 +8,7 @@ use gotmpl::value::types::STRING_SLICE;
 use gotmpl::value::{List, Str, Type};
 use gotmpl::{Args, Context, Failure, Functions, Value};
 
-use super::{FuncResult, TEXT, charged_string, list_of};
+use super::{FuncResult, TEXT, charged_string, limits, list_of};
 
 /// Maximum number of cached patterns.
 const CACHE_LIMIT: usize = 256;
@@ -55,6 +55,21 @@ fn both(all: &mut Functions, name: &str, params: &[Type], body: Use) {
     });
 }
 
+/// Fails if replacing all matches could produce too large a string.
+fn check_replacement(cx: &Context<'_>, regexp: &Regexp, args: &Args<'_>) -> Result<(), Failure> {
+    let (text, replacement) = (args.bytes(1), args.bytes(2));
+    let worst = (text.len() + 1).saturating_mul(replacement.len());
+    if cx.check_size(worst).is_ok() {
+        return Ok(());
+    }
+    let matches = regexp.find_all(text, limits::cap(-1));
+    limits::check_count(matches.len())?;
+    let references = memchr::memchr_iter(b'$', replacement).count();
+    let matched: usize = matches.iter().map(|range| range.end - range.start).sum();
+    cx.check_size(matched.saturating_mul(references))?;
+    cx.check_size(matches.len().saturating_mul(replacement.len()))
+}
+
 pub(super) fn add(all: &mut Functions) {
     all.add("regexMatch", &[TEXT, TEXT], |_, args| {
         let found = compiled(&args.text(0)).is_ok_and(|regexp| regexp.is_match(args.bytes(1)));
@@ -76,7 +91,7 @@ pub(super) fn add(all: &mut Functions) {
         "regexFindAll",
         &[TEXT, TEXT, Type::INT],
         |cx, regexp, args| {
-            let found = regexp.find_all(args.bytes(1), args.int(2));
+            let found = regexp.find_all(args.bytes(1), limits::cap(args.int(2)));
             if found.is_empty() {
                 return Ok(Value::List(List::nil(&STRING_SLICE)));
             }
@@ -88,13 +103,17 @@ pub(super) fn add(all: &mut Functions) {
         all,
         "regexReplaceAll",
         &[TEXT, TEXT, TEXT],
-        |cx, regexp, args| charged_string(cx, regexp.replace_all(args.bytes(1), args.bytes(2))),
+        |cx, regexp, args| {
+            check_replacement(cx, regexp, args)?;
+            charged_string(cx, regexp.replace_all(args.bytes(1), args.bytes(2)))
+        },
     );
     both(
         all,
         "regexReplaceAllLiteral",
         &[TEXT, TEXT, TEXT],
         |cx, regexp, args| {
+            check_replacement(cx, regexp, args)?;
             charged_string(cx, regexp.replace_all_literal(args.bytes(1), args.bytes(2)))
         },
     );
@@ -106,7 +125,7 @@ pub(super) fn add(all: &mut Functions) {
             if args.int(2) == 0 {
                 return Ok(Value::List(List::nil(&STRING_SLICE)));
             }
-            let parts = regexp.split(args.bytes(1), args.int(2));
+            let parts = regexp.split(args.bytes(1), limits::cap(args.int(2)));
             list_of(
                 cx,
                 &STRING_SLICE,

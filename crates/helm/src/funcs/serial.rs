@@ -9,7 +9,7 @@ use gotmpl::{Args, Context, Failure, Functions, Value};
 use yaml::FileId;
 
 use super::templates::Rendering;
-use super::{ANY, TEXT, charged_string};
+use super::{ANY, TEXT, charged_string, limits};
 use crate::data::Data;
 use crate::json::{self, Style};
 use crate::tree;
@@ -32,35 +32,41 @@ pub(super) fn add(all: &mut Functions) {
     writing(all, "toYaml", to_yaml);
     for name in ["toRawJson", "mustToRawJson"] {
         all.add(name, &[ANY], |cx, args| {
+            limits::check_expanded(cx, args.get(0))?;
             let text = json::write(args.get(0), Style::default())?;
             charged_string(cx, text)
         });
     }
     all.add("mustFromJson", &[TEXT], |_, args| {
+        limits::check_encoded(args.bytes(0))?;
         Ok(json::read(&args.text(0))?)
     });
     all.add("fromJson", &[TEXT], |_, args| {
+        limits::check_encoded(args.bytes(0))?;
         Ok(object(json::read(&args.text(0)), ""))
     });
     all.add("fromJsonArray", &[TEXT], |_, args| {
+        limits::check_encoded(args.bytes(0))?;
         Ok(array(json::read(&args.text(0)), ""))
     });
     all.add("fromYaml", &[TEXT], |cx, args| {
-        Ok(object(from_yaml(cx, &args), DECODING))
+        Ok(object(from_yaml(cx, &args)?, DECODING))
     });
     all.add("fromYamlArray", &[TEXT], |cx, args| {
-        Ok(array(from_yaml(cx, &args), DECODING))
+        Ok(array(from_yaml(cx, &args)?, DECODING))
     });
 }
 
 /// Registers an encoder that returns an empty string on failure, and its `must` variant.
 fn writing(all: &mut Functions, name: &str, write: fn(&Value) -> Result<String, Failure>) {
     all.add(name, &[ANY], move |cx, args| {
+        limits::check_expanded(cx, args.get(0))?;
         let text = write(args.get(0)).unwrap_or_default();
         charged_string(cx, text)
     });
     let must = format!("mustT{}", name.strip_prefix('t').unwrap_or(name));
     all.add(&must, &[ANY], move |cx, args| {
+        limits::check_expanded(cx, args.get(0))?;
         let text = write(args.get(0))?;
         charged_string(cx, text)
     });
@@ -78,25 +84,28 @@ pub(crate) fn to_yaml(value: &Value) -> Result<String, Failure> {
 }
 
 /// Parses YAML. Cached per render, because charts often parse the same helper output
-/// repeatedly.
-fn from_yaml(cx: &Context<'_>, args: &Args) -> Result<Value, String> {
+/// repeatedly. Templates see the inner error as a value; an exceeded limit ends the render.
+fn from_yaml(cx: &Context<'_>, args: &Args) -> Result<Result<Value, String>, Failure> {
     let host = cx.host::<Rendering>();
     if let Some(host) = &host
         && let Some(known) = host.read.get(args.bytes(0))
     {
-        return Ok(known);
+        return Ok(Ok(known));
     }
-    let node = yaml::sigs_to_json(&args.text(0), FileId::NONE, false)
-        .map_err(|e| format!("error converting YAML to JSON: {e}"))?;
+    let node = match yaml::sigs_to_json(&args.text(0), FileId::NONE, false) {
+        Ok(node) => node,
+        Err(e) if e.kind == yaml::ErrorKind::Limit => return Err(Failure::limit(e.to_string())),
+        Err(e) => return Ok(Err(format!("error converting YAML to JSON: {e}"))),
+    };
     if !tree::is_within(&node, tree::MAX_DEPTH) {
-        return json::read(&yaml::to_json(&node));
+        return Ok(json::read(&yaml::to_json(&node)));
     }
     let data = tree::data(&node);
     let value = data.to_value();
     if let Some(host) = &host {
         host.read.keep(args.bytes(0), data);
     }
-    Ok(value)
+    Ok(Ok(value))
 }
 
 /// Maximum total size of the inputs cached during one render.

@@ -10,7 +10,7 @@ use gotmpl::value::types::{STRING_MAP, STRING_SLICE};
 use gotmpl::value::{List, Map, Str, Type};
 use gotmpl::{Failure, Functions, Value};
 
-use super::{ANY, TEXT, charged_string, elements, text, text_of};
+use super::{ANY, TEXT, charged_string, elements, limits, text, text_of};
 
 pub(super) fn add(all: &mut Functions) {
     plain(all);
@@ -75,6 +75,10 @@ fn plain(all: &mut Functions) {
         Ok(Value::Bool(args.bytes(1).ends_with(args.bytes(0))))
     });
     all.add("replace", &[TEXT, TEXT, TEXT], |cx, args| {
+        if args.bytes(1).len() > args.bytes(0).len() {
+            let matches = memchr::memmem::find_iter(args.bytes(2), args.bytes(0)).count();
+            cx.check_size(matches.saturating_mul(args.bytes(1).len()))?;
+        }
         charged_string(
             cx,
             replace_bytes(args.bytes(2), args.bytes(0), args.bytes(1)),
@@ -95,13 +99,15 @@ fn plain(all: &mut Functions) {
     all.add("toString", &[ANY], |cx, args| {
         charged_string(cx, text(args.get(0)))
     });
-    all.add("toStrings", &[ANY], |_, args| {
+    all.add("toStrings", &[ANY], |cx, args| {
+        limits::check_printed(cx, args.all())?;
         Ok(Value::List(texts(args.get(0))))
     });
 }
 
 fn quoting(all: &mut Functions) {
     all.add_variadic("quote", &[ANY], |cx, args| {
+        limits::check_printed(cx, args.all())?;
         let shown = args
             .all()
             .iter()
@@ -110,6 +116,7 @@ fn quoting(all: &mut Functions) {
         charged_string(cx, shown.join(" "))
     });
     all.add_variadic("squote", &[ANY], |cx, args| {
+        limits::check_printed(cx, args.all())?;
         let mut out = Vec::new();
         for value in args
             .all()
@@ -214,7 +221,10 @@ fn cutting(all: &mut Functions) {
                 false => (args.bytes(1), b""),
             };
             let mark = if mark.is_empty() { b"\n" } else { mark };
-            cx.charge(text.len().saturating_mul(mark.len() + 1))?;
+            // Any two consecutive lines together exceed the width.
+            let width = usize::try_from(args.int(0).max(1)).unwrap_or(usize::MAX);
+            let marks = (2 * text.len() / width).saturating_mul(mark.len());
+            cx.charge(marks.saturating_add(text.len()))?;
             Ok(Value::string(wrap(text, args.int(0), mark, long)))
         });
     }
@@ -329,6 +339,13 @@ fn parts<'t>(text: &'t [u8], separator: &[u8], max: i64) -> Vec<&'t [u8]> {
     parts
 }
 
+/// Like [`parts`], but fails if there are too many.
+fn split<'t>(text: &'t [u8], separator: &[u8], max: i64) -> Result<Vec<&'t [u8]>, Failure> {
+    let parts = parts(text, separator, limits::cap(max));
+    limits::check_count(parts.len())?;
+    Ok(parts)
+}
+
 fn numbered(parts: &[&[u8]]) -> Value {
     let entry = |(at, part): (usize, &&[u8])| (Str::from(format!("_{at}")), Value::string(*part));
     let entries: BTreeMap<Str, Value> = parts.iter().enumerate().map(entry).collect();
@@ -337,16 +354,17 @@ fn numbered(parts: &[&[u8]]) -> Value {
 
 fn splitting(all: &mut Functions) {
     all.add("split", &[TEXT, TEXT], |_, args| {
-        Ok(numbered(&parts(args.bytes(1), args.bytes(0), -1)))
+        Ok(numbered(&split(args.bytes(1), args.bytes(0), -1)?))
     });
     all.add("splitn", &[TEXT, Type::INT, TEXT], |_, args| {
-        Ok(numbered(&parts(args.bytes(2), args.bytes(0), args.int(1))))
+        Ok(numbered(&split(args.bytes(2), args.bytes(0), args.int(1))?))
     });
     all.add("splitList", &[TEXT, TEXT], |_, args| {
-        let parts = parts(args.bytes(1), args.bytes(0), -1);
+        let parts = split(args.bytes(1), args.bytes(0), -1)?;
         Ok(parts.into_iter().map(Str::from).collect::<List>().into())
     });
     all.add("join", &[TEXT, ANY], |cx, args| {
+        limits::check_printed(cx, args.all())?;
         let texts = texts(args.get(1));
         let mut out = Vec::new();
         for (at, item) in texts.items().iter().enumerate() {
@@ -354,6 +372,7 @@ fn splitting(all: &mut Functions) {
                 out.extend_from_slice(args.bytes(0));
             }
             out.extend(text(item));
+            cx.check_size(out.len())?;
         }
         charged_string(cx, out)
     });

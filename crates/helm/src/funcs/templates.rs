@@ -35,6 +35,8 @@ pub struct Rendering {
     pub(crate) looked_up: Cell<bool>,
     /// Whether to use the placeholders and clock of a second run.
     pub again: bool,
+    /// Whether to use the system's random source and clock instead of placeholders.
+    pub(crate) system_entropy: bool,
     included: RefCell<HashMap<String, usize>>,
     /// The `fromYaml` cache.
     pub(super) read: YamlCache,
@@ -111,9 +113,16 @@ fn include(cx: &mut Context<'_>, name: &str, dot: Value) -> FuncResult {
 
 fn tpl(cx: &mut Context<'_>, text: &[u8], dot: Value) -> FuncResult {
     // Fast path: a string without actions needs no parsing.
-    if memchr::memmem::find(text, b"{{").is_none() {
+    let actions = memchr::memmem::find_iter(text, b"{{").count();
+    if actions == 0 {
         return Ok(Value::String(without_no_value(text)));
     }
+    // Each level of a recursion retains its source and syntax tree.
+    let parsed_size = 4 * text.len() + 256 * actions;
+    cx.with_memory(parsed_size, |cx| parse_and_execute(cx, text, dot))
+}
+
+fn parse_and_execute(cx: &mut Context<'_>, text: &[u8], dot: Value) -> FuncResult {
     let quoted = || gostd::strconv::quote(text);
     let strict = cx.host::<Rendering>().is_some_and(|host| host.strict);
     let missing_key = match strict {

@@ -7,7 +7,7 @@ use gotmpl::value::types::{ANY_MAP, ANY_SLICE, MapType, SliceType};
 use gotmpl::value::{List, Map, Str, Type};
 use gotmpl::{Failure, Functions, Value};
 
-use super::{ANY, TEXT, charged_string, kind};
+use super::{ANY, TEXT, charged_string, kind, limits};
 
 /// Maximum nesting depth.
 const MAX_DEPTH: usize = 200;
@@ -17,6 +17,7 @@ static TABLES: SliceType = SliceType::of("[]map[string]interface {}", Type::Map(
 
 pub(super) fn add(all: &mut Functions) {
     all.add("toToml", &[ANY], |cx, args| {
+        limits::check_expanded(cx, args.get(0))?;
         let text = match write(args.get(0)) {
             Err(EncodeError::Library(message)) => message,
             other => other?,
@@ -24,10 +25,12 @@ pub(super) fn add(all: &mut Functions) {
         charged_string(cx, text)
     });
     all.add("mustToToml", &[ANY], |cx, args| {
+        limits::check_expanded(cx, args.get(0))?;
         let text = write(args.get(0))?;
         charged_string(cx, text)
     });
     all.add("fromToml", &[TEXT], |_, args| {
+        limits::check_encoded(args.bytes(0))?;
         let map = Map::new(&ANY_MAP);
         let text = args.text(0);
         match text.parse::<toml::Table>() {

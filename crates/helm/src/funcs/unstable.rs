@@ -1,5 +1,5 @@
 //! Functions that depend on randomness, the clock or the network. They return deterministic
-//! placeholders.
+//! placeholders unless the system's random source is enabled.
 
 use std::cell::RefCell;
 
@@ -8,7 +8,7 @@ use gotmpl::value::types::ANY_MAP;
 use gotmpl::value::{Map, Str, Type};
 use gotmpl::{Context, Failure, Functions, Site, Value};
 
-use super::{Rendering, TEXT, charged_string};
+use super::{Rendering, TEXT, charged_string, entropy, limits};
 
 /// A log of calls to nondeterministic functions.
 #[derive(Debug, Default)]
@@ -48,19 +48,24 @@ pub(super) fn call_site(cx: &Context<'_>) -> String {
     }
 }
 
-fn is_again(cx: &Context<'_>) -> bool {
+/// Whether this is the second run, whose placeholders differ from those of the first.
+pub(super) fn is_again(cx: &Context<'_>) -> bool {
     cx.host::<Rendering>().is_some_and(|host| host.again)
 }
 
-/// Returns the fixed render time, the start of 2025. In a second run, the day, hour, minute and
-/// second all differ.
+/// Returns the current time. Its placeholder is the start of 2025; in a second run, the day,
+/// hour, minute and second all differ.
 pub(super) fn now(cx: &mut Context<'_>) -> Time {
     record(cx, "now");
+    if entropy::is_enabled(cx) {
+        let now = jiff::Timestamp::now();
+        return Time::from_unix(now.as_second(), 0).add(now.subsec_nanosecond().into());
+    }
     let later = if is_again(cx) { 1_000_000 } else { 0 };
     Time::from_unix(1_735_689_600 + later, 0)
 }
 
-/// Returns characters from `alphabet`, seeded by the call site.
+/// Returns characters from `alphabet`. Placeholders are seeded by the call site.
 fn letters(
     cx: &mut Context<'_>,
     name: &'static str,
@@ -70,6 +75,9 @@ fn letters(
     record(cx, name);
     let count = usize::try_from(count).unwrap_or_default();
     cx.charge(count)?;
+    if entropy::is_enabled(cx) {
+        return entropy::letters(alphabet, count);
+    }
     let site = cx.site();
     let mut state = 0xcbf2_9ce4_8422_2325u64 ^ u64::from(is_again(cx));
     let uniform = cx.host::<Rendering>().is_some_and(|host| host.uniform);
@@ -90,11 +98,18 @@ fn letters(
 const ALPHA: &[u8] = b"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
 const ALPHANUMERIC: &[u8] = b"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789";
 
+/// Returns `range` as an alphabet. Placeholders are alphanumeric, so that they never break YAML.
+fn byte_range(cx: &Context<'_>, range: std::ops::RangeInclusive<u8>) -> Vec<u8> {
+    match entropy::is_enabled(cx) {
+        true => range.collect(),
+        false => ALPHANUMERIC.to_vec(),
+    }
+}
+
 pub(super) fn add(all: &mut Functions) {
-    let words: [(&'static str, &'static [u8]); 4] = [
+    let words: [(&'static str, &'static [u8]); 3] = [
         ("randAlphaNum", ALPHANUMERIC),
         ("randAlpha", ALPHA),
-        ("randAscii", ALPHANUMERIC),
         ("randNumeric", b"0123456789"),
     ];
     for (name, alphabet) in words {
@@ -103,15 +118,25 @@ pub(super) fn add(all: &mut Functions) {
             charged_string(cx, text)
         });
     }
+    all.add("randAscii", &[Type::INT], |cx, args| {
+        let text = letters(cx, "randAscii", &byte_range(cx, b' '..=b'~'), args.int(0))?;
+        charged_string(cx, text)
+    });
     all.add("randBytes", &[Type::INT], |cx, args| {
         use base64::Engine as _;
-        let bytes = letters(cx, "randBytes", ALPHANUMERIC, args.int(0))?;
+        let bytes = letters(cx, "randBytes", &byte_range(cx, 0..=u8::MAX), args.int(0))?;
         charged_string(cx, base64::engine::general_purpose::STANDARD.encode(bytes))
     });
     all.add("randInt", &[Type::INT, Type::INT], |cx, args| {
         record(cx, "randInt");
-        match args.int(0) < args.int(1) {
-            true => Ok(Value::int(args.int(0))),
+        let (min, max) = (args.int(0), args.int(1));
+        match min < max {
+            true if entropy::is_enabled(cx) => {
+                let offset = entropy::below(max.abs_diff(min))?;
+                Ok(Value::int(min.wrapping_add_unsigned(offset)))
+            }
+            true if is_again(cx) => Ok(Value::int(min + i64::from(min + 1 < max))),
+            true => Ok(Value::int(min)),
             false => Err("invalid argument to Intn".into()),
         }
     });
@@ -119,8 +144,12 @@ pub(super) fn add(all: &mut Functions) {
         let digits = letters(cx, "uuidv4", b"0123456789abcdef", 30)?;
         let text = String::from_utf8_lossy(&digits).into_owned();
         let part = |from: usize, to: usize| text.get(from..to).unwrap_or_default().to_owned();
+        let variant = match entropy::is_enabled(cx) {
+            true => 8 + entropy::below(4)?,
+            false => 0xa,
+        };
         let text = format!(
-            "{}-{}-4{}-a{}-{}",
+            "{}-{}-4{}-{variant:x}{}-{}",
             part(0, 8),
             part(8, 12),
             part(12, 15),
@@ -131,7 +160,14 @@ pub(super) fn add(all: &mut Functions) {
     });
     all.add("shuffle", &[TEXT], |cx, args| {
         record(cx, "shuffle");
-        Ok(Value::String(args.string(0)))
+        limits::check_count(args.bytes(0).len())?;
+        let mut characters: Vec<char> = args.text(0).chars().collect();
+        if entropy::is_enabled(cx) {
+            entropy::shuffle(&mut characters)?;
+        } else if is_again(cx) && !characters.is_empty() {
+            characters.rotate_left(1);
+        }
+        charged_string(cx, String::from_iter(characters))
     });
     all.add("getHostByName", &[TEXT], |_, _| {
         Ok(Value::String(Str::EMPTY))

@@ -6,11 +6,21 @@ use crate::data::Data;
 use crate::given::merge_into;
 use crate::tree::data;
 
+/// Maximum size of the parsed documents of a values file, in MiB.
+const MAX_PARSED_MIB: usize = 128;
+
 /// Parses default values. Later documents override earlier ones.
 pub(super) fn read(text: &[u8]) -> Result<Data, String> {
     let mut merged = Data::map();
+    let mut size = 0;
     for document in documents(text)? {
         let node = parse(&document).map_err(|e| format!("cannot unmarshal yaml document: {e}"))?;
+        size += node.size();
+        if size > MAX_PARSED_MIB << 20 {
+            return Err(format!(
+                "the file exceeds the limit of {MAX_PARSED_MIB} MiB in memory"
+            ));
+        }
         let kind = match &node.tag {
             _ if node.is_map() || node.is_null() => None,
             _ if node.is_seq() => Some("array"),

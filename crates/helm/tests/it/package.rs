@@ -167,7 +167,7 @@ fn hostile_templates_end_with_an_error() {
     let endless = "{{ range until 100000 }}{{ range until 100000 }}{{ end }}{{ end }}";
     assert!(render_template(endless).unwrap_err().contains("steps"));
     let large = "{{ range until 100 }}{{ repeat 1000000 \"x\" }}{{ end }}";
-    assert!(render_template(large).unwrap_err().contains("bytes"));
+    assert!(render_template(large).unwrap_err().contains("32 MiB"));
 }
 
 #[test]

@@ -7,17 +7,30 @@ use yaml::{Node, Value};
 use super::path::integer;
 use super::printed::printed;
 use super::scalar::string;
+use crate::budget::Budget;
 use crate::error::Error;
 use crate::resource::Resource;
 
 /// Applies operations to an object. As upstream, numbers are rounded to 64-bit floats and
 /// annotations become strings. Fails on a missing path, a failed test or a malformed operation.
 pub fn apply(object: &mut Resource, operations: &[Node]) -> Result<(), Error> {
+    apply_within(&Budget::default(), object, operations)
+}
+
+/// Like [`apply`], and charges the added values to the budget of a build.
+pub(crate) fn apply_within(
+    budget: &Budget,
+    object: &mut Resource,
+    operations: &[Node],
+) -> Result<(), Error> {
     let json = |e: yaml::Error| Error::new(eco_format!("{e}")).at(e.span);
     let mut document = yaml::canonical(object.node()).map_err(json)?;
     for operation in operations {
+        if let Some(value) = operation.get("value") {
+            budget.add(value.size(), 1, operation.span)?;
+        }
         Operation::read(operation)
-            .apply(&mut document)
+            .apply(&mut document, budget)
             .map_err(|error| error.at(operation.span))?;
     }
     if !document.is_map() {
@@ -88,14 +101,14 @@ impl<'o> Operation<'o> {
             .ok_or_else(|| missing(eco_format!("{operation} operation failed to decode from")))
     }
 
-    fn apply(&self, document: &mut Node) -> Result<(), Error> {
+    fn apply(&self, document: &mut Node, budget: &Budget) -> Result<(), Error> {
         match self.text("op").unwrap_or("unknown") {
             "add" => self.add(document),
             "remove" => self.remove(document),
             "replace" => self.replace(document),
             "move" => self.transfer(document),
             "test" => self.test(document),
-            "copy" => self.copy(document),
+            "copy" => self.copy(document, budget),
             other => Err(Error::new(eco_format!("Unexpected kind: {other}"))),
         }
     }
@@ -169,7 +182,7 @@ impl<'o> Operation<'o> {
             .map_err(|e| e.during(eco_format!("error in move for path: '{path}'")))
     }
 
-    fn copy(&self, document: &mut Node) -> Result<(), Error> {
+    fn copy(&self, document: &mut Node, budget: &Budget) -> Result<(), Error> {
         let from = self.from("copy")?;
         let (container, key) = find(document, from).ok_or_else(|| {
             missing(eco_format!(
@@ -180,6 +193,7 @@ impl<'o> Operation<'o> {
             .map_err(|e| e.during(eco_format!("error in copy for from: '{from}'")))?
             .cloned()
             .unwrap_or_else(Node::null);
+        budget.copy(&value, self.node.span)?;
         let path = self.path("copy")?;
         let (container, key) = find(document, path).ok_or_else(|| {
             missing(eco_format!(

@@ -10,6 +10,7 @@ use self::matcher::each_match;
 use super::kind::Kind;
 use super::path::{lookup, split_dotted};
 use super::scalar::{untyped, with_text};
+use crate::budget::Budget;
 use crate::error::Error;
 use crate::id::ResId;
 use crate::kustomization::{FieldOptions, Replacement, ReplacementFrom, ReplacementTarget};
@@ -19,12 +20,21 @@ use crate::resource::{Resource, is_empty};
 /// Runs replacements one after the other. Fails when a source is not exactly one
 /// object with the field, and when a target lacks a field that is not created.
 pub fn replace_all(map: &mut ResMap, replacements: &[Replacement]) -> Result<(), Error> {
-    replacements
-        .iter()
-        .try_for_each(|replacement| replace(map, replacement))
+    replace_within(map, replacements, &Budget::default())
 }
 
-fn replace(map: &mut ResMap, replacement: &Replacement) -> Result<(), Error> {
+/// Like [`replace_all`], and charges the copies to the budget of a build.
+pub(crate) fn replace_within(
+    map: &mut ResMap,
+    replacements: &[Replacement],
+    budget: &Budget,
+) -> Result<(), Error> {
+    replacements
+        .iter()
+        .try_for_each(|replacement| replace(map, replacement, budget))
+}
+
+fn replace(map: &mut ResMap, replacement: &Replacement, budget: &Budget) -> Result<(), Error> {
     let Replacement {
         source,
         source_value,
@@ -48,7 +58,11 @@ fn replace(map: &mut ResMap, replacement: &Replacement) -> Result<(), Error> {
         (Some(source), None) => read(map, source)?,
         (None, None) => return Ok(()),
     };
-    let mut copied = Copied { value, from: None };
+    let mut copied = Copied {
+        value,
+        from: None,
+        budget,
+    };
     if let Some(source) = source {
         copied.track(map, source);
     }
@@ -59,13 +73,14 @@ fn replace(map: &mut ResMap, replacement: &Replacement) -> Result<(), Error> {
 
 /// The value being copied. Upstream reads the live source node, so if the source is also a
 /// target, later targets receive the updated value.
-struct Copied {
+struct Copied<'a> {
+    budget: &'a Budget,
     value: Node,
     /// Index and path of the source, unless a part of its text is copied.
     from: Option<(usize, Vec<EcoString>)>,
 }
 
-impl Copied {
+impl Copied<'_> {
     fn track(&mut self, map: &ResMap, source: &ReplacementFrom) {
         let options = source.options.as_ref();
         if options.is_some_and(|options| !options.delimiter.is_empty()) {
@@ -178,7 +193,11 @@ fn describe(source: &ReplacementFrom) -> EcoString {
 }
 
 /// Writes a value into every object a target selects.
-fn write(map: &mut ResMap, target: &ReplacementTarget, copied: &mut Copied) -> Result<(), Error> {
+fn write(
+    map: &mut ResMap,
+    target: &ReplacementTarget,
+    copied: &mut Copied<'_>,
+) -> Result<(), Error> {
     let Some(select) = &target.select else {
         return Err(Error::new("target must specify resources to select"));
     };
@@ -219,7 +238,7 @@ fn write_fields(
     resource: &mut Resource,
     at: usize,
     target: &ReplacementTarget,
-    copied: &mut Copied,
+    copied: &mut Copied<'_>,
 ) -> Result<(), Error> {
     let default = [EcoString::from(Replacement::DEFAULT_FIELD)];
     let paths = match target.field_paths.as_slice() {
@@ -231,7 +250,7 @@ fn write_fields(
         let create = options
             .is_some_and(|options| options.create)
             .then(|| Kind::of(&copied.value));
-        write_field(resource.node_mut(), path, &copied.value, options, create)?;
+        write_field(resource.node_mut(), path, copied, options, create)?;
         resource.settle_links();
         copied.refresh(at, resource.node());
     }
@@ -241,13 +260,14 @@ fn write_fields(
 fn write_field(
     object: &mut Node,
     path: &EcoString,
-    value: &Node,
+    copied: &Copied<'_>,
     options: Option<&FieldOptions>,
     create: Option<Kind>,
 ) -> Result<(), Error> {
+    let Copied { value, budget, .. } = copied;
     let parts = split_dotted(path);
     if structured::write(object, &parts, value, create)? {
-        return Ok(());
+        return budget.copy(value, value.span);
     }
     let found = if create.is_some() {
         "find or create"
@@ -260,7 +280,10 @@ fn write_field(
     let visited = each_match(object, &parts, create, &mut |slot, fresh| {
         count += 1;
         if failed.is_none() {
-            failed = put(slot, value, options, fresh).err();
+            failed = budget
+                .copy(value, value.span)
+                .and_then(|()| put(slot, value, options, fresh))
+                .err();
         }
     });
     visited.map_err(|e| e.during(missing.clone()))?;

@@ -10,7 +10,8 @@ use super::line_numbers;
 use super::scanner::Scan;
 use super::tag::{explicit, implicit};
 use super::token::{Dialect, ScanError};
-use super::tree::too_deep;
+use super::tree::{too_deep, too_many_nodes};
+use crate::limits::{MAX_ALIASED_BYTES, NODE_BYTES, Totals};
 use crate::{Comments, Error, ErrorKind, FileId, Limits, Span, Style, Tag, Text};
 
 /// The content of a [`RawNode`]. Children are indices into [`RawDocument::nodes`].
@@ -64,12 +65,55 @@ impl RawDocument {
         self.nodes.get(index as usize)
     }
 
-    /// Rejects a document that exceeds the depth limit once aliases are expanded.
-    pub(crate) fn check_depth(&self, limits: &Limits) -> Result<(), Error> {
-        if self.depth <= limits.depth {
-            return Ok(());
+    /// Measures the document without expanding its aliases.
+    pub(crate) fn totals(&self) -> Totals {
+        // Nodes are in document order, so the size of a subtree is a difference of running sums.
+        let mut sums: Vec<usize> = Vec::with_capacity(self.nodes.len());
+        let (mut sum, mut aliased_bytes) = (0, 0);
+        for node in &self.nodes {
+            sums.push(sum);
+            sum += match &node.kind {
+                RawKind::Scalar(text) => NODE_BYTES + text.len(),
+                RawKind::Mapping(_) | RawKind::Sequence(_) => NODE_BYTES,
+                RawKind::Alias(_, target) => {
+                    let end = sums.get(self.last_descendant(*target) as usize + 1);
+                    let bounds = sums.get(*target as usize).zip(end);
+                    let size = bounds.map_or(NODE_BYTES, |(start, end)| end - start);
+                    aliased_bytes += size;
+                    size
+                }
+            };
+            if aliased_bytes > MAX_ALIASED_BYTES {
+                break;
+            }
         }
-        let span = self.node(self.root).map_or(Span::NONE, |root| root.span);
+        Totals {
+            nodes: self.nodes.len(),
+            aliased_bytes,
+        }
+    }
+
+    fn last_descendant(&self, mut index: u32) -> u32 {
+        while let Some(node) = self.node(index)
+            && let RawKind::Mapping(children) | RawKind::Sequence(children) = &node.kind
+            && let Some(last) = children.last()
+        {
+            index = *last;
+        }
+        index
+    }
+
+    /// Returns the span of the root.
+    pub(crate) fn span(&self) -> Span {
+        self.node(self.root).map_or(Span::NONE, |root| root.span)
+    }
+
+    /// Rejects a document that is too deep or too large once aliases are expanded.
+    pub(crate) fn check_limits(&self, limits: &Limits) -> Result<(), Error> {
+        let span = self.span();
+        if self.depth <= limits.depth {
+            return Totals::default().add(self.totals(), span, limits);
+        }
         let cause = format!("exceeded max depth of {}", limits.depth);
         Err(Error::new(ErrorKind::Limit, cause, span))
     }
@@ -130,13 +174,7 @@ impl RawSink {
     ) -> Scan<u32> {
         let index = u32::try_from(self.document.nodes.len()).unwrap_or(u32::MAX);
         if self.document.nodes.len() >= self.limits.nodes {
-            return Err(ScanError {
-                problem: format!("document has more than {} nodes", self.limits.nodes).into(),
-                context: None,
-                at: at.0,
-                scanner: true,
-                limit: true,
-            });
+            return Err(too_many_nodes(self.limits.nodes, at.0));
         }
         let written = properties.tag.as_deref();
         let tag = match (explicit(written), &kind) {

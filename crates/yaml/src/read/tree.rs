@@ -9,6 +9,7 @@ use super::grammar::{Properties, Sink};
 use super::scanner::Scan;
 use super::tag::{explicit, implicit};
 use super::token::ScanError;
+use crate::limits::{MAX_ALIASED_BYTES, Totals};
 use crate::{Comments, Entry, FileId, Limits, Node, Span, Style, Tag, Tagging, Text, Value};
 
 /// An open collection.
@@ -50,6 +51,7 @@ pub(crate) struct TreeSink<'a> {
     anchors: FxHashMap<&'a str, Option<Anchored>>,
     /// Nodes so far, shared ones counted each time.
     count: usize,
+    aliased_bytes: usize,
     pub indirect: bool,
     /// Whether the document has had no anchor, alias or tag.
     pub bare: bool,
@@ -65,6 +67,7 @@ impl<'a> TreeSink<'a> {
             open: Vec::new(),
             anchors: FxHashMap::default(),
             count: 0,
+            aliased_bytes: 0,
             indirect: false,
             bare: true,
         }
@@ -72,6 +75,14 @@ impl<'a> TreeSink<'a> {
 
     fn note(&mut self, properties: &Properties<'_>) {
         self.bare &= properties.anchor.is_none() && properties.tag.is_none();
+    }
+
+    /// Returns the measurements of the document so far.
+    pub(crate) fn totals(&self) -> Totals {
+        Totals {
+            nodes: self.count,
+            aliased_bytes: self.aliased_bytes,
+        }
     }
 
     /// The document, when it is complete.
@@ -127,6 +138,10 @@ impl<'a> TreeSink<'a> {
     fn push(&mut self, node: Node, size: usize, height: usize) -> Scan<()> {
         self.count = self.count.saturating_add(size);
         let depth = self.open.len() + height;
+        if self.count > self.limits.nodes && self.aliased_bytes == 0 {
+            let at = (node.span.start as usize).saturating_sub(self.base);
+            return Err(too_many_nodes(self.limits.nodes, at));
+        }
         if self.count > self.limits.nodes || depth > self.limits.depth {
             return Err(self.abort());
         }
@@ -256,6 +271,10 @@ impl<'a> Sink<'a> for TreeSink<'a> {
             return Err(self.abort());
         };
         let (node, size, height) = (anchored.node.clone(), anchored.size, anchored.height);
+        self.aliased_bytes = self.aliased_bytes.saturating_add(node.size());
+        if self.aliased_bytes > MAX_ALIASED_BYTES {
+            return Err(self.abort());
+        }
         self.settled(comments)?;
         self.push(node, size, height)
     }
@@ -289,6 +308,16 @@ pub(super) fn too_deep(depth: usize, at: usize) -> ScanError {
     ScanError {
         problem: format!("exceeded max depth of {depth}").into(),
         context: Some(at),
+        at,
+        scanner: true,
+        limit: true,
+    }
+}
+
+pub(super) fn too_many_nodes(max: usize, at: usize) -> ScanError {
+    ScanError {
+        problem: format!("document has more than {max} nodes").into(),
+        context: None,
         at,
         scanner: true,
         limit: true,

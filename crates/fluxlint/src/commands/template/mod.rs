@@ -79,7 +79,7 @@ fn template(args: &TemplateArgs) -> Result<(), TemplateError> {
         revision: 1,
         is_upgrade: args.is_upgrade,
     };
-    let package = Package::new(chart);
+    let package = Package::with_system_entropy(chart);
     let result = package.render(&Request {
         values: &values,
         release: &release,

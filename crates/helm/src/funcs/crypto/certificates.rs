@@ -1,4 +1,4 @@
-//! Sprig's certificate functions, with placeholder keys.
+//! Sprig's certificate functions.
 
 use std::any::Any;
 use std::net::IpAddr;
@@ -12,7 +12,8 @@ use sha1::{Digest, Sha1};
 
 use super::der::{self, Reader, bits, integer, sequence, value};
 use super::keys::{self, Key};
-use crate::funcs::{FuncResult, TEXT, unstable};
+use super::random_bytes;
+use crate::funcs::{FuncResult, TEXT, entropy, unstable};
 
 /// A PEM-encoded certificate and its key.
 struct Certificate {
@@ -87,21 +88,25 @@ struct CertificateSpec {
     is_ca: bool,
 }
 
-fn key_of(key_pem: Option<&str>) -> Result<Key, String> {
-    match key_pem {
-        Some(text) => Key::from_pem(text).map_err(|e| format!("parsing private key: {e}")),
-        None => keys::usual().ok_or_else(|| "error generating rsa key".to_owned()),
-    }
+/// Parses the given key, or else generates one.
+fn key_of(cx: &mut Context<'_>, key_pem: Option<&str>) -> Result<Key, Failure> {
+    let placeholder = match key_pem.filter(|_| !unstable::is_uniform(cx)) {
+        Some(text) => {
+            return Key::from_pem(text).map_err(|e| format!("parsing private key: {e}").into());
+        }
+        None if entropy::is_enabled(cx) => return keys::generate_rsa(cx, 2048),
+        // The second run only needs a different key, and this type is the fastest.
+        None if unstable::is_again(cx) => keys::ed25519(&random_bytes(cx, "key", 32)?),
+        None => keys::usual(),
+    };
+    placeholder.ok_or_else(|| "error generating rsa key".into())
 }
 
 fn begin(cx: &mut Context<'_>, function: &'static str) -> Result<Vec<u8>, Failure> {
     unstable::record(cx, function);
     // Charge the cost of signing to the step limit.
     cx.steps(20_000)?;
-    Ok(keys::expand(
-        &format!("serial {}", unstable::call_site(cx)),
-        15,
-    ))
+    random_bytes(cx, "serial", 15)
 }
 
 fn ca(
@@ -118,7 +123,7 @@ fn ca(
         days: args.int(1),
         is_ca: true,
     };
-    let key = key_of(key.filter(|_| !unstable::is_uniform(cx)))?;
+    let key = key_of(cx, key)?;
     finish(cx, wanted, &key, None)
 }
 
@@ -131,7 +136,7 @@ fn signed(
 ) -> FuncResult {
     let serial = begin(cx, function)?;
     let uniform = unstable::is_uniform(cx);
-    let key = key_of(key.filter(|_| !uniform))?;
+    let key = key_of(cx, key)?;
     let signer = ca.filter(|_| !uniform).map(Signer::of).transpose()?;
     let wanted = CertificateSpec {
         serial,
@@ -317,7 +322,11 @@ impl CertificateSpec {
         });
         let names: Vec<Vec<u8>> = hosts.chain(addresses).collect();
         if !names.is_empty() {
-            all.push(extension(OTHER_NAMES, false, &sequence(&names)));
+            all.push(extension(
+                OTHER_NAMES,
+                self.name.is_empty(),
+                &sequence(&names),
+            ));
         }
         all
     }

@@ -1,6 +1,6 @@
-//! Private keys: generating placeholders, parsing keys from values, and signing.
+//! Private keys: generation, placeholders, parsing and signing.
 //!
-//! RSA key generation is slow, so all call sites share fixed keys. They are not secret: their
+//! RSA key generation is slow, so all placeholders share fixed keys. They are not secret: their
 //! primes are hashes of strings in this file. The certificate key has 1024 bits instead of Go's
 //! 2048, so it signs ten times faster and no server accepts it as a real key.
 
@@ -8,6 +8,7 @@ use std::sync::LazyLock;
 
 use crypto_bigint::modular::{BoxedMontyForm, BoxedMontyParams};
 use crypto_bigint::{BoxedUint, ConcatenatingMul, Odd, Resize};
+use gotmpl::{Context, Failure};
 use p256::ecdsa;
 use rsa::PrivateKey;
 use rsa::signature::{SignatureEncoding, Signer};
@@ -15,6 +16,7 @@ use rsa::traits::{PrivateKeyParts, PublicKeyParts};
 use sha2::{Digest, Sha256, Sha512};
 
 use super::der::{self, Reader, bits, integer, sequence, value};
+use crate::funcs::entropy;
 
 const RSA: &[u8] = &[0x2a, 0x86, 0x48, 0x86, 0xf7, 0x0d, 0x01, 0x01, 0x01];
 const RSA_SHA256: &[u8] = &[0x2a, 0x86, 0x48, 0x86, 0xf7, 0x0d, 0x01, 0x01, 0x0b];
@@ -92,7 +94,36 @@ static RSA_4096: LazyLock<Option<Key>> = LazyLock::new(|| {
 static PEM_1024: LazyLock<Option<String>> =
     LazyLock::new(|| RSA_1024.as_ref().and_then(Key::to_pem));
 
-/// Returns the default certificate key.
+/// Generates an RSA key from the system's random source.
+pub(super) fn generate_rsa(cx: &mut Context<'_>, bits: usize) -> Result<Key, Failure> {
+    cx.steps(100 * bits as u64)?;
+    let key = PrivateKey::new(&mut getrandom::SysRng, bits)
+        .map_err(|e| format!("error generating rsa key: {e}"))?;
+    Ok(Key::Rsa(Box::new(key)))
+}
+
+/// Generates a PEM key of Sprig's size, or returns `None` for an unknown key type.
+pub(super) fn generate(cx: &mut Context<'_>, ty: &str) -> Result<Option<String>, Failure> {
+    Ok(match ty {
+        "" | "rsa" => generate_rsa(cx, 4096)?.to_pem(),
+        "dsa" => Some(dsa(&entropy::bytes(31)?)),
+        "ecdsa" => loop {
+            if let Ok(key) = ecdsa::SigningKey::from_slice(&entropy::bytes(32)?) {
+                break Key::Ec(Box::new(key)).to_pem();
+            }
+        },
+        "ed25519" => ed25519(&entropy::bytes(32)?).and_then(|key| key.to_pem()),
+        _ => None,
+    })
+}
+
+/// Derives an Ed25519 key from 32 bytes.
+pub(super) fn ed25519(seed: &[u8]) -> Option<Key> {
+    let key = ed25519_dalek::SigningKey::from_bytes(seed.try_into().ok()?);
+    Some(Key::Ed25519(Box::new(key)))
+}
+
+/// Returns the placeholder for a certificate key.
 pub(super) fn usual() -> Option<Key> {
     RSA_1024.clone()
 }
@@ -101,30 +132,26 @@ pub(super) fn usual() -> Option<Key> {
 pub(super) fn placeholder(ty: &str, call_site: &str) -> Option<String> {
     match ty {
         "" | "rsa" => RSA_4096.as_ref()?.to_pem(),
-        "dsa" => Some(der::pem("DSA PRIVATE KEY", &dsa(call_site))),
+        "dsa" => Some(dsa(&expand(call_site, 31))),
         "ecdsa" => {
             let mut attempts = (0..8).map(|at| expand(&format!("{call_site} {at}"), 32));
             let key = attempts.find_map(|secret| ecdsa::SigningKey::from_slice(&secret).ok());
             Key::Ec(Box::new(key?)).to_pem()
         }
-        "ed25519" => {
-            let seed = expand(call_site, 32).try_into().ok()?;
-            let key = ed25519_dalek::SigningKey::from_bytes(&seed);
-            Key::Ed25519(Box::new(key)).to_pem()
-        }
+        "ed25519" => ed25519(&expand(call_site, 32))?.to_pem(),
         _ => None,
     }
 }
 
-/// Generates a DSA key with `p = k * q + 1`.
-fn dsa(call_site: &str) -> Vec<u8> {
+/// Returns a PEM DSA key. All keys share the public domain parameters, with `p = k * q + 1`.
+fn dsa(secret: &[u8]) -> String {
     let q = number(&searched("dsa q", 32, 111));
     let k = number(&searched("dsa k", 224, 20));
     let one = BoxedUint::one();
     let p = q.concatenating_mul(&k).wrapping_add(&one);
-    let x = number(&expand(call_site, 31));
+    let x = number(secret);
     let Some(modulus) = Odd::new(p.clone()).into_option() else {
-        return Vec::new();
+        return String::new();
     };
     let params = BoxedMontyParams::new(modulus);
     let power = |base: &BoxedUint, exponent: &BoxedUint| {
@@ -136,7 +163,7 @@ fn dsa(call_site: &str) -> Vec<u8> {
     let numbers = [&p, &q, &g, &y, &x].map(|number| integer(&bytes_of(number)));
     let mut parts = vec![integer(&[0])];
     parts.extend(numbers);
-    sequence(&parts)
+    der::pem("DSA PRIVATE KEY", &sequence(&parts))
 }
 
 impl Key {
@@ -263,8 +290,9 @@ fn point(key: &ecdsa::SigningKey) -> Vec<u8> {
 }
 
 fn pkcs1(bytes: &[u8]) -> Option<Key> {
-    let [_, _, _, _, p, q] = Reader::inside(bytes)?.integers()?;
-    rsa(p.to_vec(), q.to_vec())
+    let [_, _, e, _, p, q] = Reader::inside(bytes)?.integers()?;
+    let key = PrivateKey::from_p_q(number(p), number(q), number(e)).ok()?;
+    Some(Key::Rsa(Box::new(key)))
 }
 
 fn sec1(bytes: &[u8], is_p256: bool) -> Option<Key> {
@@ -290,11 +318,7 @@ fn pkcs8(bytes: &[u8]) -> Option<Key> {
     match id {
         RSA => pkcs1(inner),
         EC => sec1(inner, algorithm.take(der::OID) == Some(P256)),
-        ED25519 => {
-            let seed = Reader::new(inner).take(der::OCTETS)?.try_into().ok()?;
-            let key = ed25519_dalek::SigningKey::from_bytes(seed);
-            Some(Key::Ed25519(Box::new(key)))
-        }
+        ED25519 => ed25519(Reader::new(inner).take(der::OCTETS)?),
         _ => Some(Key::Other),
     }
 }

@@ -1,14 +1,25 @@
-//! Keys, certificates and passwords. Random values are replaced by well-formed placeholders
-//! derived from the call site.
+//! Keys, certificates and passwords. Unless the system's random source is enabled, random values
+//! are well-formed placeholders derived from the call site.
 
 mod certificates;
 mod der;
 mod keys;
 mod passwords;
 
-use gotmpl::{Functions, Value};
+use gotmpl::{Context, Failure, Functions, Value};
 
-use super::{TEXT, charged_string, unstable};
+use super::{TEXT, charged_string, entropy, unstable};
+
+/// Returns random bytes, or a placeholder derived from `purpose` and the call site.
+fn random_bytes(cx: &Context<'_>, purpose: &str, count: usize) -> Result<Vec<u8>, Failure> {
+    match entropy::is_enabled(cx) {
+        true => entropy::bytes(count),
+        false => Ok(keys::expand(
+            &format!("{purpose} {}", unstable::call_site(cx)),
+            count,
+        )),
+    }
+}
 
 pub(super) fn add(all: &mut Functions) {
     all.add("genPrivateKey", &[TEXT], |cx, args| {
@@ -16,7 +27,13 @@ pub(super) fn add(all: &mut Functions) {
         unstable::record(cx, "genPrivateKey");
         cx.steps(20_000)?;
         let call_site = format!("key {}", unstable::call_site(cx));
-        match keys::placeholder(&ty, &call_site) {
+        let key = match ty.as_str() {
+            _ if entropy::is_enabled(cx) => keys::generate(cx, &ty)?,
+            // Any other RSA key reveals the values that depend on this call.
+            "" | "rsa" if unstable::is_again(cx) => keys::usual().and_then(|key| key.to_pem()),
+            _ => keys::placeholder(&ty, &call_site),
+        };
+        match key {
             Some(text) => charged_string(cx, text),
             None => Ok(Value::from(format!("Unknown type {ty}"))),
         }

@@ -10,19 +10,19 @@ use gotmpl::{Context, Failure, Functions, Value};
 use hmac::{Hmac, KeyInit, Mac};
 use sha2::Sha256;
 
-use super::keys::expand;
-use crate::funcs::{TEXT, charged_string, unstable};
+use super::random_bytes;
+use crate::funcs::{TEXT, charged_string, entropy, unstable};
 
 pub(super) fn add(all: &mut Functions) {
     all.add("bcrypt", &[TEXT], |cx, args| {
-        let text = hashed(cx, "bcrypt", args.bytes(0));
+        let text = hashed(cx, "bcrypt", args.bytes(0))?;
         charged_string(cx, text)
     });
     all.add("htpasswd", &[TEXT, TEXT], |cx, args| {
         let user = args.text(0);
         let text = match user.contains(':') {
             true => format!("invalid username: {user}"),
-            false => format!("{user}:{}", hashed(cx, "htpasswd", args.bytes(1))),
+            false => format!("{user}:{}", hashed(cx, "htpasswd", args.bytes(1))?),
         };
         charged_string(cx, text)
     });
@@ -54,18 +54,30 @@ pub(super) fn add(all: &mut Functions) {
     });
 }
 
-/// Returns a placeholder in bcrypt's format. A real hash would be slow and is never verified.
-fn hashed(cx: &mut Context<'_>, function: &'static str, password: &[u8]) -> String {
+/// Returns a bcrypt hash at Go's default cost. Hashing is slow, so a placeholder only has its format.
+fn hashed(
+    cx: &mut Context<'_>,
+    function: &'static str,
+    password: &[u8],
+) -> Result<String, Failure> {
     unstable::record(cx, function);
     if password.len() > 72 {
-        return "failed to encrypt string with bcrypt: bcrypt: password length exceeds 72 bytes"
-            .to_owned();
+        return Ok(
+            "failed to encrypt string with bcrypt: bcrypt: password length exceeds 72 bytes"
+                .to_owned(),
+        );
+    }
+    if entropy::is_enabled(cx) {
+        cx.steps(100_000)?;
+        let hash = bcrypt::hash_with_result(password, 10)
+            .map_err(|e| format!("failed to encrypt string with bcrypt: {e}"))?;
+        return Ok(hash.format_for_version(bcrypt::Version::TwoA));
     }
     const LETTERS: &[u8] = b"./ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789";
-    let bytes = expand(&format!("bcrypt {}", unstable::call_site(cx)), 53);
+    let bytes = random_bytes(cx, "bcrypt", 53)?;
     let letter = |byte: &u8| LETTERS.get(usize::from(byte % 64)).copied();
     let letters = bytes.iter().filter_map(letter).map(char::from);
-    format!("$2a$10${}", letters.collect::<String>())
+    Ok(format!("$2a$10${}", letters.collect::<String>()))
 }
 
 /// The character class for each letter of a pattern.
@@ -159,7 +171,7 @@ fn encrypt(cx: &mut Context<'_>, password: &[u8], text: &[u8]) -> Result<String,
         return Ok(String::new());
     }
     unstable::record(cx, "encryptAES");
-    let start = expand(&format!("iv {}", unstable::call_site(cx)), 16);
+    let start = random_bytes(cx, "iv", 16)?;
     let password = if unstable::is_uniform(cx) {
         b""
     } else {
