@@ -257,14 +257,18 @@ fn parts_of_a_passphrase_are_redacted() {
 
 #[test]
 fn a_public_name_inside_a_secret_stays_readable() {
-    let repo = repository(&inputs()[0], "CANARY", "db.project42.svc");
+    let repo = repository(
+        &inputs()[0],
+        "CANARY",
+        "db.project42.svc/${REGION42_TOKEN:-x}",
+    );
     repo.write(
         "cluster/a.yaml",
-        "{apiVersion: v1, kind: ConfigMap, metadata: {name: a, namespace: project42}}",
+        "{apiVersion: v1, kind: ConfigMap, metadata: {name: region42, namespace: project42}}",
     );
     let report = stdout(&repo, &["check", "-v"]);
     assert!(
-        report.contains("namespace `project42`") && !report.contains("db.project42"),
+        report.contains("ConfigMap `project42/region42`") && !report.contains("db.project42"),
         "{report}"
     );
 }

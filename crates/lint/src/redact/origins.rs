@@ -167,19 +167,25 @@ impl Secrets {
     }
 }
 
-/// Replaces variable references with line breaks, because findings must be able to name them.
+/// Replaces variable references with their defaults, because findings must be able to name them.
 /// A reference stays if it looks like a part of a generated password.
 fn without_variables(value: &str) -> String {
     let mut kept = String::new();
     for piece in value.split_inclusive('}') {
         let (before, reference) = piece.split_at(piece.rfind("${").unwrap_or(0));
-        let is_generated = reference.contains(char::is_lowercase) && words(reference).any(is_token);
-        kept.push_str(before);
-        kept.push_str(if is_variable(reference) && !is_generated {
-            "\n"
-        } else {
-            reference
-        });
+        let inner = reference
+            .strip_prefix("${")
+            .and_then(|rest| rest.strip_suffix('}'))
+            .unwrap_or_default();
+        let (name, default) = inner
+            .split_once(":-")
+            .or_else(|| inner.split_once(":="))
+            .unwrap_or((inner, ""));
+        let is_generated = name.contains(char::is_lowercase) && is_token(name);
+        match !name.is_empty() && name.chars().all(is_word_char) && !is_generated {
+            true => kept.extend([before, "\n", default, "\n"]),
+            false => kept.push_str(piece),
+        }
     }
     kept
 }
@@ -188,7 +194,7 @@ pub(super) fn is_word_char(c: char) -> bool {
     c.is_alphanumeric() || c == '_'
 }
 
-fn words(text: &str) -> impl Iterator<Item = &str> {
+pub(super) fn words(text: &str) -> impl Iterator<Item = &str> {
     text.split(|c| !is_word_char(c))
 }
 

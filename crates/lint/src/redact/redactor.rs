@@ -14,7 +14,7 @@ use rustc_hash::FxHashSet;
 use yaml::{FileId, SourceFile, SourceMap};
 
 use super::mask::{REDACTED, SecretMask, is_manifest};
-use super::origins::{Part, Secrets, is_token, is_word_char};
+use super::origins::{Part, Secrets, is_token, is_word_char, words};
 use super::{MIN_SECRET_LEN, redact_findings, url};
 use crate::{Finding, RULES, explain};
 
@@ -39,7 +39,7 @@ pub struct Redactor {
     scopes: Vec<Scope>,
     /// All substrings of secrets that have the length [`FRAGMENT_LEN`].
     fragments: FxHashSet<[u8; FRAGMENT_LEN]>,
-    /// The parts of secrets that are also used openly, and so are not truncated secrets.
+    /// Words that are used openly, and so are not truncated secrets.
     public_words: FxHashSet<String>,
     /// Whether the secrets exceed the matcher's capacity, so that all text is withheld.
     overflowed: bool,
@@ -117,6 +117,12 @@ impl Redactor {
             }
             redactor.scopes.push(scope);
         }
+        let paths = files.iter().filter(|file| !file.name.contains("://"));
+        redactor.public_words.extend(
+            paths
+                .flat_map(|file| words(&file.name))
+                .map(str::to_ascii_lowercase),
+        );
         redactor.matcher = Some(matcher);
         redactor
     }
