@@ -17,5 +17,5 @@ mod request;
 mod selector;
 
 pub use fields::pod_template;
-pub use request::{Namespace, Request};
+pub use request::{Namespace, Request, pluralize};
 pub use selector::{Match, match_labels};

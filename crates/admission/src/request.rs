@@ -212,7 +212,8 @@ impl<'a> Request<'a> {
     }
 }
 
-fn pluralize(kind: &str) -> String {
+/// Derives the conventional resource name from a kind.
+pub fn pluralize(kind: &str) -> String {
     let kind = kind.to_ascii_lowercase();
     match kind.strip_suffix('y') {
         Some(stem) if !stem.ends_with(['a', 'e', 'o', 'u']) => format!("{stem}ies"),

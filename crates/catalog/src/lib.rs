@@ -25,6 +25,7 @@ mod installers;
 mod lookup;
 mod operators;
 pub mod pods;
+pub mod runtime;
 mod types;
 
 pub use fields::named;

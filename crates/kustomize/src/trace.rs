@@ -1,7 +1,7 @@
 //! A record of the files and entries that a build used.
 
 use ecow::EcoString;
-use yaml::{FileId, Span};
+use yaml::{FileId, Node, Span};
 
 use crate::selector::Selector;
 use crate::transformer::Transformer;
@@ -16,6 +16,8 @@ pub struct Trace {
     pub json_patches: Vec<FileId>,
     /// The separators in UTF-16 files after which documents were ignored.
     pub ignored_documents: Vec<Span>,
+    /// The list of operations of each JSON patch that matched an object.
+    pub json_operations: Vec<Node>,
     /// Each application of an entry that may match nothing without failing the build.
     pub entries: Vec<EntryUse>,
 }
@@ -52,6 +54,9 @@ impl Trace {
             }
             Transformer::JsonPatch(step) => {
                 self.json_patches.push(step.operations.span.file);
+                if matched {
+                    self.json_operations.push(step.operations.clone());
+                }
                 (step.target.clone().map(EntryTarget::Patch), step.span)
             }
             _ => return,

@@ -24,17 +24,20 @@ mod types;
 pub use build::assemble::Options;
 pub use build::controllers::Controllers;
 pub use build::exports::Exports;
+pub use build::inventory::{Autoscaler, service_selector};
 pub use build::linked::Linked;
 pub use build::preexisting::Preexisting;
 pub use build::resolve::{Providers, Target};
 pub use catalog::Keys;
 pub use compat::*;
+pub use query::addresses::AddressUse;
 pub use query::contents::Port;
 pub use query::retry_budget::RetriesExhausted;
 pub use query::suspended::{SuspendedWait, WaitRelation};
 pub use query::timing::Inversion;
 pub use query::unordered::Unordered;
 pub use query::unused::UnusedExternal;
+pub use types::address::{ServiceAddress, service_addresses};
 pub use types::apply_policy::{ApplyPolicy, apply_policy, is_early, is_hook};
 pub use types::assumption::{Assumption, AssumptionBasis, ImportState, ProviderEvidence};
 pub use types::deadlock::{Break, Deadlock};
@@ -44,7 +47,12 @@ pub use types::export::{CrdExport, Export, ProducedBy};
 pub use types::fields::field_span;
 pub use types::hint::{Hint, HintTarget};
 pub use types::import::{Cause, Import, Strength};
+pub use types::inventory::{Deployed, is_literal, items_at};
 pub use types::resource::{ClusterResourceRef, ResourceRef};
+pub use types::runtime::{
+    AdmissionWindow, ApiRequest, Backend, BackendFault, Denial, HookConflict, Interception,
+    QuotaViolation, RuntimeAnalysis, Webhook, WindowOrder,
+};
 pub use types::suggest::{is_typo, nearest};
 pub use types::timing::{
     Contribution, FetchTrigger, Scenario, SourceLatency, TimeRange, Timeline, Timing, TimingQuery,

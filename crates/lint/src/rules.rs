@@ -61,8 +61,22 @@ rules! {
         "FL-O003" not_compared { compares_cluster: true },
     }
     runtime {
+        "FL-R003" positional_patch { grouping: Some(&GROUPING) },
+        "FL-R004" webhook_backend,
+        "FL-R007" module_skew,
+        "FL-R008" admission_window { grouping: Some(&GROUPING) },
+        "FL-R009" contested_field,
         "FL-R010" unstable_render,
+        "FL-R013" single_pod_gate,
         "FL-R015" values_reference,
+        "FL-R016" empty_selector,
+        "FL-R018" untracked_address,
+        "FL-R019" quota_without_requests,
+        "FL-R020" single_writer_rollout,
+        "FL-R021" contested_route,
+        "FL-R022" contested_address,
+        "FL-R023" hook_order,
+        "FL-R024" insufficient_rights,
     }
     substitution {
         "FL-S001" undefined_variable,

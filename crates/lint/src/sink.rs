@@ -101,6 +101,19 @@ impl<'a> Sink<'a> {
         }
     }
 
+    /// Starts a finding about an object, whose kind and name begin the key.
+    pub(crate) fn report_object(
+        &mut self,
+        object: link::Deployed<'_>,
+        message: impl Into<EcoString>,
+    ) -> FindingBuilder<'_, 'a> {
+        let identity = object.identity();
+        self.report([object.owner()], message)
+            .key(&identity.kind)
+            .key(identity)
+            .object(identity)
+    }
+
     pub(crate) fn into_findings(self) -> Vec<Finding> {
         self.findings
     }
@@ -257,6 +270,16 @@ impl FindingBuilder<'_, '_> {
             ..Member::default()
         });
         self
+    }
+
+    /// Downgrades an error to a warning, with a note, if there is a reason to doubt it.
+    pub(crate) fn doubt(self, reason: Option<&str>) -> Self {
+        let Some(reason) = reason else {
+            return self;
+        };
+        let lowered = self.finding.severity.min(Severity::Warning);
+        self.severity(lowered)
+            .detail(eco_format!("not certain: {reason}"))
     }
 
     /// Sets [`Finding::cause`].

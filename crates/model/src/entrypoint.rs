@@ -83,6 +83,10 @@ pub struct RenderedEntrypoint {
     pub flags: crate::ControllerFlags,
     /// Keys and entries that the builds accept and then ignore.
     pub ignored_inputs: Vec<crate::IgnoredInput>,
+    /// The JSON patches of this repository that the builds applied.
+    pub json_patches: Vec<crate::JsonPatch>,
+    /// The Go modules at the roots of the Git sources in the entrypoint's own cluster.
+    pub go_modules: BTreeMap<SourceKey, crate::GoModule>,
     /// Manifests that no entrypoint reaches and that are nearest to this one. Empty if only
     /// some entrypoints are rendered.
     pub unreached: Vec<Unreached>,

@@ -12,7 +12,9 @@ mod duration;
 mod durations;
 mod entrypoint;
 mod flags;
+mod go_module;
 mod ignored;
+mod json_patch;
 mod key;
 mod kind;
 mod object;
@@ -32,7 +34,9 @@ pub use entrypoint::{
     UnreachedFile,
 };
 pub use flags::{ControllerFlags, Flags};
+pub use go_module::GoModule;
 pub use ignored::{IgnoredInput, IgnoredReason};
+pub use json_patch::JsonPatch;
 pub use key::{ComponentId, ComponentKey, ObjectId};
 pub use kind::ComponentKind;
 pub use object::{Identity, Object, Template};

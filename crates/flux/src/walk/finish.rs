@@ -18,6 +18,7 @@ use crate::in_cluster::InCluster;
 use crate::values::ValuesSource;
 use crate::walk::component::Slot;
 use crate::walk::fixpoint::{ROOT, Walk, reachable, sources};
+use crate::walk::source_facts;
 
 impl Walk<'_> {
     /// Returns the rendered entrypoint. The root component is first, and the others are sorted
@@ -58,18 +59,22 @@ impl Walk<'_> {
             .collect();
         clear_cluster_scoped_namespaces(&mut components);
         crate::controllers::effects::apply(&self.flags, &mut components);
-        let usages = order
+        let usages: Vec<_> = order
             .iter()
-            .filter_map(|index| Some(self.slots.get(*index)?.usage.clone()));
+            .filter_map(|index| Some(self.slots.get(*index)?.usage.clone()))
+            .collect();
+        let json_patches = source_facts::json_patches(self.workspace, &usages);
         self.workspace
             .usage_log()
-            .insert(self.entrypoint.path.clone(), usages.collect());
+            .insert(self.entrypoint.path.clone(), usages);
         if let Some(root) = components.first_mut() {
             root.problems.extend(sources.unsupported_submodules());
         }
         RenderedEntrypoint {
             entrypoint: self.entrypoint.path.clone(),
             ignored_inputs: Vec::new(),
+            json_patches,
+            go_modules: source_facts::go_modules(&components, &mut sources),
             guessed: self.is_guessed(),
             given: self.preexisting(&components),
             sources: all_sources(&sources, &self.charts()),

@@ -13,6 +13,7 @@ mod limits;
 mod plan;
 mod resource_set;
 mod root;
+mod source_facts;
 mod undefined_source;
 mod versions;
 

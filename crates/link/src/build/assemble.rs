@@ -87,6 +87,8 @@ impl<'a> Linked<'a> {
             ranked,
             reconciled_objects,
             timing: OnceLock::new(),
+            inventory: OnceLock::new(),
+            runtime: Default::default(),
             hints: OnceLock::new(),
             untriggered: OnceLock::new(),
             children: children(world),
@@ -102,6 +104,7 @@ impl<'a> Linked<'a> {
             linked.graph = events::graph(&linked, GraphOptions::NECESSARY);
         }
         linked.assumptions = linked.list_assumptions();
+        linked.analyse_runtime();
         linked.firing = linked.graph.fire();
         linked.deadlocks = linked.find_deadlocks();
         linked

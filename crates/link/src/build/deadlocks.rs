@@ -364,7 +364,7 @@ fn effort(found: &Break) -> u8 {
         EdgeKind::Waits | EdgeKind::HealthCheck => 1,
         EdgeKind::Import | EdgeKind::Likely => 2,
         EdgeKind::AppliedBy | EdgeKind::Suspect => 3,
-        EdgeKind::Own | EdgeKind::Suspended | EdgeKind::Failed => 4,
+        EdgeKind::Own | EdgeKind::Suspended | EdgeKind::Failed | EdgeKind::Admission => 4,
     }
 }
 

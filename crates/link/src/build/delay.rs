@@ -210,14 +210,19 @@ impl Linked<'_> {
             _ if import.acting.is_some() => Delay::ZERO,
             Cause::HealthCheck => poll(),
             _ if self.is_triggered_by(import) => Delay::ZERO,
-            _ => Delay::up_to(match component.retry() {
-                Retry::Periodic { pause, .. } => pause,
-                // A release that Helm has stored is retried after the strategy's own pause.
-                Retry::Backoff {
-                    pause: Some(pause), ..
-                } => MAX_BACKOFF.max(self.world.flags.of(component).with_jitter(pause)),
-                _ => MAX_BACKOFF,
-            }),
+            _ => self.retry_pause(component),
         }
+    }
+
+    /// Returns the pause after a failed apply.
+    pub(crate) fn retry_pause(&self, component: &Component) -> Delay {
+        Delay::up_to(match component.retry() {
+            Retry::Periodic { pause, .. } => pause,
+            // A release that Helm has stored is retried after the strategy's own pause.
+            Retry::Backoff {
+                pause: Some(pause), ..
+            } => MAX_BACKOFF.max(self.world.flags.of(component).with_jitter(pause)),
+            _ => MAX_BACKOFF,
+        })
     }
 }

@@ -219,6 +219,9 @@ fn declared_clause(
         EdgeKind::Suspect => {
             eco_format!("`{provider}` could not be rendered and may create this resource")
         }
+        EdgeKind::Admission => eco_format!(
+            "`{consumer}` fails and retries until the admission webhook of `{provider}` answers"
+        ),
         EdgeKind::Suspended => eco_format!("`{consumer}` is suspended"),
         EdgeKind::Failed => eco_format!("`{consumer}` fails to build or apply"),
         EdgeKind::Own | EdgeKind::Import | EdgeKind::Likely => match phase {

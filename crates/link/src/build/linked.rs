@@ -13,8 +13,8 @@ use crate::build::controllers::Controllers;
 use crate::build::exports::Exports;
 use crate::build::preexisting::Preexisting;
 use crate::types::{
-    Assumption, ClusterResourceRef, Deadlock, Event, Hint, Import, Phase, ProviderEvidence, Reason,
-    Timing, apply_policy, object_id,
+    Assumption, ClusterResourceRef, Deadlock, Event, Hint, Import, Inventory, Phase,
+    ProviderEvidence, Reason, RuntimeAnalysis, Timing, apply_policy, object_id,
 };
 
 /// The dependency graph of a rendered entrypoint, with every import resolved.
@@ -31,6 +31,8 @@ pub struct Linked<'a> {
     pub given: Preexisting<'a>,
     /// The objects that the API server rejects, and other results of validation.
     pub validation: validation::Validation,
+    /// Webhooks, and the failures that arise between valid objects.
+    pub runtime: RuntimeAnalysis,
     /// The events and their prerequisites.
     pub graph: Graph<Event, Reason>,
     /// The events that can fire when starting from an empty cluster.
@@ -48,6 +50,7 @@ pub struct Linked<'a> {
     /// The objects that have an [`Event::Working`] event.
     pub(crate) reconciled_objects: FxHashSet<ObjectId>,
     pub(crate) timing: OnceLock<Option<Timing>>,
+    pub(crate) inventory: OnceLock<Inventory>,
     pub(crate) hints: OnceLock<Vec<Hint>>,
     pub(crate) untriggered: OnceLock<Vec<bool>>,
     pub(crate) children: Vec<Vec<usize>>,

@@ -1,6 +1,8 @@
 //! Construction of the graph. Start reading at [`assemble`].
 
+pub(crate) mod admission_window;
 pub(crate) mod assemble;
+pub(crate) mod authorization;
 pub(crate) mod certainty;
 pub(crate) mod controllers;
 pub(crate) mod deadlocks;
@@ -10,16 +12,21 @@ pub(crate) mod evidence;
 pub(crate) mod explain;
 pub(crate) mod exports;
 pub(crate) mod fail_fast;
+pub(crate) mod hook_order;
 pub(crate) mod imports;
+pub(crate) mod inventory;
 pub(crate) mod linked;
 pub(crate) mod namespaces;
 pub(crate) mod order;
 pub(crate) mod plausible;
 pub(crate) mod preexisting;
 pub(crate) mod prerequisites;
+pub(crate) mod quota;
 pub(crate) mod rbac;
 pub(crate) mod release;
 pub(crate) mod resolve;
+pub(crate) mod runtime;
 pub(crate) mod triggers;
 pub(crate) mod unrendered;
 pub(crate) mod waits;
+pub(crate) mod webhooks;

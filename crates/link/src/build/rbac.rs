@@ -28,6 +28,16 @@ pub(crate) struct Grant {
 }
 
 impl Grant {
+    fn manages_pods(&self) -> bool {
+        self.resources
+            .iter()
+            .any(|resource| match (self.group.as_str(), resource.as_str()) {
+                ("", "pods" | "*") => self.creates || self.writes,
+                ("apps", "deployments" | "statefulsets" | "daemonsets" | "*") => self.creates,
+                _ => false,
+            })
+    }
+
     /// Whether the rule allows writing the status of a kind, as its controller does.
     fn writes_status(&self, group: &str, plural: &str) -> bool {
         // A wildcard on the whole group does not imply a controller.
@@ -170,6 +180,12 @@ impl Permissions {
         found
     }
 
+    /// Returns the workloads that can create or relabel pods.
+    pub(crate) fn pod_managers(&self) -> impl Iterator<Item = &Workload> {
+        let workloads = self.by_cluster.values().flatten();
+        workloads.filter(|workload| workload.grants.iter().any(Grant::manages_pods))
+    }
+
     /// Returns the permissions of a component's workloads.
     pub(crate) fn grants(&self, component: &Component, at: usize) -> impl Iterator<Item = &Grant> {
         let workloads = self
@@ -264,6 +280,11 @@ fn grants(rule: &Node) -> Vec<Grant> {
             span: rule.span,
         })
         .collect()
+}
+
+/// Whether a role's rule allows creating or relabelling pods.
+pub(crate) fn manages_pods(rule: &Node) -> bool {
+    grants(rule).iter().any(Grant::manages_pods)
 }
 
 fn strings(node: &Node, key: &str) -> Vec<EcoString> {

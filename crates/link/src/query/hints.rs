@@ -7,7 +7,9 @@ use yaml::{Node, Span};
 
 use crate::build::linked::Linked;
 use crate::build::resolve::Providers;
-use crate::types::{Cause, ClusterResourceRef, Hint, HintTarget, ResourceRef, apply_policy};
+use crate::types::{
+    Cause, ClusterResourceRef, Hint, HintTarget, ResourceRef, apply_policy, service_addresses,
+};
 
 /// Maximum depth of the search for references.
 const MAX_DEPTH: usize = 32;
@@ -178,19 +180,14 @@ impl Reader<'_, '_> {
 
     /// Searches a string for in-cluster addresses of the form `name.namespace.svc`.
     fn address(&mut self, text: &str, span: Span) {
-        for (at, _) in text.match_indices(".svc") {
-            let is_label = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
-            let before = text.get(..at).unwrap_or_default();
-            let start = before
-                .rfind(|c| !is_label(c) && c != '.')
-                .map_or(0, |at| at + 1);
-            let mut labels = before.get(start..).unwrap_or_default().rsplit('.');
-            let (Some(namespace), Some(name)) = (labels.next(), labels.next()) else {
-                continue;
-            };
-            if !name.is_empty() && !namespace.is_empty() {
-                self.name("", "Service", name.into(), Some(namespace.into()), span);
-            }
+        for address in service_addresses(text) {
+            self.name(
+                "",
+                "Service",
+                address.name.into(),
+                Some(address.namespace.into()),
+                span,
+            );
         }
     }
 

@@ -1,5 +1,6 @@
 //! Queries on a finished graph.
 
+pub(crate) mod addresses;
 pub(crate) mod commit;
 pub(crate) mod contents;
 pub(crate) mod hints;

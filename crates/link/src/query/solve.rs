@@ -3,11 +3,12 @@
 use model::ComponentKind;
 use schedule::{Delay, End, Event as Node, Graph, Need, Pool, Producer, Task, Time, Times};
 
+use crate::build::admission_window;
 use crate::build::controllers;
 use crate::build::delay::{self, Attempts};
 use crate::build::linked::Linked;
 use crate::query::commit::{Commit, Effect};
-use crate::types::{EdgeKind, Event, Phase, Reason, Scenario, TimingQuery};
+use crate::types::{EdgeKind, Event, Phase, Reason, Scenario, TimingQuery, WindowOrder};
 
 /// The worker pools, innermost first. A Kustomization occupies a worker while it waits for its
 /// releases, which need workers of helm-controller.
@@ -66,6 +67,19 @@ impl Linked<'_> {
             let ready = plain.event(Event::Component(failed, Phase::Ready));
             plain.need(ready, Reason::new(EdgeKind::Failed, yaml::Span::NONE), []);
         }
+        // These applies may also precede the webhook, so they wait for it only in the worst case.
+        let has_windows = commit.is_none()
+            && query.scenario != Scenario::Restart
+            && !self.runtime.windows.is_empty();
+        let best = has_windows.then(|| plain.times(End::Best));
+        if has_windows {
+            admission_window::add_edges(
+                self.world,
+                &self.runtime.windows,
+                WindowOrder::Unordered,
+                &mut plain,
+            );
+        }
         let affected = match commit {
             Some(commit) => commit.affected(&plain),
             None => vec![true; self.world.components.len()],
@@ -97,7 +111,7 @@ impl Linked<'_> {
                 })
             };
             return SolvedGraph {
-                best: at(End::Best, 0),
+                best: best.unwrap_or_else(|| at(End::Best, 0)),
                 worst: at(End::Worst, fetched),
                 processes,
                 pools,

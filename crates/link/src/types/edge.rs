@@ -26,6 +26,8 @@ pub enum EdgeKind {
     Suspended,
     /// Flux fails to build the component, or validation finds an error in it.
     Failed,
+    /// A fail-closed webhook rejects the apply until its pods are ready.
+    Admission,
 }
 
 impl EdgeKind {

@@ -1,5 +1,6 @@
 //! Data types of the graph, and helpers that read a single object or component.
 
+pub(crate) mod address;
 pub(crate) mod apply_policy;
 pub(crate) mod assumption;
 pub(crate) mod deadlock;
@@ -9,11 +10,14 @@ pub(crate) mod export;
 pub(crate) mod fields;
 pub(crate) mod hint;
 pub(crate) mod import;
+pub(crate) mod inventory;
 pub(crate) mod keys;
 pub(crate) mod resource;
+pub(crate) mod runtime;
 pub(crate) mod suggest;
 pub(crate) mod timing;
 
+pub(crate) use address::*;
 pub(crate) use apply_policy::*;
 pub(crate) use assumption::*;
 pub(crate) use deadlock::*;
@@ -23,7 +27,9 @@ pub(crate) use export::*;
 pub(crate) use fields::*;
 pub(crate) use hint::*;
 pub(crate) use import::*;
+pub(crate) use inventory::*;
 pub(crate) use keys::*;
 pub(crate) use resource::*;
+pub(crate) use runtime::*;
 pub(crate) use suggest::*;
 pub(crate) use timing::*;

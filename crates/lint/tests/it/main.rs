@@ -10,4 +10,5 @@ mod imports;
 mod markdown;
 mod order;
 mod pages;
+mod runtime;
 mod suppression;

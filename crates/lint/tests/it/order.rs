@@ -170,6 +170,12 @@ fn shuffled(entrypoint: &RenderedEntrypoint, random: &mut Random) -> RenderedEnt
         .ignored_inputs
         .iter_mut()
         .flat_map(|input| &mut input.components)
+        .chain(
+            entrypoint
+                .json_patches
+                .iter_mut()
+                .map(|patch| &mut patch.component),
+        )
     {
         *id = model::ComponentId::new(to[id.index()]);
     }

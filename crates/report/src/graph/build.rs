@@ -62,7 +62,13 @@ impl<'a, 'b> Builder<'a, 'b> {
             return;
         };
         for (position, producer) in need.producers.iter().enumerate() {
-            let Some((from, _)) = component(producer.event) else {
+            let from = match producer.reason.why {
+                link::EdgeKind::Admission => {
+                    linked.graph.key(producer.event).and_then(Event::owner)
+                }
+                _ => component(producer.event).map(|(from, _)| from),
+            };
+            let Some(from) = from else {
                 continue;
             };
             let import = producer.reason.import;
@@ -73,6 +79,9 @@ impl<'a, 'b> Builder<'a, 'b> {
                     EdgeKind::DependsOn,
                     None,
                 ),
+                (link::EdgeKind::Admission, _) => {
+                    (from, EdgeKind::Needs, Some("admission webhook".into()))
+                }
                 (link::EdgeKind::AppliedBy, _) => (from, EdgeKind::Creates, None),
                 (link::EdgeKind::Waits | link::EdgeKind::HealthCheck, _) => {
                     (from, EdgeKind::Waits, None)

@@ -70,11 +70,12 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
     }
 }
 
-/// Whether a change breaks clients, as it does for a Secret or a webhook's CA bundle.
+/// Whether a change breaks clients, as it does for a Secret or a CA bundle.
 fn breaks_clients(object: &Identity) -> bool {
     match object.group.as_str() {
         "" => object.kind == "Secret",
         "admissionregistration.k8s.io" => object.kind.ends_with("WebhookConfiguration"),
+        "apiregistration.k8s.io" | "apiextensions.k8s.io" => true,
         _ => false,
     }
 }

@@ -1,0 +1,147 @@
+//! FL-R008: an object may be applied before the webhook that intercepts it answers.
+
+use ecow::{EcoString, eco_format};
+use link::{AdmissionWindow, Deployed, Linked, Phase, WindowOrder};
+
+use crate::grouping::Grouping;
+use crate::{Evidence, FindingKey, FindingSource, Rule, Severity, Sink, dependency, phrases};
+
+pub(crate) const RULE: Rule = Rule {
+    id: "FL-R008",
+    name: "admission-window",
+    severity: Severity::Warning,
+    evidence: Evidence::Authoritative,
+    question: FindingSource::Graph,
+    summary: "an object may be applied before the webhook that intercepts it answers",
+    check,
+};
+
+/// Groups findings by the component that serves the webhook, and by severity.
+pub(crate) const GROUPING: Grouping = Grouping {
+    group_by: |finding| {
+        Some(eco_format!(
+            "{} {:?}",
+            finding.components.get(1)?,
+            finding.severity
+        ))
+    },
+    key: |finding| FindingKey::new(finding.components.get(1)),
+    message: |number, finding| {
+        let server = finding
+            .components
+            .get(1)
+            .map(ToString::to_string)
+            .unwrap_or_default();
+        eco_format!("{number} components do not wait for the admission webhook of `{server}`")
+    },
+    help: Some(|first| eco_format!("{first}; the notes list the edit for each component")),
+    keeps_member_help: true,
+};
+
+fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
+    for window in &linked.runtime.windows {
+        // Other rules report components that are permanently blocked.
+        if let Some(object) = linked.deployed(window.interception.object)
+            && let Some(server) = linked.deployed(window.server)
+            && linked.reaches(object.owner(), Phase::Applied)
+            && linked.reaches(server.owner(), Phase::Applied)
+        {
+            report(linked, window, object, server, sink);
+        }
+    }
+}
+
+fn report(
+    linked: &Linked<'_>,
+    window: &AdmissionWindow,
+    object: Deployed<'_>,
+    server: Deployed<'_>,
+    sink: &mut Sink<'_>,
+) {
+    let (severity, consequence) = match window.order {
+        _ if !window.interception.is_certain => (
+            Severity::Info,
+            "whether it matches depends on labels or versions that are not in Git",
+        ),
+        WindowOrder::Before => (
+            Severity::Info,
+            "the first apply precedes the webhook, so only later ones can fail",
+        ),
+        WindowOrder::SameRelease => (
+            Severity::Warning,
+            "Helm creates both at once, so the installation fails (\"failed calling webhook\")",
+        ),
+        _ if object.component.retry_limit() == Some(0) => (
+            Severity::Warning,
+            "a rejected installation (\"failed calling webhook\") stalls, because the release has no retries",
+        ),
+        _ => (
+            Severity::Warning,
+            "until its pods are ready, the apply fails (\"failed calling webhook\") and is retried",
+        ),
+    };
+    let (name, other) = (linked.name(object.owner()), linked.name(server.owner()));
+    let message = eco_format!(
+        "`{name}` applies {} without waiting for the admission webhook of `{other}`",
+        phrases::object(object.identity())
+    );
+    let configuration = linked
+        .world
+        .object(window.configuration)
+        .map(|found| phrases::object(&found.identity))
+        .unwrap_or_default();
+    sink.report([object.owner(), server.owner()], message)
+        .key(name)
+        .key(server.identity())
+        .object(object.identity())
+        .severity(severity)
+        .rebuild_only(matches!(
+            window.order,
+            WindowOrder::After | WindowOrder::Unordered
+        ))
+        .at(object.span(&["kind"]))
+        .detail(eco_format!("{configuration} fails closed; {consequence}"))
+        .help(match window.order {
+            WindowOrder::Before => {
+                "run several replicas of the webhook, or exclude the object with a selector".into()
+            }
+            _ => help(linked, object, server),
+        })
+        .done();
+}
+
+fn help(linked: &Linked<'_>, object: Deployed<'_>, server: Deployed<'_>) -> EcoString {
+    let other = linked.name(server.owner());
+    let Some(mut edge) = dependency::between(linked, object.owner(), server.owner()) else {
+        return eco_format!(
+            "move the object to a component that depends on `{other}` being healthy"
+        );
+    };
+    let waits = |at: &usize| {
+        linked
+            .component(*at)
+            .is_some_and(|component| component.waits_for_all())
+    };
+    let lineage = linked.lineage(server.owner()).into_iter();
+    let mut edits: Vec<EcoString> = lineage
+        .take_while(|at| *at != edge.dependency)
+        .chain([edge.dependency])
+        .filter(|at| !waits(at))
+        .filter_map(|at| linked.component(at))
+        .map(|component| match component.waits_by_default() {
+            true => eco_format!("remove `install.disableWait` from `{}`", component.key),
+            false => eco_format!("set `wait: true` on `{}`", component.key),
+        })
+        .collect();
+    if !dependency::is_declared(linked, &edge) {
+        edge.must_wait = false;
+        edits.insert(0, dependency::help(linked, &edge));
+    }
+    match edits.is_empty() {
+        true => eco_format!(
+            "make the dependency require the health of {}",
+            phrases::object(server.identity())
+        ),
+        false => phrases::join(&edits),
+    }
+}

@@ -1,0 +1,160 @@
+//! FL-R016: a selector matches nothing that is rendered.
+
+use ecow::{EcoString, eco_format};
+use link::{Deployed, Linked, items_at, service_selector};
+use yaml::Node;
+
+use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases};
+
+pub(crate) const RULE: Rule = Rule {
+    id: "FL-R016",
+    name: "empty-selector",
+    severity: Severity::Warning,
+    evidence: Evidence::Heuristic,
+    question: FindingSource::Graph,
+    summary: "a selector matches nothing that is rendered",
+    check,
+};
+
+/// The kinds other than Service: group, kind, the selector's field in `spec`, and what it selects.
+const SELECTORS: [(&str, &str, &str, &str); 4] = [
+    ("networking.k8s.io", "NetworkPolicy", "podSelector", "Pod"),
+    ("policy", "PodDisruptionBudget", "selector", "Pod"),
+    ("monitoring.coreos.com", "PodMonitor", "selector", "Pod"),
+    (
+        "monitoring.coreos.com",
+        "ServiceMonitor",
+        "selector",
+        "Service",
+    ),
+];
+
+/// The labels of the built-in Service `default/kubernetes`.
+const API_SERVER_LABELS: [&str; 2] = ["component=apiserver", "provider=kubernetes"];
+
+fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
+    for service in linked.objects_of_kind("", "Service") {
+        if let Some(selector) = service_selector(service)
+            && !serves_webhook(linked, service)
+        {
+            check_selector(linked, service, &selector, "Pod", sink);
+        }
+    }
+    for (group, kind, field, target) in SELECTORS {
+        for object in linked.objects_of_kind(group, kind) {
+            if let Some(selector) = object.field(&["spec", field]) {
+                check_selector(linked, object, selector, target, sink);
+            }
+        }
+    }
+}
+
+/// Whether FL-R004 covers a Service.
+fn serves_webhook(linked: &Linked<'_>, service: Deployed<'_>) -> bool {
+    let service = link::ResourceRef::of(service.identity());
+    linked
+        .runtime
+        .webhooks
+        .iter()
+        .any(|webhook| webhook.fails_closed && webhook.service == service)
+}
+
+fn check_selector(
+    linked: &Linked<'_>,
+    object: Deployed<'_>,
+    selector: &Node,
+    target: &str,
+    sink: &mut Sink<'_>,
+) {
+    let (cluster, namespaces) = (object.cluster(), namespaces(linked, object));
+    let matches = |namespace: &&str| match target {
+        "Pod" => !linked.select_pods(cluster, namespace, selector).is_empty(),
+        _ => !linked
+            .select_services(cluster, namespace, selector)
+            .is_empty(),
+    };
+    let is_open = |namespace: &&str| {
+        namespace.is_empty()
+            || linked.has_pod_manager(cluster, namespace)
+            || linked.may_have_unrendered_workloads(cluster, namespace)
+    };
+    if namespaces.iter().any(matches)
+        || !object.component.is_rendered()
+        || namespaces.iter().any(is_open)
+    {
+        return;
+    }
+    let labels = describe(selector);
+    let selects_api_server = labels
+        .iter()
+        .all(|label| API_SERVER_LABELS.contains(&label.as_str()));
+    if labels.is_empty()
+        || selects_api_server
+        || labels.iter().any(|label| !link::is_literal(label))
+    {
+        return;
+    }
+    let message = eco_format!(
+        "{} selects no {target} with {}",
+        phrases::object(object.identity()),
+        phrases::list(&labels)
+    );
+    // Policies and monitors often anticipate pods that an operator in another namespace creates.
+    let anticipates = object.identity().kind != "Service"
+        && (labels
+            .iter()
+            .any(|label| label.contains("created-by") || label.contains("managed-by"))
+            || !namespaces
+                .iter()
+                .any(|namespace| linked.has_workloads(cluster, namespace)));
+    sink.report_object(object, message)
+        .severity(if anticipates {
+            Severity::Info
+        } else {
+            RULE.severity
+        })
+        .at(selector.span)
+        .help("correct the selector or the namespace, or remove the object")
+        .done();
+}
+
+fn namespaces<'a>(linked: &'a Linked<'_>, object: Deployed<'a>) -> Vec<&'a str> {
+    if object
+        .field(&["spec", "namespaceSelector", "any"])
+        .and_then(Node::as_bool)
+        == Some(true)
+    {
+        return linked.populated_namespaces(object.cluster());
+    }
+    match object.items(&["spec", "namespaceSelector", "matchNames"]) {
+        [] => vec![object.namespace()],
+        names => names.iter().filter_map(Node::as_str).collect(),
+    }
+}
+
+fn describe(selector: &Node) -> Vec<EcoString> {
+    let pairs = selector
+        .get("matchLabels")
+        .into_iter()
+        .flat_map(Node::entries);
+    let pairs =
+        pairs.filter_map(|pair| Some(eco_format!("{}={}", pair.key.text()?, pair.value.text()?)));
+    let expressions = items_at(selector, &["matchExpressions"])
+        .iter()
+        .filter_map(|expression| {
+            let values: Vec<&str> = items_at(expression, &["values"])
+                .iter()
+                .filter_map(Node::as_str)
+                .collect();
+            let (key, operator) = (
+                expression.str_at(&["key"])?,
+                expression.str_at(&["operator"])?,
+            );
+            Some(
+                format!("{key} {operator} {}", values.join(","))
+                    .trim_end()
+                    .into(),
+            )
+        });
+    pairs.chain(expressions).collect()
+}

@@ -1,0 +1,110 @@
+//! FL-R018: an in-cluster address names a Service that is missing or not ordered.
+
+use ecow::eco_format;
+use link::{AddressUse, Deployed, Linked, nearest};
+use rustc_hash::FxHashSet;
+
+use crate::{Evidence, FindingSource, Rule, Severity, Sink, dependency, phrases};
+
+pub(crate) const RULE: Rule = Rule {
+    id: "FL-R018",
+    name: "untracked-address",
+    severity: Severity::Info,
+    evidence: Evidence::Heuristic,
+    question: FindingSource::Graph,
+    summary: "an in-cluster address names a Service that is missing or not ordered",
+    check,
+};
+
+fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
+    let mut is_ordered = linked.ordering();
+    let mut seen = FxHashSet::default();
+    for found in linked.addresses() {
+        let (client, address) = (found.client, found.address);
+        // Another domain may belong to another cluster.
+        if !matches!(address.domain, "" | "cluster.local")
+            || !seen.insert((client.owner(), address.namespace, address.name))
+        {
+            continue;
+        }
+        // A ConfigMap that no pod can mount may contain the values of another cluster.
+        if !linked.has_workloads(client.cluster(), client.namespace()) {
+            continue;
+        }
+        match found.service {
+            Some(service) if !is_ordered(service.owner(), client.owner()) => {
+                report_unordered(linked, &found, service, sink)
+            }
+            None if !may_resolve(linked, &found) => report_missing(linked, &found, sink),
+            _ => {}
+        }
+    }
+}
+
+fn may_resolve(linked: &Linked<'_>, found: &AddressUse<'_>) -> bool {
+    let (cluster, namespace, name) = (
+        found.client.cluster(),
+        found.address.namespace,
+        found.address.name,
+    );
+    (namespace, name) == ("default", "kubernetes")
+        || linked.may_exist(cluster, "Service", namespace, name)
+        || linked.may_have_unrendered_workloads(cluster, namespace)
+}
+
+fn report_missing(linked: &Linked<'_>, found: &AddressUse<'_>, sink: &mut Sink<'_>) {
+    let (client, namespace, name) = (found.client, found.address.namespace, found.address.name);
+    let services = linked.exports.names(client.cluster(), "", "Service");
+    let elsewhere = services
+        .iter()
+        .find(|service| service.1 == name)
+        .map(|service| (name, service.0.as_str()));
+    let neighbours = services
+        .iter()
+        .filter(|service| service.0 == namespace)
+        .map(|service| service.1.as_str());
+    let help = match elsewhere.or_else(|| Some((nearest(name, neighbours)?, namespace))) {
+        Some((name, namespace)) => eco_format!("did you mean `{name}.{namespace}.svc`?"),
+        None => "correct or remove the address, or add the Service".into(),
+    };
+    let message = eco_format!(
+        "{} uses `{name}.{namespace}.svc`, but nothing creates that Service",
+        phrases::object(client.identity())
+    );
+    sink.report([client.owner()], message)
+        .key(linked.name(client.owner()))
+        .key(eco_format!("{namespace}/{name}"))
+        .object(client.identity())
+        .severity(Severity::Warning)
+        .at(found.span)
+        .help(help)
+        .done();
+}
+
+fn report_unordered(
+    linked: &Linked<'_>,
+    found: &AddressUse<'_>,
+    service: Deployed<'_>,
+    sink: &mut Sink<'_>,
+) {
+    let (client, server) = (found.client.owner(), service.owner());
+    let Some(edge) = dependency::between(linked, client, server) else {
+        return;
+    };
+    let (name, other) = (linked.name(client), linked.name(server));
+    let message = eco_format!(
+        "`{name}` uses the address of {}, but does not wait for `{other}`",
+        phrases::object(service.identity())
+    );
+    sink.report([client, server], message)
+        .key(name)
+        .key(other)
+        .key(service.identity())
+        .object(found.client.identity())
+        .at(found.span)
+        .help(eco_format!(
+            "if its pods cannot start without the Service, {}",
+            dependency::help(linked, &edge)
+        ))
+        .done();
+}

@@ -1,0 +1,69 @@
+//! FL-R004: nothing answers for an admission webhook or APIService.
+
+use ecow::eco_format;
+use link::{Backend, BackendFault, Linked};
+
+use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases};
+
+pub(crate) const RULE: Rule = Rule {
+    id: "FL-R004",
+    name: "webhook-backend",
+    severity: Severity::Error,
+    evidence: Evidence::Authoritative,
+    question: FindingSource::Graph,
+    summary: "nothing answers for an admission webhook or APIService",
+    check,
+};
+
+fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
+    for webhook in &linked.runtime.webhooks {
+        let (Backend::Unavailable { fault, is_certain }, Some(configuration)) =
+            (&webhook.backend, linked.deployed(webhook.configuration))
+        else {
+            continue;
+        };
+        let (problem, help) = match fault {
+            BackendFault::NoService => (
+                "nothing creates".into(),
+                "correct the name and namespace, or add the Service",
+            ),
+            BackendFault::NoPort(port) => (
+                eco_format!("has no port {port}"),
+                "set `service.port` to a port of the Service",
+            ),
+            BackendFault::NoPods => (
+                "selects no pods".into(),
+                "match the Service's selector to the labels of the pods",
+            ),
+            BackendFault::ScaledToZero => (
+                "has only workloads with zero replicas".into(),
+                "scale the workload up, or remove this object",
+            ),
+        };
+        let consequence = match (configuration.identity().kind.as_str(), webhook.fails_closed) {
+            ("APIService", _) => {
+                "discovery of the API fails, which also blocks the deletion of namespaces"
+            }
+            (_, true) => {
+                "the API server rejects every matching request (\"failed calling webhook\")"
+            }
+            (_, false) => "the webhook fails open, so the API server skips it",
+        };
+        let (name, service) = (phrases::object(configuration.identity()), &webhook.service);
+        sink.report_object(
+            configuration,
+            eco_format!("{name} calls {service}, which {problem}"),
+        )
+        .key(eco_format!("{service}"))
+        .severity(if webhook.fails_closed {
+            Severity::Error
+        } else {
+            Severity::Info
+        })
+        .at(webhook.span)
+        .detail(consequence)
+        .doubt((!is_certain).then_some("an operator or the platform may create the backend"))
+        .help(help)
+        .done();
+    }
+}
