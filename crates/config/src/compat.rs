@@ -1,14 +1,20 @@
 //! Deprecated aliases of renamed items.
 
 #[doc(hidden)]
-#[deprecated(note = "renamed to `UnimplementedKey`")]
-pub type Inert = crate::UnimplementedKey;
+#[deprecated(note = "every key has an effect")]
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Inert {
+    pub key: &'static str,
+    pub why: &'static str,
+    pub span: yaml::Span,
+}
 
 impl crate::Config {
     #[doc(hidden)]
-    #[deprecated(note = "renamed to `unimplemented_keys`")]
-    pub fn inert(&self) -> Vec<crate::UnimplementedKey> {
-        self.unimplemented_keys()
+    #[deprecated(note = "every key has an effect")]
+    #[allow(deprecated)]
+    pub fn inert(&self) -> Vec<Inert> {
+        Vec::new()
     }
 }
 

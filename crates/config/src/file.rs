@@ -8,7 +8,7 @@ use crate::decode::Decoder;
 use crate::rules::{is_rule, unknown_rule};
 use crate::{
     Assertion, Contracts, Controllers, Entrypoint, Error, Externals, Ignore, Images, RepoSource,
-    Rules, SourceSettings, Spanned, Timing, UnimplementedKey, Version,
+    Rules, SourceSettings, Spanned, Timing, Version,
 };
 
 /// The name of the configuration file in the repository root.
@@ -88,21 +88,8 @@ impl Config {
     }
 
     fn parse_file(text: &str, file: FileId) -> Result<Config, Error> {
-        let parsed = yaml::parse_with_duplicates(text, file, &yaml::Limits::default())
-            .map_err(|error| Error::new(error.cause.as_str()).at(error.span))?;
-        if let Some(duplicate) = parsed.duplicates.first() {
-            let error = Error::new(format!("duplicate key `{}`", duplicate.key));
-            return Err(error
-                .at(duplicate.again)
-                .with_help("remove or merge one of the entries"));
-        }
-        match parsed.documents.as_slice() {
-            [] => Ok(Config::default()),
-            [node] => Self::from_node(node),
-            [_, second, ..] => Err(Error::new("the file contains more than one document")
-                .at(second.span)
-                .with_help("remove the `---` separator and merge the documents")),
-        }
+        single_document(text, file)?
+            .map_or_else(|| Ok(Config::default()), |node| Self::from_node(&node))
     }
 
     /// Reads a configuration from a document.
@@ -151,9 +138,23 @@ impl Config {
         }
         Ok(())
     }
+}
 
-    /// Returns the keys that are set but have no effect yet, in source order.
-    pub fn unimplemented_keys(&self) -> Vec<UnimplementedKey> {
-        crate::unimplemented::find(self)
+/// Parses a file with at most one document and without duplicate keys.
+pub(crate) fn single_document(text: &str, file: FileId) -> Result<Option<Node>, Error> {
+    let parsed = yaml::parse_with_duplicates(text, file, &yaml::Limits::default())
+        .map_err(|error| Error::new(error.cause.as_str()).at(error.span))?;
+    if let Some(duplicate) = parsed.duplicates.first() {
+        let error = Error::new(format!("duplicate key `{}`", duplicate.key));
+        return Err(error
+            .at(duplicate.again)
+            .with_help("remove or merge one of the entries"));
+    }
+    match parsed.documents.as_slice() {
+        [] => Ok(None),
+        [node] => Ok(Some(node.clone())),
+        [_, second, ..] => Err(Error::new("the file contains more than one document")
+            .at(second.span)
+            .with_help("remove the `---` separator and merge the documents")),
     }
 }

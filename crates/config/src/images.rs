@@ -25,3 +25,27 @@ pub struct Images {
     #[serde(default)]
     pub platforms: Vec<Spanned<String>>,
 }
+
+impl Images {
+    /// Splits a platform into its OS, architecture and optional variant.
+    pub fn parse_platform(platform: &str) -> Option<(&str, &str, Option<&str>)> {
+        let mut parts = platform.split('/');
+        let (os, architecture, variant) = (parts.next()?, parts.next()?, parts.next());
+        let architecture = match architecture {
+            "x86_64" => "amd64",
+            "aarch64" => "arm64",
+            other => other,
+        };
+        let is_word = |part: &str| {
+            !part.is_empty()
+                && part
+                    .bytes()
+                    .all(|byte| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'_' | b'.'))
+        };
+        (parts.next().is_none() && platform.split('/').all(is_word)).then_some((
+            os,
+            architecture,
+            variant,
+        ))
+    }
+}

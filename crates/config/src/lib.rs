@@ -8,6 +8,7 @@
 //! editors, and the reference in `docs/configuration.md` is generated from that schema.
 
 mod compat;
+pub mod contract;
 mod controllers;
 mod decode;
 mod entrypoint;
@@ -24,7 +25,6 @@ mod sources;
 mod spanned;
 mod text;
 mod timing;
-mod unimplemented;
 mod values;
 
 #[allow(deprecated)]
@@ -46,5 +46,4 @@ pub use sources::{Mirror, Override, SourceKind, SourceSettings};
 pub use spanned::Spanned;
 pub use text::{decode_text, misplaced_whitespace};
 pub use timing::Timing;
-pub use unimplemented::UnimplementedKey;
 pub use values::{Date, Duration, Pattern, Version};

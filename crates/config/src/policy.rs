@@ -16,7 +16,7 @@ pub struct Assertion {
     #[serde(default, rename = "match")]
     #[schemars(rename = "match")]
     pub matches: Match,
-    /// The expression; `object` is the rendered object.
+    /// The expression. It can use `object`, `component` and `vars`.
     pub expr: Spanned<String>,
     /// The message to report when the expression is false.
     #[serde(default)]
@@ -24,7 +24,7 @@ pub struct Assertion {
     /// The severity of its findings. Default: `error`.
     #[serde(default)]
     pub severity: Option<Level>,
-    /// Whether to report an error if no object matches. Default: `false`.
+    /// Whether to report an error if no object of an entrypoint matches. Default: `false`.
     #[serde(default)]
     pub must_match: bool,
 }
@@ -34,7 +34,7 @@ pub struct Assertion {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Match {
-    /// API group.
+    /// API group, or `core`.
     #[serde(default)]
     pub group: Option<Pattern>,
     /// Kind.

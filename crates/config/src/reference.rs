@@ -8,7 +8,7 @@ use serde_json::Value;
 /// and a table of its keys.
 pub fn markdown() -> String {
     let schema = crate::json_schema();
-    let mut text = unimplemented_keys();
+    let mut text = String::new();
     section(&mut text, "Top-level keys", &schema);
     let mut todo = references(&schema);
     let mut done: Vec<String> = Vec::new();
@@ -23,16 +23,6 @@ pub fn markdown() -> String {
         }
         done.push(name);
     }
-    text
-}
-
-/// Lists the keys that have no effect yet.
-fn unimplemented_keys() -> String {
-    let mut text = String::from("These keys are accepted but have no effect in this version:\n\n");
-    for (key, why, _) in crate::unimplemented::KEYS {
-        let _ = writeln!(text, "* `{key}`: {why}");
-    }
-    text.push('\n');
     text
 }
 

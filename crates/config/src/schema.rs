@@ -7,9 +7,13 @@ use crate::Config;
 
 /// The JSON Schema (draft 2020-12) of `.fluxlint.yaml`.
 pub fn json_schema() -> Value {
+    generate::<Config>(crate::FILE_NAME)
+}
+
+pub(crate) fn generate<T: schemars::JsonSchema>(title: &str) -> Value {
     let generator = SchemaSettings::draft2020_12().into_generator();
-    let mut schema = generator.into_root_schema_for::<Config>();
-    schema.insert("title".into(), ".fluxlint.yaml".into());
+    let mut schema = generator.into_root_schema_for::<T>();
+    schema.insert("title".into(), title.into());
     let mut schema = schema.to_value();
     join_lines(&mut schema);
     schema

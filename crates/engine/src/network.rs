@@ -28,6 +28,27 @@ pub struct NetworkOptions {
     pub cancellation: Cancellation,
 }
 
+impl NetworkOptions {
+    /// Creates a fetcher for use without a project, or returns `None` if no cache directory is known.
+    pub fn fetcher(&self) -> Option<Fetcher> {
+        let directory = self
+            .cache_dir
+            .clone()
+            .or_else(source::cache::default_directory)?;
+        Some(Fetcher::new(self.fetcher_options(directory)))
+    }
+
+    fn fetcher_options(&self, directory: PathBuf) -> Options {
+        let mut options = Options::new(directory);
+        options.offline = self.offline;
+        options.refresh = self.refresh;
+        options.no_private_network = self.no_private_network;
+        options.progress = self.progress.clone();
+        options.stop = self.cancellation.clone();
+        options
+    }
+}
+
 /// Creates the fetcher of a run, or returns `None` if no cache directory is known.
 ///
 /// The fetcher touches neither disk nor network before its first lookup.
@@ -38,13 +59,8 @@ pub(crate) fn fetcher(project: &Project, network: &NetworkOptions) -> Option<Arc
         .clone()
         .or_else(|| Some(project.root()?.join(&configured?.value)))
         .or_else(source::cache::default_directory)?;
-    let mut options = Options::new(directory);
-    options.offline = network.offline;
-    options.refresh = network.refresh;
+    let mut options = network.fetcher_options(directory);
     options.instead = url_rewrites(project);
-    options.no_private_network = network.no_private_network;
-    options.progress = network.progress.clone();
-    options.stop = network.cancellation.clone();
     Some(Arc::new(Fetcher::new(options)))
 }
 

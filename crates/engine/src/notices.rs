@@ -16,7 +16,7 @@ pub(crate) struct UsedSuppressions {
     pub comments: Vec<(EcoString, u32)>,
 }
 
-/// Reports configuration keys without effect, and expired, unused or malformed suppressions.
+/// Reports expired, unused or malformed suppressions.
 ///
 /// A partial run reports no suppression as unused, because another entrypoint may need it.
 pub(crate) fn collect(
@@ -27,10 +27,6 @@ pub(crate) fn collect(
 ) -> Vec<Notice> {
     let config = snapshot.config();
     let is_complete = !snapshot.is_partial();
-    let keys = config.unimplemented_keys().into_iter().map(|inert| Notice {
-        message: format!("`{}` has no effect: {}", inert.key, inert.why).into(),
-        span: Some(inert.span),
-    });
     let ignores = config
         .ignore
         .iter()
@@ -64,5 +60,5 @@ pub(crate) fn collect(
         message: error.message,
         span: Some(error.span),
     });
-    keys.chain(ignores).chain(comments).collect()
+    ignores.chain(comments).collect()
 }

@@ -95,7 +95,12 @@ impl Project {
         if repository.worlds.is_empty() {
             return Err(no_entrypoint(self));
         }
-        let notices = schemas::load(self, fetcher.as_deref(), &mut repository.worlds)?;
+        let mut notices = schemas::load(self, fetcher.as_deref(), &mut repository.worlds)?;
+        notices.extend(crate::images::load(
+            self,
+            fetcher.as_deref(),
+            &mut repository,
+        ));
         let statistics = fetcher.map(|fetcher| fetcher.statistics());
         Ok(Snapshot::new(
             repository,

@@ -13,6 +13,11 @@ pub(crate) struct Usage {
     pub root_file: Option<FileId>,
     /// The contents and locations of the values documents in ConfigMaps.
     pub values: Vec<(EcoString, Span)>,
+    /// The variables of `postBuild`.
+    pub variables: Option<std::sync::Arc<model::VariableScope>>,
+    /// The chart with its enabled subcharts, until their contracts have been read.
+    pub chart_with_contracts: Option<helm::Chart>,
+    pub contracts: Vec<model::AttachedContract>,
 }
 
 /// The usage of each component, by entrypoint path.

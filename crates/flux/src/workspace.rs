@@ -2,8 +2,10 @@
 
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock};
 
+use config::contract::Contract;
 use ecow::{EcoString, eco_format};
 use kustomize::Documents;
+use model::AttachedContract;
 use model::SourceKey;
 use rustc_hash::FxHashMap;
 use vfs::{Backend, DirEntry, Error, Filtered, Kind, Subtree, Tree};
@@ -65,6 +67,9 @@ pub(crate) type ChartResult = Result<Arc<LoadedChart>, LoadError>;
 /// Charts by request. Each is loaded outside the map's lock.
 type Charts = FxHashMap<ChartRequest, Arc<OnceLock<ChartResult>>>;
 
+/// Parsed contracts by file name and content.
+type Contracts = FxHashMap<(EcoString, Arc<[u8]>), AttachedContract>;
+
 /// State shared by all entrypoints of a run.
 pub(crate) struct Workspace<'a> {
     pub settings: &'a Settings,
@@ -73,6 +78,7 @@ pub(crate) struct Workspace<'a> {
     repository: Tree,
     artifacts: Mutex<Artifacts>,
     charts: Mutex<Charts>,
+    contracts: Mutex<Contracts>,
     usage_log: Mutex<UsageLog>,
     overrides: Mutex<FxHashMap<usize, Arc<Documents>>>,
 }
@@ -86,6 +92,7 @@ impl<'a> Workspace<'a> {
             repository,
             artifacts: Mutex::default(),
             charts: Mutex::default(),
+            contracts: Mutex::default(),
             usage_log: Mutex::default(),
             overrides: Mutex::default(),
         }
@@ -110,6 +117,19 @@ impl<'a> Workspace<'a> {
     /// Whether the repository itself has a directory, ignored or not.
     pub fn has_directory(&self, path: &str) -> bool {
         self.repository.probe(path) == Some(Kind::Directory)
+    }
+
+    /// Parses and caches a contract.
+    pub fn contract(&self, name: EcoString, bytes: Arc<[u8]>) -> AttachedContract {
+        lock(&self.contracts)
+            .entry((name, bytes))
+            .or_insert_with_key(|(name, bytes)| {
+                AttachedContract::new(
+                    name.clone(),
+                    Contract::parse(name, bytes, &self.source_map).map(Arc::new),
+                )
+            })
+            .clone()
     }
 
     /// Reads a file of the repository, ignored or not.

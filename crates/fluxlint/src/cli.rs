@@ -5,12 +5,14 @@ use std::path::PathBuf;
 use clap::{Args, Parser, Subcommand, ValueEnum};
 use lint::Severity;
 
+mod contract;
 mod file;
 mod graph;
 mod network;
 mod template;
 mod validate;
 
+pub use contract::{ContractArgs, ContractCommand};
 pub use graph::{GraphArgs, GraphFormat};
 pub use network::{CacheArgs, CacheCommand, NetworkArgs, VendorArgs};
 pub use template::TemplateArgs;
@@ -63,6 +65,8 @@ pub enum Command {
     Version,
     /// Copy all charts and other remote sources into a directory, for offline use.
     Vendor(VendorArgs),
+    /// Attach a contract to an image, or read it.
+    Contract(ContractArgs),
     /// Manage the download cache.
     Cache(CacheArgs),
     /// Print the JSON Schema of `.fluxlint.yaml`.

@@ -72,6 +72,7 @@ fn run(cli: &Cli) -> Result<Outcome, Error> {
         Command::Rules(args) => commands::rules::list(args),
         Command::Version => commands::about::version(),
         Command::Vendor(args) => commands::vendor::run(args, quiet),
+        Command::Contract(args) => commands::contract::run(args, quiet),
         Command::Cache(args) => commands::cache::run(args),
         Command::Config(args) => commands::about::config(args),
         Command::Completions(args) => commands::about::completions(args),

@@ -162,6 +162,12 @@ impl<'b, 'a> Target<'b, 'a> {
         vars::attach(&mut accumulator.map, &file.vars)
             .and_then(|()| accumulator.vars.extend(&file.vars))
             .map_err(|e| e.during("merging vars"))?;
+        let files = accumulator
+            .map
+            .iter()
+            .map(|resource| resource.node().span.file);
+        let directory = self.loader.directory_use(files.collect());
+        self.build.trace.borrow_mut().directories.push(directory);
         Ok(accumulator)
     }
 

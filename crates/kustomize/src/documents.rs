@@ -27,7 +27,7 @@ pub struct Documents {
     tree: Tree,
     sources: Arc<SourceMap>,
     /// The prefix of file names in the source map.
-    prefix: EcoString,
+    pub(crate) prefix: EcoString,
     files: [Shard<EcoString, File>; SHARDS],
     inline: [Shard<(Span, EcoString), Inline>; SHARDS],
     remotes: Shard<(EcoString, EcoString), RemoteTree>,

@@ -51,7 +51,7 @@ pub use resmap::ResMap;
 pub use resource::Resource;
 pub use selector::Selector;
 pub use syntax::{objects, objects_of};
-pub use trace::{EntryTarget, EntryUse, Trace};
+pub use trace::{DirectoryUse, EntryTarget, EntryUse, Trace};
 
 /// Runs the example of the README.
 #[cfg(doctest)]

@@ -87,6 +87,17 @@ impl<'a> Loader<'a> {
         display(&self.current.root)
     }
 
+    /// Describes the current directory for the trace.
+    pub fn directory_use(&self, files: Vec<FileId>) -> crate::DirectoryUse {
+        let documents = self.documents();
+        crate::DirectoryUse {
+            tree: documents.tree().clone(),
+            prefix: documents.prefix.clone(),
+            path: self.current.root.clone(),
+            files,
+        }
+    }
+
     /// The documents it reads from.
     pub fn documents(&self) -> &Documents {
         self.current.documents.get()

@@ -20,6 +20,28 @@ pub struct Trace {
     pub json_operations: Vec<Node>,
     /// Each application of an entry that may match nothing without failing the build.
     pub entries: Vec<EntryUse>,
+    /// The directories that were built, bases first.
+    pub directories: Vec<DirectoryUse>,
+}
+
+/// One build of a kustomization directory.
+#[derive(Clone)]
+#[non_exhaustive]
+pub struct DirectoryUse {
+    /// The tree that contains it, which may be that of a remote base.
+    pub tree: vfs::Tree,
+    /// The prefix of the tree's file names in the source map.
+    pub prefix: EcoString,
+    /// The path in the tree.
+    pub path: EcoString,
+    /// The file of each resulting resource.
+    pub files: Vec<FileId>,
+}
+
+impl std::fmt::Debug for DirectoryUse {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "{}{}", self.prefix, self.path)
+    }
 }
 
 /// One application of a patch or image entry.

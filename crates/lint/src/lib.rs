@@ -3,10 +3,12 @@
 //! [`check()`] runs all [`RULES`] on one entrypoint. Each rule has a file with its [`Rule`]
 //! constant, a page ([`explain`]) and a line in `rules.rs`. Shared analysis is in `link`.
 
+mod assertion;
 mod cascade;
 mod cluster;
 mod comment;
 mod compat;
+mod container_contract;
 mod deadlock;
 mod dependency;
 mod diagnostics;

@@ -40,6 +40,14 @@ macro_rules! rules {
 }
 
 rules! {
+    assertions {
+        "FL-A001" assertion_failed,
+        "FL-A002" assertion_invalid,
+    }
+    contracts {
+        "FL-C001" contract_unmet,
+        "FL-C002" contract_invalid,
+    }
     graph {
         "FL-G001" dangling_reference,
         "FL-G002" bootstrap_deadlock,
@@ -120,6 +128,7 @@ rules! {
         "FL-X001" source_unavailable,
         "FL-X002" floating_ref,
         "FL-X003" render_gap,
+        "FL-X004" image_not_found,
         "FL-X005" remote_base,
     }
 }

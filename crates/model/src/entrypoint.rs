@@ -96,6 +96,12 @@ pub struct RenderedEntrypoint {
     pub versions: Versions,
     /// The community JSON Schemas of kinds without another schema, by their path in the catalog.
     pub community_schemas: BTreeMap<String, Arc<str>>,
+    /// The contracts of the components.
+    pub contracts: Vec<(ComponentId, crate::AttachedContract)>,
+    /// The variables of the components that run substitution.
+    pub variables: BTreeMap<ComponentId, Arc<crate::VariableScope>>,
+    /// The results of `images.verify`, by image as written in the manifests.
+    pub images: BTreeMap<EcoString, crate::ImageStatus>,
     /// Whether this is a set of plain manifests in one synthetic component, without a graph.
     pub standalone: bool,
     /// The resources that scripts and unapplied files define, strongest evidence first.

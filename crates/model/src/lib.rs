@@ -8,12 +8,14 @@ mod behaviour;
 mod bootstrap;
 mod compat;
 mod component;
+mod contract;
 mod duration;
 mod durations;
 mod entrypoint;
 mod flags;
 mod go_module;
 mod ignored;
+mod image;
 mod json_patch;
 mod key;
 mod kind;
@@ -21,12 +23,14 @@ mod object;
 mod problem;
 mod resource_set;
 mod spec;
+mod variables;
 mod versions;
 
 pub use behaviour::Retry;
 pub use bootstrap::{BootstrapFact, FactOrigin, Provision};
 pub use compat::*;
 pub use component::{Component, Rendered, State};
+pub use contract::AttachedContract;
 pub use duration::duration;
 pub use durations::{Durations, Measured};
 pub use entrypoint::{
@@ -36,6 +40,7 @@ pub use entrypoint::{
 pub use flags::{ControllerFlags, Flags};
 pub use go_module::GoModule;
 pub use ignored::{IgnoredInput, IgnoredReason};
+pub use image::{Container, ImageRef, ImageStatus};
 pub use json_patch::JsonPatch;
 pub use key::{ComponentId, ComponentKey, ObjectId};
 pub use kind::ComponentKind;
@@ -46,4 +51,5 @@ pub use spec::{
     Dependency, Duration, HealthExpression, HelmAction, HelmReleaseSpec, KustomizationSpec,
     Reference, Spec, SubstituteSource,
 };
+pub use variables::VariableScope;
 pub use versions::Versions;

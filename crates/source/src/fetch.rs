@@ -94,11 +94,13 @@ pub struct Fetcher {
     pub(crate) client: Arc<Client>,
     pub(crate) credentials: Credentials,
     pub(crate) instead: UrlRewrites,
-    /// Registry tokens by host and repository.
+    /// Registry tokens by host and scope.
     pub(crate) tokens: Mutex<HashMap<(EcoString, EcoString), Login>>,
     /// The base URL to use for each registry that may lack TLS.
     pub(crate) registries: Mutex<HashMap<RegistryKey, Arc<OnceLock<Url>>>>,
     pub(crate) indexes: Mutex<HashMap<(EcoString, Generation), IndexSlot>>,
+    /// The registries whose rate limit ended an image lookup.
+    pub(crate) rate_limited: Mutex<HashMap<EcoString, Error>>,
     /// The SSH command that the local Git configuration uses.
     pub(crate) ssh: OnceLock<String>,
     in_use: OnceLock<InUse>,
@@ -189,6 +191,7 @@ impl Fetcher {
             tokens: Mutex::default(),
             registries: Mutex::default(),
             indexes: Mutex::default(),
+            rate_limited: Mutex::default(),
             ssh: OnceLock::new(),
             in_use: OnceLock::new(),
             offline: options.offline,

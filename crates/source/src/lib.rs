@@ -25,7 +25,9 @@ mod listing;
 mod nearest;
 mod oci;
 mod oci_auth;
+mod oci_image;
 mod oci_manifest;
+mod oci_referrers;
 mod rewrite;
 mod timings;
 pub mod url;
@@ -43,6 +45,7 @@ pub use fetch::{Event, Fetcher, Options, Statistics};
 pub use git::{Checkout, Choose};
 pub use helm::{Index, IndexEntry};
 pub use nearest::nearest;
+pub use oci_referrers::AttachmentType;
 pub use rewrite::UrlRewrites;
 pub use timings::PhaseTimes;
 

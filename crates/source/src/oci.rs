@@ -22,7 +22,7 @@ use crate::url::{Url, redacted};
 use crate::{Error, lock, nearest};
 
 /// The maximum manifest size in bytes.
-const MAX_MANIFEST: u64 = 4 << 20;
+pub(crate) const MAX_MANIFEST: u64 = 4 << 20;
 /// The maximum layer size in bytes, equal to source-controller's extraction limit.
 const MAX_LAYER: u64 = 100 << 20;
 /// The maximum size of one page of tags, in bytes.
@@ -233,14 +233,12 @@ impl Fetcher {
         }
     }
 
-    fn manifest(&self, repo: &OciRepository, reference: &str) -> Result<(Manifest, Digest), Error> {
-        if reference
-            .chars()
-            .any(|c| c.is_control() || "/?#".contains(c))
-        {
-            let why = eco_format!("`{reference:?}` is not a valid tag or digest");
-            return Err(Error::Address(why));
-        }
+    pub(crate) fn manifest(
+        &self,
+        repo: &OciRepository,
+        reference: &str,
+    ) -> Result<(Manifest, Digest), Error> {
+        check_reference(reference)?;
         let digest = Digest::parse(reference).filter(|_| reference.contains(':'));
         let separator = if digest.is_some() { '@' } else { ':' };
         let name = eco_format!("{}{separator}{reference}", repo.redacted());
@@ -257,7 +255,7 @@ impl Fetcher {
         Ok((manifest, record.digest))
     }
 
-    fn fetch_manifest(
+    pub(crate) fn fetch_manifest(
         &self,
         repo: &OciRepository,
         reference: &str,
@@ -299,7 +297,11 @@ impl Fetcher {
         }
     }
 
-    fn blob(&self, repo: &OciRepository, layer: &Descriptor) -> Result<Arc<[u8]>, Error> {
+    pub(crate) fn blob(
+        &self,
+        repo: &OciRepository,
+        layer: &Descriptor,
+    ) -> Result<Arc<[u8]>, Error> {
         let Some(digest) = Digest::parse(&layer.digest) else {
             let why = eco_format!(
                 "`{}` is not a SHA-256 digest",
@@ -330,7 +332,7 @@ impl Fetcher {
         Ok(bytes)
     }
 
-    fn oci_repository(&self, address: &str) -> Result<OciRepository, Error> {
+    pub(crate) fn oci_repository(&self, address: &str) -> Result<OciRepository, Error> {
         let reject = || {
             Error::Address(eco_format!(
                 "`{}` is not a valid oci:// URL",
@@ -367,6 +369,18 @@ impl Fetcher {
             access,
         })
     }
+}
+
+/// Rejects a tag or digest that would change the path of a request.
+pub(crate) fn check_reference(reference: &str) -> Result<(), Error> {
+    if reference
+        .chars()
+        .any(|c| c.is_control() || "/?#".contains(c))
+    {
+        let why = eco_format!("`{reference:?}` is not a valid tag or digest");
+        return Err(Error::Address(why));
+    }
+    Ok(())
 }
 
 fn tags_key(repo: &OciRepository) -> EcoString {
@@ -416,7 +430,7 @@ fn is_local(registry: &Url) -> bool {
 }
 
 /// Returns the next page's URL from the `Link` headers: `<…>; rel="next"`.
-fn next_page(reply: &Reply, registry: &Url) -> Result<Option<Url>, Error> {
+pub(crate) fn next_page(reply: &Reply, registry: &Url) -> Result<Option<Url>, Error> {
     let links = reply
         .header_values("link")
         .flat_map(|value| value.split('<'));
@@ -432,7 +446,7 @@ fn next_page(reply: &Reply, registry: &Url) -> Result<Option<Url>, Error> {
     {
         Some(server) => Ok(Some(server.with_path(next.path()))),
         None => {
-            let why = format!("the tag list continues on another host, {}", next.host());
+            let why = format!("the list continues on another host, {}", next.host());
             Err(Error::answer(reply.url.bare(), why))
         }
     }

@@ -5,8 +5,9 @@ use serde::Deserialize;
 
 use crate::auth::Login;
 use crate::fetch::Fetcher;
-use crate::http::{Reply, Request, TlsFiles, Verification};
-use crate::oci::OciRepository;
+use crate::http::{Method, Reply, Request, TlsFiles, Verification};
+use crate::oci::{MAX_MANIFEST, OciRepository};
+use crate::oci_manifest::ACCEPT;
 use crate::url::Url;
 use crate::{Error, lock};
 
@@ -40,10 +41,13 @@ impl Fetcher {
         accept: &str,
         limit: u64,
     ) -> Result<Reply, Error> {
-        let url = self
-            .registry_server(repo)
-            .with_path(&format!("/v2/{}/{path}", repo.repository));
-        self.registry_get_url(repo, &url, accept, limit)
+        self.registry_get_url(repo, &self.registry_url(repo, path), accept, limit)
+    }
+
+    /// Returns the URL of a path below the repository.
+    pub(crate) fn registry_url(&self, repo: &OciRepository, path: &str) -> Url {
+        self.registry_server(repo)
+            .with_path(&format!("/v2/{}/{path}", repo.repository))
     }
 
     pub(crate) fn registry_get_url(
@@ -54,21 +58,55 @@ impl Fetcher {
         limit: u64,
     ) -> Result<Reply, Error> {
         let headers = [("accept", accept)];
+        self.send_authenticated(
+            repo,
+            Method::GetOrPost,
+            &Request {
+                headers: &headers,
+                ..Request::new(url, limit)
+            },
+        )
+    }
+
+    /// Like [`Fetcher::registry_get`], for any method. Content requires permission to push.
+    pub(crate) fn registry_call(
+        &self,
+        repo: &OciRepository,
+        method: Method,
+        url: &Url,
+        content: Option<(&str, &[u8])>,
+    ) -> Result<Reply, Error> {
+        self.send_authenticated(
+            repo,
+            method,
+            &Request {
+                headers: &[("accept", ACCEPT)],
+                content,
+                ..Request::new(url, MAX_MANIFEST)
+            },
+        )
+    }
+
+    fn send_authenticated(
+        &self,
+        repo: &OciRepository,
+        method: Method,
+        request: &Request<'_>,
+    ) -> Result<Reply, Error> {
         let send = |login: Option<&Login>| {
-            self.registry_send(
-                repo,
-                &Request {
-                    headers: &headers,
-                    login,
-                    ..Request::new(url, limit)
-                },
-            )
+            self.registry_send(repo, method, &Request { login, ..*request })
         };
         // A paged list can continue on the server that the registry redirected to.
-        if !url.same_server(&self.registry_server(repo)) {
+        if !request.url.same_server(&self.registry_server(repo)) {
             return send(None);
         }
-        let slot = (repo.registry.clone(), repo.repository.clone());
+        let actions = if request.content.is_some() {
+            "pull,push"
+        } else {
+            "pull"
+        };
+        let default_scope = eco_format!("repository:{}:{actions}", repo.repository);
+        let slot = (repo.registry.clone(), default_scope.clone());
         let known = lock(&self.tokens).get(&slot).cloned();
         let reply = send(known.as_ref())?;
         if reply.status != 401 {
@@ -93,7 +131,10 @@ impl Fetcher {
                 service,
                 scope,
             }) => {
-                let scope = scope.unwrap_or_else(|| format!("repository:{}:pull", repo.repository));
+                // Some registries name only `pull` when they challenge an upload.
+                let scope = scope
+                    .filter(|_| request.content.is_none())
+                    .unwrap_or_else(|| default_scope.to_string());
                 self.token(
                     repo,
                     &realm,
@@ -113,7 +154,12 @@ impl Fetcher {
     }
 
     /// Sends a request to a registry or its token service with the source's connection settings.
-    fn registry_send(&self, repo: &OciRepository, request: &Request<'_>) -> Result<Reply, Error> {
+    fn registry_send(
+        &self,
+        repo: &OciRepository,
+        method: Method,
+        request: &Request<'_>,
+    ) -> Result<Reply, Error> {
         let access = &repo.access;
         // As in source-controller, `certSecretRef` takes precedence over `insecure`.
         let verification = match access.insecure && access.tls.is_none() {
@@ -129,10 +175,11 @@ impl Fetcher {
             proxy: access.proxy.as_ref(),
             ..*request
         };
-        self.client.send_with(&request, verification, |_| false)
+        self.client
+            .send_with(method, &request, verification, |_| false)
     }
 
-    /// Requests a pull token for a repository.
+    /// Requests a token for a repository.
     fn token(
         &self,
         repo: &OciRepository,
@@ -163,6 +210,7 @@ impl Fetcher {
                 let form = query(form);
                 self.registry_send(
                     repo,
+                    Method::GetOrPost,
                     &Request {
                         content: Some(("application/x-www-form-urlencoded", form.as_bytes())),
                         ..Request::new(&realm, MAX_TOKEN)
@@ -184,6 +232,7 @@ impl Fetcher {
                 ))?;
                 self.registry_send(
                     repo,
+                    Method::GetOrPost,
                     &Request {
                         login: credentials,
                         ..Request::new(&url, MAX_TOKEN)

@@ -14,6 +14,9 @@ pub(crate) const HELM_CHART: &str = "application/vnd.cncf.helm.chart.content.v1.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct Manifest {
+    /// Absent in an index.
+    #[serde(default)]
+    pub config: Option<Descriptor>,
     #[serde(default)]
     pub layers: Vec<Descriptor>,
     /// The per-platform manifests of an index.
@@ -27,6 +30,7 @@ pub(crate) struct Manifest {
 pub(crate) struct Descriptor {
     #[serde(default)]
     pub media_type: String,
+    #[serde(default)]
     pub digest: String,
     #[serde(default)]
     pub size: u64,
@@ -40,6 +44,18 @@ pub(crate) struct Platform {
     pub architecture: String,
     #[serde(default)]
     pub os: String,
+    #[serde(default)]
+    pub variant: Option<String>,
+}
+
+impl Platform {
+    /// Returns `os/architecture[/variant]`, or `None` for an attestation or another artifact.
+    pub fn name(&self) -> Option<String> {
+        let variant = self.variant.as_deref().unwrap_or_default();
+        let name = format!("{}/{}/{variant}", self.os, self.architecture);
+        (!matches!(self.architecture.as_str(), "" | "unknown"))
+            .then(|| name.trim_end_matches('/').into())
+    }
 }
 
 impl Manifest {

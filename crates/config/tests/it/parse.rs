@@ -163,17 +163,6 @@ fn rejects_unknown_rules() {
 }
 
 #[test]
-fn lists_unimplemented_keys() {
-    let config = read("images: {verify: [a]}\nkubeVersion: 1.33\ncontracts: {images: [a]}\n");
-    let unimplemented: Vec<_> = config
-        .unimplemented_keys()
-        .iter()
-        .map(|entry| entry.key)
-        .collect();
-    assert_eq!(unimplemented, ["images.verify", "contracts.images"]);
-}
-
-#[test]
 fn ignores_match_rule_component_and_object() {
     let config = read("ignore: [{rule: FL-G004, component: flux-system/*, object: Secret/*}]");
     let ignore = &config.ignore[0];

@@ -404,6 +404,7 @@ impl Builder<'_> {
         if let Some(inline) = post_build.and_then(|p| p.get("substitute")) {
             variables.add(&Provider::Inline(inline));
         }
+        self.usage.variables = Some(variables.scope().into());
         let strategy = post_build.and_then(|p| p.str_at(&["substituteStrategy"]));
         if variables.is_empty() && strategy != Some("Always") {
             self.problems.push(Problem::NoVariables {

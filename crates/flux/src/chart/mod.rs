@@ -1,6 +1,7 @@
 //! Identifies the chart of a HelmRelease and loads it as source-controller 1.9 serves it to
 //! helm-controller.
 
+mod contract;
 pub(crate) mod data;
 mod dependencies;
 mod load;
@@ -13,6 +14,7 @@ use ecow::{EcoString, eco_format};
 use kustomize::Documents;
 use vfs::Tree;
 
+pub(crate) use contract::{contract_file, with_contracts};
 pub(crate) use load::{LoadError, LoadedChart, load};
 
 use crate::mirror::{Mirror, SourceRequest, prefetch};

@@ -82,6 +82,8 @@ pub(crate) fn compose(request: &Request<'_>) -> Release {
         }
     };
     let mut problems = std::mem::take(&mut merged.missing);
+    request.usage.borrow_mut().chart_with_contracts =
+        crate::chart::with_contracts(request.loaded.package.chart(), &merged.values);
     let mut hook_events = Vec::new();
     let (result, api_queries) = run(request, &merged, &mut problems, &mut hook_events);
     let (outcome, objects) = match result {

@@ -154,6 +154,19 @@ impl Variables {
         self.bindings.insert(variable.name.clone(), binding);
     }
 
+    /// Returns the effective values.
+    pub(crate) fn scope(&self) -> model::VariableScope {
+        let mut scope = model::VariableScope::default();
+        scope.is_open = self.open.is_some() || self.incomplete.is_some();
+        for (name, binding) in &self.bindings {
+            scope.values.insert(
+                name.clone(),
+                (!binding.unknown).then(|| binding.text.clone()),
+            );
+        }
+        scope
+    }
+
     /// Whether there are definitely no variables.
     pub(crate) fn is_empty(&self) -> bool {
         self.bindings.is_empty() && self.open.is_none() && self.incomplete.is_none()

@@ -88,7 +88,7 @@ fn kustomization(workspace: &Workspace<'_>, job: &KustomizationJob<'_>) -> JobRe
         engine: settings.engine.as_deref(),
     };
     let env = BuildEnv { job, settings };
-    let (mut built, usage) = build::build_with_usage(&request, &env);
+    let (mut built, mut usage) = build::build_with_usage(&request, &env);
     if let Some(documents) = unfiltered_repository(workspace, job, &built.problems) {
         let unfiltered = build::build(
             &Request {
@@ -100,6 +100,14 @@ fn kustomization(workspace: &Workspace<'_>, job: &KustomizationJob<'_>) -> JobRe
         built.objects = unfiltered.objects;
         built.problems.extend(unfiltered.problems);
     }
+    let tree = job.inputs.documents.tree();
+    usage.contracts = super::contracts::of_kustomization(
+        workspace,
+        tree,
+        &usage,
+        &built.objects,
+        job.spec.path_span,
+    );
     JobResult {
         definitions: extract(&built.objects),
         state: state(built.outcome, built.objects),

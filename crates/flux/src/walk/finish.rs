@@ -70,11 +70,26 @@ impl Walk<'_> {
         if let Some(root) = components.first_mut() {
             root.problems.extend(sources.unsupported_submodules());
         }
+        let slots = (0..)
+            .map(model::ComponentId::new)
+            .zip(order.iter().filter_map(|index| self.slots.get(*index)));
         RenderedEntrypoint {
             entrypoint: self.entrypoint.path.clone(),
             ignored_inputs: Vec::new(),
             json_patches,
             go_modules: source_facts::go_modules(&components, &mut sources),
+            contracts: slots
+                .clone()
+                .flat_map(|(id, slot)| {
+                    slot.usage
+                        .contracts
+                        .iter()
+                        .map(move |contract| (id, contract.clone()))
+                })
+                .collect(),
+            variables: slots
+                .filter_map(|(id, slot)| Some((id, slot.usage.variables.clone()?)))
+                .collect(),
             guessed: self.is_guessed(),
             given: self.preexisting(&components),
             sources: all_sources(&sources, &self.charts()),

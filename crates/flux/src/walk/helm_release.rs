@@ -90,6 +90,16 @@ pub(crate) fn build(
             }
         },
     };
+    let mut usage = usage.into_inner();
+    if let (Some(chart), Ok(request)) = (usage.chart_with_contracts.take(), &inputs.chart) {
+        usage.contracts = super::contracts::of_release(
+            workspace,
+            &chart,
+            &request.location,
+            &release.objects,
+            chart_span(object),
+        );
+    }
     JobResult {
         definitions: Definitions {
             hook_events: release.hook_events,
@@ -97,7 +107,7 @@ pub(crate) fn build(
         },
         state: state(release.outcome, release.objects),
         problems: release.problems,
-        usage: usage.into_inner(),
+        usage,
         api_queries,
     }
 }

@@ -3,6 +3,7 @@
 mod build;
 mod build_inputs;
 mod component;
+mod contracts;
 mod controller_flags;
 mod discover;
 mod finish;

@@ -4,6 +4,7 @@ pub mod about;
 pub mod baseline;
 pub mod cache;
 pub mod check;
+pub mod contract;
 pub mod graph;
 pub mod init;
 pub mod kustomize;

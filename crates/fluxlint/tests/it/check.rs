@@ -119,14 +119,14 @@ fn ignored_findings_are_suppressed() {
 
 #[test]
 fn settings_without_effect_are_reported() {
-    let config = "images:\n  verify: [a/*]\nignore:\n- rule: FL-G001\n  until: 2020-01-31\n";
+    let config = "images:\n  platforms: [arm]\nignore:\n- rule: FL-G001\n  until: 2020-01-31\n";
     let dir = repository(&[(".fluxlint.yaml", config)]);
     check(&dir, &[]).assert().success().stdout_eq(str![[r#"
-warning: `images.verify` has no effect: image verification is not implemented
-  --> .fluxlint.yaml:2:12
-
 warning: this `ignore` entry for FL-G001 expired on 2020-01-31; remove it
   --> .fluxlint.yaml:4:3
+
+warning: platform `arm` is not checked; write it as `os/architecture`, such as `linux/arm64`
+  --> .fluxlint.yaml:2:15
 
 ...
 "#]]);

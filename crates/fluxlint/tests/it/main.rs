@@ -15,6 +15,7 @@ mod encodings;
 mod examples;
 mod formats;
 mod graph;
+mod images;
 mod init;
 mod kinds;
 mod kustomize;

@@ -10,6 +10,7 @@ use rustc_hash::FxHashMap;
 use schedule::Graph;
 use validation::Validation;
 
+use crate::build::contracts::Contracts;
 use crate::build::controllers::Controllers;
 use crate::build::events::{self, GraphOptions};
 use crate::build::exports::Exports;
@@ -51,11 +52,17 @@ impl<'a> Linked<'a> {
         } else {
             ranked(world)
         };
-        let exports = Exports::of(world, &ranked);
+        let contracts = Contracts::bind(world);
+        let mut exports = Exports::of(world, &ranked);
+        contracts.export(world, &mut exports);
         let imports: Vec<Import> = ranked
             .iter()
             .filter_map(|at| Some((*at, world.components.get(*at)?)))
-            .flat_map(|(at, component)| imports::of(at, component, &exports))
+            .flat_map(|(at, component)| {
+                imports::of(at, component, &exports)
+                    .into_iter()
+                    .chain(contracts.imports(at, component, &exports))
+            })
             .collect();
         let ranges = ranges(&imports, world.components.len());
         let needing = imports.iter();
@@ -83,6 +90,7 @@ impl<'a> Linked<'a> {
             deadlocks: Vec::new(),
             controllers: Controllers::of(world, config),
             durations: options.durations.filter(|durations| !durations.is_empty()),
+            contracts,
             by_key,
             ranked,
             reconciled_objects,

@@ -53,6 +53,7 @@ impl Linked<'_> {
     /// Whether a rule checks that the imported resource exists.
     pub(crate) fn is_checked(&self, import: &Import) -> bool {
         let has_rule = match import.cause {
+            Cause::Contract => return self.is_known(&import.place.cluster),
             Cause::DependsOn { .. }
             | Cause::HealthCheck
             | Cause::Source

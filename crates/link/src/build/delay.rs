@@ -205,7 +205,7 @@ impl Linked<'_> {
             // source-controller does not watch Secrets, and retries with exponential backoff.
             Cause::Credentials if import.acting.is_some() => Delay::up_to(MAX_BACKOFF),
             // Kubernetes retries the pods, which then have to start.
-            Cause::Pod | Cause::Class => pod_startup(component).plus(poll()),
+            Cause::Pod | Cause::Class | Cause::Contract => pod_startup(component).plus(poll()),
             // Other controllers watch the resources they require.
             _ if import.acting.is_some() => Delay::ZERO,
             Cause::HealthCheck => poll(),

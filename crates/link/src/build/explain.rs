@@ -102,6 +102,7 @@ impl Linked<'_> {
             .find(|export| export.component == provider && Some(export.span) == created);
         match export.map(|export| &export.how) {
             Some(ProducedBy::Derived(kind)) => ("creates", eco_format!(" through its {kind}")),
+            Some(ProducedBy::Contract(_)) => ("creates", " at run time".into()),
             Some(ProducedBy::CreateNamespace) => ("creates", " during installation".into()),
             _ if import.cause == Cause::Controller => ("runs", EcoString::new()),
             _ => match import.place.item {
@@ -133,6 +134,7 @@ impl Linked<'_> {
                 Some(path) => eco_format!("`{name}` needs {item} for its template `{path}`"),
                 None => eco_format!("`{name}` needs {item}"),
             },
+            Cause::Contract => eco_format!("the contract of `{name}` requires {item}"),
             Cause::PodAccount => eco_format!("`{name}` has a bare Pod that runs as {item}"),
             Cause::HealthCheck => eco_format!("`{name}` waits for {item}"),
             Cause::Pod => eco_format!("`{name}` waits for pods that need {item}"),

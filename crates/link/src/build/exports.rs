@@ -297,7 +297,7 @@ impl Exports {
         }
     }
 
-    fn add(&mut self, cluster: &EcoString, item: ResourceRef, export: Export) {
+    pub(crate) fn add(&mut self, cluster: &EcoString, item: ResourceRef, export: Export) {
         if let ResourceRef::Object {
             group,
             kind,
@@ -327,6 +327,7 @@ impl Exports {
                 .crds(&resource_ref.cluster, group, kind)
                 .iter()
                 .map(|crd| &crd.export)
+                .chain(self.direct(resource_ref))
                 .collect(),
             ResourceRef::Object {
                 group,

@@ -9,6 +9,7 @@ use model::{Component, ComponentKey, Durations, Object, ObjectId, RenderedEntryp
 use rustc_hash::{FxHashMap, FxHashSet};
 use schedule::{Firing, Graph};
 
+use crate::build::contracts::Contracts;
 use crate::build::controllers::Controllers;
 use crate::build::exports::Exports;
 use crate::build::preexisting::Preexisting;
@@ -41,6 +42,7 @@ pub struct Linked<'a> {
     pub deadlocks: Vec<Deadlock>,
     /// The flags of the Flux controllers.
     pub controllers: Controllers,
+    pub(crate) contracts: Contracts<'a>,
     pub(crate) durations: Option<&'a Durations>,
     /// Component indices by the cluster of the Flux object, then by key.
     pub(crate) by_key: FxHashMap<EcoString, FxHashMap<ComponentKey, usize>>,

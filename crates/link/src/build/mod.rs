@@ -4,6 +4,7 @@ pub(crate) mod admission_window;
 pub(crate) mod assemble;
 pub(crate) mod authorization;
 pub(crate) mod certainty;
+mod contracts;
 pub(crate) mod controllers;
 pub(crate) mod deadlocks;
 pub(crate) mod delay;

@@ -202,6 +202,10 @@ impl Linked<'_> {
             }
         };
         component == import.component
-            && (import.acting.is_some() || phase < import.phase || by_kind())
+            && (import.acting.is_some()
+                || phase < import.phase
+                || (matches!(export.how, ProducedBy::Contract(_))
+                    && import.phase == crate::types::Phase::Ready)
+                || by_kind())
     }
 }

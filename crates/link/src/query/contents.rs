@@ -22,8 +22,36 @@ pub struct Port {
 impl Linked<'_> {
     /// Returns the keys of an exported Secret or ConfigMap.
     pub fn keys(&self, export: &Export) -> Keys {
+        if let crate::types::ProducedBy::Contract(keys) = &export.how {
+            return keys.clone();
+        }
         self.exported(export)
             .map_or(Keys::Open, |object| catalog::keys(resource(object)))
+    }
+
+    /// Returns the keys of a Secret or ConfigMap. They are open unless it has one provider.
+    pub fn keys_of(&self, resource: &crate::types::ClusterResourceRef) -> Keys {
+        let (namespace, name) = resource.item.namespaced_name();
+        let is_secret =
+            resource.item == crate::types::core_object("Secret", &namespace.into(), name.into());
+        let external = self
+            .config
+            .externals
+            .secrets
+            .iter()
+            .find(|entry| is_secret && entry.name == name && entry.namespace == namespace);
+        match (
+            self.exports.producers(resource).as_slice(),
+            external.map(|entry| entry.keys.as_ref()),
+        ) {
+            ([export], None) => self.keys(export),
+            ([], Some(Some(keys))) => {
+                let mut keys: Vec<EcoString> = keys.iter().map(|key| key.as_str().into()).collect();
+                keys.sort();
+                Keys::Known(keys)
+            }
+            _ => Keys::Open,
+        }
     }
 
     /// Returns the ports of an exported Service. Empty for other exports.

@@ -126,7 +126,8 @@ impl Linked<'_> {
         for import in &self.imports {
             let is_own = import.component == release && import.acting.is_none();
             if is_own
-                && matches!(import.cause, Cause::Pod | Cause::Class)
+                && !import.optional
+                && matches!(import.cause, Cause::Pod | Cause::Class | Cause::Contract)
                 && let Providers::Made(exports) = self.providers_of(import)
                 && !exports.iter().any(|e| self.is_met_by_itself(import, e))
             {

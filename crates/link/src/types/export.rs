@@ -15,6 +15,8 @@ pub enum ProducedBy {
     Derived(EcoString),
     /// The release creates its target namespace.
     CreateNamespace,
+    /// A contract declares that a workload creates it, with these keys.
+    Contract(catalog::Keys),
 }
 
 /// A resource that a component creates.

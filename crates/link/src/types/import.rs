@@ -50,6 +50,9 @@ pub enum Cause {
     Issuer,
     /// An object requires the controller of its kind to be running.
     Controller,
+    /// A contract requires the resource. The import is optional if the component becomes ready
+    /// without it.
+    Contract,
 }
 
 /// The consequence of a missing import.

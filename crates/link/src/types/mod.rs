@@ -3,6 +3,7 @@
 pub(crate) mod address;
 pub(crate) mod apply_policy;
 pub(crate) mod assumption;
+pub(crate) mod contract;
 pub(crate) mod deadlock;
 pub(crate) mod edge;
 pub(crate) mod event;

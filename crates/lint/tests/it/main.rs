@@ -2,6 +2,7 @@
 
 #![cfg(test)]
 
+mod assertions;
 mod behaviour;
 mod examples;
 mod failures;

@@ -189,8 +189,28 @@ fn shuffled(entrypoint: &RenderedEntrypoint, random: &mut Random) -> RenderedEnt
         if let Some(objects) = objects(&mut component.state) {
             random.shuffle(objects);
         }
+        for (_, contract) in entrypoint
+            .contracts
+            .iter_mut()
+            .filter(|(id, _)| id.index() == index)
+        {
+            for position in &mut contract.objects {
+                let object = &old[index].objects()[*position];
+                *position = component
+                    .objects()
+                    .iter()
+                    .position(|other| Arc::ptr_eq(other, object))
+                    .unwrap();
+            }
+        }
         entrypoint.components.push(component);
     }
+    let new_id = |id: model::ComponentId| model::ComponentId::new(to[id.index()]);
+    for (id, _) in &mut entrypoint.contracts {
+        *id = new_id(*id);
+    }
+    let variables = entrypoint.variables.into_iter();
+    entrypoint.variables = variables.map(|(id, scope)| (new_id(id), scope)).collect();
     entrypoint
 }
 

@@ -67,11 +67,12 @@ impl Service {
             stays: true,
             ..Request::new(&url, self.limit)
         };
-        let reply = self
-            .client
-            .send_with(&request, Verification::Verify, |reply| {
-                region::reported(reply).is_some()
-            })?;
+        let reply = self.client.send_with(
+            crate::http::Method::GetOrPost,
+            &request,
+            Verification::Verify,
+            |reply| region::reported(reply).is_some(),
+        )?;
         *lock(&self.reported_region) = region::reported(&reply).map(EcoString::from);
         // An object may have been deleted after it was listed.
         let is_object = !url.request_uri().contains("list-type=");

@@ -85,6 +85,15 @@ impl Default for NetworkLimits {
     }
 }
 
+/// The method of a request.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Method {
+    /// `POST` if the request has content, otherwise `GET`.
+    GetOrPost,
+    Head,
+    Put,
+}
+
 /// An HTTP request.
 #[derive(Clone, Debug)]
 pub struct Request<'a> {
@@ -223,19 +232,20 @@ impl Client {
     /// Sends a request and follows redirects. A status that is not retried is returned as a
     /// [`Reply`], even if it is unsuccessful.
     pub fn send(&self, request: &Request<'_>) -> Result<Reply, Error> {
-        self.send_with(request, Verification::Verify, |_| false)
+        self.send_with(Method::GetOrPost, request, Verification::Verify, |_| false)
     }
 
     /// Returns the status of one attempt, whatever the server's certificate. A failure does not
     /// mark the host as unreachable.
     pub(crate) fn probe(&self, request: &Request<'_>) -> Option<u16> {
-        let reply = self.send_once(request, Verification::Skip, request.url);
+        let reply = self.send_once(Method::GetOrPost, request, Verification::Skip, request.url);
         Some(reply.ok()?.status)
     }
 
     /// Like [`Client::send`], but returns a redirect for which `is_final` is true.
     pub(crate) fn send_with(
         &self,
+        method: Method,
         request: &Request<'_>,
         verification: Verification,
         is_final: impl Fn(&Reply) -> bool,
@@ -244,7 +254,7 @@ impl Client {
         let mut at = request.url.clone();
         let trust = request.tls.map(TlsFiles::without_client);
         for _ in 0..=MAX_REDIRECTS {
-            let reply = self.send_with_retries(&request, verification, &at)?;
+            let reply = self.send_with_retries(method, &request, verification, &at)?;
             if is_final(&reply) {
                 return Ok(reply);
             }
@@ -271,6 +281,7 @@ impl Client {
     /// Sends a request and retries transient failures.
     fn send_with_retries(
         &self,
+        method: Method,
         request: &Request<'_>,
         verification: Verification,
         at: &Url,
@@ -284,7 +295,7 @@ impl Client {
             host.wait_for_backoff(self.limits.longest_pause)?;
             let result = {
                 let _permit = host.acquire();
-                host.try_reach(trust, || self.send_once(request, verification, at))
+                host.try_reach(trust, || self.send_once(method, request, verification, at))
             };
             let last = attempt >= self.limits.tries;
             match retry::decide(&result, last, attempt, &self.limits) {
@@ -306,6 +317,7 @@ impl Client {
 
     fn send_once(
         &self,
+        method: Method,
         request: &Request<'_>,
         verification: Verification,
         at: &Url,
@@ -318,8 +330,8 @@ impl Client {
         let agent = self.agent(request, verification, at)?;
         self.requests.fetch_add(1, Ordering::Relaxed);
         let started = Instant::now();
-        let answer =
-            run(&agent, request, at).map_err(|error| failure::classify(error, at, started))?;
+        let answer = run(&agent, method, request, at)
+            .map_err(|error| failure::classify(error, at, started))?;
         let status = answer.status().as_u16();
         let headers = answer.headers().iter().map(|(name, value)| {
             let value = String::from_utf8_lossy(value.as_bytes()).into_owned();
@@ -421,7 +433,12 @@ impl Client {
 
 type RawResponse = ureq::http::Response<ureq::Body>;
 
-fn run(agent: &Agent, request: &Request<'_>, at: &Url) -> Result<RawResponse, ureq::Error> {
+fn run(
+    agent: &Agent,
+    method: Method,
+    request: &Request<'_>,
+    at: &Url,
+) -> Result<RawResponse, ureq::Error> {
     let mut headers: Vec<(&str, String)> = request
         .headers
         .iter()
@@ -432,14 +449,21 @@ fn run(agent: &Agent, request: &Request<'_>, at: &Url) -> Result<RawResponse, ur
     }
     match request.content {
         None => {
-            let mut builder = agent.get(at.request_uri());
+            let mut builder = match method {
+                Method::Head => agent.head(at.request_uri()),
+                _ => agent.get(at.request_uri()),
+            };
             for (name, value) in headers {
                 builder = builder.header(name, value);
             }
             builder.call()
         }
         Some((kind, content)) => {
-            let mut builder = agent.post(at.request_uri()).header("content-type", kind);
+            let builder = match method {
+                Method::Put => agent.put(at.request_uri()),
+                _ => agent.post(at.request_uri()),
+            };
+            let mut builder = builder.header("content-type", kind);
             for (name, value) in headers {
                 builder = builder.header(name, value);
             }

@@ -239,7 +239,10 @@ fn action(linked: &Linked<'_>, found: &Break) -> EcoString {
                 |other| eco_format!("`{other}`")
             )
         ),
-        (EdgeKind::Import, Some(Cause::Pod | Cause::Credentials | Cause::Class | Cause::Store)) => {
+        (
+            EdgeKind::Import,
+            Some(Cause::Pod | Cause::Credentials | Cause::Class | Cause::Store | Cause::Contract),
+        ) => {
             eco_format!(
                 "create the object that `{consumer}` needs from a plain manifest, or in a \
                  component that does not depend on `{consumer}`"

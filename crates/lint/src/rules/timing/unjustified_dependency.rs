@@ -25,6 +25,8 @@ struct Unjustified<'a> {
     saving: u64,
     /// Unrendered components on either side.
     unrendered: Vec<usize>,
+    /// Whether contracts describe all workloads of the dependant.
+    has_contracts: bool,
 }
 
 fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
@@ -67,6 +69,7 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
             import,
             on,
             saving,
+            has_contracts: has_contracts(linked, &consumer),
             unrendered,
         });
     }
@@ -188,13 +191,44 @@ fn names_any(node: &Node, names: &FxHashSet<&str>) -> bool {
         .any(|value| names_any(value, names))
 }
 
-/// Components of one side that are not rendered.
+/// Components of one side that are not rendered and have no contract.
 fn unrendered(linked: &Linked<'_>, side: &[bool]) -> Vec<usize> {
     let components = linked.world.components.iter().enumerate();
     components
-        .filter(|(at, component)| side.get(*at) == Some(&true) && !component.is_rendered())
+        .filter(|(at, component)| {
+            side.get(*at) == Some(&true)
+                && !component.is_rendered()
+                && linked.contracts_of(*at).is_empty()
+        })
         .map(|(at, _)| at)
         .collect()
+}
+
+/// Whether one side has contracts, and they describe all its workloads.
+fn has_contracts(linked: &Linked<'_>, side: &[bool]) -> bool {
+    let mut components = linked
+        .world
+        .components
+        .iter()
+        .enumerate()
+        .filter(|(at, _)| side.get(*at) == Some(&true));
+    linked
+        .contracts()
+        .any(|contract| side.get(contract.component) == Some(&true))
+        && components.all(|(at, component)| {
+            component
+                .objects()
+                .iter()
+                .enumerate()
+                .all(|(index, object)| {
+                    object.hook().is_some()
+                        || model::Container::all(object).next().is_none()
+                        || linked
+                            .contracts_of(at)
+                            .iter()
+                            .any(|contract| contract.workloads.contains(&index))
+                })
+        })
 }
 
 /// Returns the bootstrap time saved by removing a dependency. It is zero unless both ends are
@@ -247,6 +281,8 @@ fn report(linked: &Linked<'_>, one: &Unjustified<'_>, sink: &mut Sink<'_>) {
             "not certain: {} {are} not rendered",
             phrases::components(linked, &one.unrendered)
         ));
+    } else if one.has_contracts {
+        return report.detail(eco_format!("high confidence: the contracts of `{name}` require nothing from it")).help("remove this `dependsOn` entry, unless the application calls the dependency over the network").done();
     }
     report
         .help(

@@ -78,7 +78,8 @@ fn late_needs<'a>(
         let how = match linked.providers_of(import) {
             Providers::Made(exports) => {
                 let late = exports.iter().all(|export| {
-                    let derived = matches!(export.how, ProducedBy::Derived(_));
+                    let derived =
+                        matches!(export.how, ProducedBy::Derived(_) | ProducedBy::Contract(_));
                     derived && (export.component == on || is_below(export.component))
                 });
                 let first = exports.first().filter(|_| late);

@@ -1,0 +1,45 @@
+//! Flags of `fluxlint contract`.
+
+use std::path::PathBuf;
+
+use clap::{Args, Subcommand};
+use config::contract::Contract;
+
+use super::NetworkArgs;
+
+/// Exit status: 0 success, 1 the image has no contract, 2 the command could not run.
+#[derive(Args)]
+pub struct ContractArgs {
+    #[command(subcommand)]
+    pub command: ContractCommand,
+}
+
+#[derive(Subcommand)]
+pub enum ContractCommand {
+    /// Validate a contract and attach it to an image, with the credentials of `docker login`.
+    Push {
+        /// The image, with a tag or digest.
+        image: String,
+
+        /// The contract.
+        #[arg(short, long, value_name = "FILE", default_value = Contract::FILE_NAMES[0])]
+        file: PathBuf,
+
+        #[command(flatten)]
+        network: NetworkArgs,
+    },
+    /// Print the newest contract of an image.
+    Pull {
+        /// The image, with a tag or digest.
+        image: String,
+
+        /// Write to a file instead of standard output.
+        #[arg(short, long, value_name = "FILE")]
+        output: Option<PathBuf>,
+
+        #[command(flatten)]
+        network: NetworkArgs,
+    },
+    /// Print the JSON Schema of `fluxlint-contract.yaml`.
+    Schema,
+}

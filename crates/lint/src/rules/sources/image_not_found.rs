@@ -1,0 +1,155 @@
+//! FL-X004: a registry does not have an image, or not for a platform.
+
+use config::Images;
+use ecow::{EcoString, eco_format};
+use link::Linked;
+use model::{Container, ImageStatus, Object};
+use yaml::Node;
+
+use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases};
+
+pub(crate) const RULE: Rule = Rule {
+    id: "FL-X004",
+    name: "image-not-found",
+    severity: Severity::Error,
+    evidence: Evidence::Authoritative,
+    question: FindingSource::Render,
+    summary: "an image does not exist in its registry, or not for a required platform",
+    check,
+};
+
+fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
+    if linked.world.images.is_empty() {
+        return;
+    }
+    for (at, component) in linked.world.components.iter().enumerate() {
+        for object in component.objects() {
+            let mut seen = std::collections::BTreeSet::new();
+            for container in Container::all(object)
+                .filter(|container| seen.insert(container.node.str_at(&["image"])))
+            {
+                check_container(linked, at, object, container, sink);
+            }
+        }
+    }
+}
+
+fn check_container(
+    linked: &Linked<'_>,
+    at: usize,
+    object: &Object,
+    container: Container<'_>,
+    sink: &mut Sink<'_>,
+) {
+    let Some((image, span)) = container.image() else {
+        return;
+    };
+    let (problem, note, help): (EcoString, _, _) = match linked.world.images.get(image) {
+        None => return,
+        Some(ImageStatus::Invalid) => (
+            "is not a valid reference".into(),
+            "its pods fail with \"InvalidImageName\"".into(),
+            "use `registry/repository:tag`, with the repository in lower case",
+        ),
+        Some(ImageStatus::Missing(cause)) => (
+            "does not exist".into(),
+            eco_format!("its pods fail with \"ImagePullBackOff\": {cause}"),
+            "correct the reference, or push the image",
+        ),
+        Some(ImageStatus::Found(available)) => {
+            let required = linked
+                .config
+                .images
+                .platforms
+                .iter()
+                .map(|platform| platform.as_str());
+            let missing: Vec<_> = required
+                .filter(|platform| lacks_platform(container.pod, available, platform))
+                .collect();
+            if missing.is_empty() || available.is_empty() {
+                return;
+            }
+            (
+                eco_format!("is not available for {}", phrases::list(&missing)),
+                eco_format!(
+                    "it supports {}; on other nodes, its pods fail with \"no match for platform in manifest\" or \"exec format error\"",
+                    phrases::list(available)
+                ),
+                "publish the image for that platform, or set `kubernetes.io/arch` in the pod's `nodeSelector`",
+            )
+        }
+    };
+    let identity = &object.identity;
+    let mut finding = sink
+        .report(
+            [at],
+            eco_format!("image `{image}` of {} {problem}", phrases::object(identity)),
+        )
+        .key(identity)
+        .key(image)
+        .object(identity)
+        .at(span)
+        .detail(note);
+    let field = |name| object.node.path(&["spec", name]);
+    if field("replicas").and_then(Node::as_i64) == Some(0)
+        || field("suspend").and_then(Node::as_bool) == Some(true)
+    {
+        finding = finding
+            .severity(Severity::Warning)
+            .detail("the workload is scaled to zero or suspended");
+    } else if linked
+        .component(at)
+        .is_some_and(|component| !component.is_rendered())
+    {
+        finding = finding
+            .severity(Severity::Warning)
+            .detail("not certain: the component is not completely rendered");
+    }
+    finding.help(help).done();
+}
+
+/// Whether a pod can be scheduled on a platform that its image does not support.
+fn lacks_platform(pod: &Node, available: &[EcoString], platform: &str) -> bool {
+    let Some((os, architecture, variant)) = Images::parse_platform(platform) else {
+        return false;
+    };
+    let mut available = available
+        .iter()
+        .filter_map(|platform| Images::parse_platform(platform));
+    // A processor also runs images for its earlier variants.
+    let is_supported = available.any(|image| {
+        (image.0, image.1) == (os, architecture) && (variant.is_none() || image.2 <= variant)
+    });
+    !is_supported
+        && allows_label(pod, "kubernetes.io/os", os)
+        && allows_label(pod, "kubernetes.io/arch", architecture)
+}
+
+/// Whether the node selector and the required node affinity allow a node with this label.
+fn allows_label(pod: &Node, key: &str, value: &str) -> bool {
+    let excludes = |expression: &Node| {
+        let is_listed = expression
+            .get("values")
+            .into_iter()
+            .flat_map(Node::items)
+            .any(|item| item.as_str() == Some(value));
+        expression.str_at(&["key"]) == Some(key)
+            && expression.str_at(&["operator"]) == Some(if is_listed { "NotIn" } else { "In" })
+    };
+    let allows = |term: &Node| {
+        !term
+            .get("matchExpressions")
+            .into_iter()
+            .flat_map(Node::items)
+            .any(excludes)
+    };
+    let terms = pod.path(&[
+        "affinity",
+        "nodeAffinity",
+        "requiredDuringSchedulingIgnoredDuringExecution",
+        "nodeSelectorTerms",
+    ]);
+    pod.str_at(&["nodeSelector", key])
+        .is_none_or(|selected| selected == value)
+        && terms.is_none_or(|terms| terms.items().iter().any(allows))
+}
