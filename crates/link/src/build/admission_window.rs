@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 
-use model::{ObjectId, RenderedEntrypoint};
+use model::{ObjectId, Provision, RenderedEntrypoint};
 use rustc_hash::FxHashSet;
 use schedule::{Delay, Event as Node, Graph};
 
@@ -100,12 +100,10 @@ fn event(object: ObjectId, phase: Phase) -> Event {
     Event::Component(object.component().index(), phase)
 }
 
-/// Whether a helmfile installs the release before Flux starts.
+/// Whether a helmfile or script installs the release before Flux starts.
 fn is_preinstalled(linked: &Linked<'_>, server: Deployed<'_>) -> bool {
-    !linked.config.strict
-        && linked.world.helmfiles.iter().any(|release| {
-            release.name == server.component.key.name && release.namespace == server.namespace()
-        })
+    let mut facts = linked.world.bootstrap_facts.iter();
+    !linked.config.strict && facts.any(|fact| matches!(&fact.provides, Provision::Chart(name) if *name == server.component.key.name))
 }
 
 /// Returns the events that fire only once a workload is healthy.

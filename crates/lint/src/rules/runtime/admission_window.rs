@@ -2,6 +2,7 @@
 
 use ecow::{EcoString, eco_format};
 use link::{AdmissionWindow, Deployed, Linked, Phase, WindowOrder};
+use model::Reference;
 
 use crate::grouping::Grouping;
 use crate::{Evidence, FindingKey, FindingSource, Rule, Severity, Sink, dependency, phrases};
@@ -117,10 +118,18 @@ fn help(linked: &Linked<'_>, object: Deployed<'_>, server: Deployed<'_>) -> EcoS
             "move the object to a component that depends on `{other}` being healthy"
         );
     };
+    let key = &server.component.key;
+    let is_server = |check: &Reference| {
+        [
+            (key.kind.name(), &key.name),
+            (server.identity().kind.as_str(), &server.identity().name),
+        ]
+        .contains(&(check.kind.as_str(), &check.name))
+    };
     let waits = |at: &usize| {
-        linked
-            .component(*at)
-            .is_some_and(|component| component.waits_for_all())
+        linked.component(*at).is_some_and(|component| {
+            component.waits_for_all() || component.health_checks().iter().any(is_server)
+        })
     };
     let lineage = linked.lineage(server.owner()).into_iter();
     let mut edits: Vec<EcoString> = lineage

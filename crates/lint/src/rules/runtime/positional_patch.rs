@@ -29,17 +29,16 @@ pub(crate) const GROUPING: Grouping = Grouping {
     keeps_member_help: false,
 };
 
-/// Lists whose first element is the main one by convention.
-const STABLE_FIRST: [&str; 9] = [
-    "backendRefs",
-    "containers",
-    "hostnames",
-    "hosts",
-    "parentRefs",
-    "paths",
-    "rules",
-    "subjects",
-    "tls",
+/// Lists in which not even the first element has a conventional position.
+const UNORDERED: [&str; 8] = [
+    "args",
+    "env",
+    "envFrom",
+    "initContainers",
+    "ports",
+    "tolerations",
+    "volumeMounts",
+    "volumes",
 ];
 
 fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
@@ -108,7 +107,7 @@ fn severity(
         {
             return None;
         }
-        Some(if index == 0 && STABLE_FIRST.contains(list.last()?) {
+        Some(if index == 0 && !UNORDERED.contains(list.last()?) {
             Severity::Info
         } else {
             Severity::Warning

@@ -18,12 +18,12 @@ pub(crate) const RULE: Rule = Rule {
     check,
 };
 
-/// The number of other components from which the finding is a warning.
+/// The number of components with intercepted built-in objects from which the finding is a warning.
 const MANY: usize = 3;
 
 fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
     let scalers = linked.autoscalers();
-    let mut gated: BTreeMap<_, BTreeMap<_, usize>> = BTreeMap::new();
+    let mut gated: BTreeMap<_, BTreeMap<_, Deployed<'_>>> = BTreeMap::new();
     for webhook in &linked.runtime.webhooks {
         if let Backend::Workloads(workloads) = &webhook.backend
             && let [server] = workloads.as_slice()
@@ -33,10 +33,14 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
                 .iter()
                 .filter(|found| found.is_certain && found.object.component() != server.component());
             for object in others.filter_map(|found| linked.deployed(found.object)) {
-                gated
+                let known = gated
                     .entry(*server)
                     .or_default()
-                    .insert(&object.component.key, object.owner());
+                    .entry(&object.component.key)
+                    .or_insert(object);
+                if is_builtin(object) {
+                    *known = object;
+                }
             }
         }
     }
@@ -47,7 +51,12 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
         else {
             continue;
         };
-        let components: Vec<usize> = components.into_values().collect();
+        // An outage that delays only an operator's own resources rarely justifies a second pod.
+        let builtin = components
+            .values()
+            .filter(|object| is_builtin(**object))
+            .count();
+        let components: Vec<usize> = components.into_values().map(Deployed::owner).collect();
         let (name, count) = (
             phrases::object(server.identity()),
             phrases::count(components.len(), "other component"),
@@ -56,7 +65,7 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
             server,
             eco_format!("{name} has one pod and serves a fail-closed webhook for {count}"),
         )
-        .severity(if components.len() < MANY {
+        .severity(if builtin < MANY {
             Severity::Info
         } else {
             RULE.severity
@@ -69,6 +78,10 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
         .help("run at least two replicas, with a PodDisruptionBudget")
         .done();
     }
+}
+
+fn is_builtin(object: Deployed<'_>) -> bool {
+    kubeapi::is_builtin(&object.identity().group)
 }
 
 fn has_one_pod(server: Deployed<'_>, scalers: &[Autoscaler<'_>]) -> bool {

@@ -2,7 +2,7 @@
 
 use ecow::{EcoString, eco_format};
 use link::Linked;
-use model::{Identity, Problem};
+use model::{Component, Identity, Problem};
 
 use crate::key::object_name;
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, legacy, phrases};
@@ -52,6 +52,14 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
                 .or(objects.first())
             {
                 report = report.object(object);
+                let fields = changing_fields(component, object);
+                if !fields.is_empty() {
+                    report = report.detail(eco_format!(
+                        "generated in {}: {}",
+                        phrases::object(object),
+                        phrases::list(&fields)
+                    ));
+                }
             }
             for (function, template) in calls {
                 report = report.detail(eco_format!("template `{template}` calls `{function}`"));
@@ -68,6 +76,19 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
                 .done();
         }
     }
+}
+
+/// Returns the JSON pointers of the generated values in an object.
+fn changing_fields<'a>(component: &'a Component, identity: &Identity) -> Vec<&'a str> {
+    let objects = component
+        .objects()
+        .iter()
+        .filter(|object| object.identity == *identity);
+    objects
+        .flat_map(|object| object.placeholders())
+        .map(EcoString::as_str)
+        .filter(|pointer| !pointer.is_empty())
+        .collect()
 }
 
 /// Whether a change breaks clients, as it does for a Secret or a CA bundle.
