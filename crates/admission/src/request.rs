@@ -68,12 +68,14 @@ fn common_entries(manifests: &[&Node], path: &str) -> Node {
     common
 }
 
-/// A request to create an object.
+/// A request to create or update an object.
 #[derive(Debug)]
 pub struct Request<'a> {
     pub(crate) object: Node,
     pub(crate) resource: String,
     pub(crate) namespace: Option<&'a Namespace>,
+    /// The existing object of an update.
+    pub(crate) old: Option<Box<Request<'a>>>,
     defaulted: OnceLock<Defaulted>,
 }
 
@@ -88,7 +90,24 @@ impl<'a> Request<'a> {
             object,
             resource,
             namespace,
+            old: None,
             defaulted: OnceLock::new(),
+        }
+    }
+
+    /// Turns the request into an update of the object that `old` has created.
+    pub fn updating(self, old: Request<'a>) -> Self {
+        Request {
+            old: Some(Box::new(old)),
+            ..self
+        }
+    }
+
+    pub(crate) fn operation(&self) -> &'static str {
+        if self.old.is_some() {
+            "UPDATE"
+        } else {
+            "CREATE"
         }
     }
 
@@ -135,7 +154,14 @@ impl<'a> Request<'a> {
                     match_labels(selector, target)
                 })
         };
-        select("objectSelector", Some(object)).min(select("namespaceSelector", namespace))
+        let old = self
+            .old
+            .as_ref()
+            .filter(|_| !is_namespace)
+            .map_or(Match::No, |old| select("objectSelector", Some(&old.object)));
+        select("objectSelector", Some(object))
+            .max(old)
+            .min(select("namespaceSelector", namespace))
     }
 
     fn match_rules(&self, criteria: &Node, field: &str) -> Match {
@@ -183,7 +209,7 @@ impl<'a> Request<'a> {
         };
         resource
             .min(name)
-            .min(lists("operations", "CREATE"))
+            .min(lists("operations", self.operation()))
             .min(lists("apiGroups", group))
             .min(lists("apiVersions", version).max(other_version))
             .min((string(rule, "scope") != other_scope).into())

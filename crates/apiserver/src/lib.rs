@@ -1,4 +1,4 @@
-//! The checks that the Kubernetes API server runs when an object is created.
+//! The checks that the Kubernetes API server runs when an object is created or updated.
 //!
 //! [`validate`] combines an object's schema with the rules that no schema expresses, such as name
 //! syntax or a volume mount without a volume. The rules assume each release's default feature
@@ -41,11 +41,14 @@ mod scheduling;
 mod selector;
 mod service;
 mod storage;
+mod update;
 mod workload;
 
 use kubeapi::Release;
 use schema::{CrdChecks, Options, Schema, Violation};
 use yaml::Node;
+
+pub use update::{ForbiddenChange, check_update, compare_quantities};
 
 /// The oldest release whose rules are modelled.
 const OLDEST: Release = Release(29);

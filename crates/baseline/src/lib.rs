@@ -9,8 +9,10 @@ mod compat;
 mod fingerprint;
 mod matching;
 mod record;
+mod status;
 mod version1;
 
 pub use fingerprint::fingerprint;
 pub use matching::{Matching, Stale};
 pub use record::{Baseline, Error};
+pub use status::classify;

@@ -22,6 +22,7 @@
 mod entry;
 mod fields;
 mod installers;
+pub mod lifecycle;
 mod lookup;
 mod operators;
 pub mod pods;

@@ -4,8 +4,9 @@ use std::time::SystemTime;
 
 use baseline::{Baseline, Matching, Stale};
 use config::Date;
-use lint::{EntrypointResult, Finding, Notice, Selection, Severity};
+use lint::{Change, EntrypointResult, Finding, Notice, Selection, Severity};
 use rayon::prelude::*;
+use transition::Transition;
 
 use crate::notices::{self, UsedSuppressions};
 use crate::{DependencyGraph, Observations, Snapshot, pool};
@@ -27,22 +28,37 @@ pub struct AnalysisOptions {
 pub struct Analysis {
     snapshot: Snapshot,
     graphs: Vec<DependencyGraph>,
-    results: Vec<EntrypointResult>,
-    notices: Vec<Notice>,
+    pub(crate) results: Vec<EntrypointResult>,
+    pub(crate) notices: Vec<Notice>,
     rules: Selection,
 }
+
+/// The graph of an entrypoint in the base revision, and the transition from it.
+type Base<'a> = (&'a DependencyGraph, &'a Transition);
 
 impl Snapshot {
     /// Links every entrypoint and runs the rules on it.
     ///
     /// Every component that fails to build has an error, unless the user has suppressed it.
     pub fn analyse(&self, options: &AnalysisOptions) -> Analysis {
+        self.analyse_after(&[], options)
+    }
+
+    /// Also runs the transition rules on each entrypoint that has an entry in `bases`.
+    pub(crate) fn analyse_after(
+        &self,
+        bases: &[Option<Base<'_>>],
+        options: &AnalysisOptions,
+    ) -> Analysis {
         let today = options.today.unwrap_or_else(today);
         let graphs = self.graphs_on(options.observations.durations(), today);
         let (results, used): (Vec<_>, Vec<_>) = pool::install(|| {
             graphs
                 .par_iter()
-                .map(|graph| run_rules(graph, options, today))
+                .enumerate()
+                .map(|(index, graph)| {
+                    run_rules(graph, bases.get(index).copied().flatten(), options, today)
+                })
                 .unzip()
         });
         let mut notices = notices::collect(self, &options.rules, &used, today);
@@ -102,14 +118,16 @@ impl Analysis {
     }
 
     /// Whether `finding` fails a run with the given threshold. An advisory finding does so only
-    /// if the configuration sets the severity of its rule.
+    /// if the configuration sets the severity of its rule, and an existing one never does.
     pub fn is_failure(&self, finding: &Finding, threshold: Severity) -> bool {
         let configured = self
             .snapshot
             .config()
             .rules
             .level(finding.rule, finding.name);
-        finding.severity >= threshold && (!finding.is_advisory() || configured.is_some())
+        finding.severity >= threshold
+            && !finding.is_existing()
+            && (!finding.is_advisory() || configured.is_some())
     }
 
     /// Records the errors and warnings as a baseline. Entries of `previous` are kept if their
@@ -148,12 +166,21 @@ impl Analysis {
 
 fn run_rules(
     graph: &DependencyGraph,
+    base: Option<Base<'_>>,
     options: &AnalysisOptions,
     today: Date,
 ) -> (EntrypointResult, UsedSuppressions) {
     let (linked, source_map) = (graph.linked(), graph.snapshot().source_map());
     let state = options.observations.cluster_state();
-    let mut outcome = lint::check_against_cluster(linked, state, source_map, Some(today));
+    let change = base.map(|(base, transition)| {
+        Change::new(
+            base.linked(),
+            linked,
+            base.snapshot().source_map(),
+            transition,
+        )
+    });
+    let mut outcome = lint::check_change(linked, change.as_ref(), state, source_map, Some(today));
     options.rules.retain(&mut outcome.findings);
     let result = EntrypointResult {
         kube_release: Some(linked.world.versions.kubernetes.to_string().into()),

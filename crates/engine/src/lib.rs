@@ -9,8 +9,9 @@
 //! | [`Snapshot`] | a rendered project; immutable and cheap to clone |
 //! | [`DependencyGraph`] | the exports, imports and events of one entrypoint |
 //! | [`Analysis`] | findings after suppressions and baseline, and notices |
+//! | [`Comparison`] | the snapshots before and after a change, with their objects paired |
 //!
-//! All four are `'static + Send + Sync`.
+//! All are `'static + Send + Sync`.
 //!
 //! ```no_run
 //! use engine::{AnalysisOptions, OpenOptions, Project, RenderOptions};
@@ -25,6 +26,7 @@
 //! ```
 
 mod analysis;
+mod comparison;
 mod config_file;
 mod error;
 mod graph;
@@ -45,6 +47,7 @@ mod snapshot;
 mod validation;
 
 pub use analysis::{Analysis, AnalysisOptions};
+pub use comparison::Comparison;
 pub use error::Error;
 pub use graph::DependencyGraph;
 pub use images::CONTRACT_ATTACHMENT;

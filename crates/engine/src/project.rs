@@ -9,7 +9,7 @@ use yaml::{SourceMap, Span};
 
 use crate::config_file::ConfigFile;
 use crate::snapshot::format_location;
-use crate::{Error, revision};
+use crate::{Error, revision, settings};
 
 /// The repository, revision and configuration to open.
 #[derive(Clone, Debug, Default)]
@@ -50,6 +50,11 @@ pub enum ConfigSource {
 #[derive(Clone)]
 pub struct Project {
     root: Option<PathBuf>,
+    revision: Option<String>,
+    /// Whether the project is rendered as the base of a comparison.
+    pub(crate) is_base: bool,
+    /// Whether the configuration is the repository's own, and so differs between revisions.
+    has_own_config: bool,
     tree: Tree,
     config: Config,
     config_file: Option<ConfigFile>,
@@ -77,6 +82,8 @@ impl Project {
         };
         Self {
             root: Some(root),
+            revision: options.revision.clone(),
+            has_own_config: matches!(options.config, ConfigSource::Repository),
             ..Self::unconfigured(tree)
         }
         .configure(config_file)
@@ -98,6 +105,9 @@ impl Project {
     pub fn unconfigured(tree: Tree) -> Self {
         Project {
             root: None,
+            revision: None,
+            is_base: false,
+            has_own_config: false,
             tree,
             config: Config::default(),
             config_file: None,
@@ -115,6 +125,74 @@ impl Project {
             name: config::FILE_NAME.into(),
             text: text.into(),
         }))
+    }
+
+    /// Opens the merge base of `reference` and this revision, or `HEAD` for a working tree.
+    ///
+    /// The base uses its own `.fluxlint.yaml` if it has a valid one and this project uses the
+    /// repository's. Rule levels and the access to sources are always those of this project.
+    ///
+    /// # Errors
+    ///
+    /// Fails if `reference` is unknown, or the clone has no common ancestor.
+    pub fn base(&self, reference: &str) -> Result<Self, Error> {
+        let root = self
+            .root()
+            .ok_or_else(|| Error::new("a project in memory has no Git history"))?;
+        let (hash, tree) =
+            revision::merge_base(root, reference, self.revision().unwrap_or("HEAD"))?;
+        let file = ConfigFile::from_tree(&tree)
+            .ok()
+            .flatten()
+            .filter(|_| self.has_own_config);
+        let base = Project {
+            tree,
+            revision: Some(hash),
+            ..self.clone()
+        };
+        let mut base = base.clone().configure(file).unwrap_or(base);
+        base.config.rules = self.config.rules.clone();
+        base.config.schemas = self.config.schemas.clone();
+        base.config.sources = self.config.sources.clone();
+        base.config.strict = self.config.strict;
+        Ok(base)
+    }
+
+    /// Restricts this project and `requested` to those entrypoints of `head` that it has.
+    pub(crate) fn as_base_of(&self, head: &Project, requested: &mut Vec<String>) -> Self {
+        let mut base = Project {
+            is_base: true,
+            ..self.clone()
+        };
+        if !requested.is_empty() {
+            let paths = requested
+                .iter()
+                .filter_map(|path| settings::requested_entrypoint(head, path).ok());
+            *requested = paths
+                .filter_map(|path| settings::directory(&self.tree, &path))
+                .map(String::from)
+                .collect();
+            if requested.is_empty() {
+                base.tree = revision::empty_tree();
+            }
+        }
+        let own = &self.config.entrypoints;
+        let added = head
+            .config
+            .entrypoints
+            .iter()
+            .filter(|new| !own.iter().any(|old| old.path == new.path));
+        let existing = own
+            .iter()
+            .chain(added)
+            .filter(|entry| settings::directory(&base.tree, &entry.path).is_some());
+        base.config.entrypoints = existing.cloned().collect();
+        base
+    }
+
+    /// Returns the Git revision, or `None` for a working tree or a tree in memory.
+    pub fn revision(&self) -> Option<&str> {
+        self.revision.as_deref()
     }
 
     fn configure(mut self, file: Option<ConfigFile>) -> Result<Self, Error> {

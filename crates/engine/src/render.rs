@@ -92,7 +92,7 @@ impl Project {
                 progress,
             )
         });
-        if repository.worlds.is_empty() {
+        if repository.worlds.is_empty() && !self.is_base {
             return Err(no_entrypoint(self));
         }
         let mut notices = schemas::load(self, fetcher.as_deref(), &mut repository.worlds)?;

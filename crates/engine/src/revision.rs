@@ -47,3 +47,64 @@ fn unreadable(root: &Path, revision: &str, error: RevisionError) -> Error {
     };
     Error::new(message).because(error).help(help)
 }
+
+/// Returns the hash of the merge base of two revisions, and its files below `root`.
+pub(crate) fn merge_base(root: &Path, base: &str, head: &str) -> Result<(String, Tree), Error> {
+    let repository = GitRepository::around(root).map_err(|error| unreadable(root, base, error))?;
+    let is_shallow = repository.is_shallow();
+    let hash = repository
+        .merge_base(base, head)
+        .map_err(|error| match error {
+            RevisionError::Unknown(_) | RevisionError::Shallow(_) => {
+                unreadable(root, base, error).help(fetch_help(base, is_shallow))
+            }
+            _ => unreadable(root, base, error),
+        })?;
+    let hash = hash.ok_or_else(|| {
+        Error::new(format!(
+            "`{base}` and `{head}` have no common ancestor in {}",
+            root.display()
+        ))
+        .help(match is_shallow {
+            true => fetch_help(base, true),
+            false => "pass the branch that this change will be merged into".to_owned(),
+        })
+    })?;
+    let commit = Tree::new(
+        repository
+            .commit(&hash)
+            .map_err(|error| unreadable(root, &hash, error))?,
+    );
+    let tree = match repository.prefix() {
+        "" => commit,
+        directory => Subtree::new(commit, directory).map_or_else(|_| empty_tree(), Tree::new),
+    };
+    Ok((hash, tree))
+}
+
+pub(crate) fn empty_tree() -> Tree {
+    Tree::new(vfs::Memory::default())
+}
+
+/// Suggests the `git fetch` command that makes a revision and its history available.
+fn fetch_help(revision: &str, is_shallow: bool) -> String {
+    let name = revision.split(['~', '^', '@']).next().unwrap_or_default();
+    let is_plain = name.starts_with(char::is_alphanumeric)
+        && name
+            .chars()
+            .all(|c| c.is_alphanumeric() || "/._-+".contains(c));
+    let is_hash = name.len() >= 7 && name.chars().all(|c| c.is_ascii_hexdigit());
+    let arguments = match name.trim_start_matches("refs/remotes/").split_once('/') {
+        _ if !is_plain || name == "HEAD" || is_hash && name.len() < 40 => "origin".to_owned(),
+        _ if is_hash => format!("origin {name}"),
+        // A single-branch clone creates no remote-tracking branch without a refspec.
+        Some((remote @ ("origin" | "upstream"), branch)) => {
+            format!("{remote} {branch}:refs/remotes/{remote}/{branch}")
+        }
+        _ => format!("origin {name}:{name}"),
+    };
+    match is_shallow {
+        true => format!("this is a shallow clone; run `git fetch --unshallow {arguments}`"),
+        false => format!("check the name, or run `git fetch {arguments}`"),
+    }
+}

@@ -79,7 +79,7 @@ fn configured_entrypoints(project: &Project) -> Result<Vec<EcoString>, Error> {
 
 /// Resolves a path relative to the repository's root or, as shells complete it, to the current
 /// directory. Inside the repository, `.` is the current directory.
-fn requested_entrypoint(project: &Project, path: &str) -> Result<EcoString, Error> {
+pub(crate) fn requested_entrypoint(project: &Project, path: &str) -> Result<EcoString, Error> {
     let from_root = directory(project.tree(), path);
     from_root
         .clone()
@@ -93,7 +93,7 @@ fn requested_entrypoint(project: &Project, path: &str) -> Result<EcoString, Erro
         .ok_or_else(|| missing_directory(project, path))
 }
 
-fn directory(tree: &Tree, path: &str) -> Option<EcoString> {
+pub(crate) fn directory(tree: &Tree, path: &str) -> Option<EcoString> {
     let path = vfs::normalize(path).ok()?;
     (tree.probe(&path) == Some(Kind::Directory)).then_some(path)
 }
@@ -152,7 +152,16 @@ pub(crate) fn mirrors(project: &Project) -> Result<Vec<Arc<dyn Mirror>>, Error> 
 
 /// Opens a directory that the configuration names, relative to the project's root.
 pub(crate) fn configured_tree(project: &Project, path: &str, span: Span) -> Result<Tree, Error> {
-    let tree = match project.root() {
+    // A vendored directory on disk has the sources of the head.
+    let is_committed = project.is_base
+        && vfs::normalize(path).is_ok_and(|normal| {
+            Path::new(path).is_relative()
+                && project
+                    .tree()
+                    .list(&normal)
+                    .is_ok_and(|entries| !entries.is_empty())
+        });
+    let tree = match project.root().filter(|_| !is_committed) {
         Some(root) => Disk::new(&root.join(path))
             .map(Tree::new)
             .map_err(|error| error.to_string()),

@@ -52,7 +52,7 @@ impl Snapshot {
         &self.0.repository
     }
 
-    /// Returns the rendered entrypoints. There is at least one.
+    /// Returns the rendered entrypoints. Only the base of a comparison can have none.
     pub fn entrypoints(&self) -> &[RenderedEntrypoint] {
         &self.0.repository.worlds
     }

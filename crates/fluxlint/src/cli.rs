@@ -107,6 +107,11 @@ pub struct CheckArgs {
     #[command(flatten)]
     pub repo: RepoArgs,
 
+    /// Compare with the merge base of this branch, tag or commit: report what the change does to
+    /// a running cluster, and fail only on new findings.
+    #[arg(long, value_name = "REF", conflicts_with = "write_baseline")]
+    pub base: Option<String>,
+
     /// Report assumed resources as missing. Only Git and `externals` then provide resources.
     #[arg(long)]
     pub strict: bool,

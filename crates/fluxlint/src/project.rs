@@ -1,6 +1,8 @@
 //! Opens and renders the project that the flags select.
 
-use engine::{ConfigSource, Error, NetworkOptions, OpenOptions, Project, RenderOptions, Snapshot};
+use engine::{
+    Comparison, ConfigSource, Error, NetworkOptions, OpenOptions, Project, RenderOptions, Snapshot,
+};
 use source::Statistics;
 
 use crate::cli::{NetworkArgs, RepoArgs};
@@ -57,6 +59,24 @@ pub fn render(
         print_downloads(statistics);
     }
     Ok(snapshot)
+}
+
+/// Like [`render`], for a project and its merge base with `reference`.
+pub fn compare(
+    project: &Project,
+    reference: &str,
+    options: RenderOptions<'_>,
+    quiet: bool,
+) -> Result<Comparison, Error> {
+    let base = project.base(reference)?;
+    let comparison = with_progress(options, quiet, |options| project.compare(&base, options))?;
+    for snapshot in [comparison.head(), comparison.base()] {
+        output::protect(snapshot);
+        if let (Some(statistics), false) = (snapshot.fetch_statistics(), quiet) {
+            print_downloads(statistics);
+        }
+    }
+    Ok(comparison)
 }
 
 /// Shows the progress line while `work` renders with the options.

@@ -7,7 +7,7 @@ use rustc_hash::FxHashMap;
 use validation::{Diagnostic, Validation};
 use yaml::SourceMap;
 
-use crate::{Finding, FindingKey, Severity, Sink, phrases, suppression};
+use crate::{Finding, FindingKey, Severity, Sink, Status, phrases, suppression};
 
 /// The maximum number of further objects listed in notes.
 const MAX_LISTED: usize = 5;
@@ -19,9 +19,21 @@ const CAUSES: [&str; 3] = ["FL-S001", "FL-S003", "FL-S004"];
 
 /// Reports the diagnostics of the sink's rule, grouped by cause.
 pub(crate) fn report(linked: &Linked<'_>, sink: &mut Sink<'_>) {
+    report_all(linked, &linked.validation.diagnostics, None, sink);
+    if let Some(change) = sink.change() {
+        report_all(linked, &change.diagnostics, Some(Status::Transition), sink);
+    }
+}
+
+fn report_all(
+    linked: &Linked<'_>,
+    all: &[Diagnostic],
+    status: Option<Status>,
+    sink: &mut Sink<'_>,
+) {
     let entrypoint = linked.world;
-    let all = linked.validation.diagnostics.iter();
     let mut own: Vec<_> = all
+        .iter()
         .filter(|diagnostic| diagnostic.rule.id == sink.rule().id && !diagnostic.is_silent)
         .collect();
     // The first member identifies a group, so it must not depend on the order of manifests.
@@ -49,11 +61,16 @@ pub(crate) fn report(linked: &Linked<'_>, sink: &mut Sink<'_>) {
         }
     }
     for group in groups {
-        report_group(linked, &group, sink);
+        report_group(linked, &group, status, sink);
     }
 }
 
-fn report_group(linked: &Linked<'_>, group: &[&Diagnostic], sink: &mut Sink<'_>) {
+fn report_group(
+    linked: &Linked<'_>,
+    group: &[&Diagnostic],
+    status: Option<Status>,
+    sink: &mut Sink<'_>,
+) {
     let Some((first, others)) = group.split_first() else {
         return;
     };
@@ -65,6 +82,7 @@ fn report_group(linked: &Linked<'_>, group: &[&Diagnostic], sink: &mut Sink<'_>)
         .report(components, first.message.as_str())
         .key(FindingKey::new(&first.key))
         .at(first.span)
+        .status(status)
         .severity(match first.level {
             Level::Error => Severity::Error,
             Level::Warning => Severity::Warning,
@@ -86,6 +104,16 @@ fn report_group(linked: &Linked<'_>, group: &[&Diagnostic], sink: &mut Sink<'_>)
     }
     for (note, span) in &first.notes {
         finding = finding.detail_at(note.as_str(), *span);
+    }
+    if status.is_some() && first.level == Level::Error {
+        let dependents = crate::change::dependents(linked, first.component.index());
+        finding = finding.details((!dependents.is_empty()).then(|| {
+            format!(
+                "blocked by it: {}",
+                phrases::components(linked, &dependents)
+            )
+            .into()
+        }));
     }
     for other in others.iter().take(MAX_LISTED) {
         finding = finding.detail(match other.component == first.component {

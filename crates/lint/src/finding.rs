@@ -127,6 +127,20 @@ pub struct Finding {
     pub cause: Option<EcoString>,
     /// The occurrences that the finding covers, by default one per component.
     pub members: Vec<Member>,
+    /// The relation to the base revision, if there is one.
+    pub status: Option<Status>,
+}
+
+/// The relation of a finding to a base revision.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[non_exhaustive]
+pub enum Status {
+    /// The base does not have the problem, or has only a part of it.
+    New,
+    /// The base has the same problem.
+    Existing,
+    /// The change itself has this effect on a running cluster. It counts as new.
+    Transition,
 }
 
 /// One occurrence of a problem. Baselines record each member, so that they cannot hide a new one.
@@ -146,6 +160,11 @@ pub struct Member {
 }
 
 impl Finding {
+    /// Whether the base revision has the same problem.
+    pub fn is_existing(&self) -> bool {
+        self.status == Some(Status::Existing)
+    }
+
     /// Returns the index of the first note of each finding that was merged into this one.
     pub fn merged_notes(&self) -> impl Iterator<Item = usize> {
         self.members.iter().filter_map(|member| member.first_note)

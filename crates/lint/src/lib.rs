@@ -5,6 +5,7 @@
 
 mod assertion;
 mod cascade;
+mod change;
 mod cluster;
 mod comment;
 mod compat;
@@ -31,17 +32,20 @@ mod sink;
 mod suggest;
 mod suppression;
 
+pub use change::Change;
 pub use comment::{SuppressionError, suppression_errors};
 #[doc(hidden)]
 pub use compat::*;
 pub use diagnostics::unblock_suppressed;
-pub use finding::{Detail, Evidence, External, Finding, FindingSource, Fix, Member, Severity};
+pub use finding::{
+    Detail, Evidence, External, Finding, FindingSource, Fix, Member, Severity, Status,
+};
 pub use key::FindingKey;
 pub use redact::{Redactor, SecretMask, redact_findings};
 pub use results::{EntrypointResult, Notice};
 pub use rule::Rule;
 pub use rules::{RULES, explain, find};
-pub use runner::{CheckResult, check, check_against_cluster, check_linked};
+pub use runner::{CheckResult, check, check_against_cluster, check_change, check_linked};
 pub use selection::{Selection, UnknownRule};
 pub use sink::{FindingBuilder, Sink};
 pub use suggest::nearest;

@@ -24,6 +24,11 @@ pub struct Rule {
 }
 
 impl Rule {
+    /// Whether the rule checks a change, and so reports nothing without a base revision.
+    pub fn needs_base(&self) -> bool {
+        self.id.starts_with("FL-D")
+    }
+
     /// Whether the configuration disables the rule.
     pub(crate) fn is_off(&self, config: &config::Config) -> bool {
         config.rules.level(self.id, self.name) == Some(config::Level::Off)

@@ -48,6 +48,16 @@ rules! {
         "FL-C001" contract_unmet,
         "FL-C002" contract_invalid,
     }
+    transitions {
+        "FL-D001" prune,
+        "FL-D002" immutable_change,
+        "FL-D003" ownership_move,
+        "FL-D004" orphaned,
+        "FL-D005" crd_version_removed,
+        "FL-D006" teardown_order,
+        "FL-D007" resumed,
+        "FL-D008" crd_not_upgraded,
+    }
     graph {
         "FL-G001" dangling_reference,
         "FL-G002" bootstrap_deadlock,

@@ -11,7 +11,7 @@ use yaml::SourceMap;
 use crate::cluster::Observed;
 use crate::grouping::group;
 use crate::rules::REGISTRY;
-use crate::{Finding, Rule, Sink, diagnostics, failures, suppression};
+use crate::{Change, Finding, Rule, Sink, diagnostics, failures, suppression};
 
 /// The result of checking one entrypoint.
 #[derive(Clone, Debug)]
@@ -55,6 +55,17 @@ pub fn check_against_cluster(
     source_map: &SourceMap,
     today: Option<Date>,
 ) -> CheckResult {
+    check_change(linked, None, state, source_map, today)
+}
+
+/// Like [`check_against_cluster`], but also checks the change from a base revision.
+pub fn check_change(
+    linked: &Linked<'_>,
+    change: Option<&Change<'_>>,
+    state: Option<&ClusterState>,
+    source_map: &SourceMap,
+    today: Option<Date>,
+) -> CheckResult {
     let config = linked.config;
     let mut used_ignores = vec![false; config.ignore.len()];
     let mut used_comments = Vec::new();
@@ -64,7 +75,7 @@ pub fn check_against_cluster(
     };
     let entries = REGISTRY.par_iter().filter(|entry| !entry.compares_cluster);
     let found: Vec<Vec<Finding>> = entries
-        .map(|entry| run_rule(entry.rule, linked, None))
+        .map(|entry| run_rule(entry.rule, linked, change, None))
         .collect();
     let mut findings: Vec<Finding> = found.into_iter().flatten().collect();
     findings.extend(failures::unexplained(linked, &findings));
@@ -82,7 +93,7 @@ pub fn check_against_cluster(
         };
         let entries = REGISTRY.iter().filter(|entry| entry.compares_cluster);
         let mut compared = entries
-            .flat_map(|entry| run_rule(entry.rule, linked, Some(observed)))
+            .flat_map(|entry| run_rule(entry.rule, linked, None, Some(observed)))
             .collect();
         suppress(&mut compared);
         findings.append(&mut compared);
@@ -103,12 +114,13 @@ pub fn check_against_cluster(
 fn run_rule<'a>(
     rule: &'static Rule,
     linked: &'a Linked<'a>,
+    change: Option<&'a Change<'a>>,
     observed: Option<Observed<'a>>,
 ) -> Vec<Finding> {
     if rule.is_off(linked.config) {
         return Vec::new();
     }
-    let sink = Sink::new(linked, rule);
+    let sink = Sink::new(linked, rule).with_change(change);
     let mut sink = match observed {
         Some(observed) => sink.against(observed),
         None => sink,

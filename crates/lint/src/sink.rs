@@ -8,8 +8,8 @@ use yaml::Span;
 
 use crate::cluster::Observed;
 use crate::{
-    Detail, Evidence, External, Finding, FindingKey, FindingSource, Fix, Member, Rule, Severity,
-    phrases,
+    Change, Detail, Evidence, External, Finding, FindingKey, FindingSource, Fix, Member, Rule,
+    Severity, Status, phrases,
 };
 
 /// Collects the findings of one rule and fills in the rule's metadata.
@@ -18,6 +18,7 @@ pub struct Sink<'a> {
     rule: &'static Rule,
     level: Option<Severity>,
     observed: Option<Observed<'a>>,
+    change: Option<&'a Change<'a>>,
     findings: Vec<Finding>,
 }
 
@@ -28,6 +29,7 @@ impl<'a> Sink<'a> {
             rule,
             level: severity(linked.config, rule),
             observed: None,
+            change: None,
             findings: Vec::new(),
         }
     }
@@ -38,6 +40,15 @@ impl<'a> Sink<'a> {
             observed: Some(observed),
             ..self
         }
+    }
+
+    /// Attaches the change from a base revision.
+    pub(crate) fn with_change(self, change: Option<&'a Change<'a>>) -> Self {
+        Sink { change, ..self }
+    }
+
+    pub(crate) fn change(&self) -> Option<&'a Change<'a>> {
+        self.change
     }
 
     pub(crate) fn rule(&self) -> &'static Rule {
@@ -93,6 +104,7 @@ impl<'a> Sink<'a> {
             rebuild_only: false,
             cause: None,
             members: Vec::new(),
+            status: self.rule.needs_base().then_some(Status::Transition),
             key: FindingKey::default(),
         };
         FindingBuilder {
@@ -180,6 +192,25 @@ impl FindingBuilder<'_, '_> {
     /// Adds a note.
     pub fn detail(self, message: impl Into<EcoString>) -> Self {
         self.push(message.into(), None, None)
+    }
+
+    /// Adds several notes.
+    pub(crate) fn details(self, messages: impl IntoIterator<Item = EcoString>) -> Self {
+        messages.into_iter().fold(self, Self::detail)
+    }
+
+    /// Attributes the finding to a further component, which the entrypoint may no longer have.
+    pub(crate) fn component(mut self, key: &ComponentKey) -> Self {
+        if !self.finding.components.contains(key) {
+            self.finding.components.push(key.clone());
+        }
+        self
+    }
+
+    /// Sets [`Finding::status`].
+    pub(crate) fn status(mut self, status: Option<Status>) -> Self {
+        self.finding.status = status;
+        self
     }
 
     /// Adds a note with a location.

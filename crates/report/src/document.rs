@@ -131,6 +131,7 @@ fn finding(located: &LocatedFinding<'_>, source_map: &SourceMap) -> FindingResul
         external: _,
         key: _,
         rebuild_only,
+        status,
         cause: _,
         members: _,
     } = located.finding;
@@ -153,7 +154,7 @@ fn finding(located: &LocatedFinding<'_>, source_map: &SourceMap) -> FindingResul
         detail: details.iter().map(|d| detail(d, source_map)).collect(),
         help: help.as_ref().map(ToString::to_string),
         fix: fix.iter().filter_map(|f| fix_of(f, source_map)).collect(),
-        existing: None,
+        existing: status.map(|status| status == lint::Status::Existing),
         scope: rebuild_only.then(|| "bootstrap".into()),
     }
 }

@@ -9,6 +9,7 @@ use crate::Run;
 use crate::entry::{Entry, MapPath, count_severity, entries};
 use crate::escape::{github_log, github_message, github_property};
 use crate::format::{clean, count};
+use crate::status::{breakdown, is_hidden, labelled_name};
 use crate::text::{format_location, format_note, severity_name};
 
 /// GitHub's limit on annotations per level and step. It silently drops the rest.
@@ -26,11 +27,12 @@ pub fn github_with_paths(run: &Run<'_>, verbose: bool, paths: MapPath<'_>) -> St
     let entries = entries(run);
     let mut out = String::new();
     let mut overflow: Vec<&Entry<'_>> = Vec::new();
+    let shown = entries
+        .iter()
+        .filter(|entry| verbose || !is_hidden(entry.finding()));
+    let (existing, new): (Vec<_>, Vec<_>) = shown.partition(|entry| entry.finding().is_existing());
     for severity in [Severity::Error, Severity::Warning, Severity::Info] {
-        if severity == Severity::Info && !verbose {
-            continue;
-        }
-        let of = entries.iter();
+        let of = new.iter();
         let of = of.filter(|entry| entry.finding().severity == severity);
         for (at, entry) in of.enumerate() {
             match at < MAX_ANNOTATIONS {
@@ -50,11 +52,22 @@ pub fn github_with_paths(run: &Run<'_>, verbose: bool, paths: MapPath<'_>) -> St
         }
         out.push_str("::endgroup::\n");
     }
+    if !existing.is_empty() {
+        let _ = writeln!(
+            out,
+            "::group::{}",
+            count(existing.len(), "existing finding")
+        );
+        for entry in existing {
+            log(&mut out, entry, source_map);
+        }
+        out.push_str("::endgroup::\n");
+    }
     let (errors, warnings) = (
         count(count_severity(&entries, Severity::Error), "error"),
         count(count_severity(&entries, Severity::Warning), "warning"),
     );
-    let _ = writeln!(out, "fluxlint: {errors}, {warnings}");
+    let _ = writeln!(out, "fluxlint: {errors}, {warnings}{}", breakdown(run));
     out
 }
 
@@ -65,7 +78,7 @@ fn annotation(out: &mut String, entry: &Entry<'_>, source_map: &SourceMap, paths
         Severity::Warning => "warning",
         Severity::Info => "notice",
     };
-    let title = format!("{} {}", finding.rule, finding.name);
+    let title = format!("{} {}", finding.rule, labelled_name(finding));
     let _ = write!(out, "::{command} ");
     if let Some(location) = &entry.location {
         let _ = write!(
@@ -96,7 +109,9 @@ fn log(out: &mut String, entry: &Entry<'_>, source_map: &SourceMap) {
     let severity = severity_name(finding.severity);
     let line = format!(
         "{severity}[{}] {}: {}",
-        finding.rule, finding.name, finding.message
+        finding.rule,
+        labelled_name(finding),
+        finding.message
     );
     let _ = writeln!(out, "{}", github_log(&line));
     if let Some(location) = &entry.location {

@@ -28,7 +28,11 @@ pub fn gitlab_with_paths(run: &Run<'_>, paths: MapPath<'_>) -> String {
 fn issue(entry: &Entry<'_>, run: &Run<'_>, paths: MapPath<'_>) -> Value {
     let finding = entry.finding();
     // The merge request widget shows only the description.
-    let mut description = format!("{}: {}", finding.name, clean(&finding.message));
+    let mut description = format!(
+        "{}: {}",
+        crate::status::labelled_name(finding),
+        clean(&finding.message)
+    );
     if let Some(help) = &finding.help {
         description.push_str(". Help: ");
         description.push_str(&clean(help));

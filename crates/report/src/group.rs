@@ -121,6 +121,7 @@ impl<'a> DuplicateKey<'a> {
 struct SimilarityKey<'a> {
     rule: &'a str,
     severity: Severity,
+    is_existing: bool,
     message: String,
 }
 
@@ -146,6 +147,7 @@ impl<'a> SimilarityKey<'a> {
         SimilarityKey {
             rule: finding.rule,
             severity: finding.severity,
+            is_existing: finding.is_existing(),
             message,
         }
     }

@@ -20,9 +20,10 @@ pub fn html(run: &Run<'_>) -> String {
     let of = |severity| section::count_of(&sections, severity);
     let mut out = String::new();
     let totals = format!(
-        "{}, {}, {}",
+        "{}, {}{}, {}",
         count(of(Severity::Error), "error"),
         count(of(Severity::Warning), "warning"),
+        crate::status::breakdown(run),
         count(of(Severity::Info), "note")
     );
     let _ = write!(

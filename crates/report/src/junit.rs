@@ -166,7 +166,9 @@ fn format_findings(findings: &[&LocatedFinding<'_>], source_map: &SourceMap) -> 
         let _ = writeln!(
             out,
             "{severity}[{}] {}: {}",
-            finding.rule, finding.name, finding.message
+            finding.rule,
+            crate::status::labelled_name(finding),
+            finding.message
         );
         if let Some(location) = &located.location {
             let _ = writeln!(out, "  --> {}", format_location(location));

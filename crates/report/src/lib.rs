@@ -31,6 +31,7 @@ mod order;
 mod run;
 mod sarif;
 mod section;
+mod status;
 mod summary;
 mod text;
 mod timing;

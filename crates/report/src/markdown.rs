@@ -10,6 +10,7 @@ use crate::escape::{code, code_block, html_in_markdown, markdown as escape};
 use crate::format::count;
 use crate::notes::cut_between_members;
 use crate::section::{self, Section};
+use crate::status::{breakdown, is_hidden};
 use crate::summary::bootstrap;
 
 /// The size budget of a comment, in bytes. GitHub allows 65,536 characters.
@@ -29,10 +30,16 @@ const COMMENT_MARKER: &str = "<!-- fluxlint -->";
 pub fn markdown(run: &Run<'_>, verbose: bool) -> String {
     let sections = Section::all(run);
     let of = |severity| section::count_of(&sections, severity);
-    let [errors, warnings, notes] = [Severity::Error, Severity::Warning, Severity::Info].map(of);
+    let [errors, warnings] = [Severity::Error, Severity::Warning].map(of);
+    let notes: usize = sections
+        .iter()
+        .filter(|section| is_hidden(section.finding))
+        .map(Section::len)
+        .sum();
     let mut out = format!(
-        "{COMMENT_MARKER}\n### fluxlint: {}\n\n",
-        verdict(errors, warnings)
+        "{COMMENT_MARKER}\n### fluxlint: {}{}\n\n",
+        verdict(errors, warnings),
+        breakdown(run)
     );
     entrypoints(&mut out, run);
     for notice in &run.notices {
@@ -40,7 +47,7 @@ pub fn markdown(run: &Run<'_>, verbose: bool) -> String {
     }
     let shown = sections
         .iter()
-        .filter(|section| verbose || section.severity != Severity::Info);
+        .filter(|section| verbose || !is_hidden(section.finding));
     let mut left_out = 0;
     for section in shown {
         let text = render_section(section);

@@ -1,5 +1,5 @@
-//! The deterministic order of findings: by severity, with advice last within a severity, then
-//! by location, rule and subject.
+//! The deterministic order of findings: new ones first, then by severity, with advice last within
+//! a severity, then by location, rule and subject.
 
 use std::cmp::Ordering;
 
@@ -36,8 +36,9 @@ pub(crate) fn compare(a: &LocatedFinding<'_>, b: &LocatedFinding<'_>) -> Orderin
         location.map(|at| (at.file.clone(), at.line, at.column))
     };
     let (x, y) = (a.finding, b.finding);
-    y.severity
-        .cmp(&x.severity)
+    x.is_existing()
+        .cmp(&y.is_existing())
+        .then_with(|| y.severity.cmp(&x.severity))
         .then_with(|| is_advice(x).cmp(&is_advice(y)))
         .then_with(|| position(a).cmp(&position(b)))
         .then_with(|| x.rule.cmp(y.rule))

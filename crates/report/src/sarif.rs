@@ -145,6 +145,13 @@ fn result(
             "components": entry.components(),
         },
     });
+    if finding.status.is_some() {
+        result["baselineState"] = json!(if finding.is_existing() {
+            "unchanged"
+        } else {
+            "new"
+        });
+    }
     let located: Vec<(&Detail, Location)> = finding
         .details
         .iter()

@@ -17,7 +17,7 @@ pub(crate) struct Section<'a> {
     pub finding: &'a Finding,
     pub severity: Severity,
     pub rule: &'static str,
-    pub name: &'static str,
+    pub name: String,
     /// The message, with names in backticks.
     pub message: String,
     /// Source lines, secrets masked.
@@ -69,7 +69,7 @@ impl<'a> Section<'a> {
             finding,
             severity: finding.severity,
             rule: finding.rule,
-            name: finding.name,
+            name: crate::status::labelled_name(finding),
             message: finding.message.to_string(),
             excerpt: location.and_then(|at| excerpts.at(at, finding.severity)),
             subjects: subjects(group, several),

@@ -10,6 +10,7 @@ use yaml::SourceMap;
 use crate::document::directory;
 use crate::format::{abridge, clean, count, duration};
 use crate::group::SimilarFindings;
+use crate::status;
 use crate::text::{TextOptions, severity_style};
 use crate::timing::worst_case;
 use crate::{EntrypointResult, Run, coverage};
@@ -27,7 +28,7 @@ pub(crate) fn summary(
     options: TextOptions,
 ) -> String {
     let mut out = String::new();
-    totals(&mut out, similar_groups);
+    totals(&mut out, run, similar_groups);
     if !options.verbose {
         hidden(&mut out, similar_groups);
     }
@@ -66,7 +67,7 @@ pub(crate) fn summary(
     out
 }
 
-fn totals(out: &mut String, similar_groups: &[SimilarFindings<'_>]) {
+fn totals(out: &mut String, run: &Run<'_>, similar_groups: &[SimilarFindings<'_>]) {
     let of = |severity| -> usize {
         let similar_groups = similar_groups.iter();
         let of = similar_groups.filter(|similar| similar.first.first.finding.severity == severity);
@@ -88,7 +89,7 @@ fn totals(out: &mut String, similar_groups: &[SimilarFindings<'_>]) {
     if warnings > 0 {
         parts.push(part(warnings, "warning", Severity::Warning));
     }
-    let _ = writeln!(out, "{}", parts.join(", "));
+    let _ = writeln!(out, "{}{}", parts.join(", "), status::breakdown(run));
 }
 
 /// Writes the number of hidden info findings per rule.
@@ -96,7 +97,7 @@ fn hidden(out: &mut String, similar_groups: &[SimilarFindings<'_>]) {
     let mut by_rule: BTreeMap<(&str, &str), usize> = BTreeMap::new();
     for similar in similar_groups {
         let finding = similar.first.first.finding;
-        if finding.severity == Severity::Info {
+        if status::is_hidden(finding) {
             *by_rule.entry((finding.rule, finding.name)).or_default() += similar.len();
         }
     }
@@ -291,6 +292,7 @@ pub(crate) fn blocking_errors(result: &EntrypointResult) -> impl Iterator<Item =
     result.findings.iter().filter(move |finding| {
         finding.severity == Severity::Error
             && finding.evidence != lint::Evidence::Advice
+            && finding.status != Some(lint::Status::Transition)
             && finding.rule != "FL-G003"
             && !finding.rule.starts_with("FL-O")
             && (is_blocked

@@ -4,7 +4,7 @@ use std::fmt::Write;
 
 use annotate_snippets::Renderer;
 use anstyle::{AnsiColor, Style};
-use lint::{Detail, Finding, Severity};
+use lint::{Detail, Finding, Severity, Status};
 use yaml::{Location, SourceMap};
 
 use crate::Run;
@@ -14,6 +14,7 @@ use crate::format::{abridge, clean};
 use crate::group::{Group, SimilarFindings, similar_groups};
 use crate::notes::cut_between_members;
 use crate::order::locate_sorted;
+use crate::status::{is_hidden, labelled_name};
 use crate::summary::summary;
 
 /// The maximum number of names printed from a list.
@@ -74,12 +75,16 @@ pub fn text_with_assumptions(
     for notice in &run.notices {
         printer.notice(&notice.message, notice.span);
     }
-    let is_info =
-        |similar: &SimilarFindings<'_>| similar.first.first.finding.severity == Severity::Info;
-    let shown: Vec<_> = similar_groups
+    let (existing, shown): (Vec<_>, Vec<_>) = similar_groups
         .iter()
-        .filter(|similar| options.verbose || !is_info(similar))
-        .collect();
+        .filter(|similar| options.verbose || !is_hidden(similar.first.first.finding))
+        .partition(|similar| !options.verbose && similar.first.first.finding.is_existing());
+    let (effects, shown): (Vec<_>, Vec<_>) = shown
+        .into_iter()
+        .partition(|similar| similar.first.first.finding.status == Some(Status::Transition));
+    for similar in effects {
+        printer.similar(similar);
+    }
     if options.verbose || shown.len() <= MAX_FULL {
         let is_alone = shown.len() == 1;
         for similar in shown {
@@ -90,6 +95,9 @@ pub fn text_with_assumptions(
         }
     } else {
         printer.digest(shown);
+    }
+    if !existing.is_empty() {
+        printer.digest(existing);
     }
     if !options.quiet {
         crate::assumptions::write(&mut printer.out, assumptions, source_map, options.verbose);
@@ -131,7 +139,9 @@ impl Printer<'_> {
                 .partition(|similar| class(similar) == class(first));
             remaining = others;
             let total: usize = same.iter().map(|similar| similar.len()).sum();
-            if class(first).0 != Severity::Error && first.first.first.finding.is_advisory() {
+            if first.first.first.finding.is_existing()
+                || class(first).0 != Severity::Error && first.first.first.finding.is_advisory()
+            {
                 self.mention(first, total - 1);
                 continue;
             }
@@ -193,7 +203,7 @@ impl Printer<'_> {
             "{style}{}[{}] {}{style:#}{bold}: {message}{bold:#}",
             severity_name(finding.severity),
             finding.rule,
-            finding.name,
+            labelled_name(finding),
         );
     }
 

@@ -19,6 +19,7 @@ mod objects;
 mod pass;
 mod secrets;
 mod served;
+mod update;
 
 pub use admission::kyverno::Invocation as KyvernoInvocation;
 pub use admit::kyverno::KyvernoRunner;
@@ -28,3 +29,4 @@ pub use community::{MissingSchema, missing_schemas};
 pub use diagnostic::{Blocks, Diagnostic, RuleId};
 pub use locate::span as locate_field;
 pub use pass::Validation;
+pub use update::check_updates;

@@ -97,7 +97,7 @@ fn validate(
     }
 }
 
-fn faults(
+pub(crate) fn faults(
     cluster: &Cluster<'_>,
     applied: &Applied<'_>,
     node: &Node,

@@ -104,6 +104,22 @@ impl GitRepository {
         Commit::new(&self.shared, id, tree).map_err(RevisionError::Broken)
     }
 
+    /// Returns the hash of the best common ancestor of two revisions, if the clone has one.
+    pub fn merge_base(&self, first: &str, second: &str) -> Result<Option<String>, RevisionError> {
+        let (first, second) = (self.resolve(first)?.0, self.resolve(second)?.0);
+        let repository = self.shared.to_thread_local();
+        match repository.merge_base(first, second) {
+            Ok(base) => Ok(base.map(|id| id.to_string())),
+            Err(_) if self.is_shallow() => Ok(None),
+            Err(error) => Err(RevisionError::Unknown(eco_format!("{error}"))),
+        }
+    }
+
+    /// Whether the clone lacks older history.
+    pub fn is_shallow(&self) -> bool {
+        self.shared.to_thread_local().is_shallow().unwrap_or(false)
+    }
+
     fn resolve(&self, revision: &str) -> Result<(ObjectId, ObjectId), RevisionError> {
         let repository = self.shared.to_thread_local();
         let unknown = |error: gix::Error| {

@@ -5,7 +5,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use kubeapi::Release;
-use serde_json::Value;
+use serde_json::{Value, json};
 use ureq::tls::{Certificate, ClientCert, PemItem, PrivateKey, RootCerts, TlsConfig};
 
 use crate::{Result, text};
@@ -138,6 +138,33 @@ impl Client {
     /// Dry-runs a server-side apply in the namespace `default`.
     pub fn dry_run(&mut self, object: Value) -> Result<Answer> {
         self.apply(object, "&dryRun=All")
+    }
+
+    /// Creates `old`, dry-runs its update to `new`, and deletes it. Returns `None` if either
+    /// cannot be created, or if admission denies the update.
+    pub fn dry_run_update(&mut self, old: &Value, new: &Value) -> Result<Option<Answer>> {
+        if !self.dry_run(new.clone())?.is_accepted() || !self.apply(old.clone(), "")?.is_accepted()
+        {
+            return Ok(None);
+        }
+        let path = format!(
+            "{}/{}",
+            self.collection(old)?.unwrap_or_default(),
+            text(&old["metadata"]["name"])
+        );
+        if old["kind"] == "PersistentVolumeClaim" {
+            let status =
+                json!({"phase": "Bound", "capacity": old["spec"]["resources"]["requests"]});
+            let bound = json!({"apiVersion": "v1", "kind": old["kind"], "status": status});
+            self.request(
+                "PATCH",
+                &format!("{path}/status?fieldManager=binder&force=true"),
+                &bound.to_string(),
+            )?;
+        }
+        let answer = self.dry_run(new.clone())?;
+        self.request("DELETE", &path, "")?;
+        Ok((answer.status != 403).then_some(answer))
     }
 
     pub(crate) fn apply(&mut self, mut object: Value, query: &str) -> Result<Answer> {

@@ -13,7 +13,7 @@ use crate::oracle::Oracle;
 use crate::{Client, Corpus, Result, Tally, digest, mutate};
 
 /// Larger objects, mostly CRDs and dashboards, are too slow to mutate in bulk.
-const MAX_MUTATED_BYTES: usize = 32 * 1024;
+pub(crate) const MAX_MUTATED_BYTES: usize = 32 * 1024;
 
 /// A corpus and a server to compare with.
 pub struct Comparison<'a> {

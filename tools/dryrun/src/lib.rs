@@ -6,11 +6,13 @@ mod corpus;
 mod mutate;
 mod oracle;
 mod tally;
+mod updates;
 
 pub use client::{Answer, Client};
 pub use compare::Comparison;
 pub use corpus::Corpus;
 pub use tally::Tally;
+pub use updates::updates;
 
 /// The result of a step that can end the run.
 pub type Result<T> = std::result::Result<T, Box<dyn std::error::Error>>;

@@ -20,6 +20,7 @@ fn run(mut args: Args) -> dryrun::Result<()> {
         PathBuf::from,
     );
     let mutants = args.number("--mutants")?;
+    let updates = args.number("--updates")?;
     let seed = args.number("--seed")?.unwrap_or(1);
     let kind = args.value("--kind")?;
     let show_wording = args.flag("--messages");
@@ -32,7 +33,7 @@ fn run(mut args: Args) -> dryrun::Result<()> {
     }
     let corpus = Corpus::load(&index, kind.as_deref())?;
     let server;
-    let client = match kubeconfig {
+    let mut client = match kubeconfig {
         Some(path) => Client::connect(Path::new(&path))?,
         None => {
             server =
@@ -41,11 +42,11 @@ fn run(mut args: Args) -> dryrun::Result<()> {
         }
     };
     println!("Kubernetes {}", client.version);
-    let mut comparison = Comparison::new(&corpus, client, &cache)?;
-    let tally = match mutants {
-        Some(count) => comparison.mutants(count, seed)?,
-        None => comparison.originals()?,
+    let tally = match (updates, mutants) {
+        (Some(count), _) => dryrun::updates(&corpus, &mut client, count, seed)?,
+        (_, Some(count)) => Comparison::new(&corpus, client, &cache)?.mutants(count, seed)?,
+        _ => Comparison::new(&corpus, client, &cache)?.originals()?,
     };
     tally.print(show_wording);
-    tally.verdict(mutants.is_some())
+    tally.verdict(mutants.or(updates).is_some())
 }

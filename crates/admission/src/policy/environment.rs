@@ -79,7 +79,7 @@ pub(super) fn bind(request: &Request<'_>, params: Value) -> Vec<(&'static str, V
         ("resource", resource.clone()),
         ("requestResource", resource),
         ("name", string(request.name())),
-        ("operation", string("CREATE")),
+        ("operation", string(request.operation())),
         ("userInfo", Value::Unknown),
         ("dryRun", Value::Unknown),
         ("options", Value::Unknown),
@@ -92,7 +92,13 @@ pub(super) fn bind(request: &Request<'_>, params: Value) -> Vec<(&'static str, V
     }
     vec![
         ("object", Value::from_node(&request.defaulted().object)),
-        ("oldObject", Value::Null),
+        (
+            "oldObject",
+            request
+                .old
+                .as_ref()
+                .map_or(Value::Null, |old| Value::from_node(&old.defaulted().object)),
+        ),
         ("params", params),
         ("request", Value::object(fields)),
         (

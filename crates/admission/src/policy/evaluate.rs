@@ -36,7 +36,10 @@ impl Policy<'_> {
         let value = params.map_or(Value::Null, |params| Value::from_node(&params.object));
         let mut scope = Scope {
             values: environment::bind(request, value),
-            inputs: std::iter::once(request.defaulted()).chain(params).collect(),
+            inputs: std::iter::once(request.defaulted())
+                .chain(request.old.as_ref().map(|old| old.defaulted()))
+                .chain(params)
+                .collect(),
             budget,
         };
 

@@ -4,6 +4,7 @@
 mod cases;
 mod properties;
 mod server;
+mod updates;
 mod violations;
 
 use yaml::{FileId, Limits, Node};

@@ -24,13 +24,26 @@ pub fn run(args: &CheckArgs, quiet: bool) -> Result<Outcome, Error> {
     if let EngineChoice::Upstream = args.engine {
         render_options.hook = Some(Arc::new(Engine::new(verify::programs()?, Role::Replace)));
     }
-    let snapshot = project::render(&project, render_options, quiet)?;
+    let (snapshot, comparison) = match &args.base {
+        Some(base) => {
+            let comparison = project::compare(&project, base, render_options, quiet)?;
+            // Like the analysis, the base is not freed before the process exits.
+            (
+                comparison.head().clone(),
+                Some(std::mem::ManuallyDrop::new(comparison)),
+            )
+        }
+        None => (project::render(&project, render_options, quiet)?, None),
+    };
 
     let mut options = AnalysisOptions::default();
     options.rules = selection;
     options.observations =
         observations::read(&snapshot, &args.observed, args.cluster_state.as_deref())?;
-    let mut analysis = snapshot.analyse(&options);
+    let mut analysis = match comparison {
+        Some(comparison) => comparison.analyse(&options),
+        None => snapshot.analyse(&options),
+    };
     if let (true, Some(path)) = (args.baseline.write_baseline, &args.baseline.baseline) {
         return baseline::write(path, &analysis).map(|()| Outcome::Clean);
     }

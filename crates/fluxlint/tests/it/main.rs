@@ -30,6 +30,7 @@ mod secrets;
 mod sources;
 mod template;
 mod timing;
+mod transitions;
 mod validate;
 mod vendor;
 mod verify;

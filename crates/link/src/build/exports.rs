@@ -120,7 +120,7 @@ impl Exports {
     }
 
     /// Returns the workloads that run the controller of a kind, inferred from RBAC.
-    pub(crate) fn controllers(&self, cluster: &str, group: &str, kind: &str) -> &[Export] {
+    pub fn controllers(&self, cluster: &str, group: &str, kind: &str) -> &[Export] {
         let key = KindKey::new(cluster, group, kind);
         self.controllers.get(&key).map_or(&[], Vec::as_slice)
     }

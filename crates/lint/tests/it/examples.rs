@@ -2,7 +2,7 @@
 //!
 //! `FLUXLINT_BLESS=1` rewrites the `expect` blocks that do not match.
 
-use engine::AnalysisOptions;
+use engine::{AnalysisOptions, Comparison};
 use lint::{Finding, FindingSource, Severity};
 use yaml::{SourceMap, Span};
 
@@ -59,9 +59,13 @@ fn check(rule: &str, example: &Example) -> Vec<Actual> {
             .read_cluster_state(&snapshot, CLUSTER_STATE, state.as_bytes())
             .expect("a cluster state");
     }
-    snapshot
-        .analyse(&options)
+    let analysis = match &example.base {
+        Some(base) => Comparison::new(fixture::render(base), snapshot.clone()).analyse(&options),
+        None => snapshot.analyse(&options),
+    };
+    analysis
         .findings()
+        .filter(|finding| !finding.is_existing())
         .filter(|f| {
             f.rule == rule || (f.severity > Severity::Info && f.source != FindingSource::Timing)
         })

@@ -22,6 +22,8 @@ pub struct Document {
 pub struct Example {
     pub title: String,
     pub files: BTreeMap<String, String>,
+    /// The files before the change, if the example follows a base revision.
+    pub base: Option<BTreeMap<String, String>>,
     pub expected: Vec<Expected>,
     /// The zero-based lines inside the `expect` block.
     pub expect_lines: Range<usize>,
@@ -70,11 +72,15 @@ fn read(path: PathBuf, is_page: bool) -> Document {
 fn parse(text: &str) -> Result<Vec<Example>, String> {
     let mut examples: Vec<Example> = Vec::new();
     let mut files = BTreeMap::new();
+    let mut base = None;
     let mut title = "";
     let mut caption = None;
     let mut lines = text.lines().enumerate();
     while let Some((index, line)) = lines.next() {
         if let Some(heading) = line.strip_prefix("## ") {
+            if title.starts_with("Base") {
+                base = Some(std::mem::take(&mut files));
+            }
             if !files.is_empty() {
                 break;
             }
@@ -93,10 +99,11 @@ fn parse(text: &str) -> Result<Vec<Example>, String> {
         match path.or(caption.take()) {
             Some(path) if info.starts_with("diff") => {
                 if files.is_empty() {
-                    let base = examples
-                        .last()
+                    let previous = base
+                        .as_ref()
+                        .or(examples.last().map(|example| &example.files))
                         .ok_or_else(|| locate("no example to patch"))?;
-                    files.clone_from(&base.files);
+                    files.clone_from(previous);
                 }
                 apply_diff(files.entry(path.into()).or_default(), &body).map_err(locate)?;
             }
@@ -107,6 +114,7 @@ fn parse(text: &str) -> Result<Vec<Example>, String> {
             None if files.is_empty() => return Err(locate("the example has no files")),
             None => examples.push(Example {
                 title: title.into(),
+                base: base.clone(),
                 files: std::mem::take(&mut files),
                 expected: parse_expected(&body).map_err(locate)?,
                 expect_lines: index + 1..index + 1 + body.len(),

@@ -102,6 +102,7 @@ pub fn finding(entrypoint: &str, severity: Severity, span: Span) -> Finding {
         fix: vec![],
         external: None,
         rebuild_only: false,
+        status: None,
         cause: None,
         members: Vec::new(),
         key: lint::FindingKey::default(),

@@ -6,6 +6,7 @@ use model::Component;
 use rustc_hash::{FxHashMap, FxHashSet};
 use yaml::Node;
 
+use crate::update::{self, Changes};
 use crate::{Applied, Cluster, Diagnostic, describe, inputs, objects};
 
 /// helm-controller shortens longer release names with a hash.
@@ -13,6 +14,8 @@ const MAX_RELEASE_NAME_LEN: usize = 53;
 
 pub(super) struct Context<'a> {
     pub cluster: &'a Cluster<'a>,
+    /// The change whose updates are checked, instead of the creation of every object.
+    pub changes: Option<&'a Changes<'a>>,
     namespaces: FxHashMap<&'a str, Namespace>,
 }
 
@@ -39,7 +42,24 @@ impl<'a> Context<'a> {
         });
         Context {
             cluster,
+            changes: None,
             namespaces: namespaces.collect(),
+        }
+    }
+
+    /// Returns the object of each request, with its old version if it is updated.
+    pub fn subjects(&self) -> Vec<(&'a Applied<'a>, Option<&'a Applied<'a>>)> {
+        match self.changes {
+            Some(changes) => changes
+                .sent()
+                .map(|update| (update.new, Some(update.old)))
+                .collect(),
+            None => self
+                .cluster
+                .objects
+                .iter()
+                .map(|applied| (applied, None))
+                .collect(),
         }
     }
 
@@ -132,7 +152,10 @@ impl<'a> Context<'a> {
         error: &str,
         other_mutator: Option<&Applied<'_>>,
     ) -> Diagnostic {
-        let diagnostic = describe::rejected(self.cluster, applied, diagnostic, error);
+        let diagnostic = match self.changes {
+            Some(_) => diagnostic.note(update::failure(applied, error)),
+            None => describe::rejected(self.cluster, applied, diagnostic, error),
+        };
         match other_mutator.or_else(|| self.mutator(&self.request(applied))) {
             Some(mutator) => diagnostic.uncertain(format!("{mutator} may change the object first")),
             None if self.cluster.schema(applied).is_none() => {

@@ -6,6 +6,7 @@ mod pod_security;
 mod policies;
 
 pub(crate) use context::may_mutate;
+pub(crate) use policies::check_updates;
 
 use config::Level;
 

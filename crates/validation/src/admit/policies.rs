@@ -1,11 +1,13 @@
 //! FL-V005 and FL-V006: ValidatingAdmissionPolicies.
 
+use admission::Request;
 use admission::policy::{Action, Binding, Denial, InvalidExpression, Policy};
 use config::Level;
 use rayon::prelude::*;
 
 use super::context::Context;
 use super::{not_evaluated, one_line};
+use crate::update::Changes;
 use crate::{Applied, Cluster, Diagnostic, RuleId, describe, secrets};
 
 const VIOLATION: RuleId = RuleId {
@@ -42,6 +44,13 @@ pub(super) fn check(context: &Context<'_>) -> Vec<Diagnostic> {
     let mut seen = rustc_hash::FxHashSet::default();
     found.retain(|diagnostic| seen.insert((diagnostic.object, diagnostic.key.clone())));
     found
+}
+
+/// Evaluates the policies on the updates of a change.
+pub(crate) fn check_updates(changes: &Changes<'_>) -> Vec<Diagnostic> {
+    let mut context = Context::new(changes.head);
+    context.changes = Some(changes);
+    check(&context)
 }
 
 fn invalid(cluster: &Cluster<'_>, policy: &Applied<'_>, error: &InvalidExpression) -> Diagnostic {
@@ -87,11 +96,19 @@ fn check_binding<'a>(
         .map(|applied| context.normalized_request(applied))
         .collect();
     let mut found = Vec::new();
-    for applied in objects {
-        if !binding.matches(&context.request(applied)) {
+    for (applied, old) in context.subjects() {
+        let request = old
+            .iter()
+            .map(|old| context.request(old))
+            .fold(context.request(applied), Request::updating);
+        if !binding.matches(&request) {
             continue;
         }
-        match binding.validate(&context.normalized_request(applied), &params) {
+        let request = old
+            .iter()
+            .map(|old| context.normalized_request(old))
+            .fold(context.normalized_request(applied), Request::updating);
+        match binding.validate(&request, &params) {
             Some(denials) => found.extend(denials.iter().map(|denial| violation(context, applied, policy.name(), manifest, binding.action(), denial))),
             None => found.push(not_evaluated(manifest, "its parameters or their CRD are not rendered; the policy fails if they do not exist in the cluster")),
         }
@@ -146,7 +163,11 @@ fn violation<'a>(
     };
     // kustomize-controller dry-runs every object on each reconciliation, but Helm does not.
     let is_same_component = applied.id.component() == binding.id.component();
-    if action == Action::Deny
+    if let Some(changes) = context.changes {
+        if action == Action::Deny && changes.is_added(binding.id) {
+            diagnostic = diagnostic.uncertain("the update may be applied before the new binding");
+        }
+    } else if action == Action::Deny
         && applied.object.template.is_some()
         && (is_same_component || context.precedes(applied.component, binding.component))
     {

@@ -1,0 +1,168 @@
+//! Two revisions of a project, and the effect of the change between them.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use lint::{Notice, Severity, Status};
+use model::RenderedEntrypoint;
+use rayon::prelude::*;
+use transition::{Compared, Side, Transition};
+
+use crate::{Analysis, AnalysisOptions, Error, Project, RenderOptions, Snapshot, pool};
+
+/// The snapshots before and after a change, with their objects paired.
+///
+/// The snapshots have separate source maps, and output must pass the redactors of both.
+#[derive(Clone)]
+pub struct Comparison {
+    base: Snapshot,
+    head: Snapshot,
+    /// For each entrypoint of the head, its index in the base and its transition.
+    transitions: Vec<(Option<usize>, Transition)>,
+    /// The base of a new entrypoint.
+    empty: RenderedEntrypoint,
+}
+
+impl Project {
+    /// Renders this project and an earlier revision of it, usually [`Project::base`].
+    ///
+    /// # Errors
+    ///
+    /// Fails like [`Project::render`], except that the base may lack entrypoints.
+    pub fn compare(
+        &self,
+        base: &Project,
+        options: &RenderOptions<'_>,
+    ) -> Result<Comparison, Error> {
+        let head = self.render(options)?;
+        let mut options = options.clone();
+        let base = base.as_base_of(self, &mut options.entrypoints);
+        Ok(Comparison::new(base.render(&options)?, head))
+    }
+}
+
+impl Comparison {
+    /// Pairs the entrypoints of two snapshots by their directory, and compares them.
+    pub fn new(base: Snapshot, head: Snapshot) -> Self {
+        let empty = RenderedEntrypoint::default();
+        let compare = |new: &RenderedEntrypoint| {
+            let index = base
+                .entrypoints()
+                .iter()
+                .position(|old| old.entrypoint == new.entrypoint);
+            (
+                index,
+                Transition::new(
+                    index.map_or(&empty, |index| &base.entrypoints()[index]),
+                    new,
+                ),
+            )
+        };
+        let transitions = pool::install(|| head.entrypoints().par_iter().map(compare).collect());
+        Comparison {
+            base,
+            head,
+            transitions,
+            empty,
+        }
+    }
+
+    /// Returns the snapshot before the change. It may have no entrypoints.
+    pub fn base(&self) -> &Snapshot {
+        &self.base
+    }
+
+    /// Returns the snapshot after the change.
+    pub fn head(&self) -> &Snapshot {
+        &self.head
+    }
+
+    /// Iterates over the entrypoints of the head, in their order.
+    pub fn entrypoints(&self) -> impl Iterator<Item = Compared<'_>> {
+        self.head
+            .entrypoints()
+            .iter()
+            .zip(&self.transitions)
+            .map(|(head, (index, transition))| Compared {
+                base: index.map_or(&self.empty, |index| &self.base.entrypoints()[index]),
+                head,
+                transition,
+            })
+    }
+
+    /// Iterates over the entrypoints that only the base has.
+    pub fn removed_entrypoints(&self) -> impl Iterator<Item = &RenderedEntrypoint> {
+        let current = self.head.entrypoints();
+        self.base
+            .entrypoints()
+            .iter()
+            .filter(|old| !current.iter().any(|new| new.entrypoint == old.entrypoint))
+    }
+
+    /// Analyses the head and the transition, and sets the [`Status`] of every finding.
+    /// Existing findings do not fail the analysis.
+    pub fn analyse(&self, options: &AnalysisOptions) -> Analysis {
+        let before = self.base.analyse(options);
+        let bases: Vec<_> = (self.transitions.iter())
+            .map(|(index, transition)| Some((before.graphs().get((*index)?)?, transition)))
+            .collect();
+        let mut analysis = self.head.analyse_after(&bases, options);
+        let source_map = self.head.source_map();
+        for (result, (index, _)) in analysis.results.iter_mut().zip(&self.transitions) {
+            let old = index.map_or(&[][..], |index| &before.results()[index].findings);
+            baseline::classify(
+                &mut result.findings,
+                source_map,
+                old,
+                self.base.source_map(),
+            );
+            result.findings = self
+                .base
+                .redactor()
+                .findings(std::mem::take(&mut result.findings), source_map);
+        }
+        for message in self.gaps(&analysis) {
+            let message = self.base.redactor().message(&message);
+            analysis.notices.push(Notice {
+                message: self.head.redactor().message(&message).as_ref().into(),
+                span: None,
+            });
+        }
+        analysis
+    }
+
+    /// Describes what was not compared, unless a new finding reports that it is not rendered.
+    fn gaps(&self, analysis: &Analysis) -> Vec<String> {
+        let mut components = BTreeMap::new();
+        for (compared, result) in self.entrypoints().zip(analysis.results()) {
+            let reported: BTreeSet<_> = (result.findings.iter())
+                .filter(|finding| {
+                    finding.status == Some(Status::New)
+                        && (finding.severity == Severity::Error
+                            || finding.rule == "FL-X001" && finding.severity == Severity::Warning)
+                })
+                .flat_map(|finding| &finding.components)
+                .collect();
+            for gap in &compared.transition.uncompared {
+                let (side, entrypoint) = match gap.side {
+                    Side::Base => ("base", compared.base),
+                    Side::Head => ("head", compared.head),
+                };
+                if let Some(component) = entrypoint.component(gap.component)
+                    && (gap.side == Side::Base || !reported.contains(&component.key))
+                {
+                    components
+                        .entry(&component.key)
+                        .or_insert((side, &gap.reason));
+                }
+            }
+        }
+        let components = components.iter().map(|(key, (side, reason))| format!("changes to `{key}` are not checked, because it is not rendered in the {side}: {reason}"));
+        let entrypoints = self.removed_entrypoints().map(|old| {
+            format!(
+                "only the base has the entrypoint `{}`, so changes to its cluster are not checked",
+                old.entrypoint
+            )
+        });
+        components.chain(entrypoints).collect()
+    }
+}

@@ -1,0 +1,171 @@
+//! `check --base`.
+
+mod deletions;
+mod reports;
+mod updates;
+
+use serde_json::Value;
+use testkit::TempRepo;
+
+use crate::common::{ROOT, fluxlint};
+
+const SOURCE: &str = "sourceRef: {kind: GitRepository, name: flux-system, namespace: flux-system}";
+const NO_PRUNE: &str = "annotations: {kustomize.toolkit.fluxcd.io/prune: disabled}";
+
+/// Returns a manifest. `name` may be followed by further metadata.
+fn object(api_version: &str, kind: &str, name: &str, fields: &str) -> String {
+    format!("---\napiVersion: {api_version}\nkind: {kind}\nmetadata: {{name: {name}}}\n{fields}\n")
+}
+
+fn kustomization(name: &str, fields: &str) -> String {
+    object(
+        "kustomize.toolkit.fluxcd.io/v1",
+        "Kustomization",
+        &format!("{name}, namespace: flux-system"),
+        &format!("spec: {{interval: 5m, {SOURCE}, {fields}}}"),
+    )
+}
+
+fn release(name: &str, fields: &str) -> String {
+    object(
+        "helm.toolkit.fluxcd.io/v2",
+        "HelmRelease",
+        &format!("{name}, namespace: default"),
+        &format!(
+            "spec: {{interval: 5m, chart: {{spec: {{chart: ./charts/{name}, {SOURCE}}}}}, {fields}}}"
+        ),
+    )
+}
+
+fn chart(name: &str, templates: &str) -> String {
+    format!(
+        "=== charts/{name}/Chart.yaml\napiVersion: v2\nname: {name}\nversion: «1|2».0.0\n=== charts/{name}/templates/all.yaml\n{templates}"
+    )
+}
+
+fn config_map(name: &str) -> String {
+    object(
+        "v1",
+        "ConfigMap",
+        &format!("{name}, namespace: default"),
+        "",
+    )
+}
+
+fn namespace(name: &str) -> String {
+    object("v1", "Namespace", name, "")
+}
+
+fn claim(name: &str, size: &str) -> String {
+    object(
+        "v1",
+        "PersistentVolumeClaim",
+        &format!("{name}, namespace: default"),
+        &format!(
+            "spec: {{storageClassName: fast, accessModes: [ReadWriteOnce], resources: {{requests: {{storage: {size}}}}}}}"
+        ),
+    )
+}
+
+fn crd(group: &str, properties: &str) -> String {
+    object(
+        "apiextensions.k8s.io/v1",
+        "CustomResourceDefinition",
+        &format!("widgets.{group}"),
+        &format!(
+            "spec: {{group: {group}, scope: Namespaced, names: {{kind: Widget, plural: widgets}}, versions: [{{name: v1, served: true, storage: true, schema: {{openAPIV3Schema: {{type: object, properties: {{{properties}}}}}}}}}]}}"
+        ),
+    )
+}
+
+fn widget(group: &str, metadata: &str, fields: &str) -> String {
+    object(
+        &format!("{group}/v1"),
+        "Widget",
+        &format!("one, namespace: default, {metadata}"),
+        fields,
+    )
+}
+
+fn file(path: &str, content: &str) -> String {
+    format!("=== {path}\n{content}")
+}
+
+fn removed(text: &str) -> String {
+    format!("«{text}|»")
+}
+
+fn added(text: &str) -> String {
+    format!("«|{text}»")
+}
+
+/// Commits a base and writes a head. The parts start in `cluster/all.yaml`, and `«old|new»` marks
+/// a change.
+fn repository(parts: &[String]) -> TempRepo {
+    let text = format!(
+        "=== cluster/root.yaml\n{ROOT}=== cluster/all.yaml\n{}",
+        parts.concat()
+    );
+    let [base, head] = [0, 1].map(|side| {
+        let pieces = text.split(['«', '»']).enumerate();
+        pieces
+            .map(|(index, piece)| {
+                if index % 2 == 0 {
+                    piece
+                } else {
+                    piece.split('|').nth(side).unwrap()
+                }
+            })
+            .collect::<String>()
+    });
+    let repo = TempRepo::from_text(&base);
+    repo.commit();
+    for (path, content) in testkit::parse_files(&head) {
+        repo.write(path, content);
+    }
+    repo
+}
+
+/// Returns the exit status and both streams.
+fn run(repo: &TempRepo, args: &[&str]) -> (i32, String) {
+    let output = fluxlint(&["check", "--repo"])
+        .arg(repo.path())
+        .args(args)
+        .output()
+        .unwrap();
+    (
+        output.status.code().unwrap(),
+        String::from_utf8([output.stdout, output.stderr].concat()).unwrap(),
+    )
+}
+
+fn findings(repo: &TempRepo) -> Vec<Value> {
+    let (_, text) = run(repo, &["--base", "HEAD", "--format", "json"]);
+    let report: Value = text.parse().expect(&text);
+    report["entrypoints"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .flat_map(|entrypoint| entrypoint["findings"].as_array().unwrap().clone())
+        .collect()
+}
+
+/// Asserts the severities and IDs of all transition findings, and parts of their text.
+#[track_caller]
+fn assert_reports(parts: &[String], expected: &[&str], texts: &[&str]) {
+    let all = findings(&repository(parts));
+    let labels = all.iter().map(|finding| {
+        format!(
+            "{} {}",
+            finding["severity"].as_str().unwrap(),
+            finding["rule"].as_str().unwrap()
+        )
+    });
+    let mut labels: Vec<_> = labels.filter(|label| label.contains("FL-D")).collect();
+    labels.sort();
+    let all = Value::from(all).to_string();
+    assert_eq!(labels, expected, "{all}");
+    for text in texts {
+        assert!(all.contains(text), "{text}: {all}");
+    }
+}

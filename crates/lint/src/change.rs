@@ -1,0 +1,217 @@
+//! The input of the transition rules, and the phrases that they share.
+
+use std::collections::BTreeMap;
+
+use ecow::{EcoString, eco_format};
+use link::Linked;
+use model::{Component, ComponentId, ComponentKey, Object, ObjectId, Spec};
+use rustc_hash::FxHashSet;
+use transition::{Compared, Transition};
+use validation::Diagnostic;
+use yaml::SourceMap;
+
+use crate::{FindingBuilder, Sink, phrases};
+
+/// The change from a base revision to the entrypoint that is checked.
+pub struct Change<'a> {
+    pub(crate) base: &'a Linked<'a>,
+    head: &'a Linked<'a>,
+    base_sources: &'a SourceMap,
+    pub(crate) transition: &'a Transition,
+    pub(crate) deleted: FxHashSet<ObjectId>,
+    /// The problems of updates that the creation of the same objects does not have.
+    pub(crate) diagnostics: Vec<Diagnostic>,
+}
+
+impl<'a> Change<'a> {
+    /// Validates the updates of a transition. `base_sources` is the source map of `base`.
+    pub fn new(
+        base: &'a Linked<'a>,
+        head: &'a Linked<'a>,
+        base_sources: &'a SourceMap,
+        transition: &'a Transition,
+    ) -> Self {
+        let compared = Compared {
+            base: base.world,
+            head: head.world,
+            transition,
+        };
+        let mut diagnostics = validation::check_updates(compared, head.config);
+        let known: FxHashSet<_> = head
+            .validation
+            .diagnostics
+            .iter()
+            .map(|known| (known.rule.id, known.object, &known.key))
+            .collect();
+        // The cluster does not contain a version that the API server has rejected.
+        let rejected: FxHashSet<_> = (base.validation.diagnostics.iter())
+            .filter(|old| {
+                matches!(
+                    old.blocked_event(base.config),
+                    Some(validation::Blocks::Start | validation::Blocks::Apply)
+                )
+            })
+            .filter_map(|old| old.object)
+            .collect();
+        let repaired: FxHashSet<_> = transition
+            .paired
+            .iter()
+            .filter(|pair| rejected.contains(&pair.base))
+            .map(|pair| Some(pair.head))
+            .collect();
+        diagnostics.retain(|new| !known.contains(&(new.rule.id, new.object, &new.key)));
+        for diagnostic in diagnostics
+            .iter_mut()
+            .filter(|new| repaired.contains(&new.object))
+        {
+            *diagnostic = diagnostic.clone().uncertain(
+                "the object is invalid in the base, so the cluster may have another version",
+            );
+        }
+        Change {
+            base,
+            head,
+            base_sources,
+            transition,
+            deleted: transition.deleted().collect(),
+            diagnostics,
+        }
+    }
+
+    /// Returns an object of the base with its owner.
+    pub(crate) fn old(&self, id: ObjectId) -> Option<(&'a Component, &'a Object)> {
+        self.base
+            .world
+            .component(id.component())
+            .zip(self.base.world.object(id))
+    }
+
+    /// Describes objects of the base.
+    pub(crate) fn names(&self, ids: impl IntoIterator<Item = ObjectId>) -> Vec<EcoString> {
+        ids.into_iter()
+            .filter_map(|id| Some(phrases::object(&self.old(id)?.1.identity)))
+            .collect()
+    }
+
+    /// Starts a finding about a component of the base. Reports cannot show the base's files, so
+    /// it is located at the nearest of the component and its ancestors that the head still has.
+    pub(crate) fn report<'s, 'l>(
+        &self,
+        sink: &'s mut Sink<'l>,
+        owner: ComponentId,
+        message: EcoString,
+    ) -> FindingBuilder<'s, 'l> {
+        let owner = self.base.world.component(owner);
+        let lineage =
+            std::iter::successors(owner, |child| self.base.component(*child.parents.first()?));
+        let remaining = lineage
+            .take(self.base.world.components.len())
+            .find_map(|old| self.head.find(&old.home, &old.key));
+        let span = remaining
+            .and_then(|at| self.head.component(at))
+            .map_or(yaml::Span::NONE, Component::span);
+        let finding = sink.report(remaining, message).at(span);
+        owner.into_iter().fold(finding, |finding, owner| {
+            finding
+                .component(&owner.key)
+                .key(eco_format!("{}", owner.key))
+        })
+    }
+
+    /// Describes where the base defines an object.
+    pub(crate) fn origin(&self, object: &Object) -> Option<EcoString> {
+        if let Some(file) = &object.template {
+            return Some(eco_format!(
+                "the base renders it from `{}` of chart `{}`",
+                file.path,
+                file.chart
+            ));
+        }
+        let at = self.base_sources.location(object.node.span)?;
+        Some(eco_format!(
+            "the base defines it at {}:{}",
+            at.file,
+            at.line
+        ))
+    }
+}
+
+/// Returns the components that wait for one to be ready, through `dependsOn` or `wait`.
+pub(crate) fn dependents(linked: &Linked<'_>, failed: usize) -> Vec<usize> {
+    let mut waiting: BTreeMap<usize, Vec<usize>> = BTreeMap::new();
+    for (at, component) in linked.world.components.iter().enumerate() {
+        let parents = component.parents.iter().copied();
+        waiting
+            .entry(at)
+            .or_default()
+            .extend(parents.filter(|parent| {
+                linked
+                    .component(*parent)
+                    .is_some_and(Component::waits_for_all)
+            }));
+        for entry in component
+            .spec
+            .depends_on()
+            .iter()
+            .filter(|entry| !entry.ready_expr)
+        {
+            let key = ComponentKey {
+                kind: component.key.kind,
+                namespace: entry.namespace.clone(),
+                name: entry.name.clone(),
+            };
+            if let Some(dependency) = linked.find(&component.home, &key) {
+                waiting.entry(dependency).or_default().push(at);
+            }
+        }
+    }
+    let (mut pending, mut found) = (vec![failed], Vec::new());
+    while let Some(at) = pending.pop() {
+        if let Some(next) = waiting.remove(&at) {
+            pending.extend(next);
+            found.extend((at != failed).then_some(at));
+        }
+    }
+    found
+}
+
+/// Returns the annotation that keeps a component from deleting an object.
+pub(crate) fn keep_annotation(owner: &Component) -> &'static str {
+    match owner.spec {
+        Spec::Kustomization(_) => "kustomize.toolkit.fluxcd.io/prune: disabled",
+        Spec::HelmRelease(_) => "helm.sh/resource-policy: keep",
+        Spec::ResourceSet(_) => "fluxcd.controlplane.io/prune: disabled",
+    }
+}
+
+/// Explains a deletion that the object's manifest does not suggest.
+pub(crate) fn pitfall(owner: &Component, object: &Object) -> Option<EcoString> {
+    if object.template.is_some()
+        && object.is_marked("kustomize.toolkit.fluxcd.io/prune", "disabled")
+    {
+        return Some(eco_format!(
+            "Helm ignores `kustomize.toolkit.fluxcd.io/prune` on {}",
+            phrases::object(&object.identity)
+        ));
+    }
+    let target = owner
+        .namespace_override()
+        .filter(|_| transition::is_namespace(&object.identity))?;
+    Some(eco_format!(
+        "`targetNamespace` renames every Namespace manifest to `{target}`, so `{}` owns that namespace",
+        owner.key
+    ))
+}
+
+/// Names a single object, or counts several.
+pub(crate) fn summarise(names: &[EcoString]) -> EcoString {
+    match names {
+        [one] => one.clone(),
+        _ => phrases::count(names.len(), "object"),
+    }
+}
+
+/// Returns the names that [`summarise`] omits.
+pub(crate) fn omitted(names: &[EcoString]) -> impl Iterator<Item = EcoString> {
+    names.iter().filter(|_| names.len() > 1).cloned()
+}

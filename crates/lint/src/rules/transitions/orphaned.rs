@@ -1,0 +1,79 @@
+//! FL-D004: objects are removed from Git but stay in the cluster.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use ecow::eco_format;
+use link::Linked;
+use transition::{Fate, Retention};
+
+use crate::change::{omitted, summarise};
+use crate::{Change, Evidence, FindingSource, Rule, Severity, Sink};
+
+pub(crate) const RULE: Rule = Rule {
+    id: "FL-D004",
+    name: "orphaned",
+    severity: Severity::Info,
+    evidence: Evidence::Authoritative,
+    question: FindingSource::Graph,
+    summary: "objects are removed from Git but stay in the cluster",
+    check,
+};
+
+fn check(_: &Linked<'_>, sink: &mut Sink<'_>) {
+    let Some(change) = sink.change() else { return };
+    let mut groups: BTreeMap<_, Vec<_>> = BTreeMap::new();
+    for removal in change
+        .transition
+        .removed
+        .iter()
+        .filter(|removal| !change.deleted.contains(&removal.object))
+    {
+        let retention = match removal.fate {
+            Fate::Deleted | Fate::Orphaned(Retention::Hook) => continue,
+            Fate::Orphaned(retention) => retention,
+        };
+        groups
+            .entry((removal.object.component(), retention))
+            .or_default()
+            .push(removal.object);
+    }
+    for ((owner, retention), ids) in groups {
+        let names = change.names(ids);
+        let message = eco_format!(
+            "`{}` leaves {} in the cluster",
+            change.base.name(owner.index()),
+            summarise(&names)
+        );
+        change
+            .report(sink, owner, message)
+            .detail(eco_format!("{retention}"))
+            .details(omitted(&names))
+            .help("delete what is no longer needed with `kubectl delete`")
+            .done();
+    }
+    report_suspended(change, sink);
+}
+
+/// Reports the suspended components that are deleted. Their objects are not rendered.
+fn report_suspended(change: &Change<'_>, sink: &mut Sink<'_>) {
+    let deleted = change.transition.deleted().filter_map(|id| change.old(id));
+    let deleted: BTreeSet<_> = deleted
+        .map(|(owner, object)| (&owner.cluster, &object.identity))
+        .collect();
+    for (id, component) in change.base.world.iter() {
+        if component.suspended
+            && let Some(object) = &component.object
+            && deleted.contains(&(&component.home, &object.identity))
+        {
+            change
+                .report(
+                    sink,
+                    id,
+                    eco_format!("`{}` leaves all its objects in the cluster", component.key),
+                )
+                .detail("it is deleted while it is suspended")
+                .help("to delete the objects too, resume it in an earlier change")
+                .done();
+        }
+    }
+}

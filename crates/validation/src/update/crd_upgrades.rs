@@ -1,0 +1,131 @@
+//! FL-D008: changes in a chart's `crds/` that Helm does not apply.
+
+use config::Level;
+use kubeapi::Crd;
+use model::ObjectId;
+use rustc_hash::FxHashSet;
+use schema::Schema;
+use yaml::Span;
+
+use super::{Changes, failure, find, has_upgrade_hook};
+use crate::{Applied, Diagnostic, RuleId, objects};
+
+const RULE: RuleId = RuleId {
+    id: "FL-D008",
+    name: "crd-not-upgraded",
+};
+
+pub(super) fn check(changes: &Changes<'_>) -> Vec<Diagnostic> {
+    let added = changes.compared.transition.added.iter().copied();
+    let touched: FxHashSet<_> = added
+        .clone()
+        .chain(changes.sent().map(|update| update.new.id))
+        .collect();
+    let overwritten: FxHashSet<_> = (changes
+        .objects_of("apiextensions.k8s.io", "CustomResourceDefinition")
+        .iter())
+    .filter(|crd| changes.overwrites(crd))
+    .map(|crd| &crd.object.identity.name)
+    .collect();
+    let changed = (changes.updates.iter())
+        .filter(|update| update.old.node.get("spec") != update.new.node.get("spec"))
+        .map(|update| (Some(update.old), update.new));
+    let skipped = added
+        .filter_map(|id| find(changes.head, id))
+        .filter(|new| changes.crd_policy(new).1 == "Skip");
+    changed
+        .chain(skipped.map(|new| (None, new)))
+        .filter(|(_, new)| {
+            new.object
+                .template
+                .as_ref()
+                .is_some_and(|file| file.definitions)
+                && !overwritten.contains(&new.object.identity.name)
+                && !has_upgrade_hook(new, &["crd"])
+        })
+        .flat_map(|(old, new)| stale_crd(changes, old, new, &touched))
+        .collect()
+}
+
+/// Reports the new and changed objects that need the new CRD, or else the CRD itself.
+fn stale_crd(
+    changes: &Changes<'_>,
+    old: Option<&Applied<'_>>,
+    new: &Applied<'_>,
+    touched: &FxHashSet<ObjectId>,
+) -> Vec<Diagnostic> {
+    let Some(crd) = Crd::read(&new.node) else {
+        return Vec::new();
+    };
+    let release = &new.component.key;
+    let help = format!(
+        "set `spec.{}.crds: CreateReplace` on `{release}`",
+        changes.crd_policy(new).0
+    );
+    let users = changes
+        .objects_of(&crd.group, &crd.kind)
+        .iter()
+        .filter(|user| touched.contains(&user.id) && crd.serves(&user.object.identity.version));
+    let mut found: Vec<_> = users
+        .filter_map(|user| {
+            let (error, span) = rejection(changes, old, user)?;
+            let message =
+                format!("{user} needs a change to its CRD that `{release}` does not apply");
+            Some(
+                Diagnostic::about(RULE, user, span, message)
+                    .note(failure(user, &error))
+                    .help(&help),
+            )
+        })
+        .collect();
+    if found.is_empty() {
+        found.push(
+            Diagnostic::about(
+                RULE,
+                new,
+                new.node.span,
+                format!("`{release}` does not apply the change to {new}"),
+            )
+            .level(Level::Warning)
+            .cause(release)
+            .note("the new version of the chart runs with the old CRDs")
+            .help(help),
+        );
+    }
+    found
+}
+
+/// Returns an error that an object has under the old CRD only.
+fn rejection(
+    changes: &Changes<'_>,
+    old: Option<&Applied<'_>>,
+    user: &Applied<'_>,
+) -> Option<(String, Span)> {
+    let identity = &user.object.identity;
+    let Some(old) =
+        old.filter(|old| Crd::read(&old.node).is_some_and(|crd| crd.serves(&identity.version)))
+    else {
+        return Some((
+            format!(
+                "no matches for kind \"{}\" in version \"{}\"",
+                identity.kind,
+                user.api_version()
+            ),
+            user.node.span,
+        ));
+    };
+    let schema = Schema::from_crd(&old.node, &identity.version)?;
+    let node = objects::traceable(user);
+    let [before, after] = [Some(&schema), changes.head.schema(user)]
+        .map(|schema| objects::faults(changes.head, user, &node, user.apply, schema));
+    before
+        .iter()
+        .filter(|fault| {
+            fault.is_rejection
+                && !after
+                    .iter()
+                    .any(|other| other.violation.path == fault.violation.path)
+        })
+        .find_map(|fault| objects::trace(changes.head, user, &node, &fault.violation))
+        .map(|violation| (violation.message, violation.span))
+}
