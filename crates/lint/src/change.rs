@@ -118,6 +118,13 @@ impl<'a> Change<'a> {
         })
     }
 
+    /// Explains why a component of the base deletes objects although the head has `prune: false`.
+    pub(crate) fn late_protection(&self, owner: ComponentId) -> Option<EcoString> {
+        let old = self.base.world.component(owner)?;
+        let new = self.head.component(self.head.find(&old.home, &old.key)?)?;
+        transition::prunes_with_old_spec(old, new).then(|| eco_format!("`{}` can reconcile this commit before it has `prune: false`; set that in an earlier change", old.key))
+    }
+
     /// Describes where the base defines an object.
     pub(crate) fn origin(&self, object: &Object) -> Option<EcoString> {
         if let Some(file) = &object.template {

@@ -9,7 +9,7 @@ mod policy;
 mod revision;
 mod types;
 
-pub use policy::{holds_data, is_crd, is_namespace, reinstall_reason};
+pub use policy::{holds_data, is_crd, is_namespace, prunes_with_old_spec, reinstall_reason};
 pub use types::{
     Cascade, Compared, ComponentPair, Fate, Pair, Removal, Retention, Side, Transition, Uncompared,
 };

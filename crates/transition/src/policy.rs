@@ -32,11 +32,17 @@ pub(crate) fn is_chart_crd(object: &Object) -> bool {
 pub(crate) fn on_removal(base: &Component, head: &Component, object: &Object) -> Fate {
     if base.cluster != head.cluster {
         Fate::Orphaned(Retention::OtherCluster)
-    } else if !head.prunes() {
+    } else if !head.prunes() && !prunes_with_old_spec(base, head) {
         Fate::Orphaned(Retention::PruneOff)
     } else {
         on_prune(base, object)
     }
+}
+
+/// Whether a component turns pruning off, but can reconcile the new commit before its parent has
+/// applied that. A change of `path` or source takes effect together with `prune`.
+pub fn prunes_with_old_spec(base: &Component, head: &Component) -> bool {
+    base.prunes() && !head.prunes() && base.path() == head.path() && base.source == head.source
 }
 
 /// Returns the fate of an object whose owner is deleted.

@@ -94,6 +94,7 @@ fn report(
         .key(eco_format!("{}", old.key))
         .at(object.node.span)
         .detail(consequence)
+        .details(change.late_protection(first.base.component()))
         .details(
             (!data.is_empty()).then(|| eco_format!("data can be lost: {}", phrases::join(&data))),
         )

@@ -63,7 +63,10 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
                 .object(&object.identity)
                 .details(change.origin(object));
         }
-        finding.details(omitted(&names)).done();
+        finding
+            .details(change.late_protection(owner))
+            .details(omitted(&names))
+            .done();
     }
 }
 
@@ -126,6 +129,7 @@ fn report_data(
         .object(&object.identity)
         .severity(Severity::Warning)
         .detail(consequence)
+        .details(change.late_protection(id.component()))
         .details(pitfall(owner, object))
         .details(change.origin(object))
         .help(help)
