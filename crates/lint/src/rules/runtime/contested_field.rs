@@ -24,11 +24,20 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
         let is_pinned = kind.bounds.is_some_and(|(min, max)| {
             bound(min).or(Some(kind.default_minimum)) == replicas && bound(max) == replicas
         });
+        // Both writers agree unless the scaler has switched off the only pod.
+        let is_switch =
+            replicas == Some(1) && kind.bounds.is_some_and(|(_, max)| bound(max) == replicas);
+        let severity = if is_switch {
+            Severity::Info
+        } else {
+            RULE.severity
+        };
         if !is_pinned && (kind.scales_from_zero || replicas != Some(0)) {
             report(
                 scaler.target,
                 "spec.replicas",
                 &phrases::object(scaler.object.identity()),
+                severity,
                 sink,
             );
         }
@@ -41,19 +50,25 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
                     .annotation(name)
                     .is_some_and(|value| value != "false")
             }) {
-                report(target, path, injector, sink);
+                report(target, path, injector, RULE.severity, sink);
             }
         }
     }
     for role in linked.objects_of_kind("rbac.authorization.k8s.io", "ClusterRole") {
         if role.field(&["aggregationRule"]).is_some() {
-            report(role, "rules", "the role aggregation controller", sink);
+            report(
+                role,
+                "rules",
+                "the role aggregation controller",
+                RULE.severity,
+                sink,
+            );
         }
     }
     check_vertical_autoscalers(linked, sink);
 }
 
-fn report(target: Deployed<'_>, path: &str, writer: &str, sink: &mut Sink<'_>) {
+fn report(target: Deployed<'_>, path: &str, writer: &str, severity: Severity, sink: &mut Sink<'_>) {
     let segments: Vec<&str> = path.split('.').collect();
     let Some(value) =
         find_value(&target.object.node, &segments).filter(|_| is_reapplied(target, &segments))
@@ -80,6 +95,7 @@ fn report(target: Deployed<'_>, path: &str, writer: &str, sink: &mut Sink<'_>) {
         ),
     )
     .key(path)
+    .severity(severity)
     .at(value.span)
     .detail(eco_format!(
         "each {occasion} resets the field, and the controller then changes it again"
