@@ -2,6 +2,7 @@
 
 use yaml::Node;
 
+use crate::references::Reference;
 use crate::types::{Created, GroupKind, Keys, Requirement, Resource, ValueSource};
 
 /// A dotted path from the root of an object, such as `spec.secretName`.
@@ -12,6 +13,8 @@ pub(crate) const ANY: &str = "*";
 pub(crate) const SECRET: GroupKind = GroupKind::new("", "Secret");
 pub(crate) const NAMESPACE: GroupKind = GroupKind::new("", "Namespace");
 pub(crate) const CONFIG_MAP: GroupKind = GroupKind::new("", "ConfigMap");
+pub(crate) const SERVICE: GroupKind = GroupKind::new("", "Service");
+pub(crate) const SERVICE_ACCOUNT: GroupKind = GroupKind::new("", "ServiceAccount");
 
 /// One declaration of an operator.
 pub(crate) enum Entry {
@@ -22,6 +25,8 @@ pub(crate) enum Entry {
     /// Reads the annotations of a Secret or ConfigMap. Returns the comma-separated patterns of the
     /// namespaces to which the operator copies it, where an empty string means all.
     Copies(fn(&Node) -> Option<&str>),
+    /// The prefix of annotations or labels that make an operator add keys to a Secret or ConfigMap.
+    AddsKeys(&'static str),
 }
 
 /// One fact about a kind.
@@ -40,6 +45,10 @@ pub(crate) enum Fact {
     RequiresWith(fn(Resource<'_>) -> Vec<Requirement>),
     /// The keys of the Secret or ConfigMap that the object is or creates.
     Keys(fn(Resource<'_>) -> Keys),
+    /// The keys of the created Secret whose name is the object's name with this suffix.
+    KeysOf(&'static str, &'static [&'static str]),
+    /// Refers to objects that it does not work without, although it is applied successfully.
+    References(fn(Resource<'_>) -> Vec<Reference>),
     /// The object that rendering resolves `substituteFrom` and `valuesFrom` to.
     ValueSource(fn(Resource<'_>) -> Option<ValueSource>),
     /// Fails health checks until it is reconciled, if the function returns true.
@@ -60,6 +69,8 @@ pub(crate) enum Name {
     FieldOrOwn(Path),
     /// One object per item of a list, named by a field of the item.
     Each(Path, Path),
+    /// One object per template; see [`crate::expand_name`].
+    Templates(&'static [&'static str]),
 }
 
 /// The shape and key of a field that contains a reference.

@@ -3,6 +3,8 @@
 use ecow::EcoString;
 use yaml::{Node, Span};
 
+use crate::types::Resource;
+
 pub(crate) fn get<'a>(node: &'a Node, path: &str) -> Option<&'a Node> {
     path.split('.').try_fold(node, |node, key| node.get(key))
 }
@@ -12,6 +14,23 @@ pub fn named(node: &Node, path: &str) -> Option<(EcoString, Span)> {
     let value = get(node, path).filter(|value| !value.is_null())?;
     let text = value.text().filter(|text| !text.is_empty())?;
     Some((text.clone(), value.span))
+}
+
+/// Replaces each `{dotted.path}` in a template with that field of an object. `{name}` is short for
+/// `{metadata.name}`. Returns `None` if a field is not set or a brace is not closed.
+pub fn expand_name(template: &str, object: Resource<'_>) -> Option<EcoString> {
+    let mut parts = template.split('{');
+    let mut name = EcoString::from(parts.next()?);
+    for part in parts {
+        let (path, literal) = part.split_once('}')?;
+        match path {
+            "name" => name.push_str(object.name),
+            "metadata.namespace" => name.push_str(object.namespace),
+            _ => name.push_str(&named(object.node, path)?.0),
+        }
+        name.push_str(literal);
+    }
+    Some(name)
 }
 
 pub(crate) fn name_or(node: &Node, path: &str, default: &str) -> EcoString {

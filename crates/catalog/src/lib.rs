@@ -25,17 +25,23 @@ mod installers;
 pub mod lifecycle;
 mod lookup;
 mod operators;
+mod platform;
 pub mod pods;
+mod references;
 pub mod runtime;
 mod types;
 
-pub use fields::named;
+pub use fields::{expand_name, named};
 pub use installers::{creates_namespace, installs_group};
 pub use lookup::{
-    creates, creates_unknown_objects, is_unhealthy_until_reconciled, keys, kind_in_list_field,
-    kind_in_name_field, kind_in_object_field, requires, value_source,
+    creates, creates_unknown_objects, is_unhealthy_until_reconciled, keys, keys_of_created,
+    kind_in_list_field, kind_in_name_field, kind_in_object_field, requires, value_source,
 };
+pub use operators::external_secrets::{merged_secret, owns_secret};
 pub use operators::flux::{SOURCE_GROUP, is_fetched};
+pub use operators::networking::GATEWAY_GROUP;
+pub use platform::{is_built_in, may_create_undescribed};
+pub use references::{Part, Reference, Usage, references};
 pub use types::{
     Created, GroupKind, Keys, Namespaces, Purpose, Requirement, Resource, ValueSource,
 };

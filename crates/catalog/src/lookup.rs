@@ -7,14 +7,15 @@ use rustc_hash::FxHashMap;
 use yaml::{Node, Span};
 
 use crate::entry::{ANY, CONFIG_MAP, Entry, Fact, Field, Name, SECRET};
-use crate::fields::{get, list, name_or, named};
+use crate::fields::{expand_name, get, list, map_keys, name_or, named};
 use crate::operators::ALL;
 use crate::types::{
     Created, GroupKind, Keys, Namespaces, Purpose, Requirement, Resource, ValueSource,
 };
 
 /// The conventional locations of metadata that a controller copies onto the objects it creates.
-const TEMPLATES: [&str; 4] = [
+const TEMPLATES: [&str; 5] = [
+    "spec.inheritedMetadata",
     "spec.secretTemplate",
     "spec.target.template",
     "spec.externalSecretSpec.target.template",
@@ -29,6 +30,7 @@ struct Index {
     list_fields: FxHashMap<&'static str, GroupKind>,
     object_fields: Vec<(&'static str, GroupKind)>,
     copiers: Vec<fn(&Node) -> Option<&str>>,
+    key_injectors: Vec<&'static str>,
 }
 
 static INDEX: LazyLock<Index> = LazyLock::new(|| {
@@ -47,12 +49,13 @@ static INDEX: LazyLock<Index> = LazyLock::new(|| {
                 .extend(keys.iter().map(|key| (*key, kind))),
             Entry::Reference(Field::Object(part), kind) => index.object_fields.push((part, kind)),
             Entry::Copies(copier) => index.copiers.push(copier),
+            Entry::AddsKeys(prefix) => index.key_injectors.push(prefix),
         }
     }
     index
 });
 
-fn facts(object: Resource<'_>) -> impl Iterator<Item = &'static Fact> {
+pub(crate) fn facts(object: Resource<'_>) -> impl Iterator<Item = &'static Fact> {
     let groups = [
         Some(object.group),
         (!object.group.is_empty()).then_some(ANY),
@@ -110,10 +113,7 @@ fn create(
         .map(move |(name, span)| Created {
             kind,
             name,
-            namespaces: match namespace {
-                "" => Namespaces::Matching(Vec::new()),
-                _ => Namespaces::One(namespace.into()),
-            },
+            namespaces: Namespaces::one_or_all(namespace),
             span,
         })
 }
@@ -128,6 +128,10 @@ fn names(object: Resource<'_>, name: &Name) -> Vec<(EcoString, Span)> {
         Name::FieldOrOwn(path) => {
             vec![named(node, path).unwrap_or_else(|| (object.name.into(), node.span))]
         }
+        Name::Templates(templates) => templates
+            .iter()
+            .filter_map(|template| Some((expand_name(template, object)?, node.span)))
+            .collect(),
         Name::Each(items, field) => list(node, items)
             .iter()
             .filter_map(|item| named(item, field))
@@ -194,6 +198,29 @@ pub fn keys(object: Resource<'_>) -> Keys {
         _ => None,
     });
     keys.unwrap_or(Keys::Open)
+}
+
+/// Returns the keys of one of the Secrets or ConfigMaps that an object creates.
+pub fn keys_of_created(object: Resource<'_>, name: &str) -> Keys {
+    let specific = facts(object).find_map(|fact| match fact {
+        Fact::KeysOf(suffix, keys) if name.strip_suffix(suffix) == Some(object.name) => {
+            Some(Keys::known(keys.iter().map(|key| (*key).into())))
+        }
+        _ => None,
+    });
+    specific.unwrap_or_else(|| keys(object))
+}
+
+/// Whether the metadata of a Secret or ConfigMap asks an operator to add keys.
+pub(crate) fn has_injected_keys(node: &Node) -> bool {
+    map_keys(node, "metadata.annotations")
+        .chain(map_keys(node, "metadata.labels"))
+        .any(|key| {
+            INDEX
+                .key_injectors
+                .iter()
+                .any(|prefix| key.starts_with(prefix))
+        })
 }
 
 /// Returns the source of variables or Helm values that an object generates.

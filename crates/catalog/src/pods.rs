@@ -1,10 +1,13 @@
 //! Resources that pods require to start.
 
 use ecow::EcoString;
+use rustc_hash::FxHashSet;
 use yaml::{Node, Span};
 
-use crate::fields::{list, named};
-use crate::types::Resource;
+use crate::entry::{SECRET, SERVICE_ACCOUNT};
+use crate::fields::{get, list, named};
+use crate::references::{Part, Reference, Usage};
+use crate::types::{GroupKind, Resource};
 
 /// An object that a pod cannot start without.
 #[non_exhaustive]
@@ -18,6 +21,8 @@ pub struct PodReference {
     pub name: EcoString,
     /// The location of the reference.
     pub span: Span,
+    /// The required keys of a Secret or ConfigMap.
+    keys: Vec<Part>,
 }
 
 impl PodReference {
@@ -57,6 +62,84 @@ pub fn needs(object: Resource<'_>) -> Vec<PodReference> {
         }
     }
     needs
+}
+
+/// Returns the references of the pods that a workload starts at once or on a schedule.
+pub(crate) fn references(object: Resource<'_>) -> Vec<Reference> {
+    let Some(spec) = template(object)
+        .map(|pods| pods.spec)
+        .or_else(|| scheduled_spec(object))
+    else {
+        return Vec::new();
+    };
+    let namespace = object.namespace;
+    let account = service_account(spec)
+        .map(|name| Reference::new(Usage::ServiceAccount, SERVICE_ACCOUNT, namespace, name));
+    let mut found = Vec::from_iter(account);
+    for secret in list(spec, "imagePullSecrets") {
+        found.extend(
+            named(secret, "name")
+                .map(|name| Reference::new(Usage::PullSecret, SECRET, namespace, name)),
+        );
+    }
+    let (mut needs, mut mounted) = (Vec::new(), FxHashSet::default());
+    for container in list(spec, "initContainers")
+        .iter()
+        .chain(list(spec, "containers"))
+    {
+        container_needs(container, &mut needs);
+        mounted.extend(
+            list(container, "volumeMounts")
+                .iter()
+                .map(|mount| mount.str_at(&["name"])),
+        );
+    }
+    add_config_references(&mut found, needs, Usage::Env, namespace);
+    for volume in list(spec, "volumes") {
+        let usage = match mounted.contains(&volume.str_at(&["name"])) {
+            true => Usage::Volume,
+            false => Usage::UnmountedVolume,
+        };
+        let mut needs = Vec::new();
+        volume_needs(volume, &mut needs);
+        add_config_references(&mut found, needs, usage, namespace);
+    }
+    found
+}
+
+/// Returns the pod spec of a CronJob that is not suspended.
+fn scheduled_spec(object: Resource<'_>) -> Option<&Node> {
+    let is_active = (object.group, object.kind) == ("batch", "CronJob")
+        && get(object.node, "spec.suspend").and_then(Node::as_bool) != Some(true);
+    is_active.then(|| get(object.node, "spec.jobTemplate.spec.template.spec"))?
+}
+
+/// Adds a reference for each Secret and ConfigMap in `needs`, or one for each of its keys.
+fn add_config_references(
+    found: &mut Vec<Reference>,
+    needs: Vec<PodReference>,
+    usage: Usage,
+    namespace: &str,
+) {
+    for need in needs
+        .into_iter()
+        .filter(|need| matches!(need.kind, "Secret" | "ConfigMap"))
+    {
+        let whole = Reference::new(
+            usage,
+            GroupKind::new("", need.kind),
+            namespace,
+            (need.name, need.span),
+        );
+        match need.keys.is_empty() {
+            true => found.push(whole),
+            false => found.extend(
+                need.keys
+                    .into_iter()
+                    .map(|key| whole.clone().with_part(Some(key))),
+            ),
+        }
+    }
 }
 
 /// Returns the classes that the API server looks up when it admits a pod. Priority classes that
@@ -175,7 +258,17 @@ fn push(needs: &mut Vec<PodReference>, reference: &Node, kind: &'static str, fie
         return;
     }
     if let Some((name, span)) = named(reference, field) {
-        add(needs, "", kind, name, span);
+        let selectors = list(reference, "items").iter().chain([reference]);
+        let keys = selectors
+            .filter_map(|selector| Part::at(selector, "key"))
+            .collect();
+        needs.push(PodReference {
+            group: "",
+            kind,
+            name,
+            span,
+            keys,
+        });
     }
 }
 
@@ -191,5 +284,6 @@ fn add(
         kind,
         name,
         span,
+        keys: Vec::new(),
     });
 }

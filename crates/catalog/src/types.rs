@@ -47,6 +47,32 @@ pub struct Created {
     pub span: Span,
 }
 
+impl Created {
+    /// Describes an object of the core group. An empty namespace means all namespaces.
+    pub fn core(kind: &'static str, namespace: &str, name: EcoString, span: Span) -> Self {
+        Created {
+            kind: GroupKind::new("", kind),
+            name,
+            namespaces: Namespaces::one_or_all(namespace),
+            span,
+        }
+    }
+
+    /// Describes an object in the namespace of its creator.
+    pub(crate) fn beside(
+        creator: Resource<'_>,
+        kind: GroupKind,
+        (name, span): (EcoString, Span),
+    ) -> Self {
+        Created {
+            kind,
+            name,
+            namespaces: Namespaces::One(creator.namespace.into()),
+            span,
+        }
+    }
+}
+
 /// A set of namespaces.
 #[derive(Clone, Debug)]
 pub enum Namespaces {
@@ -64,6 +90,13 @@ pub enum Namespaces {
 }
 
 impl Namespaces {
+    pub(crate) fn one_or_all(namespace: &str) -> Self {
+        match namespace {
+            "" => Namespaces::Matching(Vec::new()),
+            _ => Namespaces::One(namespace.into()),
+        }
+    }
+
     /// Whether the set includes a namespace by name, ignoring label selectors. A pattern that may
     /// be a regular expression is assumed to match.
     pub fn includes(&self, namespace: &str) -> bool {
@@ -153,11 +186,27 @@ pub enum Keys {
 }
 
 impl Keys {
-    pub(crate) fn known(keys: impl Iterator<Item = EcoString>) -> Keys {
+    /// Creates a set of exactly these keys.
+    pub fn known(keys: impl Iterator<Item = EcoString>) -> Keys {
         let mut keys: Vec<EcoString> = keys.collect();
         keys.sort();
         keys.dedup();
         Keys::Known(keys)
+    }
+
+    /// Returns the keys of both sets.
+    pub fn union(self, other: Keys) -> Keys {
+        match (self, other) {
+            (Keys::Known(a), Keys::Known(b)) => Keys::known(a.into_iter().chain(b)),
+            _ => Keys::Open,
+        }
+    }
+
+    pub(crate) fn into_known(self) -> Option<Vec<EcoString>> {
+        match self {
+            Keys::Known(keys) => Some(keys),
+            Keys::Open => None,
+        }
     }
 
     /// Whether a key may be present.
@@ -178,6 +227,6 @@ pub struct ValueSource {
     pub kind: EcoString,
     /// Name.
     pub name: EcoString,
-    /// The keys in manifest order, or `None` if they are determined at run time.
+    /// The keys, or `None` if they are determined at run time.
     pub keys: Option<Vec<EcoString>>,
 }

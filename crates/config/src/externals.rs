@@ -24,6 +24,10 @@ pub struct Externals {
     /// Secrets created manually or by a tool outside Git.
     #[serde(default)]
     pub secrets: Vec<Spanned<ExternalSecret>>,
+    /// Other objects created outside Git, such as ConfigMaps, ServiceAccounts, Services, issuers
+    /// and Gateways. Flux's own kinds cannot be declared.
+    #[serde(default)]
+    pub objects: Vec<Spanned<ExternalObject>>,
     /// ConfigMaps and Secrets that are created outside Git and referenced by
     /// `postBuild.substituteFrom`.
     #[serde(default)]
@@ -40,6 +44,7 @@ impl Externals {
         self.namespaces.len()
             + self.crd_groups.len()
             + self.secrets.len()
+            + self.objects.len()
             + self.substitutions.len()
             + self.runtime_crds.len()
     }
@@ -61,6 +66,32 @@ pub struct ExternalSecret {
     /// The keys that the Secret contains. If omitted, any key is assumed to exist.
     #[serde(default)]
     pub keys: Option<Spanned<Vec<String>>>,
+}
+
+/// An object created outside Git.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+#[non_exhaustive]
+pub struct ExternalObject {
+    /// The object's kind.
+    pub kind: String,
+    /// The object's namespace. Supports `*` wildcards. Omit it for a cluster-scoped object.
+    #[serde(default)]
+    pub namespace: Option<Pattern>,
+    /// The object's name. Supports `*` wildcards.
+    pub name: Pattern,
+}
+
+impl ExternalObject {
+    /// Whether the entry declares an object. `namespace` is empty if it is cluster-scoped.
+    pub fn matches(&self, kind: &str, namespace: &str, name: &str) -> bool {
+        self.kind == kind
+            && self.name.matches(name)
+            && self
+                .namespace
+                .as_ref()
+                .map_or(namespace.is_empty(), |pattern| pattern.matches(namespace))
+    }
 }
 
 /// The kind of a substitution source.

@@ -7,8 +7,8 @@ use yaml::{FileId, Node, SourceMap};
 use crate::decode::Decoder;
 use crate::rules::{is_rule, unknown_rule};
 use crate::{
-    Assertion, Contracts, Controllers, Entrypoint, Error, Externals, Ignore, Images, RepoSource,
-    Rules, SourceSettings, Spanned, Timing, Version,
+    Assertion, Contracts, Controllers, Entrypoint, Error, Externals, Ignore, Images, Producer,
+    RepoSource, Rules, SourceSettings, Spanned, Timing, Version,
 };
 
 /// The name of the configuration file in the repository root.
@@ -37,6 +37,9 @@ pub struct Config {
     /// Resources that exist in the cluster but are not defined in the repository.
     #[serde(default)]
     pub externals: Externals,
+    /// The objects that operators create, in addition to those that fluxlint has built in.
+    #[serde(default)]
+    pub producers: Vec<Producer>,
     /// Cache, overrides and mirrors for remote sources.
     #[serde(default)]
     pub sources: SourceSettings,
@@ -108,6 +111,11 @@ impl Config {
 
     /// Rejects values that have the right type but are out of range.
     fn check_values(&self) -> Result<(), Error> {
+        for (index, producer) in self.producers.iter().enumerate() {
+            producer
+                .check()
+                .map_err(|error| error.under_key(format!("[{index}]")).under_key("producers"))?;
+        }
         if let Some(share) = &self.timing.dominant_share
             && !(0.0..=1.0).contains(&share.value)
         {

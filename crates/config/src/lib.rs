@@ -17,6 +17,7 @@ mod externals;
 mod file;
 mod images;
 mod policy;
+mod producers;
 mod reference;
 mod repo_source;
 mod rules;
@@ -33,11 +34,13 @@ pub use controllers::{Concurrency, ControllerArgs, Controllers};
 pub use entrypoint::Entrypoint;
 pub use error::{Error, nearest};
 pub use externals::{
-    ExternalSecret, ExternalSubstitution, Externals, RuntimeCrd, SubstitutionKind, Variables,
+    ExternalObject, ExternalSecret, ExternalSubstitution, Externals, RuntimeCrd, SubstitutionKind,
+    Variables,
 };
 pub use file::{Config, FILE_NAME, FILE_NAMES};
 pub use images::{Contracts, Images};
 pub use policy::{Assertion, Ignore, Match};
+pub use producers::{ProducedKind, ProducedObject, Producer};
 pub use reference::markdown;
 pub use repo_source::RepoSource;
 pub use rules::{Level, Rules};

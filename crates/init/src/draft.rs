@@ -37,7 +37,7 @@ impl Need {
     }
 }
 
-/// A ConfigMap or Secret: kind, namespace, name.
+/// An object: kind, namespace, name.
 pub(crate) type Source = (EcoString, EcoString, EcoString);
 
 /// A substitution source.
@@ -66,6 +66,8 @@ pub(crate) struct Draft {
     pub crd_groups: BTreeMap<EcoString, Need>,
     /// `externals.secrets`, by namespace and name.
     pub secrets: BTreeMap<(EcoString, EcoString), Need>,
+    /// `externals.objects`.
+    pub objects: BTreeMap<Source, Need>,
     /// `externals.substitutions`.
     pub substitutions: BTreeMap<Source, Substitution>,
 }
@@ -78,6 +80,7 @@ impl Draft {
             .values()
             .chain(self.crd_groups.values())
             .chain(self.secrets.values())
+            .chain(self.objects.values())
             .chain(substitutions)
     }
 
@@ -112,6 +115,9 @@ impl Draft {
             .retain(|name, need| keep("crdGroups", name, need));
         self.secrets.retain(|(namespace, name), need| {
             keep("secrets", &format!("{namespace}/{name}"), need)
+        });
+        self.objects.retain(|(_, namespace, name), need| {
+            keep("objects", &format!("{namespace}/{name}"), need)
         });
         self.substitutions.retain(|(_, namespace, name), entry| {
             entry

@@ -108,6 +108,22 @@ fn add<'d>(
 ) -> Option<&'d mut Need> {
     let item = &import.place.item;
     let need = match item {
+        ResourceRef::Object {
+            kind,
+            namespace,
+            name,
+            ..
+        } if kind != "Secret"
+            && matches!(
+                import.cause,
+                Cause::Reference(_) | Cause::ServiceAccount | Cause::Pod | Cause::PodAccount
+            ) =>
+        {
+            draft
+                .objects
+                .entry((kind.clone(), namespace.clone(), name.clone()))
+                .or_default()
+        }
         ResourceRef::Namespace(name) => draft.namespaces.entry(name.clone()).or_default(),
         ResourceRef::Object {
             group,
@@ -146,7 +162,14 @@ fn doubt(linked: &Linked<'_>, import: &Import) -> Option<EcoString> {
             manifest.file
         ));
     }
-    if let Some(near) = linked.near_match(resource) {
+    if let Some(kind) = linked.other_issuer_kind(import) {
+        return Some(eco_format!("did you mean the {kind} of this name?"));
+    }
+    let near = match import.cause {
+        Cause::Reference(_) => linked.intended_name(resource),
+        _ => linked.near_match(resource),
+    };
+    if let Some(near) = near {
         return Some(eco_format!("did you mean {near}?"));
     }
     if let Some(group) = resource.item.defined_group() {

@@ -4,7 +4,7 @@ use std::fmt::Write;
 
 use ecow::EcoString;
 
-use crate::draft::{Draft, Need, Substitution};
+use crate::draft::{Draft, Need, Source, Substitution};
 
 /// A verb in singular and plural, and its object.
 type Verb = (&'static str, &'static str, &'static str);
@@ -33,7 +33,7 @@ const EXTERNALS: &str = "\
 
 const NO_EXTERNALS: &str = "\
 # No external resources were detected. Declare those that are created outside Git
-# here: namespaces, crdGroups, secrets, substitutions, runtimeCRDs.
+# here: namespaces, crdGroups, secrets, objects, substitutions, runtimeCRDs.
 # externals: {}
 ";
 
@@ -154,6 +154,11 @@ fn externals(out: &mut String, draft: &Draft, probe: Option<&str>) {
         )
     });
     section(out, "secrets", ("reads", "read", "it"), secrets);
+    let objects = draft
+        .objects
+        .iter()
+        .map(|(object, need)| (object_entry(object), need));
+    section(out, "objects", ("refers", "refer", "to it"), objects);
     let substitutions =
         draft
             .substitutions
@@ -174,6 +179,15 @@ fn externals(out: &mut String, draft: &Draft, probe: Option<&str>) {
         ("reads", "read", "variables from it"),
         substitutions,
     );
+}
+
+fn object_entry((kind, namespace, name): &Source) -> String {
+    let mut entry = format!("- kind: {}\n", scalar(kind));
+    if !namespace.is_empty() {
+        let _ = writeln!(entry, "  namespace: {}", scalar(namespace));
+    }
+    let _ = writeln!(entry, "  name: {}", scalar(name));
+    entry
 }
 
 /// Writes a list of entries. Doubtful ones are commented out, as is a key without any other.

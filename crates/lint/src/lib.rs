@@ -4,6 +4,7 @@
 //! constant, a page ([`explain`]) and a line in `rules.rs`. Shared analysis is in `link`.
 
 mod assertion;
+mod broken_reference;
 mod cascade;
 mod change;
 mod cluster;
@@ -31,6 +32,7 @@ mod selection;
 mod sink;
 mod suggest;
 mod suppression;
+mod values_location;
 
 pub use change::Change;
 pub use comment::{SuppressionError, suppression_errors};

@@ -94,7 +94,7 @@ pub(crate) fn hint(linked: &Linked<'_>, import: &Import) -> Hint {
         Cause::DependsOn { .. } => dependency(linked, import),
         Cause::Source => source(linked, import),
         Cause::HealthCheck => health_check(linked, import),
-        _ => Some(credentials(linked, import)),
+        _ => None,
     };
     found.unwrap_or_else(|| Hint {
         reasons: Vec::new(),
@@ -113,24 +113,6 @@ pub(crate) fn hint(linked: &Linked<'_>, import: &Import) -> Hint {
                 .into(),
         },
     })
-}
-
-fn credentials(linked: &Linked<'_>, import: &Import) -> Hint {
-    let other = linked.other_namespace(&import.place).map(|other| {
-        (
-            eco_format!(
-                "it exists in namespace `{other}`, but this reference cannot cross namespaces"
-            ),
-            Span::NONE,
-        )
-    });
-    Hint {
-        reasons: other.into_iter().collect(),
-        help: eco_format!(
-            "add a manifest for {}; if it is created outside Git, list it under `externals.secrets` in the fluxlint configuration",
-            import.place.item
-        ),
-    }
 }
 
 fn target(import: &Import) -> Option<(&EcoString, &EcoString)> {

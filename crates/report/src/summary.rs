@@ -285,15 +285,17 @@ fn unrendered_reasons<'a>(
     reasons
 }
 
-/// Returns the errors that keep the bootstrap from converging. Two owners of one object, slowness
-/// and findings that only the configuration raises to errors block nothing.
+/// Returns the errors that keep the bootstrap from converging. Two owners of one object, routes,
+/// slowness and findings that only the configuration raises to errors block nothing.
 pub(crate) fn blocking_errors(result: &EntrypointResult) -> impl Iterator<Item = &Finding> {
     let is_blocked = result.timing.as_ref().is_none_or(|timing| timing.never > 0);
     result.findings.iter().filter(move |finding| {
         finding.severity == Severity::Error
             && finding.evidence != lint::Evidence::Advice
             && finding.status != Some(lint::Status::Transition)
-            && finding.rule != "FL-G003"
+            && !matches!(finding.rule, "FL-G003" | "FL-R011" | "FL-R017")
+            // These block only the components that wait for the affected object.
+            && (is_blocked || !matches!(finding.rule, "FL-R001" | "FL-R002" | "FL-R012" | "FL-R014"))
             && !finding.rule.starts_with("FL-O")
             && (is_blocked
                 || lint::find(finding.rule).is_some_and(|rule| rule.severity == Severity::Error))

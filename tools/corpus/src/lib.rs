@@ -3,5 +3,6 @@
 pub mod check;
 pub mod compare;
 pub mod defects;
+pub mod faults;
 pub mod list;
 pub mod sources;

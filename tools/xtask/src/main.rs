@@ -45,7 +45,7 @@ fn package_for(command: &str) -> Option<&'static str> {
     Some(match command {
         "bench" => "fluxlint-bench",
         "conformance" | "envsubst-wild" | "render-oracle" => "fluxlint-conformance",
-        "corpus" | "defects" | "sources" => "fluxlint-corpus",
+        "corpus" | "defects" | "faults" | "sources" => "fluxlint-corpus",
         "diff-flux" | "diff-helm" | "diff-kustomize" | "diff-release" | "diff-template"
         | "diff-yaml" | "fuzz-seeds" | "oracle" => "fluxlint-differential",
         "diff-apiserver" => "fluxlint-dryrun",

@@ -4,8 +4,10 @@ use ecow::EcoString;
 use yaml::Node;
 
 use crate::entry::{CONFIG_MAP, Entry, Fact, Field, Name, SECRET};
-use crate::fields::{get, list, named, secret_selectors};
-use crate::types::{GroupKind, Keys, Purpose, Requirement, Resource};
+use crate::fields::{get, list, name_or, named, secret_selectors};
+use crate::operators::networking::GATEWAY_GROUP;
+use crate::references::{Reference, Usage};
+use crate::types::{Created, GroupKind, Keys, Namespaces, Purpose, Requirement, Resource};
 
 const GROUP: &str = "cert-manager.io";
 const ISSUER: GroupKind = GroupKind::new(GROUP, "Issuer");
@@ -18,6 +20,7 @@ pub(super) const ENTRIES: &[Entry] = &[
             Fact::Creates(SECRET, Name::Field("spec.secretName")),
             Fact::RequiresWith(|object| issuer(object).into_iter().collect()),
             Fact::Keys(keys),
+            Fact::References(|object| issuer(object).map(reference).into_iter().collect()),
         ],
     ),
     Entry::Kinds(
@@ -25,10 +28,12 @@ pub(super) const ENTRIES: &[Entry] = &[
         &["Issuer", "ClusterIssuer"],
         &[Fact::RequiresWith(issuer_secrets)],
     ),
+    Entry::Kinds("networking.k8s.io", &["Ingress"], ANNOTATED),
+    Entry::Kinds(GATEWAY_GROUP, &["Gateway"], ANNOTATED),
     Entry::Kinds(
         "trust.cert-manager.io",
         &["Bundle"],
-        &[Fact::Creates(CONFIG_MAP, Name::Own)],
+        &[Fact::CreatesWith(bundle_targets), Fact::Keys(bundle_keys)],
     ),
     Entry::Reference(Field::Object("issuerref"), ISSUER),
     Entry::Reference(Field::Name(&["cert-manager.io/issuer"]), ISSUER),
@@ -38,12 +43,109 @@ pub(super) const ENTRIES: &[Entry] = &[
     ),
 ];
 
+/// cert-manager creates a Certificate for each TLS Secret of an annotated Ingress or Gateway.
+const ANNOTATED: &[Fact] = &[
+    Fact::CreatesWith(|object| {
+        annotated_issuer(object).map_or_else(Vec::new, |_| tls_secrets(object))
+    }),
+    Fact::References(|object| {
+        let issuer = annotated_issuer(object).filter(|_| !tls_secrets(object).is_empty());
+        issuer.map(reference).into_iter().collect()
+    }),
+];
+
+fn annotated_issuer(object: Resource<'_>) -> Option<Requirement> {
+    let annotations = get(object.node, "metadata.annotations")?;
+    let (name, kind) = match annotations.get("cert-manager.io/cluster-issuer") {
+        Some(name) => (name, "ClusterIssuer"),
+        None => (
+            annotations.get("cert-manager.io/issuer")?,
+            annotations
+                .str_at(&["cert-manager.io/issuer-kind"])
+                .unwrap_or("Issuer"),
+        ),
+    };
+    let group = annotations
+        .str_at(&["cert-manager.io/issuer-group"])
+        .unwrap_or(GROUP);
+    let text = name.as_str().filter(|text| !text.is_empty())?;
+    Some(Requirement::new(
+        Purpose::Issuer,
+        group,
+        kind,
+        object.namespace,
+        (text.into(), name.span),
+    ))
+}
+
+fn tls_secrets(object: Resource<'_>) -> Vec<Created> {
+    let of_ingress = list(object.node, "spec.tls")
+        .iter()
+        .filter_map(|tls| named(tls, "secretName"));
+    let of_gateway = list(object.node, "spec.listeners")
+        .iter()
+        .flat_map(|listener| list(listener, "tls.certificateRefs"))
+        .filter_map(|secret| named(secret, "name"));
+    of_ingress
+        .chain(of_gateway)
+        .map(|name| Created::beside(object, SECRET, name))
+        .collect()
+}
+
+fn reference(issuer: Requirement) -> Reference {
+    Reference {
+        usage: Usage::Issuer,
+        // External issuers have kinds such as `AWSPCAClusterIssuer`.
+        namespace: issuer
+            .namespace
+            .filter(|_| !issuer.kind.contains("Cluster"))
+            .unwrap_or_default(),
+        group: issuer.group,
+        kind: issuer.kind,
+        name: issuer.name,
+        span: issuer.span,
+        part: None,
+    }
+}
+
+/// Returns the targets of a Bundle. Its namespace selector is assumed to match.
+fn bundle_targets(bundle: Resource<'_>) -> Vec<Created> {
+    [
+        ("spec.target.configMap", CONFIG_MAP),
+        ("spec.target.secret", SECRET),
+    ]
+    .into_iter()
+    .filter_map(|(path, kind)| {
+        Some(Created {
+            kind,
+            name: bundle.name.into(),
+            namespaces: Namespaces::Matching(Vec::new()),
+            span: get(bundle.node, path)?.span,
+        })
+    })
+    .collect()
+}
+
+fn bundle_keys(bundle: Resource<'_>) -> Keys {
+    let paths = [
+        "configMap.key",
+        "secret.key",
+        "additionalFormats.jks.key",
+        "additionalFormats.pkcs12.key",
+    ];
+    Keys::known(
+        paths
+            .into_iter()
+            .filter_map(|path| Some(named(get(bundle.node, "spec.target")?, path)?.0)),
+    )
+}
+
 fn issuer(certificate: Resource<'_>) -> Option<Requirement> {
     let reference = get(certificate.node, "spec.issuerRef")?;
     Some(Requirement::new(
         Purpose::Issuer,
-        reference.str_at(&["group"]).unwrap_or(GROUP),
-        reference.str_at(&["kind"]).unwrap_or("Issuer"),
+        &name_or(reference, "group", GROUP),
+        &name_or(reference, "kind", "Issuer"),
         certificate.namespace,
         named(reference, "name")?,
     ))

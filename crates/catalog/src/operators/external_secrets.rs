@@ -3,7 +3,7 @@
 use ecow::EcoString;
 use yaml::Node;
 
-use crate::entry::{Entry, Fact, Field, SECRET};
+use crate::entry::{CONFIG_MAP, Entry, Fact, Field, SECRET};
 use crate::fields::{get, list, map_keys, name_or, named, secret_selectors};
 use crate::types::{
     Created, GroupKind, Keys, Namespaces, Purpose, Requirement, Resource, ValueSource,
@@ -16,7 +16,7 @@ pub(super) const ENTRIES: &[Entry] = &[
         GROUP,
         &["ExternalSecret", "ClusterExternalSecret"],
         &[
-            Fact::CreatesWith(|object| target(object).into_iter().collect()),
+            Fact::CreatesWith(|object| created(object).into_iter().collect()),
             Fact::RequiresWith(stores),
             Fact::Keys(keys),
         ],
@@ -45,12 +45,41 @@ fn secret_spec(object: Resource<'_>) -> Option<&Node> {
     }
 }
 
-/// Returns the target Secret, unless the creation policy never creates it.
-fn target(object: Resource<'_>) -> Option<Created> {
-    let spec = secret_spec(object)?;
-    if let Some("Merge" | "None") = spec.str_at(&["target", "creationPolicy"]) {
+fn creation_policy(object: Resource<'_>) -> Option<&str> {
+    if object.group != GROUP {
         return None;
     }
+    Some(
+        secret_spec(object)?
+            .str_at(&["target", "creationPolicy"])
+            .unwrap_or("Owner"),
+    )
+}
+
+/// Whether an object is an ExternalSecret or ClusterExternalSecret that must be the only owner of
+/// its target.
+pub fn owns_secret(object: Resource<'_>) -> bool {
+    creation_policy(object) == Some("Owner")
+}
+
+/// Returns the existing Secret to which an object adds its [`crate::keys`].
+pub fn merged_secret(object: Resource<'_>) -> Option<Created> {
+    (creation_policy(object)? == "Merge").then(|| target(object))?
+}
+
+/// Returns the target, unless the creation policy never creates it.
+fn created(object: Resource<'_>) -> Option<Created> {
+    target(object).filter(|_| !matches!(creation_policy(object), Some("Merge" | "None")))
+}
+
+/// Returns the target if it is a Secret or ConfigMap.
+fn target(object: Resource<'_>) -> Option<Created> {
+    let spec = secret_spec(object)?;
+    let kind = match spec.str_at(&["target", "manifest", "kind"]) {
+        None | Some("Secret") => SECRET,
+        Some("ConfigMap") => CONFIG_MAP,
+        Some(_) => return None,
+    };
     let (default, namespaces) = match object.kind {
         "ExternalSecret" => (object.name.into(), Namespaces::One(object.namespace.into())),
         _ => (
@@ -60,7 +89,7 @@ fn target(object: Resource<'_>) -> Option<Created> {
     };
     let (name, span) = named(spec, "target.name").unwrap_or((default, object.node.span));
     Some(Created {
-        kind: SECRET,
+        kind,
         name,
         namespaces,
         span,
@@ -138,12 +167,14 @@ fn keys(object: Resource<'_>) -> Keys {
     let Some(spec) = secret_spec(object) else {
         return Keys::Open;
     };
-    let templated = map_keys(spec, "target.template.data");
+    let templated: Vec<_> = map_keys(spec, "target.template.data").collect();
     let merges = spec.str_at(&["target", "template", "mergePolicy"]) == Some("Merge");
-    if !list(spec, "target.template.templateFrom").is_empty() {
+    if !list(spec, "target.template.templateFrom").is_empty()
+        || templated.iter().any(|key| key.contains("{{"))
+    {
         Keys::Open
-    } else if get(spec, "target.template.data").is_some() && !merges {
-        Keys::known(templated)
+    } else if !templated.is_empty() && !merges {
+        Keys::known(templated.into_iter())
     } else if list(spec, "dataFrom").is_empty() {
         Keys::known(fetched_keys(spec).chain(templated))
     } else {
@@ -151,22 +182,11 @@ fn keys(object: Resource<'_>) -> Keys {
     }
 }
 
-/// Unlike [`keys`], this ignores `mergePolicy`. Unlike [`target`], it supports `target.manifest`.
 fn value_source(object: Resource<'_>) -> Option<ValueSource> {
-    let spec = secret_spec(object)?;
-    let templated: Vec<_> = map_keys(spec, "target.template.data").collect();
-    let keys = if get(spec, "target.template.templateFrom").is_some() {
-        None
-    } else if !templated.is_empty() {
-        Some(templated)
-    } else {
-        list(spec, "dataFrom")
-            .is_empty()
-            .then(|| fetched_keys(spec).collect())
-    };
+    let target = created(object)?;
     Some(ValueSource {
-        kind: name_or(spec, "target.manifest.kind", "Secret"),
-        name: target(object)?.name,
-        keys,
+        kind: target.kind.kind.into(),
+        name: target.name,
+        keys: keys(object).into_known(),
     })
 }

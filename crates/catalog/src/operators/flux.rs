@@ -10,6 +10,8 @@ use crate::types::{Created, GroupKind, Namespaces, Purpose, Requirement, Resourc
 pub const SOURCE_GROUP: &str = "source.toolkit.fluxcd.io";
 
 pub(super) const ENTRIES: &[Entry] = &[
+    Entry::AddsKeys("fluxcd.controlplane.io/copyFrom"),
+    Entry::AddsKeys("fluxcd.controlplane.io/convertKubeConfigFrom"),
     Entry::Kinds(SOURCE_GROUP, &[ANY], SOURCE),
     Entry::Kinds("image.toolkit.fluxcd.io", &["ImageRepository"], SOURCE),
     Entry::Kinds(

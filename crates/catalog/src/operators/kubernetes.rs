@@ -1,13 +1,15 @@
 //! Built-in kinds for configuration, storage and scheduling.
 
-use crate::entry::{CONFIG_MAP, Entry, Fact, Field, SECRET};
+use crate::entry::{CONFIG_MAP, Entry, Fact, Field, SECRET, SERVICE_ACCOUNT};
 use crate::fields::map_keys;
+use crate::lookup::has_injected_keys;
 use crate::types::{GroupKind, Keys, Purpose, Requirement, Resource};
-
-const SERVICE_ACCOUNT: GroupKind = GroupKind::new("", "ServiceAccount");
 
 pub(super) const ENTRIES: &[Entry] = &[
     Entry::Kinds("", &["Secret", "ConfigMap"], &[Fact::Keys(keys)]),
+    Entry::AddsKeys("kubernetes.io/service-account.name"),
+    Entry::AddsKeys("service.beta.openshift.io/inject-cabundle"),
+    Entry::AddsKeys("config.openshift.io/inject-trusted-cabundle"),
     Entry::Kinds(
         "",
         &["PersistentVolumeClaim"],
@@ -52,6 +54,9 @@ pub(super) const ENTRIES: &[Entry] = &[
 ];
 
 fn keys(object: Resource<'_>) -> Keys {
+    if has_injected_keys(object.node) {
+        return Keys::Open;
+    }
     let fields = ["data", "stringData", "binaryData"].into_iter();
     Keys::known(fields.flat_map(|field| map_keys(object.node, field)))
 }

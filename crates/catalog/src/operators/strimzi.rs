@@ -1,6 +1,6 @@
 //! Strimzi, the Kafka operator.
 
-use crate::entry::{Entry, Fact, Name, SECRET};
+use crate::entry::{Entry, Fact, Name, SECRET, SERVICE};
 
 pub(super) const ENTRIES: &[Entry] = &[
     Entry::Kinds(
@@ -14,6 +14,10 @@ pub(super) const ENTRIES: &[Entry] = &[
         &[
             Fact::Creates(SECRET, Name::Suffix("-cluster-ca-cert")),
             Fact::Creates(SECRET, Name::Suffix("-clients-ca-cert")),
+            Fact::Creates(
+                SERVICE,
+                Name::Templates(&["{name}-kafka-bootstrap", "{name}-kafka-brokers"]),
+            ),
         ],
     ),
 ];

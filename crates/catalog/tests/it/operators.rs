@@ -116,8 +116,8 @@ fn cert_manager() {
     );
     creates(
         "trust.cert-manager.io/Bundle",
-        "spec: {}",
-        &["ConfigMap */app"],
+        "spec: {target: {configMap: {key: a}, secret: {key: a}}}",
+        &["ConfigMap */app", "Secret */app"],
     );
     requires(
         "cert-manager.io/Certificate",
@@ -185,7 +185,11 @@ fn external_secrets() {
 
 #[test]
 fn sealed_secrets() {
-    creates("bitnami.com/SealedSecret", "spec: {}", &["Secret ns/app"]);
+    creates(
+        "bitnami.com/SealedSecret",
+        "spec: {template: {metadata: {name: ignored}}}",
+        &["Secret ns/app"],
+    );
     keys(
         "bitnami.com/SealedSecret",
         "spec: {encryptedData: {b: x}, template: {data: {a: x}}}",
@@ -294,6 +298,10 @@ fn cloudnative_pg() {
             "Secret ns/app-ca",
             "Secret ns/app-server",
             "Secret ns/app-replication",
+            "Service ns/app-rw",
+            "Service ns/app-ro",
+            "Service ns/app-r",
+            "ServiceAccount ns/app",
         ],
     );
 }
@@ -308,7 +316,7 @@ fn rabbitmq() {
     creates(
         "rabbitmq.com/RabbitmqCluster",
         "spec: {}",
-        &["Secret ns/app-default-user"],
+        &["Secret ns/app-default-user", "Service ns/app"],
     );
 }
 
@@ -327,5 +335,52 @@ fn crossplane() {
         "example.org/Database",
         "spec: {writeConnectionSecretToRef: {name: s, namespace: a}}",
         &["Secret a/s"],
+    );
+}
+
+#[test]
+fn name_templates_require_their_fields() {
+    creates(
+        "ceph.rook.io/CephObjectStoreUser",
+        "spec: {store: s3}",
+        &["Secret ns/rook-ceph-object-user-s3-app"],
+    );
+    creates("ceph.rook.io/CephObjectStoreUser", "spec: {}", &[]);
+}
+
+#[test]
+fn flagger() {
+    creates(
+        "flagger.app/Canary",
+        "spec: {targetRef: {name: web}}",
+        &[
+            "Service ns/web",
+            "Service ns/web-primary",
+            "Service ns/web-canary",
+        ],
+    );
+}
+
+#[test]
+fn crunchy_postgres() {
+    for (fields, secret) in [
+        ("spec: {}", "app-pguser-app"),
+        ("spec: {users: [{name: shop}]}", "app-pguser-shop"),
+    ] {
+        let created = look_up(
+            "postgres-operator.crunchydata.com/PostgresCluster",
+            fields,
+            catalog::creates,
+        );
+        assert_eq!(created[0].name, secret);
+    }
+}
+
+#[test]
+fn secrets_store_csi() {
+    creates(
+        "secrets-store.csi.x-k8s.io/SecretProviderClass",
+        "spec: {secretObjects: [{secretName: s}]}",
+        &["Secret ns/s"],
     );
 }

@@ -31,6 +31,39 @@ fn empty_files_are_valid() {
 }
 
 #[test]
+fn producers_without_effect_are_rejected() {
+    for (group, object, line, message) in [
+        ("a.io/v1", "kind: Secret, name: a", 2, "has no version"),
+        (
+            "a.io",
+            "kind: Secret, name: '{spec.name'",
+            4,
+            "invalid name template",
+        ),
+        (
+            "a.io",
+            "kind: Secret, name: '{{ .name }}'",
+            4,
+            "invalid name template",
+        ),
+        (
+            "a.io",
+            "kind: Service, name: a, keys: [b]",
+            4,
+            "has no keys",
+        ),
+    ] {
+        let error = parse_error(&format!(
+            "producers:\n- group: {group}\n  kind: A\n  creates: [{{{object}}}]\n"
+        ));
+        assert!(
+            error.starts_with(&format!(".fluxlint.yaml:{line}:")) && error.contains(message),
+            "{error}"
+        );
+    }
+}
+
+#[test]
 fn unknown_keys_have_a_location_and_suggestion() {
     assert_eq!(
         parse_error("kubeVersion: 1.33\nentrypoint: [a]\n"),

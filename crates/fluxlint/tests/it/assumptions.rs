@@ -170,7 +170,7 @@ fn a_key_is_assumed_unless_it_is_in_another_namespace() {
         ".fluxlint.yaml",
         "externals: {secrets: [{namespace: default, name: key}]}",
     );
-    assert_prints(&repo, &["check"], "error[FL-G001]");
+    assert_prints(&repo, &["check"], "error[FL-R014]");
 }
 
 #[test]

@@ -95,6 +95,42 @@ fn fixture() -> Tree {
 }
 
 #[test]
+fn declares_the_references_of_pods_but_not_their_typos() {
+    let pod = "\
+apiVersion: v1
+kind: Secret
+metadata: {name: database, namespace: default}
+stringData: {password: example}
+---
+apiVersion: v1
+kind: Pod
+metadata: {name: web, namespace: default}
+spec:
+  serviceAccountName: cloud
+  containers:
+    - name: web
+      image: web
+      envFrom:
+        - secretRef: {name: mail}
+        - secretRef: {name: databse}
+        - configMapRef: {name: region}
+";
+    let tree = tree(&[
+        ("clusters/main/flux-system/gotk-sync.yaml", SYNC),
+        ("clusters/main/pod.yaml", pod),
+    ]);
+    let runtime = |config: &str| {
+        let mut findings = check(&tree, config);
+        findings.retain(|finding| finding.rule.starts_with("FL-R"));
+        findings
+    };
+    assert_eq!(runtime("").len(), 4);
+    let remaining = runtime(&propose(&tree).text);
+    assert_eq!(remaining.len(), 1, "{remaining:?}");
+    assert!(remaining[0].message.contains("databse"));
+}
+
+#[test]
 fn external_resources_are_declared_with_their_consumers() {
     let proposal = propose(&fixture());
     let (_, externals) = proposal.text.split_once("externals:\n").expect("externals");

@@ -53,7 +53,7 @@ impl<'a> Linked<'a> {
             ranked(world)
         };
         let contracts = Contracts::bind(world);
-        let mut exports = Exports::of(world, &ranked);
+        let mut exports = Exports::of(world, &ranked, &config.producers);
         contracts.export(world, &mut exports);
         let imports: Vec<Import> = ranked
             .iter()
@@ -103,12 +103,14 @@ impl<'a> Linked<'a> {
             assumed: BTreeMap::new(),
             assumed_variables: BTreeMap::new(),
             assumptions: Vec::new(),
+            broken_references: Vec::new(),
+            search_index: OnceLock::new(),
             ranges,
             is_incomplete: world.components.iter().map(has_unknown_objects).collect(),
         };
         linked.graph = events::graph(&linked, GraphOptions::NECESSARY);
         // Evidence depends on the order of components, and assumptions only remove edges.
-        if linked.assume_unresolved() | linked.assume_in_deadlocks() {
+        if linked.assume_unresolved() | linked.assume_in_deadlocks() | linked.check_references() {
             linked.graph = events::graph(&linked, GraphOptions::NECESSARY);
         }
         linked.assumptions = linked.list_assumptions();

@@ -62,8 +62,11 @@ impl Linked<'_> {
             | Cause::Namespace
             | Cause::TargetNamespace
             | Cause::CustomResource
+            | Cause::Reference(_)
             | Cause::Decryption
             | Cause::KubeConfig => true,
+            // Impersonation needs only permissions, not the ServiceAccount itself.
+            Cause::ServiceAccount => !self.exports.is_bound(&import.place),
             Cause::Credentials => self
                 .objects(import)
                 .all(|object| object.identity.group == SOURCE_GROUP),
@@ -255,6 +258,11 @@ impl Linked<'_> {
                     .iter()
                     .find_map(|import| self.guessed_root_evidence(import)))
                 .or_else(|| self.operator_evidence(first))
+                .or_else(|| {
+                    imports
+                        .iter()
+                        .find_map(|import| self.runtime_evidence(import))
+                })
                 .or_else(|| self.unrendered_evidence(imports))
             })
             .or(platform)

@@ -145,6 +145,7 @@ impl<'a> Contracts<'a> {
                     objects: bound.workloads.clone(),
                     acting: None,
                     reference: None,
+                    part: None,
                 };
                 imports.extend(awaited.iter().map(|index| Import {
                     optional: false,

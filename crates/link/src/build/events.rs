@@ -64,11 +64,12 @@ pub(crate) fn graph(linked: &Linked<'_>, options: GraphOptions) -> Graph<Event, 
     }
     builder.add_object_events();
     builder.add_rejections();
+    builder.add_broken_references();
     let (declared, others): (Vec<_>, Vec<_>) = linked
         .imports
         .iter()
         .enumerate()
-        .filter(|(_, import)| !import.optional)
+        .filter(|(_, import)| !import.optional && !matches!(import.cause, Cause::Reference(_)))
         .partition(|(_, import)| {
             matches!(import.cause, Cause::DependsOn { .. } | Cause::HealthCheck)
         });
@@ -170,6 +171,18 @@ impl Builder<'_, '_> {
             let event = self.event(diagnostic.component.index(), phase);
             self.graph
                 .need(event, Reason::new(EdgeKind::Failed, diagnostic.span), []);
+        }
+    }
+
+    /// Blocks the events that wait for an object with a broken reference.
+    fn add_broken_references(&mut self) {
+        let linked = self.linked;
+        for (broken, import) in linked.broken_references() {
+            for event in linked.events_blocked_by(broken) {
+                let event = self.graph.event(event);
+                self.graph
+                    .need(event, self.reason(broken.import, import, None), []);
+            }
         }
     }
 

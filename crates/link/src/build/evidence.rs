@@ -48,7 +48,10 @@ if self.world.components.iter().any(|c| c.parents == [0] && !c.key.kind.installs
             .iter()
             .filter(|_| kind == "Secret");
         let declared = declared.map(|entry| (entry.namespace.as_str(), entry.name.as_str()));
-        let all = self.same_kind(resource).into_iter().chain(declared);
+        let rendered = self.search_index().namespaces(resource).iter();
+        let all = rendered
+            .map(|other| (other.as_str(), name.as_str()))
+            .chain(declared);
         all.filter(|(other, known)| name == known && namespace != other)
             .map(|(other, _)| other.into())
             .min()
@@ -56,18 +59,14 @@ if self.world.components.iter().any(|c| c.parents == [0] && !c.key.kind.installs
 
     /// Returns a similar name among the resources of the same kind and namespace.
     pub fn near_match(&self, resource: &ClusterResourceRef) -> Option<&str> {
-        let (namespace, name) = resource.item.namespaced_name();
-        let known = self.same_kind(resource).into_iter();
         nearest(
-            name,
-            known
-                .filter(|(other, _)| *other == namespace)
-                .map(|(_, name)| name),
+            resource.item.namespaced_name().1,
+            self.sibling_names(resource),
         )
     }
 
-    /// Returns the namespace and name of each resource of the same kind that components create.
-    fn same_kind(&self, resource: &ClusterResourceRef) -> Vec<(&str, &str)> {
+    /// Returns the names of the created resources of the same kind and namespace.
+    fn sibling_names(&self, resource: &ClusterResourceRef) -> Vec<&str> {
         let names = match &resource.item {
             ResourceRef::Namespace(_) => {
                 let root = self.component(0).map(|root| &root.key.namespace);
@@ -79,18 +78,12 @@ if self.world.components.iter().any(|c| c.parents == [0] && !c.key.kind.installs
                     .map(EcoString::as_str);
                 return created
                     .chain(kubeapi::BUILTIN_NAMESPACES.iter().copied())
-                    .map(|name| ("", name))
                     .collect();
             }
             ResourceRef::Crd { group, .. } => self.exports.kinds_of_group(&resource.cluster, group),
-            ResourceRef::Object { kind, .. } => {
-                return self.exports.iter()
-                    .filter(|(other, _)| other.cluster == resource.cluster && matches!(&other.item, ResourceRef::Object { kind: found, .. } if found == kind))
-                    .map(|(other, _)| other.item.namespaced_name())
-                    .collect();
-            }
+            ResourceRef::Object { .. } => self.search_index().siblings(resource).iter().collect(),
         };
-        names.into_iter().map(|name| ("", name.as_str())).collect()
+        names.into_iter().map(EcoString::as_str).collect()
     }
 
     /// Whether a typo, a wrong namespace or an omitted manifest explains an unresolved import.
@@ -99,6 +92,7 @@ if self.world.components.iter().any(|c| c.parents == [0] && !c.key.kind.installs
         let (_, name) = resource.item.namespaced_name();
         self.near_match(resource)
             .is_some_and(|near| is_typo(name, near))
+            || self.other_issuer_kind(import).is_some()
             || self.failed_producer(import).is_some()
             || (resource.item.defined_group().is_none()
                 && self.omitted_manifest(resource).is_some())
@@ -208,7 +202,7 @@ if self.world.components.iter().any(|c| c.parents == [0] && !c.key.kind.installs
                         _ => false,
                     })
             }
-            Cause::Source | Cause::Substitute => true,
+            Cause::Source | Cause::Substitute | Cause::ServiceAccount => true,
             // The real root is in that namespace, under an unknown name.
             Cause::DependsOn { .. } => is_on_platform && !self.given.has_bootstrap(&home),
             _ => false,
@@ -236,7 +230,7 @@ if self.world.components.iter().any(|c| c.parents == [0] && !c.key.kind.installs
         else {
             return None;
         };
-        if !group.is_empty() {
+        if !group.is_empty() && !matches!(import.cause, Cause::Reference(_)) {
             return None;
         }
         let may_expand = |pattern: &str| {
@@ -247,9 +241,10 @@ if self.world.components.iter().any(|c| c.parents == [0] && !c.key.kind.installs
                     .is_some_and(|(start, end)| name.starts_with(start) && name.ends_with(end))
         };
         if self
-            .same_kind(&import.place)
+            .search_index()
+            .patterns(&import.place)
             .iter()
-            .any(|(other, pattern)| namespace == other && may_expand(pattern))
+            .any(|pattern| may_expand(pattern))
         {
             return Some(ProviderEvidence::new(
                 AssumptionBasis::Unrendered,
@@ -257,10 +252,8 @@ if self.world.components.iter().any(|c| c.parents == [0] && !c.key.kind.installs
                 import.span,
             ));
         }
-        let components = self.ranked.iter().filter_map(|at| self.component(*at));
-        let mut objects = components
-            .filter(|component| component.cluster == import.place.cluster)
-            .flat_map(|component| component.objects());
+        let generators = self.search_index().generators.get(&import.place.cluster)?;
+        let mut objects = generators.iter().filter_map(|id| self.world.object(*id));
         let generator = objects.find(|object| generates(object, kind, namespace, name))?;
         let reason = eco_format!(
             "{} is a likely provider",
@@ -324,6 +317,7 @@ if self.world.components.iter().any(|c| c.parents == [0] && !c.key.kind.installs
         let candidates = self.possible_producers(&first.place).into_iter();
         let (at, producer) = candidates
             .filter_map(|at| Some((at, self.component(at)?)))
+            .filter(|(_, component)| !self.is_bystander(component, first))
             .filter(|(at, component)| {
                 // Installation manifests usually include their namespace.
                 let is_own_base = has_missing_base(component)

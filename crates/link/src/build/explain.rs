@@ -138,6 +138,7 @@ impl Linked<'_> {
             Cause::PodAccount => eco_format!("`{name}` has a bare Pod that runs as {item}"),
             Cause::HealthCheck => eco_format!("`{name}` waits for {item}"),
             Cause::Pod => eco_format!("`{name}` waits for pods that need {item}"),
+            Cause::Reference(_) => eco_format!("`{name}` refers to {item}"),
             Cause::Class => eco_format!("`{name}` has pods or PVCs that use {item}"),
             Cause::Credentials if import.phase == Phase::Ready => {
                 eco_format!("`{name}` waits for a source that uses credentials from {item}")

@@ -1,6 +1,7 @@
 //! Collects and indexes the resources that components create.
 
 use catalog::Namespaces;
+use config::Producer;
 use ecow::EcoString;
 use kubeapi::{Crd, Scope};
 use model::{Component, Object, ObjectId, RenderedEntrypoint};
@@ -27,7 +28,7 @@ struct Copies {
 pub struct Exports {
     by_resource: FxHashMap<ClusterResourceRef, Vec<Export>>,
     crds: FxHashMap<KindKey, Vec<CrdExport>>,
-    /// Secrets and ConfigMaps that are copied between namespaces, by name.
+    /// Objects that are created in several namespaces, by name.
     copies: FxHashMap<NameKey, Vec<Copies>>,
     /// The namespace and name of every rendered object.
     names: FxHashMap<KindKey, Vec<(EcoString, EcoString)>>,
@@ -43,17 +44,26 @@ pub struct Exports {
     checked: FxHashSet<ObjectId>,
     /// The bindings that name each ServiceAccount.
     bindings: FxHashMap<ClusterResourceRef, Vec<Export>>,
+    /// The users and groups of ServiceAccounts that bindings name.
+    bound_principals: FxHashSet<NameKey>,
+    /// The ExternalSecrets that add keys to a Secret of each name.
+    pub(crate) mergers: FxHashMap<NameKey, Vec<ObjectId>>,
     pub(crate) permissions: Permissions,
 }
 
 impl Exports {
     /// Collects the exports of all components in `ranked` order.
-    pub(crate) fn of(world: &RenderedEntrypoint, ranked: &[usize]) -> Exports {
+    pub(crate) fn of(
+        world: &RenderedEntrypoint,
+        ranked: &[usize],
+        producers: &[Producer],
+    ) -> Exports {
         let mut exports = Exports::default();
         let namespaces = NamespaceLabels::of(world);
         for at in ranked {
             if let Some(component) = world.components.get(*at) {
                 exports.add_component(*at, component, &namespaces);
+                exports.add_declared(*at, component, producers, &namespaces);
             }
         }
         exports.permissions = Permissions::of(world, ranked);
@@ -219,6 +229,12 @@ impl Exports {
                 export: own.clone(),
             });
         }
+        if let Some(secret) = catalog::merged_secret(resource(object)) {
+            self.mergers
+                .entry(NameKey::new(cluster, secret.name))
+                .or_default()
+                .push(object_id(at, position));
+        }
         for created in catalog::creates(resource(object)) {
             let derived = export(
                 ProducedBy::Derived(identity.kind.clone()),
@@ -239,6 +255,12 @@ impl Exports {
             .get("subjects")
             .map_or(&[][..], yaml::Node::items)
         {
+            if let Some(name) = subject
+                .str_at(&["name"])
+                .filter(|name| name.starts_with("system:serviceaccount"))
+            {
+                self.bound_principals.insert(NameKey::new(cluster, name));
+            }
             if let (Some("ServiceAccount"), Some(name)) =
                 (subject.str_at(&["kind"]), subject.str_at(&["name"]))
             {
@@ -262,7 +284,21 @@ impl Exports {
         self.bindings.get(account).map_or(&[], Vec::as_slice)
     }
 
-    fn add_created(
+    /// Whether a binding names a ServiceAccount directly, as a user or through its namespace.
+    pub(crate) fn is_bound(&self, account: &ClusterResourceRef) -> bool {
+        let (namespace, name) = account.item.namespaced_name();
+        let principals = [
+            format!("system:serviceaccount:{namespace}:{name}"),
+            format!("system:serviceaccounts:{namespace}"),
+        ];
+        !self.bindings(account).is_empty()
+            || principals.into_iter().any(|name| {
+                self.bound_principals
+                    .contains(&NameKey::new(&account.cluster, name))
+            })
+    }
+
+    pub(crate) fn add_created(
         &mut self,
         cluster: &EcoString,
         created: catalog::Created,
@@ -334,7 +370,7 @@ impl Exports {
                 kind,
                 namespace,
                 name,
-            } if group.is_empty() && (kind == "Secret" || kind == "ConfigMap") => {
+            } if group.is_empty() => {
                 let key = NameKey::new(&resource_ref.cluster, name);
                 let copies = self.copies.get(&key).into_iter().flatten();
                 let copies = copies
@@ -456,5 +492,9 @@ impl Exports {
 
 /// Whether the controller of an object's kind creates other objects for it.
 pub(crate) fn creates_objects(object: &Object) -> bool {
-    !object.identity.group.is_empty() && !catalog::creates(resource(object)).is_empty()
+    // cert-manager creates the Secrets of an Ingress or Gateway.
+    !matches!(
+        object.identity.group.as_str(),
+        "" | "networking.k8s.io" | catalog::GATEWAY_GROUP
+    ) && !catalog::creates(resource(object)).is_empty()
 }

@@ -1,6 +1,6 @@
 //! Reads the imports of a component.
 
-use catalog::{SOURCE_GROUP, named, pods};
+use catalog::{SOURCE_GROUP, Usage, named, pods};
 use ecow::EcoString;
 use kubeapi::Scope;
 use model::{Component, ComponentKey, Object, Reference, SubstituteSource};
@@ -30,6 +30,7 @@ pub(crate) fn of(at: usize, component: &Component, exports: &Exports) -> Vec<Imp
         if apply_policy(object).applied {
             imports.object(position, object);
             imports.object_prerequisites(position, object);
+            imports.references(position, object);
         }
     }
     imports.list
@@ -196,6 +197,7 @@ impl Imports<'_> {
             objects: Vec::new(),
             acting: None,
             reference: None,
+            part: None,
         }
     }
 
@@ -329,6 +331,37 @@ impl Imports<'_> {
             for (cause, item, span) in self.pod_needs(object) {
                 self.acting(position, cause, item, span);
             }
+        }
+    }
+
+    /// Imports each run-time reference separately, so that it can be reported at its own line.
+    fn references(&mut self, position: usize, object: &Object) {
+        // FL-G013 reports objects without a namespace.
+        if object.identity.namespace.is_empty()
+            || object.hook().is_some_and(|hook| hook.starts_with("test"))
+        {
+            return;
+        }
+        for found in catalog::references(resource(object)) {
+            // Charts often declare volumes for disabled features.
+            if found.usage == Usage::UnmountedVolume && object.template.is_some() {
+                continue;
+            }
+            let target = self.in_target_cluster(ResourceRef::Object {
+                group: found.group,
+                kind: found.kind,
+                namespace: found.namespace,
+                name: found.name,
+            });
+            let mut import = self.import(
+                Cause::Reference(found.usage),
+                target,
+                Phase::Ready,
+                found.span,
+            );
+            import.objects.push(position);
+            import.part = found.part;
+            self.push(import);
         }
     }
 

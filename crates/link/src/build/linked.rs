@@ -13,9 +13,10 @@ use crate::build::contracts::Contracts;
 use crate::build::controllers::Controllers;
 use crate::build::exports::Exports;
 use crate::build::preexisting::Preexisting;
+use crate::build::search_index::SearchIndex;
 use crate::types::{
-    Assumption, ClusterResourceRef, Deadlock, Event, Hint, Import, Inventory, Phase,
-    ProviderEvidence, Reason, RuntimeAnalysis, Timing, apply_policy, object_id,
+    Assumption, BrokenReference, ClusterResourceRef, Deadlock, Event, Hint, Import, Inventory,
+    Phase, ProviderEvidence, Reason, RuntimeAnalysis, Timing, apply_policy, object_id,
 };
 
 /// The dependency graph of a rendered entrypoint, with every import resolved.
@@ -65,6 +66,8 @@ pub struct Linked<'a> {
     /// The components whose undefined variables are assumed to be defined.
     pub(crate) assumed_variables: BTreeMap<usize, ProviderEvidence>,
     pub(crate) assumptions: Vec<Assumption>,
+    pub(crate) broken_references: Vec<BrokenReference>,
+    pub(crate) search_index: OnceLock<SearchIndex>,
 }
 
 impl<'a> Linked<'a> {

@@ -2,8 +2,10 @@
 
 use ecow::EcoString;
 use model::RenderedEntrypoint;
-use rustc_hash::FxHashMap;
+use rustc_hash::{FxHashMap, FxHashSet};
 use yaml::Node;
+
+use crate::types::NameKey;
 
 /// Labels of the rendered namespaces, by cluster.
 pub(crate) struct NamespaceLabels(FxHashMap<EcoString, Vec<(EcoString, Node)>>);
@@ -20,6 +22,28 @@ impl NamespaceLabels {
                         .entry(component.cluster.clone())
                         .or_default()
                         .push((object.identity.name.clone(), labels));
+                }
+            }
+        }
+        // A namespace without a manifest still matches an empty selector, or one on its name.
+        let mut known: FxHashSet<_> = found
+            .iter()
+            .flat_map(|(cluster, list)| {
+                list.iter()
+                    .map(move |(name, _)| NameKey::new(cluster, name))
+            })
+            .collect();
+        for component in &world.components {
+            for name in component
+                .objects()
+                .iter()
+                .map(|object| &object.identity.namespace)
+            {
+                if !name.is_empty() && known.insert(NameKey::new(&component.cluster, name)) {
+                    found
+                        .entry(component.cluster.clone())
+                        .or_default()
+                        .push((name.clone(), Node::null()));
                 }
             }
         }
@@ -50,7 +74,7 @@ impl NamespaceLabels {
 }
 
 /// Whether a label selector accepts a namespace. An empty one accepts all.
-fn matches(selector: &Node, name: &str, labels: &Node) -> bool {
+pub(crate) fn matches(selector: &Node, name: &str, labels: &Node) -> bool {
     let label = |key: &str| match key {
         "kubernetes.io/metadata.name" => Some(name),
         _ => labels.get(key).and_then(Node::text).map(EcoString::as_str),

@@ -19,6 +19,13 @@ const CONTROLLERS: [&str; 7] = [
     "source-watcher",
 ];
 
+/// The Services that a bootstrap installs.
+const SERVICES: [&str; 3] = [
+    "notification-controller",
+    "source-controller",
+    "webhook-receiver",
+];
+
 /// Pre-existing resources: built into Kubernetes, installed by the bootstrap or declared
 /// external.
 pub struct Preexisting<'a> {
@@ -52,6 +59,9 @@ impl<'a> Preexisting<'a> {
                 namespace: root.key.namespace.clone(),
                 name: name.into(),
             }));
+            bootstrap.extend(
+                SERVICES.map(|name| core_object("Service", &root.key.namespace, name.into())),
+            );
             if let Some(source) = root.spec.source() {
                 let source = ResourceRef::referenced(SOURCE_GROUP, source);
                 bootstrap.extend(root_source_secrets(world, &source));
@@ -75,10 +85,12 @@ impl<'a> Preexisting<'a> {
                 true
             }
             ResourceRef::Crd { group, .. } if !is_custom(group) => true,
-            // Kubernetes creates it in every namespace.
             ResourceRef::Object {
-                group, kind, name, ..
-            } if group.is_empty() && kind == "ServiceAccount" && name == "default" => true,
+                group,
+                kind,
+                namespace,
+                name,
+            } if group.is_empty() && catalog::is_built_in(kind, namespace, name) => true,
             item => resource_ref.cluster.is_empty() && self.bootstrap.contains(item),
         }
     }
@@ -86,6 +98,13 @@ impl<'a> Preexisting<'a> {
     /// Whether `externals` declares a resource.
     pub fn is_declared(&self, resource_ref: &ClusterResourceRef) -> bool {
         let externals = &self.config.externals;
+        if externals
+            .objects
+            .iter()
+            .any(|entry| declares(entry, &resource_ref.item))
+        {
+            return true;
+        }
         if let Some(group) = resource_ref.item.defined_group() {
             return externals.crd_groups.iter().any(|p| p.matches(group));
         }
@@ -121,6 +140,12 @@ impl<'a> Preexisting<'a> {
             .filter(move |entry| entry.group == group)
             .map(|entry| entry.provided_by.as_str().into())
     }
+}
+
+/// Whether an entry of `externals.objects` declares a resource.
+pub(crate) fn declares(entry: &config::ExternalObject, item: &ResourceRef) -> bool {
+    let (namespace, name) = item.namespaced_name();
+    entry.matches(item.kind(), namespace, name) && !item.is_flux()
 }
 
 /// Returns the Secrets of the root source. They must exist before the repository can be

@@ -38,6 +38,16 @@ impl Grant {
             })
     }
 
+    /// Whether the rule allows creating objects of a resource in the core group.
+    pub(crate) fn creates_core(&self, plural: &str) -> bool {
+        self.creates
+            && self.group.is_empty()
+            && self
+                .resources
+                .iter()
+                .any(|resource| resource == plural || resource == "*")
+    }
+
     /// Whether the rule allows writing the status of a kind, as its controller does.
     fn writes_status(&self, group: &str, plural: &str) -> bool {
         // A wildcard on the whole group does not imply a controller.

@@ -1,5 +1,6 @@
 //! Resolves imports to their providers.
 
+use catalog::Usage;
 use model::ComponentKind;
 
 use crate::build::linked::Linked;
@@ -67,7 +68,11 @@ impl Linked<'_> {
         if !created.is_empty() {
             return Providers::Made(created);
         }
-        if import.cause == Cause::HealthCheck {
+        // kustomize sets a namespace on cluster-scoped custom resources too.
+        if import.cause == Cause::HealthCheck
+            || (import.cause == Cause::Reference(Usage::Issuer)
+                && import.place.item.namespaced_name().0.is_empty())
+        {
             let created = self.exports.producers_ignoring_namespace(&import.place);
             if !created.is_empty() {
                 return Providers::Made(created);

@@ -2,7 +2,6 @@
 
 pub(crate) mod addresses;
 pub(crate) mod commit;
-pub(crate) mod contents;
 pub(crate) mod contracts;
 pub(crate) mod hints;
 pub(crate) mod latency;

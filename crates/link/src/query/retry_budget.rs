@@ -123,9 +123,8 @@ impl Linked<'_> {
     /// Returns the requirements of a release's pods with the events that satisfy them.
     fn required(&self, release: usize) -> Vec<PodRequirement> {
         let mut required = Vec::new();
-        for import in &self.imports {
-            let is_own = import.component == release && import.acting.is_none();
-            if is_own
+        for (_, import) in self.imports_of(release) {
+            if import.acting.is_none()
                 && !import.optional
                 && matches!(import.cause, Cause::Pod | Cause::Class | Cause::Contract)
                 && let Providers::Made(exports) = self.providers_of(import)

@@ -5,6 +5,7 @@ use rustc_hash::FxHashSet;
 use yaml::{Node, Span};
 
 use crate::build::linked::Linked;
+use crate::build::preexisting::declares;
 use crate::types::ResourceRef;
 
 /// An entry of `externals` that an entrypoint does not use.
@@ -44,6 +45,14 @@ impl Linked<'_> {
         for entry in &externals.secrets {
             let what = eco_format!("Secret {}/{}", entry.namespace, entry.name);
             check(named.contains(entry.name.as_str()), what, entry.span);
+        }
+        for entry in &externals.objects {
+            let used = items().any(|item| declares(entry, item));
+            let what = match &entry.namespace {
+                Some(namespace) => eco_format!("{} {namespace}/{}", entry.kind, entry.name),
+                None => eco_format!("{} {}", entry.kind, entry.name),
+            };
+            check(used, what, entry.span);
         }
         for entry in &externals.substitutions {
             let read = self.world.components.iter().flat_map(|c| {

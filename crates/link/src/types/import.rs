@@ -1,5 +1,6 @@
 //! Resources that components require.
 
+use catalog::{Part, Usage};
 use model::Reference;
 use yaml::Span;
 
@@ -53,6 +54,9 @@ pub enum Cause {
     /// A contract requires the resource. The import is optional if the component becomes ready
     /// without it.
     Contract,
+    /// One reference of a workload, certificate or route. It adds no order to that of
+    /// [`Cause::Pod`] and [`Cause::Issuer`], but can block if it is a [`crate::BrokenReference`].
+    Reference(Usage),
 }
 
 /// The consequence of a missing import.
@@ -88,6 +92,8 @@ pub struct Import {
     pub acting: Option<usize>,
     /// The explicit reference, if any.
     pub reference: Option<Reference>,
+    /// The key, port or listener that the resource must have.
+    pub part: Option<Part>,
 }
 
 impl Import {

@@ -3,6 +3,7 @@
 pub(crate) mod address;
 pub(crate) mod apply_policy;
 pub(crate) mod assumption;
+pub(crate) mod broken_reference;
 pub(crate) mod contract;
 pub(crate) mod deadlock;
 pub(crate) mod edge;
@@ -21,6 +22,7 @@ pub(crate) mod timing;
 pub(crate) use address::*;
 pub(crate) use apply_policy::*;
 pub(crate) use assumption::*;
+pub(crate) use broken_reference::*;
 pub(crate) use deadlock::*;
 pub(crate) use edge::*;
 pub(crate) use event::*;

@@ -92,8 +92,17 @@ impl ResourceRef {
         }
     }
 
+    /// Returns the Kubernetes kind of the resource.
+    pub fn kind(&self) -> &str {
+        match self {
+            ResourceRef::Namespace(_) => "Namespace",
+            ResourceRef::Crd { .. } => "CustomResourceDefinition",
+            ResourceRef::Object { kind, .. } => kind,
+        }
+    }
+
     /// Returns the namespace, which may be empty, and the name. A CRD is named by its kind.
-    pub(crate) fn namespaced_name(&self) -> (&str, &str) {
+    pub fn namespaced_name(&self) -> (&str, &str) {
         match self {
             ResourceRef::Namespace(name) | ResourceRef::Crd { kind: name, .. } => ("", name),
             ResourceRef::Object {
@@ -110,16 +119,15 @@ impl ResourceRef {
     /// Whether the reference contains an unknown value or an unsubstituted variable. Such
     /// references are not checked.
     pub fn is_undecided(&self) -> bool {
-        let open = |text: &EcoString| yaml::unknown::contains(text) || text.contains("${");
         match self {
-            ResourceRef::Namespace(name) => open(name),
-            ResourceRef::Crd { group, kind } => open(group) || open(kind),
+            ResourceRef::Namespace(name) => is_undecided(name),
+            ResourceRef::Crd { group, kind } => is_undecided(group) || is_undecided(kind),
             ResourceRef::Object {
                 kind,
                 namespace,
                 name,
                 ..
-            } => open(kind) || open(namespace) || open(name),
+            } => is_undecided(kind) || is_undecided(namespace) || is_undecided(name),
         }
     }
 }
@@ -214,4 +222,9 @@ pub(crate) fn core_object(kind: &str, namespace: &EcoString, name: EcoString) ->
         namespace: namespace.clone(),
         name,
     }
+}
+
+/// Whether a string contains an unknown value or an unsubstituted variable.
+pub(crate) fn is_undecided(text: &str) -> bool {
+    yaml::unknown::contains(text) || text.contains("${")
 }

@@ -20,20 +20,13 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
     for import in &linked.imports {
         let is_checked = matches!(
             import.cause,
-            Cause::DependsOn { .. }
-                | Cause::Source
-                | Cause::HealthCheck
-                | Cause::Decryption
-                | Cause::KubeConfig
-                | Cause::Credentials
+            Cause::DependsOn { .. } | Cause::Source | Cause::HealthCheck
         );
         // FL-G013 reports Flux objects without a namespace.
         let exists = linked
             .component(import.component)
             .is_some_and(|component| !component.key.namespace.is_empty());
-        // A source that its component waits for imports its credentials twice.
-        let is_repeated = import.cause == Cause::Credentials && import.phase == link::Phase::Ready;
-        if is_checked && !is_repeated && exists && linked.is_known(&import.place.cluster) {
+        if is_checked && exists && linked.is_known(&import.place.cluster) {
             check_reference(linked, import, sink);
         }
     }
@@ -75,9 +68,7 @@ fn check_reference(linked: &Linked<'_>, import: &Import, sink: &mut Sink<'_>) {
         Cause::DependsOn { .. } => {
             eco_format!("`{name}` is never applied (\"DependencyNotReady\")")
         }
-        Cause::Source => eco_format!("`{name}` is never applied, because its source is not found"),
-        Cause::Credentials => "the source never produces an artifact".into(),
-        _ => eco_format!("`{name}` is never applied"),
+        _ => eco_format!("`{name}` is never applied, because its source is not found"),
     };
     let mut report = sink
         .report(

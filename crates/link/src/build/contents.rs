@@ -1,0 +1,130 @@
+//! Keys of Secrets and ConfigMaps, and ports of Services.
+
+use catalog::Keys;
+use ecow::EcoString;
+use model::Object;
+use yaml::{Node, Span};
+
+use crate::build::linked::Linked;
+use crate::build::producers::declared_keys;
+use crate::types::{
+    ClusterResourceRef, Export, NameKey, ProducedBy, ResourceRef, apply_policy, is_undecided,
+    object_id, resource,
+};
+
+/// One port of a Service.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Port {
+    /// The port name, if any.
+    pub name: Option<EcoString>,
+    /// The port number.
+    pub number: i64,
+    /// The location of the entry.
+    pub span: Span,
+}
+
+impl Linked<'_> {
+    /// Returns the keys of an exported Secret or ConfigMap.
+    pub fn keys(&self, export: &Export) -> Keys {
+        if let ProducedBy::Contract(keys) = &export.how {
+            return keys.clone();
+        }
+        self.exported(export)
+            .map_or(Keys::Open, |object| catalog::keys(resource(object)))
+    }
+
+    /// Returns the keys that all producers and `externals` together give a Secret or ConfigMap.
+    /// They are open if nothing is known to create it.
+    pub fn keys_of(&self, target: &ClusterResourceRef) -> Keys {
+        let (namespace, name) = target.item.namespaced_name();
+        let external = self
+            .config
+            .externals
+            .secrets
+            .iter()
+            .filter(|entry| {
+                target.item.kind() == "Secret" && entry.name == name && entry.namespace == namespace
+            })
+            .map(|entry| {
+                entry
+                    .keys
+                    .as_ref()
+                    .map_or(Keys::Open, |keys| Keys::known(keys.iter().map(Into::into)))
+            });
+        let produced = self
+            .exports
+            .producers(target)
+            .into_iter()
+            .map(|export| self.keys_from(export, &target.item));
+        let created = produced
+            .chain(external)
+            .reduce(Keys::union)
+            .unwrap_or(Keys::Open);
+        let merged = self
+            .exports
+            .mergers
+            .get(&NameKey::new(&target.cluster, name))
+            .into_iter()
+            .flatten()
+            .filter_map(|id| self.world.object(*id))
+            .filter(|object| {
+                object.identity.namespace == namespace
+                    || object.identity.kind.starts_with("Cluster")
+            })
+            .map(|object| catalog::keys(resource(object)));
+        match merged.fold(created, Keys::union) {
+            // An empty object is a placeholder that something fills at run time.
+            Keys::Known(keys) if keys.is_empty() || keys.iter().any(|key| is_undecided(key)) => {
+                Keys::Open
+            }
+            keys => keys,
+        }
+    }
+
+    fn keys_from(&self, export: &Export, item: &ResourceRef) -> Keys {
+        match (&export.how, self.exported(export)) {
+            (ProducedBy::Derived(_), Some(object)) => {
+                declared_keys(&self.config.producers, object, item).unwrap_or_else(|| {
+                    catalog::keys_of_created(resource(object), item.namespaced_name().1)
+                })
+            }
+            (_, Some(object)) if apply_policy(object).shared => Keys::Open,
+            _ => self.keys(export),
+        }
+    }
+
+    /// Returns the ExternalSecret or ClusterExternalSecret behind an export, if it must be the only
+    /// owner of its target.
+    pub fn exclusive_owner(&self, export: &Export) -> Option<&Object> {
+        self.exported(export).filter(|object| {
+            matches!(export.how, ProducedBy::Derived(_)) && catalog::owns_secret(resource(object))
+        })
+    }
+
+    /// Returns the ports of an exported Service. Empty for other exports.
+    pub fn ports(&self, export: &Export) -> Vec<Port> {
+        let Some(object) = self.exported(export) else {
+            return Vec::new();
+        };
+        if !object.identity.group.is_empty() || object.identity.kind != "Service" {
+            return Vec::new();
+        }
+        let listed = object.node.path(&["spec", "ports"]);
+        listed
+            .map_or(&[][..], Node::items)
+            .iter()
+            .filter_map(|port| {
+                Some(Port {
+                    name: port.str_at(&["name"]).map(EcoString::from),
+                    number: port.get("port")?.as_i64()?,
+                    span: port.span,
+                })
+            })
+            .collect()
+    }
+
+    pub(crate) fn exported(&self, export: &Export) -> Option<&Object> {
+        self.world
+            .object(object_id(export.component, export.object?))
+    }
+}

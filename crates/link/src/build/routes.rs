@@ -1,0 +1,172 @@
+//! Checks the ports, listeners and grants that Ingresses and routes rely on.
+
+use catalog::{GATEWAY_GROUP, named};
+use ecow::EcoString;
+use model::{Identity, Object};
+use yaml::Node;
+
+use crate::build::linked::Linked;
+use crate::build::namespaces;
+use crate::types::{ClusterResourceRef, Defect, Import, ProducedBy, ResourceRef, is_undecided};
+
+impl Linked<'_> {
+    /// Checks a reference to a Service that exists.
+    pub(crate) fn backend_defect(&self, import: &Import) -> Option<Defect> {
+        let route = &self.objects(import).next()?.identity;
+        let services = self.defining_objects(&import.place)?;
+        if route.namespace != import.place.item.namespaced_name().0
+            && !self.is_granted(route, &import.place)
+        {
+            return Some(Defect::NotGranted);
+        }
+        // An ExternalName Service is a DNS alias, so any port works.
+        if services
+            .iter()
+            .any(|service| service.node.str_at(&["spec", "type"]) == Some("ExternalName"))
+        {
+            return None;
+        }
+        select(spec_entries(&services, "ports"), import).err()
+    }
+
+    /// Checks a reference to a Gateway that exists.
+    pub(crate) fn parent_defect(&self, import: &Import) -> Option<Defect> {
+        let route = &self.objects(import).next()?.identity;
+        match select(
+            spec_entries(&self.defining_objects(&import.place)?, "listeners"),
+            import,
+        ) {
+            Err(defect) => Some(defect),
+            Ok(listeners) => (!listeners.is_empty()
+                && !listeners.iter().any(|listener| {
+                    self.listener_may_allow(listener, &import.place, &route.namespace)
+                }))
+            .then_some(Defect::NotAllowed),
+        }
+    }
+
+    /// Whether an Ingress names a `targetPort` of its Service, which ingress-nginx accepts.
+    pub(crate) fn is_ingress_to_target_port(&self, import: &Import) -> bool {
+        let ports = spec_entries(
+            &self.defining_objects(&import.place).unwrap_or_default(),
+            "ports",
+        );
+        let wanted = import.part.as_ref().map(|part| &part.name);
+        self.objects(import)
+            .all(|object| object.identity.kind == "Ingress")
+            && ports
+                .iter()
+                .any(|port| port.get("targetPort").and_then(Node::text) == wanted)
+    }
+
+    /// Returns the manifests of a resource, if it has any and no other producer.
+    fn defining_objects(&self, target: &ClusterResourceRef) -> Option<Vec<&Object>> {
+        let exports = self.exports.producers(target);
+        if exports.is_empty() || target.item.is_undecided() {
+            return None;
+        }
+        exports
+            .into_iter()
+            .map(|export| {
+                self.exported(export)
+                    .filter(|_| export.how == ProducedBy::Manifest)
+            })
+            .collect()
+    }
+
+    /// Whether a listener of a Gateway may allow the routes of a namespace.
+    fn listener_may_allow(
+        &self,
+        listener: &Node,
+        gateway: &ClusterResourceRef,
+        namespace: &EcoString,
+    ) -> bool {
+        let selector = listener.path(&["allowedRoutes", "namespaces", "selector"]);
+        match (
+            listener.str_at(&["allowedRoutes", "namespaces", "from"]),
+            selector,
+        ) {
+            _ if is_undecided(namespace) => true,
+            (None | Some("Same"), _) => namespace == gateway.item.namespaced_name().0,
+            (Some("Selector"), Some(selector)) => {
+                let target = ClusterResourceRef {
+                    cluster: gateway.cluster.clone(),
+                    item: ResourceRef::Namespace(namespace.clone()),
+                };
+                self.defining_objects(&target).is_none_or(|manifests| {
+                    manifests.iter().any(|manifest| {
+                        let labels = manifest.node.path(&["metadata", "labels"]);
+                        namespaces::matches(selector, namespace, labels.unwrap_or(&Node::null()))
+                    })
+                })
+            }
+            _ => true,
+        }
+    }
+
+    /// Whether a ReferenceGrant permits a route to refer to a Service.
+    fn is_granted(&self, route: &Identity, service: &ClusterResourceRef) -> bool {
+        let (namespace, name) = service.item.namespaced_name();
+        let grants = self
+            .exports
+            .names(&service.cluster, GATEWAY_GROUP, "ReferenceGrant");
+        grants
+            .iter()
+            .filter(|(other, _)| other == namespace)
+            .any(|(namespace, grant)| {
+                let item = ResourceRef::Object {
+                    group: GATEWAY_GROUP.into(),
+                    kind: "ReferenceGrant".into(),
+                    namespace: namespace.clone(),
+                    name: grant.clone(),
+                };
+                let grant = self
+                    .defining_objects(&ClusterResourceRef {
+                        cluster: service.cluster.clone(),
+                        item,
+                    })
+                    .unwrap_or_default();
+                spec_entries(&grant, "from").iter().any(|from| {
+                    may_equal(from, "kind", &route.kind)
+                        && may_equal(from, "namespace", &route.namespace)
+                }) && spec_entries(&grant, "to").iter().any(|to| {
+                    may_equal(to, "kind", "Service")
+                        && (named(to, "name").is_none() || may_equal(to, "name", name))
+                })
+            })
+    }
+}
+
+fn spec_entries<'a>(objects: &[&'a Object], list: &str) -> Vec<&'a Node> {
+    objects
+        .iter()
+        .filter_map(|object| object.node.path(&["spec", list]))
+        .flat_map(Node::items)
+        .collect()
+}
+
+fn may_equal(entry: &Node, field: &str, expected: &str) -> bool {
+    named(entry, field).is_some_and(|(value, _)| value == expected || is_undecided(&value))
+}
+
+/// Returns the ports or listeners that an import selects by name or number.
+fn select<'a>(entries: Vec<&'a Node>, import: &Import) -> Result<Vec<&'a Node>, Defect> {
+    let Some(part) = import.part.as_ref().filter(|_| !entries.is_empty()) else {
+        return Ok(entries);
+    };
+    let field = if part.name.parse::<u32>().is_ok() {
+        "port"
+    } else {
+        "name"
+    };
+    let (selected, others): (Vec<_>, Vec<_>) = entries.into_iter().partition(|entry| {
+        may_equal(entry, "name", &part.name) || may_equal(entry, field, &part.name)
+    });
+    if selected.is_empty() {
+        let known = others
+            .iter()
+            .filter_map(|entry| named(entry, field).or_else(|| named(entry, "port")));
+        return Err(Defect::MissingPart(known.map(|(name, _)| name).collect()));
+    }
+    Ok(selected)
+}

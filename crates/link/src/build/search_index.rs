@@ -1,0 +1,145 @@
+//! Indexes for explaining unresolved imports without scanning all objects for each.
+
+use ecow::EcoString;
+use model::{Object, ObjectId};
+use rustc_hash::{FxHashMap, FxHashSet};
+
+use crate::build::linked::Linked;
+use crate::build::producers;
+use crate::types::{ClusterResourceRef, NameKey, ResourceRef, is_custom, object_id, resource};
+
+/// The number of names on either side of a name, in sorted order, that are compared with it.
+const MAX_NEIGHBOURS: usize = 128;
+
+/// A kind, and a name or namespace in a cluster.
+type Key = (EcoString, NameKey);
+
+/// Exports and custom resources by name and namespace. Built on first use.
+#[derive(Default)]
+pub(crate) struct SearchIndex {
+    /// The sorted names of the exports in each namespace.
+    names: FxHashMap<Key, Vec<EcoString>>,
+    /// Those of `names` that contain an unknown value.
+    patterns: FxHashMap<Key, Vec<EcoString>>,
+    /// The sorted namespaces of the exports of each name.
+    namespaces: FxHashMap<Key, Vec<EcoString>>,
+    /// The custom resources that may create undescribed objects, by namespace.
+    pub undescribed: FxHashMap<NameKey, Vec<ObjectId>>,
+    /// The objects that may generate others anywhere, by cluster.
+    pub generators: FxHashMap<EcoString, Vec<ObjectId>>,
+    /// The resources that anything imports.
+    pub imported: FxHashSet<ClusterResourceRef>,
+}
+
+fn key(target: &ClusterResourceRef, name: &str) -> Key {
+    (
+        target.item.kind().into(),
+        NameKey::new(&target.cluster, name),
+    )
+}
+
+impl SearchIndex {
+    fn new(linked: &Linked<'_>) -> Self {
+        let mut index = SearchIndex::default();
+        index
+            .imported
+            .extend(linked.imports.iter().map(|import| import.place.clone()));
+        for (target, _) in linked.exports.iter() {
+            index.add_export(target);
+        }
+        for list in index
+            .names
+            .values_mut()
+            .chain(index.namespaces.values_mut())
+        {
+            list.sort();
+        }
+        for (at, component) in linked
+            .ranked
+            .iter()
+            .filter_map(|at| Some((*at, linked.component(*at)?)))
+        {
+            for (position, object) in component.objects().iter().enumerate() {
+                if is_custom(&object.identity.group)
+                    && producers::matching(&linked.config.producers, object)
+                        .next()
+                        .is_none()
+                {
+                    index.add_custom(&component.cluster, object_id(at, position), object);
+                }
+            }
+        }
+        index
+    }
+
+    fn add_export(&mut self, target: &ClusterResourceRef) {
+        let ResourceRef::Object {
+            namespace, name, ..
+        } = &target.item
+        else {
+            return;
+        };
+        self.names
+            .entry(key(target, namespace))
+            .or_default()
+            .push(name.clone());
+        self.namespaces
+            .entry(key(target, name))
+            .or_default()
+            .push(namespace.clone());
+        if yaml::unknown::contains(name) {
+            self.patterns
+                .entry(key(target, namespace))
+                .or_default()
+                .push(name.clone());
+        }
+    }
+
+    fn add_custom(&mut self, cluster: &EcoString, id: ObjectId, object: &Object) {
+        if object.identity.group.ends_with("kyverno.io")
+            || object
+                .node
+                .path(&["spec", "writeOutputsToSecret"])
+                .is_some()
+        {
+            self.generators.entry(cluster.clone()).or_default().push(id);
+        } else if catalog::may_create_undescribed(resource(object)) {
+            self.undescribed
+                .entry(NameKey::new(cluster, &object.identity.namespace))
+                .or_default()
+                .push(id);
+        }
+    }
+
+    /// Returns the names of the exports with the kind and namespace of `target`, or of many, those
+    /// that sort next to it.
+    pub fn siblings(&self, target: &ClusterResourceRef) -> &[EcoString] {
+        let (namespace, name) = target.item.namespaced_name();
+        let names = self
+            .names
+            .get(&key(target, namespace))
+            .map_or(&[][..], Vec::as_slice);
+        let at = names.partition_point(|other| other.as_str() < name);
+        &names[at.saturating_sub(MAX_NEIGHBOURS)..names.len().min(at + MAX_NEIGHBOURS)]
+    }
+
+    /// Returns the partly unknown names of the exports with the kind and namespace of `target`.
+    pub fn patterns(&self, target: &ClusterResourceRef) -> &[EcoString] {
+        self.patterns
+            .get(&key(target, target.item.namespaced_name().0))
+            .map_or(&[], Vec::as_slice)
+    }
+
+    /// Returns the namespaces of the exports with the kind and name of `target`.
+    pub fn namespaces(&self, target: &ClusterResourceRef) -> &[EcoString] {
+        self.namespaces
+            .get(&key(target, target.item.namespaced_name().1))
+            .map_or(&[], Vec::as_slice)
+    }
+}
+
+impl Linked<'_> {
+    pub(crate) fn search_index(&self) -> &SearchIndex {
+        self.search_index.get_or_init(|| SearchIndex::new(self))
+    }
+}

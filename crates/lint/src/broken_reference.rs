@@ -1,0 +1,269 @@
+//! Reports the broken references of the runtime rules, with one finding per cause.
+
+use std::collections::BTreeMap;
+
+use ecow::{EcoString, eco_format};
+use link::{BrokenReference, ClusterResourceRef, Defect, Import, Linked, Part, Usage};
+use model::Identity;
+use yaml::Span;
+
+use crate::values_location::locate;
+use crate::{Severity, Sink, nearest, phrases};
+
+/// A broken reference with its context.
+pub(crate) struct Site<'a> {
+    pub broken: &'a BrokenReference,
+    pub import: &'a Import,
+    /// The referring object.
+    pub object: &'a Identity,
+    /// The key, port or listener, if that is what is missing.
+    part: Option<&'a Part>,
+    span: Span,
+}
+
+/// Reports the broken references with one of `usages`. `effect` describes the symptom in a cluster.
+pub(crate) fn check(
+    linked: &Linked<'_>,
+    sink: &mut Sink<'_>,
+    usages: &[Usage],
+    effect: fn(&Site<'_>) -> &'static str,
+) {
+    let mut causes: BTreeMap<_, Vec<Site<'_>>> = BTreeMap::new();
+    for (broken, import) in linked.broken_references() {
+        if usages.contains(&broken.usage)
+            && let Some(object) = linked.objects(import).next()
+        {
+            let part = import
+                .part
+                .as_ref()
+                .filter(|_| matches!(broken.defect, Defect::MissingPart(_)));
+            let site = Site {
+                broken,
+                import,
+                object: &object.identity,
+                part,
+                span: locate(linked, import, broken.usage, part),
+            };
+            causes
+                .entry((&import.place, &broken.defect, site.qualifier()))
+                .or_default()
+                .push(site);
+        }
+    }
+    for mut sites in causes.into_values() {
+        sites.sort_by_key(|site| !site.broken.is_certain);
+        sites.dedup_by_key(|site| (site.import.component, site.object));
+        // FL-G008 reports the build that would create the object.
+        if let Some(first) = sites.first()
+            && linked.failed_producer(first.import).is_none()
+        {
+            report(linked, sink, first, &sites, effect(first));
+        }
+    }
+}
+
+fn report(
+    linked: &Linked<'_>,
+    sink: &mut Sink<'_>,
+    first: &Site<'_>,
+    sites: &[Site<'_>],
+    effect: &str,
+) {
+    let target = &first.import.place;
+    let mut report = sink
+        .report(
+            sites.iter().map(|site| site.import.component),
+            first.message(),
+        )
+        .key(target_key(target))
+        .key(first.qualifier())
+        .object(first.object)
+        .at(first.span)
+        .detail(effect);
+    if !first.broken.is_certain {
+        report = report.severity(Severity::Warning);
+    }
+    let cause = eco_format!("{}/{}", target_key(target), first.qualifier());
+    for site in sites {
+        report = report.member(site.import.component, Some(site.object), &cause);
+    }
+    for site in sites.iter().skip(1) {
+        report = report.detail_of(
+            eco_format!("{} also refers to it", phrases::object(site.object)),
+            site.span,
+            site.import.component,
+        );
+    }
+    if let Some(export) = linked.exports.producers(target).first() {
+        report = report.detail_of(
+            eco_format!("{} is defined here", target.item),
+            export.span,
+            export.component,
+        );
+    }
+    let blocked = sites
+        .iter()
+        .flat_map(|site| linked.events_blocked_by(site.broken));
+    report.help(first.help(linked)).blocks(blocked).done();
+}
+
+/// Reports imports of Flux objects as missing, with one finding per resource. It is a warning if
+/// the resource is assumed to exist.
+pub(crate) fn report_flux_imports<'a>(
+    linked: &Linked<'_>,
+    sink: &mut Sink<'_>,
+    imports: impl Iterator<Item = &'a Import>,
+    effect: fn(&Import) -> &'static str,
+) {
+    let mut by_target: BTreeMap<_, Vec<&Import>> = BTreeMap::new();
+    // FL-G013 reports Flux objects without a namespace, and FL-G008 failed builds.
+    for import in imports.filter(|import| {
+        !import.place.item.namespaced_name().0.is_empty()
+            && linked.failed_producer(import).is_none()
+    }) {
+        by_target.entry(&import.place).or_default().push(import);
+    }
+    for (target, imports) in by_target {
+        let Some((first, others)) = imports.split_first() else {
+            continue;
+        };
+        let message = eco_format!("{}, which nothing creates", linked.describe_import(first));
+        let mut report = sink
+            .report(imports.iter().map(|import| import.component), message)
+            .key(target_key(target))
+            .at(first.span)
+            .detail(effect(first));
+        if !linked.is_missing(first) {
+            report = report.severity(Severity::Warning);
+        }
+        for other in others {
+            report = report.detail_of(linked.describe_import(other), other.span, other.component);
+        }
+        report
+            .cause(target_key(target))
+            .help(help_for_missing(linked, target))
+            .blocks(imports.iter().map(|import| import.event()))
+            .done();
+    }
+}
+
+/// Returns `Kind/namespace/name`.
+pub(crate) fn target_key(target: &ClusterResourceRef) -> EcoString {
+    let (namespace, name) = target.item.namespaced_name();
+    eco_format!("{}/{namespace}/{name}", target.item.kind())
+}
+
+impl<'a> Site<'a> {
+    /// Returns what distinguishes several defects of one target.
+    fn qualifier(&self) -> &'a str {
+        match self.broken.defect {
+            Defect::NotAllowed | Defect::NotGranted => &self.object.namespace,
+            Defect::Missing | Defect::MissingPart(_) => self.part.map_or("", |part| &part.name),
+        }
+    }
+
+    fn part_noun(&self) -> &'static str {
+        match self.broken.usage {
+            Usage::Backend => "port",
+            Usage::Parent => "listener",
+            _ => "key",
+        }
+    }
+
+    fn message(&self) -> EcoString {
+        let verb = match self.broken.usage {
+            Usage::Env => "reads",
+            Usage::Volume => "mounts",
+            Usage::UnmountedVolume => "has a volume for",
+            Usage::ServiceAccount => "runs as",
+            Usage::PullSecret => "pulls images with",
+            Usage::Issuer => "requests a certificate from",
+            Usage::Backend => "routes to",
+            Usage::Parent => "attaches to",
+        };
+        let name = self.qualifier();
+        let problem = match self.broken.defect {
+            Defect::Missing => "nothing creates".into(),
+            Defect::MissingPart(_) => eco_format!("has no {} `{name}`", self.part_noun()),
+            Defect::NotAllowed => eco_format!("allows no routes from namespace `{name}`"),
+            Defect::NotGranted => eco_format!("has no ReferenceGrant for namespace `{name}`"),
+        };
+        eco_format!(
+            "{} {verb} {}, which {problem}",
+            phrases::object(self.object),
+            self.import.place.item
+        )
+    }
+
+    fn help(&self, linked: &Linked<'_>) -> EcoString {
+        let name = self.qualifier();
+        match &self.broken.defect {
+            Defect::Missing => self
+                .redirection(linked)
+                .unwrap_or_else(|| help_for_missing(linked, &self.import.place)),
+            Defect::MissingPart(known) => {
+                match nearest(name, known.iter().map(EcoString::as_str)) {
+                    Some(near) => eco_format!("did you mean `{near}`?"),
+                    None => eco_format!(
+                        "add the {}, or use an existing one: {}",
+                        self.part_noun(),
+                        phrases::list(known)
+                    ),
+                }
+            }
+            Defect::NotAllowed => eco_format!(
+                "set `allowedRoutes.namespaces` of the listener to `from: All`, or to a selector that matches `{name}`"
+            ),
+            Defect::NotGranted => eco_format!(
+                "add a ReferenceGrant in the Service's namespace, from {}s in `{name}` to Services",
+                self.object.kind
+            ),
+        }
+    }
+
+    /// Suggests the kind or namespace under which the name exists, if the reference can set it.
+    fn redirection(&self, linked: &Linked<'_>) -> Option<EcoString> {
+        let target = &self.import.place;
+        if self.broken.usage == Usage::Parent {
+            return Some(eco_format!(
+                "set `namespace: {}` in the `parentRefs` entry",
+                linked.other_namespace(target)?
+            ));
+        }
+        let kind = linked.other_issuer_kind(self.import)?;
+        let edit = match (self.object.kind.as_str(), kind) {
+            ("Certificate", _) => eco_format!("set `kind: {kind}` in `issuerRef`"),
+            (_, "Issuer") => "use the annotation `cert-manager.io/issuer`".into(),
+            _ => "use the annotation `cert-manager.io/cluster-issuer`".into(),
+        };
+        Some(eco_format!(
+            "{kind} `{}` exists: {edit}",
+            target.item.namespaced_name().1
+        ))
+    }
+}
+
+/// Suggests the likeliest remedy for an object that nothing creates.
+fn help_for_missing(linked: &Linked<'_>, target: &ClusterResourceRef) -> EcoString {
+    let remedy = if let Some(near) = linked.intended_name(target) {
+        eco_format!("did you mean `{near}`?")
+    } else if let Some(other) = linked.other_namespace(target) {
+        eco_format!(
+            "it exists in namespace `{other}`, but must be in `{}`.",
+            target.item.namespaced_name().0
+        )
+    } else if let Some(manifest) = linked.omitted_manifest(target) {
+        eco_format!(
+            "`{}` defines it: list that file in a kustomization.yaml.",
+            manifest.file
+        )
+    } else {
+        "add a manifest for it.".into()
+    };
+    let section = if target.item.kind() == "Secret" {
+        "secrets"
+    } else {
+        "objects"
+    };
+    eco_format!("{remedy} If it is created outside Git, list it under `externals.{section}`")
+}

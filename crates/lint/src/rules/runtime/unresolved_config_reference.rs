@@ -1,0 +1,47 @@
+//! FL-R001: a pod requires a Secret, ConfigMap or key that does not exist.
+
+use ecow::{EcoString, eco_format};
+use link::{Linked, Usage};
+
+use crate::broken_reference::{self, Site};
+use crate::grouping::Grouping;
+use crate::{Evidence, FindingSource, Rule, Severity, Sink};
+
+pub(crate) const RULE: Rule = Rule {
+    id: "FL-R001",
+    name: "unresolved-config-reference",
+    severity: Severity::Error,
+    evidence: Evidence::Authoritative,
+    question: FindingSource::Graph,
+    summary: "a pod requires a Secret, ConfigMap or key that nothing creates",
+    check,
+};
+
+pub(crate) const GROUPING: Grouping = Grouping {
+    group_by: |finding| (finding.severity < Severity::Error).then(EcoString::new),
+    message: |count, _| {
+        eco_format!("pods refer to {count} Secrets, ConfigMaps or keys that nothing creates")
+    },
+    key: |_| "unresolved".into(),
+    help: Some(|_| {
+        "add their manifests, or run `fluxlint init` to declare those created outside Git".into()
+    }),
+    keeps_member_help: false,
+};
+
+fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
+    broken_reference::check(
+        linked,
+        sink,
+        &[Usage::Env, Usage::Volume, Usage::UnmountedVolume],
+        effect,
+    );
+}
+
+fn effect(site: &Site<'_>) -> &'static str {
+    match site.broken.usage {
+        Usage::Env => "its containers cannot start (\"CreateContainerConfigError\")",
+        Usage::Volume => "its pods cannot start (\"MountVolume.SetUp failed\")",
+        _ => "no container mounts the volume, so its pods still start",
+    }
+}
