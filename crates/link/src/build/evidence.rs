@@ -513,6 +513,13 @@ fn generates(object: &Object, kind: &str, namespace: &str, name: &str) -> bool {
                 }
             });
     }
+    // With the Kubernetes provider, a PushSecret copies a Secret to another namespace.
+    if identity.kind == "PushSecret" {
+        return kind == "Secret"
+            && identity.namespace != namespace
+            && list(spec, "data")
+                .any(|entry| entry.str_at(&["match", "remoteRef", "remoteKey"]) == Some(name));
+    }
     let outputs = ["writeConnectionSecretToRef", "writeOutputsToSecret"];
     kind == "Secret"
         && outputs

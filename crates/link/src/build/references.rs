@@ -1,6 +1,7 @@
 //! Checks the references of workloads, certificates and routes.
 
 use catalog::{Keys, Usage, pods};
+use model::Object;
 use rustc_hash::FxHashMap;
 
 use crate::build::linked::Linked;
@@ -26,7 +27,11 @@ impl Linked<'_> {
                 continue;
             };
             let defect = match (usage, &import.part) {
-                _ if self.is_missing(import) => Some(Defect::Missing),
+                // FL-G013 reports a producer that lacks its namespace.
+                _ if self.is_missing(import) => self
+                    .other_namespace(&import.place)
+                    .is_none_or(|other| !other.is_empty())
+                    .then_some(Defect::Missing),
                 (_, Some(part)) if is_undecided(&part.name) => None,
                 (Usage::Backend, _) => self.backend_defect(import),
                 (Usage::Parent, _) => self.parent_defect(import),
@@ -61,13 +66,30 @@ impl Linked<'_> {
             // Labels and grants may come from outside Git.
             (_, Defect::NotAllowed | Defect::NotGranted) => false,
             (Usage::Backend, Defect::MissingPart(_)) => !self.is_ingress_to_target_port(import),
-            // Many clusters get their Secrets by hand, without any trace in Git.
-            (_, Defect::Missing) if import.place.item.kind() == "Secret" => {
+            (_, Defect::Missing) if self.is_often_external(import) => {
                 self.config.strict
                     || !self.config.externals.is_empty()
                     || self.intended_name(&import.place).is_some()
             }
             _ => true,
+        }
+    }
+
+    /// Whether such an object often exists without any trace in Git: a Secret, or the backend of a
+    /// component that only exposes what something else deploys.
+    fn is_often_external(&self, import: &Import) -> bool {
+        let (namespace, _) = import.place.item.namespaced_name();
+        let deploys = |object: &Object| {
+            object.identity.namespace == namespace
+                && (matches!(object.identity.kind.as_str(), "Service" | "HelmRelease")
+                    || pods::template(resource(object)).is_some())
+        };
+        match import.place.item.kind() {
+            "Secret" => true,
+            "Service" => self
+                .component(import.component)
+                .is_some_and(|component| !component.objects().iter().any(|object| deploys(object))),
+            _ => false,
         }
     }
 

@@ -10,7 +10,7 @@ use crate::types::{
 };
 
 impl Linked<'_> {
-    /// Looks for a run-time creator of an object that a workload or route refers to.
+    /// Looks for a run-time creator of an object that a component refers to.
     pub(crate) fn runtime_evidence(&self, import: &Import) -> Option<ProviderEvidence> {
         match import.cause {
             Cause::Reference(Usage::Env | Usage::Volume | Usage::UnmountedVolume) => self
@@ -19,6 +19,7 @@ impl Linked<'_> {
             Cause::Reference(Usage::Backend | Usage::ServiceAccount) => {
                 self.custom_resource_evidence(import)
             }
+            Cause::ServiceAccount => self.installation_evidence(import),
             _ => None,
         }
     }
@@ -57,6 +58,19 @@ impl Linked<'_> {
         }
     }
 
+    /// The ServiceAccounts of a root and of the Flux Operator are part of the Flux installation.
+    fn installation_evidence(&self, import: &Import) -> Option<ProviderEvidence> {
+        let is_operator = import.place.item.namespaced_name()
+            == (self.component(0)?.key.namespace.as_str(), "flux-operator");
+        (is_operator || self.is_root(import.component)).then(|| {
+            ProviderEvidence::new(
+                AssumptionBasis::Bootstrap,
+                "installed together with Flux",
+                import.span,
+            )
+        })
+    }
+
     /// Operators name the objects that they create after the custom resource, or as it specifies.
     fn custom_resource_evidence(&self, import: &Import) -> Option<ProviderEvidence> {
         let (namespace, name) = import.place.item.namespaced_name();
@@ -68,7 +82,8 @@ impl Linked<'_> {
             .iter()
             .filter_map(|id| self.world.object(*id))
             .filter(|object| {
-                object.identity.kind != "Gateway" || import.place.item.kind() == "Service"
+                object.identity.kind != "Gateway"
+                    || (import.place.item.kind() == "Service" && object.identity.name != name)
             })
             .find(|object| {
                 contains_words(name, &object.identity.name)

@@ -79,6 +79,12 @@ impl SearchIndex {
         else {
             return;
         };
+        // kustomize sets a namespace on cluster-scoped custom resources too.
+        let namespace = if target.item.kind().ends_with("ClusterIssuer") {
+            ""
+        } else {
+            namespace
+        };
         self.names
             .entry(key(target, namespace))
             .or_default()
@@ -86,7 +92,7 @@ impl SearchIndex {
         self.namespaces
             .entry(key(target, name))
             .or_default()
-            .push(namespace.clone());
+            .push(namespace.into());
         if yaml::unknown::contains(name) {
             self.patterns
                 .entry(key(target, namespace))
@@ -97,6 +103,7 @@ impl SearchIndex {
 
     fn add_custom(&mut self, cluster: &EcoString, id: ObjectId, object: &Object) {
         if object.identity.group.ends_with("kyverno.io")
+            || object.identity.kind == "PushSecret"
             || object
                 .node
                 .path(&["spec", "writeOutputsToSecret"])

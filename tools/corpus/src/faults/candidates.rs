@@ -94,20 +94,21 @@ pub fn find(snapshot: &Snapshot) -> Vec<Fault> {
             .iter()
             .flat_map(|entrypoint| &entrypoint.components)
     };
-    let mut defined: BTreeMap<EcoString, Vec<&Node>> = BTreeMap::new();
+    let mut defined: BTreeMap<EcoString, Vec<Option<&Node>>> = BTreeMap::new();
     for object in components().flat_map(Component::objects) {
         for mention in definitions(object) {
             defined
                 .entry(mention.id(&object.identity.namespace))
                 .or_default()
-                .push(mention.node);
+                .push(object.template.is_none().then_some(mention.node));
         }
     }
     let (mut faults, mut seen) = (Vec::new(), BTreeSet::new());
     for (id, mention) in components().flat_map(written_references) {
         if let Some([definition]) = defined.get(&id).map(Vec::as_slice) {
-            faults
-                .extend(faults_of(&mention, definition, snapshot.source_map()).unwrap_or_default());
+            faults.extend(
+                faults_of(&mention, *definition, snapshot.source_map()).unwrap_or_default(),
+            );
         }
     }
     faults.retain(|fault| seen.insert((fault.file.clone(), fault.text.clone())));
@@ -172,11 +173,14 @@ fn written_references(component: &Component) -> Vec<(EcoString, Mention<'_>)> {
             );
         }
     }
+    if !component.key.kind.installs_chart() {
+        return rendered;
+    }
     let (Some(values), Some(namespace)) = (
         component.field(&["spec", "values"]),
         component.default_namespace(),
     ) else {
-        return rendered;
+        return Vec::new();
     };
     references("", values)
         .into_iter()
@@ -221,7 +225,7 @@ fn references<'a>(key: &str, node: &'a Node) -> Vec<Mention<'a>> {
 
 fn faults_of(
     mention: &Mention<'_>,
-    definition: &Node,
+    definition: Option<&Node>,
     source_map: &SourceMap,
 ) -> Option<Vec<Fault>> {
     let reference = Written::of(mention.node, source_map)?;
@@ -246,7 +250,7 @@ fn faults_of(
             reference.renamed(&name.chars().rev().collect::<String>()),
         ),
     ];
-    if let Some(target) = Written::of(definition, source_map) {
+    if let Some(target) = definition.and_then(|node| Written::of(node, source_map)) {
         faults.push(fault(
             "target renamed",
             &target,
@@ -279,15 +283,15 @@ impl<'a> Written<'a> {
             .get(span.start as usize..span.end as usize)?
             .trim_matches(['"', '\''])
             == name;
-        // The names of files in other sources contain a colon.
-        (is_literal && !at.file.contains(':') && !file.line(at.line)?.contains('&')).then(|| {
-            Written {
+        // The names of files in other sources contain a URL or a revision.
+        (is_literal && !at.file.contains([':', '@']) && !file.line(at.line)?.contains('&')).then(
+            || Written {
                 name,
                 lines: file.text.lines().map(String::from).collect(),
                 index: at.line as usize - 1,
                 at,
-            }
-        })
+            },
+        )
     }
 
     fn renamed(&self, new: &str) -> String {

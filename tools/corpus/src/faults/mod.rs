@@ -4,13 +4,14 @@
 mod candidates;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use ecow::EcoString;
 use engine::{AnalysisOptions, Project, RenderOptions, Snapshot};
 use harness::{args::Args, paths};
 use lint::Severity;
 use testkit::Random;
-use vfs::{Memory, Overlay, Tree};
+use vfs::{Disk, Memory, Overlay, Tree};
 
 use crate::list::{Repository, repositories};
 use candidates::{Category, Fault};
@@ -123,18 +124,14 @@ fn render(repository: &Repository, faults: &[&Fault]) -> Result<Snapshot, String
     )
     .map_err(|e| e.to_string())?;
     let tree = Tree::new(Overlay::new(edited, repository.project()?.tree().clone()));
-    let mirror = paths::shared()?
-        .join("corpus/mirror")
-        .canonicalize()
-        .map_err(|e| e.to_string())?;
-    let config = serde_json::json!({"sources": {"mirrors": [{"path": mirror}]}});
+    let mirror = Disk::new(&paths::shared()?.join("corpus/mirror")).map_err(|e| e.to_string())?;
     let mut options = RenderOptions::default();
+    options.mirrors = vec![Arc::new(flux::IndexMirror::open(Tree::new(mirror))?)];
     options
         .entrypoints
         .extend(repository.entrypoints.first().cloned());
     Project::unconfigured(tree)
-        .with_config(&config.to_string())
-        .and_then(|project| project.render(&options))
+        .render(&options)
         .map_err(|e| format!("{}: {e}", repository.name))
 }
 
