@@ -7,7 +7,6 @@ use ecow::EcoString;
 use model::{Component, ComponentKey, Container, RenderedEntrypoint};
 
 use crate::build::exports::Exports;
-use crate::build::linked::Linked;
 use crate::types::contract::BoundContract;
 use crate::types::{
     Cause, ClusterResourceRef, Export, Import, Phase, ProducedBy, ResourceRef, component_key,
@@ -16,22 +15,10 @@ use crate::types::{
 
 /// The valid contracts of an entrypoint, by component.
 #[derive(Default)]
-pub(crate) struct Contracts<'a>(BTreeMap<usize, Vec<BoundContract<'a>>>);
+pub(crate) struct Contracts<'a>(pub BTreeMap<usize, Vec<BoundContract<'a>>>);
 
 /// Components by the cluster and key of their Flux object.
 type Index<'a> = BTreeMap<(&'a EcoString, ComponentKey), usize>;
-
-impl<'a> Linked<'a> {
-    /// Iterates over the valid contracts.
-    pub fn contracts(&self) -> impl Iterator<Item = &BoundContract<'a>> {
-        self.contracts.0.values().flatten()
-    }
-
-    /// Returns the valid contracts of a component.
-    pub fn contracts_of(&self, component: usize) -> &[BoundContract<'a>] {
-        self.contracts.0.get(&component).map_or(&[], Vec::as_slice)
-    }
-}
 
 impl<'a> Contracts<'a> {
     pub(crate) fn bind(world: &'a RenderedEntrypoint) -> Self {

@@ -14,6 +14,7 @@ use crate::build::controllers::Controllers;
 use crate::build::exports::Exports;
 use crate::build::preexisting::Preexisting;
 use crate::build::search_index::SearchIndex;
+use crate::types::contract::BoundContract;
 use crate::types::{
     Assumption, BrokenReference, ClusterResourceRef, Deadlock, Event, Hint, Import, Inventory,
     Phase, ProviderEvidence, Reason, RuntimeAnalysis, Timing, apply_policy, object_id,
@@ -74,6 +75,18 @@ impl<'a> Linked<'a> {
     /// Looks up a component by index.
     pub fn component(&self, at: usize) -> Option<&'a Component> {
         self.world.components.get(at)
+    }
+
+    pub(crate) fn search_index(&self) -> &SearchIndex {
+        self.search_index.get_or_init(|| {
+            SearchIndex::new(
+                self.world,
+                &self.ranked,
+                &self.exports,
+                &self.imports,
+                &self.config.producers,
+            )
+        })
     }
 
     /// Looks up a component by its key and the cluster that contains its Flux object.
@@ -149,5 +162,15 @@ impl<'a> Linked<'a> {
     /// Whether Flux has at least this version. An unknown version counts as the newest.
     pub fn is_flux_since(&self, major: u32, minor: u32) -> bool {
         self.world.is_flux_since(major, minor)
+    }
+
+    /// Iterates over the valid contracts.
+    pub fn contracts(&self) -> impl Iterator<Item = &BoundContract<'a>> {
+        self.contracts.0.values().flatten()
+    }
+
+    /// Returns the valid contracts of a component.
+    pub fn contracts_of(&self, component: usize) -> &[BoundContract<'a>] {
+        self.contracts.0.get(&component).map_or(&[], Vec::as_slice)
     }
 }

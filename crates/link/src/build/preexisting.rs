@@ -53,12 +53,7 @@ impl<'a> Preexisting<'a> {
         if let Some(root) = world.components.first() {
             bootstrap.insert(ResourceRef::Namespace(root.key.namespace.clone()));
             bootstrap.insert(ResourceRef::component(&root.key));
-            bootstrap.extend(CONTROLLERS.map(|name| ResourceRef::Object {
-                group: EcoString::new(),
-                kind: "ServiceAccount".into(),
-                namespace: root.key.namespace.clone(),
-                name: name.into(),
-            }));
+            bootstrap.extend(controller_accounts(world, &root.key.namespace));
             bootstrap.extend(
                 SERVICES.map(|name| core_object("Service", &root.key.namespace, name.into())),
             );
@@ -140,6 +135,27 @@ impl<'a> Preexisting<'a> {
             .filter(move |entry| entry.group == group)
             .map(|entry| entry.provided_by.as_str().into())
     }
+}
+
+/// Returns the ServiceAccounts of Flux's controllers. If the root's manifests define any, the
+/// bootstrap applies those manifests, so a controller in them has no other source for its own.
+fn controller_accounts(world: &RenderedEntrypoint, namespace: &EcoString) -> Vec<ResourceRef> {
+    let manifests = world.components.first().map_or(&[][..], Component::objects);
+    let defines = |kind: &str, name: &str| {
+        manifests
+            .iter()
+            .any(|object| object.identity.kind == kind && object.identity.name == name)
+    };
+    let has_accounts = CONTROLLERS
+        .iter()
+        .any(|name| defines("ServiceAccount", name));
+    CONTROLLERS
+        .into_iter()
+        .filter(|name| {
+            !has_accounts || defines("ServiceAccount", name) || !defines("Deployment", name)
+        })
+        .map(|name| core_object("ServiceAccount", namespace, name.into()))
+        .collect()
 }
 
 /// Whether an entry of `externals.objects` declares a resource.

@@ -9,6 +9,9 @@ use crate::types::{
     AssumptionBasis, Cause, Import, NameKey, ProviderEvidence, ResourceRef, core_object,
 };
 
+/// A Kustomization with more children than this deploys several applications.
+const MAX_CHILDREN_OF_APPLICATION: usize = 5;
+
 impl Linked<'_> {
     /// Looks for a run-time creator of an object that a component refers to.
     pub(crate) fn runtime_evidence(&self, import: &Import) -> Option<ProviderEvidence> {
@@ -38,6 +41,9 @@ impl Linked<'_> {
         {
             return false;
         }
+        if self.intended_name(&import.place).is_some() {
+            return true;
+        }
         if !candidate.key.kind.installs_chart() {
             return candidate.key != consumer.key && contains_words(&candidate.key.name, "crds");
         }
@@ -50,11 +56,16 @@ impl Linked<'_> {
             .into_iter()
             .flatten()
             .filter_map(|at| self.component(*at));
+        let is_part_of = |parent: &usize| {
+            candidate.parents.contains(parent)
+                && self
+                    .children
+                    .get(*parent)
+                    .is_some_and(|all| all.len() <= MAX_CHILDREN_OF_APPLICATION)
+        };
         match is_rendered_release(consumer) {
-            true => candidate.parents != consumer.parents,
-            false => {
-                !candidate.parents.contains(&import.component) && children.any(is_rendered_release)
-            }
+            true => !consumer.parents.iter().any(is_part_of),
+            false => !is_part_of(&import.component) && children.any(is_rendered_release),
         }
     }
 

@@ -1,12 +1,15 @@
 //! Indexes for explaining unresolved imports without scanning all objects for each.
 
+use config::Producer;
 use ecow::EcoString;
-use model::{Object, ObjectId};
+use model::{Object, ObjectId, RenderedEntrypoint};
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use crate::build::linked::Linked;
+use crate::build::exports::Exports;
 use crate::build::producers;
-use crate::types::{ClusterResourceRef, NameKey, ResourceRef, is_custom, object_id, resource};
+use crate::types::{
+    ClusterResourceRef, Import, NameKey, ResourceRef, is_custom, object_id, resource,
+};
 
 /// The number of names on either side of a name, in sorted order, that are compared with it.
 const MAX_NEIGHBOURS: usize = 128;
@@ -39,12 +42,18 @@ fn key(target: &ClusterResourceRef, name: &str) -> Key {
 }
 
 impl SearchIndex {
-    fn new(linked: &Linked<'_>) -> Self {
+    pub fn new(
+        world: &RenderedEntrypoint,
+        ranked: &[usize],
+        exports: &Exports,
+        imports: &[Import],
+        declared: &[Producer],
+    ) -> Self {
         let mut index = SearchIndex::default();
         index
             .imported
-            .extend(linked.imports.iter().map(|import| import.place.clone()));
-        for (target, _) in linked.exports.iter() {
+            .extend(imports.iter().map(|import| import.place.clone()));
+        for (target, _) in exports.iter() {
             index.add_export(target);
         }
         for list in index
@@ -54,16 +63,13 @@ impl SearchIndex {
         {
             list.sort();
         }
-        for (at, component) in linked
-            .ranked
+        for (at, component) in ranked
             .iter()
-            .filter_map(|at| Some((*at, linked.component(*at)?)))
+            .filter_map(|at| Some((*at, world.components.get(*at)?)))
         {
             for (position, object) in component.objects().iter().enumerate() {
                 if is_custom(&object.identity.group)
-                    && producers::matching(&linked.config.producers, object)
-                        .next()
-                        .is_none()
+                    && producers::matching(declared, object).next().is_none()
                 {
                     index.add_custom(&component.cluster, object_id(at, position), object);
                 }
@@ -142,11 +148,5 @@ impl SearchIndex {
         self.namespaces
             .get(&key(target, target.item.namespaced_name().1))
             .map_or(&[], Vec::as_slice)
-    }
-}
-
-impl Linked<'_> {
-    pub(crate) fn search_index(&self) -> &SearchIndex {
-        self.search_index.get_or_init(|| SearchIndex::new(self))
     }
 }

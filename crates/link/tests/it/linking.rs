@@ -117,7 +117,7 @@ spec: {ports: [{port: 5432}]}
 ";
 
 #[test]
-fn rbac_addresses_and_pull_secrets_are_hints_not_imports() {
+fn rbac_addresses_and_pull_secrets_are_hints_not_edges() {
     let root = [
         kustomization("operator", "  wait: true\n"),
         kustomization("crds", ""),
@@ -143,7 +143,10 @@ fn rbac_addresses_and_pull_secrets_are_hints_not_imports() {
     is_hinted("Secret `default/registry`", "shared");
     is_hinted("Service `default/database`", "shared");
     let operator = find(&linked, "operator");
-    let imports = linked.imports.iter().filter(|i| i.component == operator);
+    let imports = linked
+        .imports
+        .iter()
+        .filter(|i| i.component == operator && !matches!(i.cause, Cause::Reference(_)));
     for import in imports {
         assert!(
             !matches!(&import.place.item, ResourceRef::Crd { .. }),
