@@ -1,1 +1,0 @@
-//! Access to a live Kubernetes cluster.
