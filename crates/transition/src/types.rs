@@ -74,7 +74,7 @@ pub struct Pair {
     pub head: ObjectId,
     /// Whether the manifests differ.
     pub is_changed: bool,
-    /// What the old owner does, if the object leaves its inventory or its Helm release.
+    /// The action of the old owner, if the object leaves its inventory or its Helm release.
     pub moved: Option<Fate>,
 }
 
@@ -84,7 +84,7 @@ pub struct Pair {
 pub struct Removal {
     /// Its ID in the base.
     pub object: ObjectId,
-    /// What its owner does with it.
+    /// The action of its owner.
     pub fate: Fate,
     /// The base ID of its owner, or of the owner's nearest ancestor that the head still has.
     pub cause: ComponentId,
@@ -100,7 +100,7 @@ pub struct Cascade {
     pub with: ObjectId,
 }
 
-/// What a component does with an object that it no longer applies.
+/// The action that a component takes on an object that it no longer applies.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Fate {
     /// It prunes or uninstalls the object.
