@@ -1,13 +1,13 @@
 //! Reports the broken references of the runtime rules, with one finding per cause.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashSet};
 
 use ecow::{EcoString, eco_format};
 use link::{BrokenReference, ClusterResourceRef, Defect, Import, Linked, Part, Usage};
 use model::Identity;
 use yaml::Span;
 
-use crate::values_location::locate;
+use crate::values_location::{MAX_LOCATIONS, locate};
 use crate::{Severity, Sink, nearest, phrases};
 
 /// A broken reference with its context.
@@ -19,6 +19,8 @@ pub(crate) struct Site<'a> {
     /// The key, port or listener, if that is what is missing.
     part: Option<&'a Part>,
     span: Span,
+    /// Further locations at which the object has the same reference.
+    repeats: Vec<Span>,
 }
 
 /// Reports the broken references with one of `usages`. `effect` describes the symptom in a cluster.
@@ -37,12 +39,14 @@ pub(crate) fn check(
                 .part
                 .as_ref()
                 .filter(|_| matches!(broken.defect, Defect::MissingPart(_)));
+            let mut spans = locate(linked, import, broken.usage, part).into_iter();
             let site = Site {
                 broken,
                 import,
                 object: &object.identity,
                 part,
-                span: locate(linked, import, broken.usage, part),
+                span: spans.next().unwrap_or(import.span),
+                repeats: spans.collect(),
             };
             causes
                 .entry((&import.place, &broken.defect, site.qualifier()))
@@ -52,7 +56,14 @@ pub(crate) fn check(
     }
     for mut sites in causes.into_values() {
         sites.sort_by_key(|site| !site.broken.is_certain);
-        sites.dedup_by_key(|site| (site.import.component, site.object));
+        sites.dedup_by(|site, kept| {
+            let is_same =
+                site.import.component == kept.import.component && site.object == kept.object;
+            if is_same && kept.repeats.len() + 1 < MAX_LOCATIONS {
+                kept.repeats.push(site.span);
+            }
+            is_same
+        });
         // FL-G008 reports the build that would create the object.
         if let Some(first) = sites.first()
             && linked.failed_producer(first.import).is_none()
@@ -81,7 +92,11 @@ fn report(
         .at(first.span)
         .detail(effect);
     if !first.broken.is_certain {
-        report = report.severity(Severity::Warning);
+        report = report.severity(match (first.broken.usage, &first.broken.defect) {
+            // Something outside Git usually deploys such a backend.
+            (Usage::Backend, Defect::Missing) => Severity::Info,
+            _ => Severity::Warning,
+        });
     }
     let cause = eco_format!("{}/{}", target_key(target), first.qualifier());
     for site in sites {
@@ -93,6 +108,12 @@ fn report(
             site.span,
             site.import.component,
         );
+    }
+    let mut shown: HashSet<Span> = sites.iter().map(|site| site.span).collect();
+    for site in sites {
+        for span in site.repeats.iter().filter(|span| shown.insert(**span)) {
+            report = report.detail_of("the name is also used here", *span, site.import.component);
+        }
     }
     if let Some(export) = linked.exports.producers(target).first() {
         report = report.detail_of(
@@ -204,6 +225,7 @@ impl<'a> Site<'a> {
             Defect::MissingPart(known) => {
                 match nearest(name, known.iter().map(EcoString::as_str)) {
                     Some(near) => eco_format!("did you mean `{near}`?"),
+                    None if known.is_empty() => eco_format!("add the {}", self.part_noun()),
                     None => eco_format!(
                         "add the {}, or use an existing one: {}",
                         self.part_noun(),

@@ -3,16 +3,22 @@
 //! Templates do not preserve spans, and one name often serves for a release, its Service and its
 //! Secret. A value therefore matches only below keys that suit the purpose of the reference.
 
+use std::cmp::Reverse;
+
 use link::{Import, Linked, Part, Usage};
 use yaml::{Node, Span};
 
-/// Returns the location at which the user wrote the name of an import, or its `part`.
+/// The maximum number of locations that are reported for one object.
+pub(crate) const MAX_LOCATIONS: usize = 8;
+
+/// Returns the locations at which the user wrote the name of an import, or its `part`. There is at
+/// least one, and the likeliest is first.
 pub(crate) fn locate(
     linked: &Linked<'_>,
     import: &Import,
     usage: Usage,
     part: Option<&Part>,
-) -> Span {
+) -> Vec<Span> {
     let (text, span) = part.map_or(
         (import.place.item.namespaced_name().1, import.span),
         |part| (&part.name, part.span),
@@ -24,17 +30,26 @@ pub(crate) fn locate(
         .component(import.component)
         .filter(|_| is_from_template)
     else {
-        return span;
+        return vec![span];
     };
     let search = Search {
         text,
         release: &release.key.name,
         words: key_words(usage, import.place.item.kind(), part.is_some()),
     };
-    release
-        .field(&["spec", "values"])
-        .and_then(|values| search.best(values, 0))
-        .map_or(span, |(_, found)| found)
+    let mut found = Vec::new();
+    if let Some(values) = release.field(&["spec", "values"]) {
+        search.collect(values, 0, &mut found);
+    }
+    if found.is_empty() {
+        return vec![span];
+    }
+    found.sort_by_key(|(score, _)| Reverse(*score));
+    found
+        .into_iter()
+        .take(MAX_LOCATIONS)
+        .map(|(_, span)| span)
+        .collect()
 }
 
 /// Returns lowercase parts of the keys under which charts accept such a reference.
@@ -58,28 +73,24 @@ struct Search<'a> {
 }
 
 impl Search<'_> {
-    /// Returns the first of the matching values with the most suitable keys above them.
-    fn best(&self, node: &Node, score: usize) -> Option<(usize, Span)> {
-        if let Some(text) = node.text() {
-            let is_match = score > 0
-                && !node.span.is_none()
-                && text.replace("{{ .Release.Name }}", self.release) == self.text;
-            return is_match.then_some((score, node.span));
+    /// Collects the matching values, each with the number of suitable keys above it.
+    fn collect(&self, node: &Node, score: usize, found: &mut Vec<(usize, Span)>) {
+        if let Some(text) = node.text()
+            && score > 0
+            && !node.span.is_none()
+            && text.replace("{{ .Release.Name }}", self.release) == self.text
+        {
+            found.push((score, node.span));
         }
-        let items = node
-            .items()
-            .iter()
-            .filter_map(|item| self.best(item, score));
-        let entries = node.entries().iter().filter_map(|entry| {
-            let key = entry.key.text()?.to_lowercase();
+        for item in node.items() {
+            self.collect(item, score, found);
+        }
+        for entry in node.entries() {
             // Keys such as `secret.reloader.stakater.com/reload` only mention the object.
-            let is_suitable = self.words.iter().any(|word| {
-                key.rsplit('/')
-                    .next()
-                    .is_some_and(|name| name.contains(word))
-            });
-            self.best(&entry.value, score + usize::from(is_suitable))
-        });
-        items.chain(entries).rev().max_by_key(|(score, _)| *score)
+            let name = entry.key.text().and_then(|key| key.rsplit('/').next());
+            let name = name.unwrap_or_default().to_lowercase();
+            let is_suitable = self.words.iter().any(|word| name.contains(word));
+            self.collect(&entry.value, score + usize::from(is_suitable), found);
+        }
     }
 }

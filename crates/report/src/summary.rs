@@ -285,20 +285,27 @@ fn unrendered_reasons<'a>(
     reasons
 }
 
-/// Returns the errors that keep the bootstrap from converging. Two owners of one object, routes,
-/// slowness and findings that only the configuration raises to errors block nothing.
+/// Returns the errors that concern the bootstrap rather than a change or an observed cluster.
+fn errors(result: &EntrypointResult) -> impl Iterator<Item = &Finding> {
+    result.findings.iter().filter(|finding| {
+        finding.severity == Severity::Error
+            && finding.status != Some(lint::Status::Transition)
+            && !finding.rule.starts_with("FL-O")
+    })
+}
+
+/// Returns the errors that keep the bootstrap from converging. Two owners of one object, backends,
+/// assertions, slowness and findings that only the configuration raises to errors block nothing.
 pub(crate) fn blocking_errors(result: &EntrypointResult) -> impl Iterator<Item = &Finding> {
     let is_blocked = result.timing.as_ref().is_none_or(|timing| timing.never > 0);
-    result.findings.iter().filter(move |finding| {
-        finding.severity == Severity::Error
-            && finding.evidence != lint::Evidence::Advice
-            && finding.status != Some(lint::Status::Transition)
-            && !matches!(finding.rule, "FL-G003" | "FL-R011" | "FL-R017")
-            // These block only the components that wait for the affected object.
-            && (is_blocked || !matches!(finding.rule, "FL-R001" | "FL-R002" | "FL-R012" | "FL-R014"))
-            && !finding.rule.starts_with("FL-O")
-            && (is_blocked
-                || lint::find(finding.rule).is_some_and(|rule| rule.severity == Severity::Error))
+    errors(result).filter(move |finding| match finding.rule {
+        _ if finding.evidence == lint::Evidence::Advice => false,
+        "FL-A001" | "FL-A002" | "FL-C002" | "FL-G003" | "FL-R011" | "FL-R017" => false,
+        // These block only the components that wait for the affected object.
+        "FL-R001" | "FL-R002" | "FL-R012" | "FL-R014" => is_blocked,
+        // One of two objects is rejected. The graph blocks neither, because timing decides which.
+        "FL-R021" | "FL-R022" => finding.evidence == lint::Evidence::Authoritative,
+        id => is_blocked || lint::find(id).is_some_and(|rule| rule.severity == Severity::Error),
     })
 }
 
@@ -326,6 +333,10 @@ pub(crate) fn bootstrap(result: &EntrypointResult) -> Option<String> {
             ", except for {} (suspended, or blocked without a reported error)",
             count(never, "component")
         );
+    }
+    let remaining = errors(result).count();
+    if remaining > 0 {
+        let _ = write!(line, ", but has {}", count(remaining, "non-blocking error"));
     }
     let _ = write!(line, "; {}", worst_case(timing));
     if timing.best > 0 {

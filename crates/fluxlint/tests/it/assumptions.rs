@@ -257,3 +257,54 @@ fn suspended_provider_blocks_without_an_error() {
         "`flux-system/paused` is a likely provider, but is suspended",
     );
 }
+
+#[test]
+fn a_secret_is_assumed_where_all_are_created_by_hand() {
+    let repo = repository(&kustomization("shop", READS_TOKEN));
+    let create = |names: &str| {
+        repo.write(
+            "up.sh",
+            format!("for name in {names}; do\n  kubectl create secret generic $name\ndone\n")
+                .as_str(),
+        );
+    };
+    for names in ["mail database", "mail database tokens"] {
+        create(names);
+        assert_prints(&repo, &["check"], "error[FL-S002]");
+    }
+    create("mail database registry");
+    assert_prints(&repo, &["check"], "converges if 1 assumption holds");
+    assert_prints(&repo, &["check", "--strict"], "error[FL-S002]");
+    repo.write(
+        "cluster/secret.yaml",
+        TOKEN.replace("token", "managed").as_str(),
+    );
+    assert_prints(&repo, &["check"], "error[FL-S002]");
+}
+
+#[test]
+fn the_summary_accounts_for_every_error() {
+    let service = |name: &str| {
+        format!(
+            "---\napiVersion: v1\nkind: Service\nmetadata: {{name: {name}, namespace: default}}\n\
+             spec: {{type: NodePort, ports: [{{port: 80, nodePort: 30080}}]}}\n"
+        )
+    };
+    let repo = repository(&(service("web") + &service("mail")));
+    assert_prints(&repo, &["check"], "bootstrap: does not converge");
+    assert_prints(
+        &repo,
+        &["check", "--format", "json"],
+        "\"converges\": false",
+    );
+
+    let ingress = "---\napiVersion: networking.k8s.io/v1\nkind: Ingress\n\
+        metadata: {name: web, namespace: default}\n\
+        spec: {defaultBackend: {service: {name: web, port: {number: 443}}}}\n";
+    let repo = repository(&(service("web") + ingress));
+    assert_prints(
+        &repo,
+        &["check"],
+        "converges, but has 1 non-blocking error;",
+    );
+}

@@ -261,6 +261,11 @@ impl Linked<'_> {
                 .or_else(|| {
                     imports
                         .iter()
+                        .find_map(|import| self.manual_secret_evidence(import))
+                })
+                .or_else(|| {
+                    imports
+                        .iter()
                         .find_map(|import| self.runtime_evidence(import))
                 })
                 .or_else(|| self.unrendered_evidence(imports))

@@ -73,12 +73,21 @@ impl Linked<'_> {
             })
             .map(|object| catalog::keys(resource(object)));
         match merged.fold(created, Keys::union) {
-            // An empty object is a placeholder that something fills at run time.
-            Keys::Known(keys) if keys.is_empty() || keys.iter().any(|key| is_undecided(key)) => {
-                Keys::Open
-            }
+            Keys::Known(keys) if keys.is_empty() && self.is_placeholder(target) => Keys::Open,
+            Keys::Known(keys) if keys.iter().any(|key| is_undecided(key)) => Keys::Open,
             keys => keys,
         }
+    }
+
+    /// Whether an object without keys is probably filled at run time. A hand-written `stringData`
+    /// shows that its values are meant to come from Git.
+    fn is_placeholder(&self, target: &ClusterResourceRef) -> bool {
+        !self
+            .exports
+            .producers(target)
+            .into_iter()
+            .filter_map(|export| self.exported(export))
+            .any(|object| object.template.is_none() && object.node.entry("stringData").is_some())
     }
 
     fn keys_from(&self, export: &Export, item: &ResourceRef) -> Keys {

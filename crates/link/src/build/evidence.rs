@@ -15,6 +15,9 @@ use crate::types::{
     ProviderEvidence, ResourceRef, is_typo, nearest,
 };
 
+/// The number of Secrets that scripts must create for this to count as the repository's practice.
+const MIN_MANUAL_SECRETS: usize = 3;
+
 impl<'a> Linked<'a> {
     /// Returns a manifest of the resource that no kustomization lists.
     pub fn omitted_manifest(&self, resource: &ClusterResourceRef) -> Option<&'a BootstrapFact> {
@@ -168,6 +171,40 @@ if self.world.components.iter().any(|c| c.parents == [0] && !c.key.kind.installs
                 eco_format!("{what} are normally created outside Git"),
                 import.span,
             )
+        })
+    }
+
+    /// Covers a Secret with values or variables in a repository that creates its Secrets by hand.
+    pub(crate) fn manual_secret_evidence(&self, import: &Import) -> Option<ProviderEvidence> {
+        let item = &import.place.item;
+        if item.kind() != "Secret"
+            || !matches!(import.cause, Cause::Values | Cause::Substitute)
+            || !self.config.externals.is_empty()
+            || self.search_index().has_managed_secrets
+        {
+            return None;
+        }
+        let manual: BTreeMap<&str, &BootstrapFact> = self
+            .world
+            .bootstrap_facts
+            .iter()
+            .filter_map(|fact| match (&fact.provides, fact.origin) {
+                (Provision::Object { kind, name, .. }, FactOrigin::Script) if kind == "Secret" => {
+                    Some((name.as_str(), fact))
+                }
+                _ => None,
+            })
+            .collect();
+        let (_, name) = item.namespaced_name();
+        let is_mistake = manual
+            .keys()
+            .any(|other| name == *other || is_typo(name, other))
+            || self.other_namespace(&import.place).is_some();
+        let example = manual.values().next()?;
+        (manual.len() >= MIN_MANUAL_SECRETS && !is_mistake).then(|| ProviderEvidence {
+            basis: AssumptionBasis::Credentials,
+            reason: "no Secret is managed in Git, and others are created by hand".into(),
+            ..from_fact(example)
         })
     }
 

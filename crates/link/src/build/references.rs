@@ -6,8 +6,8 @@ use rustc_hash::FxHashMap;
 
 use crate::build::linked::Linked;
 use crate::types::{
-    BrokenReference, Cause, ClusterResourceRef, Defect, Event, Import, Phase, core_object, is_typo,
-    is_undecided, resource, waits_for,
+    BrokenReference, Cause, ClusterResourceRef, Defect, Event, Import, Phase, ResourceRef,
+    core_object, is_typo, is_undecided, resource, waits_for,
 };
 
 impl Linked<'_> {
@@ -75,22 +75,52 @@ impl Linked<'_> {
         }
     }
 
-    /// Whether such an object often exists without any trace in Git: a Secret, or the backend of a
-    /// component that only exposes what something else deploys.
+    /// Whether such an object often exists without any trace in Git: a Secret, the backend of a
+    /// component that only exposes what something else deploys, or a ServiceAccount whose namespace
+    /// is not in Git either.
     fn is_often_external(&self, import: &Import) -> bool {
-        let (namespace, _) = import.place.item.namespaced_name();
-        let deploys = |object: &Object| {
-            object.identity.namespace == namespace
-                && (matches!(object.identity.kind.as_str(), "Service" | "HelmRelease")
-                    || pods::template(resource(object)).is_some())
-        };
         match import.place.item.kind() {
             "Secret" => true,
-            "Service" => self
-                .component(import.component)
-                .is_some_and(|component| !component.objects().iter().any(|object| deploys(object))),
+            "Service" => self.component(import.component).is_some_and(|component| {
+                !component
+                    .objects()
+                    .iter()
+                    .any(|object| self.could_be_backend(object, import))
+            }),
+            "ServiceAccount" => {
+                let namespace = ClusterResourceRef {
+                    cluster: import.place.cluster.clone(),
+                    item: ResourceRef::Namespace(import.place.item.namespaced_name().0.into()),
+                };
+                self.exports.producers(&namespace).is_empty() && !self.given.has(&namespace)
+            }
             _ => false,
         }
+    }
+
+    /// Whether a route with a missing Service may be meant for `object`. An application with an
+    /// unrelated name and a route of its own is not a candidate.
+    fn could_be_backend(&self, object: &Object, import: &Import) -> bool {
+        let (namespace, missing) = import.place.item.namespaced_name();
+        let identity = &object.identity;
+        let serves = match identity.kind.as_str() {
+            "Service" | "HelmRelease" => true,
+            "Job" | "CronJob" => false,
+            _ => pods::template(resource(object)).is_some(),
+        };
+        if !serves || identity.namespace != namespace {
+            return false;
+        }
+        let name = identity.name.as_str();
+        object.template.is_some()
+            || missing.contains(name)
+            || self
+                .objects(import)
+                .any(|route| route.identity.name.contains(name))
+            || !self.search_index().imported.contains(&ClusterResourceRef {
+                cluster: import.place.cluster.clone(),
+                item: core_object("Service", &identity.namespace, name.into()),
+            })
     }
 
     /// Returns the near match of a missing resource, unless that evidently has another purpose: it

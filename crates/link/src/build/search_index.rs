@@ -32,6 +32,8 @@ pub(crate) struct SearchIndex {
     pub generators: FxHashMap<EcoString, Vec<ObjectId>>,
     /// The resources that anything imports.
     pub imported: FxHashSet<ClusterResourceRef>,
+    /// Whether Git has a Secret, ExternalSecret, SealedSecret or similar, other than in a chart.
+    pub has_managed_secrets: bool,
 }
 
 fn key(target: &ClusterResourceRef, name: &str) -> Key {
@@ -68,6 +70,8 @@ impl SearchIndex {
             .filter_map(|at| Some((*at, world.components.get(*at)?)))
         {
             for (position, object) in component.objects().iter().enumerate() {
+                index.has_managed_secrets |=
+                    object.template.is_none() && object.identity.kind.ends_with("Secret");
                 if is_custom(&object.identity.group)
                     && producers::matching(declared, object).next().is_none()
                 {

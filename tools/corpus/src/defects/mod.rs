@@ -55,7 +55,7 @@ pub fn command(mut args: Args) -> Result<(), String> {
     }
     let (percent, errors) = tally.print();
     if percent < NEEDED {
-        return Err(format!("{percent:.1} % is less than {NEEDED} %"));
+        return Err(format!("{percent:.2} % is less than {NEEDED} %"));
     }
     if errors < NEEDED_ERRORS {
         return Err(format!(

@@ -127,7 +127,7 @@ impl Tally {
         }
         let well = total.named + total.unreached;
         let percent = 100.0 * well as f64 / total.run().max(1) as f64;
-        println!("{well} of {} runnable rows: {percent:.1} %", total.run());
+        println!("{well} of {} runnable rows: {percent:.2} %", total.run());
         let errors = 100.0 * self.errors as f64 / well.max(1) as f64;
         println!("{} of those are errors: {errors:.1} %", self.errors);
         (percent, errors)

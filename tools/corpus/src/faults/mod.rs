@@ -175,12 +175,14 @@ fn summarise(outcomes: &[(&Fault, Option<Severity>)]) -> Result<(), String> {
         }
     }
     for (row, found) in rows {
-        let errors = found
-            .iter()
-            .filter(|found| **found == Some(Severity::Error))
-            .count();
+        let [errors, notes] = [Severity::Error, Severity::Info].map(|severity| {
+            found
+                .iter()
+                .filter(|found| **found == Some(severity))
+                .count()
+        });
         println!(
-            "{row:<20} {:>4} seeded {:>4} reported {errors:>4} as errors",
+            "{row:<20} {:>4} seeded {:>4} reported {errors:>4} as errors {notes:>4} as notes",
             found.len(),
             found.iter().flatten().count()
         );

@@ -209,13 +209,15 @@ fn report(
     sink: &mut Sink<'_>,
 ) {
     let url = eco_format!("{}{}", requests.host, requests.path);
-    let (severity, note) = match is_literal(&url) && is_rejected(linked, requests) {
+    let (severity, evidence, note) = match is_literal(&url) && is_rejected(linked, requests) {
         true => (
             Severity::Error,
+            Evidence::Authoritative,
             "the controller's webhook rejects the later one (\"is already defined in ingress\")",
         ),
         false => (
             Severity::Warning,
+            RULE.evidence,
             "only one receives the requests, usually the older",
         ),
     };
@@ -230,6 +232,7 @@ fn report(
         .key(other.identity())
         .object(one.identity())
         .severity(severity)
+        .evidence(evidence)
         .at(second.span)
         .detail_of("the other claim", first.span, other.owner())
         .detail(note)
