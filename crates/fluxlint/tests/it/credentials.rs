@@ -57,11 +57,27 @@ fn an_oci_repository_uses_only_pull_secrets() {
     let auths = json!({format!("127.0.0.1:{}/team", server.port()): login});
     let current = json!({".dockerconfigjson": json!({"auths": auths}).to_string()});
     let legacy = json!({".dockercfg": auths.to_string()});
+    let for_hosts = |pattern: &str| {
+        let auths = json!({format!("{pattern}:{}", server.port()): login});
+        json!({".dockercfg": auths.to_string()})
+    };
     let (direct, account) = ("secretRef: {name: app}", "serviceAccountName: app");
     for (field, kind, data, is_used) in [
         (direct, "Opaque", &login, false),
         (direct, "Opaque", &current, false),
         (direct, "kubernetes.io/dockercfg", &legacy, true),
+        (
+            direct,
+            "kubernetes.io/dockercfg",
+            &for_hosts("*.0.0.1"),
+            true,
+        ),
+        (
+            direct,
+            "kubernetes.io/dockercfg",
+            &for_hosts("*.0.1"),
+            false,
+        ),
         (account, "kubernetes.io/dockerconfigjson", &current, true),
     ] {
         let url = server.oci("/team/app");

@@ -17,13 +17,14 @@ impl SystemProxy {
     pub fn new(environment: impl Fn(&str) -> Option<String>) -> Self {
         let non_empty = |name: &str| environment(name).filter(|value| !value.trim().is_empty());
         let variable = |name: &str| non_empty(name).or_else(|| non_empty(&name.to_lowercase()));
-        let proxy = |name: &str| {
-            let address = variable(name).or_else(|| variable("ALL_PROXY"))?;
+        let proxy = |names: &[&str]| {
+            let address = names.iter().find_map(|name| variable(name))?;
             Some(Proxy::new(&address, None)).filter(|proxy| !proxy.is_socks())
         };
         SystemProxy {
-            http: proxy("HTTP_PROXY"),
-            https: proxy("HTTPS_PROXY"),
+            http: proxy(&["HTTP_PROXY", "ALL_PROXY"]),
+            // Go has no fallback, but setups for version 0.1.0 may set only `HTTP_PROXY`.
+            https: proxy(&["HTTPS_PROXY", "ALL_PROXY", "HTTP_PROXY"]),
             no_proxy: variable("NO_PROXY").unwrap_or_default().to_lowercase(),
         }
     }

@@ -234,3 +234,27 @@ fn an_unset_region_is_detected() {
         assert_eq!(&*fetch("").unwrap().read("base/b.yaml").unwrap(), b"b: 1\n");
     }
 }
+
+#[test]
+fn a_cloud_bucket_is_requested_by_its_virtual_host() {
+    let directory = tempfile::tempdir().unwrap();
+    // The proxy forwards nothing, and the client does not resolve names behind a proxy.
+    let proxy = serve(|_| ok(page(&[], None)));
+    let bucket = Bucket {
+        endpoint: "s3.amazonaws.com".into(),
+        region: "test-1".into(),
+        ..bucket(&proxy, "")
+    };
+    let access = Access {
+        proxy: Some(source::http::Proxy::new(&proxy.http(""), None)),
+        ..Access::default()
+    };
+    let fetcher = fetcher(directory.path());
+    fetcher.register_access(&bucket.address(), access);
+    fetcher.bucket(&bucket).unwrap();
+    let target = proxy.requests().remove(0).target;
+    assert!(
+        target.starts_with("http://fleet.s3.test-1.amazonaws.com/?"),
+        "{target}"
+    );
+}

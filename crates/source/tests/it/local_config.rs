@@ -344,3 +344,24 @@ fn only_local_and_insecure_registries_fall_back_to_http() {
         assert_eq!(server.take()[0].request.method, "CONNECT");
     }
 }
+
+#[test]
+fn http_proxy_is_the_fallback_for_hosts_that_no_proxy_does_not_match() {
+    let directory = tempfile::tempdir().unwrap();
+    let server = proxy(|_| ok(EMPTY));
+    let host = format!("charts.localhost:{}", server.port());
+    let output = run(
+        directory.path(),
+        &[
+            (INDEX, &format!("https://{host}")),
+            (ALLOW_PRIVATE, "1"),
+            ("HTTP_PROXY", &server.http("")),
+            (
+                "NO_PROXY",
+                "arts.localhost, .charts.localhost, charts.localhost:1",
+            ),
+        ],
+    );
+    assert!(output.contains("proxy error"), "{output}");
+    assert_eq!(server.requests()[0].target, host);
+}
