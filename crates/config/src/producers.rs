@@ -13,7 +13,7 @@ pub struct Producer {
     /// The API group of the custom resource, without a version.
     pub group: Spanned<String>,
     /// The kind of the custom resource.
-    pub kind: String,
+    pub kind: Spanned<String>,
     /// The objects that the operator creates for each such resource.
     pub creates: Vec<ProducedObject>,
 }
@@ -71,6 +71,12 @@ impl Producer {
                 .at(self.group.span)
                 .with_help(format!("write `group: {group}`")));
         }
+        let is_allowed = |c: char| c.is_ascii_alphanumeric() || c == '-';
+        if self.kind.is_empty() || !self.kind.chars().all(is_allowed) {
+            return Err(Error::new(format!("invalid kind `{}`", self.kind.value))
+                .at(self.kind.span)
+                .with_help("copy the custom resource's `kind`, which has only ASCII letters, digits and `-`"));
+        }
         for object in &self.creates {
             object
                 .namespace
@@ -110,6 +116,6 @@ fn check_template(template: &Spanned<String>) -> Result<(), Error> {
     Err(
         Error::new(format!("invalid name template `{}`", template.value))
             .at(template.span)
-            .with_help("put each field path in single braces, as in \"{metadata.name}-auth\""),
+            .with_help("use only ASCII letters, digits and `-._`, and put each field path in single braces, as in \"{metadata.name}-auth\""),
     )
 }

@@ -33,6 +33,7 @@ mod sink;
 mod suggest;
 mod suppression;
 mod values_location;
+mod whitespace;
 
 pub use change::Change;
 pub use comment::{SuppressionError, suppression_errors};

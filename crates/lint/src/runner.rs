@@ -11,7 +11,7 @@ use yaml::SourceMap;
 use crate::cluster::Observed;
 use crate::grouping::group;
 use crate::rules::REGISTRY;
-use crate::{Change, Finding, Rule, Sink, diagnostics, failures, suppression};
+use crate::{Change, Finding, Rule, Sink, diagnostics, failures, suppression, whitespace};
 
 /// The result of checking one entrypoint.
 #[derive(Clone, Debug)]
@@ -86,6 +86,7 @@ pub fn check_change(
             group(&mut findings, entry.rule.id, grouping);
         }
     }
+    whitespace::explain(&mut findings, source_map);
     if let Some(state) = state {
         let observed = Observed {
             state,

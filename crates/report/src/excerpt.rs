@@ -84,7 +84,7 @@ fn excerpt(
             let marked = marked(file, location, raw, &line, hidden);
             annotations.push(primary(start + marked.start..start + marked.end));
         } else if lines.contains(&number) {
-            let end = (start + 1).min(text.len()).max(start);
+            let end = text.ceil_char_boundary(start + 1);
             annotations.push(AnnotationKind::Visible.span(start..end));
         }
         text.push('\n');

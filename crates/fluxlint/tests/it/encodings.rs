@@ -2,7 +2,7 @@
 
 use testkit::TempRepo;
 
-use crate::common::{ROOT, fluxlint, tree};
+use crate::common::{ROOT, fluxlint, release_of, tree};
 
 const CONFIG_MAP: &str = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: first}\n";
 
@@ -96,6 +96,11 @@ fn configuration_errors_name_the_character() {
             ":2:1",
             "no-break space",
         ),
+        (
+            b"producers:\n- {kind: Database., group: a.b, creates: []}",
+            ":2:10",
+            "invalid kind",
+        ),
         (b"rules: {}\n# caf\xe9\n", "line 2", "save it as UTF-8"),
     ] {
         repo.write(".fluxlint.yaml", text);
@@ -105,4 +110,31 @@ fn configuration_errors_name_the_character() {
             "{message}"
         );
     }
+}
+
+#[test]
+fn manifest_errors_name_the_character() {
+    let valid = "apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: a\n  namespace: default\n";
+    for (from, to, expected) in [
+        ("  name:", "\tname:", "line 4 contains a tab"),
+        ("  namespace", "\tnamespace", "line 5 contains a tab"),
+        (
+            "  name:",
+            "\u{a0}\u{a0}name:",
+            "line 4 contains a no-break space",
+        ),
+        ("kind: ", "kind:\u{a0}", "line 2 contains a no-break space"),
+        ("Map", "Map\u{a0}", "line 2 contains a no-break space"),
+    ] {
+        let repo = tree(&[
+            ("cluster/root.yaml", ROOT),
+            ("cluster/a.yaml", &valid.replace(from, to)),
+        ]);
+        for args in [&["check"][..], &["validate", "cluster/a.yaml"]] {
+            let report = run(&repo, args, 1);
+            assert!(report.contains(expected), "{args:?}: {report}");
+        }
+    }
+    let report = run(&release_of("\t{{ fail \"no\" }}"), &["check"], 1);
+    assert!(!report.contains("a tab"), "{report}");
 }

@@ -55,7 +55,8 @@ pub(crate) fn matching<'a>(
     object: &Object,
 ) -> impl Iterator<Item = &'a Producer> {
     producers.iter().filter(|producer| {
-        object.identity.kind == producer.kind && object.identity.group == producer.group.value
+        producer.kind.eq_ignore_ascii_case(&object.identity.kind)
+            && object.identity.group == producer.group.value
     })
 }
 

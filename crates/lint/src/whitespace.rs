@@ -1,0 +1,31 @@
+//! Names the tabs and invisible characters that cause findings, because excerpts do not show them.
+
+use yaml::SourceMap;
+
+use crate::Finding;
+
+/// Extends the messages of the findings that such a character explains.
+pub(crate) fn explain(findings: &mut [Finding], source_map: &SourceMap) {
+    for finding in findings {
+        if let Some(hint) = hint(finding, source_map) {
+            finding.message.push_str(&hint);
+        }
+    }
+}
+
+fn hint(finding: &Finding, source_map: &SourceMap) -> Option<String> {
+    let fails_build = finding.rule == "FL-G008";
+    if !fails_build && finding.message.is_ascii() {
+        return None;
+    }
+    let span = finding.span?;
+    let file = source_map.get(span.file)?;
+    let (name, found) = config::misplaced_whitespace(&file, span)?;
+    let is_cause = match file.text.get(found.start as usize..found.end as usize)? {
+        // Tabs are valid in templates, JSON and block scalars. The parser points at an invalid one.
+        "\t" => found.start == span.start,
+        character => fails_build || finding.message.contains(character),
+    };
+    let (line, _) = file.line_column(found.start);
+    is_cause.then(|| format!("; line {line} contains {name} instead of an ordinary space"))
+}
