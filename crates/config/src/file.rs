@@ -148,10 +148,20 @@ impl Config {
     }
 }
 
+fn parse_error(error: &yaml::Error) -> Error {
+    match error.kind {
+        // The parser would quote the alias, which may be an unquoted password.
+        yaml::ErrorKind::Alias => Error::new("invalid alias or merge key")
+            .with_help("define the anchor first, or quote a value that starts with `*`"),
+        _ => Error::new(error.cause.as_str()),
+    }
+    .at(error.span)
+}
+
 /// Parses a file with at most one document and without duplicate keys.
 pub(crate) fn single_document(text: &str, file: FileId) -> Result<Option<Node>, Error> {
-    let parsed = yaml::parse_with_duplicates(text, file, &yaml::Limits::default())
-        .map_err(|error| Error::new(error.cause.as_str()).at(error.span))?;
+    let parsed = yaml::parse_with_duplicates(text, file, &yaml::Limits::MANIFEST)
+        .map_err(|error| parse_error(&error))?;
     if let Some(duplicate) = parsed.duplicates.first() {
         let error = Error::new(format!("duplicate key `{}`", duplicate.key));
         return Err(error

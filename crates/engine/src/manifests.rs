@@ -211,10 +211,10 @@ fn parse(text: &str, file: FileId) -> Result<Node, yaml::Error> {
         if let Ok(node) = yaml::from_json(text, file) {
             return Ok(node);
         }
-        // `sigs_to_json` would ignore whatever follows the first value.
-        yaml::parse(text, file, &Limits::default())?;
+        // `manifest_to_json` would ignore whatever follows the first value.
+        yaml::parse(text, file, &Limits::MANIFEST)?;
     }
-    yaml::sigs_to_json(text, file, false)
+    yaml::manifest_to_json(text, file, false)
 }
 
 /// Flags the values that Flux would substitute or decrypt.

@@ -42,7 +42,7 @@ fn read(documents: &Documents, path: &str) -> Vec<HelmfileRelease> {
     let Ok((file, text)) = documents.text(path) else {
         return Vec::new();
     };
-    let parsed = yaml::parse(&text, file, &Limits::default()).unwrap_or_default();
+    let parsed = yaml::parse(&text, file, &Limits::MANIFEST).unwrap_or_default();
     let releases = parsed
         .iter()
         .filter_map(|document| document.get("releases"))

@@ -254,7 +254,7 @@ impl Head {
 
     /// Adds the size of the parsed document to `size`.
     fn read(document: &str, size: &mut usize) -> Result<Self, String> {
-        let node = yaml::sigs_to_json(document, FileId::NONE, false)
+        let node = yaml::manifest_to_json(document, FileId::NONE, false)
             .map_err(|e| format!("error converting YAML to JSON: {e}"))?;
         *size += node.size();
         let mut head = Head::default();

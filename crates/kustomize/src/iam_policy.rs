@@ -70,7 +70,7 @@ impl IamPolicy {
             let cause = eco_format!("cloud provider {} not supported yet", self.cloud);
             return Err(Error::new(cause));
         }
-        let documents = yaml::parse(&self.text(), FileId::NONE, &Limits::default())
+        let documents = yaml::parse(&self.text(), FileId::NONE, &Limits::MANIFEST)
             .map_err(|e| Error::new(eco_format!("{e}")))?;
         let objects = documents.into_iter().take(1).map(|mut object| {
             let location = self.span.unwrap_or(Span::NONE);

@@ -15,7 +15,7 @@ use crate::transform::printed::printed_as_json;
 ///
 /// Fails on malformed YAML or a missing kind or name.
 pub fn objects(text: &str, file: FileId) -> Result<Vec<Node>, Error> {
-    let documents = yaml::parse(text, file, &Limits::default()).map_err(error)?;
+    let documents = yaml::parse(text, file, &Limits::MANIFEST).map_err(error)?;
     match has_separator(text) {
         true => without_lists(documents),
         false => objects_of(documents),
@@ -175,7 +175,7 @@ fn describe(node: &Node) -> EcoString {
 /// Parses the first document as YAML 1.1 converted to JSON, as for kustomization files and
 /// configurations. Keys are sorted, and the last duplicate wins.
 pub(crate) fn json(text: &str, file: FileId) -> Result<Node, Error> {
-    yaml::sigs_to_json(text, file, false).map_err(error)
+    yaml::manifest_to_json(text, file, false).map_err(error)
 }
 
 /// Parses strict JSON.

@@ -20,10 +20,7 @@ pub(crate) struct Entry<'a> {
 /// Parses JSON or YAML into documents.
 pub(crate) fn documents(text: &str, file: FileId) -> Result<Vec<Node>, Error> {
     // A `List` of a whole fleet is a single document.
-    let limits = Limits {
-        nodes: 20_000_000,
-        ..Limits::default()
-    };
+    let limits = Limits::default();
     let read = match is_json(text) {
         true => yaml::from_json(text, file).map(|node| vec![node]),
         false => yaml::parse(text, file, &limits),

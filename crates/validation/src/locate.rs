@@ -126,7 +126,7 @@ impl<'a> Field<'a> {
                     })
                     .flat_map(|(_, object)| inputs::data(object))
                     .find_map(|(node, text)| {
-                        self.search(&yaml::sigs_to_json(&text, FileId::NONE, false).ok()?)?;
+                        self.search(&yaml::manifest_to_json(&text, FileId::NONE, false).ok()?)?;
                         Some(node.span)
                     })
             })

@@ -118,7 +118,7 @@ fn values(object: &Object) -> Vec<String> {
     if object.identity.kind == "Secret" {
         for (written, text) in inputs::data(object) {
             scalars(written, &mut secrets);
-            if let Ok(parsed) = yaml::sigs_to_json(&text, FileId::NONE, false) {
+            if let Ok(parsed) = yaml::manifest_to_json(&text, FileId::NONE, false) {
                 scalars(&parsed, &mut secrets);
             }
             secrets.push(text);

@@ -53,7 +53,9 @@ pub use path::{Step, display_path};
 pub use read::input::decode;
 pub use read::raw::{RawDocument, RawKind, RawNode};
 pub use scalar::plain::{float_text, is_string_in_1_1, needs_quotes_in_1_1, plain_tag};
-pub use sigs::{json_to_yaml, json_to_yaml_mapped, numbers_as_floats, sigs_to_json};
+pub use sigs::{
+    json_to_yaml, json_to_yaml_mapped, manifest_to_json, numbers_as_floats, sigs_to_json,
+};
 pub use source::{FileId, Location, Origin, SourceFile, SourceMap, Span};
 pub use write::json::to_json;
 pub use write::v2::{Places, emit_v2, emit_v2_mapped};

@@ -24,14 +24,20 @@ pub struct Limits {
 impl Limits {
     /// Go's own nesting limit.
     pub const GO_DEPTH: usize = 10_000;
+
+    /// Tighter limits for Kubernetes objects and Helm values, which the API server keeps small.
+    pub const MANIFEST: Limits = Limits {
+        bytes: 256 << 20,
+        depth: 1_000,
+        nodes: 1_000_000,
+    };
 }
 
 impl Default for Limits {
     fn default() -> Self {
         Limits {
-            bytes: 256 << 20,
-            depth: 1_000,
-            nodes: 1_000_000,
+            nodes: 20_000_000,
+            ..Limits::MANIFEST
         }
     }
 }

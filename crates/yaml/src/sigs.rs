@@ -24,7 +24,19 @@ use crate::{Error, FileId, Limits, Node, Tag, Value};
 /// Fails if go-yaml v2 rejects the input or JSON cannot represent it (NaN, infinities, null
 /// keys).
 pub fn sigs_to_json(text: &str, file: FileId, strict: bool) -> Result<Node, Error> {
-    let limits = Limits::default();
+    convert(text, file, strict, Limits::default())
+}
+
+/// Like [`sigs_to_json`], but within [`Limits::MANIFEST`].
+///
+/// # Errors
+///
+/// As [`sigs_to_json`].
+pub fn manifest_to_json(text: &str, file: FileId, strict: bool) -> Result<Node, Error> {
+    convert(text, file, strict, Limits::MANIFEST)
+}
+
+fn convert(text: &str, file: FileId, strict: bool, limits: Limits) -> Result<Node, Error> {
     check_size(text, file, &limits)?;
     if let Some(node) = fast_path::first_document(text, file, &limits) {
         return Ok(node);

@@ -58,7 +58,7 @@ pub(super) fn is_absent_entry(documents: &Documents, span: Span) -> bool {
     else {
         return false;
     };
-    let parsed = yaml::parse(&source.text, span.file, &Limits::default()).unwrap_or_default();
+    let parsed = yaml::parse(&source.text, span.file, &Limits::MANIFEST).unwrap_or_default();
     items(parsed.first().and_then(|file| file.get("resources"))).any(|item| item.span == span)
         && entry(documents, span).is_some_and(|path| !exists(&path))
 }

@@ -45,7 +45,7 @@ fn convert(node: &Node, depth: usize) -> Data {
 /// Parses a values file. An empty file is an empty map. Any other non-map fails with the
 /// `encoding/json` error.
 pub(crate) fn from_yaml(text: &str) -> Result<Data, EcoString> {
-    let node = yaml::sigs_to_json(text, FileId::NONE, false)
+    let node = yaml::manifest_to_json(text, FileId::NONE, false)
         .map_err(|error| eco_format!("error converting YAML to JSON: {error}"))?;
     match from_node(&node) {
         Data::Null => Ok(Data::map()),

@@ -72,7 +72,7 @@ impl LoadedChart {
 fn parse_crds(text: &[u8]) -> ParsedCrds {
     let failed = |error: yaml::Error| eco_format!("{error}");
     let text = String::from_utf8_lossy(text);
-    let documents = yaml::parse(&text, FileId::NONE, &Limits::default()).map_err(failed)?;
+    let documents = yaml::parse(&text, FileId::NONE, &Limits::MANIFEST).map_err(failed)?;
     let crds = documents
         .iter()
         .filter(|node| kubeapi::Crd::read(node).is_some())

@@ -83,7 +83,7 @@ fn add_profiles(spec: &Node, controller: &str, flags: &mut Flags) {
 
 /// Applies an entry of `kustomize.patches`. Returns `None` if its effect is unknown.
 fn apply(entry: &Node, deployment: Deployment<'_>, flags: &mut Flags) -> Option<()> {
-    let patch = yaml::sigs_to_json(entry.str_at(&["patch"])?, FileId::NONE, false).ok()?;
+    let patch = yaml::manifest_to_json(entry.str_at(&["patch"])?, FileId::NONE, false).ok()?;
     let is_target = match entry.get("target").filter(|target| target.is_map()) {
         Some(target) => deployment.is_selected_by(target)?,
         None => deployment.has_name(patch.str_at(&["metadata", "name"])?)?,

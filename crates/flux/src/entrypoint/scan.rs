@@ -371,7 +371,7 @@ fn from_object(
 /// Parses a file as values for the flux-instance chart.
 fn values(documents: &Documents, file: &str) -> Option<Node> {
     let (id, text) = documents.text(file).ok()?;
-    let values = yaml::sigs_to_json(&text, id, false).ok()?;
+    let values = yaml::manifest_to_json(&text, id, false).ok()?;
     values.get("instance")?.get("distribution")?;
     Some(values)
 }

@@ -96,7 +96,7 @@ fn find(documents: &Documents, dir: &str) -> Result<Option<EcoString>, Error> {
 /// numbers are accepted as strings.
 fn from_file(documents: &Documents, path: &str) -> Result<Node, Error> {
     let (file, text) = documents.text(path)?;
-    let parsed = yaml::sigs_to_json(&text, file, false).map_err(|error| {
+    let parsed = yaml::manifest_to_json(&text, file, false).map_err(|error| {
         let message = eco_format!("error converting YAML to JSON: {error}");
         Error::new(message, error.span)
     })?;

@@ -84,7 +84,7 @@ fn file_ids(usage: &Usage) -> impl Iterator<Item = FileId> {
 
 /// Ignores syntax errors, which the build reports.
 fn parse(text: &str, file: FileId) -> Parsed {
-    yaml::parse_with_duplicates(text, file, &Limits::default()).unwrap_or_default()
+    yaml::parse_with_duplicates(text, file, &Limits::MANIFEST).unwrap_or_default()
 }
 
 fn duplicates(file: &Parsed) -> impl Iterator<Item = Ignored> {

@@ -93,7 +93,7 @@ impl Template {
         for (start, document) in documents(&String::from_utf8_lossy(&output.text)) {
             let locate = |span: Span| self.output_span(&output, start + span.start as usize);
             // Any file ID keeps the offsets. All spans are replaced.
-            let mut node = yaml::sigs_to_json(document, FileId(0), false).map_err(|error| {
+            let mut node = yaml::manifest_to_json(document, FileId(0), false).map_err(|error| {
                 RenderError::Failed(
                     eco_format!("error converting YAML to JSON: {error}"),
                     locate(error.span),

@@ -206,7 +206,7 @@ fn excerpt(text: &str, range: &Range<usize>) -> EcoString {
 
 /// Parses expanded text. An error includes its byte offset.
 fn parse_expanded(text: &str) -> Result<Node, (EcoString, usize)> {
-    let node = yaml::sigs_to_json(text, FileId::NONE, false).map_err(|error| {
+    let node = yaml::manifest_to_json(text, FileId::NONE, false).map_err(|error| {
         (
             eco_format!("YAMLToJSON: {error}"),
             error.span.start as usize,
@@ -234,7 +234,7 @@ fn parse_expanded(text: &str) -> Result<Node, (EcoString, usize)> {
 /// the resource.
 fn check_kyaml_round_trip(node: &Node) -> Result<(), (EcoString, usize)> {
     let text = yaml::emit_v3(node);
-    match yaml::parse(&text, FileId::NONE, &Limits::default()) {
+    match yaml::parse(&text, FileId::NONE, &Limits::MANIFEST) {
         Ok(_) => Ok(()),
         Err(error) => {
             let line = error.line.map_or(0, |line| line);

@@ -74,7 +74,7 @@ fn merged_values(slot: &Slot, spec: &HelmReleaseSpec, values: &Values<'_>) -> No
                 return None;
             };
             let key = node.str_at(&["valuesKey"]).unwrap_or("values.yaml");
-            yaml::sigs_to_json(source.node.str_at(&["data", key])?, FileId::NONE, false).ok()
+            yaml::manifest_to_json(source.node.str_at(&["data", key])?, FileId::NONE, false).ok()
         });
     let mut merged = Node::map::<&str>([]);
     for layer in files.chain(slot.node.path(&["spec", "values"]).cloned()) {

@@ -10,6 +10,8 @@ use crate::walk::fixpoint::{ROOT, Walk};
 const MAX_COMPONENTS: usize = 50_000;
 /// Maximum number of components per entrypoint whose parent repeats the build of two ancestors.
 const MAX_RECURSIVE: usize = 1_000;
+/// Maximum size in memory of the Flux object of such a parent.
+const MAX_RECURSIVE_MIB: usize = 1;
 
 impl Walk<'_> {
     /// Checks whether `parent` may add another component. If not, records the component to fail.
@@ -36,6 +38,13 @@ impl Walk<'_> {
 
     fn exceeded_limit(&mut self, parent: usize) -> Option<(usize, EcoString)> {
         if let Some(origin) = self.recursion_origin(parent) {
+            if self.slots.get(parent)?.node.size() > MAX_RECURSIVE_MIB << 20 {
+                let message = eco_format!(
+                    "it applies itself again with a spec that exceeds the limit of \
+                     {MAX_RECURSIVE_MIB} MiB; check for a variable or value that includes itself"
+                );
+                return Some((origin, message));
+            }
             self.recursive += 1;
             if self.recursive > MAX_RECURSIVE {
                 let message = eco_format!(

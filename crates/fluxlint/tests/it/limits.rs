@@ -127,11 +127,10 @@ fn aliases_are_limited_per_file() {
     assert_refused(&repo, &["template", "chart"], "excessive aliasing");
 }
 
-#[test]
-fn self_multiplying_kustomizations_fail_once() {
-    let kustomization = |name: &str| {
-        format!(
-            "apiVersion: kustomize.toolkit.fluxcd.io/v1
+/// Returns a Kustomization of `./loop` that sets the variables `ID` and `V`.
+fn kustomization(name: &str, value: &str) -> String {
+    format!(
+        "apiVersion: kustomize.toolkit.fluxcd.io/v1
 kind: Kustomization
 metadata: {{name: '{name}', namespace: flux-system}}
 spec:
@@ -139,15 +138,39 @@ spec:
   path: ./loop
   prune: true
   sourceRef: {{kind: GitRepository, name: flux-system}}
-  postBuild: {{substitute: {{ID: '{name}'}}}}
+  postBuild: {{substitute: {{ID: '{name}', V: '{value}'}}}}
 "
-        )
-    };
+    )
+}
+
+#[test]
+fn a_doubling_variable_fails_once() {
     let repo = tree(&[
         ("cluster/root.yaml", ROOT),
-        ("cluster/x.yaml", &kustomization("x")),
-        ("loop/a.yaml", &kustomization("${ID}a")),
-        ("loop/b.yaml", &kustomization("${ID}b")),
+        ("cluster/x.yaml", &kustomization("x", "v")),
+        ("loop/a.yaml", &kustomization("${ID}a", "${V}${V}")),
+    ]);
+    assert_refused(&repo, &["check"], "includes itself");
+}
+
+#[test]
+fn only_manifests_are_limited_to_a_million_nodes() {
+    let list = format!("{OBJECT}l:\n{}", "- a\n".repeat(1_000_000));
+    assert_eq!(yaml::Limits::default().nodes, 20_000_000);
+    let repo = tree(&[
+        ("a.yaml", &list),
+        ("kustomization.yaml", "resources: [a.yaml]"),
+    ]);
+    assert_refused(&repo, &["kustomize", "."], "more than 1000000 nodes");
+}
+
+#[test]
+fn self_multiplying_kustomizations_fail_once() {
+    let repo = tree(&[
+        ("cluster/root.yaml", ROOT),
+        ("cluster/x.yaml", &kustomization("x", "v")),
+        ("loop/a.yaml", &kustomization("${ID}a", "v")),
+        ("loop/b.yaml", &kustomization("${ID}b", "v")),
     ]);
     assert_refused(
         &repo,

@@ -92,7 +92,7 @@ fn from_yaml(cx: &Context<'_>, args: &Args) -> Result<Result<Value, String>, Fai
     {
         return Ok(Ok(known));
     }
-    let node = match yaml::sigs_to_json(&args.text(0), FileId::NONE, false) {
+    let node = match yaml::manifest_to_json(&args.text(0), FileId::NONE, false) {
         Ok(node) => node,
         Err(e) if e.kind == yaml::ErrorKind::Limit => return Err(Failure::limit(e.to_string())),
         Err(e) => return Ok(Err(format!("error converting YAML to JSON: {e}"))),

@@ -43,7 +43,7 @@ pub(super) fn read(text: &[u8]) -> Result<Data, String> {
 pub(super) fn parse(text: &[u8]) -> Result<Node, String> {
     let converting = |e: yaml::Error| format!("error converting YAML to JSON: {e}");
     let text = yaml::decode(text, FileId::NONE).map_err(converting)?;
-    yaml::sigs_to_json(&text, FileId::NONE, false).map_err(converting)
+    yaml::manifest_to_json(&text, FileId::NONE, false).map_err(converting)
 }
 
 /// Splits documents at lines that start with `---`.

@@ -5,6 +5,9 @@
 
 use std::collections::BTreeMap;
 
+/// The number of lines scanned per file, which bounds time and memory. Later lines are hidden.
+const MAX_LINES: usize = 250_000;
+
 /// The secret parts of a file: the byte column from which each zero-based line is masked.
 #[derive(Debug, Default)]
 pub struct SecretMask(BTreeMap<usize, usize>);
@@ -32,7 +35,7 @@ impl SecretMask {
         {
             return mask;
         }
-        let lines: Vec<Line<'_>> = text.lines().map(Line::parse).collect();
+        let lines: Vec<Line<'_>> = text.lines().take(MAX_LINES).map(Line::parse).collect();
         // A patch file does not name its target.
         let is_patch_file = !text.contains("kind");
         let mut sops = SecretMask::default();
@@ -97,7 +100,7 @@ impl SecretMask {
         {
             return mask;
         }
-        let lines: Vec<Line<'_>> = text.lines().map(Line::parse).collect();
+        let lines: Vec<Line<'_>> = text.lines().take(MAX_LINES).map(Line::parse).collect();
         for (at, line) in lines.iter().enumerate() {
             match line.key {
                 "kind" if matches!(line.plain_value(), "Secret" | "SecretList") => {
@@ -126,6 +129,9 @@ impl SecretMask {
 
     /// Returns the part of a line before its secret value or the credentials of a URL.
     pub(super) fn visible<'a>(&self, number: usize, line: &'a str) -> &'a str {
+        if number >= MAX_LINES {
+            return "";
+        }
         let credentials = super::url::credentials(line)
             .into_iter()
             .map(|range| range.start);
@@ -226,7 +232,14 @@ impl SecretMask {
             _ => is_object,
         };
         for number in siblings(lines, at, is_data) {
-            self.mask_value(lines, number);
+            // In a run of blank lines, only the last searches for nested lines, to stay linear.
+            let searched = match &lines[number..] {
+                [a, b, ..] if a.is_blank() && b.is_blank() && a.indent == b.indent => {
+                    &lines[..=number]
+                }
+                _ => lines,
+            };
+            self.mask_value(searched, number);
         }
     }
 

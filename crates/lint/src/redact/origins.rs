@@ -33,9 +33,13 @@ pub(super) struct Secrets(pub BTreeMap<String, Part>);
 impl Secrets {
     /// Adds the values written in a manifest, which may be invalid and never rendered.
     pub fn add_file(&mut self, file: &SourceFile, mask: &SecretMask) {
+        let mut seen = BTreeSet::new();
         for (number, column) in mask.columns() {
             let line = file.line(number as u32 + 1).unwrap_or_default();
             let value = line.get(column..).unwrap_or_default();
+            if !seen.insert(value) {
+                continue;
+            }
             let uncommented = value.split(" #").next().unwrap_or_default();
             self.add_value(value);
             self.add_encoded(uncommented.trim().trim_matches(['"', '\'', ',']));
@@ -109,7 +113,7 @@ impl Secrets {
     fn add_document(&mut self, text: &str) {
         self.add_value(text);
         if !text.contains("ENC[")
-            && let Ok(node) = yaml::sigs_to_json(text, FileId::NONE, false)
+            && let Ok(node) = yaml::manifest_to_json(text, FileId::NONE, false)
         {
             self.add_scalars(&node);
         }

@@ -81,10 +81,7 @@ impl Redactor {
         if secrets.0.is_empty() {
             return redactor;
         }
-        let Ok(matcher) = AhoCorasick::builder()
-            .ascii_case_insensitive(true)
-            .build(secrets.0.keys())
-        else {
+        let Ok(matcher) = AhoCorasick::new(secrets.0.keys()) else {
             redactor.overflowed = true;
             return redactor;
         };
@@ -163,7 +160,7 @@ impl Redactor {
             return Cow::Owned(REDACTED.into());
         }
         let mut edits: Vec<_> = (self.matcher.iter())
-            .flat_map(|matcher| matcher.find_overlapping_iter(text))
+            .flat_map(|matcher| find_all(matcher, text))
             .filter_map(|found| Some((found.range(), self.replacement(text, found, is_message)?)))
             .collect();
         let mut ranges = self.truncated_secrets(text, is_message);
@@ -308,8 +305,16 @@ fn is_name(text: &str) -> bool {
         && !text.contains(['"', '\\', '<', '>'])
 }
 
+/// Matches in any case. A case-insensitive matcher would be much slower to build.
+fn find_all(matcher: &AhoCorasick, text: &str) -> Vec<Match> {
+    matcher
+        .find_overlapping_iter(&text.to_ascii_lowercase())
+        .collect()
+}
+
 fn patterns_in<'a>(matcher: &'a AhoCorasick, text: &'a str) -> impl Iterator<Item = usize> {
-    (matcher.find_overlapping_iter(text))
+    find_all(matcher, text)
+        .into_iter()
         .filter(move |found| is_delimited(text, *found) || is_token(&text[found.range()]))
         .map(|found| found.pattern().as_usize())
 }

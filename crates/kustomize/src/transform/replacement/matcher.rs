@@ -94,7 +94,7 @@ fn inside(
     visit: Visit<'_>,
 ) -> Result<(), Error> {
     let text = scalar.text().map_or("", |text| text.as_str());
-    let mut documents = yaml::parse(text, FileId::NONE, &Limits::default())
+    let mut documents = yaml::parse(text, FileId::NONE, &Limits::MANIFEST)
         .map_err(|e| Error::new(eco_format!("{e}")).at(scalar.span))?;
     match documents.first_mut() {
         Some(document) => follow(document, parts, create, false, visit),

@@ -77,7 +77,7 @@ fn divide<'p>(object: &Node, parts: &'p [EcoString]) -> Option<Inner<'p>> {
         let found = lookup(object, outer).ok()??;
         let text = found.text()?;
         // Skip strings that are not valid YAML.
-        let parsed = yaml::first_node(text, FileId::NONE, &Limits::default()).ok()?;
+        let parsed = yaml::first_node(text, FileId::NONE, &Limits::MANIFEST).ok()?;
         Some(Inner {
             outer,
             inner,
