@@ -4,6 +4,7 @@ use std::time::SystemTime;
 
 use baseline::{Baseline, Matching, Stale};
 use config::Date;
+use impact::Impact;
 use lint::{Change, EntrypointResult, Finding, Notice, Selection, Severity};
 use rayon::prelude::*;
 use transition::Transition;
@@ -30,6 +31,7 @@ pub struct Analysis {
     graphs: Vec<DependencyGraph>,
     pub(crate) results: Vec<EntrypointResult>,
     pub(crate) notices: Vec<Notice>,
+    pub(crate) impacts: Vec<Impact>,
     rules: Selection,
 }
 
@@ -72,6 +74,7 @@ impl Snapshot {
             graphs,
             results,
             notices,
+            impacts: Vec::new(),
             rules: options.rules.clone(),
         }
     }
@@ -99,6 +102,11 @@ impl Analysis {
             .iter()
             .map(|graph| graph.linked().assumptions())
             .collect()
+    }
+
+    /// Returns the impact of the change on each entrypoint; empty without a base revision.
+    pub fn impacts(&self) -> &[Impact] {
+        &self.impacts
     }
 
     /// Returns the findings of all entrypoints.

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use lint::{Notice, Severity, Status};
+use lint::{EntrypointResult, Notice, Severity, Status};
 use model::RenderedEntrypoint;
 use rayon::prelude::*;
 use transition::{Compared, Side, Transition};
@@ -120,21 +120,28 @@ impl Comparison {
                 .redactor()
                 .findings(std::mem::take(&mut result.findings), source_map);
         }
-        for message in self.gaps(&analysis) {
-            let message = self.base.redactor().message(&message);
-            analysis.notices.push(Notice {
-                message: self.head.redactor().message(&message).as_ref().into(),
-                span: None,
-            });
-        }
+        let gaps = self.gaps(analysis.results()).into_iter();
+        analysis.notices.extend(gaps.map(|message| Notice {
+            message: message.into(),
+            span: None,
+        }));
+        analysis.impacts = self.impacts(analysis.graphs());
         analysis
     }
 
+    /// Returns a redacted message for each component or entrypoint whose changes are unknown.
+    pub fn uncompared(&self) -> Vec<String> {
+        self.gaps(&[])
+    }
+
     /// Describes what was not compared, unless a new finding reports that it is not rendered.
-    fn gaps(&self, analysis: &Analysis) -> Vec<String> {
+    fn gaps(&self, results: &[EntrypointResult]) -> Vec<String> {
         let mut components = BTreeMap::new();
-        for (compared, result) in self.entrypoints().zip(analysis.results()) {
-            let reported: BTreeSet<_> = (result.findings.iter())
+        for (index, compared) in self.entrypoints().enumerate() {
+            let reported: BTreeSet<_> = results
+                .get(index)
+                .into_iter()
+                .flat_map(|result| &result.findings)
                 .filter(|finding| {
                     finding.status == Some(Status::New)
                         && (finding.severity == Severity::Error
@@ -163,6 +170,10 @@ impl Comparison {
                 old.entrypoint
             )
         });
-        components.chain(entrypoints).collect()
+        let (base, head) = (self.base.redactor(), self.head.redactor());
+        components
+            .chain(entrypoints)
+            .map(|text| head.message(&base.message(&text)).into_owned())
+            .collect()
     }
 }

@@ -26,6 +26,7 @@
 //! ```
 
 mod analysis;
+mod changes;
 mod comparison;
 mod config_file;
 mod error;

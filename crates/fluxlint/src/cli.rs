@@ -6,6 +6,7 @@ use clap::{Args, Parser, Subcommand, ValueEnum};
 use lint::Severity;
 
 mod contract;
+mod diff;
 mod file;
 mod graph;
 mod network;
@@ -13,6 +14,7 @@ mod template;
 mod validate;
 
 pub use contract::{ContractArgs, ContractCommand};
+pub use diff::{DiffArgs, DiffFormat};
 pub use graph::{GraphArgs, GraphFormat};
 pub use network::{CacheArgs, CacheCommand, NetworkArgs, VendorArgs};
 pub use template::TemplateArgs;
@@ -40,6 +42,8 @@ pub struct Cli {
 pub enum Command {
     /// Check whether a repository converges.
     Check(CheckArgs),
+    /// Show how a change affects the rendered objects and the running cluster.
+    Diff(DiffArgs),
     /// Report what the API server would reject in plain manifests.
     Validate(ValidateArgs),
     /// Estimate the time until everything is ready, and show the critical path.

@@ -60,6 +60,7 @@ fn run(cli: &Cli) -> Result<Outcome, Error> {
     let quiet = cli.quiet;
     match &cli.command {
         Command::Check(args) => commands::check::run(args, quiet),
+        Command::Diff(args) => commands::diff::run(args, quiet),
         Command::Validate(args) => commands::validate::run(args, quiet),
         Command::Timing(args) => commands::timing::run(args, quiet),
         Command::Render(args) => commands::render::run(args, quiet),

@@ -34,6 +34,7 @@ pub use compat::*;
 pub use query::addresses::AddressUse;
 pub use query::contracts::Requirement;
 pub use query::retry_budget::RetriesExhausted;
+pub use query::rollout::RolloutTime;
 pub use query::suspended::{SuspendedWait, WaitRelation};
 pub use query::timing::Inversion;
 pub use query::unordered::Unordered;

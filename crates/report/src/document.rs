@@ -19,7 +19,19 @@ pub fn json(run: &Run<'_>) -> String {
 
 /// Like [`json`], and also lists the assumed resources of each entrypoint.
 pub fn json_with_assumptions(run: &Run<'_>, assumptions: &[&[link::Assumption]]) -> String {
+    json_with_impact(run, assumptions, &[])
+}
+
+/// Like [`json_with_assumptions`], with the impact of a change on each entrypoint.
+pub fn json_with_impact(
+    run: &Run<'_>,
+    assumptions: &[&[link::Assumption]],
+    impacts: &[impact::Impact],
+) -> String {
     let mut document = Document::of(run);
+    for (entrypoint, impact) in document.entrypoints.iter_mut().zip(impacts) {
+        entrypoint.impact = Some(impact.clone());
+    }
     for (entrypoint, assumptions) in document.entrypoints.iter_mut().zip(assumptions) {
         for link::Assumption {
             claim, evidence, ..
@@ -91,6 +103,7 @@ fn entrypoint(
             .map(|located| finding(located, source_map))
             .collect(),
         timing: result.timing.as_ref().map(timing),
+        impact: None,
         components: (rendered.components.iter())
             .filter(|_| !rendered.standalone)
             .map(|component_| component(component_, rendered))

@@ -86,13 +86,16 @@ fn markdown_plain(text: &str) -> String {
 
 /// Formats text as a fenced Markdown code block.
 pub(crate) fn code_block(text: &str) -> String {
+    fenced("text", text)
+}
+
+/// Like [`code_block`], with syntax highlighting.
+pub(crate) fn fenced(language: &str, text: &str) -> String {
     let lines: Vec<_> = text.lines().map(clean).collect();
     let text = lines.join("\n");
-    let mut fence = String::from("```");
-    while text.contains(&fence) {
-        fence.push('`');
-    }
-    format!("{fence}text\n{text}\n{fence}\n")
+    let longest = text.split(|c| c != '`').map(str::len).fold(2, usize::max);
+    let fence = "`".repeat(longest + 1);
+    format!("{fence}{language}\n{text}\n{fence}\n")
 }
 
 /// Escapes the message of a GitHub workflow command, preserving line breaks.

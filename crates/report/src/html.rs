@@ -16,9 +16,13 @@ const STYLE: &str = include_str!("html.css");
 
 /// Renders the run as an HTML page. Errors and warnings are expanded, and notes are collapsed.
 pub fn html(run: &Run<'_>) -> String {
+    html_with_impact(run, &[])
+}
+
+/// Like [`html`], with the impact of a change on each entrypoint.
+pub fn html_with_impact(run: &Run<'_>, impacts: &[impact::Impact]) -> String {
     let sections = Section::all(run);
     let of = |severity| section::count_of(&sections, severity);
-    let mut out = String::new();
     let totals = format!(
         "{}, {}{}, {}",
         count(of(Severity::Error), "error"),
@@ -26,14 +30,9 @@ pub fn html(run: &Run<'_>) -> String {
         crate::status::breakdown(run),
         count(of(Severity::Info), "note")
     );
-    let _ = write!(
-        out,
-        "<!DOCTYPE html>\n<html lang=\"en\">\n<head>\n<meta charset=\"utf-8\">\n\
-         <meta name=\"viewport\" content=\"width=device-width\">\n\
-         <title>fluxlint: {totals}</title>\n<style>\n{STYLE}</style>\n</head>\n<body>\n\
-         <h1>fluxlint</h1>\n<p class=\"totals\">{totals}</p>\n",
-    );
+    let mut out = page_start("fluxlint", &totals);
     entrypoints(&mut out, run);
+    out += &crate::diff::html::impact(run, impacts);
     for notice in &run.notices {
         let _ = writeln!(out, "<p class=\"notice\">{}</p>", escape(&notice.message));
     }
@@ -53,6 +52,16 @@ pub fn html(run: &Run<'_>) -> String {
         run.elapsed.as_secs_f64()
     );
     out
+}
+
+/// Returns the start of a page, up to its totals. The arguments are not escaped.
+pub(crate) fn page_start(title: &str, totals: &str) -> String {
+    format!(
+        "<!DOCTYPE html>\n<html lang=\"en\">\n<head>\n<meta charset=\"utf-8\">\n\
+         <meta name=\"viewport\" content=\"width=device-width\">\n\
+         <title>{title}: {totals}</title>\n<style>\n{STYLE}</style>\n</head>\n<body>\n\
+         <h1>{title}</h1>\n<p class=\"totals\">{totals}</p>\n",
+    )
 }
 
 fn entrypoints(out: &mut String, run: &Run<'_>) {

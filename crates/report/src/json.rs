@@ -45,6 +45,9 @@ pub struct EntrypointResult {
     pub findings: Vec<FindingResult>,
     /// The bootstrap timing, or null if it cannot be computed.
     pub timing: Option<TimingResult>,
+    /// The effect of the change, with `--base`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub impact: Option<impact::Impact>,
     /// All components, roots first.
     pub components: Vec<ComponentResult>,
 }

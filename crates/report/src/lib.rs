@@ -6,11 +6,12 @@
 //! excerpts. The caller redacts messages and names with a [`lint::Redactor`].
 //!
 //! A [`Diagram`] is the graph of one entrypoint. Render it with [`dot`], [`mermaid`], [`svg`],
-//! [`page`] or [`graph_json`].
+//! [`page`] or [`graph_json`]. A [`DiffReport`] renders the differences between two revisions.
 
 mod assumptions;
 mod compat;
 mod coverage;
+mod diff;
 mod document;
 mod entry;
 mod escape;
@@ -38,7 +39,8 @@ mod timing;
 
 #[allow(deprecated)]
 pub use compat::*;
-pub use document::{json, json_schema, json_with_assumptions};
+pub use diff::DiffReport;
+pub use document::{json, json_schema, json_with_assumptions, json_with_impact};
 pub use entry::MapPath;
 pub use format::{clean, duration};
 pub use gantt::timing_svg;
@@ -48,12 +50,12 @@ pub use graph::{
     Cycle, Diagram, Edge, EdgeKind, Grouping, Node, NodeState, Selection, UnknownComponentError,
     dot, graph_json, graph_schema, mermaid, page, svg,
 };
-pub use html::html;
+pub use html::{html, html_with_impact};
 pub use json::{Document, SCHEMA_VERSION};
 pub use junit::junit;
 pub use lint::{EntrypointResult, Notice};
-pub use markdown::markdown;
+pub use markdown::{markdown, markdown_with_impact};
 pub use run::Run;
 pub use sarif::{sarif, sarif_with_paths};
-pub use text::{TextOptions, text, text_with_assumptions};
+pub use text::{TextOptions, text, text_with_assumptions, text_with_impact};
 pub use timing::{ScenarioTiming, timing_json, timing_text};

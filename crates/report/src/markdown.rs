@@ -14,7 +14,7 @@ use crate::status::{breakdown, is_hidden};
 use crate::summary::bootstrap;
 
 /// The size budget of a comment, in bytes. GitHub allows 65,536 characters.
-const MAX_BYTES: usize = 60_000;
+pub(crate) const MAX_BYTES: usize = 60_000;
 
 /// The maximum number of notes, names and similar findings listed per group.
 const MAX_NAMES: usize = 8;
@@ -28,6 +28,11 @@ const COMMENT_MARKER: &str = "<!-- fluxlint -->";
 /// Renders the run as GitHub- and GitLab-compatible Markdown. Findings over the size limit are
 /// only counted, and so are notes unless `verbose` is set.
 pub fn markdown(run: &Run<'_>, verbose: bool) -> String {
+    markdown_with_impact(run, &[], verbose)
+}
+
+/// Like [`markdown`], with the impact of a change on each entrypoint.
+pub fn markdown_with_impact(run: &Run<'_>, impacts: &[impact::Impact], verbose: bool) -> String {
     let sections = Section::all(run);
     let of = |severity| section::count_of(&sections, severity);
     let [errors, warnings] = [Severity::Error, Severity::Warning].map(of);
@@ -42,9 +47,9 @@ pub fn markdown(run: &Run<'_>, verbose: bool) -> String {
         breakdown(run)
     );
     entrypoints(&mut out, run);
-    for notice in &run.notices {
-        let _ = writeln!(out, "> {}\n", escape(&notice.message));
-    }
+    out += &crate::diff::markdown::impact(run, impacts);
+    out +=
+        &crate::diff::markdown::notices(run.notices.iter().map(|notice| notice.message.as_str()));
     let shown = sections
         .iter()
         .filter(|section| verbose || !is_hidden(section.finding));

@@ -61,6 +61,16 @@ pub fn text_with_assumptions(
     assumptions: &[&[link::Assumption]],
     options: TextOptions,
 ) -> String {
+    text_with_impact(run, assumptions, &[], options)
+}
+
+/// Like [`text_with_assumptions`], with the impact of a change on each entrypoint.
+pub fn text_with_impact(
+    run: &Run<'_>,
+    assumptions: &[&[link::Assumption]],
+    impacts: &[impact::Impact],
+    options: TextOptions,
+) -> String {
     let source_map = &run.repository.texts;
     let all = run.judged.iter();
     let all = all.flat_map(|result| locate_sorted(&result.findings, source_map));
@@ -100,6 +110,7 @@ pub fn text_with_assumptions(
         printer.digest(existing);
     }
     if !options.quiet {
+        printer.out += &crate::diff::text::impact(run, impacts, options.verbose);
         crate::assumptions::write(&mut printer.out, assumptions, source_map, options.verbose);
         printer
             .out

@@ -85,15 +85,9 @@ pub fn write_reports(
         .iter()
         .map(|(format, file)| (*format, Some(file.as_path())));
     for (format, file) in additional.chain([(args.format, args.output.as_deref())]) {
-        let text = render_report(
-            &run,
-            &analysis.assumptions(),
-            format,
-            paths,
-            verbose,
-            quiet,
-            &|finding| analysis.is_failure(finding, threshold),
-        );
+        let text = render_report(&run, &analysis, format, paths, verbose, quiet, &|finding| {
+            analysis.is_failure(finding, threshold)
+        });
         match format {
             ReportFormat::Text => output::write_styled(&text, file)?,
             _ => output::write(&text, file)?,
@@ -111,13 +105,14 @@ pub fn write_reports(
 /// Renders the report in the given format.
 fn render_report(
     run: &Run<'_>,
-    assumptions: &[&[link::Assumption]],
+    analysis: &Analysis,
     format: ReportFormat,
     paths: MapPath<'_>,
     verbose: bool,
     quiet: bool,
     fails: &dyn Fn(&Finding) -> bool,
 ) -> String {
+    let (assumptions, impacts) = (&analysis.assumptions(), analysis.impacts());
     match format {
         ReportFormat::Text => {
             let options = TextOptions {
@@ -125,14 +120,14 @@ fn render_report(
                 quiet,
                 ..TextOptions::default()
             };
-            report::text_with_assumptions(run, assumptions, options)
+            report::text_with_impact(run, assumptions, impacts, options)
         }
-        ReportFormat::Json => report::json_with_assumptions(run, assumptions),
+        ReportFormat::Json => report::json_with_impact(run, assumptions, impacts),
         ReportFormat::Sarif => report::sarif_with_paths(run, paths),
         ReportFormat::Gitlab => report::gitlab_with_paths(run, paths),
         ReportFormat::Github => report::github_with_paths(run, verbose, paths),
         ReportFormat::Junit => report::junit(run, fails),
-        ReportFormat::Markdown => report::markdown(run, verbose),
-        ReportFormat::Html => report::html(run),
+        ReportFormat::Markdown => report::markdown_with_impact(run, impacts, verbose),
+        ReportFormat::Html => report::html_with_impact(run, impacts),
     }
 }

@@ -5,6 +5,7 @@ pub mod baseline;
 pub mod cache;
 pub mod check;
 pub mod contract;
+pub mod diff;
 pub mod graph;
 pub mod init;
 pub mod kustomize;

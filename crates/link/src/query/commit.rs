@@ -3,6 +3,7 @@
 //! A new revision triggers every Kustomization of the source, changed or not. Each waits until
 //! its dependencies on that source have applied the revision.
 
+use rustc_hash::FxHashSet;
 use schedule::{Event as Node, Graph, Need};
 
 use crate::build::linked::Linked;
@@ -19,10 +20,12 @@ pub(crate) enum Effect {
     Changed,
 }
 
-/// A commit that changes one component and possibly everything downstream of it.
+/// The components that a commit changes.
 pub(crate) struct Commit<'a> {
     linked: &'a Linked<'a>,
-    target: usize,
+    /// The component at which the change starts, if everything downstream is assumed to change.
+    target: Option<usize>,
+    added: FxHashSet<usize>,
     effects: Vec<Effect>,
 }
 
@@ -57,21 +60,39 @@ impl Linked<'_> {
 }
 
 impl<'a> Commit<'a> {
-    /// Computes the effects of a commit. `without` lists the imports to ignore.
-    pub fn new(linked: &'a Linked<'a>, target: usize, without: &[usize]) -> Self {
-        let reader = linked.commit_reader(target);
+    /// Describes a commit to the sources of `readers`. `changed` includes `added`.
+    pub fn exact(
+        linked: &'a Linked<'a>,
+        readers: &[usize],
+        changed: &[usize],
+        added: &[usize],
+    ) -> Self {
+        let changed: FxHashSet<_> = changed.iter().collect();
         let components = linked.world.components.iter().enumerate();
         let effects = components.map(|(at, component)| {
-            match !component.suspended && linked.share_revisions(at, reader) {
+            match !component.suspended
+                && readers
+                    .iter()
+                    .any(|reader| linked.share_revisions(at, *reader))
+            {
+                _ if changed.contains(&at) => Effect::Changed,
                 true => Effect::Unchanged,
                 false => Effect::None,
             }
         });
-        let mut commit = Commit {
+        Commit {
             linked,
-            target,
+            target: None,
+            added: added.iter().copied().collect(),
             effects: effects.collect(),
-        };
+        }
+    }
+
+    /// Describes a commit that changes one component and possibly everything downstream of it.
+    /// `without` lists the imports to ignore.
+    pub fn new(linked: &'a Linked<'a>, target: usize, without: &[usize]) -> Self {
+        let mut commit = Commit::exact(linked, &[linked.commit_reader(target)], &[], &[]);
+        commit.target = Some(target);
         let is_kept =
             |need: &Need<Reason>| need.reason.import.is_none_or(|at| !without.contains(&at));
         let graph = linked.graph.adjusted(
@@ -122,13 +143,23 @@ impl<'a> Commit<'a> {
         effect.copied().unwrap_or(Effect::None)
     }
 
+    /// Whether a need involves an added component, so that it takes as long as in a bootstrap.
+    pub fn is_new(&self, need: &Need<Reason>) -> bool {
+        let producers = need.producers.iter().map(|producer| producer.event);
+        self.effect(need.event) == Effect::Changed
+            && producers
+                .chain([need.event])
+                .filter_map(|event| self.owner(event))
+                .any(|at| self.added.contains(&at))
+    }
+
     /// Whether a need can delay the rollout.
     pub fn applies(&self, need: &Need<Reason>) -> bool {
         let mut producers = need
             .producers
             .iter()
             .map(|producer| self.effect(producer.event));
-        let is_target = self.owner(need.event) == Some(self.target);
+        let target = self.target.filter(|at| self.owner(need.event) == Some(*at));
         match (self.effect(need.event), need.reason.why) {
             (_, EdgeKind::Own) => true,
             (Effect::None, _) => false,
@@ -139,13 +170,13 @@ impl<'a> Commit<'a> {
             (_, EdgeKind::DependsOn | EdgeKind::Waits | EdgeKind::HealthCheck) => {
                 producers.any(|effect| effect != Effect::None)
             }
-            (_, EdgeKind::AppliedBy) if is_target => {
-                self.linked.commit_reader(self.target) != self.target
+            (_, EdgeKind::AppliedBy) if target.is_some() => {
+                target.is_some_and(|at| self.linked.commit_reader(at) != at)
                     && producers.all(|effect| effect != Effect::None)
             }
             _ => {
-                !is_target
-                    && self.propagates_change(need)
+                target.is_none()
+                    && (self.propagates_change(need) || self.is_new(need))
                     && producers.any(|effect| effect == Effect::Changed)
             }
         }
@@ -154,7 +185,7 @@ impl<'a> Commit<'a> {
     /// Returns, per component, whether it is changed or a changed component waits for it.
     pub fn affected(&self, graph: &Graph<Event, Reason>) -> Vec<bool> {
         let mut affected = vec![false; self.effects.len()];
-        let mut seen = rustc_hash::FxHashSet::default();
+        let mut seen = FxHashSet::default();
         let events = graph.events();
         let mut stack: Vec<Node> = events
             .filter(|event| self.effect(*event) == Effect::Changed)

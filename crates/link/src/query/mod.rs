@@ -7,6 +7,7 @@ pub(crate) mod hints;
 pub(crate) mod latency;
 pub(crate) mod relations;
 pub(crate) mod retry_budget;
+pub(crate) mod rollout;
 pub(crate) mod solve;
 pub(crate) mod suspended;
 pub(crate) mod timing;

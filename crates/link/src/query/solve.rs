@@ -57,11 +57,27 @@ impl Linked<'_> {
             ),
             _ => (None, 0),
         };
-        let commit = commit.as_ref();
+        self.solve_commit(query, attempts, limit_workers, commit.as_ref(), fetched)
+    }
+
+    /// Solves the graph for a commit that Flux has fetched by a given time, or without one.
+    pub(crate) fn solve_commit(
+        &self,
+        query: &TimingQuery,
+        attempts: Attempts,
+        limit_workers: bool,
+        commit: Option<&Commit<'_>>,
+        fetched: u64,
+    ) -> SolvedGraph {
+        let bootstrap = TimingQuery::default();
         let effect = |event| commit.map_or(Effect::Changed, |commit| commit.effect(event));
         let mut plain = self.graph.adjusted(
             |need| applies_in(query, need) && commit.is_none_or(|commit| commit.applies(need)),
-            |need, producer| self.delay_in(query, attempts, effect(need.event), need, producer),
+            |need, producer| {
+                let is_new = commit.is_some_and(|commit| commit.is_new(need));
+                let query = if is_new { &bootstrap } else { query };
+                self.delay_in(query, attempts, effect(need.event), need, producer)
+            },
         );
         if let Scenario::Failure(failed) = query.scenario {
             let ready = plain.event(Event::Component(failed, Phase::Ready));

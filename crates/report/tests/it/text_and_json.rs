@@ -173,18 +173,22 @@ fn json_has_the_documented_keys_in_order() {
 }
 
 #[test]
-fn published_schema_is_up_to_date() {
-    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/check.schema.json");
-    let mut expected = serde_json::to_string_pretty(&report::json_schema()).unwrap();
-    expected.push('\n');
-    if std::env::var_os("FLUXLINT_BLESS").is_some() {
-        std::fs::write(path, &expected).unwrap();
+fn published_schemas_are_up_to_date() {
+    for (name, schema) in [
+        ("check", report::json_schema()),
+        ("diff", report::DiffReport::json_schema()),
+    ] {
+        let path = testkit::workspace_root().join(format!("docs/{name}.schema.json"));
+        let expected = serde_json::to_string_pretty(&schema).unwrap() + "\n";
+        if std::env::var_os("FLUXLINT_BLESS").is_some() {
+            std::fs::write(&path, &expected).unwrap();
+        }
+        let published = std::fs::read_to_string(path).unwrap_or_default();
+        assert!(
+            published == expected,
+            "docs/{name}.schema.json is out of date: run the tests with FLUXLINT_BLESS=1"
+        );
     }
-    let published = std::fs::read_to_string(path).unwrap_or_default();
-    assert!(
-        published == expected,
-        "docs/check.schema.json is out of date: run the tests with FLUXLINT_BLESS=1"
-    );
 }
 
 /// Renders, as text and Markdown, a finding with three notes for each of three components.

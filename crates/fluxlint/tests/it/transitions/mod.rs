@@ -1,13 +1,15 @@
-//! `check --base`.
+//! `check --base` and `diff`.
 
 mod deletions;
+mod diff;
+mod impact;
 mod reports;
 mod updates;
 
 use serde_json::Value;
 use testkit::TempRepo;
 
-use crate::common::{ROOT, fluxlint};
+use crate::common::{ROOT, fluxlint, run_in};
 
 const SOURCE: &str = "sourceRef: {kind: GitRepository, name: flux-system, namespace: flux-system}";
 const NO_PRUNE: &str = "annotations: {kustomize.toolkit.fluxcd.io/prune: disabled}";
@@ -63,6 +65,18 @@ fn claim(name: &str, size: &str) -> String {
         &format!("{name}, namespace: default"),
         &format!(
             "spec: {{storageClassName: fast, accessModes: [ReadWriteOnce], resources: {{requests: {{storage: {size}}}}}}}"
+        ),
+    )
+}
+
+/// Returns a workload whose container has the given fields.
+fn workload(kind: &str, name: &str, spec: &str, container: &str) -> String {
+    object(
+        "apps/v1",
+        kind,
+        &format!("{name}, namespace: default"),
+        &format!(
+            "spec: {{selector: {{matchLabels: {{app: a}}}}, template: {{metadata: {{labels: {{app: a}}}}, spec: {{containers: [{{name: app, {container}}}]}}}}, {spec}}}"
         ),
     )
 }
@@ -137,6 +151,12 @@ fn run(repo: &TempRepo, args: &[&str]) -> (i32, String) {
         output.status.code().unwrap(),
         String::from_utf8([output.stdout, output.stderr].concat()).unwrap(),
     )
+}
+
+fn run_diff(repo: &TempRepo, format: &str) -> String {
+    let (is_success, stdout, stderr) = run_in(repo, &["diff", "--format", format]);
+    assert!(is_success && stderr.is_empty(), "{stderr}");
+    stdout
 }
 
 fn findings(repo: &TempRepo) -> Vec<Value> {

@@ -1,0 +1,41 @@
+//! The object-level differences of a comparison.
+
+use impact::{Changes, EntrypointDiff, Impact, Revision};
+use link::Linked;
+use rayon::prelude::*;
+
+use crate::{Comparison, DependencyGraph, pool};
+
+impl Comparison {
+    /// Returns the redacted differences of each entrypoint of the head. Report
+    /// [`Comparison::uncompared`] with them.
+    pub fn diff(&self) -> Vec<EntrypointDiff> {
+        self.map_changes(&self.head().graphs(), |changes, linked| {
+            changes.diff(linked)
+        })
+    }
+
+    pub(crate) fn impacts(&self, graphs: &[DependencyGraph]) -> Vec<Impact> {
+        self.map_changes(graphs, |changes, linked| changes.impact(linked))
+    }
+
+    fn map_changes<T: Send>(
+        &self,
+        graphs: &[DependencyGraph],
+        query: fn(&Changes<'_>, &Linked<'_>) -> T,
+    ) -> Vec<T> {
+        let [base, head] = [self.base(), self.head()].map(|snapshot| Revision {
+            source_map: snapshot.source_map(),
+            redactor: snapshot.redactor(),
+        });
+        let entrypoints = Vec::from_iter(self.entrypoints().zip(graphs));
+        pool::install(|| {
+            entrypoints
+                .par_iter()
+                .map(|(compared, graph)| {
+                    query(&Changes::new(*compared, base, head), graph.linked())
+                })
+                .collect()
+        })
+    }
+}

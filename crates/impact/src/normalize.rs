@@ -1,0 +1,88 @@
+//! Removes differences that are artefacts of rendering, and restores those that it hides.
+
+use model::{Component, Object};
+use yaml::{Node, SourceMap, Step};
+
+const GENERATED: &str = "<generated>";
+
+/// The characters in a name suffix of kustomize, which has ten of them.
+const KUSTOMIZE_HASH: &str = "2456789bcdfghkmt";
+
+/// Returns an object without generated values, and with the ciphertext of encrypted ones.
+pub(crate) fn content(owner: &Component, object: &Object, source_map: &SourceMap) -> Node {
+    let mut node = Node::clone(&object.node);
+    for pointer in object.placeholders() {
+        let pointer = if pointer.is_empty() {
+            "/metadata/name"
+        } else {
+            pointer.as_str()
+        };
+        let keys = pointer
+            .split('/')
+            .skip(1)
+            .map(|key| key.replace("~1", "/").replace("~0", "~"));
+        if let Some(value) = descend(&mut node, keys).filter(|value| !is_document(value)) {
+            *value = Node::string(GENERATED);
+        }
+    }
+    if owner.decrypts() {
+        object.node.each_scalar(&mut |path, scalar| {
+            let keys = path.iter().map(|step| match step {
+                Step::Key(key) => (*key).to_owned(),
+                Step::Index(index) => index.to_string(),
+            });
+            if scalar.unknown
+                && let Some(ciphertext) = ciphertext(scalar, source_map)
+                && let Some(value) = descend(&mut node, keys)
+            {
+                *value = ciphertext;
+            }
+        });
+    }
+    node
+}
+
+/// Whether a value is an embedded file, of which probably only a part is generated.
+fn is_document(value: &Node) -> bool {
+    value
+        .as_str()
+        .map(str::trim)
+        .is_some_and(|text| text.contains('\n') && !text.starts_with("-----BEGIN"))
+}
+
+fn descend(node: &mut Node, mut keys: impl Iterator<Item = String>) -> Option<&mut Node> {
+    keys.try_fold(node, |node, key| match node.is_seq() {
+        true => node
+            .items_mut()?
+            .make_mut()
+            .get_mut(key.parse::<usize>().ok()?),
+        false => node.get_mut(&key),
+    })
+}
+
+fn ciphertext(scalar: &Node, source_map: &SourceMap) -> Option<Node> {
+    let span = source_map.resolve(scalar.span)?;
+    let file = source_map.get(span.file)?;
+    let text = file
+        .text
+        .get(span.start as usize..span.end as usize)?
+        .trim_matches(['"', '\'']);
+    text.starts_with("ENC[").then(|| Node::string(text))
+}
+
+/// Returns a name without its hash suffix, or the template of an object with a random name.
+pub(crate) fn name_stem(object: &Object) -> Option<&str> {
+    if object
+        .placeholders()
+        .iter()
+        .any(|pointer| pointer.is_empty())
+    {
+        return Some(&object.template.as_ref()?.path);
+    }
+    let (stem, suffix) = object.identity.name.rsplit_once('-')?;
+    let is_hash = suffix.len() == 10 && suffix.chars().all(|c| KUSTOMIZE_HASH.contains(c))
+        || suffix.len() >= 6 && suffix.chars().all(|c| c.is_ascii_hexdigit());
+    // Replacing a volume must not look like a rename.
+    (is_hash && (object.identity.kind == "Secret" || !transition::holds_data(&object.identity)))
+        .then_some(stem)
+}

@@ -1,0 +1,80 @@
+//! Renders differences as a self-contained HTML page without scripts.
+
+use std::fmt::Write;
+
+use impact::{Action, Impact, ObjectDiff};
+
+use super::DiffReport;
+use super::outline::{Summary, heading, lines};
+use crate::Run;
+use crate::escape::{html as escape, xml};
+
+/// The number of lines above which an object is collapsed.
+const MAX_OPEN_LINES: usize = 60;
+
+impl DiffReport {
+    /// Renders the report as an HTML page.
+    pub fn html(&self) -> String {
+        let mut out = crate::html::page_start("fluxlint diff", &self.totals());
+        out.extend(
+            self.notices
+                .iter()
+                .map(|notice| format!("<p class=\"notice\">{}</p>\n", escape(notice))),
+        );
+        for entrypoint in self.changed() {
+            out += &summary(
+                "h2",
+                Summary::of_impact(&entrypoint.entrypoint, &entrypoint.impact),
+            );
+            for component in &entrypoint.components {
+                out += &summary("h3", Summary::of_component(component));
+                out.extend(component.objects.iter().map(object));
+            }
+        }
+        out + &format!(
+            "<footer>fluxlint {}</footer>\n</body>\n</html>\n",
+            xml(&self.version)
+        )
+    }
+}
+
+/// Renders the impact section of `check --base`.
+pub(crate) fn impact(run: &Run<'_>, impacts: &[Impact]) -> String {
+    Summary::of_run(run, impacts)
+        .into_iter()
+        .map(|impact| summary("h2", impact))
+        .collect()
+}
+
+fn summary(tag: &str, summary: Summary) -> String {
+    let mut out = format!("<{tag}>{}</{tag}>\n<dl>\n", escape(&summary.title));
+    for (label, entries) in summary.lists {
+        let _ = writeln!(out, "<dt>{label}</dt>");
+        out.extend(
+            entries
+                .iter()
+                .map(|entry| format!("<dd>{}</dd>\n", escape(entry))),
+        );
+    }
+    out + "</dl>\n"
+}
+
+fn object(object: &ObjectDiff) -> String {
+    let is_open = object.action != Action::Removed && lines(object).count() <= MAX_OPEN_LINES;
+    let mut out = format!(
+        "<details class=\"{}\"{}>\n<summary>{}</summary>\n<pre class=\"diff\">",
+        object.action.name(),
+        if is_open { " open" } else { "" },
+        escape(&heading(object))
+    );
+    for line in lines(object) {
+        let tag = match line.chars().next() {
+            Some('+') => "ins",
+            Some('-') => "del",
+            Some('@') => "b",
+            _ => "span",
+        };
+        let _ = write!(out, "<{tag}>{}\n</{tag}>", xml(line));
+    }
+    out + "</pre>\n</details>\n"
+}

@@ -1,0 +1,156 @@
+//! Renders differences as a comment for a pull or merge request.
+
+use std::fmt::Write;
+
+use impact::{Impact, ObjectDiff};
+
+use super::DiffReport;
+use super::outline::{Summary, heading, lines};
+use crate::Run;
+use crate::escape::{fenced, html_in_markdown, markdown as escape};
+use crate::format::{abridge, count};
+use crate::markdown::MAX_BYTES;
+
+/// The marker by which a CI job finds its previous comment.
+const COMMENT_MARKER: &str = "<!-- fluxlint diff -->";
+
+/// The size budget of the notices, and of the impact in `check --base`.
+const MAX_SECTION_BYTES: usize = 10_000;
+
+/// The size budget of the list of omitted parts.
+const MAX_OMITTED_BYTES: usize = 3_000;
+
+/// The kinds of parts, in the order in which they receive space.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Rank {
+    Impact,
+    Component,
+    Object,
+    Crd,
+}
+
+/// A piece of the comment that is shown or omitted as a whole.
+struct Part {
+    rank: Rank,
+    name: String,
+    text: String,
+}
+
+impl DiffReport {
+    /// Renders the report in under 65,536 characters. It omits CRDs first, then the largest
+    /// objects, then summaries, and lists what it omits.
+    pub fn markdown(&self) -> String {
+        let mut out = format!("{COMMENT_MARKER}\n### fluxlint diff: {}\n\n", self.totals());
+        out += &notices(self.notices.iter().map(String::as_str));
+        let parts = self.parts();
+        let mut order = Vec::from_iter(0..parts.len());
+        order.sort_by_key(|at| (parts[*at].rank, parts[*at].text.len()));
+        let fitting = fitting(
+            MAX_BYTES - MAX_OMITTED_BYTES - out.len(),
+            order.iter().map(|at| &parts[*at].text),
+        );
+        let (shown, omitted) = order.split_at_mut(fitting);
+        shown.sort_unstable();
+        out.extend(shown.iter().map(|at| parts[*at].text.as_str()));
+        if !omitted.is_empty() {
+            let _ = writeln!(
+                out,
+                "**{} not shown here**: the comment would be too long. `fluxlint diff` prints everything.\n",
+                count(omitted.len(), "section")
+            );
+            let names = omitted
+                .iter()
+                .map(|at| format!("* {}\n", escape(&abridge(&parts[*at].name))));
+            out += &within(MAX_OMITTED_BYTES, names, "more section");
+        }
+        out + &format!("\n<sub>fluxlint {}</sub>\n", escape(&self.version))
+    }
+
+    fn parts(&self) -> Vec<Part> {
+        let mut parts = Vec::new();
+        for entrypoint in self.changed() {
+            parts.push(summary(
+                Rank::Impact,
+                Summary::of_impact(&entrypoint.entrypoint, &entrypoint.impact),
+            ));
+            for component in &entrypoint.components {
+                parts.push(summary(Rank::Component, Summary::of_component(component)));
+                parts.extend(component.objects.iter().map(object));
+            }
+        }
+        parts
+    }
+}
+
+/// Renders the impact section of `check --base`.
+pub(crate) fn impact(run: &Run<'_>, impacts: &[Impact]) -> String {
+    let texts = Summary::of_run(run, impacts)
+        .into_iter()
+        .map(|impact| summary(Rank::Impact, impact).text);
+    within(MAX_SECTION_BYTES, texts, "more affected entrypoint")
+}
+
+/// Renders as many notices as fit into their budget.
+pub(crate) fn notices<'a>(messages: impl Iterator<Item = &'a str>) -> String {
+    let quotes = messages.map(|message| format!("> {}\n\n", escape(&abridge(message))));
+    within(MAX_SECTION_BYTES, quotes, "more notice")
+}
+
+/// Counts the leading texts that fit into a number of bytes.
+fn fitting<'a>(budget: usize, texts: impl Iterator<Item = &'a String>) -> usize {
+    texts
+        .scan(budget, |left, text| {
+            left.checked_sub(text.len()).map(|rest| *left = rest)
+        })
+        .count()
+}
+
+/// Joins the texts that fit, and counts the others.
+fn within(budget: usize, texts: impl Iterator<Item = String>, noun: &str) -> String {
+    let texts = Vec::from_iter(texts);
+    match texts.split_at(fitting(budget, texts.iter())) {
+        (shown, []) => shown.concat(),
+        (shown, omitted) => format!(
+            "{}\n{} not listed.\n\n",
+            shown.concat(),
+            count(omitted.len(), noun)
+        ),
+    }
+}
+
+fn summary(rank: Rank, summary: Summary) -> Part {
+    let Summary { title, lists } = summary.shortened();
+    let level = if rank == Rank::Impact {
+        "####"
+    } else {
+        "#####"
+    };
+    let mut text = format!("{level} {}\n\n", escape(&abridge(&title)));
+    for (label, entries) in lists {
+        let separator = if entries.len() == 1 { " " } else { "\n  * " };
+        let entries = Vec::from_iter(entries.iter().map(|entry| escape(&abridge(entry))));
+        let _ = writeln!(text, "* **{label}**:{separator}{}", entries.join(separator));
+    }
+    Part {
+        rank,
+        name: title,
+        text: format!("{}\n\n", text.trim_end()),
+    }
+}
+
+fn object(object: &ObjectDiff) -> Part {
+    let name = heading(object);
+    let lines = Vec::from_iter(lines(object).map(String::as_str));
+    Part {
+        rank: object.crd_name().map_or(Rank::Object, |_| Rank::Crd),
+        text: match lines.is_empty() {
+            true => format!("{}\n\n", escape(&name)),
+            false => format!(
+                "<details><summary>{}</summary>\n\n{}\n</details>\n\n",
+                html_in_markdown(&name),
+                fenced("diff", &lines.join("\n"))
+            ),
+        },
+        name,
+    }
+}

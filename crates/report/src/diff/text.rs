@@ -1,0 +1,79 @@
+//! Renders differences for the terminal.
+
+use std::fmt::Write;
+
+use anstyle::{AnsiColor, Style};
+use impact::{Impact, ObjectDiff};
+
+use super::DiffReport;
+use super::outline::{Summary, heading, lines};
+use crate::Run;
+use crate::format::clean;
+
+const BOLD: Style = Style::new().bold();
+
+impl DiffReport {
+    /// Renders the report with ANSI colours, which the caller can strip. `quiet` omits the impact
+    /// and the totals.
+    pub fn text(&self, quiet: bool) -> String {
+        let mut out = String::new();
+        for entrypoint in self.changed() {
+            if self.entrypoints.len() > 1 {
+                let _ = writeln!(out, "{BOLD}=== {}{BOLD:#}\n", clean(&entrypoint.entrypoint));
+            }
+            for component in &entrypoint.components {
+                out += &summary(Summary::of_component(component));
+                out.extend(component.objects.iter().map(object));
+            }
+        }
+        let style = AnsiColor::Yellow.on_default().bold();
+        for notice in &self.notices {
+            let _ = writeln!(out, "{style}warning{style:#}: {}\n", clean(notice));
+        }
+        if !quiet {
+            out.extend(
+                self.changed()
+                    .map(|diff| summary(Summary::of_impact(&diff.entrypoint, &diff.impact))),
+            );
+            let _ = writeln!(out, "{}", self.totals());
+        }
+        out
+    }
+}
+
+/// Renders the impact section of `check --base`.
+pub(crate) fn impact(run: &Run<'_>, impacts: &[Impact], verbose: bool) -> String {
+    let summaries = Summary::of_run(run, impacts).into_iter();
+    summaries
+        .map(|full| summary(if verbose { full } else { full.shortened() }))
+        .collect()
+}
+
+fn summary(summary: Summary) -> String {
+    let mut out = format!("{BOLD}{}{BOLD:#}\n", plain(&summary.title));
+    for (label, entries) in summary.lists {
+        let separator = if entries.len() == 1 { " " } else { "\n    " };
+        let entries = Vec::from_iter(entries.iter().map(|entry| plain(entry)));
+        let _ = writeln!(out, "  {label}:{separator}{}", entries.join(separator));
+    }
+    out + "\n"
+}
+
+fn object(object: &ObjectDiff) -> String {
+    let mut out = format!("  {BOLD}{}{BOLD:#}\n", plain(&heading(object)));
+    for line in lines(object) {
+        let style = Style::new().fg_color(match line.chars().next() {
+            Some('+') => Some(AnsiColor::Green.into()),
+            Some('-') => Some(AnsiColor::Red.into()),
+            Some('@') => Some(AnsiColor::Cyan.into()),
+            Some('!') => Some(AnsiColor::Yellow.into()),
+            _ => None,
+        });
+        let _ = writeln!(out, "    {style}{}{style:#}", clean(line));
+    }
+    out + "\n"
+}
+
+fn plain(text: &str) -> String {
+    clean(text).replace('`', "")
+}
