@@ -11,11 +11,14 @@ use crate::{fingerprint, version1};
 /// The maximum number of new members that a note names.
 const MAX_LISTED: usize = 5;
 
+/// The index of an entry, and of one of its members.
+type MemberIndex = (usize, usize);
+
 /// Tracks which baseline entries a run has matched.
 pub struct Matching<'a> {
     entries: &'a [Entry],
-    /// The indices of the entry and member of each unmatched member, by fingerprint and severity.
-    unmatched: BTreeMap<&'a str, BTreeMap<Level, Vec<(usize, usize)>>>,
+    /// The unmatched members, by fingerprint and severity.
+    unmatched: BTreeMap<&'a str, BTreeMap<Level, Vec<MemberIndex>>>,
     /// The indices of the matched members of each entry.
     matched: Vec<BTreeSet<usize>>,
     /// The number of findings that each entry without members can still suppress.

@@ -126,7 +126,7 @@ impl Kind {
                 Cause::Decryption => Kind::Decryption,
                 Cause::KubeConfig => Kind::KubeConfig,
                 Cause::PodAccount => Kind::PodAccount,
-                Cause::Pod | Cause::Reference(_) => Kind::Pod,
+                Cause::Pod | Cause::Contract | Cause::Reference(_) => Kind::Pod,
                 Cause::Class => Kind::Class,
                 Cause::Credentials => Kind::Credentials,
                 Cause::Upstream | Cause::Store | Cause::Issuer | Cause::Controller => Kind::Work,
