@@ -17,6 +17,21 @@ inputs:
   baseline:
     description: Baseline file of existing findings to suppress. See docs/configuration.md.
     default: ""
+  base:
+    description: Branch or commit to compare with. Only new findings then fail, and the summary shows the diff. Needs the Git history.
+    default: ""
+  comment:
+    description: Whether to maintain a comment on the pull request.
+    default: "false"
+  comment-id:
+    description: Identifies the comment, so that several jobs can each have one.
+    default: default
+  token:
+    description: Token for the comment, with write access to pull requests.
+    default: ${{ github.token }}
+  diff-args:
+    description: Extra arguments for fluxlint diff, separated by whitespace.
+    default: ""
   args:
     description: Extra arguments for fluxlint check, separated by whitespace.
     default: ""
@@ -55,6 +70,11 @@ runs:
         INPUT_REPO: ${{ inputs.repo }}
         INPUT_FAIL_ON: ${{ inputs.fail-on }}
         INPUT_BASELINE: ${{ inputs.baseline }}
+        INPUT_BASE: ${{ inputs.base }}
+        INPUT_COMMENT: ${{ inputs.comment }}
+        INPUT_COMMENT_ID: ${{ inputs.comment-id }}
+        FLUXLINT_TOKEN: ${{ inputs.token }}
+        INPUT_DIFF_ARGS: ${{ inputs.diff-args }}
         INPUT_ARGS: ${{ inputs.args }}
         INPUT_SARIF: ${{ inputs.sarif }}
         INPUT_SUMMARY: ${{ inputs.summary }}

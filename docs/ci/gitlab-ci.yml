@@ -19,17 +19,39 @@
 variables:
   FLUXLINT_IMAGE: $CI_REGISTRY/platform/fluxlint:latest
   FLUXLINT_ARGS: ""
+  FLUXLINT_DIFF_ARGS: ""
+  # Set it to $CI_MERGE_REQUEST_DIFF_BASE_SHA to fail only on new findings and to get a diff.
+  FLUXLINT_BASE: ""
 
 fluxlint:
   stage: test
   image: $FLUXLINT_IMAGE
+  variables:
+    GIT_DEPTH: "0"
   rules:
     - if: $CI_PIPELINE_SOURCE == "merge_request_event"
     - if: $CI_COMMIT_BRANCH == $CI_DEFAULT_BRANCH
   script:
-    - fluxlint check $FLUXLINT_ARGS --report gitlab=code-quality.json --report junit=junit.xml
+    - |
+      # A file or link of this name in the repository must not end up in the comment.
+      rm -rf fluxlint-reports && mkdir fluxlint-reports
+      status=0
+      fluxlint check $FLUXLINT_ARGS ${FLUXLINT_BASE:+"--base=$FLUXLINT_BASE"} \
+        --report gitlab=code-quality.json --report junit=junit.xml --report markdown=fluxlint-reports/check.md || status=$?
+      if [ "$status" -ge 2 ]; then
+        echo "### fluxlint could not run: see the job log" >fluxlint-reports/check.md
+      elif [ -n "$FLUXLINT_BASE" ]; then
+        fluxlint diff $FLUXLINT_DIFF_ARGS --base="$FLUXLINT_BASE" --format markdown --output fluxlint-reports/diff.md ||
+          [ -s fluxlint-reports/diff.md ] ||
+          echo "### fluxlint diff could not run: see the job log" >fluxlint-reports/diff.md
+      fi
+      if [ -n "$FLUXLINT_TOKEN" ]; then
+        fluxlint comment --id="$CI_JOB_NAME" fluxlint-reports/*.md || true
+      fi
+      exit "$status"
   artifacts:
     when: always
+    paths: [fluxlint-reports]
     reports:
       codequality: code-quality.json
       junit: junit.xml

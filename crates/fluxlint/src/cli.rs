@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use clap::{Args, Parser, Subcommand, ValueEnum};
 use lint::Severity;
 
+mod comment;
 mod contract;
 mod diff;
 mod file;
@@ -13,6 +14,7 @@ mod network;
 mod template;
 mod validate;
 
+pub use comment::CommentArgs;
 pub use contract::{ContractArgs, ContractCommand};
 pub use diff::{DiffArgs, DiffFormat};
 pub use graph::{GraphArgs, GraphFormat};
@@ -71,6 +73,8 @@ pub enum Command {
     Vendor(VendorArgs),
     /// Attach a contract to an image, or read it.
     Contract(ContractArgs),
+    /// Post Markdown reports as one comment on a pull or merge request.
+    Comment(CommentArgs),
     /// Manage the download cache.
     Cache(CacheArgs),
     /// Print the JSON Schema of `.fluxlint.yaml`.

@@ -74,6 +74,7 @@ fn run(cli: &Cli) -> Result<Outcome, Error> {
         Command::Version => commands::about::version(),
         Command::Vendor(args) => commands::vendor::run(args, quiet),
         Command::Contract(args) => commands::contract::run(args, quiet),
+        Command::Comment(args) => commands::comment::run(args, quiet),
         Command::Cache(args) => commands::cache::run(args),
         Command::Config(args) => commands::about::config(args),
         Command::Completions(args) => commands::about::completions(args),

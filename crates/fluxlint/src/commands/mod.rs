@@ -4,6 +4,7 @@ pub mod about;
 pub mod baseline;
 pub mod cache;
 pub mod check;
+pub mod comment;
 pub mod contract;
 pub mod diff;
 pub mod graph;

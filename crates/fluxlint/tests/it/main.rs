@@ -7,6 +7,7 @@ mod assumptions;
 #[cfg(unix)]
 mod browser;
 mod check;
+mod comment;
 mod common;
 mod credentials;
 mod dependencies;

@@ -3,7 +3,8 @@
 use std::path::Path;
 use std::process::{Command, Output};
 
-use crate::common::root;
+use crate::comment::Service;
+use crate::common::{ROOT, root, tree};
 use snapbox::cmd::cargo_bin;
 
 fn read(path: &str) -> String {
@@ -146,5 +147,61 @@ fn the_template_writes_the_reports_it_names() {
         let file = reports.str_at(&[report]).unwrap();
         let line = format!("--report {format}={file}");
         assert!(script.iter().any(|step| step.contains(&line)), "{line}");
+    }
+}
+
+#[test]
+fn both_jobs_keep_the_findings_and_the_diff_in_one_comment() {
+    let job = parse("docs/ci/gitlab-ci.yml");
+    let out = testkit::TempRepo::new();
+    out.write(
+        "job.sh",
+        job.path(&["fluxlint", "script"]).unwrap().items()[0]
+            .as_str()
+            .unwrap(),
+    );
+    let gitlab = out.join("job.sh");
+    for (is_gitlab, path) in [
+        (false, "packaging/github/check.sh"),
+        (true, gitlab.to_str().unwrap()),
+    ] {
+        let config_map = |colour: &str| {
+            format!(
+                "apiVersion: v1\nkind: ConfigMap\nmetadata: {{name: theme, namespace: default}}\ndata: {{colour: {colour}}}\n"
+            )
+        };
+        let repo = tree(&[
+            ("cluster/sync.yaml", ROOT),
+            ("cluster/theme.yaml", &config_map("crimson")),
+        ]);
+        let commit = repo.commit();
+        repo.write("cluster/theme.yaml", config_map("indigo"));
+        let service = Service::start(is_gitlab);
+        let variables = service.environment();
+        for (base, status, expected) in [
+            (commit.as_str(), 0, "indigo"),
+            ("no-such-ref", 2, "could not run"),
+        ] {
+            let mut env = vec![
+                ("INPUT_BASE", base),
+                ("FLUXLINT_BASE", base),
+                ("INPUT_COMMENT", "true"),
+                ("INPUT_SUMMARY", "false"),
+            ];
+            env.extend(
+                variables
+                    .iter()
+                    .map(|(name, value)| (*name, value.as_str())),
+            );
+            let Some(output) = script(path, repo.path(), &env, &[]) else {
+                return;
+            };
+            assert_eq!(output.status.code(), Some(status), "{output:?}");
+            let bodies = service.bodies();
+            assert!(
+                bodies.len() == 1 && bodies[0].contains(expected),
+                "{bodies:?}"
+            );
+        }
     }
 }

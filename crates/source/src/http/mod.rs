@@ -87,11 +87,16 @@ impl Default for NetworkLimits {
 
 /// The method of a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Method {
+#[non_exhaustive]
+pub enum Method {
     /// `POST` if the request has content, otherwise `GET`.
     GetOrPost,
+    /// `HEAD`.
     Head,
+    /// `PUT`, for a request with content.
     Put,
+    /// `PATCH`, for a request with content.
+    Patch,
 }
 
 /// An HTTP request.
@@ -232,7 +237,12 @@ impl Client {
     /// Sends a request and follows redirects. A status that is not retried is returned as a
     /// [`Reply`], even if it is unsuccessful.
     pub fn send(&self, request: &Request<'_>) -> Result<Reply, Error> {
-        self.send_with(Method::GetOrPost, request, Verification::Verify, |_| false)
+        self.send_as(Method::GetOrPost, request)
+    }
+
+    /// Like [`Client::send`], with another method.
+    pub fn send_as(&self, method: Method, request: &Request<'_>) -> Result<Reply, Error> {
+        self.send_with(method, request, Verification::Verify, |_| false)
     }
 
     /// Returns the status of one attempt, whatever the server's certificate. A failure does not
@@ -461,6 +471,7 @@ fn run(
         Some((kind, content)) => {
             let builder = match method {
                 Method::Put => agent.put(at.request_uri()),
+                Method::Patch => agent.patch(at.request_uri()),
                 _ => agent.post(at.request_uri()),
             };
             let mut builder = builder.header("content-type", kind);

@@ -1,0 +1,20 @@
+//! Flags of `fluxlint comment`.
+
+use std::path::PathBuf;
+
+use clap::Args;
+
+/// Runs in GitHub Actions and GitLab CI, with the token in FLUXLINT_TOKEN. A later run updates
+/// the comment. A job that has no pull or merge request posts nothing.
+///
+/// Exit status: 0 success, 2 the command could not run.
+#[derive(Args)]
+pub struct CommentArgs {
+    /// Reports written with `--format markdown`. They are joined, and shortened to fit.
+    #[arg(value_name = "FILE", required = true)]
+    pub files: Vec<PathBuf>,
+
+    /// Identifies the comment, so that several jobs can each have one.
+    #[arg(long, default_value = "default", value_name = "NAME")]
+    pub id: String,
+}

@@ -1,0 +1,195 @@
+//! `fluxlint comment`, against a loopback model of the GitHub and GitLab APIs.
+
+use std::sync::{Arc, Mutex};
+
+use loopback::testing::{ok, serve, status};
+use serde_json::{Value, json};
+use snapbox::cmd::Command;
+use testkit::TempRepo;
+
+use crate::common::{fluxlint, tree};
+
+const MARKER: &str = "<!-- fluxlint comment default -->";
+const TOKEN: &str = "token-for-comments";
+
+/// A merge request with its comments.
+pub struct Service {
+    server: loopback::Server,
+    comments: Arc<Mutex<Vec<Value>>>,
+    events: TempRepo,
+    is_gitlab: bool,
+}
+
+impl Service {
+    pub fn start(is_gitlab: bool) -> Self {
+        let comments = Arc::new(Mutex::new(Vec::<Value>::new()));
+        let state = comments.clone();
+        let (list, item, update, author) = match is_gitlab {
+            true => (
+                "/api/projects/3/merge_requests/7/notes",
+                "/api/projects/3/merge_requests/7/notes/",
+                "PUT",
+                "author",
+            ),
+            false => (
+                "/api/repos/o/r/issues/7/comments",
+                "/api/repos/o/r/issues/comments/",
+                "PATCH",
+                "user",
+            ),
+        };
+        let server = serve(move |request| {
+            if request.header("authorization") != Some(&format!("Bearer {TOKEN}")) {
+                return status(401, "{}");
+            }
+            let mut comments = state.lock().unwrap();
+            let body = || serde_json::from_slice::<Value>(&request.body).unwrap()["body"].take();
+            match (request.method.as_str(), request.path()) {
+                ("GET", "/api/user") if is_gitlab => ok(r#"{"id": 1}"#),
+                ("GET", "/api/user") => status(403, "{}"),
+                ("GET", path) if path == list => {
+                    let page: usize = request.query().rsplit('=').next().unwrap().parse().unwrap();
+                    ok(json!(comments.chunks(100).nth(page - 1).unwrap_or_default()).to_string())
+                }
+                ("POST", path) if path == list => {
+                    let id = comments.len();
+                    comments
+                        .push(json!({"id": id, "body": body(), author: {"id": 1, "type": "Bot"}}));
+                    status(201, "{}")
+                }
+                (method, path) if method == update && path.starts_with(item) => {
+                    comments[path[item.len()..].parse::<usize>().unwrap()]["body"] = body();
+                    ok("{}")
+                }
+                _ => status(404, "{}"),
+            }
+        });
+        let events = tree(&[
+            ("pull", r#"{"pull_request": {"number": 7}}"#),
+            ("push", "{}"),
+        ]);
+        Service {
+            server,
+            comments,
+            events,
+            is_gitlab,
+        }
+    }
+
+    pub fn environment(&self) -> Vec<(&'static str, String)> {
+        let api = self.server.http("/api");
+        vec![
+            (
+                "CI_API_V4_URL",
+                if self.is_gitlab {
+                    api.clone()
+                } else {
+                    String::new()
+                },
+            ),
+            ("CI_MERGE_REQUEST_PROJECT_ID", "3".into()),
+            ("CI_MERGE_REQUEST_IID", "7".into()),
+            ("GITHUB_API_URL", api),
+            ("GITHUB_REPOSITORY", "o/r".into()),
+            (
+                "GITHUB_EVENT_PATH",
+                self.events.path().join("pull").display().to_string(),
+            ),
+            ("FLUXLINT_TOKEN", TOKEN.into()),
+        ]
+    }
+
+    pub fn bodies(&self) -> Vec<String> {
+        let comments = self.comments.lock().unwrap();
+        comments
+            .iter()
+            .map(|comment| comment["body"].as_str().unwrap().into())
+            .collect()
+    }
+
+    fn comment(&self, report: &str) -> Command {
+        let path = self.events.path().join("report.md");
+        std::fs::write(&path, report).unwrap();
+        fluxlint(&["comment"]).arg(path).envs(self.environment())
+    }
+}
+
+#[test]
+fn updates_only_its_own_comment_on_any_page() {
+    for (is_gitlab, author) in [(false, "user"), (true, "author")] {
+        let service = Service::start(is_gitlab);
+        let others =
+            (0..200).map(|id| json!({"id": id, "body": MARKER, author: {"id": 2, "type": "User"}}));
+        service.comments.lock().unwrap().extend(others);
+        service
+            .comment("first")
+            .assert()
+            .success()
+            .stderr_eq("created the comment\n");
+        service
+            .comment("other")
+            .args(["--id", "a-->"])
+            .assert()
+            .success();
+        service
+            .comment("second\n/merge")
+            .assert()
+            .success()
+            .stderr_eq("updated the comment\n");
+        let bodies = service.bodies();
+        assert!(bodies[..200].iter().all(|body| body == MARKER));
+        assert_eq!(
+            bodies[200..],
+            [
+                format!("{MARKER}\nsecond\n /merge\n\n"),
+                "<!-- fluxlint comment a%2D%2D%3E -->\nother\n\n".into()
+            ]
+        );
+    }
+}
+
+#[test]
+fn shortens_a_long_report_between_blocks() {
+    let service = Service::start(false);
+    let code = "```\n</details>\n\n".repeat(100);
+    let block = format!("<details><summary>x</summary>\n\n````\n{code}````\n\n</details>\n\n");
+    service.comment(&block.repeat(100)).assert().success();
+    let body = service.bodies().remove(0);
+    assert!((60_000..65_536).contains(&body.len()));
+    assert!(
+        body.replace(&block, "")
+            .starts_with(&format!("{MARKER}\n**The rest is omitted**"))
+    );
+}
+
+#[test]
+fn posts_nothing_for_a_push() {
+    for is_gitlab in [false, true] {
+        let service = Service::start(is_gitlab);
+        let push = service.events.path().join("push");
+        service
+            .comment("x")
+            .env("GITHUB_EVENT_PATH", push)
+            .env("CI_MERGE_REQUEST_IID", "")
+            .assert()
+            .success();
+        assert!(service.server.requests().is_empty());
+    }
+}
+
+#[test]
+fn a_rejected_token_names_the_permission() {
+    let service = Service::start(false);
+    let output = service
+        .comment("x")
+        .env("FLUXLINT_TOKEN", "expired-token")
+        .output()
+        .unwrap();
+    let error = String::from_utf8(output.stderr).unwrap();
+    assert_eq!(output.status.code(), Some(2));
+    assert!(
+        error.contains("401") && error.contains("pull-requests: write"),
+        "{error}"
+    );
+    assert!(!error.contains("expired-token"));
+}
