@@ -32,19 +32,19 @@ pub(crate) fn served() -> Delay {
 fn definitions(component: &Component) -> bool {
     component.objects().iter().any(|object| {
         let identity = &object.identity;
-        apply_policy(object).applied
-            && match (identity.group.as_str(), identity.kind.as_str()) {
-                ("", "Namespace") | ("rbac.authorization.k8s.io", "ClusterRole") => true,
-                _ => Crd::read(&object.node).is_some(),
-            }
+        let is_definition = match (identity.group.as_str(), identity.kind.as_str()) {
+            ("", "Namespace") | ("rbac.authorization.k8s.io", "ClusterRole") => true,
+            _ => Crd::read(&object.node).is_some(),
+        };
+        is_definition && apply_policy(object).applied
     })
 }
 
 fn has_classes(component: &Component) -> bool {
     let objects = component.objects().iter();
     objects
-        .filter(|object| apply_policy(object).applied)
-        .any(|object| object.identity.kind.ends_with("Class"))
+        .filter(|object| object.identity.kind.ends_with("Class"))
+        .any(|object| apply_policy(object).applied)
 }
 
 /// Whether a component has an object of one of the comma-separated `group/Kind` pairs.

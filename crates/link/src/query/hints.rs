@@ -97,6 +97,15 @@ impl Reader<'_, '_> {
 
     fn object(&mut self, object: &Object) {
         self.namespace = object.identity.namespace.clone();
+        // The schemas of a CRD are large and refer to no objects.
+        if object.identity.kind == "CustomResourceDefinition" {
+            for path in [&["metadata"][..], &["spec", "conversion"]] {
+                if let Some(node) = object.node.path(path) {
+                    self.fields(node, MAX_DEPTH);
+                }
+            }
+            return;
+        }
         for entry in object.node.entries() {
             if entry.key.as_str() != Some("status") {
                 self.field(
