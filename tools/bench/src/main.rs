@@ -1,5 +1,6 @@
 //! `cargo xtask bench`: benchmarks against established programs and libraries.
 
+mod base;
 mod check;
 mod flate;
 mod helm;
@@ -17,9 +18,10 @@ fn main() -> std::process::ExitCode {
 /// Runs the benchmark that the first argument names, by default `check`.
 fn command(mut args: Args) -> Result<(), String> {
     match args
-        .word(&["check", "helm", "kustomize", "sources"])
+        .word(&["base", "check", "helm", "kustomize", "sources"])
         .as_deref()
     {
+        Some("base") => base::command(args),
         Some("kustomize") => kustomize::command(args),
         Some("sources") => sources::command(args),
         Some("helm") => helm::command(args),

@@ -86,6 +86,16 @@ impl Repository {
     /// Returns a `fluxlint check --offline --format json` command for all entrypoints, with an
     /// empty cache.
     pub fn check(&self, program: &Path, remote_sources: RemoteSources) -> Result<Command, String> {
+        self.check_in(&self.unpack()?, program, remote_sources)
+    }
+
+    /// Like [`Repository::check`], for a copy of the tree in `root`.
+    pub fn check_in(
+        &self,
+        root: &Path,
+        program: &Path,
+        remote_sources: RemoteSources,
+    ) -> Result<Command, String> {
         let dir = paths::target().join("corpus-check");
         let name = self.name.replace('/', "__");
         let mut command = Command::new(program);
@@ -93,7 +103,7 @@ impl Repository {
             .args(["check", "--offline", "--format", "json", "--cache-dir"])
             .arg(dir.join("no-cache"))
             .arg("--repo")
-            .arg(self.unpack()?);
+            .arg(root);
         if remote_sources == RemoteSources::Mirror {
             let mirror = paths::shared()?.join("corpus/mirror");
             let mirror = mirror.canonicalize().map_err(|e| e.to_string())?;
