@@ -43,17 +43,22 @@ impl Snapshot {
     ///
     /// Every component that fails to build has an error, unless the user has suppressed it.
     pub fn analyse(&self, options: &AnalysisOptions) -> Analysis {
-        self.analyse_after(&[], options)
+        self.analyse_after(self.graphs_for(options), &[], options)
+    }
+
+    pub(crate) fn graphs_for(&self, options: &AnalysisOptions) -> Vec<DependencyGraph> {
+        let today = options.today.unwrap_or_else(today);
+        self.graphs_on(options.observations.durations(), today)
     }
 
     /// Also runs the transition rules on each entrypoint that has an entry in `bases`.
     pub(crate) fn analyse_after(
         &self,
+        graphs: Vec<DependencyGraph>,
         bases: &[Option<Base<'_>>],
         options: &AnalysisOptions,
     ) -> Analysis {
         let today = options.today.unwrap_or_else(today);
-        let graphs = self.graphs_on(options.observations.durations(), today);
         let (results, used): (Vec<_>, Vec<_>) = pool::install(|| {
             graphs
                 .par_iter()

@@ -33,10 +33,15 @@ impl Project {
         base: &Project,
         options: &RenderOptions<'_>,
     ) -> Result<Comparison, Error> {
-        let head = self.render(options)?;
         let mut options = options.clone();
+        options.cache.get_or_insert_default();
+        let head = self.render(&options)?;
         let base = base.as_base_of(self, &mut options.entrypoints);
-        Ok(Comparison::new(base.render(&options)?, head))
+        let base = base.render(&options)?;
+        if let Some(cache) = options.cache {
+            cache.drop_in_background();
+        }
+        Ok(Comparison::new(base, head))
     }
 }
 
@@ -101,11 +106,17 @@ impl Comparison {
     /// Analyses the head and the transition, and sets the [`Status`] of every finding.
     /// Existing findings do not fail the analysis.
     pub fn analyse(&self, options: &AnalysisOptions) -> Analysis {
-        let before = self.base.analyse(options);
+        // Linking one entrypoint is sequential, so the two revisions overlap.
+        let (before, graphs) = pool::install(|| {
+            rayon::join(
+                || self.base.analyse(options),
+                || self.head.graphs_for(options),
+            )
+        });
         let bases: Vec<_> = (self.transitions.iter())
             .map(|(index, transition)| Some((before.graphs().get((*index)?)?, transition)))
             .collect();
-        let mut analysis = self.head.analyse_after(&bases, options);
+        let mut analysis = self.head.analyse_after(graphs, &bases, options);
         let source_map = self.head.source_map();
         for (result, (index, _)) in analysis.results.iter_mut().zip(&self.transitions) {
             let old = index.map_or(&[][..], |index| &before.results()[index].findings);

@@ -26,6 +26,7 @@
 //! ```
 
 mod analysis;
+mod cache;
 mod changes;
 mod comparison;
 mod config_file;
@@ -48,6 +49,7 @@ mod snapshot;
 mod validation;
 
 pub use analysis::{Analysis, AnalysisOptions};
+pub use cache::RenderCache;
 pub use comparison::Comparison;
 pub use error::Error;
 pub use graph::DependencyGraph;

@@ -86,6 +86,7 @@ impl Project {
             true,
             statistics,
             notices,
+            Arc::default(),
         ))
     }
 }

@@ -6,7 +6,9 @@ use flux::{Mirror, Progress, Settings};
 use supply::{LookupLog, Network, Recording, Rewriting};
 use vfs::GitRepository;
 
-use crate::{Error, NetworkOptions, Project, Snapshot, network, pool, schemas, settings};
+use crate::{
+    Error, NetworkOptions, Project, RenderCache, Snapshot, network, pool, schemas, settings,
+};
 
 /// A callback for rendering progress. It is called from several threads.
 pub type RenderObserver<'a> = &'a (dyn Fn(Progress<'_>) + Sync);
@@ -29,6 +31,8 @@ pub struct RenderOptions<'a> {
     pub lookup_log: Option<Arc<LookupLog>>,
     /// Compares or replaces the native renderers.
     pub hook: Option<Arc<dyn flux::Engine>>,
+    /// Shares builds with other calls. Without it, they are only reused within one call.
+    pub cache: Option<RenderCache>,
     /// Receives rendering progress.
     pub progress: Option<RenderObserver<'a>>,
 }
@@ -82,16 +86,20 @@ impl Project {
         let source_map = self.new_source_map()?;
         let progress = options.progress.unwrap_or(&|_| {});
         let args = self.config().controllers.effective_args();
+        let cache = options.cache.clone().unwrap_or_default();
         let mut repository = pool::install(|| {
-            flux::render_with_args(
+            flux::render_cached(
                 self.tree().clone(),
                 source_map,
                 &settings,
                 args,
                 &selection.directories,
+                cache.builds(),
                 progress,
             )
         });
+        let validation_cache = cache.validation.clone();
+        cache.drop_in_background();
         if repository.worlds.is_empty() && !self.is_base {
             return Err(no_entrypoint(self));
         }
@@ -108,6 +116,7 @@ impl Project {
             settings.partial,
             statistics,
             notices,
+            validation_cache,
         ))
     }
 }

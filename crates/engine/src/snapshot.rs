@@ -6,6 +6,7 @@ use config::Config;
 use lint::{Notice, Redactor};
 use model::{RenderedEntrypoint, Repository};
 use source::Statistics;
+use validation::ValidationCache;
 use yaml::{SourceMap, Span};
 
 /// A rendered project with its configuration and source map. Immutable and cheap to clone.
@@ -21,6 +22,7 @@ struct Contents {
     fetch_statistics: Option<Statistics>,
     notices: Vec<Notice>,
     redactor: Arc<Redactor>,
+    validation_cache: Arc<ValidationCache>,
 }
 
 impl Snapshot {
@@ -30,6 +32,7 @@ impl Snapshot {
         is_partial: bool,
         fetch_statistics: Option<Statistics>,
         notices: Vec<Notice>,
+        validation_cache: Arc<ValidationCache>,
     ) -> Self {
         let redactor = Arc::new(crate::pool::install(|| Redactor::new(&repository, &config)));
         Snapshot(Arc::new(Contents {
@@ -39,6 +42,7 @@ impl Snapshot {
             fetch_statistics,
             notices,
             redactor,
+            validation_cache,
         }))
     }
 
@@ -80,6 +84,10 @@ impl Snapshot {
     /// Returns the notices about inputs that could not be loaded.
     pub(crate) fn notices(&self) -> &[Notice] {
         &self.0.notices
+    }
+
+    pub(crate) fn validation_cache(&self) -> &ValidationCache {
+        &self.0.validation_cache
     }
 
     /// Formats a span as `file:line:column`.

@@ -8,7 +8,12 @@ use crate::Snapshot;
 
 pub(crate) fn run(snapshot: &Snapshot, entrypoint: &RenderedEntrypoint, today: Date) -> Validation {
     let config = snapshot.config();
-    let mut validation = Validation::run_with_kyverno(entrypoint, config, &crate::kyverno::run);
+    let mut validation = Validation::run_cached(
+        entrypoint,
+        config,
+        &crate::kyverno::run,
+        snapshot.validation_cache(),
+    );
     lint::unblock_suppressed(
         &mut validation,
         entrypoint,

@@ -11,6 +11,7 @@ mod apis;
 mod artifact_generator;
 pub mod build;
 mod build_inputs;
+mod cache;
 mod chart;
 mod compat;
 mod compose;
@@ -29,6 +30,7 @@ mod ignored_input;
 mod in_cluster;
 mod instance;
 mod layout;
+mod memo;
 mod mirror;
 mod provisioning;
 mod resource_set;
@@ -44,6 +46,7 @@ mod version_range;
 mod walk;
 mod workspace;
 
+pub use cache::BuildCache;
 #[allow(deprecated)]
 pub use compat::{Absence, Asked, Grounds, HeldSecret, Introduction, Name, Provided};
 pub use engine::{ChartRender, ComposedRelease, Engine, KustomizeBuild};
@@ -59,4 +62,4 @@ pub use substitute::{ProvidedVariables, Variable};
 pub use version_range::{
     select_artifact_tag as artifact_tag, select_chart_version as chart_version,
 };
-pub use walk::{render, render_with_args};
+pub use walk::{render, render_cached, render_with_args};

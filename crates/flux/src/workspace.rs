@@ -11,7 +11,9 @@ use rustc_hash::FxHashMap;
 use vfs::{Backend, DirEntry, Error, Filtered, Kind, Subtree, Tree};
 use yaml::SourceMap;
 
-use crate::chart::{self, ChartRequest, LoadError, LoadedChart};
+use crate::cache::{BuildCache, CachedBuilder};
+use crate::chart::{self, ChartCache, ChartRequest, LoadError, LoadedChart};
+use crate::memo::lock;
 use crate::mirror::url::canonical_url;
 use crate::mirror::{BucketAddress, Checkout, Mirror, SourceRequest, lookup_failure};
 use crate::source::definition::{FileFilter, IgnoreRules};
@@ -75,6 +77,9 @@ pub(crate) struct Workspace<'a> {
     pub settings: &'a Settings,
     pub source_map: Arc<SourceMap>,
     pub controller_args: config::ControllerArgs,
+    /// Set if builds are reused.
+    pub cached: Option<CachedBuilder<'a>>,
+    chart_cache: Arc<ChartCache>,
     repository: Tree,
     artifacts: Mutex<Artifacts>,
     charts: Mutex<Charts>,
@@ -89,6 +94,8 @@ impl<'a> Workspace<'a> {
             settings,
             source_map,
             controller_args: config::ControllerArgs::default(),
+            cached: None,
+            chart_cache: Arc::default(),
             repository,
             artifacts: Mutex::default(),
             charts: Mutex::default(),
@@ -98,15 +105,26 @@ impl<'a> Workspace<'a> {
         }
     }
 
+    /// Reuses the builds and charts of `cache`. This replaces the source map, so it must precede
+    /// all other use.
+    pub fn use_cache(&mut self, cache: &'a BuildCache) {
+        let builder = CachedBuilder::new(cache, self.settings, &self.source_map);
+        self.source_map = builder.source_map.clone();
+        self.chart_cache = cache.charts.clone();
+        // A render hook must see every build.
+        self.cached = self.settings.engine.is_none().then_some(builder);
+    }
+
     /// Frees the caches on a background thread, because they are large.
     pub fn drop_in_background(self) {
         let Workspace {
             artifacts,
             charts,
+            chart_cache,
             overrides,
             ..
         } = self;
-        rayon::spawn(move || drop((artifacts, charts, overrides)));
+        rayon::spawn(move || drop((artifacts, charts, chart_cache, overrides)));
     }
 
     /// Returns the repository as an artifact without `spec.ignore`.
@@ -238,7 +256,7 @@ impl<'a> Workspace<'a> {
             .entry(request.clone())
             .or_default()
             .clone();
-        slot.get_or_init(|| chart::load(self.settings, request).map(Arc::new))
+        slot.get_or_init(|| chart::load(self.settings, &self.chart_cache, request))
             .clone()
     }
 
@@ -278,14 +296,6 @@ impl<'a> Workspace<'a> {
             .repo_urls
             .iter()
             .any(|known| canonical_url(known) == url)
-    }
-}
-
-/// Locks a mutex, ignoring poisoning: a panic cannot leave these maps inconsistent.
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    match mutex.lock() {
-        Ok(guard) => guard,
-        Err(poisoned) => poisoned.into_inner(),
     }
 }
 

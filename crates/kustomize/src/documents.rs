@@ -31,6 +31,8 @@ pub struct Documents {
     files: [Shard<EcoString, File>; SHARDS],
     inline: [Shard<(Span, EcoString), Inline>; SHARDS],
     remotes: Shard<(EcoString, EcoString), RemoteTree>,
+    /// The cache that parses on behalf of a [view](Documents::view).
+    parent: Option<Arc<Documents>>,
 }
 
 /// The lazily computed forms of a file.
@@ -68,7 +70,24 @@ impl Documents {
             files: Default::default(),
             inline: Default::default(),
             remotes: Mutex::default(),
+            parent: None,
         }
+    }
+
+    /// Creates a view that shares the parsed files of this cache, but reads each file through
+    /// `tree` and adds it to `sources`, so that the caller can record what one build uses.
+    ///
+    /// `tree` must have the same contents, and `sources` the same [`yaml::FilePool`].
+    pub fn view(self: &Arc<Self>, tree: Tree, sources: Arc<SourceMap>) -> Self {
+        Documents {
+            parent: Some(self.clone()),
+            ..Documents::with_prefix(tree, sources, &self.prefix)
+        }
+    }
+
+    /// Whether a build has requested a remote repository. A view does not record their files.
+    pub fn has_remote_bases(&self) -> bool {
+        !lock(&self.remotes).is_empty()
     }
 
     /// The tree.
@@ -125,7 +144,10 @@ impl Documents {
         let file = self.file(path);
         let parse = || {
             let (id, text) = file.text(self)?;
-            syntax::objects(&text, id).map(Arc::from)
+            match &self.parent {
+                Some(parent) => parent.objects(path),
+                None => syntax::objects(&text, id).map(Arc::from),
+            }
         };
         file.objects.get_or_init(parse).clone()
     }
@@ -135,6 +157,9 @@ impl Documents {
         let file = self.file(path);
         let parse = || {
             let (id, text) = file.text(self)?;
+            if let Some(parent) = &self.parent {
+                return parent.kustomization(path);
+            }
             let node = syntax::json(&text, id)
                 .map_err(|e| e.during("invalid Kustomization").of(Cause::Kustomization))?;
             Kustomization::decode(&node).map(Arc::new)
@@ -159,7 +184,11 @@ impl Documents {
         }
         let key = (span, text.clone());
         let inline = look_up(shard(&self.inline, &key), &key, Inline::default);
-        let parse = || syntax::objects(text, inline.id(self, text, span)).map(Arc::from);
+        let id = inline.id(self, text, span);
+        let parse = || match &self.parent {
+            Some(parent) => parent.inline_objects(text, span),
+            None => syntax::objects(text, id).map(Arc::from),
+        };
         inline.objects.get_or_init(parse).clone()
     }
 
@@ -173,6 +202,9 @@ impl Documents {
         let key = (url.clone(), reference.clone());
         let entry = look_up(&self.remotes, &key, RemoteTree::default);
         let fetch = || {
+            if let Some(parent) = &self.parent {
+                return parent.remote(remote, url, reference);
+            }
             let tree = remote.repository(url, reference)?;
             let prefix = ecow::eco_format!("{url}@{reference}/");
             let documents = Documents::with_prefix(tree, self.sources.clone(), &prefix);

@@ -1,5 +1,7 @@
 //! Builds a transition from two renderings.
 
+use std::sync::Arc;
+
 use ecow::EcoString;
 use model::{Component, RenderedEntrypoint, State};
 use rustc_hash::FxHashSet;
@@ -107,7 +109,8 @@ fn pair(base: &Item<'_>, head: &Item<'_>, moved: Option<Fate>) -> Pair {
     Pair {
         base: base.id,
         head: head.id,
-        is_changed: base.object.node != head.object.node,
+        is_changed: !Arc::ptr_eq(&base.object.node, &head.object.node)
+            && base.object.node != head.object.node,
         moved,
     }
 }

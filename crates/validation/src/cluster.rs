@@ -12,7 +12,7 @@ use schema::{FluxRelease, Schema};
 use yaml::Text;
 
 use crate::definitions::Definitions;
-use crate::{Applied, applier};
+use crate::{Applied, ValidationCache, applier};
 
 /// A target cluster with its objects and schemas.
 pub struct Cluster<'a> {
@@ -29,6 +29,7 @@ pub struct Cluster<'a> {
     /// The objects that are sent to its API server.
     pub objects: Vec<Applied<'a>>,
     pub(crate) definitions: Definitions<'a>,
+    pub(crate) cache: Option<&'a ValidationCache>,
     schemas: FxHashMap<[Text; 3], Vec<Schema>>,
     mutators: Vec<&'a Object>,
 }
@@ -92,6 +93,7 @@ impl<'a> Cluster<'a> {
             flux: FluxRelease(entrypoint.versions.flux),
             objects,
             definitions,
+            cache: None,
             schemas,
             mutators,
         }

@@ -6,6 +6,7 @@
 
 mod admit;
 mod applier;
+mod cache;
 mod cluster;
 mod community;
 mod conflicts;
@@ -24,6 +25,7 @@ mod update;
 pub use admission::kyverno::Invocation as KyvernoInvocation;
 pub use admit::kyverno::KyvernoRunner;
 pub use applier::Applied;
+pub use cache::ValidationCache;
 pub use cluster::{Cluster, clusters};
 pub use community::{MissingSchema, missing_schemas};
 pub use diagnostic::{Blocks, Diagnostic, RuleId};

@@ -30,8 +30,17 @@ pub(crate) fn check(cluster: &Cluster<'_>) -> Vec<Diagnostic> {
 }
 
 fn check_object(cluster: &Cluster<'_>, applied: &Applied<'_>) -> Vec<Diagnostic> {
+    if cluster
+        .cache
+        .is_some_and(|cache| cache.is_valid(cluster, applied))
+    {
+        return Vec::new();
+    }
     let mut by_schema = validate(cluster, applied, &applied.node, applied.apply);
     if by_schema.iter().all(Vec::is_empty) {
+        if let Some(cache) = cluster.cache {
+            cache.record_valid(cluster, applied);
+        }
         return Vec::new();
     }
     let node = traceable(applied);

@@ -4,7 +4,7 @@ use config::Config;
 use model::RenderedEntrypoint;
 use rayon::prelude::*;
 
-use crate::{Cluster, Diagnostic, KyvernoRunner, clusters, secrets};
+use crate::{Cluster, Diagnostic, KyvernoRunner, ValidationCache, clusters, secrets};
 
 const PASSES: &[fn(&Cluster<'_>) -> Vec<Diagnostic>] = &[
     crate::inputs::check,
@@ -38,8 +38,20 @@ impl Validation {
         config: &Config,
         kyverno: KyvernoRunner<'_>,
     ) -> Self {
+        Self::run_cached(entrypoint, config, kyverno, &ValidationCache::default())
+    }
+
+    /// Like [`Validation::run_with_kyverno`], and skips the schemas of objects that `cache`
+    /// records as valid.
+    pub fn run_cached(
+        entrypoint: &RenderedEntrypoint,
+        config: &Config,
+        kyverno: KyvernoRunner<'_>,
+        cache: &ValidationCache,
+    ) -> Self {
         let mut validation = Validation::default();
-        for cluster in clusters(entrypoint, config) {
+        for mut cluster in clusters(entrypoint, config) {
+            cluster.cache = Some(cache);
             let mut found: Vec<_> = PASSES
                 .par_iter()
                 .flat_map_iter(|pass| pass(&cluster))

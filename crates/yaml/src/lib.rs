@@ -26,6 +26,7 @@ mod error;
 mod events;
 mod expand;
 mod fast_path;
+mod file_pool;
 mod json_read;
 mod limits;
 mod node;
@@ -46,6 +47,7 @@ pub use documents::{
 pub use error::{Error, ErrorKind};
 pub use events::{Event, events};
 pub use fast_path::{is_string_in_both_dialects, parse_unambiguous};
+pub use file_pool::FilePool;
 pub use json_read::from_json;
 pub use limits::Limits;
 pub use node::{Entry, Mapping, Node, Style, Tag, Tagging, Text, Value};

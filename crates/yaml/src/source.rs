@@ -1,8 +1,11 @@
 //! Source files, spans and locations.
 
-use std::sync::{Arc, OnceLock, RwLock};
+use std::collections::BTreeSet;
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError, RwLock};
 
 use ecow::EcoString;
+
+use crate::FilePool;
 
 /// Identifies a file in a [`SourceMap`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
@@ -56,7 +59,7 @@ impl Span {
 }
 
 /// The origin of a virtual file.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Origin {
     /// The content of a block scalar: line *n* of the text is line
     /// *n* + 1 of the scalar's span.
@@ -136,12 +139,49 @@ pub struct Location {
 #[derive(Debug, Default)]
 pub struct SourceMap {
     files: RwLock<Vec<Arc<SourceFile>>>,
+    pool: Option<Arc<FilePool>>,
+    /// The files of the pool that were added to this map.
+    pooled: Mutex<BTreeSet<FileId>>,
 }
 
 impl SourceMap {
     /// Creates an empty source map.
     pub fn new() -> Arc<Self> {
         Arc::new(Self::default())
+    }
+
+    /// Creates a map that starts with the unpooled files of this one, and adds further files to
+    /// `pool`. A span in a pooled file is valid in every map of that pool.
+    pub fn with_pool(&self, pool: &Arc<FilePool>) -> Arc<Self> {
+        Arc::new(SourceMap {
+            files: RwLock::new(self.unpooled()),
+            pool: Some(pool.clone()),
+            pooled: Mutex::default(),
+        })
+    }
+
+    /// Adds the pooled files of another map of the same pool.
+    pub fn include(&self, other: &SourceMap) {
+        let ids = other.pooled().clone();
+        self.pooled().extend(ids);
+    }
+
+    /// Returns the files that were added to this map, in the order of their IDs.
+    pub fn files(&self) -> Vec<Arc<SourceFile>> {
+        let mut files = self.unpooled();
+        files.extend(self.pooled().iter().filter_map(|id| self.get(*id)));
+        files
+    }
+
+    fn unpooled(&self) -> Vec<Arc<SourceFile>> {
+        self.files
+            .read()
+            .unwrap_or_else(PoisonError::into_inner)
+            .clone()
+    }
+
+    fn pooled(&self) -> MutexGuard<'_, BTreeSet<FileId>> {
+        self.pooled.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Adds a real file.
@@ -166,6 +206,11 @@ impl SourceMap {
             origin,
             lines: OnceLock::new(),
         });
+        if let Some(pool) = &self.pool {
+            let id = pool.intern(file);
+            self.pooled().insert(id);
+            return id;
+        }
         let mut files = match self.files.write() {
             Ok(files) => files,
             Err(poisoned) => poisoned.into_inner(),
@@ -177,6 +222,9 @@ impl SourceMap {
 
     /// Returns the file with this ID.
     pub fn get(&self, id: FileId) -> Option<Arc<SourceFile>> {
+        if let Some(file) = self.pool.as_ref().and_then(|pool| pool.get(id)) {
+            return Some(file);
+        }
         let files = match self.files.read() {
             Ok(files) => files,
             Err(poisoned) => poisoned.into_inner(),

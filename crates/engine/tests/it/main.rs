@@ -2,6 +2,7 @@
 
 #![cfg(test)]
 
+mod cache;
 mod resource_sets;
 
 use engine::{Analysis, AnalysisOptions, OpenOptions, Project, RenderOptions, Snapshot};

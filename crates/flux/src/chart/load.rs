@@ -17,14 +17,24 @@ use super::{
 use crate::Settings;
 use crate::chart::data;
 use crate::chart::used_values::UsedValues;
+use crate::memo::{Digest, Memo};
 use crate::mirror::{
     Certainty, ChartContent, ChartDirectory, SourceRequest, lookup_failure, select_tag,
 };
 use crate::version_range::{TagSelector, is_exact, select_chart_version, select_registry_version};
 
+/// Charts by their content. Versions and tags are resolved again in each render.
+#[derive(Default)]
+pub(crate) struct ChartCache {
+    archives: Memo<Option<Result<Chart, LoadError>>>,
+    loaded: Memo<Option<Arc<LoadedChart>>>,
+}
+
 /// A loaded chart, shared between releases.
 pub(crate) struct LoadedChart {
     pub package: Package,
+    /// The digest of the content.
+    pub digest: Digest,
     /// The chart name.
     pub name: EcoString,
     /// The chart version, including build metadata added by Flux.
@@ -94,8 +104,12 @@ pub(crate) enum LoadError {
 }
 
 /// Loads a chart.
-pub(crate) fn load(settings: &Settings, request: &ChartRequest) -> Result<LoadedChart, LoadError> {
-    let mut found = find(settings, &request.location)?;
+pub(crate) fn load(
+    settings: &Settings,
+    cache: &ChartCache,
+    request: &ChartRequest,
+) -> Result<Arc<LoadedChart>, LoadError> {
+    let mut found = find(settings, cache, &request.location)?;
     if let Some(merged) = default_values(&found, request)? {
         found.chart.values = merged;
     }
@@ -115,14 +129,18 @@ pub(crate) fn load(settings: &Settings, request: &ChartRequest) -> Result<Loaded
         let version = version.to_string();
         found.chart.metadata.set("Version", Data::text(&version));
     }
-    Ok(LoadedChart {
-        name: found.chart.name().into(),
-        version: found.chart.metadata.text_at("Version").into(),
-        lists_apis: lists_apis(&found.chart),
-        crds: Mutex::default(),
-        used_values: OnceLock::new(),
-        package: Package::new(found.chart),
-    })
+    let digest = super::digest::of_chart(&found.chart, found.archive);
+    Ok(cache.loaded.get_or_init(digest, || {
+        Arc::new(LoadedChart {
+            digest,
+            name: found.chart.name().into(),
+            version: found.chart.metadata.text_at("Version").into(),
+            lists_apis: lists_apis(&found.chart),
+            crds: Mutex::default(),
+            used_values: OnceLock::new(),
+            package: Package::new(found.chart),
+        })
+    }))
 }
 
 /// A chart and its origin.
@@ -132,14 +150,26 @@ struct LocatedChart {
     files: Option<Tree>,
     /// The tag, if the chart is an OCI artifact.
     tag: Option<EcoString>,
+    /// The digest of the archive, if the chart was read from one.
+    archive: Option<Digest>,
 }
 
-fn find(settings: &Settings, location: &ChartLocation) -> Result<LocatedChart, LoadError> {
-    let plain = |chart| LocatedChart {
-        chart,
-        files: None,
-        tag: None,
-    };
+impl From<Chart> for LocatedChart {
+    fn from(chart: Chart) -> Self {
+        LocatedChart {
+            chart,
+            files: None,
+            tag: None,
+            archive: None,
+        }
+    }
+}
+
+fn find(
+    settings: &Settings,
+    cache: &ChartCache,
+    location: &ChartLocation,
+) -> Result<LocatedChart, LoadError> {
     match location {
         ChartLocation::Repository {
             url,
@@ -147,7 +177,7 @@ fn find(settings: &Settings, location: &ChartLocation) -> Result<LocatedChart, L
             version,
         } => {
             let (content, _) = from_repository(settings, url, chart, version)?;
-            Ok(plain(read(&content)?))
+            read(cache, &content)
         }
         ChartLocation::Override {
             tree,
@@ -165,11 +195,11 @@ fn find(settings: &Settings, location: &ChartLocation) -> Result<LocatedChart, L
                     "the override directory for its source does not contain chart {chart} {version}"
                 ))
             })?;
-            Ok(plain(read(&content)?))
+            read(cache, &content)
         }
-        ChartLocation::Artifact { url, revision } => artifact(settings, url, revision),
-        ChartLocation::Files { files, path } => from_path(settings, files.tree(), path),
-        ChartLocation::Single(files) => Ok(plain(single_chart(files.tree())?)),
+        ChartLocation::Artifact { url, revision } => artifact(settings, cache, url, revision),
+        ChartLocation::Files { files, path } => from_path(settings, cache, files.tree(), path),
+        ChartLocation::Single(files) => single_chart(files.tree()).map(Into::into),
     }
 }
 
@@ -234,9 +264,19 @@ fn lookup_error(settings: &Settings, request: &SourceRequest<'_>) -> LoadError {
     ))
 }
 
-fn read(content: &ChartContent) -> Result<Chart, LoadError> {
-    read_content(content)
-        .map_err(|error| LoadError::Rejected(eco_format!("Could not load chart: {error}")))
+fn read(cache: &ChartCache, content: &ChartContent) -> Result<LocatedChart, LoadError> {
+    let parse = || {
+        read_content(content)
+            .map_err(|error| LoadError::Rejected(eco_format!("Could not load chart: {error}")))
+    };
+    let ChartContent::Archive(bytes) = content else {
+        return parse().map(Into::into);
+    };
+    let digest = Digest::of(bytes);
+    Ok(LocatedChart {
+        archive: Some(digest),
+        ..cache.archives.get_or_init(digest, parse)?.into()
+    })
 }
 
 pub(super) fn read_content(content: &ChartContent) -> Result<Chart, EcoString> {
@@ -249,6 +289,7 @@ pub(super) fn read_content(content: &ChartContent) -> Result<Chart, EcoString> {
 
 fn artifact(
     settings: &Settings,
+    cache: &ChartCache,
     url: &str,
     revision: &Revision,
 ) -> Result<LocatedChart, LoadError> {
@@ -270,33 +311,33 @@ fn artifact(
     let chart = references
         .into_iter()
         .flatten()
-        .find_map(|reference| from_layer(settings, url, reference, revision));
+        .find_map(|reference| from_layer(settings, cache, url, reference, revision));
     let Some(chart) = chart else {
         let reference = revision.reference();
         return Err(lookup_error(settings, &revision.request(url, &reference)));
     };
     Ok(LocatedChart {
-        chart: chart?,
-        files: None,
         tag: tag.filter(|_| revision.digest.is_none()),
+        ..chart?
     })
 }
 
 /// Loads the chart from the selected layer, if a mirror has it.
 fn from_layer(
     settings: &Settings,
+    cache: &ChartCache,
     url: &str,
     reference: &str,
     revision: &Revision,
-) -> Option<Result<Chart, LoadError>> {
+) -> Option<Result<LocatedChart, LoadError>> {
     let mut mirrors = settings.mirrors.iter();
     match revision.other_layer() {
         Some(layer) => mirrors
             .find_map(|mirror| mirror.oci_layer(url, reference, layer))
-            .map(|tree| single_chart(&tree)),
+            .map(|tree| single_chart(&tree).map(Into::into)),
         None => mirrors
             .find_map(|mirror| mirror.oci_chart(url, reference))
-            .map(|content| read(&content)),
+            .map(|content| read(cache, &content)),
     }
 }
 
@@ -338,7 +379,12 @@ fn digest_prefix(
 }
 
 /// Loads the chart directory or archive at `path`.
-fn from_path(settings: &Settings, tree: &Tree, path: &str) -> Result<LocatedChart, LoadError> {
+fn from_path(
+    settings: &Settings,
+    cache: &ChartCache,
+    tree: &Tree,
+    path: &str,
+) -> Result<LocatedChart, LoadError> {
     let rejected = |error: EcoString| LoadError::Rejected(error);
     let path = vfs::normalize(path.trim_start_matches('/'))
         .map_err(|error| rejected(eco_format!("chart reference '{path}': {error}")))?;
@@ -346,13 +392,13 @@ fn from_path(settings: &Settings, tree: &Tree, path: &str) -> Result<LocatedChar
         Some(Kind::File) => {
             let bytes = tree.read(&path);
             let bytes = bytes.map_err(|error| rejected(eco_format!("{error}")))?;
-            read(&ChartContent::Archive(bytes))?
+            read(cache, &ChartContent::Archive(bytes))?
         }
         Some(Kind::Directory) => {
             let mut chart = helm::load::directory(tree, &path)
                 .map_err(|error| rejected(eco_format!("Could not load chart: {error}")))?;
             dependencies::add_missing(&mut chart, tree, &path, settings)?;
-            chart
+            chart.into()
         }
         None => {
             return Err(rejected(eco_format!(
@@ -361,9 +407,8 @@ fn from_path(settings: &Settings, tree: &Tree, path: &str) -> Result<LocatedChar
         }
     };
     Ok(LocatedChart {
-        chart,
         files: Some(tree.clone()),
-        tag: None,
+        ..chart
     })
 }
 

@@ -4,6 +4,7 @@
 mod contract;
 pub(crate) mod data;
 mod dependencies;
+mod digest;
 mod load;
 pub(crate) mod used_values;
 
@@ -15,7 +16,7 @@ use kustomize::Documents;
 use vfs::Tree;
 
 pub(crate) use contract::{contract_file, with_contracts};
-pub(crate) use load::{LoadError, LoadedChart, load};
+pub(crate) use load::{ChartCache, LoadError, LoadedChart, load};
 
 use crate::mirror::{Mirror, SourceRequest, prefetch};
 use crate::version_range;

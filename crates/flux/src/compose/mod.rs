@@ -51,6 +51,7 @@ pub(crate) struct Request<'a> {
 }
 
 /// The result of rendering a release.
+#[derive(Clone)]
 pub(crate) struct Release {
     pub outcome: Outcome,
     pub objects: Vec<Arc<Object>>,

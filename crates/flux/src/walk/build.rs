@@ -88,7 +88,12 @@ fn kustomization(workspace: &Workspace<'_>, job: &KustomizationJob<'_>) -> JobRe
         engine: settings.engine.as_deref(),
     };
     let env = BuildEnv { job, settings };
-    let (mut built, mut usage) = build::build_with_usage(&request, &env);
+    let (mut built, mut usage) = match &workspace.cached {
+        Some(cached) => {
+            cached.kustomization(&request, &env, &job.inputs.documents, &job.inputs.values)
+        }
+        None => build::build_with_usage(&request, &env),
+    };
     if let Some(documents) = unfiltered_repository(workspace, job, &built.problems) {
         let unfiltered = build::build(
             &Request {

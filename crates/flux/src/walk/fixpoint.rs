@@ -159,6 +159,7 @@ impl<'a> Walk<'a> {
         sources.register_auth(&values);
         prefetch(&self.slots, &sources);
         let fallbacks = self.source_fallbacks(&sources);
+        let mut refreshed = FxHashSet::default();
         let mut changed = Plans::default();
         for (index, slot) in self
             .slots
@@ -178,7 +179,10 @@ impl<'a> Walk<'a> {
                 Spec::ResourceSet(_) => slot.plan_resource_set(&self.slots),
                 Spec::HelmRelease(spec) => {
                     let before = self.capabilities.get(&slot.target_cluster);
-                    let capabilities = apis.capabilities(&slot.target_cluster, before);
+                    let capabilities = match (refreshed.insert(&slot.target_cluster), before) {
+                        (false, Some(current)) => current.clone(),
+                        _ => apis.capabilities(&slot.target_cluster, before),
+                    };
                     let latest = capabilities.clone();
                     self.capabilities
                         .insert(slot.target_cluster.clone(), latest);

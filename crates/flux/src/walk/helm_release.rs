@@ -78,7 +78,10 @@ pub(crate) fn build(
                     source_map: &workspace.source_map,
                     usage: &usage,
                 };
-                let release = compose::compose(&request);
+                let release = match &workspace.cached {
+                    Some(cached) => cached.release(&request, &inputs.capabilities),
+                    None => compose::compose(&request),
+                };
                 if let Some(engine) = &workspace.settings.engine {
                     notify_hook(engine.as_ref(), &request, &release);
                 }

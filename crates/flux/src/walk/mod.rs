@@ -31,7 +31,7 @@ use crate::entrypoint::discovery::Discovery;
 use crate::provisioning::Provisioning;
 use crate::walk::fixpoint::Walk;
 use crate::workspace::Workspace;
-use crate::{Progress, Settings};
+use crate::{BuildCache, Progress, Settings};
 use crate::{evidence, helmfile, unreached};
 
 /// Renders all components of all entrypoints in a repository.
@@ -67,8 +67,36 @@ pub fn render_with_args(
     directories: &[EcoString],
     progress: &(dyn Fn(Progress<'_>) + Sync),
 ) -> Repository {
-    let mut workspace = Workspace::new(tree.clone(), source_map.clone(), settings);
+    let mut workspace = Workspace::new(tree.clone(), source_map, settings);
     workspace.controller_args = controller_args;
+    render_workspace(tree, workspace, directories, progress)
+}
+
+/// Like [`render_with_args`], and reuses the builds in `cache` whose inputs are unchanged.
+///
+/// The result has a new source map, which starts with the unpooled files of `source_map`.
+pub fn render_cached(
+    tree: Tree,
+    source_map: Arc<SourceMap>,
+    settings: &Settings,
+    controller_args: config::ControllerArgs,
+    directories: &[EcoString],
+    cache: &BuildCache,
+    progress: &(dyn Fn(Progress<'_>) + Sync),
+) -> Repository {
+    let mut workspace = Workspace::new(tree.clone(), source_map, settings);
+    workspace.controller_args = controller_args;
+    workspace.use_cache(cache);
+    render_workspace(tree, workspace, directories, progress)
+}
+
+fn render_workspace(
+    tree: Tree,
+    workspace: Workspace<'_>,
+    directories: &[EcoString],
+    progress: &(dyn Fn(Progress<'_>) + Sync),
+) -> Repository {
+    let (settings, source_map) = (workspace.settings, workspace.source_map.clone());
     // An unreadable tree has no entrypoints.
     let Ok(artifact) = workspace.repository() else {
         return Repository {

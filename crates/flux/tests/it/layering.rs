@@ -19,6 +19,7 @@ const LAYERS: &[&str] = &[
     "build_inputs",
     "helmfile",
     // Rendering.
+    "cache",
     "resource_set",
     "compose",
     "build",
@@ -44,6 +45,7 @@ const LAYERS: &[&str] = &[
     "spec",
     "in_cluster",
     "usage",
+    "memo",
     "lib",
 ];
 

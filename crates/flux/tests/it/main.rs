@@ -8,6 +8,7 @@ mod helm_releases;
 mod layering;
 mod recursion;
 mod resource_sets;
+mod reuse;
 mod sources;
 mod support;
 mod tags;

@@ -11,7 +11,7 @@ use ecow::{EcoString, eco_format};
 use model::{Repository, Spec};
 use rayon::prelude::*;
 use rustc_hash::FxHashSet;
-use yaml::{FileId, SourceFile, SourceMap};
+use yaml::{SourceFile, SourceMap};
 
 use super::mask::{REDACTED, SecretMask, is_manifest};
 use super::origins::{Part, Secrets, is_token, is_word_char, words};
@@ -68,8 +68,7 @@ type Manifest = (Arc<SourceFile>, SecretMask);
 impl Redactor {
     /// Collects the secrets of a rendered repository and its configuration.
     pub fn new(repository: &Repository, config: &Config) -> Self {
-        let files: Vec<_> = (0..u32::MAX)
-            .map_while(|id| repository.texts.get(FileId(id)))
+        let files: Vec<_> = (repository.texts.files().into_iter())
             .filter(|file| file.origin.is_none())
             .collect();
         let manifests: Vec<Manifest> = (files.par_iter())

@@ -1,0 +1,171 @@
+//! Digests of the inputs of a build, including their spans.
+
+use std::mem::discriminant;
+use std::sync::{Arc, Mutex};
+
+use model::ComponentKey;
+use rustc_hash::FxHashMap;
+use yaml::{FileId, Node, Origin, SourceMap, Span, Value};
+
+use super::CachedBuilder;
+use crate::Settings;
+use crate::memo::{Digest, Digester, lock};
+use crate::values::ValuesSource;
+
+impl CachedBuilder<'_> {
+    /// Returns the digest of a Flux object and the ConfigMaps and Secrets that it refers to.
+    pub(super) fn digest(
+        &self,
+        component: &ComponentKey,
+        object: &Node,
+        values: &[ValuesSource],
+    ) -> Digest {
+        let mut key = Key::new(&self.file_digests);
+        key.digester.add(component);
+        key.node(object);
+        for source in values {
+            key.values(source, self.settings);
+        }
+        key.digester.digest()
+    }
+}
+
+/// The digests of the files in a source map, computed on demand.
+pub(super) struct FileDigests {
+    source_map: Arc<SourceMap>,
+    /// The number of files whose ID does not follow from their contents.
+    unpooled: usize,
+    known: Mutex<FxHashMap<FileId, Digest>>,
+}
+
+impl FileDigests {
+    /// `source_map` must have no pooled files yet.
+    pub fn new(source_map: Arc<SourceMap>) -> Self {
+        FileDigests {
+            unpooled: source_map.files().len(),
+            source_map,
+            known: Mutex::default(),
+        }
+    }
+
+    fn get(&self, id: FileId) -> Digest {
+        if let Some(digest) = lock(&self.known).get(&id) {
+            return *digest;
+        }
+        let mut key = Key::new(self);
+        key.digester
+            .add(((id.0 as usize) < self.unpooled).then_some(id));
+        if let Some(file) = self.source_map.get(id) {
+            key.digester.add((&file.name, &file.text));
+            file.origin.iter().for_each(|origin| key.origin(origin));
+        }
+        *lock(&self.known).entry(id).or_insert(key.digester.digest())
+    }
+}
+
+struct Key<'a> {
+    digester: Digester,
+    files: &'a FileDigests,
+    /// The file of the previous span.
+    file: FileId,
+}
+
+impl<'a> Key<'a> {
+    fn new(files: &'a FileDigests) -> Self {
+        Key {
+            digester: Digester::default(),
+            files,
+            file: FileId::NONE,
+        }
+    }
+
+    fn span(&mut self, span: Span) {
+        let file = (span.file != self.file).then(|| self.files.get(span.file));
+        self.digester.add((file, span.start, span.end));
+        self.file = span.file;
+    }
+
+    fn origin(&mut self, origin: &Origin) {
+        self.digester.add(discriminant(origin));
+        match origin {
+            Origin::Block(span) | Origin::Whole(span) => self.span(*span),
+            Origin::Segments(segments) => {
+                for (start, end, span) in segments.iter() {
+                    self.digester.add((start, end));
+                    self.span(*span);
+                }
+            }
+        }
+    }
+
+    fn node(&mut self, node: &Node) {
+        let Node {
+            value,
+            tag,
+            style,
+            tagging,
+            unknown,
+            comments,
+            span,
+        } = node;
+        let comments = (!comments.is_empty()).then(|| {
+            [
+                comments.head(),
+                comments.line(),
+                comments.foot(),
+                comments.above(),
+                comments.below(),
+            ]
+        });
+        self.digester.add((
+            tag,
+            [*style as u8, *tagging as u8],
+            unknown,
+            comments,
+            discriminant(value),
+        ));
+        self.span(*span);
+        match value {
+            Value::Scalar(text) => self.digester.add(text),
+            Value::Sequence(items) => {
+                self.digester.add(items.len());
+                items.iter().for_each(|item| self.node(item));
+            }
+            Value::Mapping(entries) => {
+                self.digester.add(entries.len());
+                for entry in entries {
+                    self.node(&entry.key);
+                    self.node(&entry.value);
+                }
+            }
+        }
+    }
+
+    fn values(&mut self, source: &ValuesSource, settings: &Settings) {
+        self.digester.add(discriminant(source));
+        match source {
+            ValuesSource::Object(object) => {
+                self.digester.add((
+                    &object.identity,
+                    object
+                        .template
+                        .as_ref()
+                        .map(|template| &template.placeholders),
+                ));
+                self.node(&object.node);
+            }
+            ValuesSource::Runtime(object, keys) => {
+                self.digester.add((&object.identity, keys));
+                self.node(&object.node);
+            }
+            ValuesSource::External(index) => {
+                if let Some(external) = settings.substitutions.get(*index) {
+                    self.digester.add(&external.variables);
+                    self.span(external.span);
+                }
+            }
+            ValuesSource::Declared(keys) => self.digester.add(keys),
+            ValuesSource::UnknownName | ValuesSource::Missing => {}
+        }
+    }
+}

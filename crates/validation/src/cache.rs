@@ -1,0 +1,83 @@
+//! Records the objects that have passed their schemas and the API server's rules.
+
+use std::hash::{Hash, Hasher};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use kubeapi::Release;
+use model::ComponentKey;
+use rustc_hash::FxHashSet;
+use schema::Apply;
+use yaml::Node;
+
+use crate::{Applied, Cluster};
+
+/// The valid objects of earlier runs. Invalid objects are always validated again, because their
+/// diagnostics depend on the rest of the cluster.
+#[derive(Default)]
+pub struct ValidationCache(Mutex<FxHashSet<Key>>);
+
+impl ValidationCache {
+    pub(crate) fn is_valid(&self, cluster: &Cluster<'_>, applied: &Applied<'_>) -> bool {
+        let key = Key::new(cluster, applied);
+        self.lock().contains(&key)
+    }
+
+    pub(crate) fn record_valid(&self, cluster: &Cluster<'_>, applied: &Applied<'_>) {
+        let key = Key::new(cluster, applied);
+        self.lock().insert(key);
+    }
+
+    fn lock(&self) -> MutexGuard<'_, FxHashSet<Key>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// Everything that determines the request and its schemas.
+#[derive(PartialEq, Eq, Hash)]
+struct Key {
+    object: SharedNode,
+    crds: Vec<SharedNode>,
+    owner: ComponentKey,
+    apply: Apply,
+    kubernetes: Release,
+    flux: u16,
+    flux_is_guess: bool,
+    standalone: bool,
+}
+
+impl Key {
+    fn new(cluster: &Cluster<'_>, applied: &Applied<'_>) -> Self {
+        let identity = &applied.object.identity;
+        let crds = cluster.definitions.of(&identity.group, &identity.kind);
+        Key {
+            object: SharedNode(applied.object.node.clone()),
+            crds: crds
+                .iter()
+                .map(|crd| SharedNode(crd.object.node.clone()))
+                .collect(),
+            owner: applied.component.key.clone(),
+            apply: applied.apply,
+            kubernetes: cluster.kubernetes,
+            flux: cluster.flux.0,
+            flux_is_guess: cluster.entrypoint.versions.flux_is_guess,
+            standalone: cluster.entrypoint.standalone,
+        }
+    }
+}
+
+/// A node that is compared by address, because reused builds share their nodes.
+struct SharedNode(Arc<Node>);
+
+impl PartialEq for SharedNode {
+    fn eq(&self, other: &Self) -> bool {
+        Arc::ptr_eq(&self.0, &other.0)
+    }
+}
+
+impl Eq for SharedNode {}
+
+impl Hash for SharedNode {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        Arc::as_ptr(&self.0).hash(state);
+    }
+}
