@@ -161,8 +161,8 @@ impl SecretMask {
             }
             if line.is_blank() == is_nested {
                 self.mask_from(number, line.indent);
-            } else if let Some(end) = line.key.find([' ', '=']).filter(|_| is_nested) {
-                // The colon after the key is missing, and the value contains one.
+            } else if let Some(end) = line.key.find(ends_key).filter(|_| is_nested) {
+                // The colon or space after the key is missing, and the value contains one.
                 self.mask_from(number, line.raw.floor_char_boundary(line.indent + end + 1));
             }
         }
@@ -330,6 +330,11 @@ fn block<'l, 'a>(lines: &'l [Line<'a>], at: usize) -> impl Iterator<Item = (usiz
     let indent = lines.get(at).map_or(0, |line| line.indent);
     (lines.iter().enumerate().skip(at))
         .take_while(move |(number, line)| *number == at || line.is_blank() || line.indent > indent)
+}
+
+/// Whether a character may separate a key from its value in a malformed line.
+fn ends_key(character: char) -> bool {
+    character.is_whitespace() || matches!(character, '=' | ':')
 }
 
 fn is_secret_pointer(pointer: &str) -> bool {
