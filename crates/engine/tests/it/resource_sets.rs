@@ -57,7 +57,7 @@ fn wait_includes_generated_components() {
 fn a_copied_secret_needs_an_original_but_no_data() {
     let copy = "resources: [{apiVersion: v1, kind: Secret, type: kubernetes.io/dockerconfigjson, \
         metadata: {name: auth, namespace: shop, annotations: {fluxcd.controlplane.io/copyFrom: flux-system/auth}}}]";
-    assert_eq!(errors("", copy), ["FL-S002"]);
+    assert_eq!(errors("", copy), ["FL-R015"]);
 }
 
 #[test]
