@@ -17,6 +17,18 @@ pub struct Entrypoint {
     pub path: String,
     /// The Kubernetes version of this cluster. Overrides the top-level `kubeVersion`.
     pub kube_version: Option<Spanned<Version>>,
+    /// Whether a Fail verdict of this cluster fails `check`. Overrides the top-level `gate`.
+    pub gate: Option<Gate>,
+}
+
+/// The effect of verdicts on the exit status of `check`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
+#[serde(rename_all = "lowercase")]
+pub enum Gate {
+    /// A Fail verdict causes exit status 1.
+    Required,
+    /// Verdicts and findings are only reported.
+    Advisory,
 }
 
 /// The mapping form of an entrypoint.
@@ -28,6 +40,9 @@ struct Long {
     /// The Kubernetes version of this cluster. Overrides the top-level `kubeVersion`.
     #[serde(default)]
     kube_version: Option<Spanned<Version>>,
+    /// Whether a Fail verdict of this cluster fails `check`. Overrides the top-level `gate`.
+    #[serde(default)]
+    gate: Option<Gate>,
 }
 
 impl<'de> Deserialize<'de> for Entrypoint {
@@ -45,6 +60,7 @@ impl<'de> Deserialize<'de> for Entrypoint {
                 Ok(Entrypoint {
                     path: path.into(),
                     kube_version: None,
+                    gate: None,
                 })
             }
 
@@ -53,6 +69,7 @@ impl<'de> Deserialize<'de> for Entrypoint {
                 Ok(Entrypoint {
                     path: long.path,
                     kube_version: long.kube_version,
+                    gate: long.gate,
                 })
             }
         }
@@ -70,7 +87,7 @@ impl JsonSchema for Entrypoint {
         let mut long = Long::json_schema(generator);
         long.remove("description");
         json_schema!({
-            "description": "A directory path, or a mapping that also sets the cluster's Kubernetes version.",
+            "description": "A directory path, or a mapping that also sets the cluster's Kubernetes version or gate.",
             "anyOf": [{ "type": "string" }, long]
         })
     }

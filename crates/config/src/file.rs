@@ -57,6 +57,9 @@ pub struct Config {
     /// Severity overrides by rule.
     #[serde(default)]
     pub rules: Rules,
+    /// Makes verdicts decide the exit status of `check`, like `--gate`. Default: findings decide.
+    #[serde(default)]
+    pub gate: Option<crate::Gate>,
     /// Custom rules.
     #[serde(default)]
     pub assertions: Vec<Spanned<Assertion>>,

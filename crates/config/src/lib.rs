@@ -31,7 +31,7 @@ mod values;
 #[allow(deprecated)]
 pub use compat::*;
 pub use controllers::{Concurrency, ControllerArgs, Controllers};
-pub use entrypoint::Entrypoint;
+pub use entrypoint::{Entrypoint, Gate};
 pub use error::{Error, nearest};
 pub use externals::{
     ExternalObject, ExternalSecret, ExternalSubstitution, Externals, RuntimeCrd, SubstitutionKind,

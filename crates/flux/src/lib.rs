@@ -49,6 +49,7 @@ mod workspace;
 pub use cache::BuildCache;
 #[allow(deprecated)]
 pub use compat::{Absence, Asked, Grounds, HeldSecret, Introduction, Name, Provided};
+pub use content::source_address;
 pub use engine::{ChartRender, ComposedRelease, Engine, KustomizeBuild};
 pub use mirror::auth::{SecretData, SourceAuth};
 pub use mirror::url::storable_url;

@@ -6,21 +6,29 @@ use clap::{Args, Parser, Subcommand, ValueEnum};
 use lint::Severity;
 
 mod comment;
+#[cfg(feature = "cluster")]
+mod connection;
 mod contract;
 mod diff;
 mod file;
 mod graph;
 mod network;
+#[cfg(feature = "cluster")]
+mod reconcile;
 mod template;
 mod validate;
+mod verdict;
 
 pub use comment::CommentArgs;
 pub use contract::{ContractArgs, ContractCommand};
 pub use diff::{DiffArgs, DiffFormat};
 pub use graph::{GraphArgs, GraphFormat};
 pub use network::{CacheArgs, CacheCommand, NetworkArgs, VendorArgs};
+#[cfg(feature = "cluster")]
+pub use reconcile::{ReconcileArgs, ReconcileFormat};
 pub use template::TemplateArgs;
 pub use validate::ValidateArgs;
+pub use verdict::{Gate, VerdictArgs};
 
 /// Check whether a Flux repository converges, and how long that can take.
 ///
@@ -48,6 +56,11 @@ pub enum Command {
     Diff(DiffArgs),
     /// Report what the API server would reject in plain manifests.
     Validate(ValidateArgs),
+    /// Give each Kustomization a verdict, and write the evidence for `reconcile`.
+    Verdict(VerdictArgs),
+    /// Request that Flux reconciles the validated Kustomizations now, in dependency order.
+    #[cfg(feature = "cluster")]
+    Reconcile(ReconcileArgs),
     /// Estimate the time until everything is ready, and show the critical path.
     Timing(TimingArgs),
     /// Print the objects that Flux would apply, including Secrets.
@@ -119,6 +132,11 @@ pub struct CheckArgs {
     /// a running cluster, and fail only on new findings.
     #[arg(long, value_name = "REF", conflicts_with = "write_baseline")]
     pub base: Option<String>,
+
+    /// Let the verdicts decide the exit status, and list Fail and NotProven. --baseline and --base
+    /// never improve a verdict. Default: `gate` in the configuration.
+    #[arg(long, value_enum, conflicts_with = "write_baseline")]
+    pub gate: Option<Gate>,
 
     /// Report assumed resources as missing. Only Git and `externals` then provide resources.
     #[arg(long)]

@@ -8,6 +8,8 @@ mod observations;
 mod output;
 mod progress;
 mod project;
+#[cfg(feature = "cluster")]
+mod rollout_progress;
 
 use std::process::ExitCode;
 
@@ -62,6 +64,9 @@ fn run(cli: &Cli) -> Result<Outcome, Error> {
         Command::Check(args) => commands::check::run(args, quiet),
         Command::Diff(args) => commands::diff::run(args, quiet),
         Command::Validate(args) => commands::validate::run(args, quiet),
+        #[cfg(feature = "cluster")]
+        Command::Reconcile(args) => commands::reconcile::run(args, quiet),
+        Command::Verdict(args) => commands::verdict::run(args, quiet),
         Command::Timing(args) => commands::timing::run(args, quiet),
         Command::Render(args) => commands::render::run(args, quiet),
         Command::Verify(args) => commands::verify::run(args, quiet),

@@ -31,9 +31,14 @@ fn redact(text: &str, method: for<'a> fn(&Redactor, &'a str) -> Cow<'a, str>) ->
         .fold(text, |text, redactor| method(redactor, &text).into_owned())
 }
 
+/// Redacts free text.
+pub fn redacted(text: &str) -> String {
+    redact(text, Redactor::message)
+}
+
 /// Prints a redacted line to standard error.
 pub fn eprint(line: &str) {
-    anstream::eprintln!("{}", redact(line, Redactor::message));
+    anstream::eprintln!("{}", redacted(line));
 }
 
 /// Writes a redacted report to a file or to standard output.

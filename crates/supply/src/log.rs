@@ -112,6 +112,8 @@ impl Mirror for Recording {
 
     fn oci(&self, url: &str, tag: &str) -> Option<Tree> {
         let tree = self.inner.oci(url, tag)?;
+        // The lookup records the digest.
+        self.digest(url, tag);
         let mut log = self.log.lock();
         let stored = || Content::Files(tree.clone());
         // Do not replace the original archive if that was requested too.
@@ -121,6 +123,7 @@ impl Mirror for Recording {
 
     fn oci_layer(&self, url: &str, tag: &str, media_type: &str) -> Option<Tree> {
         let tree = self.inner.oci_layer(url, tag, media_type)?;
+        self.digest(url, tag);
         let at = pair(url, &IndexMirror::layer(tag, media_type));
         self.log.lock().oci.insert(at, Content::Files(tree.clone()));
         Some(tree)

@@ -110,7 +110,9 @@ impl Mirror for Network {
     }
 
     fn digest(&self, url: &str, tag: &str) -> Option<EcoString> {
-        self.fetcher().ok()?.digest(url, tag).ok()
+        let fetcher = self.fetcher().ok()?;
+        let tag = resolve_tag(fetcher, url, tag).ok()?;
+        fetcher.digest(url, &tag).ok()
     }
 
     fn absence(&self, request: &SourceRequest<'_>) -> Option<LookupFailure> {

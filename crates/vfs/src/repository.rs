@@ -104,6 +104,14 @@ impl GitRepository {
         Commit::new(&self.shared, id, tree).map_err(RevisionError::Broken)
     }
 
+    /// Returns the hash of the tree object that a commit has at [`GitRepository::prefix`].
+    pub fn tree_id(&self, commit: &Commit) -> Option<String> {
+        let repository = self.shared.to_thread_local();
+        let spec = format!("{}:{}", commit.id(), self.prefix);
+        let id = repository.rev_parse(spec.as_str()).ok()?.single()?;
+        Some(id.to_string())
+    }
+
     /// Returns the hash of the best common ancestor of two revisions, if the clone has one.
     pub fn merge_base(&self, first: &str, second: &str) -> Result<Option<String>, RevisionError> {
         let (first, second) = (self.resolve(first)?.0, self.resolve(second)?.0);

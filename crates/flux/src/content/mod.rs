@@ -470,6 +470,12 @@ fn origin(definition: &SourceDefinition, url: &EcoString, reference: &EcoString)
     }
 }
 
+/// Returns the URL and the reference that mirrors receive for a source object.
+pub fn source_address(object: &std::sync::Arc<model::Object>) -> Option<(EcoString, EcoString)> {
+    let definition = SourceDefinition::read(object)?;
+    Some((definition.url.clone()?, reference(&definition)))
+}
+
 /// Returns the revision of a source. A GitRepository defaults to `master`.
 fn reference(definition: &SourceDefinition) -> EcoString {
     let default = match definition.key.kind.as_str() {

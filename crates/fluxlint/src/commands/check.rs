@@ -9,6 +9,7 @@ use report::{MapPath, Run, TextOptions};
 use upstream::{Engine, Role};
 
 use crate::cli::{CheckArgs, EngineChoice, ReportArgs, ReportFormat};
+use crate::commands::verdict::gate::Gates;
 use crate::commands::{baseline, rules, verify};
 use crate::{Outcome, observations, output, project};
 
@@ -47,9 +48,12 @@ pub fn run(args: &CheckArgs, quiet: bool) -> Result<Outcome, Error> {
     if let (true, Some(path)) = (args.baseline.write_baseline, &args.baseline.baseline) {
         return baseline::write(path, &analysis).map(|()| Outcome::Clean);
     }
+    let gates = Gates::new(args, &analysis);
     let stale = baseline::apply(&args.baseline, &mut analysis)?;
     let paths = project::git_paths(&project);
-    write_reports(
+    let threshold = args.report.fail_on.severity();
+    let gated = gates.map(|gates| (gates.outcome(&analysis, threshold), gates));
+    let ungated = write_reports(
         analysis,
         stale,
         &args.report,
@@ -57,7 +61,11 @@ pub fn run(args: &CheckArgs, quiet: bool) -> Result<Outcome, Error> {
         started,
         args.verbose,
         quiet,
-    )
+    )?;
+    match gated {
+        Some((outcome, gates)) => gates.print(&args.report).map(|()| outcome),
+        None => Ok(ungated),
+    }
 }
 
 /// Writes the reports of an analysis with additional notices, and decides the exit status.

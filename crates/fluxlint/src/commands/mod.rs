@@ -10,10 +10,13 @@ pub mod diff;
 pub mod graph;
 pub mod init;
 pub mod kustomize;
+#[cfg(feature = "cluster")]
+pub mod reconcile;
 pub mod render;
 pub mod rules;
 pub mod template;
 pub mod timing;
 pub mod validate;
 pub mod vendor;
+pub mod verdict;
 pub mod verify;

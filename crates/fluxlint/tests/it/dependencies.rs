@@ -6,9 +6,11 @@ use std::process::Command;
 
 /// The product crates from the lowest layer to the highest. A crate may depend on earlier ones only.
 const LAYERS: &str = "gostd gourl yaml vfs gotmpl kustomize helm schedule kubeapi diff cel schema apiserver admission config model catalog \
-    flux source supply upstream observed transition validation link lint impact baseline engine init report cluster fluxlint";
+    flux source supply upstream observed transition validation link lint impact baseline engine init report evidence verdict rollout cluster fluxlint";
 /// `source`, `cluster` and their users, which may need C or an async runtime.
-const NETWORKED: [&str; 6] = ["source", "supply", "engine", "init", "cluster", "fluxlint"];
+const NETWORKED: [&str; 7] = [
+    "source", "supply", "engine", "init", "verdict", "cluster", "fluxlint",
+];
 /// `-sys` crates that are pure Rust.
 const PURE_RUST: [&str; 4] = ["linux-raw-sys", "windows-sys", "js-sys", "web-sys"];
 const RUNTIMES: [&str; 7] = [

@@ -24,6 +24,8 @@ mod limits;
 mod observed;
 mod packaging;
 mod randomness;
+#[cfg(feature = "cluster")]
+mod reconcile;
 mod render;
 mod rev;
 mod rules;
@@ -34,4 +36,5 @@ mod timing;
 mod transitions;
 mod validate;
 mod vendor;
+mod verdicts;
 mod verify;

@@ -1,0 +1,92 @@
+//! `check --gate`: lets verdicts decide the exit status.
+
+use config::{Config, Gate};
+use engine::{Analysis, Error};
+use evidence::{Entrypoint, Status};
+use lint::Severity;
+
+use super::table;
+use crate::cli::{CheckArgs, ReportArgs, ReportFormat};
+use crate::{Outcome, output};
+
+/// The gate and the verdicts of each entrypoint, in the order of [`Analysis::results`].
+pub struct Gates(Vec<(Option<Gate>, Entrypoint)>);
+
+impl Gates {
+    /// Computes the verdicts if any entrypoint has a gate. Call it before applying a baseline.
+    pub fn new(args: &CheckArgs, analysis: &Analysis) -> Option<Self> {
+        let snapshot = analysis.snapshot();
+        let flag = args.gate.map(Gate::from);
+        let gates: Vec<_> = (snapshot.entrypoints().iter())
+            .map(|rendered| flag.or_else(|| configured(snapshot.config(), &rendered.entrypoint)))
+            .collect();
+        if gates.iter().all(Option::is_none) {
+            return None;
+        }
+        let mut options = verdict::Options::default();
+        options.is_partial = !args.report.only.is_empty();
+        Some(Gates(
+            gates
+                .into_iter()
+                .zip(verdict::verdicts(analysis, &options))
+                .collect(),
+        ))
+    }
+
+    /// Decides the exit status. The findings decide for an entrypoint without a gate.
+    pub fn outcome(&self, analysis: &Analysis, threshold: Severity) -> Outcome {
+        let fails = self
+            .0
+            .iter()
+            .zip(analysis.results())
+            .any(|((gate, entrypoint), result)| {
+                let has_findings = result
+                    .findings
+                    .iter()
+                    .any(|finding| analysis.is_failure(finding, threshold));
+                match gate {
+                    None => has_findings,
+                    Some(Gate::Advisory) => false,
+                    Some(Gate::Required) => {
+                        entrypoint
+                            .verdicts
+                            .values()
+                            .any(|verdict| verdict.status == Status::Fail)
+                            || has_findings && threshold < Severity::Error
+                    }
+                }
+            });
+        if fails {
+            Outcome::Findings
+        } else {
+            Outcome::Clean
+        }
+    }
+
+    /// Lists the Fail and NotProven verdicts after a text report, or else on standard error.
+    pub fn print(&self, args: &ReportArgs) -> Result<(), Error> {
+        for (gate, entrypoint) in &self.0 {
+            let name = match gate {
+                None => continue,
+                Some(Gate::Required) => "required",
+                Some(Gate::Advisory) => "advisory",
+            };
+            let text = format!(
+                "\n{name} gate of {}",
+                table::render(entrypoint, Status::NotProven)
+            );
+            match (args.format, &args.output) {
+                (ReportFormat::Text, None) => output::write_styled(&text, None)?,
+                _ => output::eprint(text.trim()),
+            }
+        }
+        Ok(())
+    }
+}
+
+fn configured(config: &Config, directory: &str) -> Option<Gate> {
+    (config.entrypoints.iter())
+        .filter(|entry| vfs::normalize(&entry.path).is_ok_and(|path| path == directory))
+        .find_map(|entry| entry.gate)
+        .or(config.gate)
+}
