@@ -1,1 +1,15 @@
-//! Access to a live Kubernetes cluster.
+//! Access to a live Kubernetes cluster. This is the only crate that uses `kube`; the decisions are
+//! made by the state machines in `rollout`.
+//!
+//! The public functions block, so callers need no async runtime.
+
+mod connection;
+mod error;
+mod progress;
+pub mod reconcile;
+mod retry;
+mod watch;
+
+pub use connection::ConnectOptions;
+pub use error::ClusterError;
+pub use progress::Progress;

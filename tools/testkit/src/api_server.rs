@@ -16,9 +16,14 @@ const START_TIMEOUT: Duration = Duration::from_secs(120);
 pub struct ApiServer {
     processes: Vec<Child>,
     directory: TempRepo,
+    /// The program, arguments and port of `kube-apiserver`.
+    invocation: (PathBuf, String, u16),
 }
 
 impl ApiServer {
+    /// The name of a user without permissions, and of its context in the kubeconfig.
+    pub const UNPRIVILEGED: &str = "unprivileged";
+
     /// Starts the programs in `KUBEBUILDER_ASSETS` or `PATH`, or calls [`skip`](crate::skip) if one
     /// is missing. Returns once the server listens; clients must still wait for `/readyz`.
     ///
@@ -31,6 +36,7 @@ impl ApiServer {
         let mut server = ApiServer {
             processes: Vec::new(),
             directory: TempRepo::new(),
+            invocation: Default::default(),
         };
         if let Err(error) = server.launch(&api, &etcd) {
             panic!("cannot start the API server: {error}");
@@ -41,6 +47,27 @@ impl ApiServer {
     /// Returns the path of an administrator's kubeconfig.
     pub fn kubeconfig(&self) -> PathBuf {
         self.directory.join("kubeconfig")
+    }
+
+    /// Returns the requests of the [unprivileged](Self::UNPRIVILEGED) user, as JSON lines.
+    pub fn audit_log(&self) -> String {
+        self.directory.read("audit.log")
+    }
+
+    /// Kills `kube-apiserver` and starts it again, with the same port and data.
+    ///
+    /// # Panics
+    ///
+    /// If it fails to start.
+    pub fn restart(&mut self) {
+        if let Some(mut child) = self.processes.pop() {
+            let _ = child.kill();
+            let _ = child.wait();
+        }
+        let (program, args, port) = self.invocation.clone();
+        if let Err(error) = self.spawn(&program, &args, port) {
+            panic!("cannot restart the API server: {error}");
+        }
     }
 
     fn launch(&mut self, api: &Path, etcd: &Path) -> io::Result<()> {
@@ -55,14 +82,22 @@ impl ApiServer {
         self.spawn(etcd, &args, client_port)?;
 
         let token = format!("{:016x}", RandomState::new().hash_one(port));
+        let user = Self::UNPRIVILEGED;
         self.directory.write(
             "tokens.csv",
-            format!("{token},admin,admin,system:masters\n"),
+            format!("{token},admin,admin,system:masters\n{token}-2,{user},{user}\n"),
         );
+        let policy = format!(
+            "apiVersion: audit.k8s.io/v1\nkind: Policy\n\
+             omitStages: [ResponseStarted, ResponseComplete]\n\
+             rules: [{{level: Metadata, users: [{user}]}}]\n"
+        );
+        self.directory.write("audit.yaml", policy);
         // The server generates its serving key first, so that key can also sign tokens.
         let args = format!(
             "--etcd-servers={clients} --bind-address=127.0.0.1 --advertise-address=127.0.0.1 \
              --secure-port={port} --cert-dir=. --token-auth-file=tokens.csv \
+             --audit-policy-file=audit.yaml --audit-log-path=audit.log \
              --authorization-mode=RBAC --allow-privileged --endpoint-reconciler-type=none \
              --service-cluster-ip-range=10.96.0.0/12 --service-account-issuer=https://localhost \
              --service-account-key-file=apiserver.key \
@@ -70,10 +105,13 @@ impl ApiServer {
              ServiceAccount,MutatingAdmissionWebhook,ValidatingAdmissionWebhook"
         );
         self.spawn(api, &args, port)?;
+        self.invocation = (api.into(), args, port);
         let kubeconfig = format!(
             "apiVersion: v1\nkind: Config\ncurrent-context: test\n\
-             contexts: [{{name: test, context: {{cluster: test, user: test}}}}]\n\
-             users: [{{name: test, user: {{token: '{token}'}}}}]\n\
+             contexts: [{{name: test, context: {{cluster: test, user: test}}}}, \
+             {{name: {user}, context: {{cluster: test, user: {user}}}}}]\n\
+             users: [{{name: test, user: {{token: '{token}'}}}}, \
+             {{name: {user}, user: {{token: '{token}-2'}}}}]\n\
              clusters: [{{name: test, cluster: \
              {{server: 'https://127.0.0.1:{port}', certificate-authority: apiserver.crt}}}}]\n"
         );

@@ -1,0 +1,127 @@
+//! Credentials, the async runtime and API discovery.
+
+use std::path::PathBuf;
+
+use kube::api::{ApiResource, GroupVersionKind};
+use kube::config::{KubeConfigOptions, Kubeconfig, KubeconfigError};
+use kube::{Client, Config};
+
+use crate::ClusterError;
+
+/// The choice of a cluster, with the defaults of `kubectl`.
+#[derive(Debug, Clone, Default)]
+#[non_exhaustive]
+pub struct ConnectOptions {
+    /// The kubeconfig. Default: `KUBECONFIG`, `~/.kube/config`, then the pod's ServiceAccount.
+    pub kubeconfig: Option<PathBuf>,
+    /// The context. Default: the current one.
+    pub context: Option<String>,
+}
+
+/// An authenticated client.
+pub(crate) struct Connection {
+    pub client: Client,
+    /// The server and context, for messages.
+    pub description: String,
+}
+
+impl Connection {
+    /// Loads the credentials, without sending a request.
+    pub async fn open(options: &ConnectOptions) -> Result<Self, ClusterError> {
+        let (config, origin) = match read_kubeconfig(options)? {
+            Some(mut file) => {
+                file.current_context = options.context.clone().or(file.current_context);
+                let origin = format!(
+                    "context `{}`",
+                    file.current_context.as_deref().unwrap_or_default()
+                );
+                (
+                    Config::from_custom_kubeconfig(file, &KubeConfigOptions::default()).await?,
+                    origin,
+                )
+            }
+            None => {
+                let config = Config::incluster().map_err(|error| {
+                    ClusterError::Configuration(format!(
+                        "found no kubeconfig and no in-cluster credentials ({error})"
+                    ))
+                })?;
+                (config, "in-cluster credentials".into())
+            }
+        };
+        let description = format!("{} ({origin})", config.cluster_url);
+        // This runs the exec plugin, which must not block timeouts.
+        let client =
+            tokio::task::spawn_blocking(|| Client::try_from(config).map_err(ClusterError::from))
+                .await
+                .map_err(|error| ClusterError::Configuration(error.to_string()))??;
+        Ok(Connection {
+            client,
+            description,
+        })
+    }
+
+    /// Returns the preferred version that serves a kind, if any.
+    pub async fn discover(
+        &self,
+        group: &str,
+        kind: &str,
+    ) -> Result<Option<ApiResource>, ClusterError> {
+        let groups = self.client.list_api_groups().await?.groups;
+        for version in groups
+            .iter()
+            .filter(|served| served.name == group)
+            .flat_map(|served| &served.versions)
+        {
+            let list = self
+                .client
+                .list_api_group_resources(&version.group_version)
+                .await?;
+            if let Some(resource) = list
+                .resources
+                .iter()
+                .find(|resource| resource.kind == kind && !resource.name.contains('/'))
+            {
+                let gvk = GroupVersionKind::gvk(group, &version.version, kind);
+                return Ok(Some(ApiResource::from_gvk_with_plural(
+                    &gvk,
+                    &resource.name,
+                )));
+            }
+        }
+        Ok(None)
+    }
+}
+
+/// Returns `None` only if no kubeconfig was selected or exists. A CI job with an invalid one must
+/// not fall back to the cluster that it runs in.
+fn read_kubeconfig(options: &ConnectOptions) -> Result<Option<Kubeconfig>, ClusterError> {
+    if let Some(path) = &options.kubeconfig {
+        return Ok(Some(Kubeconfig::read_from(path)?));
+    }
+    let is_selected = options.context.is_some()
+        || std::env::var_os("KUBECONFIG").is_some_and(|paths| !paths.is_empty());
+    match Kubeconfig::read() {
+        Err(KubeconfigError::FindPath) if !is_selected => Ok(None),
+        Err(KubeconfigError::ReadConfig(error, _))
+            if !is_selected && error.kind() == std::io::ErrorKind::NotFound =>
+        {
+            Ok(None)
+        }
+        result => Ok(Some(result?)),
+    }
+}
+
+/// Runs a future on this thread, then cancels the tasks that it spawned.
+pub(crate) fn block_on<T>(
+    future: impl Future<Output = Result<T, ClusterError>>,
+) -> Result<T, ClusterError> {
+    let runtime = tokio::runtime::Builder::new_current_thread()
+        .enable_all()
+        .build()
+        .map_err(|error| ClusterError::Configuration(error.to_string()))?;
+    let result = runtime.block_on(future);
+    // Dropping the runtime would wait for a hanging exec plugin.
+    runtime.shutdown_background();
+    result
+}

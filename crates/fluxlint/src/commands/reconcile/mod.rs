@@ -1,0 +1,60 @@
+//! `fluxlint reconcile`: requests the reconciliation of validated Kustomizations.
+
+mod plan;
+mod report;
+
+use cluster::ClusterError;
+use engine::Error;
+use rollout::reconcile::Kind;
+
+use self::report::Report;
+use crate::cli::{ReconcileArgs, ReconcileFormat};
+use crate::rollout_progress::RolloutProgress;
+use crate::{Outcome, output};
+
+/// Plans, triggers and reports.
+pub fn run(args: &ReconcileArgs, quiet: bool) -> Result<Outcome, Error> {
+    let Some(evidence) = &args.evidence else {
+        return print_role(Kind::ALL.iter().copied());
+    };
+    let plan = plan::load(evidence, args)?;
+    if args.rbac {
+        return match plan.trigger.is_empty() {
+            true => print_role(Kind::ALL.iter().copied()),
+            false => print_role(plan.kinds()),
+        };
+    }
+    let mut report = Report::planned(&plan);
+    if !args.dry_run && !plan.trigger.is_empty() {
+        let mut progress = RolloutProgress::new(quiet);
+        let summary = cluster::reconcile::run(
+            &args.connection.options(),
+            plan,
+            args.connection.timeout,
+            &mut progress,
+        );
+        report.record(summary.map_err(|error| explain(&error))?);
+    }
+    match args.format {
+        ReconcileFormat::Text => output::write_styled(&report.text(quiet), None)?,
+        ReconcileFormat::Json => output::write(&format!("{:#}\n", report.json()), None)?,
+    }
+    if let Some(path) = &args.save_observed {
+        output::write(&report.durations(), Some(path))?;
+    }
+    report.outcome().map_err(explain)
+}
+
+fn print_role(kinds: impl IntoIterator<Item = Kind>) -> Result<Outcome, Error> {
+    output::write_verbatim(&cluster::reconcile::cluster_role(kinds), None)?;
+    Ok(Outcome::Clean)
+}
+
+fn explain(error: &ClusterError) -> Error {
+    Error::new(error.to_string()).help(match error {
+        ClusterError::Forbidden(_) => "bind the ClusterRole that `fluxlint reconcile --rbac` prints",
+        ClusterError::WrongCluster(_) => "select a matching --context and --entrypoint",
+        ClusterError::Configuration(_) | ClusterError::Unauthenticated(_) => "check --kubeconfig and --context; --dry-run needs no cluster",
+        _ => "check the cluster, then run the command again; Flux still reconciles at its own interval",
+    })
+}

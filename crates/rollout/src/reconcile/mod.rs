@@ -1,0 +1,10 @@
+//! Decides when to request the reconciliation of sources, Kustomizations and HelmReleases.
+
+mod assess;
+mod object;
+mod plan;
+mod planner;
+
+pub use object::{Health, Key, Kind, Observation};
+pub use plan::{Declined, Plan};
+pub use planner::{Action, Event, Planner};

@@ -1,0 +1,7 @@
+//! Tests of the state machines.
+
+#![cfg(test)]
+
+mod plan;
+mod planner;
+mod scheduler;
