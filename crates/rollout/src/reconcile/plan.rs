@@ -32,7 +32,7 @@ pub struct Declined {
     pub reason: String,
 }
 
-/// What was validated about an object.
+/// The validated properties of an object.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Target {
     Source(Revision),
