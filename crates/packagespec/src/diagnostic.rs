@@ -1,0 +1,147 @@
+//! Errors and warnings about package and cluster files.
+
+use yaml::{SourceMap, Span, Text};
+
+use crate::InstanceId;
+
+/// Whether a diagnostic fails the build.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Severity {
+    /// The cluster cannot be built.
+    Error,
+    /// The result may not be what the author intended.
+    Warning,
+    /// A detail for verbose output.
+    Info,
+}
+
+/// A `deps` entry that resolves a diagnostic.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Fix {
+    /// The instance to edit.
+    pub consumer: InstanceId,
+    /// The key in `deps`.
+    pub need: Text,
+    /// The instance or import to bind.
+    pub provider: InstanceId,
+}
+
+impl std::fmt::Display for Fix {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        let InstanceId { namespace, name } = &self.provider;
+        write!(f, "deps: {{{}: ref.{namespace}.{name}}}", self.need)
+    }
+}
+
+/// A problem with its location and remedy. Diagnostics sort by location.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Diagnostic {
+    /// The primary location.
+    pub span: Span,
+    /// Whether it fails the build.
+    pub severity: Severity,
+    /// A stable identifier, such as `missing-dependency`.
+    pub code: &'static str,
+    /// The problem, without a final period.
+    pub message: String,
+    /// Related locations with their labels.
+    pub related: Vec<(Span, String)>,
+    /// Context and consequences.
+    pub notes: Vec<String>,
+    /// The remedy, which may have several lines.
+    pub help: Option<String>,
+    /// The alternative edits that `help` lists.
+    pub fixes: Vec<Fix>,
+}
+
+impl Diagnostic {
+    /// Creates an error.
+    pub fn error(code: &'static str, span: Span, message: impl Into<String>) -> Self {
+        Diagnostic {
+            span,
+            severity: Severity::Error,
+            code,
+            message: message.into(),
+            related: Vec::new(),
+            notes: Vec::new(),
+            help: None,
+            fixes: Vec::new(),
+        }
+    }
+
+    /// Creates a warning.
+    pub fn warning(code: &'static str, span: Span, message: impl Into<String>) -> Self {
+        Diagnostic {
+            severity: Severity::Warning,
+            ..Self::error(code, span, message)
+        }
+    }
+
+    /// Creates a detail for verbose output.
+    pub fn info(code: &'static str, span: Span, message: impl Into<String>) -> Self {
+        Diagnostic {
+            severity: Severity::Info,
+            ..Self::error(code, span, message)
+        }
+    }
+
+    /// Sets the remedy.
+    pub fn with_help(mut self, help: impl Into<String>) -> Self {
+        self.help = Some(help.into());
+        self
+    }
+
+    /// Adds a note.
+    pub fn with_note(mut self, note: impl Into<String>) -> Self {
+        self.notes.push(note.into());
+        self
+    }
+
+    /// Adds a related location.
+    pub fn with_related(mut self, span: Span, label: impl Into<String>) -> Self {
+        self.related.push((span, label.into()));
+        self
+    }
+
+    /// Replaces the remedy with a spelling suggestion if `name` resembles a known name.
+    pub fn with_suggestion<'a>(self, name: &str, known: impl IntoIterator<Item = &'a str>) -> Self {
+        match config::nearest(name, known) {
+            Some(nearest) => self.with_help(format!("did you mean `{nearest}`?")),
+            None => self,
+        }
+    }
+
+    /// Renders the diagnostic as plain text, without source excerpts.
+    pub fn render(&self, sources: &SourceMap) -> String {
+        let severity = match self.severity {
+            Severity::Error => "error",
+            Severity::Warning => "warning",
+            Severity::Info => "info",
+        };
+        let locate = |span| {
+            sources
+                .location(span)
+                .map(|at| format!("{}:{}:{}", at.file, at.line, at.column))
+        };
+        let mut lines = vec![format!("{severity}[{}]: {}", self.code, self.message)];
+        lines.extend(locate(self.span).map(|at| format!("  --> {at}")));
+        for (span, label) in &self.related {
+            lines.extend(locate(*span).map(|at| format!("  ::: {at}: {label}")));
+        }
+        lines.extend(self.notes.iter().map(|note| format!("  = note: {note}")));
+        if let Some(help) = &self.help {
+            lines.push(format!("  = help: {}", help.replace('\n', "\n          ")));
+        }
+        lines.join("\n") + "\n"
+    }
+}
+
+/// Whether any diagnostic fails the build.
+pub fn has_errors(diagnostics: &[Diagnostic]) -> bool {
+    diagnostics
+        .iter()
+        .any(|diagnostic| diagnostic.severity == Severity::Error)
+}
+
+/// The number of diagnostics that get spelling suggestions, each of which scans all names.
+pub(crate) const MAX_SUGGESTIONS: usize = 100;

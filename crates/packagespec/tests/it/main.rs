@@ -1,0 +1,11 @@
+#![cfg(test)]
+//! Tests of the file formats and the resolver.
+
+mod common;
+mod files;
+mod instance_config;
+mod precedence;
+mod properties;
+mod references;
+mod scaling;
+mod schemas;
