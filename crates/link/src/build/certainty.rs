@@ -247,6 +247,11 @@ impl Linked<'_> {
             .or_else(|| {
                 imports
                     .iter()
+                    .find_map(|import| self.failed_build_evidence(import))
+            })
+            .or_else(|| {
+                imports
+                    .iter()
                     .find_map(|import| self.credentials_evidence(import))
             })
             .or_else(|| {

@@ -97,6 +97,7 @@ if self.world.components.iter().any(|c| c.parents == [0] && !c.key.kind.installs
             .is_some_and(|near| is_typo(name, near))
             || self.other_issuer_kind(import).is_some()
             || self.failed_producer(import).is_some()
+            || self.misspells_unbuilt_object(import)
             || (resource.item.defined_group().is_none()
                 && self.omitted_manifest(resource).is_some())
             || (self.other_namespace(resource).is_some() && resource.item.is_flux())
@@ -473,7 +474,7 @@ fn is_evidence(fact: &BootstrapFact, item: &ResourceRef) -> bool {
     }
 }
 
-fn provides(fact: &BootstrapFact, item: &ResourceRef) -> bool {
+pub(crate) fn provides(fact: &BootstrapFact, item: &ResourceRef) -> bool {
     match (&fact.provides, item) {
         (Provision::Chart(name) | Provision::Bundle(name), _) => item
             .defined_group()

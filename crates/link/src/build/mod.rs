@@ -14,6 +14,7 @@ pub(crate) mod evidence;
 pub(crate) mod explain;
 pub(crate) mod exports;
 pub(crate) mod fail_fast;
+pub(crate) mod failed_build;
 pub(crate) mod hook_order;
 pub(crate) mod imports;
 pub(crate) mod inventory;

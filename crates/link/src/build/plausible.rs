@@ -178,7 +178,7 @@ fn words(text: &str) -> impl Iterator<Item = &str> {
 }
 
 /// Whether a build fails on paths that do not exist, and all its other objects are known.
-fn lacks_only_missing_entries(component: &Component) -> bool {
+pub(crate) fn lacks_only_missing_entries(component: &Component) -> bool {
     let mut faults = component
         .problems
         .iter()
