@@ -33,6 +33,7 @@ pub use catalog::{Keys, Part, Usage};
 pub use compat::*;
 pub use query::addresses::AddressUse;
 pub use query::contracts::Requirement;
+pub use query::network::InferredNetwork;
 pub use query::retry_budget::RetriesExhausted;
 pub use query::rollout::RolloutTime;
 pub use query::suspended::{SuspendedWait, WaitRelation};

@@ -103,7 +103,8 @@ fn diagnosis(comment: &Comment<'_>, selection: &Selection, is_unused: bool) -> O
     let rules = comment.rules.join(",");
     if is_unused
         && comment.rules.iter().all(|rule| {
-            selection.contains(rule) && !crate::find(rule).is_some_and(crate::Rule::needs_base)
+            selection.contains(rule)
+                && !crate::find(rule).is_some_and(|rule| rule.needs_base() || rule.is_opt_in())
         })
     {
         return Some(eco_format!("unused ignore comment for {rules}; remove it"));

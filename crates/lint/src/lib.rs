@@ -21,6 +21,7 @@ mod grouping;
 mod key;
 mod legacy;
 mod missing_input;
+mod package_problem;
 mod phrases;
 mod redact;
 mod reference_hints;
@@ -44,11 +45,14 @@ pub use finding::{
     Detail, Evidence, External, Finding, FindingSource, Fix, Member, Severity, Status,
 };
 pub use key::FindingKey;
+pub use package_problem::PackageProblem;
 pub use redact::{Redactor, SecretMask, redact_findings};
 pub use results::{EntrypointResult, Notice};
 pub use rule::Rule;
 pub use rules::{RULES, explain, find};
-pub use runner::{CheckResult, check, check_against_cluster, check_change, check_linked};
+pub use runner::{
+    CheckResult, check, check_against_cluster, check_change, check_linked, check_packages,
+};
 pub use selection::{Selection, UnknownRule};
 pub use sink::{FindingBuilder, Sink};
 pub use suggest::nearest;

@@ -31,6 +31,12 @@ impl Rule {
 
     /// Whether the configuration disables the rule.
     pub(crate) fn is_off(&self, config: &config::Config) -> bool {
-        config.rules.level(self.id, self.name) == Some(config::Level::Off)
+        let level = config.rules.level(self.id, self.name);
+        level.map_or(self.is_opt_in(), |level| level == config::Level::Off)
+    }
+
+    /// Whether the rule runs only if it is selected or has a configured severity.
+    pub fn is_opt_in(&self) -> bool {
+        self.id.starts_with("FL-N")
     }
 }

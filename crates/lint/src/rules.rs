@@ -73,6 +73,9 @@ rules! {
         "FL-G012" encrypted_without_decryption,
         "FL-G013" namespace_unset,
     }
+    network {
+        "FL-N001" policy_gap,
+    }
     observed {
         "FL-O001" unpredicted_failure { compares_cluster: true },
         "FL-O002" unconfirmed_finding { compares_cluster: true },

@@ -10,6 +10,7 @@ use yaml::SourceMap;
 
 use crate::cluster::Observed;
 use crate::grouping::group;
+use crate::package_problem::{self, PackageProblem};
 use crate::rules::REGISTRY;
 use crate::{Change, Finding, Rule, Sink, diagnostics, failures, suppression, whitespace};
 
@@ -66,6 +67,18 @@ pub fn check_change(
     source_map: &SourceMap,
     today: Option<Date>,
 ) -> CheckResult {
+    check_packages(linked, change, state, source_map, today, &[])
+}
+
+/// Like [`check_change`], and also reports the problems in the packages of a cluster file.
+pub fn check_packages(
+    linked: &Linked<'_>,
+    change: Option<&Change<'_>>,
+    state: Option<&ClusterState>,
+    source_map: &SourceMap,
+    today: Option<Date>,
+    problems: &[PackageProblem],
+) -> CheckResult {
     let config = linked.config;
     let mut used_ignores = vec![false; config.ignore.len()];
     let mut used_comments = Vec::new();
@@ -79,6 +92,7 @@ pub fn check_change(
         .collect();
     let mut findings: Vec<Finding> = found.into_iter().flatten().collect();
     findings.extend(failures::unexplained(linked, &findings));
+    package_problem::merge(linked, problems, source_map, &mut findings);
     suppress(&mut findings);
     diagnostics::merge_into_causes(&mut findings, config, source_map);
     for entry in REGISTRY {

@@ -1,6 +1,6 @@
 //! Restricts a run to a subset of the rules.
 
-use config::{Config, Level};
+use config::{Config, Level, Spanned};
 use ecow::EcoString;
 
 use crate::{Finding, RULES, Rule, find};
@@ -52,11 +52,31 @@ impl Selection {
             || find(rule).is_some_and(|rule| self.named.iter().any(|named| named.id == rule.id))
     }
 
-    /// Enables explicitly selected rules that the configuration disables.
+    /// Enables explicitly selected rules that are opt-in, or that the configuration disables.
     pub fn enable(&self, config: &mut Config) {
         let levels = &mut config.rules.0;
         let is_named = |rule: &str| !self.named.is_empty() && self.contains(rule);
         levels.retain(|(rule, level)| level.value != Level::Off || !is_named(rule));
+        self.opt_in(config);
+    }
+
+    /// Enables explicitly selected opt-in rules, unless the configuration disables them.
+    pub fn opt_in(&self, config: &mut Config) {
+        for rule in self.named.iter().filter(|rule| rule.is_opt_in()) {
+            if config.rules.level(rule.id, rule.name).is_none() {
+                let span = yaml::Span::NONE;
+                config.rules.0.push((
+                    Spanned {
+                        value: rule.id.into(),
+                        span,
+                    },
+                    Spanned {
+                        value: Level::Info,
+                        span,
+                    },
+                ));
+            }
+        }
     }
 
     /// Removes the findings of unselected rules. Those rules still run, because some rules read

@@ -27,6 +27,7 @@ mod html;
 mod json;
 mod junit;
 mod markdown;
+mod network;
 mod notes;
 mod order;
 mod run;
@@ -55,6 +56,9 @@ pub use json::{Document, SCHEMA_VERSION};
 pub use junit::junit;
 pub use lint::{EntrypointResult, Notice};
 pub use markdown::{markdown, markdown_with_impact};
+pub use network::{
+    NetworkReport, network_dot, network_json, network_mermaid, network_svg, network_yaml,
+};
 pub use run::Run;
 pub use sarif::{sarif, sarif_with_paths};
 pub use text::{TextOptions, text, text_with_assumptions, text_with_impact};

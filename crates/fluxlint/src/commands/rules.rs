@@ -87,7 +87,8 @@ fn entry(rule: &Rule) -> serde_json::Value {
     })
 }
 
-fn severity(severity: Severity) -> &'static str {
+/// Returns the name of a severity.
+pub fn severity(severity: Severity) -> &'static str {
     match severity {
         Severity::Error => "error",
         Severity::Warning => "warning",

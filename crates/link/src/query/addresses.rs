@@ -4,6 +4,7 @@ use yaml::{Node, Span};
 
 use crate::build::linked::Linked;
 use crate::build::order::Order;
+use crate::types::host::uncommented_lines;
 use crate::types::{Deployed, Event, Phase, ServiceAddress, items_at, service_addresses};
 
 /// One occurrence of a Service's DNS name.
@@ -50,10 +51,7 @@ impl<'a> Linked<'a> {
         let Some(text) = value.as_str().filter(|text| text.contains(".svc")) else {
             return;
         };
-        let lines = text
-            .lines()
-            .map(str::trim_start)
-            .filter(|line| !line.starts_with(['#', ';']) && !line.starts_with("//"));
+        let lines = uncommented_lines(text);
         found.extend(lines.flat_map(service_addresses).map(|address| AddressUse {
             client,
             address,

@@ -40,18 +40,21 @@ fn address<'a>(before: &'a str, after: &'a str) -> Option<ServiceAddress<'a>> {
     if !domain.is_empty() && !domain.starts_with('.') {
         return None;
     }
-    let port = rest.strip_prefix(':').and_then(|rest| {
-        rest.split(|c: char| !c.is_ascii_digit())
-            .next()?
-            .parse()
-            .ok()
-    });
+    let port = rest.strip_prefix(':').and_then(leading_port);
     Some(ServiceAddress {
         name,
         namespace,
         domain: domain.trim_matches('.'),
         port,
     })
+}
+
+/// Parses the port number at the start of a string.
+pub(crate) fn leading_port(text: &str) -> Option<u16> {
+    text.split(|c: char| !c.is_ascii_digit())
+        .next()?
+        .parse()
+        .ok()
 }
 
 /// Splits a string before the DNS label that it ends with.

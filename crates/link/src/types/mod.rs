@@ -11,6 +11,7 @@ pub(crate) mod event;
 pub(crate) mod export;
 pub(crate) mod fields;
 pub(crate) mod hint;
+pub(crate) mod host;
 pub(crate) mod import;
 pub(crate) mod inventory;
 pub(crate) mod keys;

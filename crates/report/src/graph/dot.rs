@@ -113,7 +113,7 @@ fn render_edge(edge: &Edge) -> String {
 }
 
 /// Quotes a string, preserving line breaks and escaping control characters.
-fn quote(text: &str) -> String {
+pub(crate) fn quote(text: &str) -> String {
     let lines: Vec<String> = text
         .split('\n')
         .map(|line| clean(line).replace('\\', "\\\\").replace('"', "\\\""))

@@ -104,7 +104,7 @@ fn style(edge: &Edge) -> String {
 }
 
 /// Quotes a string, replacing Mermaid and HTML syntax with entities.
-fn quote(text: &str) -> String {
+pub(crate) fn quote(text: &str) -> String {
     let mut out = String::from("\"");
     for character in clean(text).chars() {
         match character {

@@ -6,14 +6,14 @@
 mod build;
 mod diagram;
 mod document;
-mod dot;
+pub(crate) mod dot;
 pub(crate) mod labels;
-mod layout;
+pub(crate) mod layout;
 mod legend;
-mod mermaid;
+pub(crate) mod mermaid;
 mod page;
 mod select;
-mod svg;
+pub(crate) mod svg;
 
 pub use diagram::{Cycle, Diagram, Edge, EdgeKind, Node, NodeState};
 pub use document::{graph_json, graph_schema};

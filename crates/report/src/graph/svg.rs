@@ -188,7 +188,7 @@ fn render_edge(out: &mut String, number: usize, edge: &Edge, points: &[(f64, f64
 
 /// Builds SVG path data: curves between layers and lines through them. `bowed` offsets the
 /// curves so that they do not overlap a parallel edge.
-fn path(points: &[(f64, f64)], bowed: bool) -> String {
+pub(crate) fn path(points: &[(f64, f64)], bowed: bool) -> String {
     let mut out = String::new();
     let mut previous: Option<(f64, f64)> = None;
     let bow = if bowed { 9.0 } else { 0.0 };

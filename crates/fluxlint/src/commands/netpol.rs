@@ -1,0 +1,107 @@
+//! `fluxlint netpol`: generates NetworkPolicies and checks the existing ones.
+
+use engine::{AnalysisOptions, Error};
+use lint::{Selection, Severity};
+use report::NetworkReport;
+use yaml::Span;
+
+use crate::cli::{NetpolArgs, NetpolFormat};
+use crate::commands::rules;
+use crate::output::{self, count};
+use crate::{Outcome, project};
+
+/// Writes the policies, and prints findings to standard error.
+pub fn run(args: &NetpolArgs, quiet: bool) -> Result<Outcome, Error> {
+    let mut project = project::open(&args.repo)?;
+    let mut options = AnalysisOptions::default();
+    // A failed build is reported too, because its connections are missing from the policies.
+    options.rules = Selection::from_names(&["FL-N001", "FL-G008"].map(String::from))
+        .map_err(|rule| rules::unknown(&rule))?;
+    options.rules.opt_in(project.config_mut());
+    let snapshot = project::render(
+        &project,
+        project::render_options(&args.repo.network, &args.entrypoints),
+        quiet,
+    )?;
+    project::require_compiled(&snapshot)?;
+    let analysis = snapshot.analyse(&options);
+    let compiled = snapshot.packages().network.as_ref();
+    let networks: Vec<_> = analysis
+        .graphs()
+        .iter()
+        .map(|graph| {
+            compiled
+                .cloned()
+                .unwrap_or_else(|| graph.linked().network().network)
+        })
+        .collect();
+    let reports: Vec<_> = (snapshot
+        .entrypoints()
+        .iter()
+        .zip(&networks)
+        .zip(analysis.results()))
+    .map(|((rendered, network), result)| NetworkReport {
+        entrypoint: &rendered.entrypoint,
+        is_draft: compiled.is_none(),
+        network,
+        findings: &result.findings,
+        source_map: snapshot.source_map(),
+        redactor: snapshot.redactor(),
+    })
+    .collect();
+    let text = match args.format {
+        NetpolFormat::Yaml => report::network_yaml(&reports),
+        NetpolFormat::Json => report::network_json(&reports),
+        NetpolFormat::Svg => report::network_svg(&reports),
+        NetpolFormat::Dot => report::network_dot(&reports),
+        NetpolFormat::Mermaid => report::network_mermaid(&reports),
+    };
+    output::write(&text, args.output.as_deref())?;
+    for report in &reports {
+        print_summary(report, quiet);
+    }
+    if reports.len() > 1 && args.format == NetpolFormat::Yaml {
+        output::eprint(
+            "warning: the output covers several clusters; select one entrypoint before applying it",
+        );
+    }
+    Ok(match analysis.fails(Severity::Error) {
+        true => Outcome::Findings,
+        false => Outcome::Clean,
+    })
+}
+
+fn print_summary(report: &NetworkReport<'_>, quiet: bool) {
+    let located = |message, span: Option<Span>| report.located(message, span.unwrap_or(Span::NONE));
+    for finding in report
+        .findings
+        .iter()
+        .filter(|finding| !quiet || finding.severity == Severity::Error)
+    {
+        output::eprint(&format!(
+            "{}[{}] {}",
+            rules::severity(finding.severity),
+            finding.rule,
+            located(&finding.message, finding.span)
+        ));
+        for note in &finding.details {
+            output::eprint(&format!("  = note: {}", located(&note.message, note.span)));
+        }
+        if let Some(help) = &finding.help {
+            output::eprint(&format!("  = help: {}", located(help, None)));
+        }
+    }
+    if !quiet {
+        output::eprint(&format!(
+            "{}: {}, {}, {} to review",
+            located(report.entrypoint, None),
+            count(report.network.workloads().len(), "workload", "workloads"),
+            count(
+                report.network.connections().len(),
+                "connection",
+                "connections"
+            ),
+            count(report.network.gaps().count(), "gap", "gaps"),
+        ));
+    }
+}

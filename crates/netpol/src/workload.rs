@@ -1,0 +1,124 @@
+//! Objects that run pods.
+
+use std::fmt;
+
+use ecow::EcoString;
+use yaml::{Node, Span};
+
+use crate::selector::{Labels, is_known, items, labels};
+use crate::service::{Port, PortValue};
+
+/// An object that runs pods.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Workload {
+    /// The kind.
+    pub kind: EcoString,
+    /// The namespace.
+    pub namespace: EcoString,
+    /// The name.
+    pub name: EcoString,
+    /// The labels by which a policy selects its pods.
+    pub selector: Labels,
+    /// All labels of its pods.
+    pub labels: Labels,
+    /// Whether the pods use the node's network.
+    pub host_network: bool,
+    /// The location of the object.
+    pub span: Span,
+    /// The named container ports, or `None` if there is no pod template.
+    named_ports: Option<Vec<(EcoString, Port)>>,
+}
+
+impl Workload {
+    /// Reads a built-in workload. Returns `None` for other kinds.
+    pub fn from_object(object: &Node) -> Option<Self> {
+        let pod = match (object.str_at(&["apiVersion"])?, object.str_at(&["kind"])?) {
+            ("v1", "Pod") => object,
+            ("batch/v1", "CronJob") => object.path(&["spec", "jobTemplate", "spec", "template"])?,
+            ("apps/v1" | "batch/v1", _) | ("v1", "ReplicationController") => {
+                object.path(&["spec", "template"])?
+            }
+            _ => return None,
+        };
+        let mut workload = Workload::custom(
+            object,
+            pod.path(&["metadata", "labels"]).unwrap_or(&Node::null()),
+        );
+        // Unlike the other labels, the selector also matches the old pods during a rollout.
+        let selector = labels(object.path(&["spec", "selector", "matchLabels"]));
+        if !selector.is_empty() {
+            workload.selector = selector;
+        } else if workload.kind == "Job" && workload.labels.is_empty() {
+            workload
+                .labels
+                .insert("job-name".into(), workload.name.clone());
+            workload.selector = workload.labels.clone();
+        }
+        workload.host_network =
+            pod.path(&["spec", "hostNetwork"]).and_then(Node::as_bool) == Some(true);
+        let ports = ["containers", "initContainers"]
+            .into_iter()
+            .flat_map(|field| items(pod, &["spec", field]))
+            .flat_map(|container| items(container, &["ports"]))
+            .filter_map(|port| {
+                Some((
+                    port.str_at(&["name"])?.into(),
+                    Port::read(port, "containerPort")?,
+                ))
+            });
+        workload.named_ports = Some(ports.collect());
+        Some(workload)
+    }
+
+    /// Describes a custom resource whose operator creates pods with a mapping of labels.
+    pub fn custom(object: &Node, pod_labels: &Node) -> Self {
+        let string = |path: &[&str]| object.str_at(path).unwrap_or_default().into();
+        let labels = labels(Some(pod_labels));
+        Workload {
+            kind: string(&["kind"]),
+            namespace: string(&["metadata", "namespace"]),
+            name: string(&["metadata", "name"]),
+            selector: labels.clone(),
+            labels,
+            host_network: false,
+            span: object.span,
+            named_ports: None,
+        }
+    }
+
+    /// Whether a policy can select the pods.
+    pub fn is_selectable(&self) -> bool {
+        !self.host_network
+            && !self.selector.is_empty()
+            && !self.namespace.is_empty()
+            && self
+                .selector
+                .keys()
+                .chain(self.selector.values())
+                .chain([&self.namespace, &self.name])
+                .all(|text| is_known(text))
+    }
+
+    /// Whether an operator creates the pods, which may then have further labels.
+    pub(crate) fn is_custom(&self) -> bool {
+        self.named_ports.is_none()
+    }
+
+    /// Replaces the name of a port with its number. Returns `None` if no container has it.
+    pub(crate) fn resolve(&self, port: &Port) -> Option<Port> {
+        let (PortValue::Name(name), Some(named)) = (&port.value, &self.named_ports) else {
+            return Some(port.clone());
+        };
+        let found = named
+            .iter()
+            .find(|(own, found)| own == name && found.protocol == port.protocol);
+        found.map(|(_, found)| found.clone())
+    }
+}
+
+impl fmt::Display for Workload {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} `{}/{}`", self.kind, self.namespace, self.name)
+    }
+}
