@@ -50,6 +50,7 @@ fn equal_at(left: &Value, right: &Value, meter: &mut Meter, depth: usize) -> Res
         (Value::Null, Value::Null) | (Value::Optional(None), Value::Optional(None)) => true,
         (Value::Optional(Some(a)), Value::Optional(Some(b))) => nested(a, b, meter)?,
         (Value::Type(a), Value::Type(b)) => a == b,
+        (Value::Handle(a), Value::Handle(b)) => a == b,
         (Value::Opaque(a), Value::Opaque(b)) => a == b,
         (Value::List(a), Value::List(b)) if a.items().len() == b.items().len() => match a.form() {
             // Only the list type of the left operand counts.

@@ -6,7 +6,7 @@ use ecow::EcoString;
 
 use crate::library::{Dialect, Patterns};
 use crate::syntax::{self, Expr};
-use crate::{CompileError, Decl, EvalError, Type, Value, check, estimate, eval};
+use crate::{CompileError, Decl, EvalError, Host, Type, Value, check, estimate, eval};
 
 /// The libraries and variables that an expression may use.
 #[derive(Clone, Debug)]
@@ -141,6 +141,17 @@ impl Program {
             variables,
             self.0.env.dialect,
             &self.0.patterns,
+            None,
         )
+    }
+
+    /// Like [`Program::eval`], with the objects and functions of `host`.
+    pub fn eval_with(&self, variables: &[(&str, Value)], host: &mut dyn Host) -> Evaluation {
+        let Compiled {
+            root,
+            env,
+            patterns,
+        } = &*self.0;
+        eval::evaluate(root, variables, env.dialect, patterns, Some(host))
     }
 }

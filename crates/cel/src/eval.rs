@@ -9,13 +9,14 @@ use crate::error::{EvalError, Result, failed, no_overload};
 use crate::library::{self, Context, Dialect, Patterns};
 use crate::limits::{MAX_DEPTH, Meter, PER_CALL_LIMIT};
 use crate::syntax::{Access, Expr, Kind, Macro};
-use crate::{Evaluation, Facts, Type, Value, cost};
+use crate::{Evaluation, Facts, Host, Type, Value, cost};
 
-pub(crate) fn evaluate(
-    root: &Expr,
-    globals: &[(&str, Value)],
+pub(crate) fn evaluate<'a>(
+    root: &'a Expr,
+    globals: &'a [(&'a str, Value)],
     dialect: Dialect,
-    patterns: &Patterns,
+    patterns: &'a Patterns,
+    host: Option<&'a mut dyn Host>,
 ) -> Evaluation {
     let context = Context {
         dialect,
@@ -25,6 +26,7 @@ pub(crate) fn evaluate(
     let mut evaluator = Evaluator {
         context,
         globals,
+        host,
         locals: Vec::new(),
         facts: Facts::default(),
         cost: 0,
@@ -41,6 +43,7 @@ pub(crate) fn evaluate(
 struct Evaluator<'a> {
     context: Context<'a>,
     globals: &'a [(&'a str, Value)],
+    host: Option<&'a mut dyn Host>,
     locals: Vec<(&'a str, Value)>,
     /// The facts of the operands that the current expression has inspected.
     facts: Facts,
@@ -157,6 +160,7 @@ impl<'a> Evaluator<'a> {
             access
         };
         let missing = |problem: &str| failed(format!("{problem}: {}", library::describe(key)));
+        let selected;
         let found = match (operand.read()?, Key::of(key)) {
             (Value::Optional(Some(inner)), _) => {
                 let inner = (**inner).clone().detach(&mut self.facts);
@@ -164,6 +168,11 @@ impl<'a> Evaluator<'a> {
             }
             (Value::Optional(None), _) if chained == Access::Optional => return Ok(operand),
             (Value::Map(map), _) => map.get(key)?,
+            (Value::Handle(handle), Some(Key::String(field))) => {
+                let host = self.host.as_mut().ok_or(EvalError::Undecided)?;
+                selected = host.select(*handle, &field, access == Access::Required)?;
+                selected.as_ref()
+            }
             (Value::List(list), Some(Key::Number(index))) => usize::try_from(index)
                 .ok()
                 .and_then(|index| list.items().get(index)),
@@ -213,15 +222,54 @@ impl<'a> Evaluator<'a> {
                 Some(value) if function == "orValue" => Ok(value),
                 content => Ok(Value::optional(content)),
             },
+            _ if self
+                .host
+                .as_ref()
+                .is_some_and(|host| host.implements(function)) =>
+            {
+                self.host_call(function, expr)
+            }
             _ => self.strict_call(function, method, expr),
+        }
+    }
+
+    fn host_call(&mut self, function: &str, expr: &'a Expr) -> Result<Value> {
+        let arguments = expr.children.iter().map(|child| self.eval(child));
+        let arguments = arguments.collect::<Result<Vec<_>>>()?;
+        let host = self.host.as_mut().ok_or(EvalError::Undecided)?;
+        let result = host.call(function, &arguments);
+        if result.is_err() {
+            // A logical operator may absorb the error.
+            self.facts.merge(&Value::list(arguments).facts());
+        }
+        result
+    }
+
+    /// Like [`Self::operand`], but replaces a handle with its content.
+    fn expanded(&mut self, expr: &'a Expr) -> Result<Value> {
+        match (self.operand(expr)?, &mut self.host) {
+            (Value::Handle(handle), Some(host)) => Ok(host.expand(handle)?.detach(&mut self.facts)),
+            (value, _) => Ok(value),
         }
     }
 
     fn strict_call(&mut self, function: &str, method: bool, expr: &'a Expr) -> Result<Value> {
         let mut failure = None;
         let mut arguments = Vec::with_capacity(expr.children.len());
+        // A comparison with `null` does not read the content of a handle.
+        let is_null_test = matches!(function, "_==_" | "_!=_")
+            && expr
+                .children
+                .iter()
+                .filter_map(Expr::literal)
+                .any(Value::is_null);
         for child in &expr.children {
-            let argument = match self.operand(child) {
+            let argument = if is_null_test {
+                self.operand(child)
+            } else {
+                self.expanded(child)
+            };
+            let argument = match argument {
                 // cel-go evaluates and charges unary and binary calls even if an operand fails.
                 Err(error @ EvalError::Failed(_)) if expr.children.len() <= 2 => {
                     failure = failure.or(Some(error));
@@ -330,7 +378,7 @@ impl<'a> Evaluator<'a> {
                 value
             });
         }
-        let range = self.operand(range)?;
+        let range = self.expanded(range)?;
         let count = match &range {
             Value::List(list) => list.items().len(),
             Value::Map(map) => map.entries().len(),

@@ -40,6 +40,8 @@ pub enum Value {
     Type(EcoString),
     /// A value of a Kubernetes library, such as a quantity.
     Opaque(Opaque),
+    /// An object whose fields a [`Host`](crate::Host) computes on demand.
+    Handle(usize),
     /// A value that is not known. A result that depends on it is [`EvalError::Undecided`].
     Unknown,
     /// An error that is raised when the value is read.
@@ -116,7 +118,7 @@ impl Value {
             Value::Duration(_) => "google.protobuf.Duration",
             Value::Timestamp(_) => "google.protobuf.Timestamp",
             Value::List(_) => "list",
-            Value::Map(_) => "map",
+            Value::Map(_) | Value::Handle(_) => "map",
             Value::Optional(_) => "optional_type",
             Value::Type(_) => "type",
             Value::Opaque(value) => value.type_name(),
