@@ -50,6 +50,8 @@ record! {
         name: Option<Str>,
         /// The chart's version in the repository.
         version: Option<Str>,
+        /// The name of the release. Default: that of the instance.
+        release_name: Option<Str>,
         /// Helm values with `${…}` expressions.
         values: Option<Node>,
     }

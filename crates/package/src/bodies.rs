@@ -1,0 +1,122 @@
+//! Builds kustomizations, and orders the objects inside them and inside charts.
+
+use std::collections::BTreeMap;
+use std::ops::Range;
+
+use packagespec::{Diagnostic, Kustomize, Str};
+use rustc_hash::FxHashMap;
+use yaml::Text;
+
+use crate::compiler::{Compiler, Result};
+use crate::resources::Draft;
+use crate::template::Scope;
+use crate::{Edge, EdgeKind, Role, limits, manifest};
+
+impl Compiler<'_> {
+    /// Evaluates a path that is relative to the package.
+    pub(crate) fn body_path(&mut self, path: &Str, field: &str, scope: &mut Scope) -> Result<Text> {
+        let relative = self.render_string(path, &[field, "path"], scope)?;
+        let joined = vfs::join(
+            &self.resolved.instances[scope.instance].package.directory,
+            &relative,
+        );
+        joined
+            .ok()
+            .filter(|joined| self.context.tree.probe(joined).is_some())
+            .ok_or_else(|| {
+                let error = Diagnostic::error(
+                    "missing-path",
+                    path.span,
+                    format!("`{}` is not in the repository", path.value),
+                );
+                self.report(error.with_help("write a path relative to the package's directory"))
+            })
+    }
+
+    pub(crate) fn kustomization(
+        &mut self,
+        body: &Kustomize,
+        scope: &mut Scope,
+    ) -> Result<Vec<Draft>> {
+        let directory = self.body_path(&body.path, "kustomize", scope)?;
+        let output = kustomize::build(&self.documents, &directory, &kustomize::Options::default())
+            .map_err(|error| {
+                let span = error.span.unwrap_or(body.path.span);
+                // kustomize quotes malformed literals and whole objects.
+                let file = error
+                    .span
+                    .and_then(|span| self.context.sources.get(span.file));
+                let may_quote_secret = file.map_or(!error.is_of_files(), |file| {
+                    ["Secret", "secretGenerator", "stringData"]
+                        .iter()
+                        .any(|word| file.text.contains(word))
+                });
+                let problem = if may_quote_secret {
+                    "the cause is not printed, because it may quote a Secret"
+                } else {
+                    &error.message
+                };
+                let help = match error.remote {
+                    Some(_) => "copy the remote base into the repository".to_owned(),
+                    None => format!("run `kustomize build {directory}` to reproduce the error"),
+                };
+                self.report(
+                    Diagnostic::error(
+                        "kustomization-failed",
+                        span,
+                        format!("cannot build the kustomization: {problem}"),
+                    )
+                    .with_help(help),
+                )
+            })?;
+        let objects = output.objects();
+        self.charge(objects.iter().map(limits::size).sum(), body.path.span)?;
+        Ok(objects
+            .into_iter()
+            .map(|node| Draft::new(node, Role::Resource))
+            .collect())
+    }
+
+    /// Orders each stage after the previous one, and pods after what they use in their stage.
+    pub(crate) fn order_body(&mut self, objects: Range<usize>, stages: &[usize]) -> Result<()> {
+        let mut members: BTreeMap<usize, Vec<usize>> = BTreeMap::new();
+        for (object, stage) in objects.zip(stages) {
+            // Hooks may be in the Namespace or of the CRD's kind.
+            let is_first = self.objects[object].is("Namespace") || self.objects[object].is_crd();
+            members
+                .entry(if is_first { 0 } else { *stage })
+                .or_default()
+                .push(object);
+        }
+        let mut previous = Vec::new();
+        for stage in members.into_values() {
+            self.add_edges(stage.iter().copied(), &previous)?;
+            let by_key: FxHashMap<_, _> = stage
+                .iter()
+                .map(|index| (self.objects[*index].key(), *index))
+                .collect();
+            previous.clear();
+            for index in stage {
+                let object = &mut self.objects[index];
+                for reference in manifest::pod_references(&object.manifest) {
+                    let target = by_key.get(&reference.key);
+                    object.edges.extend(target.map(|target| {
+                        Edge::implied(
+                            *target,
+                            EdgeKind::Sequence,
+                            &reference.field,
+                            reference.span,
+                        )
+                    }));
+                }
+                previous.push(Edge::implied(
+                    index,
+                    EdgeKind::Sequence,
+                    "helm.sh/hook",
+                    object.span,
+                ));
+            }
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,485 @@
+//! Renders charts, and follows tracked values through them.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use base64::prelude::{BASE64_STANDARD, Engine as _};
+use helm::{HookEvent, Options, Output, Release};
+use packagespec::{Chart, Diagnostic, Str};
+use rustc_hash::FxHashSet;
+use yaml::{Node, Origin, Span, Tag, Text};
+
+use crate::compiler::{Compiler, Result};
+use crate::resources::Draft;
+use crate::template::{Scope, wrong_type};
+use crate::{Edge, Role, limits};
+
+/// The number of tracked values per chart that are followed, at two renders each.
+const MAX_FOLLOWED: usize = 32;
+/// The size that a render counts as in addition to its output.
+const RENDER_BYTES: usize = 8 << 10;
+
+/// A chart in a Helm or OCI repository.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub struct RemoteChart {
+    /// The repository's URL.
+    pub repository: Text,
+    /// The chart's name.
+    pub name: Text,
+    /// The chart's version.
+    pub version: Text,
+}
+
+/// Loads a remote chart, or returns the reason why it is unavailable.
+pub type ChartLoader<'a> = dyn Fn(&RemoteChart) -> Result<Arc<helm::Package>, String> + 'a;
+
+#[derive(PartialEq, Eq, Hash)]
+pub(crate) enum ChartSource {
+    Local(Text),
+    Remote(RemoteChart),
+}
+
+/// A YAML document that an install applies.
+#[derive(PartialEq)]
+struct Document {
+    path: String,
+    text: String,
+    stage: usize,
+}
+
+#[derive(Clone)]
+struct Renderer<'a> {
+    chart: Arc<helm::Package>,
+    release: Release,
+    capabilities: &'a helm::Capabilities,
+    values: Node,
+}
+
+impl Renderer<'_> {
+    fn render(
+        &self,
+        values: &Node,
+        options: &Options,
+        skip_schema: bool,
+    ) -> Result<Output, String> {
+        let text = yaml::json_to_yaml(values).map_err(|error| error.to_string())?;
+        let values = &helm::load::values(text.as_bytes())?;
+        let request = helm::Request {
+            values,
+            release: &self.release,
+            capabilities: self.capabilities,
+            options,
+            skip_schema,
+        };
+        self.chart
+            .render(&request)
+            .map_err(|error| error.to_string())
+    }
+
+    /// Returns which documents change if the value written at `span` is altered or emptied, or
+    /// `None` if that does not show where the value goes.
+    fn affected(&self, span: Span, original: &[Document]) -> Option<Vec<bool>> {
+        let changes = |change: fn(&Node) -> Node| {
+            let mut values = self.values.clone();
+            replace_scalars(&mut values, span, change);
+            let output = self.render(&values, &Options::default(), true).ok()?;
+            let texts: FxHashSet<_> = documents(&output)
+                .into_iter()
+                .map(|document| document.text)
+                .collect();
+            Some(
+                original
+                    .iter()
+                    .map(|document| !texts.contains(&document.text))
+                    .collect::<Vec<_>>(),
+            )
+        };
+        let mut affected = changes(altered).filter(|changed| changed.contains(&true))?;
+        // A chart may reject the empty value with `required`.
+        for (affected, changed) in affected
+            .iter_mut()
+            .zip(changes(emptied).unwrap_or_default())
+        {
+            *affected |= changed;
+        }
+        Some(affected)
+    }
+
+    /// Returns a document that depends on random values or the time.
+    fn unstable<'d>(&self, output: &Output, first: &'d [Document]) -> Option<&'d Document> {
+        if output.unstable.is_empty() {
+            return None;
+        }
+        let differing = |renderer: &Self| {
+            let options = Options {
+                again: true,
+                ..Options::default()
+            };
+            let second = documents(
+                &renderer
+                    .render(&self.values, &options, true)
+                    .unwrap_or_default(),
+            );
+            (0..first.len())
+                .find(|index| first.get(*index) != second.get(*index))
+                .map(|index| &first[index])
+        };
+        differing(self).or_else(|| {
+            // Both placeholders for the time have the same year and month.
+            output
+                .unstable
+                .iter()
+                .find(|(function, _)| *function == "now")?;
+            let chart = Arc::new(helm::Package::with_system_entropy(
+                self.chart.chart().clone(),
+            ));
+            differing(&Renderer {
+                chart,
+                ..self.clone()
+            })
+        })
+    }
+
+    /// Removes the strings of `values` from a message, because any of them may be a credential.
+    fn redact(&self, message: String) -> String {
+        let mut secrets = Vec::new();
+        self.values.each_scalar(&mut |_, node| {
+            if let Some(text) = node
+                .text()
+                .filter(|text| text.len() >= 4 && !matches!(node.tag, Tag::Bool | Tag::Null))
+            {
+                secrets.extend([
+                    text.to_string(),
+                    text.escape_debug().to_string(),
+                    BASE64_STANDARD.encode(text.as_bytes()),
+                ]);
+            }
+        });
+        secrets.sort_by_key(|secret| std::cmp::Reverse(secret.len()));
+        secrets
+            .iter()
+            .fold(message, |message, secret| message.replace(secret, "***"))
+    }
+}
+
+fn replace_scalars(node: &mut Node, span: Span, change: fn(&Node) -> Node) {
+    match &mut node.value {
+        yaml::Value::Scalar(_) if node.span == span => *node = change(node),
+        yaml::Value::Scalar(_) => {}
+        yaml::Value::Sequence(items) => items
+            .make_mut()
+            .iter_mut()
+            .for_each(|item| replace_scalars(item, span, change)),
+        yaml::Value::Mapping(entries) => entries
+            .make_mut()
+            .iter_mut()
+            .for_each(|entry| replace_scalars(&mut entry.value, span, change)),
+    }
+}
+
+/// Changes every letter and digit, so that any part of a string differs but its syntax remains.
+fn altered(node: &Node) -> Node {
+    let next = |c: char| match c {
+        'z' => 'a',
+        'Z' => 'A',
+        '9' => '1',
+        _ if c.is_ascii_alphanumeric() => char::from(c as u8 + 1),
+        _ => c,
+    };
+    match (node.as_bool(), node.as_str()) {
+        (Some(value), _) => Node::bool(!value),
+        (_, Some(text)) => Node::string(text.chars().map(next).collect::<String>()),
+        _ => Node::int(node.as_i64().unwrap_or_default().wrapping_add(1)),
+    }
+}
+
+fn emptied(node: &Node) -> Node {
+    match node.tag {
+        Tag::Bool => Node::bool(false),
+        Tag::Str => Node::string(""),
+        _ => Node::int(0),
+    }
+}
+
+/// Returns the documents of an install. Each hook is a stage of its own.
+fn documents(output: &Output) -> Vec<Document> {
+    let document = |path: &str, text: &str, stage| Document {
+        path: path.into(),
+        text: text.into(),
+        stage,
+    };
+    let mut documents = Vec::new();
+    for file in &output.crds {
+        let text = String::from_utf8_lossy(&file.data);
+        documents.extend(
+            helm::manifest::split(&text)
+                .into_iter()
+                .map(|text| document(&file.name, text, 0)),
+        );
+    }
+    let before = helm::hook::of_event(&output.hooks, HookEvent::PreInstall);
+    let mut after = helm::hook::of_event(&output.hooks, HookEvent::PostInstall);
+    after.retain(|hook| !hook.runs_on(HookEvent::PreInstall));
+    let main = if before.is_empty() {
+        0
+    } else {
+        before.len() + 1
+    };
+    documents.extend(
+        output
+            .manifests
+            .iter()
+            .map(|manifest| document(&manifest.path, &manifest.text, main)),
+    );
+    let hooks = before
+        .into_iter()
+        .zip(1..)
+        .chain(after.into_iter().zip(main + 1..));
+    documents.extend(hooks.map(|(hook, stage)| document(&hook.path, &hook.text, stage)));
+    documents
+}
+
+fn render_error(span: Span, problem: &str) -> Diagnostic {
+    Diagnostic::error(
+        "chart-failed",
+        span,
+        format!("cannot render the chart: {problem}"),
+    )
+    .with_help("correct `values` or the chart's template")
+}
+
+impl<'a> Compiler<'a> {
+    pub(crate) fn chart(
+        &mut self,
+        chart: &Chart,
+        span: Span,
+        scope: &mut Scope,
+    ) -> Result<Vec<Draft>> {
+        let (renderer, reads) = self.renderer(chart, span, scope)?;
+        let output = renderer
+            .render(&renderer.values, &Options::default(), false)
+            .map_err(|message| self.report(render_error(span, &renderer.redact(message))))?;
+        let documents = documents(&output);
+        self.check_reproducible(&renderer, &output, &documents, span)?;
+        self.report_skipped_hooks(&output, span);
+        let edges = self.follow(&renderer, reads, &documents)?;
+        let mut drafts = Vec::new();
+        for (Document { path, text, stage }, edges) in documents.into_iter().zip(edges) {
+            let file =
+                self.context
+                    .sources
+                    .add_virtual(path.as_str(), text.as_str(), Origin::Whole(span));
+            let node = yaml::manifest_to_json(&text, file, false).map_err(|_| {
+                self.report(render_error(span, &format!("`{path}` is not valid YAML")))
+            })?;
+            self.charge(limits::size(&node), span)?;
+            let is_list = node
+                .str_at(&["kind"])
+                .is_some_and(|kind| kind.ends_with("List"));
+            let nodes = node
+                .get("items")
+                .filter(|_| is_list)
+                .map_or(std::slice::from_ref(&node), Node::items);
+            for node in nodes.iter().filter(|node| !node.is_null()) {
+                let mut draft = Draft::new(node.clone(), Role::Resource);
+                (draft.stage, draft.edges) = (stage, edges.clone());
+                drafts.push(draft);
+            }
+        }
+        Ok(drafts)
+    }
+
+    /// Evaluates the inputs of a chart. Returns the edges of `values` separately from `scope`.
+    fn renderer(
+        &mut self,
+        chart: &Chart,
+        span: Span,
+        scope: &mut Scope,
+    ) -> Result<(Renderer<'a>, Vec<Edge>)> {
+        let instance = &self.resolved.instances[scope.instance].id;
+        let name = self
+            .chart_field(&chart.release_name, "releaseName", scope)?
+            .unwrap_or_else(|| instance.name.clone());
+        let release = Release {
+            name: name.into(),
+            namespace: instance.namespace.to_string(),
+            revision: 1,
+            is_upgrade: false,
+        };
+        let loaded = self.load_chart(chart, span, scope)?;
+        let shared = scope.edges.len();
+        let values = match self.render(
+            chart.values.as_ref().unwrap_or(&Node::null()),
+            &["chart", "values"],
+            scope,
+        )? {
+            values if values.is_map() => values,
+            values if values.is_null() => Node::map::<Text>([]),
+            values => {
+                return Err(self.report(wrong_type(
+                    values.span,
+                    "`values` must be a mapping",
+                    "write the values as in `values.yaml`",
+                )));
+            }
+        };
+        self.charge(RENDER_BYTES, span)?;
+        Ok((
+            Renderer {
+                chart: loaded,
+                release,
+                capabilities: self.context.capabilities,
+                values,
+            },
+            scope.edges.split_off(shared),
+        ))
+    }
+
+    fn chart_field(
+        &mut self,
+        value: &Option<Str>,
+        field: &str,
+        scope: &mut Scope,
+    ) -> Result<Option<Text>> {
+        value
+            .as_ref()
+            .map(|value| self.render_string(value, &["chart", field], scope))
+            .transpose()
+    }
+
+    fn load_chart(
+        &mut self,
+        chart: &Chart,
+        span: Span,
+        scope: &mut Scope,
+    ) -> Result<Arc<helm::Package>> {
+        let source = match &chart.path {
+            Some(path) => ChartSource::Local(self.body_path(path, "chart", scope)?),
+            None => ChartSource::Remote(RemoteChart {
+                repository: self
+                    .chart_field(&chart.repository, "repository", scope)?
+                    .unwrap_or_default(),
+                name: self
+                    .chart_field(&chart.name, "name", scope)?
+                    .unwrap_or_default(),
+                version: self
+                    .chart_field(&chart.version, "version", scope)?
+                    .unwrap_or_default(),
+            }),
+        };
+        let context = self.context;
+        let loaded = self
+            .charts
+            .entry(source)
+            .or_insert_with_key(|source| match source {
+                ChartSource::Remote(remote) => (context.charts)(remote),
+                ChartSource::Local(path) => {
+                    let chart = match context.tree.read(path) {
+                        Ok(archive) => helm::load::archive(&archive),
+                        Err(_) => helm::load::directory(context.tree, path),
+                    };
+                    Ok(Arc::new(helm::Package::new(chart?)))
+                }
+            });
+        let loaded = loaded
+            .clone()
+            .and_then(|package| helm::dependencies::check(package.chart()).map(|()| package));
+        loaded.map_err(|reason| {
+            let error = Diagnostic::error("chart-unavailable", span, format!("cannot load the chart: {reason}"));
+            self.report(error.with_help("correct `chart`, or copy the chart with its dependencies into the package and set `path`"))
+        })
+    }
+
+    /// Rejects output that contains the placeholders for random values and the time.
+    fn check_reproducible(
+        &mut self,
+        renderer: &Renderer<'_>,
+        output: &Output,
+        first: &[Document],
+        span: Span,
+    ) -> Result<()> {
+        let Some(changed) = renderer.unstable(output, first) else {
+            return Ok(());
+        };
+        let mut functions: Vec<_> = output
+            .unstable
+            .iter()
+            .map(|(function, _)| *function)
+            .collect();
+        functions.sort_unstable();
+        functions.dedup();
+        let error = Diagnostic::error(
+            "chart-not-reproducible",
+            span,
+            format!("`{}` depends on random values or the time", changed.path),
+        )
+        .with_note(format!(
+            "the chart calls `{}`, but equal sources must give equal builds",
+            functions.join("`, `")
+        ));
+        Err(self.report(error.with_help(
+            "set the generated value in `values`, or point the chart at an existing Secret",
+        )))
+    }
+
+    fn report_skipped_hooks(&mut self, output: &Output, span: Span) {
+        for hook in &output.hooks {
+            if ![
+                HookEvent::PreInstall,
+                HookEvent::PostInstall,
+                HookEvent::Test,
+            ]
+            .into_iter()
+            .any(|event| hook.runs_on(event))
+            {
+                let warning = Diagnostic::warning(
+                    "hook-skipped",
+                    span,
+                    format!(
+                        "the Helm hook in `{}` is omitted, because it does not run on install",
+                        hook.path
+                    ),
+                );
+                self.report(
+                    warning.with_help("add it to `resources` or `postHooks` if it is needed"),
+                );
+            }
+        }
+    }
+
+    /// Distributes the edges of `values` over the documents.
+    fn follow(
+        &mut self,
+        renderer: &Renderer<'_>,
+        reads: Vec<Edge>,
+        documents: &[Document],
+    ) -> Result<Vec<Vec<Edge>>> {
+        let mut fields: BTreeMap<Span, Vec<Edge>> = BTreeMap::new();
+        for edge in reads {
+            fields.entry(edge.span).or_default().push(edge);
+        }
+        let mut edges = vec![Vec::new(); documents.len()];
+        for (index, (span, reads)) in fields.into_iter().enumerate() {
+            self.charge(
+                2 * RENDER_BYTES + reads.len() * documents.len() * limits::NODE_BYTES,
+                span,
+            )?;
+            let affected = (index < MAX_FOLLOWED)
+                .then(|| renderer.affected(span, documents))
+                .flatten();
+            let affected = affected.unwrap_or_else(|| {
+                let message = format!("`{}` cannot be followed through the chart, so every object gets its dependencies", reads[0].field);
+                self.report(Diagnostic::info("chart-value-not-followed", span, message));
+                vec![true; documents.len()]
+            });
+            for (edges, _) in edges
+                .iter_mut()
+                .zip(affected)
+                .filter(|(_, affected)| *affected)
+            {
+                edges.extend_from_slice(&reads);
+            }
+        }
+        Ok(edges)
+    }
+}

@@ -1,0 +1,33 @@
+//! Evaluates packages into Kubernetes objects and their dependency graph.
+//!
+//! Each output carries a [fact](cel::Facts) that names its object, and the facts that reach a field
+//! become [`Edge`]s. [`compile`] evaluates on demand, then adds declared and implied edges, derives
+//! the network connections and rejects cycles.
+
+mod bodies;
+mod chart;
+mod compiled;
+mod compiler;
+mod convert;
+mod crds;
+mod cycles;
+mod expression;
+mod fact;
+mod functions;
+mod imports;
+pub mod interpolation;
+mod limits;
+mod literals;
+mod manifest;
+mod network;
+mod ordering;
+mod outputs;
+mod plan;
+mod primary;
+mod resources;
+mod tasks;
+mod template;
+
+pub use chart::{ChartLoader, RemoteChart};
+pub use compiled::{Compiled, Connection, Edge, EdgeKind, Instance, Object, Role, Target};
+pub use compiler::{Context, compile};

@@ -1,0 +1,358 @@
+//! Expands loops and conditions, and creates the objects of a resource.
+
+use cel::Value;
+use packagespec::{Diagnostic, Str};
+use yaml::{Node, Step, Text};
+
+use crate::compiler::{Compiler, Item, Result};
+use crate::expression::Site;
+use crate::interpolation::bare;
+use crate::limits::{self, MAX_ITERATIONS, NODE_BYTES};
+use crate::plan::Resource;
+use crate::tasks::Task;
+use crate::template::{Scope, wrong_type};
+use crate::{Edge, Object, Role, manifest};
+
+/// An object that is not yet part of the graph.
+pub(crate) struct Draft {
+    pub(crate) manifest: Node,
+    role: Role,
+    pub(crate) edges: Vec<Edge>,
+    /// Its position among the hooks of a chart. Each stage waits for the previous one.
+    pub(crate) stage: usize,
+}
+
+impl Draft {
+    pub(crate) fn new(manifest: Node, role: Role) -> Self {
+        Draft {
+            manifest,
+            role,
+            edges: Vec::new(),
+            stage: 0,
+        }
+    }
+}
+
+impl Compiler<'_> {
+    pub(crate) fn resource_id(&self, instance: usize, resource: usize) -> String {
+        format!(
+            "{}/{}",
+            self.resolved.instances[instance].id,
+            self.instances[instance].plan.resources[resource]
+                .spec
+                .id
+                .value
+        )
+    }
+
+    pub(crate) fn scope_of(&self, item: usize) -> Scope {
+        Scope {
+            instance: self.items[item].instance,
+            loop_variables: self.items[item].loop_variables.clone(),
+            sensitive: self.resource_of(item).is_sensitive(),
+            edges: Vec::new(),
+        }
+    }
+
+    pub(crate) fn expand(&mut self, instance: usize, index: usize) -> Result<()> {
+        let resource = self.instances[instance].plan.resources[index].clone();
+        let mut iterations = Vec::new();
+        for mut scope in self.iterations(instance, &resource)? {
+            let mut drafts = self.drafts(&resource, &mut scope)?;
+            for draft in &mut drafts {
+                self.apply_defaults(&mut draft.manifest, instance, &resource)?;
+            }
+            iterations.push((scope, drafts));
+        }
+        let first = self.items.len();
+        for (scope, drafts) in iterations {
+            self.add_item(index, scope, drafts)?;
+        }
+        self.instances[instance].items[index] = first..self.items.len();
+        Ok(())
+    }
+
+    /// Returns a scope for each included combination of the loop variables.
+    fn iterations(&mut self, instance: usize, resource: &Resource) -> Result<Vec<Scope>> {
+        let loops: Vec<_> = resource.spec.for_each.iter().flatten().collect();
+        // A condition without loop variables comes first, because it may guard the lists.
+        let (inner, outer): (Vec<_>, Vec<_>) =
+            resource.spec.include_when.iter().partition(|condition| {
+                !loops.is_empty()
+                    && cel::Env::unrestricted()
+                        .parse(bare(condition))
+                        .is_ok_and(|program| loops.iter().any(|(name, _)| program.references(name)))
+            });
+        let scope = Scope {
+            instance,
+            sensitive: resource.is_sensitive(),
+            ..Scope::default()
+        };
+        let mut scopes = self.included(vec![scope], &outer)?;
+        for (name, list) in loops {
+            for scope in std::mem::take(&mut scopes) {
+                self.iterate(name, list, &scope, &mut scopes)?;
+            }
+        }
+        self.included(scopes, &inner)
+    }
+
+    fn iterate(
+        &mut self,
+        name: &Text,
+        node: &Node,
+        outer: &Scope,
+        scopes: &mut Vec<Scope>,
+    ) -> Result<()> {
+        let path = [Step::Key("forEach"), Step::Key(name)];
+        let value = self.tracked(node, &path, outer)?;
+        let Value::List(list) = value.plain() else {
+            let message = format!("`forEach` requires a list, found `{}`", value.type_name());
+            return Err(self.report(wrong_type(
+                node.span,
+                message,
+                "write a list or `${LIST}`; `MAP.map(key, key)` lists the keys of a map",
+            )));
+        };
+        if scopes.len() + list.items().len() > MAX_ITERATIONS {
+            return Err(self.report(limits::exceeded(
+                node.span,
+                format!("`forEach` has more than {MAX_ITERATIONS} iterations"),
+            )));
+        }
+        let mut outer = outer.clone();
+        // The facts of the list itself decide which objects exist. Elements keep their own.
+        let mut facts = cel::Facts::default();
+        if let Value::Tracked(tracked) = &value {
+            facts.merge(&tracked.1);
+        }
+        outer.record(
+            &facts,
+            Site::new(bare(node.as_str().unwrap_or_default()), &path, node.span),
+        );
+        for item in list.items() {
+            self.charge(
+                (2 + outer.edges.len() + outer.loop_variables.len()) * NODE_BYTES,
+                node.span,
+            )?;
+            let mut scope = outer.clone();
+            scope
+                .loop_variables
+                .push((name.clone(), item.clone().with_facts(facts.clone())));
+            scopes.push(scope);
+        }
+        Ok(())
+    }
+
+    fn included(&mut self, mut scopes: Vec<Scope>, conditions: &[&Str]) -> Result<Vec<Scope>> {
+        for condition in conditions {
+            let site = Site::new(bare(condition), &[Step::Key("includeWhen")], condition.span);
+            for mut scope in std::mem::take(&mut scopes) {
+                match self
+                    .read(site, &mut scope)?
+                    .0
+                    .and_then(|node| node.as_bool())
+                {
+                    Some(true) => scopes.push(scope),
+                    Some(false) => {}
+                    None => {
+                        return Err(self.report(wrong_type(
+                            site.span,
+                            "`includeWhen` requires a boolean",
+                            "write a comparison, such as `${cache != null}`",
+                        )));
+                    }
+                }
+            }
+        }
+        Ok(scopes)
+    }
+
+    fn drafts(&mut self, resource: &Resource, scope: &mut Scope) -> Result<Vec<Draft>> {
+        let spec = &resource.spec;
+        if let Some(chart) = &spec.chart {
+            self.chart(chart, spec.id.span, scope)
+        } else if let Some(kustomization) = &spec.kustomize {
+            self.kustomization(kustomization, scope)
+        } else if let Some(crd) = &spec.crd_ref {
+            Ok(vec![self.crd_ref(crd, scope)?])
+        } else if let Some(secret) = &spec.secret_ref {
+            Ok(vec![self.secret_ref(secret, scope)?])
+        } else {
+            let header = self.render(
+                resource.header.as_ref().unwrap_or(&Node::null()),
+                &[],
+                scope,
+            )?;
+            Ok(vec![Draft::new(
+                header,
+                if resource.is_hook {
+                    Role::PostHook
+                } else {
+                    Role::Resource
+                },
+            )])
+        }
+    }
+
+    fn apply_defaults(
+        &mut self,
+        node: &mut Node,
+        instance: usize,
+        resource: &Resource,
+    ) -> Result<()> {
+        let instance = &self.resolved.instances[instance].id;
+        let id = resource.spec.id.as_str();
+        if resource.is_hook {
+            let name = format!("{}-{}", instance.name, id.to_lowercase().replace('_', "-"));
+            manifest::set_default(node, &["metadata", "name"], Node::string(name));
+        } else if !resource.is_body() {
+            manifest::set_default(
+                node,
+                &["metadata", "name"],
+                Node::string(instance.name.clone()),
+            );
+        }
+        manifest::set_namespace(node, &instance.namespace);
+        if let Some(error) = check_header(node, resource) {
+            return Err(self.report(error));
+        }
+        if !resource.is_body() || manifest::pod_labels(node).is_none() {
+            let name = Text::from(node.str_at(&["metadata", "name"]).unwrap_or_default());
+            let labels = [
+                ("kix.run/instance", instance.name.as_str()),
+                ("kix.run/resource", id),
+                ("kix.run/workload", name.as_str()),
+            ];
+            let has_several = resource.is_loop() || resource.is_body();
+            manifest::set_labels(node, if has_several { &labels } else { &labels[..2] });
+        }
+        Ok(())
+    }
+
+    fn add_item(&mut self, index: usize, scope: Scope, drafts: Vec<Draft>) -> Result<()> {
+        let Scope {
+            instance,
+            loop_variables,
+            edges,
+            ..
+        } = scope;
+        let (item, objects) = (
+            self.items.len(),
+            self.objects.len()..self.objects.len() + drafts.len(),
+        );
+        self.items.push(Item {
+            instance,
+            resource: index,
+            loop_variables,
+            objects: objects.clone(),
+            network: None,
+        });
+        let resource = self.resource_of(item).clone();
+        let stages: Vec<_> = drafts.iter().map(|draft| draft.stage).collect();
+        for draft in drafts {
+            let mut object = Object::new(
+                self.resource_id(instance, index),
+                draft.manifest,
+                resource.spec.id.span,
+                draft.role,
+            );
+            if resource.is_loop() || resource.is_body() {
+                object.id = qualified_id(&object, &self.resolved.instances[instance].id.namespace);
+            }
+            let object = self.add_object(Object {
+                instance: Some(instance),
+                edges: draft.edges,
+                ..object
+            });
+            self.item_of.insert(object, item);
+        }
+        self.set_readiness(item)?;
+        if resource.is_body() {
+            self.order_body(objects.clone(), &stages)?;
+        }
+        self.add_edges(objects, &edges)
+    }
+
+    pub(crate) fn complete(&mut self, item: usize) -> Result<()> {
+        let resource = self.resource_of(item).clone();
+        let mut scope = self.scope_of(item);
+        let objects = self.items[item].objects.clone();
+        let manifest = resource
+            .spec
+            .template
+            .as_ref()
+            .map(|node| self.render(node, &[], &mut scope));
+        let network = resource
+            .spec
+            .network
+            .as_ref()
+            .map(|node| self.render(node, &["network"], &mut scope));
+        self.items[item].network = network.transpose()?;
+        if let Some(mut manifest) = manifest.transpose()? {
+            self.apply_defaults(&mut manifest, scope.instance, &resource)?;
+            self.objects[objects.start].manifest = manifest;
+        }
+        self.add_edges(objects, &scope.edges)
+    }
+
+    /// Demands the fields of an object that are not in its header.
+    pub(crate) fn demand_complete(&mut self, object: usize) -> Result<()> {
+        match self.item_of.get(&object) {
+            Some(&item) if !self.resource_of(item).is_body() => self.demand(Task::Complete(item)),
+            _ => Ok(()),
+        }
+    }
+}
+
+fn check_header(node: &Node, resource: &Resource) -> Option<Diagnostic> {
+    let error = |span, message: &str, help: &str| {
+        Some(Diagnostic::error("invalid-object", span, message).with_help(help))
+    };
+    for path in [
+        &["apiVersion"][..],
+        &["kind"],
+        &["metadata", "name"],
+        &["metadata", "namespace"],
+    ] {
+        let field = node.path(path);
+        let is_valid =
+            |text: &str| !text.is_empty() && (path == ["apiVersion"] || !text.contains(['/', '%']));
+        if !field.map_or(path.ends_with(&["namespace"]), |field| {
+            field.as_str().is_some_and(is_valid)
+        }) {
+            let message = format!("`{}` is missing or invalid", path.join("."));
+            return error(
+                field.unwrap_or(node).span,
+                &message,
+                "set it to a non-empty string; names cannot contain `/` or `%`",
+            );
+        }
+    }
+    match node.str_at(&["kind"])? {
+        "List" => error(
+            node.span,
+            "a template must be a single object",
+            "use `forEach` or separate resources",
+        ),
+        kind if resource.is_hook && kind != "Job" => error(
+            node.span,
+            "a post hook must be a Job",
+            "move the object to `resources`",
+        ),
+        _ => None,
+    }
+}
+
+/// Returns an ID that distinguishes the objects of one resource, independently of their order.
+fn qualified_id(object: &Object, default_namespace: &str) -> Text {
+    let mut id = format!("{}/{}", object.id, object.kind());
+    if !kubeapi::is_builtin(object.group()) {
+        id.extend([".", object.group()]);
+    }
+    if !["", default_namespace].contains(&object.namespace()) {
+        id.extend(["/", object.namespace()]);
+    }
+    id.extend(["/", object.name()]);
+    id.into()
+}

@@ -1,0 +1,163 @@
+//! Charts and kustomizations.
+
+use crate::support::*;
+
+const OBJECTS: &str = "
+apiVersion: v1
+kind: Service
+metadata: {name: web}
+spec: {selector: {app: web}, ports: [{port: 80}]}
+---
+apiVersion: v1
+kind: Pod
+metadata: {name: web, labels: {app: web}}
+spec: {containers: [{name: c, args: ['http://web'], envFrom: [{secretRef: {name: s}}]}]}
+";
+
+fn secret(name: &str, value: &str) -> String {
+    format!(
+        "\n---\napiVersion: v1\nkind: Secret\nmetadata:\n  name: {name}\ndata:\n  v: {{{{ {value} | b64enc | quote }}}}\n"
+    )
+}
+
+fn files(directory: &str, template: &str) -> String {
+    format!(
+        "\n=== {directory}/Chart.yaml\napiVersion: v2\nname: c\nversion: 1.0.0\n=== {directory}/templates/a.yaml\n{template}\n"
+    )
+}
+
+fn chart(values: &str, template: &[&str]) -> Outcome {
+    app(&[
+        &format!("- {{id: c, chart: {{path: chart, values: {{{values}}}}}}}"),
+        &files("packages/app/chart", &template.concat()),
+    ])
+}
+
+#[test]
+fn values_are_followed_through_encodings_and_conditions() {
+    let outcome = chart(
+        "url: '${db.out.url}'",
+        &[
+            OBJECTS,
+            &secret("s", ".Values.url"),
+            "{{ if .Values.url }}",
+            &secret("optional", "`x`"),
+            "{{ end }}",
+        ],
+    );
+    assert_eq!(outcome.report, "");
+    assert_eq!(outcome.dependencies("c/Secret/s"), ["db/server", "db/sql"]);
+    assert_eq!(
+        outcome.dependencies("c/Secret/optional"),
+        ["db/server", "db/sql"]
+    );
+    assert_eq!(outcome.dependencies("c/Pod/web"), ["c/Secret/s"]);
+    assert!(outcome.dependencies("c/Service/web").is_empty());
+    assert_eq!(
+        outcome.connections(),
+        ["c/Pod/web -> db/sql", "c/Pod/web -> c/Service/web"]
+    );
+}
+
+#[test]
+fn a_value_that_cannot_be_followed_reaches_every_object() {
+    let outcome = chart(
+        "name: '${db.out.name}'",
+        &[
+            "{{ if ne .Values.name `sql` }}{{ fail `no` }}{{ end }}",
+            OBJECTS,
+        ],
+    );
+    outcome.assert_reports(&["info[chart-value-not-followed]"]);
+    assert_eq!(outcome.dependencies("c/Service/web"), ["db/sql"]);
+}
+
+#[test]
+fn install_hooks_keep_their_order() {
+    let hooks = ["pre-install", "post-install", "pre-delete", "test"].map(|event| format!("---\napiVersion: batch/v1\nkind: Job\nmetadata: {{name: {event}, annotations: {{helm.sh/hook: {event}}}}}\n"));
+    let outcome = chart("", &[&secret("s", "`x`"), &hooks.concat()]);
+    assert_eq!(outcome.dependencies("c/Secret/s"), ["c/Job/pre-install"]);
+    assert_eq!(outcome.dependencies("c/Job/post-install"), ["c/Secret/s"]);
+    assert_eq!(outcome.compiled().instances[0].objects.len(), 3);
+    outcome.assert_reports(&["warning[hook-skipped]"]);
+}
+
+#[test]
+fn placeholders_for_random_values_are_never_emitted() {
+    for value in [
+        "randAlphaNum 16",
+        "uuidv4",
+        "genPrivateKey `ecdsa`",
+        "genPrivateKey `ed25519`",
+        "(genCA `x` 1).Key",
+        "htpasswd `a` `b`",
+        "randInt 0 99999 | toString",
+        "now | date `2006`",
+    ] {
+        let report = chart("", &[&secret("s", value)]).report;
+        assert!(
+            report.contains("error[chart-not-reproducible]"),
+            "{value}: {report}"
+        );
+    }
+    assert_eq!(
+        chart(
+            "p: given",
+            &[&secret("s", ".Values.p | default (randAlphaNum 16)")]
+        )
+        .report,
+        ""
+    );
+}
+
+#[test]
+fn remote_charts_come_from_the_loader() {
+    let run = |version: &str| {
+        app(&[
+            &format!(
+                "- {{id: c, chart: {{repository: 'https://charts.example.org', name: c, version: {version}, releaseName: r}}}}"
+            ),
+            &files("remote/c-1.0.0", &secret("{{ .Release.Name }}", "`x`")),
+        ])
+    };
+    assert_eq!(run("1.0.0").object("c/Secret/r").namespace(), "shop");
+    run("2.0.0").assert_reports(&["error[chart-unavailable]"]);
+}
+
+#[test]
+fn a_kustomization_has_outputs() {
+    let outcome = app(&[
+        "- {id: k, kustomize: {path: k}, requires: [db]}\n",
+        &config_map(
+            "c",
+            "${self.k.out.fqdn} ${self.k.objects['Pod/web'].out.selector.app}",
+        ),
+        "=== packages/app/k/kustomization.yaml\nresources: [a.yaml]\n=== packages/app/k/a.yaml",
+        OBJECTS,
+    ]);
+    assert_eq!(
+        outcome.json("c", "data.v"),
+        r#""web.shop.svc.cluster.local web""#
+    );
+    assert_eq!(outcome.dependencies("k/Pod/web"), ["db"]);
+    app(&["- {id: k, kustomize: {path: ../../..}}"]).assert_reports(&["is not in the repository"]);
+}
+
+#[test]
+fn failures_do_not_quote_secrets() {
+    for outcome in [
+        app(&[
+            "- {id: k, kustomize: {path: k}}\n=== packages/app/k/kustomization.yaml\nsecretGenerator: [{name: s, envs: [e]}]\n=== packages/app/k/e\na=hunter2\na=hunter2",
+        ]),
+        chart("p: '${config.password}'", &["{{ fail .Values.p }}"]),
+        app(&[
+            "- {id: k, kustomize: {path: k}}\n=== packages/app/k/kustomization.yaml\nsecretGenerator: [{name: s, literals: [hunter2]}]",
+        ]),
+        app(&[
+            "- {id: k, kustomize: {path: k}}\n=== packages/app/k/kustomization.yaml\nresources: [a.yaml]\n=== packages/app/k/a.yaml\nstringData: {a: hunter2}",
+        ]),
+    ] {
+        assert!(outcome.report.contains("-failed]"), "{}", outcome.report);
+        assert!(!outcome.report.contains("hunter2"), "{}", outcome.report);
+    }
+}

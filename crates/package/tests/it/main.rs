@@ -1,0 +1,10 @@
+//! Compiles packages from in-memory files.
+#![cfg(test)]
+
+mod bodies;
+mod expressions;
+mod limits;
+mod network;
+mod ordering;
+mod provenance;
+mod support;
