@@ -1,0 +1,93 @@
+//! The CRDs of Activation and PackageInstance.
+
+use serde_json::{Value, json};
+
+use crate::storage::MAX_CHUNKS;
+use crate::{API_VERSION, GROUP, keys};
+
+/// Returns the CRDs of Activation and PackageInstance. They are not nodes of a graph.
+pub fn crds() -> [Value; 2] {
+    let string = json!({"type": "string"});
+    let activation = json!({
+        "type": "object",
+        "required": ["formatVersion", "hash", "size", "chunks"],
+        "properties": {
+            "formatVersion": {"type": "integer", "minimum": 1},
+            "hash": string,
+            "size": {"type": "integer", "minimum": 0},
+            "chunks": {
+                "type": "array",
+                "minItems": 1,
+                "maxItems": MAX_CHUNKS,
+                "items": {
+                    "type": "object",
+                    "required": ["name", "hash"],
+                    "properties": {"name": string, "hash": string},
+                },
+            },
+            "serviceAccountName": string,
+            "pruneData": {"type": "boolean"},
+        },
+    });
+    let instance = json!({
+        "type": "object",
+        "required": ["package"],
+        "properties": {"package": string, "version": string},
+    });
+    let ready = ".status.conditions[?(@.type==\"Ready\")].status";
+    [
+        crd(
+            "Activation",
+            &activation,
+            [("Hash", ".spec.hash"), ("Ready", ready)],
+        ),
+        crd(
+            "PackageInstance",
+            &instance,
+            [("Package", ".spec.package"), ("Version", ".spec.version")],
+        ),
+    ]
+}
+
+/// Returns the marker of an instance.
+pub fn package_instance(namespace: &str, name: &str, package: &str, version: &str) -> Value {
+    let mut object = json!({
+        "apiVersion": API_VERSION,
+        "kind": "PackageInstance",
+        "metadata": {"name": name, "namespace": namespace},
+        "spec": {"package": package, "version": version},
+    });
+    object.sort_all_objects();
+    object
+}
+
+fn crd(kind: &str, spec: &Value, columns: [(&str, &str); 2]) -> Value {
+    let plural = format!("{}s", kind.to_lowercase());
+    let columns =
+        columns.map(|(name, path)| json!({"name": name, "type": "string", "jsonPath": path}));
+    json!({
+        "apiVersion": "apiextensions.k8s.io/v1",
+        "kind": "CustomResourceDefinition",
+        "metadata": {"name": format!("{plural}.{GROUP}"), "labels": {keys::MANAGED_BY: "fluxlint"}},
+        "spec": {
+            "group": GROUP,
+            "scope": "Namespaced",
+            "names": {"kind": kind, "plural": plural},
+            "versions": [{
+                "name": "v1alpha1",
+                "served": true,
+                "storage": true,
+                "subresources": {"status": {}},
+                "additionalPrinterColumns": columns,
+                "schema": {"openAPIV3Schema": {
+                    "type": "object",
+                    "required": ["spec"],
+                    "properties": {
+                        "spec": spec,
+                        "status": {"type": "object", "x-kubernetes-preserve-unknown-fields": true},
+                    },
+                }},
+            }],
+        },
+    })
+}
