@@ -193,7 +193,21 @@ fn run_rules(
             transition,
         )
     });
-    let mut outcome = lint::check_change(linked, change.as_ref(), state, source_map, Some(today));
+    let problems = graph.snapshot().packages().problems();
+    let mut outcome = lint::check_packages(
+        linked,
+        change.as_ref(),
+        state,
+        source_map,
+        Some(today),
+        &problems,
+    );
+    if graph.snapshot().packages().file.is_some() {
+        // A derived `dependsOn` entry cannot be removed by hand.
+        outcome
+            .findings
+            .retain(|finding| !matches!(finding.rule, "FL-T004" | "FL-T005"));
+    }
     options.rules.retain(&mut outcome.findings);
     let result = EntrypointResult {
         kube_release: Some(linked.world.versions.kubernetes.to_string().into()),

@@ -33,7 +33,9 @@ impl Comparison {
             entrypoints
                 .par_iter()
                 .map(|(compared, graph)| {
-                    query(&Changes::new(*compared, base, head), graph.linked())
+                    let changes = Changes::new(*compared, base, head)
+                        .with_locations(self.head().packages().file.is_some());
+                    query(&changes, graph.linked())
                 })
                 .collect()
         })

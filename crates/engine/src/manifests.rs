@@ -87,6 +87,7 @@ impl Project {
             statistics,
             notices,
             Arc::default(),
+            crate::Packages::default(),
         ))
     }
 }

@@ -39,7 +39,9 @@ pub(crate) fn collect(
             let problem = match entry.until {
                 Some(until) if until < today => format!("expired on {until}"),
                 // A transition rule matches only in the changes that it concerns.
-                _ if lint::find(rule).is_some_and(lint::Rule::needs_base) => return None,
+                _ if lint::find(rule).is_some_and(|rule| rule.needs_base() || rule.is_opt_in()) => {
+                    return None;
+                }
                 _ if !is_used && is_complete && rules.contains(rule) => "matches nothing".into(),
                 _ => return None,
             };

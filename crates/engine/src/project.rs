@@ -164,7 +164,16 @@ impl Project {
             is_base: true,
             ..self.clone()
         };
-        if !requested.is_empty() {
+        if let Ok(Some(file)) = crate::packages::requested(head, requested) {
+            *requested = base
+                .cluster_file(&file)
+                .into_iter()
+                .map(String::from)
+                .collect();
+            if requested.is_empty() {
+                base.tree = revision::empty_tree();
+            }
+        } else if !requested.is_empty() {
             let paths = requested
                 .iter()
                 .filter_map(|path| settings::requested_entrypoint(head, path).ok());

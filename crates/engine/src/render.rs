@@ -7,7 +7,8 @@ use supply::{LookupLog, Network, Recording, Rewriting};
 use vfs::GitRepository;
 
 use crate::{
-    Error, NetworkOptions, Project, RenderCache, Snapshot, network, pool, schemas, settings,
+    Error, NetworkOptions, Packages, Project, RenderCache, Snapshot, network, packages, pool,
+    schemas, settings,
 };
 
 /// A callback for rendering progress. It is called from several threads.
@@ -17,7 +18,7 @@ pub type RenderObserver<'a> = &'a (dyn Fn(Progress<'_>) + Sync);
 #[derive(Clone, Default)]
 #[non_exhaustive]
 pub struct RenderOptions<'a> {
-    /// The entrypoints to render, or directories that contain them.
+    /// The entrypoints to render, or directories that contain them, or one cluster file.
     /// Defaults to the configured ones, or else the discovered ones.
     pub entrypoints: Vec<String>,
     /// URLs of the repository itself, in addition to its Git remotes. A source with one of
@@ -45,24 +46,8 @@ impl Project {
     /// Fails if there is no entrypoint, or a requested or configured directory is missing. A
     /// component that fails to build is part of the snapshot, not an error.
     pub fn render(&self, options: &RenderOptions<'_>) -> Result<Snapshot, Error> {
-        let mut mirrors = options.mirrors.clone();
-        mirrors.extend(settings::mirrors(self)?);
-        let fetcher = options
-            .network
-            .as_ref()
-            .and_then(|options| network::fetcher(self, options));
-        if options.network.is_some() {
-            let remote = Network::new(fetcher.clone());
-            mirrors.push(Arc::new(Rewriting::new(
-                remote,
-                network::url_rewrites(self),
-            )));
-        }
-        if let Some(log) = &options.lookup_log {
-            for mirror in &mut mirrors {
-                *mirror = Arc::new(Recording::new(mirror.clone(), log.clone()));
-            }
-        }
+        let fetcher = self.fetcher(options);
+        let mirrors = self.mirrors(options, fetcher.clone())?;
         let git = self
             .root()
             .and_then(|root| GitRepository::around(root).ok());
@@ -73,10 +58,14 @@ impl Project {
                 .iter()
                 .map(|url| url.as_str().into()),
         );
-        let selection = settings::select(self, &options.entrypoints)?;
+        let cluster_file = packages::requested(self, &options.entrypoints)?;
+        let selection = match cluster_file {
+            Some(_) => settings::Selection::default(),
+            None => settings::select(self, &options.entrypoints)?,
+        };
         let settings = Settings {
             entrypoints: selection.entrypoints,
-            partial: selection.is_partial,
+            partial: selection.is_partial || cluster_file.is_some(),
             overrides: settings::overrides(self)?,
             mirrors,
             repo_urls,
@@ -87,17 +76,25 @@ impl Project {
         let progress = options.progress.unwrap_or(&|_| {});
         let args = self.config().controllers.effective_args();
         let cache = options.cache.clone().unwrap_or_default();
-        let mut repository = pool::install(|| {
-            flux::render_cached(
-                self.tree().clone(),
-                source_map,
-                &settings,
-                args,
-                &selection.directories,
-                cache.builds(),
-                progress,
-            )
-        });
+        let mut config = self.config().clone();
+        let (mut repository, packages) = match &cluster_file {
+            Some(file) => {
+                packages::render(self, file, &settings, source_map, &mut config, progress)
+            }
+            None => pool::install(|| {
+                let repository = flux::render_cached(
+                    self.tree().clone(),
+                    source_map,
+                    &settings,
+                    args,
+                    &selection.directories,
+                    cache.builds(),
+                    progress,
+                );
+                packages::declare_awaited(&repository, &mut config.externals);
+                (repository, Packages::default())
+            }),
+        };
         let validation_cache = cache.validation.clone();
         cache.drop_in_background();
         if repository.worlds.is_empty() && !self.is_base {
@@ -109,15 +106,44 @@ impl Project {
             fetcher.as_deref(),
             &mut repository,
         ));
+        notices.extend(packages.notices());
         let statistics = fetcher.map(|fetcher| fetcher.statistics());
         Ok(Snapshot::new(
             repository,
-            self.config().clone(),
+            config,
             settings.partial,
             statistics,
             notices,
             validation_cache,
+            packages,
         ))
+    }
+
+    pub(crate) fn fetcher(&self, options: &RenderOptions<'_>) -> Option<Arc<source::Fetcher>> {
+        network::fetcher(self, options.network.as_ref()?)
+    }
+
+    /// Returns the providers of remote content, in lookup order.
+    pub(crate) fn mirrors(
+        &self,
+        options: &RenderOptions<'_>,
+        fetcher: Option<Arc<source::Fetcher>>,
+    ) -> Result<Vec<Arc<dyn Mirror>>, Error> {
+        let mut mirrors = options.mirrors.clone();
+        mirrors.extend(settings::mirrors(self)?);
+        if options.network.is_some() {
+            let remote = Network::new(fetcher);
+            mirrors.push(Arc::new(Rewriting::new(
+                remote,
+                network::url_rewrites(self),
+            )));
+        }
+        if let Some(log) = &options.lookup_log {
+            for mirror in &mut mirrors {
+                *mirror = Arc::new(Recording::new(mirror.clone(), log.clone()));
+            }
+        }
+        Ok(mirrors)
     }
 }
 

@@ -99,6 +99,9 @@ pub(crate) fn directory(tree: &Tree, path: &str) -> Option<EcoString> {
 }
 
 fn missing_directory(project: &Project, path: &str) -> Error {
+    if (path.ends_with(".yaml") || path.ends_with(".yml")) && project.cluster_file(path).is_none() {
+        return crate::packages::missing_file(project, path);
+    }
     let repository = project.display_name();
     Error::new(format!(
         "no directory `{path}` in the repository {repository}"

@@ -9,6 +9,8 @@ use source::Statistics;
 use validation::ValidationCache;
 use yaml::{SourceMap, Span};
 
+use crate::Packages;
+
 /// A rendered project with its configuration and source map. Immutable and cheap to clone.
 ///
 /// Each snapshot has its own source map, so a span is valid only in the snapshot it came from.
@@ -23,6 +25,7 @@ struct Contents {
     notices: Vec<Notice>,
     redactor: Arc<Redactor>,
     validation_cache: Arc<ValidationCache>,
+    packages: Packages,
 }
 
 impl Snapshot {
@@ -33,6 +36,7 @@ impl Snapshot {
         fetch_statistics: Option<Statistics>,
         notices: Vec<Notice>,
         validation_cache: Arc<ValidationCache>,
+        packages: Packages,
     ) -> Self {
         let redactor = Arc::new(crate::pool::install(|| Redactor::new(&repository, &config)));
         Snapshot(Arc::new(Contents {
@@ -43,6 +47,7 @@ impl Snapshot {
             notices,
             redactor,
             validation_cache,
+            packages,
         }))
     }
 
@@ -64,6 +69,11 @@ impl Snapshot {
     /// Returns the configuration that the snapshot was rendered with.
     pub fn config(&self) -> &Config {
         &self.0.config
+    }
+
+    /// Returns the diagnostics and derived dependencies of the cluster file, if one was rendered.
+    pub fn packages(&self) -> &Packages {
+        &self.0.packages
     }
 
     /// Returns the source files that spans point into.

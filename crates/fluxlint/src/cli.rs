@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use clap::{Args, Parser, Subcommand, ValueEnum};
 use lint::Severity;
 
+mod build;
 mod comment;
 #[cfg(feature = "cluster")]
 mod connection;
@@ -12,6 +13,7 @@ mod contract;
 mod diff;
 mod file;
 mod graph;
+mod netpol;
 mod network;
 #[cfg(feature = "cluster")]
 mod reconcile;
@@ -19,10 +21,12 @@ mod template;
 mod validate;
 mod verdict;
 
+pub use build::{BuildArgs, BuildFormat};
 pub use comment::CommentArgs;
 pub use contract::{ContractArgs, ContractCommand};
 pub use diff::{DiffArgs, DiffFormat};
 pub use graph::{GraphArgs, GraphFormat};
+pub use netpol::{NetpolArgs, NetpolFormat};
 pub use network::{CacheArgs, CacheCommand, NetworkArgs, VendorArgs};
 #[cfg(feature = "cluster")]
 pub use reconcile::{ReconcileArgs, ReconcileFormat};
@@ -69,6 +73,10 @@ pub enum Command {
     Verify(VerifyArgs),
     /// Draw the dependency graph.
     Graph(GraphArgs),
+    /// Generate NetworkPolicies, and check the existing ones.
+    Netpol(NetpolArgs),
+    /// Compile a cluster of packages to sealed manifests or a Flux tree.
+    Build(BuildArgs),
     /// Build a directory as `kustomize build` does.
     Kustomize(KustomizeArgs),
     /// Render a chart as `helm template` does.
@@ -121,7 +129,8 @@ pub struct RepoArgs {
 #[derive(Args)]
 pub struct CheckArgs {
     /// The root directory of each cluster, as passed to `flux bootstrap --path`, or a directory
-    /// that contains some. Default: the configured entrypoints, or else the discovered ones.
+    /// that contains some, or one cluster file. Default: the configured entrypoints, or else the
+    /// discovered ones.
     #[arg(value_name = "ENTRYPOINT")]
     pub entrypoints: Vec<String>,
 
@@ -239,8 +248,8 @@ pub struct InitArgs {
 
 #[derive(Args)]
 pub struct TimingArgs {
-    /// The root directory of each cluster. Default: the configured entrypoints, or else the
-    /// discovered ones.
+    /// The root directory of each cluster, or one cluster file. Default: the configured
+    /// entrypoints, or else the discovered ones.
     #[arg(value_name = "ENTRYPOINT")]
     pub entrypoints: Vec<String>,
 
@@ -280,7 +289,7 @@ pub struct TimingArgs {
 #[derive(Args)]
 pub struct RenderArgs {
     /// The components to print, `namespace/name` of a Kustomization or
-    /// `HelmRelease/namespace/name`. Default: all.
+    /// `HelmRelease/namespace/name`. Default: all. A cluster file selects the entrypoint.
     #[arg(value_name = "COMPONENT")]
     pub components: Vec<String>,
 

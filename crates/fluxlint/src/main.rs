@@ -71,6 +71,8 @@ fn run(cli: &Cli) -> Result<Outcome, Error> {
         Command::Render(args) => commands::render::run(args, quiet),
         Command::Verify(args) => commands::verify::run(args, quiet),
         Command::Graph(args) => commands::graph::run(args, quiet),
+        Command::Netpol(args) => commands::netpol::run(args, quiet),
+        Command::Build(args) => commands::build::run(args, quiet),
         Command::Kustomize(args) => commands::kustomize::run(args),
         Command::Template(args) => commands::template::run(args),
         Command::Init(args) => commands::init::run(args, quiet),

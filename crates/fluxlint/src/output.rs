@@ -13,12 +13,14 @@ static REDACTORS: RwLock<Vec<Arc<Redactor>>> = RwLock::new(Vec::new());
 
 /// Keeps the secrets of a snapshot out of all further output.
 pub fn protect(snapshot: &Snapshot) {
+    add_redactor(snapshot.redactor());
+}
+
+/// Applies a redactor to all further output.
+pub fn add_redactor(redactor: &Arc<Redactor>) {
     let mut redactors = REDACTORS.write().unwrap_or_else(PoisonError::into_inner);
-    if !redactors
-        .iter()
-        .any(|known| Arc::ptr_eq(known, snapshot.redactor()))
-    {
-        redactors.push(snapshot.redactor().clone());
+    if !redactors.iter().any(|known| Arc::ptr_eq(known, redactor)) {
+        redactors.push(redactor.clone());
     }
 }
 

@@ -1,9 +1,12 @@
 //! Opens and renders the project that the flags select.
 
 use engine::{
-    Comparison, ConfigSource, Error, NetworkOptions, OpenOptions, Project, RenderOptions, Snapshot,
+    Comparison, Compilation, ConfigSource, Error, NetworkOptions, OpenOptions, Project,
+    RenderOptions, Snapshot,
 };
+use packagespec::{Diagnostic, Severity};
 use source::Statistics;
+use yaml::SourceMap;
 
 use crate::cli::{NetworkArgs, RepoArgs};
 use crate::interrupt;
@@ -25,11 +28,60 @@ pub fn open(args: &RepoArgs) -> Result<Project, Error> {
 
 /// Opens and renders the repository with the native renderers.
 pub fn snapshot(args: &RepoArgs, entrypoints: &[String], quiet: bool) -> Result<Snapshot, Error> {
-    render(
+    let snapshot = render(
         &open(args)?,
         render_options(&args.network, entrypoints),
         quiet,
-    )
+    )?;
+    require_compiled(&snapshot)?;
+    Ok(snapshot)
+}
+
+/// Prints the errors of a cluster file and fails, for commands that report no findings.
+pub fn require_compiled(snapshot: &Snapshot) -> Result<(), Error> {
+    let diagnostics = &snapshot.packages().diagnostics;
+    print_diagnostics(diagnostics, snapshot.source_map(), Severity::Error);
+    match packagespec::has_errors(diagnostics) {
+        true => Err(Error::new("cannot compile the cluster file")),
+        false => Ok(()),
+    }
+}
+
+/// Compiles a cluster file, and prints its diagnostics to standard error.
+pub fn compile(
+    project: &Project,
+    network: &NetworkArgs,
+    path: &str,
+    verbose: bool,
+    quiet: bool,
+) -> Result<Compilation, Error> {
+    let compilation = with_progress(render_options(network, &[]), quiet, |options| {
+        project.compile(path, options)
+    })?;
+    let files = model::Repository {
+        texts: compilation.source_map.clone(),
+        worlds: Vec::new(),
+    };
+    output::add_redactor(&lint::Redactor::new(&files, project.config()).into());
+    let least_severe = if verbose {
+        Severity::Info
+    } else {
+        Severity::Warning
+    };
+    print_diagnostics(
+        &compilation.diagnostics,
+        &compilation.source_map,
+        least_severe,
+    );
+    Ok(compilation)
+}
+
+fn print_diagnostics(diagnostics: &[Diagnostic], source_map: &SourceMap, least_severe: Severity) {
+    for diagnostic in diagnostics {
+        if diagnostic.severity <= least_severe {
+            output::eprint(&diagnostic.render(source_map));
+        }
+    }
 }
 
 /// Converts flags and environment variables to options.

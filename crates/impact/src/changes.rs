@@ -24,6 +24,8 @@ pub struct Changes<'a> {
     pub(crate) compared: Compared<'a>,
     pub(crate) base: Revision<'a>,
     pub(crate) head: Revision<'a>,
+    /// Whether differences include the locations of their objects.
+    locates: bool,
     /// The edits by the index of their owner in the transition's components.
     pub(crate) edits: BTreeMap<usize, Vec<Edit<'a>>>,
     /// The index of each component of the base in the transition's components.
@@ -85,6 +87,7 @@ impl<'a> Changes<'a> {
             compared,
             base,
             head,
+            locates: false,
             edits: BTreeMap::new(),
             base_indices: pairs
                 .filter_map(|(at, pair)| Some((pair.base?, at)))
@@ -93,6 +96,21 @@ impl<'a> Changes<'a> {
         changes.add_paired();
         changes.add_unpaired();
         changes
+    }
+
+    /// Sets whether differences include the locations of their objects.
+    pub fn with_locations(self, locates: bool) -> Self {
+        Changes { locates, ..self }
+    }
+
+    pub(crate) fn location(&self, edit: &Edit<'_>) -> Option<String> {
+        let (version, revision) = match &edit.new {
+            _ if !self.locates => return None,
+            Some(new) => (new, self.head),
+            None => (edit.old.as_ref()?, self.base),
+        };
+        let at = revision.source_map.location(version.object.node.span)?;
+        Some(format!("{}:{}", at.file, at.line))
     }
 
     pub(crate) fn in_base(&self, id: ObjectId) -> Option<Version<'a>> {

@@ -87,6 +87,7 @@ impl<'a> Changes<'a> {
             object: self.redact(identity),
             action: Action::of(old, new),
             renamed_from: renamed.map(|name| self.redact(name)),
+            source: self.location(edit),
             moved_from: moved.map(|old| self.redact(&old.owner.key)),
             note: note(edit),
             fields: self.fields([old, new], secrets),

@@ -130,6 +130,9 @@ pub struct ObjectDiff {
     /// A remark on how Flux treats the object, for example that it is not pruned.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub note: Option<String>,
+    /// For a cluster file, the `file:line` that defines the object; in the base if it is removed.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub source: Option<String>,
     /// The changed fields.
     pub fields: Vec<FieldDiff>,
 }

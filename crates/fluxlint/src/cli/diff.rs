@@ -8,8 +8,8 @@ use super::{RepoArgs, file};
 
 #[derive(Args)]
 pub struct DiffArgs {
-    /// The root directory of each cluster. Default: the configured entrypoints, or else the
-    /// discovered ones.
+    /// The root directory of each cluster, or one cluster file. Default: the configured
+    /// entrypoints, or else the discovered ones.
     #[arg(value_name = "ENTRYPOINT")]
     pub entrypoints: Vec<String>,
 

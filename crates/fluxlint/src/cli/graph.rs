@@ -9,8 +9,8 @@ use super::RepoArgs;
 
 #[derive(Args)]
 pub struct GraphArgs {
-    /// The root directory of each cluster. Default: the configured entrypoints, or else the
-    /// discovered ones.
+    /// The root directory of each cluster, or one cluster file. Default: the configured
+    /// entrypoints, or else the discovered ones.
     #[arg(value_name = "ENTRYPOINT")]
     pub entrypoints: Vec<String>,
 

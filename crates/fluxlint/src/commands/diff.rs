@@ -15,6 +15,7 @@ pub fn run(args: &DiffArgs, quiet: bool) -> Result<Outcome, Error> {
     };
     let options = project::render_options(&args.repo.network, &args.entrypoints);
     let comparison = project::compare(&project::open(&args.repo)?, &base, options, quiet)?;
+    project::require_compiled(comparison.head())?;
     let report = DiffReport::new(
         env!("CARGO_PKG_VERSION"),
         comparison.diff(),

@@ -1,8 +1,10 @@
 //! `fluxlint graph`: draws the dependency graph.
 
-use engine::Error;
+use std::collections::HashMap;
+
+use engine::{Error, Packages};
 use rayon::prelude::*;
-use report::{Diagram, Selection, UnknownComponentError};
+use report::{Diagram, EdgeKind, Selection, UnknownComponentError};
 
 use crate::Outcome;
 use crate::cli::{GraphArgs, GraphFormat};
@@ -18,6 +20,7 @@ pub fn run(args: &GraphArgs, quiet: bool) -> Result<Outcome, Error> {
         .graphs()
         .par_iter()
         .map(|graph| Diagram::of(graph.linked(), snapshot.source_map()))
+        .map(|diagram| with_expressions(diagram, snapshot.packages()))
         .collect();
     let selection = Selection {
         focus: args.focus.clone(),
@@ -36,6 +39,22 @@ pub fn run(args: &GraphArgs, quiet: bool) -> Result<Outcome, Error> {
     };
     output::write(&text, args.output.as_deref())?;
     Ok(Outcome::Clean)
+}
+
+/// Labels the derived `dependsOn` edges of a cluster file with the expressions that cause them.
+fn with_expressions(mut diagram: Diagram, packages: &Packages) -> Diagram {
+    let causes: HashMap<_, _> = packages
+        .dependencies
+        .iter()
+        .map(|entry| ([&*entry.dependency, &*entry.dependent], &entry.causes))
+        .collect();
+    for edge in &mut diagram.edges {
+        let ends = [edge.from, edge.to].map(|node| diagram.nodes[node].name.as_str());
+        if let (EdgeKind::DependsOn, Some(causes)) = (edge.kind, causes.get(&ends)) {
+            edge.what.extend_from_slice(causes);
+        }
+    }
+    diagram
 }
 
 fn unknown(unknown: UnknownComponentError) -> Error {

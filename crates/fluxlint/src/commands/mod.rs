@@ -2,6 +2,7 @@
 
 pub mod about;
 pub mod baseline;
+pub mod build;
 pub mod cache;
 pub mod check;
 pub mod comment;
@@ -10,6 +11,7 @@ pub mod diff;
 pub mod graph;
 pub mod init;
 pub mod kustomize;
+pub mod netpol;
 #[cfg(feature = "cluster")]
 pub mod reconcile;
 pub mod render;

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::fmt::Write;
 use std::sync::Arc;
 
-use engine::Error;
+use engine::{Error, Snapshot};
 use model::{Component, Object, RenderedEntrypoint, State};
 
 use crate::Outcome;
@@ -23,15 +23,26 @@ struct Part<'a> {
 
 /// Renders and prints.
 pub fn run(args: &RenderArgs, quiet: bool) -> Result<Outcome, Error> {
-    let snapshot = project::snapshot(&args.repo, &args.entrypoints, quiet)?;
-    let parts = select(snapshot.entrypoints(), args)?;
+    let project = project::open(&args.repo)?;
+    let (files, names): (Vec<_>, Vec<_>) = args
+        .components
+        .iter()
+        .cloned()
+        .partition(|name| project.is_cluster_file(name));
+    let options = project::render_options(
+        &args.repo.network,
+        &[files, args.entrypoints.clone()].concat(),
+    );
+    let snapshot = project::render(&project, options, quiet)?;
+    project::require_compiled(&snapshot)?;
+    let parts = select(snapshot.entrypoints(), &names, args)?;
     let text = match args.format {
-        ObjectFormat::Yaml => yaml(&parts, snapshot.entrypoints().len() > 1),
+        ObjectFormat::Yaml => yaml(&parts, &snapshot),
         ObjectFormat::Json => json_list(&parts),
     };
     output::write_verbatim(&text, args.output.as_deref())?;
     warn_of_placeholders(&parts);
-    if args.components.is_empty() && args.objects.is_empty() {
+    if names.is_empty() && args.objects.is_empty() {
         warn_of_failures(snapshot.entrypoints());
     }
     Ok(Outcome::Clean)
@@ -83,18 +94,18 @@ fn warn(message: &str, items: BTreeSet<String>, help: &str) {
 /// Returns the requested components and objects.
 fn select<'a>(
     entrypoints: &'a [RenderedEntrypoint],
+    names: &[String],
     args: &RenderArgs,
 ) -> Result<Vec<Part<'a>>, Error> {
     let all = entrypoints.iter().flat_map(|rendered| {
         let components = rendered.components.iter();
         components.map(move |component| (rendered, component))
     });
-    let requested =
-        |key: &str| args.components.is_empty() || args.components.iter().any(|c| c == key);
+    let requested = |key: &str| names.is_empty() || names.iter().any(|c| c == key);
     let selected: Vec<_> = all
         .filter(|(_, component)| requested(&component.key.to_string()))
         .collect();
-    for name in &args.components {
+    for name in names {
         if !selected
             .iter()
             .any(|(_, component)| component.key.to_string() == *name)
@@ -103,7 +114,7 @@ fn select<'a>(
         }
     }
     for (_, component) in &selected {
-        if !args.components.is_empty() {
+        if !names.is_empty() {
             require_rendered(component)?;
         }
     }
@@ -163,7 +174,7 @@ fn unknown_component(entrypoints: &[RenderedEntrypoint], name: &str) -> Error {
 }
 
 /// Formats one document per object, with a comment before each component.
-fn yaml(parts: &[Part<'_>], several: bool) -> String {
+fn yaml(parts: &[Part<'_>], snapshot: &Snapshot) -> String {
     let mut text = String::new();
     for part in parts {
         for (index, object) in part.objects.iter().enumerate() {
@@ -172,10 +183,15 @@ fn yaml(parts: &[Part<'_>], several: bool) -> String {
             }
             if index == 0 {
                 let _ = write!(text, "# component: {}", part.component.key);
-                if several {
+                if snapshot.entrypoints().len() > 1 {
                     let _ = write!(text, ", entrypoint: {}", part.rendered.entrypoint);
                 }
                 text.push('\n');
+            }
+            if snapshot.packages().file.is_some()
+                && let Some(location) = snapshot.location(object.node.span)
+            {
+                let _ = writeln!(text, "# source: {}", location.escape_debug());
             }
             text.push_str(&yaml::emit_v2(&object.node));
         }

@@ -14,6 +14,7 @@ mod dependencies;
 mod docs;
 mod encodings;
 mod examples;
+mod failed_builds;
 mod formats;
 mod graph;
 mod images;
@@ -21,7 +22,9 @@ mod init;
 mod kinds;
 mod kustomize;
 mod limits;
+mod netpol;
 mod observed;
+mod packages;
 mod packaging;
 mod randomness;
 #[cfg(feature = "cluster")]

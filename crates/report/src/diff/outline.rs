@@ -186,6 +186,7 @@ fn remarks(object: &ObjectDiff) -> String {
     renamed
         .chain(moved)
         .chain(object.note.iter().map(|note| format!(" ({note})")))
+        .chain(object.source.iter().map(|at| format!(" (`{at}`)")))
         .collect()
 }
 

@@ -1,0 +1,134 @@
+//! Compiles a cluster file.
+
+mod charts;
+mod externals;
+mod render;
+
+use std::path::Path;
+use std::sync::Arc;
+
+use ecow::EcoString;
+use flux::Mirror;
+use package::Compiled;
+use packagespec::Diagnostic;
+use vfs::Kind;
+use yaml::SourceMap;
+
+pub(crate) use externals::declare_awaited;
+pub use render::Packages;
+pub(crate) use render::render;
+
+use crate::{Error, Project, RenderOptions, pool};
+
+/// The result of compiling a cluster file. Nothing in it is redacted.
+#[derive(Clone)]
+#[non_exhaustive]
+pub struct Compilation {
+    /// The cluster, or `None` if there are errors.
+    pub cluster: Option<Compiled>,
+    /// Errors, warnings and details for verbose output.
+    pub diagnostics: Vec<Diagnostic>,
+    /// The files that spans point into.
+    pub source_map: Arc<SourceMap>,
+}
+
+impl Project {
+    /// Returns the path in the repository of a file, which is named relative to the current
+    /// directory or else to the root. Returns `None` for a directory or a missing file.
+    pub fn cluster_file(&self, path: &str) -> Option<EcoString> {
+        let file = |path: &str| {
+            vfs::normalize(path)
+                .ok()
+                .filter(|path| self.tree().probe(path) == Some(Kind::File))
+        };
+        let from_current = || {
+            let root = self.root().filter(|_| !self.is_base)?.canonicalize().ok()?;
+            let absolute = Path::new(path).canonicalize().ok()?;
+            Some(
+                absolute
+                    .strip_prefix(root)
+                    .ok()?
+                    .to_str()?
+                    .replace(std::path::MAIN_SEPARATOR, "/"),
+            )
+        };
+        file(from_current().as_deref().unwrap_or(path))
+    }
+
+    /// Whether `path` names a file that is meant as a cluster file, even if it is malformed.
+    pub fn is_cluster_file(&self, path: &str) -> bool {
+        let bytes = self
+            .cluster_file(path)
+            .and_then(|file| self.tree().read(&file).ok());
+        bytes.is_some_and(|bytes| {
+            packagespec::is_cluster_file(&bytes)
+                || String::from_utf8_lossy(&bytes).contains("kix.run")
+        })
+    }
+
+    /// Compiles a cluster file. `options` provides the access to remote charts.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the file or a mirror is missing. Errors in the packages are diagnostics.
+    pub fn compile(&self, path: &str, options: &RenderOptions<'_>) -> Result<Compilation, Error> {
+        let file = self
+            .cluster_file(path)
+            .ok_or_else(|| missing_file(self, path))?;
+        let mirrors = self.mirrors(options, self.fetcher(options))?;
+        Ok(compile(self, &file, &mirrors, self.new_source_map()?))
+    }
+}
+
+/// Returns the cluster file that is requested in place of entrypoints, if any.
+pub(crate) fn requested(
+    project: &Project,
+    entrypoints: &[String],
+) -> Result<Option<EcoString>, Error> {
+    match entrypoints
+        .iter()
+        .find(|path| project.is_cluster_file(path))
+        .and_then(|path| project.cluster_file(path))
+    {
+        Some(file) if entrypoints.len() > 1 => Err(Error::new(format!(
+            "the file `{file}` cannot be combined with other entrypoints"
+        ))
+        .help("run the command once per cluster file")),
+        file => Ok(file),
+    }
+}
+
+pub(crate) fn missing_file(project: &Project, path: &str) -> Error {
+    Error::new(format!(
+        "no file `{path}` in the repository {}",
+        project.display_name()
+    ))
+    .help("pass a cluster file that Git does not ignore, and its repository with --repo")
+}
+
+fn compile(
+    project: &Project,
+    file: &str,
+    mirrors: &[Arc<dyn Mirror>],
+    source_map: Arc<SourceMap>,
+) -> Compilation {
+    let result = pool::install(|| {
+        let cluster = packagespec::load(project.tree(), file, &source_map)?;
+        let context = package::Context {
+            tree: project.tree(),
+            sources: &source_map,
+            capabilities: &charts::capabilities(project.config()),
+            charts: &|chart| charts::load(mirrors, chart),
+        };
+        package::compile(&cluster, &packagespec::resolve(&cluster), &context)
+    });
+    let (diagnostics, cluster) = match result {
+        Ok(cluster) => (cluster.diagnostics.clone(), Some(cluster)),
+        Err(diagnostics) => (diagnostics, None),
+    };
+    Compilation {
+        cluster,
+        diagnostics,
+        source_map,
+    }
+}

@@ -1,0 +1,181 @@
+//! Renders the Flux tree of a cluster file in memory, with spans that lead to the package files.
+
+use std::collections::HashMap;
+use std::sync::Arc;
+
+use config::Config;
+use ecow::EcoString;
+use flux::Settings;
+use lint::{Notice, PackageProblem};
+use model::{Fault, Problem, Rendered, Repository, State};
+use packageout::{FluxDependency, FluxOptions};
+use packagespec::{Diagnostic, Severity};
+use rayon::prelude::*;
+use vfs::{Memory, Tree};
+use yaml::{Origin, SourceMap, Span};
+
+use super::{compile, externals};
+use crate::{Project, RenderObserver, pool};
+
+/// The directory of the generated tree.
+const DIRECTORY: &str = "generated";
+
+/// The compiler output that accompanies a snapshot. Empty for a Flux repository.
+#[derive(Clone, Default)]
+#[non_exhaustive]
+pub struct Packages {
+    /// The path of the cluster file.
+    pub file: Option<EcoString>,
+    /// The diagnostics of the compiler. After an error, the snapshot has only a failed root.
+    pub diagnostics: Vec<Diagnostic>,
+    /// The derived entries of `dependsOn`.
+    pub dependencies: Vec<FluxDependency>,
+    /// The connections between the workloads.
+    pub network: Option<netpol::Network>,
+}
+
+impl Packages {
+    /// Returns the diagnostics that a rule covers.
+    pub(crate) fn problems(&self) -> Vec<PackageProblem> {
+        let convert = |diagnostic: &Diagnostic| {
+            let mut problem = PackageProblem::default();
+            problem.is_error = diagnostic.severity == Severity::Error;
+            problem.code = diagnostic.code;
+            problem.message = diagnostic.message.clone();
+            problem.span = diagnostic.span;
+            problem.notes = diagnostic.related.clone();
+            problem.notes.extend(
+                diagnostic
+                    .notes
+                    .iter()
+                    .map(|note| (Span::NONE, note.clone())),
+            );
+            problem.help = diagnostic.help.clone();
+            problem
+        };
+        self.diagnostics
+            .iter()
+            .filter(|diagnostic| has_rule(diagnostic))
+            .map(convert)
+            .collect()
+    }
+
+    /// Returns the other warnings.
+    pub(crate) fn notices(&self) -> impl Iterator<Item = Notice> {
+        let warnings = self
+            .diagnostics
+            .iter()
+            .filter(|diagnostic| diagnostic.severity == Severity::Warning && !has_rule(diagnostic));
+        warnings.map(|warning| Notice {
+            message: match &warning.help {
+                Some(help) => format!("{}; {}", warning.message, help.replace('\n', " ")).into(),
+                None => warning.message.as_str().into(),
+            },
+            span: Some(warning.span),
+        })
+    }
+}
+
+fn has_rule(diagnostic: &Diagnostic) -> bool {
+    diagnostic.severity == Severity::Error || diagnostic.code == "untracked-literal"
+}
+
+/// Compiles and renders a cluster file, and adds its imports to `config`.
+pub(crate) fn render(
+    project: &Project,
+    file: &EcoString,
+    settings: &Settings,
+    source_map: Arc<SourceMap>,
+    config: &mut Config,
+    progress: RenderObserver<'_>,
+) -> (Repository, Packages) {
+    let compilation = compile(project, file, &settings.mirrors, source_map);
+    let mut options = FluxOptions::default();
+    options.path = DIRECTORY.into();
+    let tree = compilation.cluster.as_ref().map(|cluster| {
+        externals::declare(cluster, &mut config.externals);
+        packageout::flux_tree(cluster, &options)
+    });
+    let tree = tree.unwrap_or_default();
+    let mut files: GeneratedFiles = pool::install(|| {
+        tree.files
+            .par_iter()
+            .map(|file| (format!("{DIRECTORY}/{}", file.path), file.mapped_text()))
+            .collect()
+    });
+    // After an error, the entrypoint must still exist.
+    files
+        .entry(format!("{DIRECTORY}/kustomizations.yaml"))
+        .or_insert((String::new(), Origin::Whole(Span::NONE)));
+    let memory = Memory::new(
+        files
+            .iter()
+            .map(|(path, (text, _))| (path, text.as_bytes())),
+    );
+    let settings = Settings {
+        entrypoints: vec![DIRECTORY.into()],
+        secrets: Settings::from_config(config).secrets,
+        ..settings.clone()
+    };
+    let args = config.controllers.effective_args();
+    let mut repository = pool::install(|| {
+        flux::render_with_args(
+            Tree::new(memory.unwrap_or_default()),
+            compilation.source_map,
+            &settings,
+            args,
+            &[],
+            progress,
+        )
+    });
+    repository.texts = with_origins(&repository.texts, &files);
+    let error = compilation
+        .diagnostics
+        .iter()
+        .find(|diagnostic| diagnostic.severity == Severity::Error);
+    for entrypoint in &mut repository.worlds {
+        entrypoint.entrypoint = file.clone();
+        entrypoint.guessed = false;
+        // The first assumption is about the root of the generated tree.
+        entrypoint.assumptions = entrypoint.assumptions.drain(..).skip(1).collect();
+        if let (Some(root), Some(error)) = (entrypoint.components.first_mut(), error) {
+            root.state = State::Failed(Rendered::default());
+            root.problems.push(Problem::Build {
+                message: error.message.as_str().into(),
+                span: Some(error.span),
+                fault: Fault::Other,
+                lost: Vec::new(),
+            });
+        }
+    }
+    (
+        repository,
+        Packages {
+            file: Some(file.clone()),
+            diagnostics: compilation.diagnostics,
+            dependencies: tree.dependencies,
+            network: compilation.cluster.map(|cluster| cluster.network),
+        },
+    )
+}
+
+/// The content and origin of each path.
+type GeneratedFiles = HashMap<String, (String, Origin)>;
+
+/// Copies an unpooled source map, keeping its IDs, and makes the generated files virtual.
+fn with_origins(source_map: &SourceMap, generated: &GeneratedFiles) -> Arc<SourceMap> {
+    let result = SourceMap::new();
+    for file in source_map.files() {
+        let origin = generated
+            .get(file.name.as_str())
+            .filter(|(text, _)| **text == *file.text)
+            .map(|(_, origin)| origin);
+        match file.origin.as_ref().or(origin) {
+            Some(origin) => {
+                result.add_virtual(file.name.clone(), file.text.clone(), origin.clone())
+            }
+            None => result.add(file.name.clone(), file.text.clone()),
+        };
+    }
+    result
+}

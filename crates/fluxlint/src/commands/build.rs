@@ -1,0 +1,95 @@
+//! `fluxlint build`: compiles a cluster file to sealed manifests or a Flux tree.
+
+use std::path::Path;
+
+use engine::{Error, Project};
+use packageout::{File, FluxOptions};
+use rayon::prelude::*;
+
+use crate::cli::{BuildArgs, BuildFormat};
+use crate::{Outcome, output, project};
+
+/// Compiles the cluster, and writes the result unless there are errors.
+pub fn run(args: &BuildArgs, quiet: bool) -> Result<Outcome, Error> {
+    let project = project::open(&args.repo)?;
+    let compilation = project::compile(
+        &project,
+        &args.repo.network,
+        &args.cluster,
+        args.verbose,
+        quiet,
+    )?;
+    let Some(cluster) = &compilation.cluster else {
+        return Ok(Outcome::Findings);
+    };
+    let files = match args.format {
+        BuildFormat::Flux => packageout::flux_tree(cluster, &flux_options(args, &project)?).files,
+        BuildFormat::Sealed => {
+            let namespace = args
+                .namespace
+                .as_deref()
+                .unwrap_or(sealed::DEFAULT_NAMESPACE);
+            packageout::seal(cluster)
+                .and_then(|graph| packageout::sealed_files(&graph, namespace))
+                .map_err(|error| Error::new("cannot seal the cluster").because(error))?
+        }
+    };
+    let Some(directory) = &args.output else {
+        let stream: String = files.par_iter().map(File::text).collect();
+        return output::write_verbatim(&stream, None).map(|()| Outcome::Clean);
+    };
+    packageout::write_directory(directory, &files).map_err(|error| {
+        Error::new(format!("cannot write to {}", directory.display()))
+            .because(error)
+            .help("pass a new directory, or that of an earlier build, with --output")
+    })?;
+    if !quiet {
+        output::eprint(&format!(
+            "wrote {} to {}",
+            output::count(files.len(), "file", "files"),
+            directory.display()
+        ));
+    }
+    Ok(Outcome::Clean)
+}
+
+fn flux_options(args: &BuildArgs, project: &Project) -> Result<FluxOptions, Error> {
+    let mut options = FluxOptions::default();
+    if let Some(namespace) = &args.namespace {
+        options.namespace.clone_from(namespace);
+    }
+    if let Some(source) = &args.source {
+        (options.source_kind, options.source_name) = source.clone();
+    }
+    let path = args
+        .path
+        .clone()
+        .or_else(|| path_in_repository(args.output.as_deref()?, project));
+    options.path = vfs::normalize(&path.unwrap_or_default())
+        .map_err(|error| {
+            Error::new("the output is outside its source")
+                .because(error)
+                .help("pass a path relative to the root of the source with --path")
+        })?
+        .into();
+    Ok(options)
+}
+
+/// Returns the path of a directory, which need not exist, in the surrounding Git repository
+/// or else in the project.
+fn path_in_repository(directory: &Path, project: &Project) -> Option<String> {
+    let absolute = std::path::absolute(directory).ok()?;
+    let existing = absolute.ancestors().find(|path| path.exists())?;
+    let real = existing
+        .canonicalize()
+        .ok()?
+        .join(absolute.strip_prefix(existing).ok()?);
+    let root = real.ancestors().find(|path| path.join(".git").exists());
+    let root = root.or(project.root())?.canonicalize().ok()?;
+    Some(
+        real.strip_prefix(root)
+            .ok()?
+            .to_str()?
+            .replace(std::path::MAIN_SEPARATOR, "/"),
+    )
+}

@@ -1,0 +1,311 @@
+//! Converts a compiled cluster to Flux Kustomizations.
+
+use std::cmp::Ordering;
+use std::collections::BTreeMap;
+
+use package::{Compiled, Edge, EdgeKind, Object, Role};
+use yaml::{Node, Span};
+
+use crate::manifest::{self, MAX_NAME};
+use crate::stages::{self, Group, Stage};
+use crate::{File, health};
+
+/// Marks a Kustomization whose `healthChecks` name objects that are created outside Git.
+pub const IMPORT_ANNOTATION: &str = "kix.run/import";
+
+/// The location of a Flux tree.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct FluxOptions {
+    /// The namespace of the Kustomizations and their source.
+    pub namespace: String,
+    /// The kind of the source that contains the tree.
+    pub source_kind: String,
+    /// The name of that source.
+    pub source_name: String,
+    /// The normalised path of the tree in the source; empty for its root.
+    pub path: String,
+}
+
+impl Default for FluxOptions {
+    fn default() -> Self {
+        FluxOptions {
+            namespace: "flux-system".into(),
+            source_kind: "GitRepository".into(),
+            source_name: "flux-system".into(),
+            path: String::new(),
+        }
+    }
+}
+
+/// A directory that Flux can reconcile.
+#[derive(Clone, Default)]
+#[non_exhaustive]
+pub struct FluxTree {
+    /// The files.
+    pub files: Vec<File>,
+    /// The entries of `dependsOn`, with their causes.
+    pub dependencies: Vec<FluxDependency>,
+}
+
+/// A derived entry of `dependsOn`.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct FluxDependency {
+    /// The name of the Kustomization that waits.
+    pub dependent: String,
+    /// The name of the Kustomization that it waits for.
+    pub dependency: String,
+    /// The expressions and other causes, without duplicates.
+    pub causes: Vec<String>,
+    /// The location of the first cause.
+    pub span: Span,
+}
+
+type Members<'a> = BTreeMap<Stage, Vec<&'a Object>>;
+
+/// Returns one Kustomization per instance, or several where its inner order requires that.
+pub fn flux_tree(cluster: &Compiled, options: &FluxOptions) -> FluxTree {
+    let stages = stages::assign(cluster);
+    let mut members = Members::new();
+    for (stage, object) in stages.iter().zip(&cluster.objects) {
+        members.entry(*stage).or_default().push(object);
+    }
+    let names = names(cluster, &members);
+    let (mut tree, mut kustomizations) = (FluxTree::default(), Vec::new());
+    let mut previous: Option<Stage> = None;
+    for (stage, objects) in &members {
+        let mut edges = edges_by_stage(cluster, &stages, objects);
+        edges.remove(stage);
+        if let Some(previous) = previous
+            .replace(*stage)
+            .filter(|previous| previous.group == stage.group)
+        {
+            edges.entry(previous).or_default();
+        }
+        let name = &names[stage];
+        let dependencies: Vec<_> = edges
+            .into_iter()
+            .map(|(target, edges)| dependency(name, &names[&target], edges))
+            .collect();
+        let span = match stage.group {
+            Group::Instance(index) => cluster.instances[index].span,
+            _ => objects[0].span,
+        };
+        kustomizations.push(kustomization(name, objects, &dependencies, options).at(span));
+        tree.files.extend(stage_files(cluster, name, objects));
+        tree.dependencies.extend(dependencies);
+    }
+    // Flux stops scanning at a kustomization file, so this one hides the manifests from the parent.
+    // One in the root would also hide the user's files, such as `flux-system/`.
+    tree.files.push(kustomization_file("manifests", &[]));
+    tree.files.push(File {
+        path: "kustomizations.yaml".into(),
+        documents: kustomizations,
+    });
+    tree
+}
+
+fn edges_by_stage<'a>(
+    cluster: &Compiled,
+    stages: &[Stage],
+    objects: &[&'a Object],
+) -> BTreeMap<Stage, Vec<&'a Edge>> {
+    let mut edges: BTreeMap<_, Vec<_>> = BTreeMap::new();
+    for edge in objects.iter().flat_map(|object| &object.edges) {
+        let mut targets: Vec<_> = stages::targets(cluster, edge)
+            .iter()
+            .map(|target| stages[*target])
+            .collect();
+        // The last stage of a group implies the others.
+        targets.sort_by(|a, b| b.cmp(a));
+        targets.dedup_by_key(|stage| stage.group);
+        for target in targets {
+            edges.entry(target).or_default().push(edge);
+        }
+    }
+    edges
+}
+
+fn dependency(dependent: &str, dependency: &str, mut edges: Vec<&Edge>) -> FluxDependency {
+    edges.sort_by_key(|edge| (edge.expression.is_empty(), edge.span));
+    let mut causes: Vec<_> = edges.iter().filter_map(|edge| cause(edge)).collect();
+    causes.sort();
+    causes.dedup();
+    FluxDependency {
+        dependent: dependent.into(),
+        dependency: dependency.into(),
+        causes,
+        span: edges.first().map_or(Span::NONE, |edge| edge.span),
+    }
+}
+
+fn cause(edge: &Edge) -> Option<String> {
+    match edge.kind {
+        EdgeKind::Policy => Some("network policy".into()),
+        _ if edge.expression.is_empty() => None,
+        EdgeKind::Identity | EdgeKind::Endpoint => Some(format!("${{{}}}", edge.expression)),
+        _ => Some(format!("{}: {}", edge.field, edge.expression)),
+    }
+}
+
+/// Names the stages. The last one with a workload has no suffix, so that adding a migration or a
+/// hook does not move the workload to another Kustomization, which would prune it.
+fn names(cluster: &Compiled, members: &Members<'_>) -> BTreeMap<Stage, String> {
+    let rank = |object: &&Object| (object.role == Role::Resource, object.group() == "apps");
+    let stages: Vec<_> = members.iter().collect();
+    let mut names = BTreeMap::new();
+    for chain in stages.chunk_by(|a, b| a.0.group == b.0.group) {
+        let base = group_name(cluster, chain[0].0.group);
+        let main = (0..chain.len())
+            .max_by_key(|index| chain[*index].1.iter().map(rank).max())
+            .unwrap_or(0);
+        for (index, (stage, _)) in chain.iter().enumerate() {
+            let mut name = match index.cmp(&main) {
+                Ordering::Less => format!("{base}.pre-{}", main - index),
+                Ordering::Equal => base.clone(),
+                Ordering::Greater => format!("{base}.post-{}", index - main),
+            };
+            if name.len() > MAX_NAME {
+                name = manifest::with_hash(&name, &sealed::content_hash([&name]));
+            }
+            names.insert(**stage, name);
+        }
+    }
+    names
+}
+
+fn group_name(cluster: &Compiled, group: Group) -> String {
+    match group {
+        Group::Namespaces => format!("{}-namespaces", cluster.name),
+        Group::Instance(index) => {
+            let id = &cluster.instances[index].id;
+            format!("{}.{}", id.namespace, id.name)
+        }
+        Group::Barrier(index) => {
+            let object = &cluster.objects[index];
+            let name = manifest::slug(&format!("await {} {}", object.kind(), object.name()));
+            manifest::with_hash(&name, &sealed::content_hash([object.id.as_str()]))
+        }
+    }
+}
+
+/// Returns the directory of a stage. It has no dots, because sources exclude names like `*.zip`.
+fn directory(name: &str) -> String {
+    format!("manifests/{}", name.replace('.', "_"))
+}
+
+fn strings<const N: usize>(entries: [(&str, &str); N]) -> Node {
+    Node::map(entries.map(|(key, value)| (key, Node::string(value))))
+}
+
+fn kustomization(
+    name: &str,
+    objects: &[&Object],
+    dependencies: &[FluxDependency],
+    options: &FluxOptions,
+) -> Node {
+    let path = match options.path.as_str() {
+        "" => format!("./{}", directory(name)),
+        path => format!("./{path}/{}", directory(name)),
+    };
+    let mut spec = strings([
+        ("interval", "10m"),
+        ("retryInterval", "30s"),
+        ("timeout", "5m"),
+        ("path", &path),
+    ]);
+    let checks: Vec<_> = objects
+        .iter()
+        .filter(|object| !object.role.is_managed())
+        .map(|object| health::check(object))
+        .collect();
+    spec.insert(
+        "sourceRef",
+        strings([
+            ("kind", &options.source_kind),
+            ("name", &options.source_name),
+        ]),
+    );
+    spec.insert("prune", Node::bool(true));
+    let is_barrier = !checks.is_empty();
+    // With `wait`, Flux ignores `healthChecks`.
+    spec.insert("wait", Node::bool(!is_barrier));
+    let depends_on = dependencies
+        .iter()
+        .map(|entry| strings([("name", &entry.dependency)]).at(entry.span));
+    for (key, items) in [
+        ("dependsOn", depends_on.collect()),
+        ("healthChecks", checks),
+        ("healthCheckExprs", health::expressions(objects)),
+    ] {
+        if !items.is_empty() {
+            spec.insert(key, Node::seq(items));
+        }
+    }
+    let mut object = strings([
+        ("apiVersion", "kustomize.toolkit.fluxcd.io/v1"),
+        ("kind", "Kustomization"),
+    ]);
+    object.insert(
+        "metadata",
+        strings([("name", name), ("namespace", &options.namespace)]),
+    );
+    if is_barrier {
+        object.set_path(
+            &["metadata", "annotations", IMPORT_ANNOTATION],
+            Node::string("true"),
+        );
+    }
+    object.insert("spec", spec);
+    object
+}
+
+fn stage_files(cluster: &Compiled, name: &str, objects: &[&Object]) -> Vec<File> {
+    let managed = objects.iter().filter(|object| object.role.is_managed());
+    let documents: Vec<_> = managed
+        .map(|object| flux_manifest(cluster, object))
+        .collect();
+    let directory = directory(name);
+    match documents.is_empty() {
+        true => vec![kustomization_file(&directory, &[])],
+        false => vec![
+            kustomization_file(&directory, &["objects.yaml"]),
+            File {
+                path: format!("{directory}/objects.yaml"),
+                documents,
+            },
+        ],
+    }
+}
+
+fn flux_manifest(cluster: &Compiled, object: &Object) -> Node {
+    const PRUNE: [&str; 3] = [
+        "metadata",
+        "annotations",
+        "kustomize.toolkit.fluxcd.io/prune",
+    ];
+    let mut manifest = manifest::finalize(cluster, object);
+    if manifest::is_stateful(object) && manifest.path(&PRUNE).is_none() {
+        manifest.set_path(&PRUNE, Node::string("disabled"));
+    }
+    if manifest.span.is_none() {
+        manifest.span = object.span;
+    }
+    manifest
+}
+
+fn kustomization_file(directory: &str, resources: &[&str]) -> File {
+    let mut document = strings([
+        ("apiVersion", "kustomize.config.k8s.io/v1beta1"),
+        ("kind", "Kustomization"),
+    ]);
+    document.insert(
+        "resources",
+        Node::seq(resources.iter().copied().map(Node::string)),
+    );
+    File {
+        path: format!("{directory}/kustomization.yaml"),
+        documents: vec![document],
+    }
+}

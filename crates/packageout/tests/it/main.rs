@@ -1,0 +1,5 @@
+//! The output formats and the output directory.
+#![cfg(test)]
+
+mod directory;
+mod formats;

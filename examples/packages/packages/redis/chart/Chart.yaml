@@ -1,0 +1,4 @@
+apiVersion: v2
+name: redis
+version: 1.0.0
+appVersion: "7.4"
