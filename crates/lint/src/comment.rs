@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use ecow::{EcoString, eco_format};
 use memchr::memmem;
-use yaml::{FileId, SourceMap, Span};
+use yaml::{SourceMap, Span};
 
 use crate::{Selection, UnknownRule};
 
@@ -64,8 +64,8 @@ pub fn suppression_errors(
 ) -> Vec<SuppressionError> {
     let mut found: Vec<((EcoString, u32), SuppressionError)> = Vec::new();
     let mut seen = BTreeSet::new();
-    let files = (0..).map(FileId);
-    let files = files.map_while(|id| Some((id, source_map.get(id)?)));
+    let files = source_map.ids().into_iter();
+    let files = files.filter_map(|id| Some((id, source_map.get(id)?)));
     for (id, file) in files.filter(|(_, file)| file.origin.is_none()) {
         for at in memmem::find_iter(file.text.as_bytes(), PREFIX) {
             let (number, _) = file.line_column(u32::try_from(at).unwrap_or(u32::MAX));

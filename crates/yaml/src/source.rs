@@ -173,6 +173,12 @@ impl SourceMap {
         files
     }
 
+    /// Returns the IDs of the files that were added to this map. They are not consecutive.
+    pub fn ids(&self) -> Vec<FileId> {
+        let unpooled = (0..).map(FileId).take(self.unpooled().len());
+        unpooled.chain(self.pooled().iter().copied()).collect()
+    }
+
     fn unpooled(&self) -> Vec<Arc<SourceFile>> {
         self.files
             .read()
