@@ -334,7 +334,9 @@ impl Reader<'_> {
             namespace: account.namespace.clone(),
             name: account.name.clone(),
         });
-        self.outside.push(fact);
+        if !cluster.is_empty() {
+            self.outside.push(fact);
+        }
         fact
     }
 
@@ -371,7 +373,7 @@ impl Reader<'_> {
             object: fact,
             namespace: (!ns.is_empty()).then(|| self.namespace(&cluster, ns)),
             kind: served,
-            account: account.map(|name| self.referenced(&cluster, "ServiceAccount", ns, name)),
+            account: account.map(|name| self.pod_input(&cluster, "ServiceAccount", ns, name)),
             defines: crd.map(|crd| {
                 self.facts.number(Fact::Served {
                     cluster: cluster.clone(),
@@ -390,6 +392,18 @@ impl Reader<'_> {
         let fact = self.exists(cluster, "", kind, ns, name);
         self.outside.push(fact);
         fact
+    }
+
+    /// Returns the fact that an object required by a pod exists. Only claims and the objects of
+    /// remote clusters may come from outside Git, and Secrets as long as `externals` is empty.
+    fn pod_input(&mut self, cluster: &str, kind: &str, ns: &str, name: &str) -> FactId {
+        let may_be_external = !cluster.is_empty()
+            || kind == "PersistentVolumeClaim"
+            || (kind == "Secret" && self.config.externals.is_empty());
+        match may_be_external {
+            true => self.referenced(cluster, kind, ns, name),
+            false => self.exists(cluster, "", kind, ns, name),
+        }
     }
 
     fn allows(&mut self, cluster: &EcoString, object: &Object) -> Vec<FactId> {
@@ -481,7 +495,7 @@ impl Reader<'_> {
         let ns = &object.identity.namespace;
         let required = required.into_iter().filter(|(_, name)| *name != "default");
         let mut needs: Vec<FactId> = required
-            .map(|(kind, name)| self.referenced(cluster, kind, ns, name))
+            .map(|(kind, name)| self.pod_input(cluster, kind, ns, name))
             .collect();
         if let Some(name) = spec.str_at(&["priorityClassName"]) {
             needs.push(self.class(cluster, "scheduling.k8s.io", "PriorityClass", name));
@@ -602,6 +616,9 @@ impl Reader<'_> {
             start.push(self.flux_object(root));
             start.push(self.namespace("", &root.key.namespace));
         }
+        // The root's ServiceAccount is installed together with Flux.
+        self.outside
+            .extend(jobs.first().and_then(|root| root.account));
         if let Some((exists, fetched)) = jobs.first().and_then(|root| root.source) {
             start.extend([exists, fetched]);
         }
