@@ -3,6 +3,7 @@
 
 pub(crate) mod artifact_root;
 pub(crate) mod discovery;
+mod moved;
 mod namespace;
 pub(crate) mod overlays;
 mod own_repository;
@@ -62,6 +63,8 @@ pub(crate) struct Bootstrap {
     pub defined_at: EcoString,
     /// Other Kustomizations that are created outside Flux.
     pub other_roots: Vec<OtherRoot>,
+    /// The root's `spec.path`, if the directory has been moved from there.
+    pub stale_path: Option<EcoString>,
 }
 
 /// An additional root of a cluster.
@@ -165,6 +168,7 @@ pub(crate) fn implied_from(path: &EcoString, source: SourceKey) -> Bootstrap {
         unapplied_patches: None,
         defined_at: EcoString::new(),
         other_roots: Vec::new(),
+        stale_path: None,
     }
 }
 
@@ -209,5 +213,6 @@ pub(crate) fn pair(
         unapplied_patches: None,
         defined_at: EcoString::new(),
         other_roots: Vec::new(),
+        stale_path: None,
     }
 }

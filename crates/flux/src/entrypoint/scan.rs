@@ -11,7 +11,7 @@ use vfs::Kind;
 use yaml::Node;
 
 use crate::entrypoint::{
-    Bootstrap, BootstrapOrigin, OtherRoot, RootSource, artifact_root, namespace, pair,
+    Bootstrap, BootstrapOrigin, OtherRoot, RootSource, artifact_root, moved, namespace, pair,
 };
 use crate::instance::Instance;
 use crate::layout;
@@ -46,10 +46,11 @@ enum InstanceCandidate {
 pub(crate) struct SyncConfig {
     /// The file.
     pub file: EcoString,
-    /// The root's path as written.
+    /// The root's path as written, unless that is `stale_path`.
     pub path: EcoString,
     /// The repository directory at the root of its artifact; empty for the whole repository.
     pub directory: EcoString,
+    stale_path: Option<EcoString>,
     origin: BootstrapOrigin,
     kustomization: Arc<Object>,
     other_roots: Vec<OtherRoot>,
@@ -122,13 +123,14 @@ impl Scan {
             .filter(|sync| resolves(sync))
             .filter_map(SyncConfig::url)
             .collect();
+        let has_own_url = |sync: &SyncConfig| {
+            sync.url()
+                .is_some_and(|url| is_own_url(&url) || own_urls.contains(&url))
+        };
         for sync in &mut syncs {
             if sync.is_pushed() {
                 sync.directory = artifact_root::directory(documents, &sync.file, &sync.path);
-            } else if sync
-                .url()
-                .is_some_and(|url| is_own_url(&url) || own_urls.contains(&url))
-            {
+            } else if has_own_url(sync) {
                 // The source is the whole repository, so a path that does not resolve is stale.
                 self.subtrees
                     .retain(|base| !layout::contains(base, &sync.file));
@@ -154,6 +156,13 @@ impl Scan {
             .filter(|sync| !is_child(sync))
             .cloned()
             .collect();
+        for sync in &mut self.syncs {
+            if let Some(path) =
+                moved::new_path(tree, sync, &syncs, &self.kustomizations, has_own_url(sync))
+            {
+                sync.stale_path = Some(std::mem::replace(&mut sync.path, path));
+            }
+        }
     }
 
     /// Resolves paths with variables to the matching directory that contains the manifest. A
@@ -330,6 +339,7 @@ pub(crate) fn gotk_sync(file: &EcoString, objects: &[Arc<Object>]) -> Option<Syn
         file: file.clone(),
         path: main.path,
         directory: EcoString::new(),
+        stale_path: None,
         origin: BootstrapOrigin::GotkSync,
         kustomization: main.kustomization,
         other_roots: roots,
@@ -397,6 +407,7 @@ fn from_instance(file: &EcoString, instance: Instance) -> Option<SyncConfig> {
         file: file.clone(),
         path: sync.path,
         directory: EcoString::new(),
+        stale_path: None,
         origin: BootstrapOrigin::Instance,
         kustomization: Arc::new(sync.kustomization),
         other_roots: Vec::new(),
@@ -447,6 +458,7 @@ impl SyncConfig {
         let bootstrap = pair(self.origin, &self.kustomization, &self.source);
         Bootstrap {
             version: self.version.clone(),
+            stale_path: self.stale_path.clone(),
             other_roots: self.other_roots.clone(),
             unapplied_patches: self.unapplied_patches,
             source: RootSource {

@@ -69,6 +69,7 @@ impl Walk<'_> {
             .insert(self.entrypoint.path.clone(), usages);
         if let Some(root) = components.first_mut() {
             root.problems.extend(sources.unsupported_submodules());
+            self.report_stale_path(root);
         }
         let slots = (0..)
             .map(model::ComponentId::new)

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use ecow::eco_format;
-use model::{ComponentKey, ComponentKind, Object};
+use model::{Component, ComponentKey, ComponentKind, Object, Problem, State};
 use yaml::Node;
 
 use crate::entrypoint::BootstrapOrigin;
@@ -53,6 +53,28 @@ impl Walk<'_> {
         if let Some(slot) = self.slots.get_mut(ROOT) {
             slot.set_effective_object(node);
             slot.object = has_manifest.then(|| object.clone());
+        }
+    }
+
+    /// Fails a root whose directory was moved, unless a patch changes its path.
+    pub(super) fn report_stale_path(&self, root: &mut Component) {
+        let written = root
+            .object
+            .as_ref()
+            .and_then(|object| object.node.path(&["spec", "path"]));
+        if let (Some(stale), Some(written)) = (&self.entrypoint.bootstrap.stale_path, written)
+            && written.as_str() == Some(stale.as_str())
+        {
+            let problem = Problem::PathMissing {
+                path: stale.clone(),
+                candidates: vec![self.entrypoint.path_in_source().into()],
+                ignored: None,
+                span: written.span,
+            };
+            root.problems.insert(0, problem);
+            if let State::Rendered(rendered) = &mut root.state {
+                root.state = State::Failed(std::mem::take(rendered));
+            }
         }
     }
 
