@@ -5,6 +5,7 @@ use schema::{CrdChecks, Options, Schema, Violation};
 use yaml::{Node, Span};
 
 use crate::decode::{Errors, expect_mapping, invalid};
+use crate::redact::HiddenValues;
 use crate::{Diagnostic, InstanceId, PackageSpec};
 
 const CRD_API_VERSION: &str = "apiextensions.k8s.io/v1";
@@ -77,6 +78,7 @@ pub(crate) fn check(spec: &PackageSpec, errors: &mut Errors) {
     if violations.is_empty() {
         violations = schema::validate_crd(&crd, NEWEST, CrdChecks::Full);
     }
+    let hidden = HiddenValues::defaults(config);
     for violation in violations {
         // The path starts with the fields of the enclosing CRD, which the author did not write.
         let inner = [".properties[config]", ".properties.config"]
@@ -86,12 +88,16 @@ pub(crate) fn check(spec: &PackageSpec, errors: &mut Errors) {
             || violation.message.clone(),
             |(_, rest)| format!("config{rest}"),
         );
-        let help = violation.suggestion.as_deref().unwrap_or(
-            "write a schema as in a CRD: `properties: {replicas: {type: integer, default: 2}}`",
-        );
+        let help = violation
+            .suggestion
+            .as_deref()
+            .filter(|help| hidden.redact(help) == *help)
+            .unwrap_or(
+                "write a schema as in a CRD: `properties: {replicas: {type: integer, default: 2}}`",
+            );
         errors.push(invalid(
             span_or(&violation, config.span),
-            format!("invalid config schema: {detail}"),
+            format!("invalid config schema: {}", hidden.redact(&detail)),
             help,
         ));
     }
@@ -106,21 +112,12 @@ pub(crate) fn apply(schema: &Schema, id: &InstanceId, config: Node, errors: &mut
     let span = config.span;
     let object = object("kix.run/v1", "Config", "config", config);
     for violation in schema.validate(&object, &Options::new(NEWEST)) {
-        let value = violation
-            .path
-            .split('.')
-            .try_fold(&object, Node::get)
-            .and_then(Node::text);
-        let detail = match value {
-            Some(value) if is_sensitive(&violation.path) && !value.is_empty() => {
-                violation.message.replace(value.as_str(), "(hidden)")
-            }
-            _ => violation.message.clone(),
-        };
+        let hidden = HiddenValues::quoted_by(&violation, &object);
+        let detail = hidden.redact(&violation.message);
         let help = violation
             .suggestion
             .as_deref()
-            .filter(|_| detail == violation.message);
+            .filter(|help| hidden.redact(help) == *help);
         let message = format!(
             "invalid config for `{id}`: {}",
             detail.trim_start_matches('.')
@@ -134,12 +131,4 @@ pub(crate) fn apply(schema: &Schema, id: &InstanceId, config: Node, errors: &mut
         .normalize(&object)
         .remove("config")
         .unwrap_or_else(Node::null)
-}
-
-/// Whether the config value at `path` may be a credential, which messages must not quote.
-pub(crate) fn is_sensitive(path: &str) -> bool {
-    let path = path.to_ascii_lowercase();
-    ["pass", "secret", "token", "key", "credential"]
-        .iter()
-        .any(|word| path.contains(word))
 }

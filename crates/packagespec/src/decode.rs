@@ -190,6 +190,8 @@ pub(crate) fn invalid(
 pub(crate) fn mismatch<T: Decode>(node: &Node, expected: &str, errors: &mut Errors) -> T {
     let found = match node.text() {
         _ if node.is_null() => "null".into(),
+        // It may be a config value with the wrong indentation.
+        Some(_) if expected.contains("mapping") => "a scalar".into(),
         Some(text) => format!("`{}`", text.chars().take(60).collect::<String>()),
         None if node.is_map() => "a mapping".into(),
         None => "a list".into(),

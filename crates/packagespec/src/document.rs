@@ -119,7 +119,14 @@ fn syntax_error(error: &yaml::Error, text: &str, start: Span) -> Diagnostic {
     } else {
         error.span
     };
-    invalid(span, format!("invalid YAML: {}", error.cause), help)
+    invalid(
+        span,
+        format!(
+            "invalid YAML: {}",
+            crate::redact::syntax_error(&error.cause)
+        ),
+        help,
+    )
 }
 
 fn decode<T: Decode>(node: &Node, kind: &str, errors: &mut Errors) -> Option<Document<T>> {

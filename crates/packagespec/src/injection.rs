@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 use rustc_hash::FxHashSet;
 use yaml::{Entry, Node, Text, Value};
 
-use crate::config_schema::is_sensitive;
 use crate::decode::{Errors, expect_mapping, invalid};
 use crate::{Diagnostic, InstanceId};
 
@@ -114,16 +113,10 @@ fn conflict(
     first: &Definition,
     second: &Definition,
 ) -> Diagnostic {
-    let describe = |Definition { author, value }: &Definition| match value.value {
-        Value::Mapping(_) => format!("`{author}` sets a mapping"),
-        Value::Sequence(_) => format!("`{author}` sets a list"),
-        Value::Scalar(_) if is_sensitive(path) => format!("`{author}` sets (hidden)"),
-        Value::Scalar(_) => format!("`{author}` sets {}", yaml::to_json(value)),
-    };
+    // The values are not quoted, because they may feed a Secret.
     let message = format!(
-        "conflicting values for `{path}` of `{target}`: {}, but {}",
-        describe(first),
-        describe(second)
+        "`{}` and `{}` set conflicting values for `{path}` of `{target}`",
+        first.author, second.author
     );
     Diagnostic::error("config-conflict", second.value.span, message)
         .with_related(first.value.span, "the other value")

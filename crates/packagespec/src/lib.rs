@@ -13,6 +13,7 @@ mod injection;
 mod load;
 mod names;
 mod package;
+mod redact;
 mod resolve;
 mod resolved;
 mod resource;

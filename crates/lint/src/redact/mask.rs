@@ -22,6 +22,12 @@ impl SecretMask {
         for (number, column) in SecretMask::plaintext(text).columns() {
             mask.mask_from(number, column);
         }
+        if text.contains("kix.run") {
+            let lines: Vec<_> = text.lines().take(MAX_LINES).map(Line::parse).collect();
+            for (number, column) in super::package_config::columns(&lines) {
+                mask.mask_from(number, column);
+            }
+        }
         mask
     }
 
@@ -58,7 +64,7 @@ impl SecretMask {
                 }
                 ("stringData", _) if !is_schema(&lines, at) => mask.mask_value(&lines, at),
                 ("secretGenerator", _) => mask.mask_literals(&lines, at),
-                ("target", _) if block(&lines, at).any(|(_, line)| line.has_secret_kind()) => {
+                ("target", _) if block(&lines, at).any(|(_, line)| line.has_kind("Secret")) => {
                     for patch in siblings(&lines, at, |key| key == "patch") {
                         mask.mask_patch(&lines, patch);
                     }
@@ -72,7 +78,7 @@ impl SecretMask {
                 ("sops", _) => sops.mask_value(&lines, at),
                 _ => {}
             }
-            if line.has_secret_kind()
+            if line.has_kind("Secret")
                 || line.raw.contains("/stringData")
                 || is_patch_file && line.raw.contains("/data/")
             {
@@ -378,20 +384,20 @@ fn siblings(lines: &[Line<'_>], at: usize, is_wanted: impl Fn(&str) -> bool) -> 
 }
 
 /// A line, interpreted as block-style YAML.
-struct Line<'a> {
-    raw: &'a str,
+pub(super) struct Line<'a> {
+    pub raw: &'a str,
     /// The column of the content, after indentation and list dashes.
-    indent: usize,
+    pub indent: usize,
     /// The column of the first dash, or of the content if there is none.
     dash_indent: usize,
     /// The key without quotes; empty when there is none.
-    key: &'a str,
+    pub key: &'a str,
     /// The column of the value.
-    value_start: usize,
+    pub value_start: usize,
 }
 
 impl<'a> Line<'a> {
-    fn parse(raw: &'a str) -> Self {
+    pub fn parse(raw: &'a str) -> Self {
         let dash_indent = raw.len() - raw.trim_start().len();
         let mut indent = dash_indent;
         while let Some(rest) = raw.get(indent..).and_then(|text| text.strip_prefix("- ")) {
@@ -422,7 +428,7 @@ impl<'a> Line<'a> {
         }
     }
 
-    fn value(&self) -> &'a str {
+    pub fn value(&self) -> &'a str {
         self.raw
             .get(self.value_start..)
             .unwrap_or_default()
@@ -436,7 +442,7 @@ impl<'a> Line<'a> {
     }
 
     /// Returns the column after `key:`, which may be inside a flow mapping.
-    fn after_key(&self, key: &str) -> Option<usize> {
+    pub fn after_key(&self, key: &str) -> Option<usize> {
         self.raw.match_indices(key).find_map(|(start, _)| {
             let rest = self.raw[start + key.len()..]
                 .trim_start_matches(['"', '\'', '\\'])
@@ -446,16 +452,16 @@ impl<'a> Line<'a> {
         })
     }
 
-    fn has_secret_kind(&self) -> bool {
-        self.raw.contains("Secret")
+    pub fn has_kind(&self, kind: &str) -> bool {
+        self.raw.contains(kind)
             && self.after_key("kind").is_some()
             && self
                 .raw
                 .split(|c: char| !c.is_alphanumeric())
-                .any(|word| word == "Secret")
+                .any(|word| word == kind)
     }
 
-    fn is_blank(&self) -> bool {
+    pub fn is_blank(&self) -> bool {
         self.raw.trim().is_empty() || self.raw.trim_start().starts_with('#')
     }
 

@@ -3,6 +3,7 @@
 
 mod mask;
 mod origins;
+mod package_config;
 mod redactor;
 mod url;
 

@@ -48,10 +48,10 @@ fn own_injected_and_default_values_are_merged() {
 fn a_conflict_names_both_definitions() {
     run("", "size: 1", "size: 2")
         .is("a/db; a/db; Error config-conflict")
-        .prints("`config.size` of `a/db`: `a/first` sets 1, but `b/second` sets 2")
+        .prints("`a/first` and `b/second` set conflicting values for `config.size` of `a/db`")
         .prints("packages/first/package.yaml:5")
         .prints("packages/second/package.yaml:5");
-    run("size: 3", "size: 1", "").prints("`a/db` sets 3, but `a/first` sets 1");
+    run("size: 3", "size: 1", "").prints("`a/db` and `a/first` set");
 }
 
 #[test]
