@@ -203,10 +203,7 @@ fn run_rules(
         &problems,
     );
     if graph.snapshot().packages().file.is_some() {
-        // A derived `dependsOn` entry cannot be removed by hand.
-        outcome
-            .findings
-            .retain(|finding| !matches!(finding.rule, "FL-T004" | "FL-T005"));
+        crate::packages::adapt_findings(&mut outcome.findings, source_map);
     }
     options.rules.retain(&mut outcome.findings);
     let result = EntrypointResult {

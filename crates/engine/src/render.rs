@@ -106,7 +106,6 @@ impl Project {
             fetcher.as_deref(),
             &mut repository,
         ));
-        notices.extend(packages.notices());
         let statistics = fetcher.map(|fetcher| fetcher.statistics());
         Ok(Snapshot::new(
             repository,

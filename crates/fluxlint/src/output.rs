@@ -53,6 +53,11 @@ pub fn write_verbatim(text: &str, to: Option<&Path>) -> Result<(), Error> {
     let Some(path) = to else {
         return check(std::io::stdout().lock().write_all(text.as_bytes()));
     };
+    if crate::definition_file::exists_at(path) {
+        return Err(Error::new(format!("cannot write {}", path.display()))
+            .because("it defines a cluster or a package")
+            .help("pass another file with --output"));
+    }
     replace(path, text.as_bytes())
         .map_err(|error| Error::new(format!("cannot write {}", path.display())).because(error))
 }

@@ -6,11 +6,11 @@ use yaml::{SourceMap, Span};
 
 use crate::{Finding, Severity, Sink, find};
 
-/// An error or an untracked address in the packages of a cluster file.
+/// An error or a warning in the packages of a cluster file.
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
 pub struct PackageProblem {
-    /// Whether it fails the build (FL-G008). Otherwise it is an untracked address (FL-R018).
+    /// Whether it fails the build (FL-G008). Otherwise it is a warning (FL-R018 or FL-G014).
     pub is_error: bool,
     /// The compiler's identifier of the problem.
     pub code: &'static str,
@@ -26,7 +26,11 @@ pub struct PackageProblem {
 
 impl PackageProblem {
     fn rule(&self) -> &'static str {
-        if self.is_error { "FL-G008" } else { "FL-R018" }
+        match self.code {
+            _ if self.is_error => "FL-G008",
+            "untracked-literal" => "FL-R018",
+            _ => "FL-G014",
+        }
     }
 }
 

@@ -72,6 +72,7 @@ rules! {
         "FL-G011" retry_budget { grouping: Some(&GROUPING) },
         "FL-G012" encrypted_without_decryption,
         "FL-G013" namespace_unset,
+        "FL-G014" package_warning,
     }
     network {
         "FL-N001" policy_gap,

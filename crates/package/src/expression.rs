@@ -255,6 +255,8 @@ fn runtime_error(message: &str, site: Site<'_>, scope: &Scope) -> Diagnostic {
         };
         if site.source.contains(&written) {
             problem = message;
+        } else if problem == "no such attribute(s)" {
+            problem = "unknown variable, whose name is hidden because it may be part of a secret";
         }
     }
     Diagnostic::error(

@@ -233,8 +233,8 @@ impl Compiler<'_> {
 
     fn literal_warning(&self, object: &Object, instance: usize, mention: &Mention) -> Diagnostic {
         let message = format!(
-            "`{}` of `{}` contains {} as a literal",
-            mention.field, object.id, mention.description
+            "`{}` of `{}` contains {} without reading its `out.{}`",
+            mention.field, object.id, mention.description, mention.output
         );
         let note = format!(
             "only reading `out.{}` orders the deployment{}",

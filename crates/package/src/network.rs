@@ -349,6 +349,9 @@ impl Compiler<'_> {
         self.index_objects(first);
         self.report_all(network.gaps().map(|gap| match gap.kind {
             GapKind::BroadRule => Diagnostic::info("network-gap", gap.span, gap.message.as_str()),
+            GapKind::Unresolved => Diagnostic::warning("network-gap", gap.span, gap.message.as_str())
+                .with_note("the generated NetworkPolicies block traffic that has no rule")
+                .with_help("make the Service's `selector` match the pods, and its `targetPort` a number or the name of a container port; for an import, set `selector` and `ports`; or declare the traffic in the workload's `network`"),
             _ => Diagnostic::warning("network-gap", gap.span, gap.message.as_str())
                 .with_help("declare the traffic in the workload's `network`, or set `selector` and `ports` on the import"),
         }));

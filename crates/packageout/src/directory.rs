@@ -1,77 +1,147 @@
 //! Writes a build to a directory, without touching files that no build wrote.
 
-use std::collections::BTreeSet;
 use std::fs;
 use std::io::{Error, ErrorKind, Result};
 use std::path::{Component, Path};
 
 use crate::File;
+use crate::inventory::{INVENTORY, Inventory, hash};
 
-/// The list of the files that the last build wrote.
-const INVENTORY: &str = ".fluxlint-build";
-const HEADER: &str = "# Files written by `fluxlint build`, format 1";
-
-/// Writes `files` below `root`, and removes the other files of the previous build.
-///
-/// # Errors
-///
-/// Fails before any change if a foreign file or a symbolic link is in the way, or if the disk is
-/// full. The next call completes an interrupted one.
-pub fn write_directory(root: &Path, files: &[File]) -> Result<()> {
-    let previous = read_inventory(root)?;
-    let current: BTreeSet<String> = files.iter().map(|file| file.path.clone()).collect();
-    for path in previous.union(&current) {
-        if check_path(root, path)? && !previous.contains(path) {
-            return Err(Error::other(format!(
-                "`{path}` exists, and `fluxlint build` did not write it"
-            )));
-        }
-    }
-    // Ownership is recorded first, so that an interruption leaves no unlisted file.
-    let mut writes = vec![(INVENTORY, inventory(previous.union(&current)))];
-    for file in files {
-        let text = file.text();
-        if !fs::read(root.join(&file.path)).is_ok_and(|old| old == text.as_bytes()) {
-            writes.push((&file.path, text));
-        }
-    }
-    fs::create_dir_all(root)?;
-    let staging = tempfile::Builder::new()
-        .prefix(INVENTORY)
-        .tempdir_in(root)?;
-    let staged = |index: usize| staging.path().join(index.to_string());
-    for (index, (_, text)) in writes.iter().enumerate() {
-        fs::write(staged(index), text)?;
-    }
-    fs::write(staged(writes.len()), inventory(current.iter()))?;
-    for (index, (path, _)) in writes.iter().enumerate() {
-        let target = root.join(path);
-        fs::create_dir_all(target.parent().unwrap_or(root))?;
-        fs::rename(staged(index), target)?;
-    }
-    previous
-        .difference(&current)
-        .try_for_each(|path| remove(root, path))?;
-    fs::rename(staged(writes.len()), root.join(INVENTORY))
+/// The changes that bring an output directory up to date.
+pub struct DirectoryUpdate<'a> {
+    root: &'a Path,
+    previous: Inventory,
+    current: Inventory,
+    writes: Vec<(&'a str, String)>,
+    removed: Vec<String>,
+    edited: Vec<String>,
 }
 
-fn inventory<'a>(paths: impl Iterator<Item = &'a String>) -> String {
-    paths.fold(format!("{HEADER}\n"), |text, path| text + path + "\n")
+impl<'a> DirectoryUpdate<'a> {
+    /// Compares `files` with the directory `root`. `owner` is one line that identifies the build.
+    ///
+    /// # Errors
+    ///
+    /// Fails if a foreign file or a symbolic link is in the way.
+    pub fn plan(root: &'a Path, files: &'a [File], owner: &str) -> Result<Self> {
+        let previous = read_inventory(root)?;
+        let mut current = Inventory {
+            owner: Some(owner.into()),
+            ..Inventory::default()
+        };
+        let (mut writes, mut removed, mut edited) = (Vec::new(), Vec::new(), Vec::new());
+        let mut discard = |path: &String, old: &String| {
+            let hashes = previous.files.get(path).ok_or_else(|| {
+                Error::other(format!(
+                    "`{path}` exists, and `fluxlint build` did not write it"
+                ))
+            })?;
+            if !hashes.is_empty() && !hashes.contains(old) {
+                edited.push(path.clone());
+            }
+            Ok::<(), Error>(())
+        };
+        for file in files {
+            let text = file.text();
+            let (old, new) = (read(root, &file.path)?.as_deref().map(hash), hash(&text));
+            if old.as_ref() != Some(&new) {
+                old.iter().try_for_each(|old| discard(&file.path, old))?;
+                writes.push((file.path.as_str(), text));
+            }
+            current.files.insert(file.path.clone(), [new].into());
+        }
+        for path in previous.files.keys() {
+            if !current.files.contains_key(path)
+                && let Some(old) = read(root, path)?
+            {
+                discard(path, &hash(&old))?;
+                removed.push(path.clone());
+            }
+        }
+        Ok(Self {
+            root,
+            previous,
+            current,
+            writes,
+            removed,
+            edited,
+        })
+    }
+
+    /// Returns the owner of the previous build, if it is recorded.
+    pub fn previous_owner(&self) -> Option<&str> {
+        self.previous.owner.as_deref()
+    }
+
+    /// Returns the files that are missing or differ.
+    pub fn outdated(&self) -> impl Iterator<Item = &str> {
+        let inventory = (self.previous != self.current).then_some(INVENTORY);
+        self.writes.iter().map(|(path, _)| *path).chain(inventory)
+    }
+
+    /// Returns the files that only the previous build has.
+    pub fn removed(&self) -> &[String] {
+        &self.removed
+    }
+
+    /// Returns the files with manual edits that the update discards.
+    pub fn edited(&self) -> &[String] {
+        &self.edited
+    }
+
+    /// Writes and removes the files.
+    ///
+    /// # Errors
+    ///
+    /// Fails before any change if the disk is full. The next update completes an interrupted one.
+    pub fn apply(&self) -> Result<()> {
+        let root = self.root;
+        // Ownership is recorded first, so that an interruption leaves no unlisted file.
+        let mut both = self.current.clone();
+        for (path, hashes) in &self.previous.files {
+            both.files
+                .entry(path.clone())
+                .or_default()
+                .extend(hashes.iter().cloned());
+        }
+        let first = (INVENTORY, both.text());
+        let writes: Vec<_> = std::iter::once(&first).chain(&self.writes).collect();
+        fs::create_dir_all(root)?;
+        let staging = tempfile::Builder::new()
+            .prefix(INVENTORY)
+            .tempdir_in(root)?;
+        let staged = |index: usize| staging.path().join(index.to_string());
+        for (index, (_, text)) in writes.iter().enumerate() {
+            fs::write(staged(index), text)?;
+        }
+        fs::write(staged(writes.len()), self.current.text())?;
+        for (index, (path, _)) in writes.iter().enumerate() {
+            let target = root.join(path);
+            fs::create_dir_all(target.parent().unwrap_or(root))?;
+            fs::rename(staged(index), target)?;
+        }
+        self.removed
+            .iter()
+            .try_for_each(|path| remove(root, path))?;
+        fs::rename(staged(writes.len()), root.join(INVENTORY))
+    }
 }
 
-fn read_inventory(root: &Path) -> Result<BTreeSet<String>> {
-    if !check_path(root, INVENTORY)? {
-        return Ok(BTreeSet::new());
+fn read(root: &Path, path: &str) -> Result<Option<String>> {
+    if !check_path(root, path)? {
+        return Ok(None);
     }
-    let text = fs::read_to_string(root.join(INVENTORY))?;
-    let mut lines = text
-        .trim_start_matches('\u{feff}')
-        .lines()
-        .filter(|line| !line.is_empty());
-    if lines.next() != Some(HEADER) {
-        return Err(Error::other(format!("`{INVENTORY}` has an unknown format")));
+    Ok(Some(
+        String::from_utf8_lossy(&fs::read(root.join(path))?).into_owned(),
+    ))
+}
+
+fn read_inventory(root: &Path) -> Result<Inventory> {
+    match read(root, INVENTORY)? {
+        Some(text) => Inventory::parse(&text)
+            .ok_or_else(|| Error::other(format!("`{INVENTORY}` has an unknown format"))),
+        None => Ok(Inventory::default()),
     }
-    Ok(lines.map(String::from).collect())
 }
 
 /// Checks that a path can only be a regular file inside `root`. Returns whether it exists.

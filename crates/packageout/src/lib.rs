@@ -1,17 +1,18 @@
 //! The output formats of a compiled cluster.
 //!
 //! [`seal`] and [`sealed_files`] produce the sealed format, and [`flux_tree`] produces
-//! Kustomizations. Only [`write_directory`] accesses the file system.
+//! Kustomizations. Only [`DirectoryUpdate`] accesses the file system.
 
 mod directory;
 mod file;
 mod flux;
 mod health;
+mod inventory;
 mod manifest;
 mod seal;
 mod stages;
 
-pub use directory::write_directory;
+pub use directory::DirectoryUpdate;
 pub use file::File;
 pub use flux::{FluxDependency, FluxOptions, FluxTree, IMPORT_ANNOTATION, flux_tree};
 pub use seal::{seal, sealed_files};

@@ -2,6 +2,7 @@
 
 mod charts;
 mod externals;
+mod findings;
 mod render;
 
 use std::path::Path;
@@ -15,6 +16,7 @@ use vfs::Kind;
 use yaml::SourceMap;
 
 pub(crate) use externals::declare_awaited;
+pub(crate) use findings::adapt_findings;
 pub use render::Packages;
 pub(crate) use render::render;
 

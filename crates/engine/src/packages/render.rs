@@ -6,7 +6,7 @@ use std::sync::Arc;
 use config::Config;
 use ecow::EcoString;
 use flux::Settings;
-use lint::{Notice, PackageProblem};
+use lint::PackageProblem;
 use model::{Fault, Problem, Rendered, Repository, State};
 use packageout::{FluxDependency, FluxOptions};
 use packagespec::{Diagnostic, Severity};
@@ -35,7 +35,7 @@ pub struct Packages {
 }
 
 impl Packages {
-    /// Returns the diagnostics that a rule covers.
+    /// Returns the errors and warnings.
     pub(crate) fn problems(&self) -> Vec<PackageProblem> {
         let convert = |diagnostic: &Diagnostic| {
             let mut problem = PackageProblem::default();
@@ -55,29 +55,10 @@ impl Packages {
         };
         self.diagnostics
             .iter()
-            .filter(|diagnostic| has_rule(diagnostic))
+            .filter(|diagnostic| diagnostic.severity != Severity::Info)
             .map(convert)
             .collect()
     }
-
-    /// Returns the other warnings.
-    pub(crate) fn notices(&self) -> impl Iterator<Item = Notice> {
-        let warnings = self
-            .diagnostics
-            .iter()
-            .filter(|diagnostic| diagnostic.severity == Severity::Warning && !has_rule(diagnostic));
-        warnings.map(|warning| Notice {
-            message: match &warning.help {
-                Some(help) => format!("{}; {}", warning.message, help.replace('\n', " ")).into(),
-                None => warning.message.as_str().into(),
-            },
-            span: Some(warning.span),
-        })
-    }
-}
-
-fn has_rule(diagnostic: &Diagnostic) -> bool {
-    diagnostic.severity == Severity::Error || diagnostic.code == "untracked-literal"
 }
 
 /// Compiles and renders a cluster file, and adds its imports to `config`.

@@ -21,6 +21,14 @@ pub struct BuildArgs {
     #[arg(short, long, value_name = "DIR", required_if_eq("format", "flux"))]
     pub output: Option<PathBuf>,
 
+    /// Write nothing, and exit with 1 if the output directory is not up to date.
+    #[arg(long, requires = "output", conflicts_with = "force")]
+    pub check: bool,
+
+    /// Discard manual edits, replace another format or cluster, or remove all objects.
+    #[arg(long, requires = "output")]
+    pub force: bool,
+
     /// The namespace of the Kustomizations (default: flux-system), or of the Activation (default:
     /// kix-system).
     #[arg(long, value_parser = namespace)]
@@ -32,7 +40,7 @@ pub struct BuildArgs {
 
     /// For `flux`: the path of the output in that source. Default: its path in the repository
     /// that contains it, or else the root.
-    #[arg(long, value_name = "DIR")]
+    #[arg(long, value_name = "DIR", value_parser = relative_path)]
     pub path: Option<String>,
 
     /// Also report where dependencies are approximated.
@@ -61,6 +69,13 @@ fn namespace(text: &str) -> Result<String, &'static str> {
     is_label
         .then(|| text.into())
         .ok_or("expected a lowercase DNS label")
+}
+
+fn relative_path(text: &str) -> Result<String, &'static str> {
+    match std::path::Path::new(text).has_root() {
+        true => Err("expected a path relative to the root of the source, such as ./deploy"),
+        false => Ok(text.into()),
+    }
 }
 
 fn source(text: &str) -> Result<(String, String), &'static str> {

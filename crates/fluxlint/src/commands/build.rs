@@ -1,5 +1,9 @@
 //! `fluxlint build`: compiles a cluster file to sealed manifests or a Flux tree.
 
+mod directory;
+mod placement;
+mod validation;
+
 use std::path::Path;
 
 use engine::{Error, Project};
@@ -22,6 +26,9 @@ pub fn run(args: &BuildArgs, quiet: bool) -> Result<Outcome, Error> {
     let Some(cluster) = &compilation.cluster else {
         return Ok(Outcome::Findings);
     };
+    if !validation::passes(&project, args, quiet)? {
+        return Ok(Outcome::Findings);
+    }
     let files = match args.format {
         BuildFormat::Flux => packageout::flux_tree(cluster, &flux_options(args, &project)?).files,
         BuildFormat::Sealed => {
@@ -38,19 +45,16 @@ pub fn run(args: &BuildArgs, quiet: bool) -> Result<Outcome, Error> {
         let stream: String = files.par_iter().map(File::text).collect();
         return output::write_verbatim(&stream, None).map(|()| Outcome::Clean);
     };
-    packageout::write_directory(directory, &files).map_err(|error| {
-        Error::new(format!("cannot write to {}", directory.display()))
-            .because(error)
-            .help("pass a new directory, or that of an earlier build, with --output")
-    })?;
-    if !quiet {
-        output::eprint(&format!(
-            "wrote {} to {}",
-            output::count(files.len(), "file", "files"),
-            directory.display()
-        ));
+    if matches!(args.format, BuildFormat::Flux) {
+        placement::warn(args, &project, directory);
     }
-    Ok(Outcome::Clean)
+    let build = directory::Build {
+        files: &files,
+        cluster_name: &cluster.name,
+        cluster_file: &project.cluster_file(&args.cluster).unwrap_or_default(),
+        is_empty: cluster.instances.is_empty(),
+    };
+    directory::update(directory, &build, args, quiet)
 }
 
 fn flux_options(args: &BuildArgs, project: &Project) -> Result<FluxOptions, Error> {

@@ -6,6 +6,7 @@ mod about;
 mod assumptions;
 #[cfg(unix)]
 mod browser;
+mod build_output;
 mod check;
 mod comment;
 mod common;
@@ -22,8 +23,10 @@ mod init;
 mod kinds;
 mod kustomize;
 mod limits;
+mod moved_cluster;
 mod netpol;
 mod observed;
+mod package_secrets;
 mod packages;
 mod packaging;
 mod randomness;

@@ -5,8 +5,8 @@ use testkit::TempRepo;
 
 use crate::common::{fluxlint, root, run_in};
 
-const WEB: &str = "packages/web/package.yaml";
-const BUILD: &str = "build cluster.yaml --format flux --output deploy";
+pub const WEB: &str = "packages/web/package.yaml";
+pub const BUILD: &str = "build cluster.yaml --format flux --output deploy";
 
 fn guide_blocks(language: &str) -> Vec<String> {
     let guide = std::fs::read_to_string(root().join("docs/packages.md")).unwrap();
@@ -18,7 +18,7 @@ fn guide_blocks(language: &str) -> Vec<String> {
 }
 
 /// Creates the files of the guide.
-fn guide() -> TempRepo {
+pub fn guide() -> TempRepo {
     let blocks = guide_blocks("yaml");
     let files: Vec<_> = blocks
         .iter()
@@ -28,18 +28,18 @@ fn guide() -> TempRepo {
 }
 
 #[track_caller]
-fn run(repo: &TempRepo, command: &str, succeeds: bool) -> String {
+pub fn run(repo: &TempRepo, command: &str, succeeds: bool) -> String {
     let (success, stdout, stderr) = run_in(repo, &command.split(' ').collect::<Vec<_>>());
     assert_eq!(success, succeeds, "{command}\n{stdout}{stderr}");
     stdout + &stderr
 }
 
 #[track_caller]
-fn assert_contains(text: &str, part: &str) {
+pub fn assert_contains(text: &str, part: &str) {
     assert!(text.contains(part), "no `{part}` in:\n{text}");
 }
 
-fn edit(repo: &TempRepo, file: &str, old: &str, new: &str) {
+pub fn edit(repo: &TempRepo, file: &str, old: &str, new: &str) {
     repo.write(file, repo.read(file).replace(old, new));
 }
 
@@ -181,4 +181,43 @@ fn sealed_output_is_reproducible() {
     assert_eq!(stream, run(&guide(), "build cluster.yaml", true));
     assert_eq!(stream.matches("\nkind: PackageInstance").count(), 2);
     assert_eq!(stream.matches("\nkind: Activation").count(), 1);
+}
+
+#[test]
+fn compiler_warnings_are_findings() {
+    let repo = guide();
+    edit(
+        &repo,
+        "cluster.yaml",
+        "spec:",
+        "spec:\n  networkPolicies: true",
+    );
+    edit(
+        &repo,
+        "packages/cache/package.yaml",
+        "port: 6379",
+        "port: 6379, targetPort: redis",
+    );
+    let report = run(&repo, "check cluster.yaml --fail-on warning", false);
+    assert_contains(&report, "warning[FL-G014]");
+    assert_contains(&report, "`targetPort`");
+}
+
+#[test]
+fn invalid_objects_are_not_built() {
+    let repo = guide();
+    edit(
+        &repo,
+        WEB,
+        "tcp://${cache.out.fqdn}:6379",
+        "'${cache.out.port}'",
+    );
+    for command in [BUILD, "build cluster.yaml", "check cluster.yaml"] {
+        let report = run(&repo, command, false);
+        assert_contains(&report, "error[FL-V003]");
+        assert_contains(&report, "${string(…)}");
+    }
+    assert!(!repo.join("deploy").exists());
+    edit(&repo, WEB, "cache.out.port", "string(cache.out.port)");
+    run(&repo, BUILD, true);
 }

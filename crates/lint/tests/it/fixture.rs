@@ -9,7 +9,7 @@ use vfs::{Memory, Tree};
 /// The file that an example passes as `--cluster-state`. It is not part of the repository.
 pub const CLUSTER_STATE: &str = "cluster-state.json";
 
-/// Renders the entrypoint `clusters/main`.
+/// Renders `cluster.yaml` if there is one, or else the entrypoint `clusters/main`.
 pub fn render(files: &BTreeMap<String, String>) -> Snapshot {
     let files = files.iter().filter(|(path, _)| *path != CLUSTER_STATE);
     let files = files.map(|(path, text)| (path, text.as_bytes()));
@@ -22,7 +22,9 @@ pub fn render(files: &BTreeMap<String, String>) -> Snapshot {
         &Default::default(),
     );
     project.config_mut().entrypoints = defaults.expect("a valid config").entrypoints;
-    project
-        .render(&RenderOptions::default())
-        .expect("an entrypoint")
+    let mut options = RenderOptions::default();
+    if project.is_cluster_file("cluster.yaml") {
+        options.entrypoints.push("cluster.yaml".into());
+    }
+    project.render(&options).expect("an entrypoint")
 }

@@ -1,6 +1,6 @@
 //! A build changes only its own files.
 
-use packageout::{File, write_directory};
+use packageout::{DirectoryUpdate, File};
 use testkit::TempRepo;
 
 fn write(output: &TempRepo, paths: &[&str]) -> std::io::Result<()> {
@@ -8,7 +8,8 @@ fn write(output: &TempRepo, paths: &[&str]) -> std::io::Result<()> {
         path: (*path).into(),
         documents: vec![yaml::Node::int(1)],
     };
-    write_directory(output.path(), &paths.iter().map(file).collect::<Vec<_>>())
+    let files: Vec<_> = paths.iter().map(file).collect();
+    DirectoryUpdate::plan(output.path(), &files, "test")?.apply()
 }
 
 #[test]

@@ -1,0 +1,34 @@
+//! Validates the objects of a build with the rules of `check`.
+
+use engine::{AnalysisOptions, Error, Project};
+use lint::Severity;
+use packagespec::Diagnostic;
+use yaml::Span;
+
+use crate::cli::BuildArgs;
+use crate::{output, project};
+
+/// Prints the errors of the validation rules. Returns whether there are none.
+pub fn passes(project: &Project, args: &BuildArgs, quiet: bool) -> Result<bool, Error> {
+    let options = project::render_options(&args.repo.network, std::slice::from_ref(&args.cluster));
+    let snapshot = project::render(project, options, quiet)?;
+    let analysis = snapshot.analyse(&AnalysisOptions::default());
+    // The other rules depend on Flux, or on what else the cluster contains.
+    let errors: Vec<_> = analysis
+        .findings()
+        .filter(|finding| finding.rule.starts_with("FL-V") && finding.severity == Severity::Error)
+        .collect();
+    for finding in &errors {
+        let mut error = Diagnostic::error(
+            finding.rule,
+            finding.span.unwrap_or(Span::NONE),
+            finding.message.as_str(),
+        );
+        error
+            .notes
+            .extend(finding.details.iter().map(|note| note.message.to_string()));
+        error.help = finding.help.as_deref().map(String::from);
+        output::eprint(&error.render(snapshot.source_map()));
+    }
+    Ok(errors.is_empty())
+}
