@@ -11,7 +11,7 @@ use model::{
 use rayon::prelude::*;
 use yaml::{FileId, Limits, Node, SourceMap, Span, Value};
 
-use crate::{Error, NetworkOptions, Project, Snapshot, network, pool, schemas};
+use crate::{Error, NetworkOptions, Packages, Project, Snapshot, network, pool, schemas};
 
 /// A file with YAML or JSON documents.
 #[derive(Clone, Debug)]
@@ -63,6 +63,17 @@ impl Project {
                 "pass YAML or JSON manifests; to check a Flux repository, run `fluxlint check`",
             ));
         }
+        self.standalone_snapshot(decoded, source_map, network, Packages::default())
+    }
+
+    /// Creates a snapshot with one component that applies the objects server-side.
+    pub(crate) fn standalone_snapshot(
+        &self,
+        decoded: Vec<Decoded>,
+        source_map: Arc<SourceMap>,
+        network: Option<&NetworkOptions>,
+        packages: Packages,
+    ) -> Result<Snapshot, Error> {
         let config = self.config();
         let [kubernetes, flux] = [&config.kube_version, &config.flux_version]
             .map(|version| version.as_ref().map(|version| version.value.to_string()));
@@ -87,7 +98,7 @@ impl Project {
             statistics,
             notices,
             Arc::default(),
-            crate::Packages::default(),
+            packages,
         ))
     }
 }

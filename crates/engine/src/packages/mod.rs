@@ -4,6 +4,7 @@ mod charts;
 mod externals;
 mod findings;
 mod render;
+mod validate;
 
 use std::path::Path;
 use std::sync::Arc;

@@ -26,7 +26,7 @@ pub fn run(args: &BuildArgs, quiet: bool) -> Result<Outcome, Error> {
     let Some(cluster) = &compilation.cluster else {
         return Ok(Outcome::Findings);
     };
-    if !validation::passes(&project, args, quiet)? {
+    if !validation::passes(&project, &compilation, args)? {
         return Ok(Outcome::Findings);
     }
     let files = match args.format {

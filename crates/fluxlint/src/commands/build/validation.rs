@@ -1,6 +1,6 @@
-//! Validates the objects of a build with the rules of `check`.
+//! Validates the objects of a build with the rules of `validate`.
 
-use engine::{AnalysisOptions, Error, Project};
+use engine::{AnalysisOptions, Compilation, Error, Project};
 use lint::Severity;
 use packagespec::Diagnostic;
 use yaml::Span;
@@ -9,9 +9,14 @@ use crate::cli::BuildArgs;
 use crate::{output, project};
 
 /// Prints the errors of the validation rules. Returns whether there are none.
-pub fn passes(project: &Project, args: &BuildArgs, quiet: bool) -> Result<bool, Error> {
-    let options = project::render_options(&args.repo.network, std::slice::from_ref(&args.cluster));
-    let snapshot = project::render(project, options, quiet)?;
+pub fn passes(
+    project: &Project,
+    compilation: &Compilation,
+    args: &BuildArgs,
+) -> Result<bool, Error> {
+    let options = project::render_options(&args.repo.network, &[]);
+    let snapshot = project.read_compiled(&args.cluster, compilation, options.network.as_ref())?;
+    output::protect(&snapshot);
     let analysis = snapshot.analyse(&AnalysisOptions::default());
     // The other rules depend on Flux, or on what else the cluster contains.
     let errors: Vec<_> = analysis

@@ -1,0 +1,39 @@
+//! Prepares the objects of a compiled cluster for validation.
+
+use std::sync::Arc;
+
+use model::Object;
+
+use super::{Compilation, Packages};
+use crate::{Error, NetworkOptions, Project, Snapshot};
+
+impl Project {
+    /// Returns a snapshot of the objects that a deployment of the cluster file `path` applies.
+    /// Analysing it runs only the validation rules, which is cheaper than checking the Flux tree.
+    ///
+    /// # Errors
+    ///
+    /// Fails if a schema directory is missing.
+    pub fn read_compiled(
+        &self,
+        path: &str,
+        compilation: &Compilation,
+        network: Option<&NetworkOptions>,
+    ) -> Result<Snapshot, Error> {
+        let objects = (compilation.cluster.iter())
+            .flat_map(|cluster| &cluster.objects)
+            .filter(|object| object.role.is_managed())
+            .filter_map(|object| Object::new(object.manifest.clone()))
+            .map(|object| Ok(Arc::new(object)));
+        let packages = Packages {
+            file: self.cluster_file(path),
+            ..Packages::default()
+        };
+        self.standalone_snapshot(
+            objects.collect(),
+            compilation.source_map.clone(),
+            network,
+            packages,
+        )
+    }
+}
