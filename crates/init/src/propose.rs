@@ -51,12 +51,15 @@ pub fn propose_for(project: &Project, options: &RenderOptions<'_>) -> Result<Pro
         project.config_text().unwrap_or_default(),
         draft.keeps_entrypoints,
     );
+    // A new declaration changes few builds, so the rounds share them.
+    let mut options = options.clone();
+    options.cache.get_or_insert_default();
     let mut redactors = Vec::new();
     for _ in 0..MAX_ROUNDS {
         let before = draft.weight();
         let snapshot = project
             .with_config(&print::probe(&draft))?
-            .render(options)?;
+            .render(&options)?;
         redactors.push(snapshot.redactor().clone());
         let analysis = snapshot.analyse(&AnalysisOptions::default());
         let entrypoints = snapshot.entrypoints().iter();
