@@ -5,6 +5,7 @@ mod check;
 mod flate;
 mod helm;
 mod kustomize;
+mod packages;
 mod peers;
 mod repositories;
 mod sources;
@@ -18,12 +19,13 @@ fn main() -> std::process::ExitCode {
 /// Runs the benchmark that the first argument names, by default `check`.
 fn command(mut args: Args) -> Result<(), String> {
     match args
-        .word(&["base", "check", "helm", "kustomize", "sources"])
+        .word(&["base", "check", "helm", "kustomize", "packages", "sources"])
         .as_deref()
     {
         Some("base") => base::command(args),
         Some("kustomize") => kustomize::command(args),
         Some("sources") => sources::command(args),
+        Some("packages") => packages::command(args),
         Some("helm") => helm::command(args),
         _ => check::command(args),
     }
