@@ -3,7 +3,9 @@
 //!
 //! * [`Scheduler`] starts each node of a graph as soon as its dependencies are ready.
 //! * [`reconcile::Planner`] uses it to request reconciliations from Flux.
+//! * [`deploy::Run`] uses it to apply and prune the objects of a sealed cluster.
 
+pub mod deploy;
 pub mod reconcile;
 mod scheduler;
 mod status;

@@ -18,6 +18,8 @@ pub enum Phase {
     Declined,
     /// A user has paused the node.
     Suspended,
+    /// The node was not started, because a dependency has failed.
+    Skipped,
 }
 
 impl Phase {
@@ -30,6 +32,7 @@ impl Phase {
             Phase::Failed => "failed",
             Phase::Declined => "declined",
             Phase::Suspended => "suspended",
+            Phase::Skipped => "skipped",
         }
     }
 }

@@ -2,6 +2,11 @@
 
 #![cfg(test)]
 
+mod common;
+mod inventory;
 mod plan;
 mod planner;
+mod readiness;
+mod run;
 mod scheduler;
+mod simulation;

@@ -1,0 +1,18 @@
+//! The decisions of a deployment: order, readiness and pruning.
+//!
+//! A driver performs these steps:
+//!
+//! 1. Store [`Inventory::merge`] before the first apply, so that a crash orphans nothing.
+//! 2. Drive [`Run::for_graph`], assessing live objects with [`Checks`].
+//! 3. If that succeeded, drive [`PrunePlan::run`], then store [`Inventory::remove`].
+//!
+//! No progress is stored. To resume a deployment, repeat all steps.
+
+mod inventory;
+mod kstatus;
+mod readiness;
+mod run;
+
+pub use inventory::{Inventory, PrunePlan};
+pub use readiness::{Checks, Readiness};
+pub use run::{Event, Limits, Run, Step, Task};
