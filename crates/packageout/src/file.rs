@@ -1,6 +1,6 @@
 //! A generated YAML file.
 
-use yaml::{Node, Origin, Span, Value};
+use yaml::{FileId, Node, Origin, Span, Value};
 
 const SEPARATOR: &str = "---\n";
 
@@ -14,6 +14,23 @@ pub struct File {
 }
 
 impl File {
+    /// Creates a file with one document per object.
+    ///
+    /// # Errors
+    ///
+    /// Fails if an object exceeds the limits of the YAML parser.
+    pub fn from_json(path: &str, objects: &[serde_json::Value]) -> Result<Self, sealed::Error> {
+        let documents = objects
+            .iter()
+            .map(|object| yaml::from_json(&object.to_string(), FileId::NONE))
+            .collect::<Result<_, _>>()
+            .map_err(|_| sealed::Error::InvalidManifest(path.into()))?;
+        Ok(File {
+            path: path.into(),
+            documents,
+        })
+    }
+
     /// Returns the content. Files can be concatenated to one stream.
     pub fn text(&self) -> String {
         self.documents.iter().fold(String::new(), |text, document| {

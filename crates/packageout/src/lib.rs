@@ -15,4 +15,4 @@ mod stages;
 pub use directory::DirectoryUpdate;
 pub use file::File;
 pub use flux::{FluxDependency, FluxOptions, FluxTree, IMPORT_ANNOTATION, flux_tree};
-pub use seal::{seal, sealed_files};
+pub use seal::{activation_files, seal, sealed_files};

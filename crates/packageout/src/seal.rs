@@ -3,8 +3,8 @@
 use package::{Compiled, EdgeKind, Instance, Object, Role, Target};
 use rayon::prelude::*;
 use sealed::{Action, Dependency, DependencyKind, Error, Graph, Node, ObjectRef};
-use serde_json::{Value, json};
-use yaml::{FileId, Text};
+use serde_json::json;
+use yaml::Text;
 
 use crate::{File, manifest};
 
@@ -134,14 +134,14 @@ pub fn sealed_files(graph: &Graph, namespace: &str) -> Result<Vec<File>, Error> 
                 graph.hash(index),
                 manifest::slug(&node.object.to_string())
             );
-            Some(file(&path, &[graph.manifest(index)?]))
+            Some(File::from_json(&path, &[graph.manifest(index)?]))
         });
     let (stored, manifests) = rayon::join(
         || sealed::store(graph, namespace),
         || manifests.collect::<Result<Vec<_>, _>>(),
     );
     let stored = stored?;
-    let mut files = vec![file("activation/crds.yaml", &sealed::crds())?];
+    let mut files = vec![File::from_json("activation/crds.yaml", &sealed::crds())?];
     files.extend(manifests?);
     if !graph
         .nodes()
@@ -150,25 +150,34 @@ pub fn sealed_files(graph: &Graph, namespace: &str) -> Result<Vec<File>, Error> 
     {
         let object =
             json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": namespace}});
-        files.push(file("activation/namespace.yaml", &[object])?);
+        files.push(File::from_json("activation/namespace.yaml", &[object])?);
     }
-    files.push(file("activation/secrets.yaml", &stored.secrets)?);
-    files.push(file(
+    files.push(File::from_json("activation/secrets.yaml", &stored.secrets)?);
+    files.push(File::from_json(
         "activation/activation.yaml",
         &[stored.activation.manifest(graph)],
     )?);
     Ok(files)
 }
 
-fn file(path: &str, objects: &[Value]) -> Result<File, Error> {
-    let documents = objects
-        .iter()
-        .map(|object| yaml::from_json(&object.to_string(), FileId::NONE));
-    let documents = documents
-        .collect::<Result<_, _>>()
-        .map_err(|_| Error::InvalidManifest(path.into()))?;
-    Ok(File {
-        path: path.into(),
-        documents,
-    })
+/// Returns only the Activation and its Secrets, for the operator.
+///
+/// The Namespace is left out, because pruning it would delete the inventory.
+///
+/// # Errors
+///
+/// Fails like [`sealed::store`].
+pub fn activation_files(
+    graph: &Graph,
+    namespace: &str,
+    service_account: &str,
+    prune_data: bool,
+) -> Result<Vec<File>, Error> {
+    let mut stored = sealed::store(graph, namespace)?;
+    stored.activation.spec.service_account_name = Some(service_account.into());
+    stored.activation.spec.prune_data = prune_data;
+    // One file, so that `kubectl apply` creates the Secrets first.
+    let mut objects = stored.secrets;
+    objects.push(stored.activation.manifest(graph));
+    Ok(vec![File::from_json("activation.yaml", &objects)?])
 }

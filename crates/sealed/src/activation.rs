@@ -35,6 +35,9 @@ pub struct ActivationSpec {
     /// Whether objects that may hold data are deleted when they leave the graph.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub prune_data: bool,
+    /// Whether the operator stops applying and pruning.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub suspend: bool,
 }
 
 /// A reference to a storage Secret.
@@ -95,6 +98,18 @@ impl ActivationSpec {
         }
         Ok(())
     }
+}
+
+/// Whether `name` is valid as `spec.serviceAccountName`: a DNS subdomain, without a namespace.
+pub fn is_service_account_name(name: &str) -> bool {
+    let is_label = |label: &str| {
+        !label.is_empty()
+            && label.trim_matches('-') == label
+            && label
+                .chars()
+                .all(|c| matches!(c, 'a'..='z' | '0'..='9' | '-'))
+    };
+    name.len() <= 253 && name.split('.').all(is_label)
 }
 
 fn check_version(version: u64) -> Result<(), Error> {

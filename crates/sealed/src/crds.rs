@@ -27,6 +27,7 @@ pub fn crds() -> [Value; 2] {
             },
             "serviceAccountName": string,
             "pruneData": {"type": "boolean"},
+            "suspend": {"type": "boolean"},
         },
     });
     let instance = json!({
@@ -35,16 +36,18 @@ pub fn crds() -> [Value; 2] {
         "properties": {"package": string, "version": string},
     });
     let ready = ".status.conditions[?(@.type==\"Ready\")].status";
+    let reason = ".status.conditions[?(@.type==\"Ready\")].reason";
+    let columns = [("Hash", ".spec.hash"), ("Ready", ready), ("Reason", reason)];
+    let mut activation = crd("Activation", &activation, &columns);
+    // kstatus regards an object without a status as ready, so Flux would not wait for the operator.
+    let schema = &mut activation["spec"]["versions"][0]["schema"]["openAPIV3Schema"];
+    schema["properties"]["status"]["default"] = json!({"observedGeneration": -1});
     [
-        crd(
-            "Activation",
-            &activation,
-            [("Hash", ".spec.hash"), ("Ready", ready)],
-        ),
+        activation,
         crd(
             "PackageInstance",
             &instance,
-            [("Package", ".spec.package"), ("Version", ".spec.version")],
+            &[("Package", ".spec.package"), ("Version", ".spec.version")],
         ),
     ]
 }
@@ -61,10 +64,12 @@ pub fn package_instance(namespace: &str, name: &str, package: &str, version: &st
     object
 }
 
-fn crd(kind: &str, spec: &Value, columns: [(&str, &str); 2]) -> Value {
+fn crd(kind: &str, spec: &Value, columns: &[(&str, &str)]) -> Value {
     let plural = format!("{}s", kind.to_lowercase());
-    let columns =
-        columns.map(|(name, path)| json!({"name": name, "type": "string", "jsonPath": path}));
+    let columns: Value = columns
+        .iter()
+        .map(|(name, path)| json!({"name": name, "type": "string", "jsonPath": path}))
+        .collect();
     json!({
         "apiVersion": "apiextensions.k8s.io/v1",
         "kind": "CustomResourceDefinition",

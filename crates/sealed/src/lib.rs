@@ -12,7 +12,7 @@ mod hash;
 mod node;
 mod storage;
 
-pub use activation::{Activation, ActivationSpec, Chunk};
+pub use activation::{Activation, ActivationSpec, Chunk, is_service_account_name};
 pub use crds::{crds, package_instance};
 pub use error::Error;
 pub use graph::Graph;

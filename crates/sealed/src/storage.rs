@@ -72,6 +72,7 @@ pub fn store(graph: &Graph, namespace: &str) -> Result<Stored, Error> {
         chunks,
         service_account_name: None,
         prune_data: false,
+        suspend: false,
     };
     if let Some(first) = secrets.first_mut() {
         let record = serde_json::to_string(&spec).map_err(|_| Error::CorruptGraph)?;

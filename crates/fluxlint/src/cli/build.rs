@@ -43,6 +43,14 @@ pub struct BuildArgs {
     #[arg(long, value_name = "DIR", value_parser = relative_path)]
     pub path: Option<String>,
 
+    /// For `activation`: the ServiceAccount, in the Activation's namespace, that applies the objects.
+    #[arg(long, value_name = "NAME", value_parser = service_account, required_if_eq("format", "activation"))]
+    pub service_account: Option<String>,
+
+    /// For `activation`: let the operator delete removed objects that may hold data.
+    #[arg(long, requires = "service_account")]
+    pub prune_data: bool,
+
     /// Also report where dependencies are approximated.
     #[arg(short, long)]
     pub verbose: bool,
@@ -58,9 +66,11 @@ pub enum BuildFormat {
     Sealed,
     /// Kustomizations that Flux applies in dependency order.
     Flux,
+    /// Only the Activation and its storage Secrets, for `fluxlint operator`.
+    Activation,
 }
 
-fn namespace(text: &str) -> Result<String, &'static str> {
+pub(super) fn namespace(text: &str) -> Result<String, &'static str> {
     let is_label = (1..=63).contains(&text.len())
         && text.trim_matches('-') == text
         && text
@@ -76,6 +86,12 @@ fn relative_path(text: &str) -> Result<String, &'static str> {
         true => Err("expected a path relative to the root of the source, such as ./deploy"),
         false => Ok(text.into()),
     }
+}
+
+fn service_account(text: &str) -> Result<String, &'static str> {
+    sealed::is_service_account_name(text)
+        .then(|| text.into())
+        .ok_or("expected the name of a ServiceAccount, without a namespace")
 }
 
 fn source(text: &str) -> Result<(String, String), &'static str> {

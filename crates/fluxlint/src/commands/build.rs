@@ -30,14 +30,23 @@ pub fn run(args: &BuildArgs, quiet: bool) -> Result<Outcome, Error> {
         return Ok(Outcome::Findings);
     }
     let files = match args.format {
+        BuildFormat::Flux | BuildFormat::Sealed if args.service_account.is_some() => {
+            return Err(Error::new("--service-account has no effect on this format")
+                .help("add --format activation"));
+        }
         BuildFormat::Flux => packageout::flux_tree(cluster, &flux_options(args, &project)?).files,
-        BuildFormat::Sealed => {
+        BuildFormat::Sealed | BuildFormat::Activation => {
             let namespace = args
                 .namespace
                 .as_deref()
                 .unwrap_or(sealed::DEFAULT_NAMESPACE);
             packageout::seal(cluster)
-                .and_then(|graph| packageout::sealed_files(&graph, namespace))
+                .and_then(|graph| match &args.service_account {
+                    Some(name) => {
+                        packageout::activation_files(&graph, namespace, name, args.prune_data)
+                    }
+                    None => packageout::sealed_files(&graph, namespace),
+                })
                 .map_err(|error| Error::new("cannot seal the cluster").because(error))?
         }
     };
