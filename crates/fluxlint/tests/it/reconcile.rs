@@ -1,7 +1,7 @@
 //! `fluxlint reconcile`. The tests in this file need no cluster.
 
 mod live;
-mod stand_in;
+pub mod stand_in;
 
 use serde_json::{Value, json};
 use testkit::TempRepo;

@@ -138,10 +138,11 @@ impl StandIn {
     }
 
     fn send(&self, request: http::Request<Vec<u8>>) -> Value {
-        eventually(|| {
-            self.runtime
-                .block_on(self.client.request(request.clone()))
-                .map_err(Box::new)
-        })
+        eventually(|| self.try_send(request.clone()))
+    }
+
+    pub fn try_send(&self, request: http::Request<Vec<u8>>) -> Result<Value, String> {
+        let response = self.runtime.block_on(self.client.request(request));
+        response.map_err(|error| error.to_string())
     }
 }

@@ -1,0 +1,246 @@
+//! The operator against a real API server. Each step starts from the state of the previous one.
+
+use serde_json::json;
+use testkit::ApiServer;
+
+use super::harness::{ACTIVATION, Cluster, Replica};
+use super::{BUILD, SETTINGS, objects, packages};
+use crate::reconcile::stand_in::{StandIn, eventually};
+
+const DEPLOYER: &str = "system:serviceaccount:team:deployer";
+const CONFIG_MAP: &str = "/api/v1/namespaces/shop/configmaps/web";
+const EXTRA: &str =
+    "{id: extra, template: {apiVersion: v1, kind: ConfigMap, metadata: {name: extra}}}";
+const NAMESPACE: &str =
+    "{id: data, template: {apiVersion: v1, kind: Namespace, metadata: {name: data}}}";
+const IMPORT: &str = "{id: token, secretRef: {name: absent, keys: [token]}}";
+
+#[test]
+fn against_an_api_server() {
+    let Some(server) = ApiServer::start() else {
+        return;
+    };
+    let cluster = Cluster {
+        admin: StandIn::install(&server),
+        server,
+    };
+    installation(&cluster);
+    let mut first = cluster.start_operator();
+    first.await_log("elected leader");
+    let mut second = cluster.start_operator();
+    missing_permissions(&cluster);
+    author_needs_impersonation(&cluster);
+    unchanged_run(&cluster, &first);
+    drift(&cluster, &first);
+    takeover_during_rollout(&cluster, &mut first, &second);
+    new_spec_cancels_and_prunes(&cluster);
+    invalid_activation(&cluster);
+    missing_admission_policy(&cluster);
+    deletion_keeps_objects(&cluster, &second);
+    lost_lease(&cluster, &mut second);
+}
+
+fn installation(cluster: &Cluster) {
+    let [_, mut crd] = sealed::crds();
+    crd["metadata"]["labels"] = json!({});
+    cluster.admin.apply(&crd);
+    assert!(
+        cluster
+            .install()
+            .unwrap_err()
+            .contains("fluxlint did not install it")
+    );
+    assert!(cluster.get("/api/v1/namespaces/fluxlint-system").is_null());
+    cluster.admin.apply(&sealed::crds()[1]);
+    cluster.install().unwrap();
+    cluster
+        .admin
+        .apply(&json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "team"}}));
+    cluster.activate(&[SETTINGS, EXTRA, NAMESPACE]);
+    assert_eq!(cluster.get(ACTIVATION)["status"]["observedGeneration"], -1);
+    cluster.install().unwrap();
+}
+
+fn missing_permissions(cluster: &Cluster) {
+    cluster.await_status("ServiceAccountMissing", "`team/deployer`");
+    let metadata = json!({"name": "deployer", "namespace": "team"});
+    cluster
+        .admin
+        .apply(&json!({"apiVersion": "v1", "kind": "ServiceAccount", "metadata": metadata}));
+    cluster.await_status(
+        "Forbidden",
+        &format!("\"{DEPLOYER}\" cannot get resource \"secrets\""),
+    );
+    let resources = [
+        "configmaps",
+        "secrets",
+        "leases",
+        "namespaces",
+        "packageinstances",
+    ];
+    cluster.grant(DEPLOYER, &resources[1..]);
+    let status = cluster.await_status("DeploymentFailed", "resource \"configmaps\"");
+    assert_eq!(status["conditions"][0]["status"], "False");
+    assert!(cluster.get(CONFIG_MAP).is_null());
+    cluster.grant(DEPLOYER, &resources);
+    let status = cluster.await_status("Succeeded", "revision 1");
+    assert_eq!(status["conditions"].as_array().unwrap().len(), 1);
+    assert_eq!(
+        status["lastAppliedHash"],
+        cluster.get(ACTIVATION)["spec"]["hash"]
+    );
+}
+
+fn author_needs_impersonation(cluster: &Cluster) {
+    let mut other = objects(&packages(&[SETTINGS]), BUILD).pop().unwrap();
+    other["metadata"]["name"] = "other".into();
+    for (method, path, body) in [
+        ("POST", ACTIVATION.trim_end_matches("/demo"), other),
+        ("PATCH", ACTIVATION, json!({"spec": {"pruneData": true}})),
+    ] {
+        let write =
+            || cluster.request(Some("author"), method, &format!("{path}?dryRun=All"), &body);
+        cluster.grant("author", &["activations"]);
+        eventually(|| match write() {
+            Err(error) if error.contains("permission to impersonate") => Ok(()),
+            other => Err(other),
+        });
+        cluster.grant("author", &["activations", "serviceaccounts"]);
+        eventually(write);
+    }
+}
+
+fn unchanged_run(cluster: &Cluster, leader: &Replica) {
+    let paths = [
+        ACTIVATION,
+        CONFIG_MAP,
+        "/api/v1/namespaces/team/secrets/kix.demo.inventory",
+    ];
+    let before = paths.map(|path| cluster.get(path));
+    let runs = || {
+        leader
+            .metric("fluxlint_activation_reconciliations_total")
+            .unwrap()
+    };
+    let target = runs() + 2;
+    eventually(|| runs().checked_sub(target).ok_or("too few runs"));
+    assert_eq!(paths.map(|path| cluster.get(path)), before);
+}
+
+fn drift(cluster: &Cluster, leader: &Replica) {
+    let color = || cluster.get(CONFIG_MAP)["data"]["color"].clone();
+    cluster.edit(ACTIVATION, &json!({"spec": {"suspend": true}}));
+    cluster.await_status("Suspended", "");
+    cluster.edit(CONFIG_MAP, &json!({"data": {"color": "red"}}));
+    cluster.edit(
+        ACTIVATION,
+        &json!({"metadata": {"annotations": {"reconcile.fluxcd.io/requestedAt": "1"}}}),
+    );
+    eventually(|| {
+        cluster.get(ACTIVATION)["status"]
+            .get("lastHandledReconcileAt")
+            .cloned()
+            .ok_or("not handled")
+    });
+    assert_eq!(color(), "red");
+    cluster.edit(ACTIVATION, &json!({"spec": {"suspend": null}}));
+    cluster.await_status("Succeeded", "");
+    assert_eq!(color(), "blue");
+
+    cluster.delete(CONFIG_MAP);
+    eventually(
+        || match leader.metric("fluxlint_activation_drift_corrections_total") {
+            Some(2) => Ok(()),
+            other => Err(other),
+        },
+    );
+    assert_eq!(color(), "blue");
+    let events = cluster.get("/api/v1/namespaces/team/events").to_string();
+    assert!(
+        events.contains("DriftCorrected") && events.contains("Warning"),
+        "{events}"
+    );
+}
+
+fn takeover_during_rollout(cluster: &Cluster, leader: &mut Replica, standby: &Replica) {
+    cluster.activate(&[SETTINGS, IMPORT]);
+    cluster.await_status("Progressing", "shop/absent");
+    assert_eq!(leader.metric("fluxlint_operator_leader"), Some(1));
+    assert_eq!(standby.metric("fluxlint_operator_leader"), Some(0));
+    assert_eq!(standby.metric("fluxlint_activation"), None);
+    for (path, status) in [
+        ("/healthz", "200 OK"),
+        ("/readyz", "200 OK"),
+        ("/", "404 Not"),
+    ] {
+        assert!(standby.http(path).contains(status), "{path}");
+    }
+    leader.terminate();
+    assert_eq!(leader.exit_code(), Some(0));
+    standby.await_log("elected leader");
+}
+
+fn new_spec_cancels_and_prunes(cluster: &Cluster) {
+    let extra = "/api/v1/namespaces/shop/configmaps/extra";
+    assert!(cluster.get(extra).is_object());
+    cluster.activate(&[SETTINGS]);
+    cluster.await_status("Succeeded", "was not pruned");
+    assert!(cluster.get(extra).is_null());
+    assert_eq!(
+        cluster.get("/api/v1/namespaces/data")["status"]["phase"],
+        "Active"
+    );
+}
+
+fn invalid_activation(cluster: &Cluster) {
+    let before = cluster.get(CONFIG_MAP);
+    let changed = objects(&packages(&[&SETTINGS.replace("blue", "green")]), BUILD);
+    cluster.admin.apply(&changed[1]);
+    cluster.await_status("StorageMissing", "does not exist");
+    for (field, value, message) in [
+        (
+            "serviceAccountName",
+            json!("kube-system:default"),
+            "must name a ServiceAccount",
+        ),
+        ("formatVersion", json!(2), "format version 2"),
+        ("hash", json!("other"), "do not match"),
+    ] {
+        let mut activation = changed[1].clone();
+        activation["spec"][field] = value;
+        cluster.admin.apply(&activation);
+        let status = cluster.await_status("InvalidActivation", message);
+        assert_eq!(status["conditions"][1]["type"], "Stalled");
+        cluster.admin.apply(&changed[0]);
+    }
+    assert_eq!(cluster.get(CONFIG_MAP), before);
+    cluster.activate(&[SETTINGS]);
+}
+
+fn missing_admission_policy(cluster: &Cluster) {
+    cluster.delete(
+        "/apis/admissionregistration.k8s.io/v1/validatingadmissionpolicybindings/fluxlint-operator",
+    );
+    cluster.await_status("AdmissionPolicyMissing", "operator install");
+    assert!(cluster.install().unwrap_err().contains("`team/demo`"));
+    cluster.delete(ACTIVATION);
+    cluster.install().unwrap();
+    cluster.activate(&[SETTINGS]);
+    cluster.await_status("Succeeded", "revision 3");
+}
+
+fn deletion_keeps_objects(cluster: &Cluster, leader: &Replica) {
+    let before = cluster.get(CONFIG_MAP);
+    assert!(before.is_object() && before["metadata"]["ownerReferences"].is_null());
+    cluster.delete(ACTIVATION);
+    assert!(cluster.get(ACTIVATION).is_null());
+    eventually(|| leader.metric("fluxlint_activation").map_or(Ok(()), Err));
+    assert_eq!(cluster.get(CONFIG_MAP), before);
+}
+
+fn lost_lease(cluster: &Cluster, leader: &mut Replica) {
+    let lease = "/apis/coordination.k8s.io/v1/namespaces/fluxlint-system/leases/fluxlint-operator";
+    cluster.edit(lease, &json!({"spec": {"holderIdentity": "other"}}));
+    assert_eq!(leader.exit_code(), Some(2));
+    leader.await_log("lost leadership");
+}
