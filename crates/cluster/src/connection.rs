@@ -23,6 +23,7 @@ pub(crate) struct Connection {
     pub client: Client,
     /// The server and context, for messages.
     pub description: String,
+    config: Config,
 }
 
 impl Connection {
@@ -50,14 +51,31 @@ impl Connection {
             }
         };
         let description = format!("{} ({origin})", config.cluster_url);
+        Self::from_config(config, description).await
+    }
+
+    /// Returns a client that acts as a ServiceAccount.
+    pub async fn impersonate(&self, namespace: &str, name: &str) -> Result<Client, ClusterError> {
+        let user = format!("system:serviceaccount:{namespace}:{name}");
+        let mut config = self.config.clone();
+        config.auth_info.impersonate = Some(user.clone());
+        config.auth_info.impersonate_uid = None;
+        config.auth_info.impersonate_groups = None;
+        config.auth_info.impersonate_user_extra = None;
+        Ok(Self::from_config(config, user).await?.client)
+    }
+
+    async fn from_config(config: Config, description: String) -> Result<Self, ClusterError> {
+        let copy = config.clone();
         // This runs the exec plugin, which must not block timeouts.
         let client =
-            tokio::task::spawn_blocking(|| Client::try_from(config).map_err(ClusterError::from))
+            tokio::task::spawn_blocking(|| Client::try_from(copy).map_err(ClusterError::from))
                 .await
                 .map_err(|error| ClusterError::Configuration(error.to_string()))??;
         Ok(Connection {
             client,
             description,
+            config,
         })
     }
 

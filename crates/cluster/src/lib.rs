@@ -4,10 +4,15 @@
 //! The public functions block, so callers need no async runtime.
 
 mod connection;
+pub mod deploy;
 mod error;
+mod lease;
+pub mod operator;
 mod progress;
 pub mod reconcile;
+mod request;
 mod retry;
+mod signal;
 mod watch;
 
 pub use connection::ConnectOptions;

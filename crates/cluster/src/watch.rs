@@ -43,12 +43,23 @@ pub(crate) enum Change {
 }
 
 /// Reports changes until the future is dropped or the watch fails.
-pub(crate) async fn watch(api: Api<DynamicObject>, mut emit: impl FnMut(Change)) {
+pub(crate) async fn watch(api: Api<DynamicObject>, emit: impl FnMut(Change)) {
+    watch_selected(api, None, emit).await;
+}
+
+/// Like [`watch`], for the objects that match a label selector.
+pub(crate) async fn watch_selected(
+    api: Api<DynamicObject>,
+    selector: Option<String>,
+    mut emit: impl FnMut(Change),
+) {
+    let mut config = watcher::Config::default().timeout(WATCH_SECONDS);
+    config.label_selector = selector;
     let mut existing = BTreeSet::new();
     let mut backoff = Backoff::default();
     loop {
         // A resumed watch gives no sign that it has caught up, so every error causes a new list.
-        let error = list_and_watch(api.clone(), &mut existing, &mut emit).await;
+        let error = list_and_watch(api.clone(), config.clone(), &mut existing, &mut emit).await;
         let Some(delay) = backoff.after(&error) else {
             return emit(Change::Failed(error));
         };
@@ -59,13 +70,11 @@ pub(crate) async fn watch(api: Api<DynamicObject>, mut emit: impl FnMut(Change))
 
 async fn list_and_watch(
     api: Api<DynamicObject>,
+    config: watcher::Config,
     existing: &mut BTreeSet<Name>,
     emit: &mut impl FnMut(Change),
 ) -> ClusterError {
-    let mut events = pin!(watcher::watcher(
-        api,
-        watcher::Config::default().timeout(WATCH_SECONDS)
-    ));
+    let mut events = pin!(watcher::watcher(api, config));
     let mut unlisted = BTreeSet::new();
     while let Some(event) = events.next().await {
         match event {

@@ -52,12 +52,19 @@ fn object(group: &str, kind: &str, namespace: Option<&str>, mut fields: Value) -
 fn admission_policy() -> Value {
     let spec = json!({
         "failurePolicy": "Fail",
-        "matchConstraints": {"resourceRules": [{
-            "apiGroups": [GROUP],
-            "apiVersions": ["*"],
-            "resources": ["activations"],
-            "operations": ["CREATE", "UPDATE"],
-        }]},
+        // This field is atomic: without its defaults, applying it again would be a conflict.
+        "matchConstraints": {
+            "matchPolicy": "Equivalent",
+            "namespaceSelector": {},
+            "objectSelector": {},
+            "resourceRules": [{
+                "apiGroups": [GROUP],
+                "apiVersions": ["*"],
+                "resources": ["activations"],
+                "operations": ["CREATE", "UPDATE"],
+                "scope": "*",
+            }],
+        },
         "matchConditions": [
             {"name": "has-service-account", "expression": "has(object.spec.serviceAccountName)"},
             {"name": "changes-spec", "expression": "oldObject == null || object.spec != oldObject.spec"},

@@ -1,0 +1,166 @@
+//! The entry points for callers without an async runtime.
+
+use kube::Client;
+use sealed::{Activation, Graph};
+
+use super::setup::check_no_operator;
+use super::store::Store;
+use super::target::{Target, validate_name};
+use super::{
+    DeployError, Deployment, Observer, Options, Outcome, Preview, Report, Revision, execute, load,
+};
+use crate::connection::{Connection, block_on};
+use crate::{ClusterError, ConnectOptions};
+
+/// Stores and deploys a graph. SIGINT and SIGTERM stop the run and release its Lease.
+///
+/// # Errors
+///
+/// Fails if the run cannot start or is stopped. Failures of objects are in the report.
+pub fn run(
+    connect: &ConnectOptions,
+    graph: &Graph,
+    options: &Options,
+    observer: &mut dyn Observer,
+) -> Result<Report, DeployError> {
+    validate_name(&options.namespace)?;
+    let stored = sealed::store(graph, &options.namespace).map_err(DeployError::Corrupt)?;
+    block(async {
+        let client = open(connect, |description| observer.connected(description)).await?;
+        check_no_operator(&client, &stored.activation).await?;
+        let deployment = Deployment {
+            state: client.clone(),
+            objects: client,
+            graph,
+            activation: &stored.activation,
+            secrets: &stored.secrets,
+            options,
+        };
+        execute(deployment, observer, termination()).await
+    })
+}
+
+/// Returns what [`run`] would change, without writing.
+///
+/// # Errors
+///
+/// Fails if the cluster or the inventory cannot be accessed.
+pub fn preview(
+    connect: &ConnectOptions,
+    graph: &Graph,
+    options: &Options,
+    observer: &mut dyn Observer,
+) -> Result<Preview, DeployError> {
+    block(async {
+        let client = open(connect, |description| observer.connected(description)).await?;
+        let state = Store::new(&client, &options.namespace, graph.cluster())?
+            .read()
+            .await?;
+        let target = Target::new(client, &options.namespace, graph, options)?;
+        super::preview::compare(&target, state).await
+    })
+}
+
+/// Returns the recent revisions of a cluster, oldest first.
+///
+/// # Errors
+///
+/// Fails if the inventory cannot be read.
+pub fn history(
+    connect: &ConnectOptions,
+    namespace: &str,
+    cluster: &str,
+) -> Result<Vec<Revision>, DeployError> {
+    block(async { read_history(&open(connect, |_| ()).await?, namespace, cluster).await })
+}
+
+/// Returns the graph of a revision. The default is the last successful one that differs from the
+/// latest.
+///
+/// # Errors
+///
+/// Fails if there is no such revision, or its stored graph is corrupt or incomplete.
+pub fn load_revision(
+    connect: &ConnectOptions,
+    namespace: &str,
+    cluster: &str,
+    number: Option<u64>,
+) -> Result<Graph, DeployError> {
+    block(async {
+        let client = open(connect, |_| ()).await?;
+        let history = read_history(&client, namespace, cluster).await?;
+        let latest = history.last().map(|revision| &revision.activation.hash);
+        let revision = history.iter().rfind(|revision| match number {
+            Some(number) => revision.number == number,
+            None => {
+                revision.outcome == Outcome::Succeeded && Some(&revision.activation.hash) != latest
+            }
+        });
+        let revision = revision.ok_or_else(|| {
+            let missing = number.map_or("earlier successful revision".into(), |number| {
+                format!("revision {number}")
+            });
+            DeployError::Refused(format!("the history of `{cluster}` has no {missing}"))
+        })?;
+        let activation = Activation {
+            name: cluster.into(),
+            namespace: namespace.into(),
+            spec: revision.activation.clone(),
+        };
+        load(&client, &activation).await
+    })
+}
+
+fn block<T>(future: impl Future<Output = Result<T, DeployError>>) -> Result<T, DeployError> {
+    let future = Box::pin(future);
+    block_on(async { Ok(future.await) })?
+}
+
+/// Connects. The first request is not retried, so that a wrong address is reported at once.
+async fn open(
+    options: &ConnectOptions,
+    announce: impl FnOnce(&str),
+) -> Result<Client, ClusterError> {
+    let Connection {
+        client,
+        description,
+        ..
+    } = Connection::open(options).await?;
+    announce(&description);
+    let probe = tokio::time::timeout(
+        std::time::Duration::from_secs(30),
+        client.apiserver_version(),
+    );
+    probe
+        .await
+        .map_err(|_| ClusterError::Unavailable("the request timed out".into()))??;
+    Ok(client)
+}
+
+async fn read_history(
+    client: &Client,
+    namespace: &str,
+    cluster: &str,
+) -> Result<Vec<Revision>, DeployError> {
+    let state = Store::new(client, namespace, cluster)?.read().await?;
+    state
+        .unreadable
+        .map_or(Ok(state.history), |cause| Err(DeployError::Refused(cause)))
+}
+
+/// Waits for SIGINT or SIGTERM. The handlers are installed by the first poll, which comes after
+/// the confirmation prompt.
+async fn termination() {
+    #[cfg(unix)]
+    let terminate = async {
+        use tokio::signal::unix::{SignalKind, signal};
+        signal(SignalKind::terminate()).ok()?.recv().await
+    };
+    #[cfg(not(unix))]
+    let terminate = async { None };
+    tokio::select! {
+        Ok(()) = tokio::signal::ctrl_c() => {}
+        Some(()) = terminate => {}
+        else => std::future::pending().await,
+    }
+}

@@ -1,0 +1,328 @@
+//! Feeds the results of requests and watches into the scheduler.
+//!
+//! A kind is watched once one of its objects is not ready. Such objects are also polled, so a lost
+//! or forbidden watch only causes a delay.
+
+use std::collections::{BTreeMap, HashMap};
+use std::time::Duration;
+
+use futures_util::StreamExt;
+use futures_util::future::BoxFuture;
+use futures_util::stream::FuturesUnordered;
+use rollout::Phase;
+use rollout::deploy::{Event, Readiness, Run};
+use sealed::Action;
+use serde_json::Value;
+use tokio::time::{Instant, MissedTickBehavior, interval};
+
+use super::apply::expires;
+use super::lock::Lock;
+use super::ownership::{is_terminating, owner};
+use super::target::Target;
+use super::watches::{Update, Watches};
+use super::{DeployError, Effect, NodeReport, Observer, Report};
+use crate::ClusterError;
+use crate::request::metadata;
+
+pub(super) const TICK: Duration = Duration::from_millis(100);
+const WATCHED_POLL: Duration = Duration::from_secs(10);
+
+/// Returns the delay before the next read of an object that has been waited for since `start`.
+pub(super) fn poll_delay(start: Instant) -> Duration {
+    (start.elapsed() / 10).clamp(TICK, Duration::from_secs(2))
+}
+
+enum Response {
+    Started(Result<(Option<Effect>, Option<Value>), DeployError>),
+    /// The Job completed in an earlier run.
+    AlreadyCompleted,
+    Read(Result<Option<Value>, ClusterError>),
+}
+
+#[derive(Clone, Default)]
+struct Tracked {
+    effect: Option<Effect>,
+    /// The newest resource version that was assessed.
+    version: Option<u64>,
+    /// Whether a request is in flight. Watch events are deferred until it completes.
+    is_busy: bool,
+    deferred: Option<Value>,
+    /// Whether the object must be read again, because it may have been deleted.
+    is_stale: bool,
+}
+
+struct Driver<'a> {
+    target: &'a Target<'a>,
+    lock: &'a Lock<'a>,
+    /// Whether an earlier run deployed this graph successfully.
+    is_repeat: bool,
+    run: Run,
+    start: Instant,
+    nodes: Vec<Tracked>,
+    /// The time of the last read of each node that is pending or stale.
+    polled: BTreeMap<usize, Instant>,
+    requests: FuturesUnordered<BoxFuture<'a, (usize, Response)>>,
+    reads: usize,
+    watches: Watches<'a>,
+}
+
+/// Applies the graph and waits until each node is ready, failed or skipped.
+pub(super) async fn apply_graph<'a>(
+    target: &'a Target<'a>,
+    lock: &'a Lock<'a>,
+    is_repeat: bool,
+    observer: &mut dyn Observer,
+) -> Result<Report, DeployError> {
+    let mut driver = Driver {
+        target,
+        lock,
+        is_repeat,
+        run: Run::for_graph(target.graph, target.options.limits()),
+        start: Instant::now(),
+        nodes: vec![Tracked::default(); target.graph.nodes().len()],
+        polled: BTreeMap::new(),
+        requests: FuturesUnordered::new(),
+        reads: 0,
+        watches: Watches::new(target),
+    };
+    driver.drive(observer).await?;
+    if driver.run.succeeded() {
+        driver.find_stale().await;
+        driver.drive(observer).await?;
+    }
+    Ok(driver.report())
+}
+
+impl Driver<'_> {
+    async fn drive(&mut self, observer: &mut dyn Observer) -> Result<(), DeployError> {
+        let mut ticks = interval(TICK);
+        ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        loop {
+            while let Some(index) = self.run.poll(self.start.elapsed()) {
+                self.start_node(index);
+            }
+            for (index, status) in self.run.take_changes() {
+                if self.run.status(index).phase != Phase::Running && !self.nodes[index].is_stale {
+                    self.polled.remove(&index);
+                }
+                observer.node(index, &status);
+            }
+            if self.run.is_finished()
+                && (!self.run.succeeded() || self.polled.is_empty() && self.reads == 0)
+            {
+                return Ok(());
+            }
+            tokio::select! {
+                Some((index, response)) = self.requests.next() => self.on_response(index, response)?,
+                update = self.watches.next() => match update {
+                    Update::Changed(index, live) => self.on_change(index, live),
+                    Update::Deleted(index) => self.mark_stale(index),
+                    Update::Notice(message) => observer.notice(&message),
+                },
+                _ = ticks.tick() => self.start_reads(),
+            }
+        }
+    }
+
+    fn start_node(&mut self, index: usize) {
+        let (target, lock, is_repeat) = (self.target, self.lock, self.is_repeat);
+        let start = async move {
+            let object = &target.graph.nodes()[index].object;
+            Response::Started(match target.manifest(index) {
+                None => target
+                    .api
+                    .get(object)
+                    .await
+                    .map(|live| (None, live))
+                    .map_err(DeployError::from),
+                Some(desired) if is_repeat && expires(&desired) => {
+                    return Response::AlreadyCompleted;
+                }
+                Some(desired) => target
+                    .apply(object, &desired, lock)
+                    .await
+                    .map(|applied| (Some(applied.effect), Some(applied.new))),
+            })
+        };
+        self.nodes[index].is_busy = true;
+        self.polled.remove(&index);
+        self.requests
+            .push(Box::pin(async move { (index, start.await) }));
+    }
+
+    fn start_reads(&mut self) {
+        let target = self.target;
+        let is_due = |index: usize, read: Instant| {
+            let delay = if self.watches.covers(index) {
+                WATCHED_POLL
+            } else {
+                poll_delay(self.start)
+            };
+            self.nodes[index].is_stale || read.elapsed() >= delay
+        };
+        let polled = self.polled.iter().map(|(index, read)| (*read, *index));
+        let mut due: Vec<_> = polled
+            .filter(|(read, index)| is_due(*index, *read))
+            .collect();
+        due.sort_unstable();
+        due.truncate(target.options.concurrency.max(1).saturating_sub(self.reads));
+        for (_, index) in due {
+            self.polled.remove(&index);
+            self.nodes[index].is_busy = true;
+            self.nodes[index].is_stale = false;
+            self.reads += 1;
+            let read = target.api.get(&target.graph.nodes()[index].object);
+            self.requests
+                .push(Box::pin(async move { (index, Response::Read(read.await)) }));
+        }
+    }
+
+    fn on_response(&mut self, index: usize, response: Response) -> Result<(), DeployError> {
+        self.nodes[index].is_busy = false;
+        self.reads -= usize::from(matches!(response, Response::Read(_)));
+        let is_batch_complete = self.reads == 0 && matches!(response, Response::Read(_));
+        let event = match response {
+            Response::AlreadyCompleted => Event::Completed(Readiness::Ready),
+            Response::Started(Ok((effect, live))) => {
+                self.nodes[index].effect = effect;
+                Event::Completed(self.assess(index, live.as_ref()))
+            }
+            Response::Started(Err(error)) => Event::Rejected(self.target.describe(error)?),
+            Response::Read(Err(error)) => Event::Rejected(self.target.describe(error.into())?),
+            Response::Read(Ok(live)) if self.has_vanished(index, live.as_ref()) => {
+                // A Job can complete just before its TTL deletes it.
+                self.replay_deferred(index);
+                Event::Vanished
+            }
+            Response::Read(Ok(live)) => Event::Observed(self.assess(index, live.as_ref())),
+        };
+        self.handle(index, event);
+        self.replay_deferred(index);
+        if is_batch_complete && self.run.is_finished() {
+            self.start_reads();
+        }
+        Ok(())
+    }
+
+    fn replay_deferred(&mut self, index: usize) {
+        if let Some(live) = self.nodes[index].deferred.take() {
+            self.on_change(index, live);
+        }
+    }
+
+    fn on_change(&mut self, index: usize, live: Value) {
+        let node = &mut self.nodes[index];
+        if node.is_busy {
+            node.deferred = Some(live);
+        } else if node.effect.is_some() && version(&live) > node.version {
+            let readiness = self.assess(index, Some(&live));
+            self.handle(index, Event::Observed(readiness));
+        }
+    }
+
+    fn handle(&mut self, index: usize, event: Event) {
+        self.run.handle(index, event, self.start.elapsed());
+        let is_pending = self.run.status(index).phase == Phase::Running;
+        if is_pending {
+            self.watches.start(index);
+        }
+        if is_pending || self.nodes[index].is_stale {
+            self.polled.insert(index, Instant::now());
+        }
+    }
+
+    fn mark_stale(&mut self, index: usize) {
+        self.nodes[index].is_stale = true;
+        if !self.nodes[index].is_busy && self.run.status(index).phase != Phase::Waiting {
+            self.polled.insert(index, Instant::now());
+        }
+    }
+
+    fn has_vanished(&self, index: usize, live: Option<&Value>) -> bool {
+        matches!(
+            self.target.graph.nodes()[index].action,
+            Action::Apply { .. }
+        ) && live.and_then(owner) != Some(self.target.owner.as_str())
+    }
+
+    fn assess(&mut self, index: usize, live: Option<&Value>) -> Readiness {
+        self.nodes[index].version = live.and_then(version);
+        if live.is_some_and(is_terminating) {
+            return Readiness::Pending("the object is being deleted".into());
+        }
+        self.target
+            .checks
+            .assess(&self.target.graph.nodes()[index], live)
+    }
+
+    /// Finds the objects that changed after they became ready, so that nothing is pruned on the
+    /// basis of outdated observations.
+    async fn find_stale(&mut self) {
+        let target = self.target;
+        let mut kinds = HashMap::new();
+        for (index, node) in target.graph.nodes().iter().enumerate() {
+            let object = &node.object;
+            if self.nodes[index].effect.is_none() {
+                self.mark_stale(index);
+                continue;
+            }
+            let kind = (&object.api_version, &object.kind);
+            let versions = match kinds.get(&kind) {
+                Some(versions) => versions,
+                None => &*kinds
+                    .entry(kind)
+                    .or_insert(list_versions(target, object).await),
+            };
+            let name = [object.namespace.clone(), object.name.clone()];
+            if versions.get(&name) != Some(&self.nodes[index].version) {
+                self.mark_stale(index);
+            }
+        }
+    }
+
+    fn report(&self) -> Report {
+        let mut report = Report {
+            critical_path: self.run.critical_path(),
+            ..Report::default()
+        };
+        for (index, node) in self.nodes.iter().enumerate() {
+            let status = self.run.status(index).clone();
+            if status.phase == Phase::Failed {
+                report
+                    .failures
+                    .push(format!("{}: {}", self.run.name(index), status.message));
+            }
+            report.nodes.push(NodeReport {
+                status,
+                effect: node.effect,
+            });
+        }
+        report
+    }
+}
+
+/// Returns the resource versions of the owned objects of a kind, by namespace and name. On an
+/// error some are missing, and are then read individually.
+async fn list_versions(
+    target: &Target<'_>,
+    example: &sealed::ObjectRef,
+) -> HashMap<[String; 2], Option<u64>> {
+    let mut versions = HashMap::new();
+    let mut kind = example.clone();
+    kind.namespace.clear();
+    if let Ok(Some(collection)) = target.api.collection(&kind).await {
+        let visit = |live: &Value| {
+            versions.insert(
+                ["namespace", "name"].map(|field| metadata(live, field).into()),
+                version(live),
+            );
+        };
+        let _ = collection.list(&target.selector(), visit).await;
+    }
+    versions
+}
+
+/// Returns a resource version that can be ordered. Other objects are only polled.
+fn version(live: &Value) -> Option<u64> {
+    metadata(live, "resourceVersion").parse().ok()
+}

@@ -1,0 +1,171 @@
+//! The steps of a deployment: plan, confirm, record, apply and prune.
+
+use std::pin::pin;
+
+use kube::Client;
+use sealed::{Activation, Graph};
+use serde_json::Value;
+use tokio::time::Instant;
+
+use super::driver::apply_graph;
+use super::lock::Lock;
+use super::prune::Pruner;
+use super::removal::Removal;
+use super::store::{State, Store};
+use super::target::Target;
+use super::{DeployError, Observer, Options, Report, Retained, ensure_namespace, install_crds};
+use crate::lease::Lease;
+
+/// The inputs of [`execute`].
+pub(crate) struct Deployment<'a> {
+    /// The client for the Lease and the inventory.
+    pub state: Client,
+    /// The client for the objects of the graph.
+    pub objects: Client,
+    pub graph: &'a Graph,
+    /// The Activation of `graph`. Its namespace contains the state.
+    pub activation: &'a Activation,
+    /// The Secrets that store `graph`. Empty if they were delivered with an Activation object, in
+    /// which case the namespace and the CRDs also exist.
+    pub secrets: &'a [Value],
+    pub options: &'a Options,
+}
+
+/// Deploys a graph. No request is started after `cancel` completes or the Lease is lost.
+pub(crate) async fn execute(
+    deployment: Deployment<'_>,
+    observer: &mut dyn Observer,
+    cancel: impl Future<Output = ()>,
+) -> Result<Report, DeployError> {
+    let Deployment { graph, options, .. } = deployment;
+    let namespace = &deployment.activation.namespace;
+    let target = Target::new(deployment.objects.clone(), namespace, graph, options)?;
+    let store = Store::new(&deployment.state, namespace, graph.cluster())?;
+    let lease_name = format!("kix.{}", graph.cluster());
+    let mut cancel = pin!(cancel);
+    loop {
+        let mut state = store.read().await?;
+        state.inventory = state.inventory.merge(graph);
+        let removal = Removal::plan(&target, &state.inventory).await;
+        if !removal.deletable.is_empty() && !observer.confirm(&removal.deletable) {
+            return Err(DeployError::Declined);
+        }
+        let lease = Lease::new(
+            deployment.state.clone(),
+            namespace,
+            &lease_name,
+            options.lease_duration,
+        );
+        let lock = Lock::new(lease, &store, state.version.clone(), options.lock_timeout);
+        let attempt = Attempt {
+            deployment: &deployment,
+            target: &target,
+            store: &store,
+            lock: &lock,
+            removal,
+        };
+        let result = tokio::select! {
+            biased;
+            () = &mut cancel => Err(DeployError::Interrupted),
+            () = lock.lease.keep() => Err(DeployError::LeaseLost),
+            result = Box::pin(attempt.run(state, observer)) => result,
+        };
+        lock.lease.release().await;
+        if !(lock.is_outdated() && matches!(result, Err(DeployError::Locked(_)))) {
+            return result;
+        }
+        observer.notice("another deployment ran first; planning again");
+    }
+}
+
+/// A run that is based on one version of the inventory.
+struct Attempt<'a> {
+    deployment: &'a Deployment<'a>,
+    target: &'a Target<'a>,
+    store: &'a Store,
+    lock: &'a Lock<'a>,
+    removal: Removal,
+}
+
+impl Attempt<'_> {
+    async fn run(
+        &self,
+        mut state: State,
+        observer: &mut dyn Observer,
+    ) -> Result<Report, DeployError> {
+        let start = Instant::now();
+        // Waiting here keeps that time out of the timeouts of objects.
+        if let Some(holder) = self.lock.lease.holder().await {
+            observer.notice(&format!("waiting for the Lease, which `{holder}` holds"));
+            self.lock.acquire().await?;
+        }
+        self.install().await?;
+        self.record(&mut state).await?;
+        let is_repeat = state.has_deployed(self.target.graph);
+        let mut report = apply_graph(self.target, self.lock, is_repeat, observer).await?;
+        report.failures.extend(state.unreadable.clone());
+        report.retained.clone_from(&self.removal.retained);
+        if report.is_success() {
+            let pruner = Pruner::new(self.target, self.lock, &self.removal);
+            state
+                .inventory
+                .remove(&pruner.run(&mut report, observer).await?);
+            state.inventory.remove(&self.removal.forgotten);
+        } else {
+            report
+                .retained
+                .extend(self.removal.deletable.iter().map(|object| Retained {
+                    object: object.clone(),
+                    reason: "nothing is pruned after a failure".into(),
+                }));
+        }
+        report.revision = state.finish(report.is_success());
+        self.store.save(&mut state, self.lock).await?;
+        report.elapsed = start.elapsed();
+        Ok(report)
+    }
+
+    async fn install(&self) -> Result<(), DeployError> {
+        let Deployment {
+            state: client,
+            graph,
+            activation,
+            secrets,
+            ..
+        } = self.deployment;
+        if secrets.is_empty() {
+            return Ok(());
+        }
+        install_crds(client).await?;
+        let key = ["", "Namespace", "", &activation.namespace];
+        let is_in_graph = graph.nodes().iter().any(|node| node.object.key() == key);
+        ensure_namespace(
+            client,
+            &activation.namespace,
+            is_in_graph.then_some(self.target.owner.as_str()),
+        )
+        .await
+    }
+
+    /// Stores the inventory and the graph. The history names a graph for as long as it is stored.
+    async fn record(&self, state: &mut State) -> Result<(), DeployError> {
+        let Deployment {
+            graph,
+            activation,
+            secrets,
+            ..
+        } = self.deployment;
+        if state.unreadable.is_some() {
+            return Ok(());
+        }
+        if let Some(expired) = state.begin(&activation.spec, graph.nodes().len())
+            && !secrets.is_empty()
+        {
+            self.store
+                .delete_graph(&expired, &state.history, self.lock)
+                .await?;
+        }
+        self.store.save(state, self.lock).await?;
+        self.store.save_graph(secrets, self.lock).await
+    }
+}

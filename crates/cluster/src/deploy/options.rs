@@ -1,0 +1,64 @@
+//! The settings of a deployment.
+
+use std::time::Duration;
+
+use rollout::deploy::Limits;
+
+/// The settings of a deployment.
+#[derive(Debug, Clone)]
+#[non_exhaustive]
+pub struct Options {
+    /// The namespace of the Lease, the inventory and the stored graphs.
+    pub namespace: String,
+    /// The maximum number of objects that are written at once.
+    pub concurrency: usize,
+    /// The time that each object has to become ready or to disappear.
+    pub timeout: Duration,
+    /// The time to wait for another deployment of the same cluster. The Lease of a killed run is
+    /// always waited for.
+    pub lock_timeout: Duration,
+    /// The time after which the Lease of a killed run expires.
+    pub lease_duration: Duration,
+    /// Whether objects that may hold data are deleted when they leave the graph.
+    pub prune_data: bool,
+    /// Whether existing objects that no deployment owns are taken over.
+    pub adopt: bool,
+    /// The handling of fields that another manager owns.
+    pub conflicts: Conflicts,
+}
+
+impl Options {
+    pub(super) fn limits(&self) -> Limits {
+        Limits {
+            concurrency: self.concurrency,
+            timeout: self.timeout,
+        }
+    }
+}
+
+impl Default for Options {
+    fn default() -> Self {
+        Options {
+            namespace: sealed::DEFAULT_NAMESPACE.into(),
+            concurrency: 16,
+            timeout: Duration::from_secs(300),
+            lock_timeout: Duration::ZERO,
+            lease_duration: Duration::from_secs(15),
+            prune_data: false,
+            adopt: false,
+            conflicts: Conflicts::Report,
+        }
+    }
+}
+
+/// The handling of a server-side apply conflict.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Conflicts {
+    /// The object fails.
+    Report,
+    /// Fields are taken back from `kubectl`. Conflicts with other managers are reported.
+    RevertKubectl,
+    /// Fields are taken from any manager.
+    Force,
+}

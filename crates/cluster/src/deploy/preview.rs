@@ -1,0 +1,66 @@
+//! Compares a graph with the cluster, using server-side dry runs.
+
+use futures_util::{StreamExt, stream};
+
+use super::apply::{Applied, Attempt, expires};
+use super::drift::content;
+use super::removal::Removal;
+use super::store::State;
+use super::target::Target;
+use super::{DeployError, Difference, Effect, Preview};
+
+pub(super) async fn compare(target: &Target<'_>, state: State) -> Result<Preview, DeployError> {
+    let is_repeat = state.has_deployed(target.graph);
+    let mut removal = Removal::plan(target, &state.inventory.merge(target.graph)).await;
+    removal.retained.append(&mut removal.protected);
+    removal.failures.extend(state.unreadable);
+    let mut preview = Preview {
+        deleted: removal.deletable,
+        retained: removal.retained,
+        failures: removal.failures,
+        ..Preview::default()
+    };
+    let nodes = target.graph.nodes().iter().enumerate();
+    let manifests = nodes.filter_map(|(index, node)| Some((&node.object, target.manifest(index)?)));
+    let manifests = manifests.filter(|(_, desired)| !(is_repeat && expires(desired)));
+    let mut results = stream::iter(manifests)
+        .map(|(object, desired)| async move {
+            (
+                object,
+                target.try_apply(object, &desired, None).await,
+                desired,
+            )
+        })
+        .buffered(target.options.concurrency.max(1));
+    while let Some((object, result, desired)) = results.next().await {
+        let (applied, failure) = match result {
+            Ok(Attempt::Applied(applied)) => (Some(*applied), None),
+            // A dry run does not create the namespace or CRD that the object requires.
+            Ok(Attempt::Missing(_)) => (
+                Some(Applied {
+                    effect: Effect::Created,
+                    old: None,
+                    new: desired,
+                }),
+                None,
+            ),
+            Ok(Attempt::Conflict(message, forced)) => (forced.map(|forced| *forced), Some(message)),
+            Ok(Attempt::Raced) => (None, Some("the object changed during the dry run".into())),
+            Err(error) => (None, Some(target.describe(error)?)),
+        };
+        preview
+            .failures
+            .extend(failure.map(|message| format!("{object}: {message}")));
+        match applied {
+            Some(applied) if applied.effect == Effect::Unchanged => preview.unchanged += 1,
+            Some(Applied { effect, old, new }) => preview.changes.push(Difference {
+                object: object.clone(),
+                effect,
+                old: old.map(content),
+                new: content(new),
+            }),
+            None => {}
+        }
+    }
+    Ok(preview)
+}

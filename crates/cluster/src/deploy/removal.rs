@@ -1,0 +1,228 @@
+//! Decides from its live state whether an object that has left the graph may be deleted.
+
+use std::collections::HashSet;
+
+use futures_util::future::join_all;
+use rollout::deploy::{Inventory, PrunePlan};
+use sealed::ObjectRef;
+use serde_json::Value;
+
+use super::Retained;
+use super::ownership::{applied_fields, hash, is_terminating, owner};
+use super::target::Target;
+use crate::ClusterError;
+use crate::request::{Collection, metadata};
+
+pub(super) enum Decision {
+    /// The object is absent or foreign, so it only leaves the inventory.
+    Forget,
+    Retain(String),
+    Delete(Collection, Value),
+}
+
+/// A prune plan, compared with the cluster.
+#[derive(Default)]
+pub(super) struct Removal {
+    pub plan: PrunePlan,
+    /// The objects of the plan that exist and may be deleted.
+    pub deletable: Vec<ObjectRef>,
+    /// The objects of the plan that must not be deleted.
+    pub protected: Vec<Retained>,
+    /// The objects that the plan retains and that still exist.
+    pub retained: Vec<Retained>,
+    /// The objects that the plan retains but that are absent or foreign.
+    pub forgotten: Vec<ObjectRef>,
+    /// The errors of objects that could not be examined.
+    pub failures: Vec<String>,
+    /// Kind, namespace and name of each object of the plan.
+    names: HashSet<[String; 3]>,
+}
+
+impl Removal {
+    /// Plans the pruning, without writing.
+    pub async fn plan(target: &Target<'_>, inventory: &Inventory) -> Self {
+        let mut removal = Removal::default();
+        let mut inventory = inventory.clone();
+        let batch_size = target.options.concurrency.max(1);
+        // An object that does not exist must not keep its dependencies.
+        for batch in inventory
+            .plan_prune(target.graph, target.options.prune_data)
+            .retained
+            .chunks(batch_size)
+        {
+            let reads: Vec<_> = batch
+                .iter()
+                .map(|(object, _)| read_owned(target, object))
+                .collect();
+            for ((object, _), live) in batch.iter().zip(join_all(reads).await) {
+                if matches!(live, Ok(None)) {
+                    removal.forgotten.push(object.clone());
+                }
+            }
+        }
+        inventory.remove(&removal.forgotten);
+        let mut plan = inventory.plan_prune(target.graph, target.options.prune_data);
+        removal.retained = plan
+            .retained
+            .drain(..)
+            .map(|(object, reason)| Retained { object, reason })
+            .collect();
+        removal.names = plan
+            .delete
+            .iter()
+            .map(|object| [&object.kind, &object.namespace, &object.name].map(String::clone))
+            .collect();
+        for batch in plan.delete.chunks(batch_size) {
+            let decisions: Vec<_> = batch
+                .iter()
+                .map(|object| removal.decide(target, object))
+                .collect();
+            let decisions = join_all(decisions).await;
+            for (object, decision) in batch.iter().cloned().zip(decisions) {
+                match decision {
+                    Ok(Decision::Forget) => {}
+                    Ok(Decision::Retain(reason)) => {
+                        removal.protected.push(Retained { object, reason })
+                    }
+                    Ok(Decision::Delete(..)) => removal.deletable.push(object),
+                    Err(error) => removal
+                        .failures
+                        .push(format!("cannot delete {object}: {error}")),
+                }
+            }
+        }
+        Removal { plan, ..removal }
+    }
+
+    pub async fn decide(
+        &self,
+        target: &Target<'_>,
+        object: &ObjectRef,
+    ) -> Result<Decision, ClusterError> {
+        let Some((collection, live)) = read_owned(target, object).await? else {
+            return Ok(Decision::Forget);
+        };
+        if let Some(reason) = protection(&live) {
+            return Ok(Decision::Retain(reason.into()));
+        }
+        if !is_terminating(&live)
+            && let Some(other) = self.find_collateral(target, object, &live).await?
+        {
+            return Ok(Decision::Retain(format!(
+                "deleting it would also delete {other}"
+            )));
+        }
+        Ok(Decision::Delete(collection, live))
+    }
+
+    /// Returns an object outside the plan that would be deleted with a Namespace or CRD.
+    async fn find_collateral(
+        &self,
+        target: &Target<'_>,
+        object: &ObjectRef,
+        live: &Value,
+    ) -> Result<Option<String>, ClusterError> {
+        let contents = match object.key() {
+            ["", "Namespace", _, name] => target.api.contents(name).await?,
+            ["apiextensions.k8s.io", "CustomResourceDefinition", ..] => {
+                match custom_resources(target, &live["spec"]) {
+                    Some(resources) => vec![resources],
+                    None => {
+                        return Ok(Some("custom resources that no served version lists".into()));
+                    }
+                }
+            }
+            _ => return Ok(None),
+        };
+        let mut found = None;
+        for (kind, collection) in contents {
+            let visit = |item: &Value| {
+                let name = [
+                    kind.as_str(),
+                    metadata(item, "namespace"),
+                    metadata(item, "name"),
+                ]
+                .map(String::from);
+                let is_planned = self.names.contains(&name)
+                    && owner(item) == Some(target.owner.as_str())
+                    && protection(item).is_none();
+                if !(is_planned
+                    || is_terminating(item)
+                    || object.kind == "Namespace" && is_generated(&kind, item))
+                {
+                    found = Some(name.join("/").replace("//", "/"));
+                }
+            };
+            collection.list("", visit).await?;
+            if found.is_some() {
+                break;
+            }
+        }
+        Ok(found)
+    }
+}
+
+async fn read_owned(
+    target: &Target<'_>,
+    object: &ObjectRef,
+) -> Result<Option<(Collection, Value)>, ClusterError> {
+    let Some(collection) = target.api.any_collection(object).await? else {
+        return Ok(None);
+    };
+    // The graph can contain the same object at another address, such as a cluster-scoped object
+    // with a namespace.
+    let is_removed = |live: &Value| {
+        owner(live) == Some(target.owner.as_str())
+            && !hash(live).is_some_and(|hash| target.hashes.contains(hash))
+    };
+    let live = collection.get(&object.name).await?;
+    Ok(live.filter(is_removed).map(|live| (collection, live)))
+}
+
+fn custom_resources(target: &Target<'_>, spec: &Value) -> Option<(String, Collection)> {
+    let served = spec["versions"]
+        .as_array()?
+        .iter()
+        .find(|version| version["served"] == true)?;
+    let version = format!("{}/{}", spec["group"].as_str()?, served["name"].as_str()?);
+    let collection = Collection::new(
+        &target.api.client,
+        &version,
+        spec["names"]["plural"].as_str()?,
+        "",
+    );
+    Some((spec["names"]["kind"].as_str()?.into(), collection))
+}
+
+/// Returns the reason to keep an object despite its owner label.
+fn protection(live: &Value) -> Option<&'static str> {
+    let metadata = &live["metadata"];
+    let (labels, annotations) = (&metadata["labels"], &metadata["annotations"]);
+    let mut owners = metadata["ownerReferences"].as_array().into_iter().flatten();
+    if applied_fields(live).is_none() {
+        Some("another client created or replaced it")
+    } else if owners.any(|owner| owner["controller"] == true) {
+        Some("a controller owns it")
+    } else if labels["kustomize.toolkit.fluxcd.io/name"].is_string()
+        || annotations["meta.helm.sh/release-name"].is_string()
+    {
+        Some("Flux or Helm also manages it")
+    } else if annotations["helm.sh/resource-policy"] == "keep"
+        || annotations["kustomize.toolkit.fluxcd.io/prune"] == "disabled"
+    {
+        Some("an annotation disables pruning")
+    } else {
+        None
+    }
+}
+
+/// Whether an object exists only as a result of its namespace or of other objects.
+fn is_generated(kind: &str, item: &Value) -> bool {
+    !item["metadata"]["ownerReferences"][0].is_null()
+        || matches!(
+            (kind, metadata(item, "name")),
+            ("Event" | "Endpoints" | "Lease", _)
+                | ("ServiceAccount", "default")
+                | ("ConfigMap", "kube-root-ca.crt")
+        )
+}

@@ -1,0 +1,142 @@
+//! The progress and results of a deployment.
+
+use std::time::Duration;
+
+use rollout::Status;
+use rollout::deploy::Step;
+use sealed::{ActivationSpec, ObjectRef};
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+/// The receiver of a deployment's progress.
+pub trait Observer: Send {
+    /// Reports the server and context, before the first request.
+    fn connected(&mut self, _description: &str) {}
+    /// Reports a new status of the graph's node at `index`.
+    fn node(&mut self, _index: usize, _status: &Status) {}
+    /// Reports a new status of a deletion.
+    fn deletion(&mut self, _object: &ObjectRef, _status: &Status) {}
+    /// Reports a condition that concerns no single object.
+    fn notice(&mut self, _message: &str) {}
+    /// Returns whether to run a deployment that deletes `objects`. It is called before any write
+    /// and without the Lease, so it may block.
+    fn confirm(&mut self, _objects: &[ObjectRef]) -> bool {
+        true
+    }
+}
+
+/// The effect of applying an object.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Effect {
+    /// The object did not exist.
+    Created,
+    /// The manifest has changed, or the object was adopted.
+    Configured,
+    /// The manifest is the same, but the live object differed from it.
+    Drifted,
+    /// No write is needed.
+    Unchanged,
+}
+
+/// An object that has left the graph and is not deleted.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Retained {
+    /// The object.
+    pub object: ObjectRef,
+    /// The reason, for users.
+    pub reason: String,
+}
+
+/// The result of a deployment that ran to its end.
+#[derive(Debug, Clone, Default)]
+#[non_exhaustive]
+pub struct Report {
+    /// The revision in the history; 0 if the inventory is unreadable.
+    pub revision: u64,
+    /// The result of each node, in the order of the graph.
+    pub nodes: Vec<NodeReport>,
+    /// The objects that were deleted.
+    pub deleted: Vec<ObjectRef>,
+    /// The objects that have left the graph and still exist.
+    pub retained: Vec<Retained>,
+    /// One message for each failed node, failed deletion, or unreadable inventory.
+    pub failures: Vec<String>,
+    /// The chain of nodes that ended last, in order.
+    pub critical_path: Vec<Step>,
+    /// The duration of the run.
+    pub elapsed: Duration,
+}
+
+impl Report {
+    /// Whether every node is ready and pruning has succeeded.
+    pub fn is_success(&self) -> bool {
+        self.failures.is_empty()
+    }
+}
+
+/// The result of a node.
+#[derive(Debug, Clone)]
+#[non_exhaustive]
+pub struct NodeReport {
+    /// The last status.
+    pub status: Status,
+    /// The effect, if the object was applied.
+    pub effect: Option<Effect>,
+}
+
+/// The result of a dry run.
+#[derive(Default)]
+#[non_exhaustive]
+pub struct Preview {
+    /// The objects that would be written, in the order of the graph.
+    pub changes: Vec<Difference>,
+    /// The number of objects that need no write.
+    pub unchanged: usize,
+    /// The objects that would be deleted.
+    pub deleted: Vec<ObjectRef>,
+    /// The objects that have left the graph and would not be deleted.
+    pub retained: Vec<Retained>,
+    /// One message for each object that would fail, and for an unreadable inventory.
+    pub failures: Vec<String>,
+}
+
+/// An object before and after an apply, without status and bookkeeping metadata. The data of a
+/// Secret is not masked.
+#[non_exhaustive]
+pub struct Difference {
+    /// The object.
+    pub object: ObjectRef,
+    /// The effect of the apply.
+    pub effect: Effect,
+    /// The live object.
+    pub old: Option<Value>,
+    /// The result. It equals `old` if only the hash of a dependency has changed.
+    pub new: Value,
+}
+
+/// An entry of the history.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Revision {
+    /// The number, counted from 1.
+    pub number: u64,
+    /// The start of the first attempt, in RFC 3339 format.
+    pub time: String,
+    /// The number of nodes.
+    pub nodes: usize,
+    /// The result of the last attempt. `Succeeded` is final.
+    pub outcome: Outcome,
+    /// The stored graph.
+    pub activation: ActivationSpec,
+}
+
+/// The result of a revision.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Outcome {
+    /// The run is in progress or was interrupted.
+    Incomplete,
+    /// Every node became ready, and pruning succeeded.
+    Succeeded,
+    /// A node or a deletion failed.
+    Failed,
+}

@@ -1,0 +1,106 @@
+//! The prerequisites of a deployment.
+
+use kube::Client;
+use kube::api::PatchParams;
+use sealed::{Activation, keys};
+use serde_json::json;
+
+use super::{DeployError, OWNER_LABEL, drift};
+use crate::ClusterError;
+use crate::request::{Collection, FIELD_MANAGER, RequestError, metadata};
+
+/// Creates or updates the CRDs of Activation and PackageInstance. If the user may not read CRDs,
+/// an administrator must have installed them.
+pub(crate) async fn install_crds(client: &Client) -> Result<(), DeployError> {
+    let crds = Collection::new(
+        client,
+        "apiextensions.k8s.io/v1",
+        "customresourcedefinitions",
+        "",
+    );
+    let mut outdated = Vec::new();
+    for crd in sealed::crds() {
+        let name = metadata(&crd, "name");
+        let live = match crds.get(name).await {
+            Err(ClusterError::Forbidden(_)) => continue,
+            result => result?,
+        };
+        match live {
+            Some(live) if live["metadata"]["labels"][keys::MANAGED_BY] != FIELD_MANAGER => {
+                return Err(DeployError::Refused(format!(
+                    "the CRD `{name}` was installed by another tool, such as Kix, whose format is not compatible"
+                )));
+            }
+            // A CRD that Flux or kubectl delivers is updated in the same way.
+            Some(live)
+                if super::ownership::applied_fields(&live).is_none()
+                    || drift::is_current(&crd, &live) => {}
+            _ => outdated.push(crd),
+        }
+    }
+    for crd in &outdated {
+        crds.apply(crd, &PatchParams::apply(FIELD_MANAGER)).await?;
+    }
+    for crd in &outdated {
+        await_established(&crds, metadata(crd, "name")).await?;
+    }
+    Ok(())
+}
+
+async fn await_established(crds: &Collection, name: &str) -> Result<(), DeployError> {
+    for _ in 0..600 {
+        let live = crds.get(name).await?.unwrap_or_default();
+        let conditions = live["status"]["conditions"].as_array();
+        if conditions
+            .into_iter()
+            .flatten()
+            .any(|condition| condition["type"] == "Established" && condition["status"] == "True")
+        {
+            return Ok(());
+        }
+        tokio::time::sleep(std::time::Duration::from_millis(50)).await;
+    }
+    Err(DeployError::Refused(format!(
+        "the CRD `{name}` did not become established"
+    )))
+}
+
+/// Creates a namespace if it is known to be missing.
+pub(crate) async fn ensure_namespace(
+    client: &Client,
+    name: &str,
+    owner: Option<&str>,
+) -> Result<(), DeployError> {
+    let namespaces = Collection::new(client, "v1", "namespaces", "");
+    match namespaces.get(name).await {
+        Ok(Some(_)) | Err(ClusterError::Forbidden(_)) => return Ok(()),
+        result => result?,
+    };
+    let mut namespace =
+        json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name}});
+    if let Some(owner) = owner {
+        namespace["metadata"]["labels"][OWNER_LABEL] = owner.into();
+    }
+    match namespaces.save(&namespace).await {
+        Ok(_) | Err(RequestError::Conflict(_)) => Ok(()),
+        Err(error) => Err(error.into()),
+    }
+}
+
+/// Fails if the operator manages the cluster, because it would revert the deployment.
+pub(super) async fn check_no_operator(
+    client: &Client,
+    activation: &Activation,
+) -> Result<(), DeployError> {
+    let Activation {
+        name, namespace, ..
+    } = activation;
+    let activations = Collection::new(client, sealed::API_VERSION, "activations", namespace);
+    match activations.get(name).await? {
+        Some(_) => Err(DeployError::Refused(format!(
+            "the operator manages this cluster through the Activation `{namespace}/{name}`; \
+             update the Activation, or delete it first"
+        ))),
+        None => Ok(()),
+    }
+}

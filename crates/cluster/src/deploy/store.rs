@@ -1,0 +1,231 @@
+//! The state of a deployment: one Secret with the inventory and history, and the stored graphs.
+
+use std::io::{Read, Write};
+
+use base64::prelude::{BASE64_STANDARD, Engine};
+use flate2::{Compression, read::GzDecoder, write::GzEncoder};
+use kube::Client;
+use rollout::deploy::Inventory;
+use sealed::{Activation, ActivationSpec, Graph, keys};
+use serde_json::{Value, json};
+
+use super::lock::Lock;
+use super::target::validate_name;
+use super::{DeployError, Outcome, Revision};
+use crate::request::{Collection, FIELD_MANAGER, RequestError, metadata};
+
+const SECRET_TYPE: &str = "kix.run/inventory.v1";
+const HISTORY_LIMIT: usize = 10;
+
+/// The content of the inventory Secret.
+#[derive(Default)]
+pub(super) struct State {
+    pub inventory: Inventory,
+    pub history: Vec<Revision>,
+    /// The resource version; empty if the Secret does not exist.
+    pub version: String,
+    /// The error, if the Secret is unreadable. The state is then empty and is never saved.
+    pub unreadable: Option<String>,
+    /// The hash of the content that is stored.
+    saved: String,
+}
+
+impl State {
+    /// Adds a revision unless it is the latest. Returns the one that leaves the history.
+    pub fn begin(&mut self, activation: &ActivationSpec, nodes: usize) -> Option<Revision> {
+        let latest = self.history.last();
+        if self.unreadable.is_some()
+            || latest.is_some_and(|latest| latest.activation.chunks == activation.chunks)
+        {
+            return None;
+        }
+        self.history.push(Revision {
+            number: latest.map_or(1, |latest| latest.number.saturating_add(1)),
+            time: format!("{:.0}", jiff::Timestamp::now()),
+            nodes,
+            outcome: Outcome::Incomplete,
+            activation: activation.clone(),
+        });
+        // A series of failures must not displace the target of a rollback.
+        let last_success = self
+            .history
+            .iter()
+            .rposition(|revision| revision.outcome == Outcome::Succeeded);
+        let oldest = usize::from(last_success == Some(0));
+        (self.history.len() > HISTORY_LIMIT).then(|| self.history.remove(oldest))
+    }
+
+    /// Records the outcome of the latest revision, and returns its number.
+    pub fn finish(&mut self, is_success: bool) -> u64 {
+        let Some(latest) = self.history.last_mut() else {
+            return 0;
+        };
+        if latest.outcome != Outcome::Succeeded {
+            latest.outcome = if is_success {
+                Outcome::Succeeded
+            } else {
+                Outcome::Failed
+            };
+        }
+        latest.number
+    }
+
+    /// Whether `graph` is the latest revision and has been deployed successfully.
+    pub fn has_deployed(&self, graph: &Graph) -> bool {
+        self.history.last().is_some_and(|latest| {
+            latest.outcome == Outcome::Succeeded && latest.activation.hash == graph.root_hash()
+        })
+    }
+
+    fn encode(&self) -> [Vec<u8>; 2] {
+        [
+            self.inventory.to_json(),
+            json!(self.history).to_string().into(),
+        ]
+    }
+
+    fn decode(secret: &Value) -> Option<Self> {
+        if secret["type"] != SECRET_TYPE {
+            return None;
+        }
+        Some(State {
+            inventory: Inventory::from_json(&decompress(&secret["data"]["inventory"])?).ok()?,
+            history: serde_json::from_slice(&decompress(&secret["data"]["history"])?).ok()?,
+            ..State::default()
+        })
+    }
+}
+
+/// Access to the state of one cluster.
+pub(super) struct Store {
+    secrets: Collection,
+    namespace: String,
+    name: String,
+}
+
+impl Store {
+    pub fn new(client: &Client, namespace: &str, cluster: &str) -> Result<Self, DeployError> {
+        [namespace, cluster]
+            .into_iter()
+            .try_for_each(validate_name)?;
+        Ok(Store {
+            secrets: Collection::new(client, "v1", "secrets", namespace),
+            namespace: namespace.into(),
+            name: format!("kix.{cluster}.inventory"),
+        })
+    }
+
+    pub async fn read(&self) -> Result<State, DeployError> {
+        let Some(secret) = self.secrets.get(&self.name).await? else {
+            return Ok(State::default());
+        };
+        let mut state = State::decode(&secret).unwrap_or_else(|| State {
+            unreadable: Some(format!(
+                "the inventory in Secret `{}/{}` is corrupt or from a newer version, so nothing is \
+                 pruned or recorded; restore it, or delete it to start a new inventory",
+                self.namespace, self.name
+            )),
+            ..State::default()
+        });
+        state.version = metadata(&secret, "resourceVersion").into();
+        state.saved = sealed::content_hash(state.encode());
+        Ok(state)
+    }
+
+    /// Writes the state if it has changed. Fails if another run wrote it in the meantime.
+    pub async fn save(&self, state: &mut State, lock: &Lock<'_>) -> Result<(), DeployError> {
+        let [inventory, history] = state.encode();
+        let hash = sealed::content_hash([&inventory, &history]);
+        if state.unreadable.is_some() || hash == state.saved {
+            return Ok(());
+        }
+        let secret = json!({
+            "apiVersion": "v1",
+            "kind": "Secret",
+            "metadata": {"name": self.name, "resourceVersion": state.version},
+            "type": SECRET_TYPE,
+            "data": {"inventory": compress(&inventory)?, "history": compress(&history)?},
+        });
+        lock.acquire().await?;
+        state.version = metadata(&self.write(&secret).await?, "resourceVersion").into();
+        state.saved = hash;
+        Ok(())
+    }
+
+    /// Creates the Secrets of a graph that do not exist yet.
+    pub async fn save_graph(&self, secrets: &[Value], lock: &Lock<'_>) -> Result<(), DeployError> {
+        for secret in secrets {
+            if self.secrets.get(metadata(secret, "name")).await?.is_none() {
+                let mut secret = secret.clone();
+                secret["metadata"]["labels"][keys::MANAGED_BY] = FIELD_MANAGER.into();
+                lock.acquire().await?;
+                self.write(&secret).await?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Deletes the Secrets that [`Self::save_graph`] created, unless `history` still needs them.
+    pub async fn delete_graph(
+        &self,
+        expired: &Revision,
+        history: &[Revision],
+        lock: &Lock<'_>,
+    ) -> Result<(), DeployError> {
+        for chunk in &expired.activation.chunks {
+            if !history
+                .iter()
+                .any(|revision| revision.activation.chunks.contains(chunk))
+                && let Some(secret) = self.secrets.get(&chunk.name).await?
+                && secret["metadata"]["labels"][keys::MANAGED_BY] == FIELD_MANAGER
+                && secret["metadata"]["labels"][keys::HASH] == expired.activation.hash
+            {
+                lock.acquire().await?;
+                self.secrets.delete(&secret).await?;
+            }
+        }
+        Ok(())
+    }
+
+    async fn write(&self, secret: &Value) -> Result<Value, DeployError> {
+        let name = metadata(secret, "name");
+        match self.secrets.save(secret).await {
+            // A retry conflicts with its own first attempt if only the response was lost.
+            Err(RequestError::Conflict(_)) => {
+                let live = self.secrets.get(name).await?;
+                live.filter(|live| live["data"] == secret["data"])
+                    .ok_or_else(|| DeployError::Locked(format!("it changed the Secret `{name}`")))
+            }
+            result => Ok(result?),
+        }
+    }
+}
+
+/// Reads and verifies the graph of an Activation.
+pub(crate) async fn load(client: &Client, activation: &Activation) -> Result<Graph, DeployError> {
+    let store = Store::new(client, &activation.namespace, &activation.name)?;
+    let mut secrets = Vec::new();
+    for chunk in &activation.spec.chunks {
+        validate_name(&chunk.name)?;
+        secrets.extend(store.secrets.get(&chunk.name).await?);
+    }
+    sealed::load(activation, &secrets).map_err(DeployError::Corrupt)
+}
+
+fn compress(bytes: &[u8]) -> Result<String, DeployError> {
+    let mut encoder = GzEncoder::new(Vec::new(), Compression::default());
+    match encoder.write_all(bytes).and_then(|()| encoder.finish()) {
+        Ok(compressed) => Ok(BASE64_STANDARD.encode(compressed)),
+        Err(error) => Err(DeployError::Refused(format!(
+            "cannot compress the inventory: {error}"
+        ))),
+    }
+}
+
+fn decompress(encoded: &Value) -> Option<Vec<u8>> {
+    let compressed = BASE64_STANDARD.decode(encoded.as_str()?).ok()?;
+    let mut decoder = GzDecoder::new(compressed.as_slice()).take(sealed::MAX_SIZE as u64);
+    let mut bytes = Vec::new();
+    decoder.read_to_end(&mut bytes).ok()?;
+    Some(bytes)
+}

@@ -1,0 +1,100 @@
+//! A graph together with the cluster that it is deployed to.
+
+use std::collections::HashSet;
+use std::sync::OnceLock;
+
+use kube::Client;
+use rollout::deploy::Checks;
+use sealed::Graph;
+use serde_json::Value;
+
+use super::discovery::Discovery;
+use super::{DeployError, OWNER_LABEL, Options, owner_id, secrets};
+use crate::ClusterError;
+
+/// The context of all operations on the objects of a graph.
+pub(super) struct Target<'a> {
+    pub graph: &'a Graph,
+    pub options: &'a Options,
+    pub api: Discovery,
+    pub checks: Checks,
+    pub owner: String,
+    /// The hashes of all nodes.
+    pub hashes: HashSet<&'a str>,
+    secret_values: OnceLock<Vec<String>>,
+}
+
+impl<'a> Target<'a> {
+    /// Validates names and readiness rules, without sending a request.
+    pub fn new(
+        client: Client,
+        namespace: &str,
+        graph: &'a Graph,
+        options: &'a Options,
+    ) -> Result<Self, DeployError> {
+        for object in graph.nodes().iter().map(|node| &node.object) {
+            let names = [object.namespace.as_str(), &object.name];
+            object
+                .api_version
+                .splitn(2, '/')
+                .chain(names)
+                .try_for_each(validate_name)?;
+        }
+        Ok(Target {
+            graph,
+            options,
+            api: Discovery::new(client),
+            checks: Checks::new(graph).map_err(DeployError::Refused)?,
+            owner: owner_id(namespace, graph.cluster()),
+            hashes: (0..graph.nodes().len())
+                .map(|index| graph.hash(index))
+                .collect(),
+            secret_values: OnceLock::new(),
+        })
+    }
+
+    /// Returns the object to apply, or `None` for a barrier.
+    pub fn manifest(&self, index: usize) -> Option<Value> {
+        let mut object = self.graph.manifest(index)?;
+        secrets::encode_string_data(&mut object);
+        let metadata = object["metadata"].as_object_mut()?;
+        // An exported manifest has these fields, which would act as preconditions.
+        metadata.retain(|key, _| !matches!(key.as_str(), "uid" | "resourceVersion"));
+        if let labels @ (Value::Null | Value::Object(_)) = &mut object["metadata"]["labels"] {
+            labels[OWNER_LABEL] = self.owner.as_str().into();
+        }
+        Some(object)
+    }
+
+    /// Returns the label selector of the owned objects.
+    pub fn selector(&self) -> String {
+        format!("{OWNER_LABEL}={}", self.owner)
+    }
+
+    /// Describes the failure of one object, or returns an error that ends the run.
+    pub fn describe(&self, error: DeployError) -> Result<String, DeployError> {
+        match error {
+            DeployError::Refused(message) => Ok(message),
+            DeployError::Cluster(ClusterError::Unauthenticated(_)) => Err(error),
+            DeployError::Cluster(error) => {
+                let values = self
+                    .secret_values
+                    .get_or_init(|| secrets::values(self.graph));
+                Ok(values
+                    .iter()
+                    .fold(error.to_string(), |text, value| text.replace(value, "***")))
+            }
+            _ => Err(error),
+        }
+    }
+}
+
+/// Rejects a name that would change the meaning of a URL.
+pub(super) fn validate_name(name: &str) -> Result<(), DeployError> {
+    if matches!(name, "." | "..") || name.contains(['/', '?', '#', '%']) {
+        return Err(DeployError::Refused(format!(
+            "unsupported name {name:?}: it must be a single URL path segment"
+        )));
+    }
+    Ok(())
+}

@@ -1,0 +1,58 @@
+//! Deployments. The scenarios share one API server, and each has its own namespace.
+
+mod applying;
+mod fixture;
+mod interruption;
+mod pruning;
+
+use fixture::Fixture;
+use testkit::ApiServer;
+
+type Scenario = fn(&Fixture);
+
+const SCENARIOS: &[(&str, Scenario)] = &[
+    (
+        "permissions",
+        applying::reports_permissions_and_converges_without_writes,
+    ),
+    ("foreign", applying::adopts_only_on_request),
+    (
+        "race",
+        applying::never_adopts_an_object_created_after_the_read,
+    ),
+    ("drift", applying::corrects_drift_and_reports_conflicts),
+    ("secrets", applying::errors_contain_no_secret_values),
+    ("ttl", applying::expired_job_does_not_run_again),
+    ("history", applying::history_is_bounded_and_verified),
+    (
+        "order",
+        pruning::deletes_in_reverse_order_after_confirmation,
+    ),
+    ("replaced", pruning::spares_replaced_objects),
+    ("data", pruning::spares_data_and_foreign_contents),
+    ("unreadable", pruning::unreadable_inventory_prunes_nothing),
+    (
+        "concurrent",
+        interruption::concurrent_runs_exclude_each_other,
+    ),
+    ("lost", interruption::lost_lease_stops_writes),
+    ("crd", interruption::removed_crd_is_reported_or_restored),
+    ("killed", interruption::killed_runs_leak_nothing),
+];
+
+#[test]
+fn scenarios() {
+    let Some(server) = &ApiServer::start() else {
+        return;
+    };
+    // This installs the CRDs, which the unprivileged user cannot do.
+    Fixture::new(server, "setup").succeed(&[]);
+    std::thread::scope(|scope| {
+        for (name, scenario) in SCENARIOS {
+            let thread = std::thread::Builder::new().name(name.to_string());
+            thread
+                .spawn_scoped(scope, move || scenario(&Fixture::new(server, name)))
+                .unwrap();
+        }
+    });
+}
