@@ -10,6 +10,7 @@ use super::{
     DeployError, Deployment, Observer, Options, Outcome, Preview, Report, Revision, execute, load,
 };
 use crate::connection::{Connection, block_on};
+use crate::signal::termination;
 use crate::{ClusterError, ConnectOptions};
 
 /// Stores and deploys a graph. SIGINT and SIGTERM stop the run and release its Lease.
@@ -146,21 +147,4 @@ async fn read_history(
     state
         .unreadable
         .map_or(Ok(state.history), |cause| Err(DeployError::Refused(cause)))
-}
-
-/// Waits for SIGINT or SIGTERM. The handlers are installed by the first poll, which comes after
-/// the confirmation prompt.
-async fn termination() {
-    #[cfg(unix)]
-    let terminate = async {
-        use tokio::signal::unix::{SignalKind, signal};
-        signal(SignalKind::terminate()).ok()?.recv().await
-    };
-    #[cfg(not(unix))]
-    let terminate = async { None };
-    tokio::select! {
-        Ok(()) = tokio::signal::ctrl_c() => {}
-        Some(()) = terminate => {}
-        else => std::future::pending().await,
-    }
 }
