@@ -59,6 +59,11 @@ fn installation(cluster: &Cluster) {
     cluster.activate(&[SETTINGS, EXTRA, NAMESPACE]);
     assert_eq!(cluster.get(ACTIVATION)["status"]["observedGeneration"], -1);
     cluster.install().unwrap();
+    // Another field manager can apply the printed manifests without a conflict.
+    let print = "operator install --dry-run --image=example.org/fluxlint:1";
+    for object in objects(&packages(&[]), print) {
+        cluster.admin.apply(&object);
+    }
 }
 
 fn missing_permissions(cluster: &Cluster) {
