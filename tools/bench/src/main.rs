@@ -2,6 +2,7 @@
 
 mod base;
 mod check;
+mod deploy;
 mod flate;
 mod helm;
 mod kustomize;
@@ -19,10 +20,19 @@ fn main() -> std::process::ExitCode {
 /// Runs the benchmark that the first argument names, by default `check`.
 fn command(mut args: Args) -> Result<(), String> {
     match args
-        .word(&["base", "check", "helm", "kustomize", "packages", "sources"])
+        .word(&[
+            "base",
+            "check",
+            "deploy",
+            "helm",
+            "kustomize",
+            "packages",
+            "sources",
+        ])
         .as_deref()
     {
         Some("base") => base::command(args),
+        Some("deploy") => deploy::command(args),
         Some("kustomize") => kustomize::command(args),
         Some("sources") => sources::command(args),
         Some("packages") => packages::command(args),

@@ -10,7 +10,7 @@ use harness::{cargo, paths};
 
 const SIZES: [usize; 2] = [200, 2000];
 const INSTANCES_PER_NAMESPACE: usize = 20;
-const PACKAGE: &str = include_str!("package.yaml");
+pub const PACKAGE: &str = include_str!("package.yaml");
 
 /// Prints the median times and the peak memory of both sizes, and the ratio of their CPU times.
 pub fn command(mut args: Args) -> Result<(), String> {
@@ -74,7 +74,7 @@ fn generate(root: &Path) -> std::io::Result<()> {
 }
 
 /// Returns a cluster file whose instances form a binary tree.
-fn cluster(size: usize) -> String {
+pub fn cluster(size: usize) -> String {
     let mut text = String::from(
         "apiVersion: kix.run/v1alpha1\nkind: Cluster\nmetadata: {name: bench}\nspec:\n  packages: [packages]\n  instances:\n",
     );
