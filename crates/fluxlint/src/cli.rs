@@ -10,11 +10,15 @@ mod comment;
 #[cfg(feature = "cluster")]
 mod connection;
 mod contract;
+#[cfg(feature = "cluster")]
+mod deploy;
 mod diff;
 mod file;
 mod graph;
 mod netpol;
 mod network;
+#[cfg(feature = "cluster")]
+mod operator;
 #[cfg(feature = "cluster")]
 mod reconcile;
 mod template;
@@ -24,10 +28,14 @@ mod verdict;
 pub use build::{BuildArgs, BuildFormat};
 pub use comment::CommentArgs;
 pub use contract::{ContractArgs, ContractCommand};
+#[cfg(feature = "cluster")]
+pub use deploy::{DeployArgs, DeployFormat};
 pub use diff::{DiffArgs, DiffFormat};
 pub use graph::{GraphArgs, GraphFormat};
 pub use netpol::{NetpolArgs, NetpolFormat};
 pub use network::{CacheArgs, CacheCommand, NetworkArgs, VendorArgs};
+#[cfg(feature = "cluster")]
+pub use operator::{InstallArgs, OperatorArgs, OperatorCommand};
 #[cfg(feature = "cluster")]
 pub use reconcile::{ReconcileArgs, ReconcileFormat};
 pub use template::TemplateArgs;
@@ -77,6 +85,12 @@ pub enum Command {
     Netpol(NetpolArgs),
     /// Compile a cluster of packages to sealed manifests or a Flux tree.
     Build(BuildArgs),
+    /// Check a cluster file, then apply it in dependency order.
+    #[cfg(feature = "cluster")]
+    Deploy(DeployArgs),
+    /// Run or install the operator, which deploys Activations and corrects drift.
+    #[cfg(feature = "cluster")]
+    Operator(OperatorArgs),
     /// Build a directory as `kustomize build` does.
     Kustomize(KustomizeArgs),
     /// Render a chart as `helm template` does.

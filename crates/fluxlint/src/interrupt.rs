@@ -1,6 +1,16 @@
 //! Handles SIGINT and SIGTERM.
 
+use std::sync::atomic::{AtomicBool, Ordering};
+
 use source::Cancellation;
+
+static IS_DEFERRED: AtomicBool = AtomicBool::new(false);
+
+/// Sets whether the first signal is left to a command that shuts down by itself.
+#[cfg(feature = "cluster")]
+pub fn defer(is_deferred: bool) {
+    IS_DEFERRED.store(is_deferred, Ordering::Relaxed);
+}
 
 /// Installs a signal handler that exits without leaving partial cache entries.
 #[cfg(unix)]
@@ -13,8 +23,10 @@ pub fn watch(stop: Cancellation) {
         return;
     };
     std::thread::spawn(move || {
-        if let Some(signal) = signals.forever().next() {
-            end(&stop, signal);
+        for (count, signal) in signals.forever().enumerate() {
+            if count > 0 || !IS_DEFERRED.load(Ordering::Relaxed) {
+                return end(&stop, signal);
+            }
         }
     });
 }

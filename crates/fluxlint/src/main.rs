@@ -74,6 +74,10 @@ fn run(cli: &Cli) -> Result<Outcome, Error> {
         Command::Graph(args) => commands::graph::run(args, quiet),
         Command::Netpol(args) => commands::netpol::run(args, quiet),
         Command::Build(args) => commands::build::run(args, quiet),
+        #[cfg(feature = "cluster")]
+        Command::Deploy(args) => commands::deploy::run(args, quiet),
+        #[cfg(feature = "cluster")]
+        Command::Operator(args) => commands::operator::run(args, quiet),
         Command::Kustomize(args) => commands::kustomize::run(args),
         Command::Template(args) => commands::template::run(args),
         Command::Init(args) => commands::init::run(args, quiet),

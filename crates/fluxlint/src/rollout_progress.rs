@@ -10,7 +10,8 @@ use rollout::{Phase, Status};
 
 use crate::output;
 
-const REDRAW_INTERVAL: Duration = Duration::from_millis(100);
+/// The minimum time between updates of the live list.
+pub const REDRAW_INTERVAL: Duration = Duration::from_millis(100);
 const MAX_LISTED: usize = 8;
 
 /// The display. Its live list is erased on drop.
@@ -20,6 +21,8 @@ pub struct RolloutProgress {
     started: Instant,
     /// The phase of each object, and when it began.
     phases: BTreeMap<String, (Phase, Instant)>,
+    /// The parent of each object that is shown in a tree.
+    groups: BTreeMap<String, String>,
     drawn_lines: usize,
     drawn_at: Instant,
 }
@@ -34,9 +37,21 @@ impl RolloutProgress {
             is_live: !quiet && !is_plain && std::io::stderr().is_terminal(),
             started: Instant::now(),
             phases: BTreeMap::new(),
+            groups: BTreeMap::new(),
             drawn_lines: 0,
             drawn_at: Instant::now(),
         }
+    }
+
+    /// Shows the live list as a tree. `groups` maps objects to the names of their parents.
+    pub fn set_groups(&mut self, groups: BTreeMap<String, String>) {
+        self.groups = groups;
+    }
+
+    /// Erases the live list, so that `work` can use the terminal.
+    pub fn suspend<T>(&mut self, work: impl FnOnce() -> T) -> T {
+        self.draw(&[]);
+        work()
     }
 
     fn log(&mut self, line: &str) {
@@ -55,15 +70,14 @@ impl RolloutProgress {
                 .iter()
                 .filter(move |(_, (phase, _))| *phase == wanted)
         };
-        let running = in_phase(Phase::Running)
-            .take(MAX_LISTED)
-            .map(|(object, (_, since))| {
-                format!(
-                    "         running   {} ({}s)",
-                    single_line(object),
-                    since.elapsed().as_secs()
-                )
-            });
+        let mut tree = BTreeMap::<_, Vec<_>>::new();
+        for (object, (_, since)) in in_phase(Phase::Running).take(MAX_LISTED) {
+            let line = format!("{} ({}s)", single_line(object), since.elapsed().as_secs());
+            tree.entry(self.groups.get(object)).or_default().push(line);
+        }
+        let running = tree
+            .into_iter()
+            .flat_map(|(group, children)| self.group_lines(group, &children));
         let total = format!(
             "{:6.1}s  {} of {} ready, {} running",
             self.started.elapsed().as_secs_f64(),
@@ -72,6 +86,34 @@ impl RolloutProgress {
             in_phase(Phase::Running).count()
         );
         running.chain([total]).collect()
+    }
+
+    fn group_lines(&self, group: Option<&String>, children: &[String]) -> Vec<String> {
+        let heading = group.map(|group| {
+            let members = self.groups.iter().filter(|(_, parent)| *parent == group);
+            let ready = members
+                .clone()
+                .filter(|(object, _)| matches!(self.phases.get(*object), Some((Phase::Ready, _))));
+            format!(
+                "{}: {} of {} ready",
+                single_line(group),
+                ready.count(),
+                members.count()
+            )
+        });
+        let branches = children
+            .iter()
+            .enumerate()
+            .map(|(index, child)| match group {
+                None => format!("running   {child}"),
+                Some(_) if index + 1 < children.len() => format!("├─ {child}"),
+                Some(_) => format!("└─ {child}"),
+            });
+        heading
+            .into_iter()
+            .chain(branches)
+            .map(|line| format!("         {line}"))
+            .collect()
     }
 
     /// Replaces the live list. Line wrapping is disabled meanwhile, so that each line is one row.
@@ -112,7 +154,10 @@ impl cluster::Progress for RolloutProgress {
     }
 
     fn tick(&mut self) {
-        if self.is_live && (self.drawn_lines == 0 || self.drawn_at.elapsed() >= REDRAW_INTERVAL) {
+        if self.is_live
+            && !self.phases.is_empty()
+            && (self.drawn_lines == 0 || self.drawn_at.elapsed() >= REDRAW_INTERVAL)
+        {
             self.draw(&self.live_lines());
         }
     }

@@ -31,7 +31,7 @@ impl ConnectionArgs {
     }
 }
 
-fn duration(text: &str) -> Result<Duration, &'static str> {
+pub(super) fn duration(text: &str) -> Result<Duration, &'static str> {
     let nanos = model::duration(text).filter(|nanos| *nanos > 0);
     nanos
         .map(Duration::from_nanos)

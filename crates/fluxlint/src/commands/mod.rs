@@ -7,11 +7,15 @@ pub mod cache;
 pub mod check;
 pub mod comment;
 pub mod contract;
+#[cfg(feature = "cluster")]
+pub mod deploy;
 pub mod diff;
 pub mod graph;
 pub mod init;
 pub mod kustomize;
 pub mod netpol;
+#[cfg(feature = "cluster")]
+pub mod operator;
 #[cfg(feature = "cluster")]
 pub mod reconcile;
 pub mod render;

@@ -12,6 +12,8 @@ mod comment;
 mod common;
 mod credentials;
 mod dependencies;
+#[cfg(feature = "cluster")]
+mod deploy;
 mod docs;
 mod encodings;
 mod examples;
@@ -26,6 +28,8 @@ mod limits;
 mod moved_cluster;
 mod netpol;
 mod observed;
+#[cfg(feature = "cluster")]
+mod operator;
 mod package_secrets;
 mod packages;
 mod packaging;

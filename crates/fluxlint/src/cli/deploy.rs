@@ -1,0 +1,81 @@
+//! The flags of `fluxlint deploy`.
+
+use std::time::Duration;
+
+use clap::{Args, ValueEnum};
+
+use super::build::namespace;
+use super::connection::{ConnectionArgs, duration};
+use super::{FailOn, RepoArgs};
+
+#[derive(Args)]
+#[command(mut_arg("timeout", |arg| arg.help("The time that each object has to become ready, or to be deleted")))]
+pub struct DeployArgs {
+    /// The cluster file. --history and --rollback read only its name.
+    #[arg(value_name = "CLUSTER.yaml")]
+    pub cluster: String,
+
+    /// Show the difference from the live cluster, including drift, and write nothing.
+    #[arg(long)]
+    pub dry_run: bool,
+
+    /// List the stored revisions.
+    #[arg(long, conflicts_with_all = ["dry_run", "rollback"])]
+    pub history: bool,
+
+    /// Deploy a stored revision. Default: the last successful one that differs from the latest.
+    #[arg(long, value_name = "REVISION")]
+    pub rollback: Option<Option<u64>>,
+
+    /// Also delete removed objects that may hold data: Namespaces, CRDs, volumes, claims,
+    /// StatefulSets and custom resources.
+    #[arg(long)]
+    pub prune_data: bool,
+
+    /// Do not ask before deleting objects. Implied if standard input is not a terminal.
+    #[arg(short, long)]
+    pub yes: bool,
+
+    /// Take over existing objects that no deployment owns. They can then be pruned.
+    #[arg(long)]
+    pub adopt: bool,
+
+    /// Take fields from other field managers instead of reporting the conflict.
+    #[arg(long)]
+    pub force_conflicts: bool,
+
+    /// The maximum number of objects that are written at once.
+    #[arg(long, value_name = "N", default_value_t = 16, value_parser = clap::value_parser!(u16).range(1..=256))]
+    pub concurrency: u16,
+
+    /// Wait this long for another deployment of the cluster to finish. Default: fail.
+    #[arg(long, value_name = "DURATION", value_parser = duration)]
+    pub lock_timeout: Option<Duration>,
+
+    /// The namespace of the Lease, the inventory and the history.
+    #[arg(long, default_value = sealed::DEFAULT_NAMESPACE, value_parser = namespace)]
+    pub namespace: String,
+
+    /// The lowest severity of a finding that prevents the deployment.
+    #[arg(long, value_enum, default_value_t)]
+    pub fail_on: FailOn,
+
+    /// The output format.
+    #[arg(long, value_enum, default_value_t)]
+    pub format: DeployFormat,
+
+    #[command(flatten)]
+    pub connection: ConnectionArgs,
+
+    #[command(flatten)]
+    pub repo: RepoArgs,
+}
+
+#[derive(Clone, Copy, Default, PartialEq, Eq, ValueEnum)]
+pub enum DeployFormat {
+    /// A live tree on a terminal, otherwise plain lines.
+    #[default]
+    Text,
+    /// One JSON event per line.
+    Json,
+}

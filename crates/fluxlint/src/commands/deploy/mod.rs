@@ -1,0 +1,78 @@
+//! `fluxlint deploy`: checks a cluster file, then applies it in dependency order.
+
+mod input;
+mod observer;
+mod preview;
+mod summary;
+
+use cluster::ClusterError;
+use cluster::deploy::{self, Conflicts, DeployError, Options};
+use engine::Error;
+
+use crate::cli::DeployArgs;
+use crate::{Outcome, project};
+
+/// Deploys, previews or lists revisions.
+pub fn run(args: &DeployArgs, quiet: bool) -> Result<Outcome, Error> {
+    let connection = args.connection.options();
+    let project = project::open(&args.repo)?;
+    if args.history {
+        let name = input::cluster_name(&project, &args.cluster)?;
+        let revisions = deploy::history(&connection, &args.namespace, &name).map_err(explain)?;
+        return summary::history(&revisions).print(args.format);
+    }
+    let graph = if let Some(revision) = args.rollback {
+        let name = input::cluster_name(&project, &args.cluster)?;
+        deploy::load_revision(&connection, &args.namespace, &name, revision).map_err(explain)?
+    } else if let Some(graph) = input::check_and_seal(&project, args, quiet)? {
+        graph
+    } else {
+        return summary::check_failed().print(args.format);
+    };
+    drop(project);
+
+    let options = options(args);
+    let summary = observer::observe(&graph, args, quiet, |observer| match args.dry_run {
+        true => preview::summarise(
+            &graph,
+            &deploy::preview(&connection, &graph, &options, observer).map_err(explain)?,
+        ),
+        false => {
+            let report = deploy::run(&connection, &graph, &options, observer).map_err(explain)?;
+            Ok(summary::deployment(&graph, &report, quiet))
+        }
+    })?;
+    summary.print(args.format)
+}
+
+fn options(args: &DeployArgs) -> Options {
+    let mut options = Options::default();
+    options.namespace.clone_from(&args.namespace);
+    options.concurrency = args.concurrency.into();
+    options.timeout = args.connection.timeout;
+    options.lock_timeout = args.lock_timeout.unwrap_or_default();
+    options.prune_data = args.prune_data;
+    options.adopt = args.adopt;
+    if args.force_conflicts {
+        options.conflicts = Conflicts::Force;
+    }
+    options
+}
+
+fn explain(cause: DeployError) -> Error {
+    let error = Error::new(cause.to_string());
+    let help = match cause {
+        DeployError::Cluster(ClusterError::Forbidden(_)) => {
+            "grant that permission, or select other credentials with --context"
+        }
+        DeployError::Cluster(_) => {
+            "check the cluster, --kubeconfig and --context, then run the command again"
+        }
+        DeployError::Locked(_) => "wait for that deployment with --lock-timeout",
+        DeployError::Corrupt(_) => {
+            "choose another revision from --history, or deploy an earlier commit with --rev"
+        }
+        _ => return error,
+    };
+    error.help(help)
+}

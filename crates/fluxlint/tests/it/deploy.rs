@@ -1,0 +1,181 @@
+//! `fluxlint deploy`, from a cluster file to a real API server.
+
+use std::path::PathBuf;
+
+use serde_json::{Value, json};
+use testkit::{ApiServer, TempRepo};
+
+use crate::common::{fluxlint, tree};
+use crate::reconcile::stand_in::StandIn;
+
+const CLUSTER: &str = "\
+apiVersion: kix.run/v1alpha1
+kind: Cluster
+metadata: {name: test}
+spec:
+  instances:
+    shop:
+      web: {package: web}
+    spare: {copy: {package: web}}
+";
+const PACKAGE_PATH: &str = "packages/web/package.yaml";
+const PACKAGE: &str = "\
+apiVersion: kix.run/v1alpha1
+kind: Package
+metadata: {name: web}
+spec:
+  version: 1.0.0
+  resources:
+    - {id: token, secretRef: {name: token, keys: [value]}}
+    - id: login
+      template: {apiVersion: v1, kind: Secret, stringData: {password: first-hunter2}}
+    - id: settings
+      requires: [self.token, self.login]
+      template: {apiVersion: v1, kind: ConfigMap, data: {colour: blue}}
+  root: settings
+";
+
+struct Fixture {
+    repo: TempRepo,
+    kubeconfig: PathBuf,
+}
+
+impl Fixture {
+    fn new(kubeconfig: PathBuf) -> Self {
+        let repo = tree(&[("cluster.yaml", CLUSTER), (PACKAGE_PATH, PACKAGE)]);
+        Fixture { repo, kubeconfig }
+    }
+
+    fn edit(&self, path: &str, from: &str, to: &str) {
+        self.repo
+            .write(path, self.repo.read(path).replace(from, to));
+    }
+
+    /// Runs `deploy`, checks its status and messages, and returns its standard output.
+    #[track_caller]
+    fn deploy(&self, flags: &str, status: i32, expected: &[&str]) -> String {
+        let command = fluxlint(&["deploy", "cluster.yaml", "--offline", "--kubeconfig"])
+            .arg(&self.kubeconfig);
+        let output = command
+            .args(flags.split_whitespace())
+            .current_dir(self.repo.path())
+            .stdin("")
+            .output()
+            .unwrap();
+        let stdout = String::from_utf8(output.stdout).unwrap();
+        let printed = String::from_utf8(output.stderr).unwrap() + &stdout;
+        assert_eq!(output.status.code(), Some(status), "{printed}");
+        assert!(!printed.contains("hunter2"), "{printed}");
+        for text in expected {
+            assert!(printed.contains(text), "no `{text}` in:\n{printed}");
+        }
+        stdout
+    }
+
+    #[track_caller]
+    fn events(&self, flags: &str) -> Vec<Value> {
+        let stdout = self.deploy(&format!("--format json {flags}"), 0, &[]);
+        stdout
+            .lines()
+            .map(|line| serde_json::from_str(line).unwrap())
+            .collect()
+    }
+}
+
+#[test]
+fn a_failed_check_prevents_the_connection() {
+    let fixture = Fixture::new("missing-kubeconfig".into());
+    fixture.deploy("", 2, &["missing-kubeconfig"]);
+    fixture.edit(PACKAGE_PATH, "blue", "[blue]");
+    fixture.deploy("", 1, &["FL-V", "nothing was applied"]);
+    fixture.edit(PACKAGE_PATH, "self.login", "self.logon");
+    fixture.deploy("", 1, &["logon", "nothing was applied"]);
+}
+
+#[test]
+fn against_an_api_server() {
+    let Some(server) = ApiServer::start() else {
+        return;
+    };
+    let admin = StandIn::install(&server);
+    let fixture = Fixture::new(server.kubeconfig());
+    fixture.deploy("--dry-run", 0, &["target: ", "created ConfigMap/shop/web"]);
+    fixture.deploy("--history", 0, &["no revisions"]);
+    resumes_after_a_timeout(&fixture, &admin);
+    updates_and_rolls_back(&fixture);
+    prunes(&fixture);
+}
+
+fn resumes_after_a_timeout(fixture: &Fixture, admin: &StandIn) {
+    fixture.deploy(
+        "--timeout 5s",
+        1,
+        &[
+            "Secret/shop/token: timed out",
+            "required keys: value",
+            "skipped ConfigMap/shop/web",
+        ],
+    );
+    for namespace in ["shop", "spare"] {
+        admin.apply(&json!({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "token", "namespace": namespace}, "stringData": {"value": "x"}}));
+    }
+    let events = fixture.events("");
+    let position = |object: &str, phase: &str| {
+        events
+            .iter()
+            .position(|event| event["object"] == object && event["phase"] == phase)
+            .unwrap()
+    };
+    assert!(position("Secret/shop/token", "ready") < position("ConfigMap/shop/web", "running"));
+    assert_eq!(events.last().unwrap()["counts"]["created"], 4);
+    fixture.deploy(
+        "",
+        0,
+        &[
+            "critical path:",
+            "revision 1 of `test` is ready",
+            "s, 8 unchanged",
+        ],
+    );
+}
+
+fn updates_and_rolls_back(fixture: &Fixture) {
+    fixture.edit(PACKAGE_PATH, "blue", "green");
+    fixture.edit(PACKAGE_PATH, "first-", "second-");
+    fixture.deploy(
+        "--dry-run",
+        0,
+        &["configured Secret/shop/web", "data.colour", "blue", "green"],
+    );
+    fixture.deploy("", 0, &["revision 2", "6 configured"]);
+
+    fixture.repo.write(PACKAGE_PATH, "{");
+    fixture.deploy("--rollback 9", 2, &["revision 9"]);
+    fixture.deploy("--rollback --dry-run", 0, &["6 to apply"]);
+    fixture.deploy("--rollback", 0, &["revision 3"]);
+    let revisions = &fixture.events("--history")[0]["revisions"];
+    assert_eq!(revisions[2]["outcome"], "succeeded");
+    assert_eq!(revisions[2]["hash"], revisions[0]["hash"]);
+    fixture.repo.write(PACKAGE_PATH, PACKAGE);
+    fixture.deploy("--dry-run", 0, &["0 to apply"]);
+}
+
+fn prunes(fixture: &Fixture) {
+    fixture.edit("cluster.yaml", "spare:", "# spare:");
+    fixture.deploy("--dry-run", 0, &["3 to delete"]);
+    let result = fixture.events("").pop().unwrap();
+    assert_eq!(
+        result["deleted"],
+        json!([
+            "PackageInstance/spare/copy",
+            "ConfigMap/spare/copy",
+            "Secret/spare/copy"
+        ])
+    );
+    assert_eq!(result["retained"][0]["object"], "Namespace/spare");
+    fixture.deploy(
+        "--prune-data",
+        0,
+        &["retained Namespace/spare", "Secret/spare/token"],
+    );
+}
