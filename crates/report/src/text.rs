@@ -174,7 +174,7 @@ impl Printer<'_> {
         }
     }
 
-    /// Prints the message, location and help of a finding that stands for `more` others.
+    /// Prints the message, location and help of a finding that represents `more` others.
     fn brief(&mut self, similar: &SimilarFindings<'_>, more: usize) {
         self.mention(similar, more);
         if let Some(help) = &similar.first.first.finding.help {
