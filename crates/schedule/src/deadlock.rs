@@ -15,12 +15,17 @@ pub struct Deadlock {
 
 /// A subset of a graph's events, with the needs that only those events can meet. Keys and
 /// reasons are the IDs in the original graph.
-type Subgraph = Graph<Event, NeedId>;
+pub(crate) type Subgraph = Graph<Event, NeedId>;
 
 impl<K, R> Graph<K, R> {
     /// Finds all deadlocks. Needs without a producer count as met, because a missing producer
     /// is a separate problem and the cycle exists regardless.
     pub fn deadlocks(&self) -> Vec<Deadlock> {
+        let firing =
+            self.fire_assuming(|id| self.get(id).is_some_and(|need| need.producers.is_empty()));
+        if firing.order().len() == self.len() {
+            return Vec::new();
+        }
         let all: Vec<Event> = self.events().collect();
         let mut work = vec![restrict(self, &all, |e| e, |id, _| id, |_| false)];
         let mut found = Vec::new();
@@ -58,7 +63,7 @@ impl<K, R> Graph<K, R> {
 
 /// Builds the subgraph of `members`. `name` and `origin` map events and needs to their original
 /// IDs. Needs selected by `assumed` are omitted.
-fn restrict<K, R>(
+pub(crate) fn restrict<K, R>(
     graph: &Graph<K, R>,
     members: &[Event],
     name: impl Fn(Event) -> Event,

@@ -1,7 +1,8 @@
 //! The event graph.
 
-use std::collections::HashMap;
 use std::hash::Hash;
+
+use rustc_hash::FxHashMap;
 
 use crate::Delay;
 
@@ -66,7 +67,7 @@ pub struct Link {
 #[derive(Clone, Debug)]
 pub struct Graph<K, R> {
     keys: Vec<K>,
-    index: HashMap<K, Event>,
+    index: FxHashMap<K, Event>,
     needs: Vec<Need<R>>,
     /// Needs of each event.
     needs_by_event: Vec<Vec<NeedId>>,
@@ -78,7 +79,7 @@ impl<K, R> Default for Graph<K, R> {
     fn default() -> Self {
         Graph {
             keys: Vec::new(),
-            index: HashMap::new(),
+            index: FxHashMap::default(),
             needs: Vec::new(),
             needs_by_event: Vec::new(),
             outgoing: Vec::new(),
@@ -114,10 +115,13 @@ impl<K: Clone + Eq + Hash, R> Graph<K, R> {
     where
         R: Clone,
     {
-        let mut graph = Graph::new();
-        for key in &self.keys {
-            graph.event(key.clone());
-        }
+        let mut graph = Graph {
+            keys: self.keys.clone(),
+            index: self.index.clone(),
+            needs: Vec::with_capacity(self.needs.len()),
+            needs_by_event: vec![Vec::new(); self.len()],
+            outgoing: vec![Vec::new(); self.len()],
+        };
         for need in self.needs.iter().filter(|need| keep(need)) {
             let producers = need.producers.iter().map(|producer| Producer {
                 delay: delay(need, producer),
@@ -219,6 +223,20 @@ impl<K, R> Graph<K, R> {
         self.needs_by_event
             .get(event.index())
             .map_or(&[], Vec::as_slice)
+    }
+
+    /// Iterates over the needs of an event.
+    pub(crate) fn needs_at(&self, event: Event) -> impl Iterator<Item = &Need<R>> {
+        self.needs_of(event).iter().filter_map(|id| self.get(*id))
+    }
+
+    /// Changes the delay of every producer of a need.
+    pub fn map_delays(&mut self, need: NeedId, map: impl Fn(Delay) -> Delay) {
+        if let Some(need) = self.needs.get_mut(need.index()) {
+            for producer in &mut need.producers {
+                producer.delay = map(producer.delay);
+            }
+        }
     }
 
     /// Returns the links in which `event` is the producer.

@@ -9,12 +9,14 @@
 //! * best- and worst-case times, critical paths and slack ([`Graph::times`]),
 //! * the same with the times of some events fixed ([`Graph::times_given`]),
 //! * the queueing delay of limited worker pools ([`Graph::pools`]),
+//! * the order of two events and the time between them ([`Graph::precedence`], [`Graph::lags`]),
 //! * transitively implied edges ([`redundant`]).
 //!
 //! If every need has one producer, event times are longest paths: the solution of a linear
 //! system over (max, +). That solution exists exactly when the graph is acyclic, so one model
 //! covers both timing and deadlocks.
 
+mod closure;
 mod cycle;
 mod deadlock;
 mod delay;
@@ -22,16 +24,23 @@ mod firing;
 mod graph;
 mod matching;
 mod pools;
+mod precedence;
 mod reach;
 mod reduction;
+mod relative;
+mod release;
+mod savings;
 mod scc;
 mod timing;
 
+pub use closure::{Closure, Selection};
 pub use deadlock::Deadlock;
 pub use delay::Delay;
 pub use firing::Firing;
 pub use graph::{Event, Graph, Link, Need, NeedId, Producer};
 pub use pools::{Pool, Task};
+pub use precedence::Precedence;
 pub use reduction::redundant;
+pub use relative::RelativeTimes;
 pub use scc::components;
 pub use timing::{End, Step, Time, Times};

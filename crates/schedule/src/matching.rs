@@ -1,114 +1,141 @@
-//! The width of a partial order.
+//! Maximum matching between the nodes of a graph and those that they reach.
+//!
+//! By Dilworth's theorem, the width of a partial order is its size minus such a matching. It is
+//! computed as a flow along the edges, which avoids listing all pairs of the order.
 
-/// Returns the size of a maximum antichain. `before` lists all transitive predecessors of each
-/// node.
-///
-/// By Dilworth's theorem this equals the size of a minimum chain cover: the number of nodes
-/// minus the size of a maximum matching between nodes and predecessors.
-pub(crate) fn width(before: &[Vec<usize>]) -> usize {
-    let mut matching = Matching {
-        before,
-        next: vec![None; before.len()],
-        seen: vec![usize::MAX; before.len()],
-    };
-    let mut matched = 0;
-    for node in 0..before.len() {
-        if matching.extend(node) {
-            matched += 1;
+use std::collections::VecDeque;
+
+/// The capacity of an edge of the graph.
+const UNLIMITED: usize = usize::MAX / 2;
+/// The level of a node that no augmenting path of this phase can use.
+const UNREACHED: usize = usize::MAX;
+
+/// Returns the maximum number of pairs in which a source reaches a sink along `edges`. Each entry
+/// of `sources` and `sinks` is used at most once. All indices must be below `nodes`.
+pub(crate) fn maximum_matching(
+    nodes: usize,
+    edges: &[(usize, usize)],
+    sources: &[usize],
+    sinks: &[usize],
+) -> usize {
+    let mut network = Network::new(nodes, edges);
+    for sink in sinks {
+        network.demand[*sink] += 1;
+    }
+    let mut unmatched = sources.to_vec();
+    loop {
+        let before = unmatched.len();
+        network.start_phase(&unmatched);
+        unmatched.retain(|source| !network.augment(*source));
+        if unmatched.len() == before {
+            return sources.len() - before;
         }
     }
-    before.len() - matched
 }
 
-struct Matching<'a> {
-    before: &'a [Vec<usize>],
-    /// The successor matched to each node.
-    next: Vec<Option<usize>>,
-    /// The last search that visited each node.
-    seen: Vec<usize>,
+/// The residual network of Dinic's algorithm. A phase accepts sinks at any level.
+struct Network {
+    /// The arcs of node `n` are `arcs[offsets[n]..offsets[n + 1]]`.
+    offsets: Vec<usize>,
+    arcs: Vec<Arc>,
+    /// The number of unmatched sinks at each node.
+    demand: Vec<usize>,
+    levels: Vec<usize>,
+    /// The first arc of each node that may still lead to a sink in this phase.
+    current: Vec<usize>,
+    /// The arcs of the path under construction.
+    path: Vec<usize>,
 }
 
-impl Matching<'_> {
-    /// Finds and applies an augmenting path from `root`. Iterative, because a path can include
-    /// every node.
-    fn extend(&mut self, root: usize) -> bool {
-        // (node to match, next candidate, current candidate)
-        let mut stack: Vec<(usize, usize, usize)> = vec![(root, 0, 0)];
-        while let Some((node, candidate, _)) = stack.last().copied() {
-            let Some(before) = self
-                .before
-                .get(node)
-                .and_then(|b| b.get(candidate))
-                .copied()
-            else {
-                stack.pop();
+#[derive(Clone, Copy, Default)]
+struct Arc {
+    to: usize,
+    reverse: usize,
+    capacity: usize,
+}
+
+impl Network {
+    fn new(nodes: usize, edges: &[(usize, usize)]) -> Self {
+        let mut offsets = vec![0; nodes + 1];
+        for (from, to) in edges {
+            offsets[from + 1] += 1;
+            offsets[to + 1] += 1;
+        }
+        for node in 0..nodes {
+            offsets[node + 1] += offsets[node];
+        }
+        let mut free = offsets.clone();
+        let mut arcs = vec![Arc::default(); 2 * edges.len()];
+        for (from, to) in edges.iter().copied() {
+            let [forward, backward] = [from, to].map(|node| {
+                free[node] += 1;
+                free[node] - 1
+            });
+            arcs[forward] = Arc {
+                to,
+                reverse: backward,
+                capacity: UNLIMITED,
+            };
+            arcs[backward] = Arc {
+                to: from,
+                reverse: forward,
+                capacity: 0,
+            };
+        }
+        Network {
+            offsets,
+            arcs,
+            demand: vec![0; nodes],
+            levels: vec![UNREACHED; nodes],
+            current: free,
+            path: Vec::new(),
+        }
+    }
+
+    /// Computes the distance of each node from the unmatched sources.
+    fn start_phase(&mut self, sources: &[usize]) {
+        self.current.copy_from_slice(&self.offsets);
+        self.levels.fill(UNREACHED);
+        for source in sources {
+            self.levels[*source] = 0;
+        }
+        let mut queue: VecDeque<usize> = sources.iter().copied().collect();
+        while let Some(node) = queue.pop_front() {
+            for arc in &self.arcs[self.offsets[node]..self.offsets[node + 1]] {
+                if arc.capacity > 0 && self.levels[arc.to] == UNREACHED {
+                    self.levels[arc.to] = self.levels[node] + 1;
+                    queue.push_back(arc.to);
+                }
+            }
+        }
+    }
+
+    /// Sends one unit from a source to a sink along increasing levels, if possible.
+    fn augment(&mut self, source: usize) -> bool {
+        let mut node = source;
+        while self.demand[node] == 0 {
+            if self.current[node] == self.offsets[node + 1] {
+                let Some(last) = self.path.pop() else {
+                    return false;
+                };
+                node = self.arcs[self.arcs[last].reverse].to;
+                self.current[node] += 1;
                 continue;
-            };
-            if let Some(top) = stack.last_mut() {
-                *top = (node, candidate + 1, before);
             }
-            match self.seen.get_mut(before) {
-                Some(seen) if *seen != root && before != node => *seen = root,
-                _ => continue,
-            }
-            match self.next.get(before).copied().flatten() {
-                Some(other) => stack.push((other, 0, 0)),
-                None => {
-                    for (node, _, partner) in stack {
-                        if let Some(slot) = self.next.get_mut(partner) {
-                            *slot = Some(node);
-                        }
-                    }
-                    return true;
-                }
+            let arc = self.arcs[self.current[node]];
+            if arc.capacity > 0 && self.levels[arc.to] == self.levels[node] + 1 {
+                self.path.push(self.current[node]);
+                node = arc.to;
+            } else {
+                self.current[node] += 1;
             }
         }
-        false
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::width;
-
-    #[test]
-    fn width_of_chains_and_antichains() {
-        assert_eq!(width(&[]), 0);
-        assert_eq!(width(&[vec![], vec![0], vec![0, 1]]), 1);
-        assert_eq!(width(&[vec![], vec![], vec![]]), 3);
-        // Two before two.
-        assert_eq!(width(&[vec![], vec![], vec![0, 1], vec![0, 1]]), 2);
-    }
-
-    #[test]
-    fn width_matches_brute_force() {
-        for seed in 0_usize..400 {
-            let size = 1 + seed % 7;
-            let mut bits = seed.wrapping_mul(0x9e37_79b9) ^ 0x5bd1;
-            let mut less = vec![vec![false; size]; size];
-            for to in 0..size {
-                for from in 0..to {
-                    bits = bits.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(7);
-                    if (bits >> 33) % 3 == 0 {
-                        less[from][to] = true;
-                        for row in less.iter_mut().take(from) {
-                            row[to] |= row[from];
-                        }
-                    }
-                }
-            }
-            let before: Vec<Vec<usize>> = (0..size)
-                .map(|to| (0..size).filter(|from| less[*from][to]).collect())
-                .collect();
-            let apart = |set: usize| {
-                let has = |n: usize| set & (1 << n) != 0;
-                (0..size).all(|a| (0..size).all(|b| !(has(a) && has(b) && less[a][b])))
-            };
-            let largest = (0..1 << size)
-                .filter(|set| apart(*set))
-                .map(|set: usize| set.count_ones() as usize)
-                .max();
-            assert_eq!(Some(width(&before)), largest, "seed {seed}");
+        self.demand[node] -= 1;
+        for index in self.path.drain(..) {
+            self.arcs[index].capacity -= 1;
+            let reverse = self.arcs[index].reverse;
+            self.arcs[reverse].capacity += 1;
         }
+        true
     }
 }

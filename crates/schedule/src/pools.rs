@@ -1,7 +1,9 @@
 //! Bounds the queueing delay caused by limited worker pools.
 
-use crate::matching::width;
-use crate::{Event, Graph, Time};
+use std::collections::VecDeque;
+
+use crate::matching::maximum_matching;
+use crate::{Event, Graph, Precedence};
 
 /// A task that occupies one worker between two events.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -39,10 +41,17 @@ impl<K, R> Graph<K, R> {
     /// earlier pool is the saturated one). That lasts at most the total duration of their tasks
     /// divided by the number of those workers. No task queues behind the one that starts last.
     pub fn pools(&self, workers: &[usize], tasks: &[Task]) -> Vec<Pool> {
-        let spans: Vec<_> = tasks
-            .iter()
-            .map(|task| self.between(task.start, task.end))
-            .collect();
+        self.pools_with(&self.precedence(), workers, tasks)
+    }
+
+    /// Like [`Graph::pools`], with an existing index of this graph.
+    pub fn pools_with(
+        &self,
+        precedence: &Precedence,
+        workers: &[usize],
+        tasks: &[Task],
+    ) -> Vec<Pool> {
+        let mut lags = self.lags(precedence);
         let firing = self.fire();
         let starts = |at: &usize| tasks.get(*at).is_some_and(|task| firing.fired(task.start));
         let ends = |at: usize| tasks.get(at).is_some_and(|task| firing.fired(task.end));
@@ -52,15 +61,25 @@ impl<K, R> Graph<K, R> {
                 *slot = Some(at);
             }
         }
-        let waits_for_worker = |at: usize, pool: usize| {
-            let events = spans.get(at).map_or(&[][..], |span| &span.events);
-            events.iter().any(|event| {
-                let other = task_by_start.get(event.index()).copied().flatten();
-                let other = other.filter(|other| *other != at);
-                other
-                    .and_then(|other| tasks.get(other))
-                    .is_some_and(|other| other.pool >= pool)
-            })
+        let mut visitor = vec![usize::MAX; self.len()];
+        let mut waits_for_worker = |at: usize, pool: usize| {
+            // Search breadth first, because the start of another task is usually near.
+            let mut queue = VecDeque::from([tasks[at].end]);
+            while let Some(event) = queue.pop_front() {
+                if std::mem::replace(&mut visitor[event.index()], at) == at
+                    || precedence.must_precede(event, tasks[at].start)
+                {
+                    continue;
+                }
+                if task_by_start[event.index()]
+                    .is_some_and(|other| other != at && tasks[other].pool >= pool)
+                {
+                    return true;
+                }
+                let producers = self.needs_at(event).flat_map(|need| &need.producers);
+                queue.extend(producers.map(|producer| producer.event));
+            }
+            false
         };
         workers
             .iter()
@@ -75,10 +94,7 @@ impl<K, R> Graph<K, R> {
                     .partition(|at| !ends(**at) || waits_for_worker(**at, pool));
                 let enough = self.max_concurrency(tasks, &own);
                 let held = self.max_concurrency(tasks, &holders);
-                let duration = |at: &usize| match spans.get(*at).map(|span| span.lag) {
-                    Some(Time::At(time)) => Some(time),
-                    _ => None,
-                };
+                let duration = |at: &usize| lags.at(tasks[*at].start, tasks[*at].end).known();
                 let wait = match workers.checked_sub(held) {
                     _ if enough <= *workers => Some(0),
                     None | Some(0) => None,
@@ -107,24 +123,41 @@ impl<K, R> Graph<K, R> {
     /// Returns the maximum number of the selected tasks that can run concurrently, meaning that
     /// none must end before another starts.
     fn max_concurrency(&self, tasks: &[Task], selected: &[usize]) -> usize {
-        let chosen: Vec<&Task> = selected.iter().filter_map(|at| tasks.get(*at)).collect();
-        let mut tasks_by_end: Vec<Vec<usize>> = vec![Vec::new(); self.len()];
-        for (at, task) in chosen.iter().enumerate() {
-            if let Some(slot) = tasks_by_end.get_mut(task.end.index()) {
-                slot.push(at);
-            }
+        if selected.len() < 2 {
+            return selected.len();
         }
-        let before: Vec<Vec<usize>> = chosen
-            .iter()
-            .map(|task| {
-                let necessary = self.necessary(task.start);
-                let happened = necessary.iter().enumerate().filter(|(_, is)| **is);
-                happened
-                    .flat_map(|(event, _)| tasks_by_end.get(event).into_iter().flatten())
-                    .copied()
-                    .collect()
+        // Edges lead back in time, from the start of a task to a node for each earlier task.
+        let task_node = |index: usize| self.len() + index;
+        let mut edges: Vec<(usize, usize)> = self
+            .needs()
+            .filter_map(|(_, need)| match need.producers.as_slice() {
+                [only] if need.event.index() < self.len() => {
+                    Some((need.event.index(), only.event.index()))
+                }
+                _ => None,
             })
             .collect();
-        width(&before)
+        let chosen = || selected.iter().map(|at| tasks[*at]).enumerate();
+        let ending = chosen().filter(|(_, task)| task.end.index() < self.len());
+        edges.extend(ending.map(|(index, task)| (task.end.index(), task_node(index))));
+        let mut nodes = task_node(selected.len());
+        let mut starts = Vec::with_capacity(selected.len());
+        for (index, task) in chosen() {
+            if task.start != task.end {
+                starts.push(task.start.index());
+                continue;
+            }
+            // A task that takes no time must not precede itself, so it starts at a copy of its event.
+            let copied: Vec<_> = edges
+                .iter()
+                .filter(|(from, to)| *from == task.start.index() && *to != task_node(index))
+                .map(|(_, to)| (nodes, *to))
+                .collect();
+            edges.extend(copied);
+            starts.push(nodes);
+            nodes += 1;
+        }
+        let ends: Vec<usize> = (0..selected.len()).map(task_node).collect();
+        selected.len() - maximum_matching(nodes, &edges, &starts, &ends)
     }
 }

@@ -2,16 +2,6 @@
 
 use crate::{End, Event, Graph, Producer, Time};
 
-/// The part of a graph between two events.
-#[derive(Clone, Debug)]
-pub(crate) struct Between {
-    /// The longest time from the first to the second.
-    pub lag: Time,
-    /// The events the second may wait for after the first has happened, itself
-    /// included.
-    pub events: Vec<Event>,
-}
-
 impl<K, R> Graph<K, R> {
     /// Marks, by event index, `event` and every event that may transitively wait for it.
     pub fn after(&self, event: Event) -> Vec<bool> {
@@ -49,51 +39,47 @@ impl<K, R> Graph<K, R> {
     }
 
     /// Returns the maximum time between `from` and `to` over all schedules: 0 if `to` always
-    /// fires first, and [`Time::Never`] if it never fires.
+    /// fires first, and [`Time::Never`] if it never fires. For many queries, use [`Graph::lags`].
+    ///
+    /// The result is an upper bound: an event without needs is counted from `from`, although it
+    /// may have fired much earlier.
     pub fn lag(&self, from: Event, to: Event) -> Time {
-        self.between(from, to).lag
+        let before = self.necessary(from);
+        self.time_from(to, End::Worst, |event| {
+            (before.get(event.index()) == Some(&true)).then_some(Time::At(0))
+        })
     }
 
-    /// Walks back from `to` to the events that precede `from`, and solves that subgraph with
-    /// those events at time 0. The result is an upper bound: an event without needs is counted
-    /// from `from`, although it may have fired much earlier.
-    pub(crate) fn between(&self, from: Event, to: Event) -> Between {
-        let before = self.necessary(from);
-        let has_fired = |event: Event| before.get(event.index()) == Some(&true);
-        let mut seen = vec![false; self.len()];
-        let mut events = Vec::new();
+    /// Walks back from `to` to the events with a `fixed` time, and solves that subgraph.
+    pub(crate) fn time_from(
+        &self,
+        to: Event,
+        end: End,
+        fixed: impl Fn(Event) -> Option<Time>,
+    ) -> Time {
+        if to.index() >= self.len() {
+            return Time::Never;
+        }
         let mut subgraph: Graph<Event, ()> = Graph::new();
-        let mut stack = vec![to];
-        while let Some(event) = stack.pop() {
-            match seen.get_mut(event.index()) {
-                Some(slot) if !*slot => *slot = true,
-                _ => continue,
-            }
-            let target = subgraph.event(event);
-            if has_fired(event) {
-                continue;
-            }
-            events.push(event);
-            for need in self.needs_of(event) {
-                let producers = self.get(*need).map_or(&[][..], |n| &n.producers);
-                let producers: Vec<Producer<()>> = producers
+        let last = subgraph.event(to);
+        let mut visited = 0;
+        while let Some(event) = subgraph.key(Event::new(visited)).copied() {
+            for need in self.needs_at(event).filter(|_| fixed(event).is_none()) {
+                let producers: Vec<Producer<()>> = need
+                    .producers
                     .iter()
-                    .map(|producer| {
-                        stack.push(producer.event);
-                        Producer {
-                            event: subgraph.event(producer.event),
-                            delay: producer.delay,
-                            reason: (),
-                        }
+                    .map(|producer| Producer {
+                        event: subgraph.event(producer.event),
+                        delay: producer.delay,
+                        reason: (),
                     })
                     .collect();
-                subgraph.need(target, (), producers);
+                subgraph.need(Event::new(visited), (), producers);
             }
+            visited += 1;
         }
-        let lag = match subgraph.find(&to) {
-            Some(event) => subgraph.times(End::Worst).at(event),
-            None => Time::Never,
-        };
-        Between { lag, events }
+        subgraph
+            .times_given(end, |event| fixed(*subgraph.key(event)?))
+            .at(last)
     }
 }

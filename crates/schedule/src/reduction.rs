@@ -1,6 +1,8 @@
 //! Transitive reduction.
 
-use crate::components;
+use rustc_hash::FxHashSet;
+
+use crate::{Closure, components};
 
 /// Returns the indices of the `(from, to)` edges that a longer path implies. Removing them
 /// preserves reachability. Edges inside a cycle are kept, as is the first of any duplicates.
@@ -17,81 +19,29 @@ pub fn redundant(nodes: usize, edges: &[(usize, usize)]) -> Vec<usize> {
     let mut group_of = vec![0; nodes];
     for (at, group) in groups.iter().enumerate() {
         for node in group {
-            if let Some(slot) = group_of.get_mut(*node) {
-                *slot = at;
-            }
+            group_of[*node] = at;
         }
     }
-    let of = |node: usize| group_of.get(node).copied();
-    let reach = reachable(&groups, &next, &group_of);
-    let mut kept: std::collections::HashSet<(usize, usize)> = std::collections::HashSet::new();
-    let mut found = Vec::new();
-    for (at, (from, to)) in edges.iter().enumerate() {
-        let (Some(source), Some(target)) = (of(*from), of(*to)) else {
-            continue;
-        };
-        if source == target {
-            continue;
-        }
-        // Look for a path through any other successor of the source's component.
-        let detour = groups.get(source).into_iter().flatten().any(|node| {
-            next.get(*node).into_iter().flatten().any(|via| {
-                of(*via).is_some_and(|via| {
-                    via != source && via != target && reach.get(via).is_some_and(|r| r.has(target))
-                })
+    let between_groups = |(from, to): &(usize, usize)| {
+        let (source, target) = (*group_of.get(*from)?, *group_of.get(*to)?);
+        (source != target).then_some((source, target))
+    };
+    // Two copies of each group reach the groups at a distance of at least one and two edges.
+    let one_step = |group| groups.len() + group;
+    let two_steps = |group| 2 * groups.len() + group;
+    let mut layered: Vec<Vec<usize>> = vec![Vec::new(); 3 * groups.len()];
+    for (source, target) in edges.iter().filter_map(between_groups) {
+        layered[source].push(target);
+        layered[one_step(source)].push(target);
+        layered[two_steps(source)].push(one_step(target));
+    }
+    let closure = Closure::new(&layered);
+    let mut kept = FxHashSet::default();
+    (0..edges.len())
+        .filter(|at| {
+            between_groups(&edges[*at]).is_some_and(|(source, target)| {
+                closure.reaches(two_steps(source), target) || !kept.insert(edges[*at])
             })
-        });
-        if detour || !kept.insert((*from, *to)) {
-            found.push(at);
-        }
-    }
-    found
-}
-
-/// Returns the components reachable from each component. They are in reverse topological order,
-/// so one pass is enough.
-fn reachable(groups: &[Vec<usize>], next: &[Vec<usize>], group_of: &[usize]) -> Vec<Bits> {
-    let mut reach: Vec<Bits> = Vec::with_capacity(groups.len());
-    for (at, group) in groups.iter().enumerate() {
-        let mut bits = Bits::new(groups.len());
-        bits.set(at);
-        for node in group {
-            for to in next.get(*node).into_iter().flatten() {
-                let Some(to) = group_of.get(*to) else {
-                    continue;
-                };
-                if let Some(other) = reach.get(*to) {
-                    bits.join(other);
-                }
-            }
-        }
-        reach.push(bits);
-    }
-    reach
-}
-
-struct Bits(Vec<u64>);
-
-impl Bits {
-    fn new(size: usize) -> Self {
-        Bits(vec![0; size.div_ceil(64)])
-    }
-
-    fn set(&mut self, at: usize) {
-        if let Some(word) = self.0.get_mut(at / 64) {
-            *word |= 1 << (at % 64);
-        }
-    }
-
-    fn has(&self, at: usize) -> bool {
-        self.0
-            .get(at / 64)
-            .is_some_and(|word| word & (1 << (at % 64)) != 0)
-    }
-
-    fn join(&mut self, other: &Bits) {
-        for (word, other) in self.0.iter_mut().zip(&other.0) {
-            *word |= other;
-        }
-    }
+        })
+        .collect()
 }

@@ -15,7 +15,7 @@ pub enum End {
 }
 
 impl End {
-    fn of(self, delay: Delay) -> Option<u64> {
+    pub(crate) fn of(self, delay: Delay) -> Option<u64> {
         match self {
             End::Best => Some(delay.best),
             End::Worst => delay.worst,
@@ -40,6 +40,15 @@ impl Time {
         match self {
             Time::At(time) => Some(time),
             Time::Unlimited | Time::Never => None,
+        }
+    }
+
+    /// Adds a delay, which is `None` if unbounded.
+    pub(crate) fn after(self, delay: Option<u64>) -> Time {
+        match (self, delay) {
+            (Time::At(time), Some(delay)) => Time::At(time.saturating_add(delay)),
+            (Time::Never, _) => Time::Never,
+            _ => Time::Unlimited,
         }
     }
 }
@@ -237,6 +246,18 @@ impl Times {
         &self.firing
     }
 
+    /// Returns the fired events, each after the producers that met its needs.
+    pub(crate) fn order(&self) -> &[Event] {
+        &self.order
+    }
+
+    /// Returns the producer that met a need and its delay, unless that is unbounded.
+    pub(crate) fn chosen<K, R>(&self, graph: &Graph<K, R>, need: NeedId) -> Option<(Event, u64)> {
+        let producer = self.chosen.get(need.index()).copied()??;
+        let (_, producer) = graph.link(Link { need, producer })?;
+        Some((producer.event, self.end.of(producer.delay)?))
+    }
+
     /// Returns the last event to fire, if any. Ties go to the event added first.
     pub fn last(&self) -> Option<Event> {
         self.last_of(self.firing.order().iter().copied())
@@ -293,19 +314,9 @@ impl Times {
                 continue;
             }
             for need in graph.needs_of(*event) {
-                let chosen = self.chosen.get(need.index()).copied().flatten();
-                let Some((_, producer)) = chosen.and_then(|producer| {
-                    graph.link(Link {
-                        need: *need,
-                        producer,
-                    })
-                }) else {
-                    continue;
-                };
-                let Some(delay) = self.end.of(producer.delay) else {
-                    continue;
-                };
-                if let Some(Some(slot)) = latest.get_mut(producer.event.index()) {
+                if let Some((producer, delay)) = self.chosen(graph, *need)
+                    && let Some(Some(slot)) = latest.get_mut(producer.index())
+                {
                     *slot = (*slot).min(limit.saturating_sub(delay));
                 }
             }

@@ -6,4 +6,5 @@ mod common;
 mod firing;
 mod pools;
 mod reduction;
+mod reference;
 mod timing;
