@@ -20,6 +20,9 @@ inputs:
   base:
     description: Branch or commit to compare with. Only new findings then fail, and the summary shows the diff. Needs the Git history.
     default: ""
+  shard:
+    description: The share of the entrypoints to check, as I/N, or as I+1/N if I counts from 0. See docs/fleets.md.
+    default: ""
   comment:
     description: Whether to maintain a comment on the pull request.
     default: "false"
@@ -72,10 +75,10 @@ runs:
         INPUT_BASELINE: ${{ inputs.baseline }}
         INPUT_BASE: ${{ inputs.base }}
         INPUT_COMMENT: ${{ inputs.comment }}
-        INPUT_COMMENT_ID: ${{ inputs.comment-id }}
+        INPUT_COMMENT_ID: ${{ inputs.comment-id }}${{ inputs.shard && format('-{0}', inputs.shard) }}
         FLUXLINT_TOKEN: ${{ inputs.token }}
-        INPUT_DIFF_ARGS: ${{ inputs.diff-args }}
-        INPUT_ARGS: ${{ inputs.args }}
+        INPUT_DIFF_ARGS: ${{ inputs.shard && format('--shard={0}', inputs.shard) }} ${{ inputs.diff-args }}
+        INPUT_ARGS: ${{ inputs.shard && format('--shard={0}', inputs.shard) }} ${{ inputs.args }}
         INPUT_SARIF: ${{ inputs.sarif }}
         INPUT_SUMMARY: ${{ inputs.summary }}
       run: '"$FLUXLINT_SOURCE/packaging/github/check.sh"'

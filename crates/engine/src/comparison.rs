@@ -36,6 +36,9 @@ impl Project {
         let mut options = options.clone();
         options.cache.get_or_insert_default();
         let head = self.render(&options)?;
+        if let Some(shard) = head.shard() {
+            options.head_entrypoints.clone_from(&shard.entrypoints);
+        }
         let base = base.as_base_of(self, &mut options.entrypoints);
         let base = base.render(&options)?;
         if let Some(cache) = options.cache {

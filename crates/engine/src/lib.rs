@@ -46,6 +46,7 @@ mod render;
 mod revision;
 mod schemas;
 mod settings;
+mod shard;
 mod snapshot;
 mod validation;
 
@@ -62,4 +63,5 @@ pub use packages::{Compilation, Packages};
 pub use pool::STACK_SIZE;
 pub use project::{ConfigSource, OpenOptions, Project};
 pub use render::{RenderObserver, RenderOptions};
+pub use shard::{Condition, Deferred, Shard, ShardInfo};
 pub use snapshot::Snapshot;

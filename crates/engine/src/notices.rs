@@ -25,8 +25,29 @@ pub(crate) fn collect(
     used: &[UsedSuppressions],
     today: Date,
 ) -> Vec<Notice> {
+    collect_with(snapshot, rules, used, today, !snapshot.is_partial())
+}
+
+/// Returns the notices that [`collect`] adds if no suppression is used.
+pub(crate) fn of_unused_suppressions(
+    snapshot: &Snapshot,
+    rules: &Selection,
+    today: Date,
+) -> Vec<Notice> {
+    let others = collect_with(snapshot, rules, &[], today, false);
+    let mut all = collect(snapshot, rules, &[], today);
+    all.retain(|notice| !others.contains(notice));
+    all
+}
+
+fn collect_with(
+    snapshot: &Snapshot,
+    rules: &Selection,
+    used: &[UsedSuppressions],
+    today: Date,
+    is_complete: bool,
+) -> Vec<Notice> {
     let config = snapshot.config();
-    let is_complete = !snapshot.is_partial();
     let ignores = config
         .ignore
         .iter()

@@ -127,6 +127,14 @@ impl Project {
         }))
     }
 
+    /// Returns the same project with another view of its files, such as a [`vfs::Recorder`].
+    pub fn with_tree(&self, tree: Tree) -> Self {
+        Project {
+            tree,
+            ..self.clone()
+        }
+    }
+
     /// Opens the merge base of `reference` and this revision, or `HEAD` for a working tree.
     ///
     /// The base uses its own `.fluxlint.yaml` if it has a valid one and this project uses the

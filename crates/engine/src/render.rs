@@ -2,13 +2,15 @@
 
 use std::sync::Arc;
 
-use flux::{Mirror, Progress, Settings};
+use ecow::EcoString;
+use flux::{Mirror, Progress, Settings, Survey};
 use supply::{LookupLog, Network, Recording, Rewriting};
 use vfs::GitRepository;
 
+use crate::shard::Plan;
 use crate::{
-    Error, NetworkOptions, Packages, Project, RenderCache, Snapshot, network, packages, pool,
-    schemas, settings,
+    Error, NetworkOptions, Packages, Project, RenderCache, Shard, Snapshot, network, packages,
+    pool, revision, schemas, settings,
 };
 
 /// A callback for rendering progress. It is called from several threads.
@@ -36,6 +38,11 @@ pub struct RenderOptions<'a> {
     pub cache: Option<RenderCache>,
     /// Receives rendering progress.
     pub progress: Option<RenderObserver<'a>>,
+    /// Renders only this share of the entrypoints. Call [`crate::Analysis::defer`] before
+    /// reporting its analysis.
+    pub shard: Option<Shard>,
+    /// The entrypoints of all shards in the head, while the base of a comparison is rendered.
+    pub(crate) head_entrypoints: Vec<EcoString>,
 }
 
 impl Project {
@@ -59,11 +66,11 @@ impl Project {
                 .map(|url| url.as_str().into()),
         );
         let cluster_file = packages::requested(self, &options.entrypoints)?;
-        let selection = match cluster_file {
+        let mut selection = match cluster_file {
             Some(_) => settings::Selection::default(),
             None => settings::select(self, &options.entrypoints)?,
         };
-        let settings = Settings {
+        let mut settings = Settings {
             entrypoints: selection.entrypoints,
             partial: selection.is_partial || cluster_file.is_some(),
             overrides: settings::overrides(self)?,
@@ -72,6 +79,20 @@ impl Project {
             engine: options.hook.clone(),
             ..Settings::from_config(self.config())
         };
+        let plan = options.shard.map(|shard| {
+            let survey = || Survey::new(self.tree(), &settings, &selection.directories);
+            let survey = cluster_file.is_none().then(|| pool::install(survey));
+            Plan::new(shard, &options.head_entrypoints, survey)
+        });
+        let mut tree = self.tree().clone();
+        if let Some(own) = plan.as_ref().and_then(Plan::entrypoints) {
+            // An empty list would select all entrypoints.
+            if own.is_empty() {
+                tree = revision::empty_tree();
+            }
+            settings.entrypoints = own;
+            selection.directories.clear();
+        }
         let source_map = self.new_source_map()?;
         let progress = options.progress.unwrap_or(&|_| {});
         let args = self.config().controllers.effective_args();
@@ -83,7 +104,7 @@ impl Project {
             }
             None => pool::install(|| {
                 let repository = flux::render_cached(
-                    self.tree().clone(),
+                    tree,
                     source_map,
                     &settings,
                     args,
@@ -97,7 +118,13 @@ impl Project {
         };
         let validation_cache = cache.validation.clone();
         cache.drop_in_background();
-        if repository.worlds.is_empty() && !self.is_base {
+        let shard =
+            plan.map(|plan| pool::install(|| plan.finish(self.tree(), &settings, &mut repository)));
+        let is_empty = match &shard {
+            Some(shard) => shard.entrypoints.is_empty(),
+            None => repository.worlds.is_empty(),
+        };
+        if is_empty && !self.is_base {
             return Err(no_entrypoint(self));
         }
         let mut notices = schemas::load(self, fetcher.as_deref(), &mut repository.worlds)?;
@@ -115,7 +142,8 @@ impl Project {
             notices,
             validation_cache,
             packages,
-        ))
+        )
+        .with_shard(shard))
     }
 
     pub(crate) fn fetcher(&self, options: &RenderOptions<'_>) -> Option<Arc<source::Fetcher>> {

@@ -9,13 +9,13 @@ use source::Statistics;
 use validation::ValidationCache;
 use yaml::{SourceMap, Span};
 
-use crate::Packages;
+use crate::{Packages, ShardInfo};
 
 /// A rendered project with its configuration and source map. Immutable and cheap to clone.
 ///
 /// Each snapshot has its own source map, so a span is valid only in the snapshot it came from.
 #[derive(Clone)]
-pub struct Snapshot(Arc<Contents>);
+pub struct Snapshot(Arc<Contents>, Option<Arc<ShardInfo>>);
 
 struct Contents {
     repository: Repository,
@@ -39,7 +39,7 @@ impl Snapshot {
         packages: Packages,
     ) -> Self {
         let redactor = Arc::new(crate::pool::install(|| Redactor::new(&repository, &config)));
-        Snapshot(Arc::new(Contents {
+        let contents = Contents {
             repository,
             config,
             is_partial,
@@ -48,7 +48,17 @@ impl Snapshot {
             redactor,
             validation_cache,
             packages,
-        }))
+        };
+        Snapshot(Arc::new(contents), None)
+    }
+
+    pub(crate) fn with_shard(self, shard: Option<ShardInfo>) -> Self {
+        Snapshot(self.0, shard.map(Arc::new))
+    }
+
+    /// Returns the snapshot's place among the shards, if one was requested.
+    pub fn shard(&self) -> Option<&ShardInfo> {
+        self.1.as_deref()
     }
 
     /// Returns the redactor that everything printed or stored about this snapshot must pass.
@@ -61,7 +71,7 @@ impl Snapshot {
         &self.0.repository
     }
 
-    /// Returns the rendered entrypoints. Only the base of a comparison can have none.
+    /// Returns the rendered entrypoints. Only a shard or the base of a comparison can have none.
     pub fn entrypoints(&self) -> &[RenderedEntrypoint] {
         &self.0.repository.worlds
     }

@@ -51,6 +51,7 @@ pub use cache::BuildCache;
 pub use compat::{Absence, Asked, Grounds, HeldSecret, Introduction, Name, Provided};
 pub use content::source_address;
 pub use engine::{ChartRender, ComposedRelease, Engine, KustomizeBuild};
+pub use entrypoint::survey::{FileCoverage, Survey};
 pub use mirror::auth::{SecretData, SourceAuth};
 pub use mirror::url::storable_url;
 pub use mirror::{

@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 
 use clap::{Args, Parser, Subcommand, ValueEnum};
+use engine::Shard;
 use lint::Severity;
 
 mod build;
@@ -15,6 +16,7 @@ mod deploy;
 mod diff;
 mod file;
 mod graph;
+mod merge;
 mod netpol;
 mod network;
 #[cfg(feature = "cluster")]
@@ -32,6 +34,7 @@ pub use contract::{ContractArgs, ContractCommand};
 pub use deploy::{DeployArgs, DeployFormat};
 pub use diff::{DiffArgs, DiffFormat};
 pub use graph::{GraphArgs, GraphFormat};
+pub use merge::MergeArgs;
 pub use netpol::{NetpolArgs, NetpolFormat};
 pub use network::{CacheArgs, CacheCommand, NetworkArgs, VendorArgs};
 #[cfg(feature = "cluster")]
@@ -64,6 +67,8 @@ pub struct Cli {
 pub enum Command {
     /// Check whether a repository converges.
     Check(CheckArgs),
+    /// Merge the JSON reports of `check --shard` into one.
+    Merge(MergeArgs),
     /// Show how a change affects the rendered objects and the running cluster.
     Diff(DiffArgs),
     /// Report what the API server would reject in plain manifests.
@@ -160,6 +165,15 @@ pub struct CheckArgs {
     /// never improve a verdict. Default: `gate` in the configuration.
     #[arg(long, value_enum, conflicts_with = "write_baseline")]
     pub gate: Option<Gate>,
+
+    /// Check only the I-th of N equal shares of the entrypoints; I counts from 1. Write `I+1/N` for
+    /// an index that counts from 0. `fluxlint merge` combines the JSON reports.
+    #[arg(long, value_name = "I/N", conflicts_with = "cluster_state")]
+    pub shard: Option<Shard>,
+
+    /// Check again whenever a file changes, and rebuild only what changed. Stop with Ctrl-C.
+    #[arg(long, conflicts_with_all = ["rev", "write_baseline", "update_baseline"])]
+    pub watch: bool,
 
     /// Report assumed resources as missing. Only Git and `externals` then provide resources.
     #[arg(long)]

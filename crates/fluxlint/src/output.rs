@@ -3,6 +3,7 @@
 use std::borrow::Cow;
 use std::io::{ErrorKind, Write};
 use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, PoisonError, RwLock};
 
 use engine::{Error, Snapshot};
@@ -10,6 +11,9 @@ use lint::Redactor;
 
 /// The redactors of the snapshots that this process has rendered.
 static REDACTORS: RwLock<Vec<Arc<Redactor>>> = RwLock::new(Vec::new());
+
+/// Whether a write has found that nothing reads standard output any more.
+static IS_STDOUT_CLOSED: AtomicBool = AtomicBool::new(false);
 
 /// Keeps the secrets of a snapshot out of all further output.
 pub fn protect(snapshot: &Snapshot) {
@@ -22,6 +26,17 @@ pub fn add_redactor(redactor: &Arc<Redactor>) {
     if !redactors.iter().any(|known| Arc::ptr_eq(known, redactor)) {
         redactors.push(redactor.clone());
     }
+}
+
+/// Drops all redactors. Nothing about earlier snapshots may be printed afterwards.
+pub fn forget_redactors() {
+    let mut redactors = REDACTORS.write().unwrap_or_else(PoisonError::into_inner);
+    redactors.clear();
+}
+
+/// Whether nothing reads standard output any more.
+pub fn is_stdout_closed() -> bool {
+    IS_STDOUT_CLOSED.load(Ordering::Relaxed)
 }
 
 fn redact(text: &str, method: for<'a> fn(&Redactor, &'a str) -> Cow<'a, str>) -> String {
@@ -91,7 +106,7 @@ fn replace(path: &Path, content: &[u8]) -> std::io::Result<()> {
 }
 
 /// Returns a temporary path in the same directory.
-fn temporary_path(path: &Path) -> PathBuf {
+pub fn temporary_path(path: &Path) -> PathBuf {
     let mut name = std::ffi::OsString::from(".");
     name.push(path.file_name().unwrap_or_default());
     name.push(format!(".{}.tmp", std::process::id()));
@@ -115,7 +130,11 @@ fn check(result: std::io::Result<()>) -> Result<(), Error> {
         Err(error) if error.kind() != ErrorKind::BrokenPipe => {
             Err(Error::new("cannot write to standard output").because(error))
         }
-        _ => Ok(()),
+        Err(_) => {
+            IS_STDOUT_CLOSED.store(true, Ordering::Relaxed);
+            Ok(())
+        }
+        Ok(()) => Ok(()),
     }
 }
 

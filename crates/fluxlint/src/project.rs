@@ -15,6 +15,11 @@ use crate::progress::Progress;
 
 /// Opens the repository and reads its configuration.
 pub fn open(args: &RepoArgs) -> Result<Project, Error> {
+    Project::open(&open_options(args))
+}
+
+/// Converts the flags that select the repository to options.
+pub fn open_options(args: &RepoArgs) -> OpenOptions {
     let mut options = OpenOptions::default();
     options.root = args.repo.clone();
     options.revision = args.rev.clone();
@@ -23,7 +28,7 @@ pub fn open(args: &RepoArgs) -> Result<Project, Error> {
         .clone()
         .map(ConfigSource::File)
         .unwrap_or_default();
-    Project::open(&options)
+    options
 }
 
 /// Opens and renders the repository with the native renderers.
@@ -120,8 +125,17 @@ pub fn compare(
     options: RenderOptions<'_>,
     quiet: bool,
 ) -> Result<Comparison, Error> {
-    let base = project.base(reference)?;
-    let comparison = with_progress(options, quiet, |options| project.compare(&base, options))?;
+    compare_with(project, &project.base(reference)?, options, quiet)
+}
+
+/// Like [`compare`], with a base that is already open.
+pub fn compare_with(
+    project: &Project,
+    base: &Project,
+    options: RenderOptions<'_>,
+    quiet: bool,
+) -> Result<Comparison, Error> {
+    let comparison = with_progress(options, quiet, |options| project.compare(base, options))?;
     for snapshot in [comparison.head(), comparison.base()] {
         output::protect(snapshot);
         if let (Some(statistics), false) = (snapshot.fetch_statistics(), quiet) {

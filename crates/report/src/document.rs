@@ -28,7 +28,18 @@ pub fn json_with_impact(
     assumptions: &[&[link::Assumption]],
     impacts: &[impact::Impact],
 ) -> String {
+    json_with_shard(run, assumptions, impacts, None)
+}
+
+/// Like [`json_with_impact`], with the section that identifies a shard.
+pub fn json_with_shard(
+    run: &Run<'_>,
+    assumptions: &[&[link::Assumption]],
+    impacts: &[impact::Impact],
+    shard: Option<crate::ShardResult>,
+) -> String {
     let mut document = Document::of(run);
+    document.shard = shard;
     for (entrypoint, impact) in document.entrypoints.iter_mut().zip(impacts) {
         entrypoint.impact = Some(impact.clone());
     }
@@ -73,6 +84,7 @@ impl Document {
             notices: (run.notices.iter())
                 .map(|notice| notice_at(&notice.message, notice.span, source_map))
                 .collect(),
+            shard: None,
         }
     }
 }
@@ -116,7 +128,11 @@ pub(crate) fn directory(path: &str) -> String {
     if path.is_empty() { "." } else { path }.into()
 }
 
-fn notice_at(message: &str, span: Option<yaml::Span>, source_map: &SourceMap) -> NoticeResult {
+pub(crate) fn notice_at(
+    message: &str,
+    span: Option<yaml::Span>,
+    source_map: &SourceMap,
+) -> NoticeResult {
     let location = span.and_then(|span| source_map.location(span));
     NoticeResult {
         basis: None,
@@ -126,7 +142,7 @@ fn notice_at(message: &str, span: Option<yaml::Span>, source_map: &SourceMap) ->
     }
 }
 
-fn finding(located: &LocatedFinding<'_>, source_map: &SourceMap) -> FindingResult {
+pub(crate) fn finding(located: &LocatedFinding<'_>, source_map: &SourceMap) -> FindingResult {
     let Finding {
         rule,
         name,

@@ -21,6 +21,9 @@ pub struct Document {
     /// Messages about the run itself, such as settings that have no effect.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub notices: Vec<NoticeResult>,
+    /// Present with `--shard`: the report then covers only a part of the entrypoints.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub shard: Option<crate::ShardResult>,
 }
 
 /// The result for one entrypoint.

@@ -27,12 +27,14 @@ mod html;
 mod json;
 mod junit;
 mod markdown;
+mod merge;
 mod network;
 mod notes;
 mod order;
 mod run;
 mod sarif;
 mod section;
+mod shard;
 mod status;
 mod summary;
 mod text;
@@ -41,7 +43,7 @@ mod timing;
 #[allow(deprecated)]
 pub use compat::*;
 pub use diff::DiffReport;
-pub use document::{json, json_schema, json_with_assumptions, json_with_impact};
+pub use document::{json, json_schema, json_with_assumptions, json_with_impact, json_with_shard};
 pub use entry::MapPath;
 pub use format::{clean, duration};
 pub use gantt::timing_svg;
@@ -56,10 +58,12 @@ pub use json::{Document, SCHEMA_VERSION};
 pub use junit::junit;
 pub use lint::{EntrypointResult, Notice};
 pub use markdown::{markdown, markdown_with_impact};
+pub use merge::{MergeError, MergedReport, ShardReport, merge};
 pub use network::{
     NetworkReport, network_dot, network_json, network_mermaid, network_svg, network_yaml,
 };
 pub use run::Run;
 pub use sarif::{sarif, sarif_with_paths};
+pub use shard::{DeferredResult, ShardResult};
 pub use text::{TextOptions, text, text_with_assumptions, text_with_impact};
 pub use timing::{ScenarioTiming, timing_json, timing_text};

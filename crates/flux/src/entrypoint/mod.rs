@@ -12,6 +12,7 @@ mod provisioned;
 pub(crate) mod roots;
 pub(crate) mod scan;
 mod sibling_clusters;
+pub(crate) mod survey;
 
 use std::sync::Arc;
 

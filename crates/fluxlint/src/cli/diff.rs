@@ -18,6 +18,10 @@ pub struct DiffArgs {
     #[arg(long, value_name = "REF")]
     pub base: Option<String>,
 
+    /// Compare only the entrypoints that `check --shard I/N` checks.
+    #[arg(long, value_name = "I/N")]
+    pub shard: Option<engine::Shard>,
+
     /// The output format.
     #[arg(long, value_enum, default_value_t)]
     pub format: DiffFormat,

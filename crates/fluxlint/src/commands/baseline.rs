@@ -1,11 +1,12 @@
 //! The baseline file of `fluxlint check`.
 
+use std::fs::File;
 use std::io::ErrorKind;
 use std::path::Path;
 
 use baseline::{Baseline, Stale};
 use engine::{Analysis, Error};
-use lint::Notice;
+use lint::{Notice, Selection};
 
 use crate::cli::BaselineArgs;
 use crate::output::{self, count};
@@ -15,8 +16,9 @@ const MAX_LISTED: usize = 3;
 
 /// Records the findings, keeping the entries of entrypoints that were not analysed.
 pub fn write(path: &Path, analysis: &Analysis) -> Result<(), Error> {
+    let _lock = lock(path);
     let previous = path.exists().then(|| read(path)).transpose()?;
-    let baseline = analysis.record_baseline(previous.as_ref());
+    let baseline = analysis.record_shard_baseline(previous.as_ref());
     output::write_verbatim(&baseline.text(), Some(path))?;
     let findings = count(baseline.len(), "finding", "findings");
     output::write(
@@ -27,16 +29,32 @@ pub fn write(path: &Path, analysis: &Analysis) -> Result<(), Error> {
 
 /// Suppresses the recorded findings. Stale entries are removed from the file with
 /// `--update-baseline`, and are otherwise returned as a notice.
-pub fn apply(args: &BaselineArgs, analysis: &mut Analysis) -> Result<Option<Notice>, Error> {
+pub fn apply(
+    args: &BaselineArgs,
+    analysis: &mut Analysis,
+    rules: &Selection,
+) -> Result<Option<Notice>, Error> {
     let Some(path) = &args.baseline else {
         return Ok(None);
     };
-    let stale = analysis.apply_baseline(&read(path)?);
+    let _lock = args.update_baseline.then(|| lock(path));
+    let stale = analysis.apply_shard_baseline(&read(path)?, rules);
     match (stale.gone, args.update_baseline) {
         (0, _) => Ok(None),
         (_, true) => output::write_verbatim(&stale.rest.text(), Some(path)).map(|()| None),
         (_, false) => Ok(Some(stale_notice(path, &stale))),
     }
+}
+
+/// Keeps concurrent shards from overwriting each other's entries, where the file system has
+/// locks. The file itself is replaced, so the lock is on its directory.
+fn lock(path: &Path) -> Option<File> {
+    let path = path
+        .canonicalize()
+        .or_else(|_| std::path::absolute(path))
+        .ok()?;
+    let directory = File::open(path.parent()?).ok()?;
+    directory.lock().ok().map(|()| directory)
 }
 
 fn stale_notice(path: &Path, stale: &Stale) -> Notice {

@@ -3,139 +3,225 @@
 use std::sync::Arc;
 use std::time::Instant;
 
-use engine::{Analysis, AnalysisOptions, Error};
-use lint::{Finding, Notice, Selection};
-use report::{MapPath, Run, TextOptions};
+use engine::{Analysis, AnalysisOptions, Comparison, Error, Project, RenderOptions};
+use lint::{Finding, Notice, Selection, Severity};
+use report::{MapPath, Run, ShardResult, TextOptions};
 use upstream::{Engine, Role};
 
 use crate::cli::{CheckArgs, EngineChoice, ReportArgs, ReportFormat};
 use crate::commands::verdict::gate::Gates;
-use crate::commands::{baseline, rules, verify};
+use crate::commands::{baseline, rules, shard, verify, watch};
 use crate::{Outcome, observations, output, project};
 
 /// Checks a repository and writes the reports.
 pub fn run(args: &CheckArgs, quiet: bool) -> Result<Outcome, Error> {
     let started = Instant::now();
-    let selection =
-        Selection::from_names(&args.report.only).map_err(|rule| rules::unknown(&rule))?;
-    let mut project = project::open(&args.repo)?;
-    selection.enable(project.config_mut());
-    project.config_mut().strict = args.strict;
-    let mut render_options = project::render_options(&args.repo.network, &args.entrypoints);
-    if let EngineChoice::Upstream = args.engine {
-        render_options.hook = Some(Arc::new(Engine::new(verify::programs()?, Role::Replace)));
+    let check = Check::new(args, quiet)?;
+    if args.watch {
+        return watch::run(check);
     }
-    let (snapshot, comparison) = match &args.base {
-        Some(base) => {
-            let comparison = project::compare(&project, base, render_options, quiet)?;
-            // Like the analysis, the base is not freed before the process exits.
-            (
-                comparison.head().clone(),
-                Some(std::mem::ManuallyDrop::new(comparison)),
-            )
-        }
-        None => (project::render(&project, render_options, quiet)?, None),
-    };
-
-    let mut options = AnalysisOptions::default();
-    options.rules = selection;
-    options.observations =
-        observations::read(&snapshot, &args.observed, args.cluster_state.as_deref())?;
-    let mut analysis = match comparison {
-        Some(comparison) => comparison.analyse(&options),
-        None => snapshot.analyse(&options),
-    };
-    if let (true, Some(path)) = (args.baseline.write_baseline, &args.baseline.baseline) {
-        return baseline::write(path, &analysis).map(|()| Outcome::Clean);
-    }
-    let gates = Gates::new(args, &analysis);
-    let stale = baseline::apply(&args.baseline, &mut analysis)?;
-    let paths = project::git_paths(&project);
-    let threshold = args.report.fail_on.severity();
-    let gated = gates.map(|gates| (gates.outcome(&analysis, threshold), gates));
-    let ungated = write_reports(
-        analysis,
-        stale,
-        &args.report,
-        &paths,
-        started,
-        args.verbose,
-        quiet,
-    )?;
-    match gated {
-        Some((outcome, gates)) => gates.print(&args.report).map(|()| outcome),
-        None => Ok(ungated),
-    }
-}
-
-/// Writes the reports of an analysis with additional notices, and decides the exit status.
-pub fn write_reports(
-    analysis: Analysis,
-    notices: impl IntoIterator<Item = Notice>,
-    args: &ReportArgs,
-    paths: MapPath<'_>,
-    started: Instant,
-    verbose: bool,
-    quiet: bool,
-) -> Result<Outcome, Error> {
-    output::protect(analysis.snapshot());
-    let repository = analysis.snapshot().redacted_repository();
-    let run = Run {
-        version: env!("CARGO_PKG_VERSION"),
-        elapsed: started.elapsed(),
-        repository: &repository,
-        notices: analysis.notices().iter().cloned().chain(notices).collect(),
-        judged: analysis.results().to_vec(),
-    };
-    let threshold = args.fail_on.severity();
-    let additional = args
-        .reports
-        .iter()
-        .map(|(format, file)| (*format, Some(file.as_path())));
-    for (format, file) in additional.chain([(args.format, args.output.as_deref())]) {
-        let text = render_report(&run, &analysis, format, paths, verbose, quiet, &|finding| {
-            analysis.is_failure(finding, threshold)
-        });
-        match format {
-            ReportFormat::Text => output::write_styled(&text, file)?,
-            _ => output::write(&text, file)?,
-        }
-    }
-    let outcome = match analysis.fails(threshold) {
-        true => Outcome::Findings,
-        false => Outcome::Clean,
-    };
+    let revisions = check.revisions(project::open(&args.repo)?)?;
+    let mut checked = check.analyse(&revisions)?;
+    let outcome = check.report(&revisions, &mut checked, started);
     // The process is about to exit. Freeing the objects one by one takes as long as linking them.
-    std::mem::forget(analysis);
-    Ok(outcome)
+    std::mem::forget(checked);
+    outcome
 }
 
-/// Renders the report in the given format.
-fn render_report(
-    run: &Run<'_>,
-    analysis: &Analysis,
-    format: ReportFormat,
-    paths: MapPath<'_>,
-    verbose: bool,
+/// The settings of a check, which `--watch` runs many times.
+pub struct Check<'a> {
+    pub args: &'a CheckArgs,
+    pub render_options: RenderOptions<'static>,
+    rules: Selection,
     quiet: bool,
-    fails: &dyn Fn(&Finding) -> bool,
-) -> String {
-    let (assumptions, impacts) = (&analysis.assumptions(), analysis.impacts());
-    match format {
-        ReportFormat::Text => {
-            let options = TextOptions {
-                verbose,
-                quiet,
-                ..TextOptions::default()
-            };
-            report::text_with_impact(run, assumptions, impacts, options)
+}
+
+/// The project to check, and its merge base with `--base`.
+pub struct Revisions {
+    pub head: Project,
+    pub base: Option<Project>,
+}
+
+/// The result of a check. Dropping it frees the rendered objects.
+pub struct Checked {
+    analysis: Analysis,
+    options: AnalysisOptions,
+    _comparison: Option<Comparison>,
+}
+
+impl<'a> Check<'a> {
+    fn new(args: &'a CheckArgs, quiet: bool) -> Result<Self, Error> {
+        let rules =
+            Selection::from_names(&args.report.only).map_err(|rule| rules::unknown(&rule))?;
+        let mut render_options = project::render_options(&args.repo.network, &args.entrypoints);
+        render_options.shard = args.shard;
+        if let EngineChoice::Upstream = args.engine {
+            render_options.hook = Some(Arc::new(Engine::new(verify::programs()?, Role::Replace)));
         }
-        ReportFormat::Json => report::json_with_impact(run, assumptions, impacts),
-        ReportFormat::Sarif => report::sarif_with_paths(run, paths),
-        ReportFormat::Gitlab => report::gitlab_with_paths(run, paths),
-        ReportFormat::Github => report::github_with_paths(run, verbose, paths),
-        ReportFormat::Junit => report::junit(run, fails),
-        ReportFormat::Markdown => report::markdown_with_impact(run, impacts, verbose),
-        ReportFormat::Html => report::html_with_impact(run, impacts),
+        Ok(Check {
+            args,
+            render_options,
+            rules,
+            quiet,
+        })
+    }
+
+    /// Applies the flags to the project's configuration, and opens its base.
+    pub fn revisions(&self, mut head: Project) -> Result<Revisions, Error> {
+        self.rules.enable(head.config_mut());
+        head.config_mut().strict = self.args.strict;
+        let base = self.args.base.as_ref().map(|base| head.base(base));
+        Ok(Revisions {
+            base: base.transpose()?,
+            head,
+        })
+    }
+
+    /// Renders the revisions and runs the rules.
+    pub fn analyse(&self, Revisions { head, base }: &Revisions) -> Result<Checked, Error> {
+        let (args, render_options) = (self.args, self.render_options.clone());
+        let (snapshot, comparison) = match base {
+            Some(base) => {
+                let comparison = project::compare_with(head, base, render_options, self.quiet)?;
+                (comparison.head().clone(), Some(comparison))
+            }
+            None => (project::render(head, render_options, self.quiet)?, None),
+        };
+        let mut options = AnalysisOptions::default();
+        options.rules = self.rules.clone();
+        options.observations =
+            observations::read(&snapshot, &args.observed, args.cluster_state.as_deref())?;
+        let analysis = match &comparison {
+            Some(comparison) => comparison.analyse(&options),
+            None => snapshot.analyse(&options),
+        };
+        Ok(Checked {
+            analysis,
+            options,
+            _comparison: comparison,
+        })
+    }
+
+    /// Applies the baseline, writes the reports and decides the exit status.
+    pub fn report(
+        &self,
+        revisions: &Revisions,
+        checked: &mut Checked,
+        started: Instant,
+    ) -> Result<Outcome, Error> {
+        let (args, analysis) = (self.args, &mut checked.analysis);
+        if let (true, Some(path)) = (args.baseline.write_baseline, &args.baseline.baseline) {
+            return baseline::write(path, analysis).map(|()| Outcome::Clean);
+        }
+        // The baseline applies to deferred findings, and verdicts depend on neither.
+        let gates = match args.shard {
+            None => Gates::new(args, analysis),
+            Some(_) => {
+                let mut decided = analysis.clone();
+                decided.defer(&checked.options);
+                Gates::new(args, &decided)
+            }
+        };
+        let stale = baseline::apply(&args.baseline, analysis, &self.rules)?;
+        let deferred = analysis.defer(&checked.options);
+        let info = analysis.snapshot().shard();
+        let reports = Reports {
+            args: &args.report,
+            paths: &project::git_paths(&revisions.head),
+            shard: info.map(|info| {
+                shard::section(info, args, revisions, analysis, gates.as_ref(), deferred)
+            }),
+            started,
+            verbose: args.verbose,
+            quiet: self.quiet,
+        };
+        reports.write(analysis, stale)?;
+        if let Some(gates) = &gates {
+            gates.print(&args.report)?;
+        }
+        if let (Some(info), false) = (info, self.quiet) {
+            shard::print_share(info, analysis);
+        }
+        Ok(
+            match fails(analysis, gates.as_ref(), args.report.fail_on.severity()) {
+                true => Outcome::Findings,
+                false => Outcome::Clean,
+            },
+        )
+    }
+}
+
+/// Whether the run fails with the given threshold.
+pub fn fails(analysis: &Analysis, gates: Option<&Gates>, threshold: Severity) -> bool {
+    match gates {
+        Some(gates) => gates.fails(analysis, threshold),
+        None => analysis.fails(threshold),
+    }
+}
+
+/// The settings of the reports of one analysis.
+pub struct Reports<'a> {
+    pub args: &'a ReportArgs,
+    pub paths: MapPath<'a>,
+    pub shard: Option<ShardResult>,
+    pub started: Instant,
+    pub verbose: bool,
+    pub quiet: bool,
+}
+
+impl Reports<'_> {
+    /// Writes all requested reports, with an additional notice.
+    pub fn write(&self, analysis: &Analysis, notice: Option<Notice>) -> Result<(), Error> {
+        output::protect(analysis.snapshot());
+        let repository = analysis.snapshot().redacted_repository();
+        let run = Run {
+            version: env!("CARGO_PKG_VERSION"),
+            elapsed: self.started.elapsed(),
+            repository: &repository,
+            notices: analysis.notices().iter().cloned().chain(notice).collect(),
+            judged: analysis.results().to_vec(),
+        };
+        let args = self.args;
+        let additional =
+            (args.reports.iter()).map(|(format, file)| (*format, Some(file.as_path())));
+        for (format, file) in additional.chain([(args.format, args.output.as_deref())]) {
+            let text = self.render(&run, analysis, format);
+            match format {
+                ReportFormat::Text => output::write_styled(&text, file)?,
+                _ => output::write(&text, file)?,
+            }
+        }
+        Ok(())
+    }
+
+    /// Renders the report in the given format.
+    fn render(&self, run: &Run<'_>, analysis: &Analysis, format: ReportFormat) -> String {
+        let Reports {
+            paths,
+            verbose,
+            quiet,
+            ..
+        } = *self;
+        let (assumptions, impacts) = (&analysis.assumptions(), analysis.impacts());
+        let fails = |finding: &Finding| analysis.is_failure(finding, self.args.fail_on.severity());
+        match format {
+            ReportFormat::Text => {
+                let options = TextOptions {
+                    verbose,
+                    quiet,
+                    ..TextOptions::default()
+                };
+                report::text_with_impact(run, assumptions, impacts, options)
+            }
+            ReportFormat::Json => {
+                report::json_with_shard(run, assumptions, impacts, self.shard.clone())
+            }
+            ReportFormat::Sarif => report::sarif_with_paths(run, paths),
+            ReportFormat::Gitlab => report::gitlab_with_paths(run, paths),
+            ReportFormat::Github => report::github_with_paths(run, verbose, paths),
+            ReportFormat::Junit => report::junit(run, &fails),
+            ReportFormat::Markdown => report::markdown_with_impact(run, impacts, verbose),
+            ReportFormat::Html => report::html_with_impact(run, impacts),
+        }
     }
 }

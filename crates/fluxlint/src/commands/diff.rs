@@ -13,7 +13,8 @@ pub fn run(args: &DiffArgs, quiet: bool) -> Result<Outcome, Error> {
         (None, Some(revision)) => format!("{revision}~1"),
         (None, None) => "HEAD".into(),
     };
-    let options = project::render_options(&args.repo.network, &args.entrypoints);
+    let mut options = project::render_options(&args.repo.network, &args.entrypoints);
+    options.shard = args.shard;
     let comparison = project::compare(&project::open(&args.repo)?, &base, options, quiet)?;
     project::require_compiled(comparison.head())?;
     let report = DiffReport::new(

@@ -35,15 +35,22 @@ pub fn run(args: &ValidateArgs, quiet: bool) -> Result<Outcome, Error> {
     let analysis = project
         .read_manifests(&manifests, network.as_ref())?
         .analyse(&options);
-    check::write_reports(
-        analysis,
-        Vec::new(),
-        &args.report,
-        &str::to_owned,
+    let reports = check::Reports {
+        args: &args.report,
+        paths: &str::to_owned,
+        shard: None,
         started,
-        args.verbose,
+        verbose: args.verbose,
         quiet,
-    )
+    };
+    reports.write(&analysis, None)?;
+    let outcome = match analysis.fails(args.report.fail_on.severity()) {
+        true => Outcome::Findings,
+        false => Outcome::Clean,
+    };
+    // The process is about to exit, and freeing the objects is slow.
+    std::mem::forget(analysis);
+    Ok(outcome)
 }
 
 /// Reads the configuration and overrides it with the flags.

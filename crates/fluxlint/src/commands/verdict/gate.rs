@@ -7,7 +7,7 @@ use lint::Severity;
 
 use super::table;
 use crate::cli::{CheckArgs, ReportArgs, ReportFormat};
-use crate::{Outcome, output};
+use crate::output;
 
 /// The gate and the verdicts of each entrypoint, in the order of [`Analysis::results`].
 pub struct Gates(Vec<(Option<Gate>, Entrypoint)>);
@@ -33,10 +33,14 @@ impl Gates {
         ))
     }
 
-    /// Decides the exit status. The findings decide for an entrypoint without a gate.
-    pub fn outcome(&self, analysis: &Analysis, threshold: Severity) -> Outcome {
-        let fails = self
-            .0
+    /// Whether the entrypoint with this index never fails the run.
+    pub fn is_advisory(&self, index: usize) -> bool {
+        matches!(self.0.get(index), Some((Some(Gate::Advisory), _)))
+    }
+
+    /// Whether the run fails. The findings decide for an entrypoint without a gate.
+    pub fn fails(&self, analysis: &Analysis, threshold: Severity) -> bool {
+        self.0
             .iter()
             .zip(analysis.results())
             .any(|((gate, entrypoint), result)| {
@@ -55,12 +59,7 @@ impl Gates {
                             || has_findings && threshold < Severity::Error
                     }
                 }
-            });
-        if fails {
-            Outcome::Findings
-        } else {
-            Outcome::Clean
-        }
+            })
     }
 
     /// Lists the Fail and NotProven verdicts after a text report, or else on standard error.

@@ -1,0 +1,180 @@
+//! Findings and notices that one shard cannot decide, because they claim that no entrypoint uses
+//! something.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use flux::FileCoverage;
+use lint::{Finding, Notice};
+use model::{IgnoredInput, IgnoredReason, RenderedEntrypoint, Unreached};
+use yaml::{SourceMap, Span};
+
+use crate::{Analysis, AnalysisOptions, Snapshot, analysis, notices};
+
+/// The ID and name of the rule for unreached manifests.
+pub(super) const UNREACHED_MANIFEST: [&str; 2] = ["FL-G009", "unreached-manifest"];
+/// The rule that reports unmatched patches and image entries.
+const NO_EFFECT: &str = "FL-V013";
+/// The start of a suppression comment.
+const COMMENT: &str = "fluxlint: ignore";
+
+/// The subject that every shard with entrypoints has.
+const ANY: &str = "entrypoints";
+/// The subject of a shard with an unrendered Kustomization, which may include any Component.
+const UNRENDERED: &str = "unrendered";
+
+/// A claim, which holds if every shard that has one of its subjects makes it too.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Condition {
+    /// The identity of the claim, which is equal in all shards.
+    pub claim: String,
+    /// The things that a shard must have seen to contradict the claim.
+    pub subjects: Vec<String>,
+}
+
+/// The undecided results of a shard, and its evidence about those of the others.
+#[derive(Default)]
+#[non_exhaustive]
+pub struct Deferred {
+    /// The findings, each with the index of its entrypoint in the snapshot.
+    pub findings: Vec<(usize, Finding, Condition)>,
+    /// The notices.
+    pub notices: Vec<(Notice, Condition)>,
+    /// The subjects that this shard has seen.
+    pub subjects: BTreeSet<String>,
+    /// All claims of this shard, including those whose findings are suppressed.
+    pub claims: BTreeSet<String>,
+}
+
+impl Analysis {
+    /// Removes and returns the findings and notices that another shard may contradict. `options`
+    /// are those of the analysis. Does nothing unless the snapshot is a shard.
+    pub fn defer(&mut self, options: &AnalysisOptions) -> Deferred {
+        let snapshot = self.snapshot().clone();
+        let mut deferred = Deferred::default();
+        let Some(info) = snapshot.shard().filter(|info| info.shard.count > 1) else {
+            return deferred;
+        };
+        if !snapshot.entrypoints().is_empty() {
+            deferred.subjects.insert(ANY.into());
+        }
+        self.defer_notices(&snapshot, options, &mut deferred);
+        if let (Some(coverage), false) = (&info.coverage, snapshot.is_partial()) {
+            self.defer_findings(&snapshot, coverage, &mut deferred);
+        }
+        deferred
+    }
+
+    fn defer_notices(
+        &mut self,
+        snapshot: &Snapshot,
+        options: &AnalysisOptions,
+        deferred: &mut Deferred,
+    ) {
+        let source_map = snapshot.source_map();
+        let today = options.today.unwrap_or_else(analysis::today);
+        let mut undecided = notices::of_unused_suppressions(snapshot, &options.rules, today);
+        // Observations have a location only in the notices about unknown components.
+        let observed = options.observations.notices().iter();
+        undecided.extend(observed.filter(|notice| notice.span.is_some()).cloned());
+        for notice in &mut undecided {
+            notice.message = snapshot.redactor().message(&notice.message).as_ref().into();
+        }
+        for notice in self.notices.extract_if(.., |one| undecided.contains(one)) {
+            // Shards can miss unreached manifests, so these suppressions may still be needed.
+            if snapshot.entrypoints().is_empty()
+                || UNREACHED_MANIFEST
+                    .iter()
+                    .any(|rule| notice.message.contains(rule))
+            {
+                continue;
+            }
+            let span = notice.span.unwrap_or(Span::NONE);
+            let subject = source_map
+                .get(span.file)
+                .filter(|file| {
+                    file.text.get(span.start as usize..span.end as usize) == Some(COMMENT)
+                })
+                .map_or_else(|| ANY.into(), |file| format!("comments:{}", file.name));
+            let condition = Condition {
+                claim: format!("unused:{}", snapshot.location(span).unwrap_or_default()),
+                subjects: vec![subject],
+            };
+            deferred.claims.insert(condition.claim.clone());
+            deferred.notices.push((notice, condition));
+        }
+        if !snapshot.entrypoints().is_empty() {
+            let files = source_map.files().into_iter();
+            let commented =
+                files.filter(|file| file.origin.is_none() && file.text.contains(COMMENT));
+            (deferred.subjects).extend(commented.map(|file| format!("comments:{}", file.name)));
+        }
+    }
+
+    fn defer_findings(
+        &mut self,
+        snapshot: &Snapshot,
+        coverage: &FileCoverage,
+        deferred: &mut Deferred,
+    ) {
+        let source_map = snapshot.source_map();
+        (deferred.subjects).extend(coverage.built.iter().map(|file| format!("built:{file}")));
+        (deferred.claims).extend(coverage.unreached.iter().map(unreached_claim));
+        for (index, rendered) in snapshot.entrypoints().iter().enumerate() {
+            let mut components = rendered.components.iter();
+            if components.any(|one| !one.is_rendered() && !one.key.kind.installs_chart()) {
+                deferred.subjects.insert(UNRENDERED.into());
+            }
+            let conditions = conditions(rendered, coverage, source_map);
+            (deferred.claims).extend(conditions.values().map(|one| one.claim.clone()));
+            self.results[index].findings.retain(|finding| {
+                let location = finding.span.and_then(|span| source_map.location(span));
+                let condition = location.and_then(|at| conditions.get(&(finding.rule, at)));
+                if let Some(condition) = condition {
+                    (deferred.findings).push((index, finding.clone(), condition.clone()));
+                }
+                condition.is_none()
+            });
+        }
+    }
+}
+
+/// Returns the conditions of an entrypoint's findings, by rule and location.
+fn conditions(
+    rendered: &RenderedEntrypoint,
+    coverage: &FileCoverage,
+    source_map: &SourceMap,
+) -> BTreeMap<(&'static str, yaml::Location), Condition> {
+    let unreached = rendered.unreached.iter().filter_map(|group| {
+        let location = source_map.location(group.files.first()?.span)?;
+        let condition = Condition {
+            claim: unreached_claim(group),
+            subjects: vec![ANY.into()],
+        };
+        Some(((UNREACHED_MANIFEST[0], location), condition))
+    });
+    let unmatched = (rendered.ignored_inputs.iter())
+        .filter(|input| is_unmatched(input))
+        .filter_map(|input| {
+            let location = source_map.location(input.span)?;
+            let mut subjects = vec![format!("built:{}", input.file)];
+            if coverage.components.contains(&input.file) {
+                subjects.push(UNRENDERED.into());
+            }
+            let claim = format!("unmatched:{}:{}", input.file, location.line);
+            Some(((NO_EFFECT, location), Condition { claim, subjects }))
+        });
+    unreached.chain(unmatched).collect()
+}
+
+fn is_unmatched(input: &IgnoredInput) -> bool {
+    matches!(
+        input.reason,
+        IgnoredReason::UnmatchedPatch | IgnoredReason::UnmatchedImage
+    )
+}
+
+fn unreached_claim(group: &Unreached) -> String {
+    let first = group.files.first().map_or("", |file| &file.path);
+    format!("unreached:{first}:{}", group.files.len())
+}

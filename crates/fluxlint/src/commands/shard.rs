@@ -1,0 +1,96 @@
+//! `check --shard`: describes the shard for `fluxlint merge`.
+
+use std::collections::BTreeMap;
+
+use clap::ValueEnum;
+use engine::{Analysis, Deferred, ShardInfo};
+use lint::Severity;
+use report::ShardResult;
+use vfs::GitRepository;
+
+use crate::cli::CheckArgs;
+use crate::commands::check::{self, Revisions};
+use crate::commands::verdict::gate::Gates;
+use crate::output::{self, count};
+
+/// Builds the `shard` section of the JSON report.
+pub fn section(
+    info: &ShardInfo,
+    args: &CheckArgs,
+    revisions: &Revisions,
+    analysis: &Analysis,
+    gates: Option<&Gates>,
+    deferred: Deferred,
+) -> ShardResult {
+    let mut section = ShardResult::new(info.shard.index(), info.shard.count(), &info.entrypoints);
+    section.inputs = inputs(args, revisions);
+    section.fails_on =
+        fails_on(|threshold| check::fails(analysis, gates, threshold)).map(Into::into);
+    let source_map = analysis.snapshot().source_map();
+    for (entrypoint, finding, condition) in deferred.findings {
+        let is_advisory = gates.is_some_and(|gates| gates.is_advisory(entrypoint));
+        let fails_on =
+            fails_on(|threshold| !is_advisory && analysis.is_failure(&finding, threshold));
+        section.defer_finding(
+            &finding,
+            source_map,
+            condition.claim,
+            condition.subjects,
+            fails_on,
+        );
+    }
+    for (notice, condition) in deferred.notices {
+        section.defer_notice(&notice, source_map, condition.claim, condition.subjects);
+    }
+    section.subjects = deferred.subjects;
+    section.claims = deferred.claims;
+    section
+}
+
+/// Returns the highest threshold of `--fail-on` that `fails` accepts.
+fn fails_on(fails: impl Fn(Severity) -> bool) -> Option<Severity> {
+    let thresholds = [Severity::Error, Severity::Warning];
+    thresholds.into_iter().find(|threshold| fails(*threshold))
+}
+
+/// Returns the inputs that change the findings and do not depend on the machine.
+fn inputs(args: &CheckArgs, Revisions { head, base }: &Revisions) -> BTreeMap<String, String> {
+    let commit = head.root().and_then(|root| {
+        let git = GitRepository::around(root).ok()?;
+        Some(git.commit(head.revision().unwrap_or("HEAD")).ok()?.id())
+    });
+    let mut only: Vec<_> = (args.report.only.iter())
+        .filter_map(|name| Some(lint::find(name)?.id))
+        .collect();
+    only.sort_unstable();
+    only.dedup();
+    let gate = args.gate.and_then(|gate| gate.to_possible_value());
+    let flag = |is_set: bool| is_set.then(|| "set".to_owned());
+    [
+        ("commit", commit.map(String::from)),
+        (
+            "--base",
+            base.as_ref().and_then(|base| Some(base.revision()?.into())),
+        ),
+        ("--baseline", flag(args.baseline.baseline.is_some())),
+        ("--gate", gate.map(|gate| gate.get_name().into())),
+        ("--only", (!only.is_empty()).then(|| only.join(","))),
+        ("--strict", flag(args.strict)),
+    ]
+    .into_iter()
+    .filter_map(|(name, value)| Some((name.to_owned(), value?)))
+    .collect()
+}
+
+/// Prints the shard's share of the entrypoints to standard error.
+pub fn print_share(info: &ShardInfo, analysis: &Analysis) {
+    let all = count(info.entrypoints.len(), "entrypoint", "entrypoints");
+    let own = analysis.results().len();
+    output::eprint(&format!("shard {}: {own} of {all}", info.shard));
+    if info.rendered_all {
+        output::eprint(
+            "note: all entrypoints were rendered, because a guessed one may be part of another; \
+             list them in .fluxlint.yaml (`fluxlint init`) to render only this shard's",
+        );
+    }
+}

@@ -1,0 +1,265 @@
+//! Keeps the project up to date, and decides which changes need a new answer.
+
+use std::collections::HashSet;
+use std::path::{Path, PathBuf};
+use std::time::Instant;
+
+use engine::{ConfigSource, Error, OpenOptions, Project};
+use vfs::{Kind, Recorder, Tree, WorkTree};
+
+use super::events::{Batch, Events};
+use super::git::GitDirectories;
+use super::paths::{self, Outputs};
+use crate::commands::check::{Check, Revisions};
+use crate::project;
+
+/// The maximum number of scans in a row while directories keep appearing or disappearing.
+const MAX_SCANS: usize = 8;
+
+/// The watched inputs of a check.
+pub struct Inputs {
+    /// The options with the root of the first scan, which must not move.
+    options: OpenOptions,
+    /// The canonical root.
+    root: PathBuf,
+    events: Events,
+    scan: Scan,
+    /// The accesses of the last answer to the repository.
+    recorder: Option<Recorder>,
+}
+
+/// The state of the inputs at one time. File contents are read later, on demand.
+struct Scan {
+    revisions: Result<Revisions, Error>,
+    git: GitDirectories,
+    outputs: Outputs,
+    /// The files that are read directly, even if Git ignores them, such as the configuration.
+    named_files: Vec<PathBuf>,
+    /// The directories that the configuration names, which are read directly too.
+    named_directories: Vec<PathBuf>,
+    /// The files in the repository and in source overrides, except those of editors.
+    files: HashSet<PathBuf>,
+    directories: HashSet<PathBuf>,
+}
+
+impl Inputs {
+    /// Opens the project and starts watching it. Fails if the repository is unreadable.
+    pub fn new(check: &Check<'_>) -> Result<Self, Error> {
+        let mut options = project::open_options(&check.args.repo);
+        let root = open_unconfigured(&options)?.resolve("");
+        let root = paths::resolve(&root.join("."));
+        options.root.get_or_insert_with(|| root.clone());
+        let mut inputs = Inputs {
+            scan: Scan::new(check, &options, &root),
+            options,
+            root,
+            events: Events::new()?,
+            recorder: None,
+        };
+        inputs.follow_scan(check)?;
+        Ok(inputs)
+    }
+
+    /// Returns the revisions for an answer, and starts recording the files that it reads.
+    pub fn revisions(&mut self) -> Result<Revisions, Error> {
+        self.recorder = None;
+        let Revisions { head, base } = self.scan.revisions.as_ref().map_err(Error::clone)?;
+        let recorder = self.recorder.insert(Recorder::new(head.tree().clone()));
+        Ok(Revisions {
+            head: head.with_tree(recorder.tree()),
+            base: base.clone(),
+        })
+    }
+
+    /// Waits until the last answer may be out of date. Returns the time of the change.
+    pub fn wait(&mut self, check: &Check<'_>) -> Result<Instant, Error> {
+        let trace = self.recorder.take().map(|recorder| recorder.trace());
+        let read = trace.iter().flat_map(|trace| &trace.read);
+        let read: HashSet<PathBuf> = read.map(|file| self.root.join(file.as_str())).collect();
+        loop {
+            let batch = self
+                .events
+                .next(|path| self.scan.accepts(&self.root, path))?;
+            if !self.root.is_dir() {
+                let root = self.root.display();
+                return Err(Error::new(format!(
+                    "the repository {root} no longer exists"
+                )));
+            }
+            let mut is_stale = batch.is_incomplete
+                || batch
+                    .paths()
+                    .any(|path| read.contains(path) || self.scan.is_named(path))
+                || !batch.replaced.is_disjoint(&self.scan.directories);
+            if self.scan.may_be_outdated(&batch) {
+                let next = Scan::new(check, &self.options, &self.root);
+                let previous = std::mem::replace(&mut self.scan, next);
+                self.follow_scan(check)?;
+                is_stale |= self.scan.differs(&previous);
+            }
+            if is_stale {
+                return Ok(batch.started);
+            }
+        }
+    }
+
+    /// Watches the scanned directories. Files that appear in a directory before it is watched
+    /// cause no event, so it is scanned again.
+    fn follow_scan(&mut self, check: &Check<'_>) -> Result<(), Error> {
+        for _ in 0..MAX_SCANS {
+            let mut directories = self.scan.to_watch(check.args.base.is_some());
+            let is_unreadable = self.scan.directories.is_empty();
+            if is_unreadable {
+                directories.extend(
+                    self.events
+                        .directories()
+                        .iter()
+                        .chain([&self.root])
+                        .cloned(),
+                );
+            }
+            if !self.events.watch(directories)? && !is_unreadable {
+                break;
+            }
+            self.scan = Scan::new(check, &self.options, &self.root);
+        }
+        Ok(())
+    }
+}
+
+impl Scan {
+    fn new(check: &Check<'_>, options: &OpenOptions, root: &Path) -> Self {
+        let args = check.args;
+        let opened = Project::open(options);
+        // The files stay watched while the configuration is invalid.
+        let project = opened.clone().or_else(|_| open_unconfigured(options)).ok();
+        let flags = (args.repo.config.iter())
+            .chain(&args.baseline.baseline)
+            .chain(&args.observed)
+            .chain(&args.cluster_state);
+        let mut named_files: Vec<_> = flags.flat_map(|file| paths::with_target(file)).collect();
+        if args.repo.config.is_none() {
+            named_files.extend(config::FILE_NAMES.iter().map(|name| root.join(name)));
+        }
+        let mut scan = Scan {
+            revisions: opened.and_then(|project| check.revisions(project)),
+            git: GitDirectories::around(root),
+            outputs: Outputs::new(args, project.as_ref()),
+            named_files,
+            named_directories: Vec::new(),
+            files: HashSet::new(),
+            directories: HashSet::new(),
+        };
+        if let Some(project) = &project {
+            scan.add_project(project, root);
+        }
+        scan
+    }
+
+    fn add_project(&mut self, project: &Project, root: &Path) {
+        self.add_tree(project.tree(), root);
+        let (config, resolve) = (project.config(), |path: &str| {
+            root.join(path).canonicalize().ok()
+        });
+        let sources = &config.sources;
+        for directory in sources
+            .overrides
+            .iter()
+            .filter_map(|entry| resolve(&entry.path))
+        {
+            if !self.directories.contains(&directory)
+                && let Ok(tree) = WorkTree::new(&directory)
+            {
+                self.add_tree(&Tree::new(tree), &directory);
+            }
+            self.named_directories.push(directory);
+        }
+        let mirrors = sources
+            .mirrors
+            .iter()
+            .filter_map(|entry| resolve(&entry.path));
+        let schemas = config.schemas.iter().filter_map(|path| resolve(path));
+        self.named_directories.extend(mirrors.chain(schemas));
+    }
+
+    fn add_tree(&mut self, tree: &Tree, root: &Path) {
+        self.directories.insert(root.into());
+        // The listing of a working tree is in memory, so it cannot fail.
+        let _ = tree.walk("", &mut |name, kind| {
+            let path = root.join(name);
+            match kind {
+                _ if self.outputs.contains(&path) => false,
+                Kind::File => !paths::is_editor_file(name) && self.files.insert(path),
+                Kind::Directory => self.directories.insert(path),
+            }
+        });
+    }
+
+    fn to_watch(&self, has_base: bool) -> HashSet<PathBuf> {
+        // Saving a file can replace it, which only its directory notices.
+        let parents = (self.named_files.iter())
+            .filter_map(|file| file.ancestors().skip(1).find(|parent| parent.is_dir()));
+        let mut directories = self.directories.clone();
+        directories.extend(parents.map(PathBuf::from));
+        directories.extend(self.git.to_watch(has_base));
+        directories
+    }
+
+    /// Whether an event on a path deserves a closer look.
+    fn accepts(&self, root: &Path, path: &Path) -> bool {
+        if self.git.contains(path) {
+            return self.git.matters(path);
+        }
+        let is_input = path.starts_with(root)
+            || self.named_files.iter().any(|file| file.starts_with(path))
+            || self
+                .named_directories
+                .iter()
+                .any(|named| path.starts_with(named));
+        is_input && !self.outputs.contains(path) && !paths::is_own_stream(path)
+    }
+
+    /// Whether a path is an input that is not read through the project's tree.
+    fn is_named(&self, path: &Path) -> bool {
+        self.named_files.iter().any(|file| file == path)
+            || self.files.contains(path)
+                && self
+                    .named_directories
+                    .iter()
+                    .any(|named| path.starts_with(named))
+    }
+
+    /// Whether the events can change more than the contents of the listed files.
+    fn may_be_outdated(&self, batch: &Batch) -> bool {
+        batch.is_incomplete
+            || self.revisions.is_err()
+            || !batch.replaced.is_empty()
+            || batch.modified.iter().any(|path| {
+                path.ends_with(".gitignore")
+                    || self.git.contains(path)
+                    || self.named_files.contains(path)
+            })
+    }
+
+    fn differs(&self, other: &Scan) -> bool {
+        let mut directories = self.directories.symmetric_difference(&other.directories);
+        self.files != other.files
+            || directories.any(|directory| !self.outputs.leads_to_cache(directory))
+            || self.identity() != other.identity()
+    }
+
+    /// Returns the configuration and the base commit, or the error.
+    fn identity(&self) -> Result<(Option<&str>, Option<&str>), &Error> {
+        let Revisions { head, base } = self.revisions.as_ref()?;
+        Ok((
+            head.config_text(),
+            base.as_ref().and_then(Project::revision),
+        ))
+    }
+}
+
+fn open_unconfigured(options: &OpenOptions) -> Result<Project, Error> {
+    let mut options = options.clone();
+    options.config = ConfigSource::Defaults;
+    Project::open(&options)
+}

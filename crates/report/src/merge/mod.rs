@@ -1,0 +1,224 @@
+//! Merges the JSON reports of shards into the report of the whole run.
+
+mod consistency;
+mod input;
+mod ordered;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+
+use lint::Severity;
+use serde::Serialize;
+
+pub use input::ShardReport;
+
+use crate::SCHEMA_VERSION;
+use crate::format::count;
+use input::Deferred;
+use ordered::{Json, Object};
+
+/// The reason why reports cannot be merged. Its strings may quote the reports.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct MergeError {
+    /// The problem, with the files that it concerns.
+    pub message: String,
+    /// The underlying cause.
+    pub cause: Option<String>,
+    /// The remedy.
+    pub help: String,
+}
+
+impl MergeError {
+    fn new(message: impl Into<String>, help: &str) -> Self {
+        MergeError {
+            message: message.into(),
+            cause: None,
+            help: help.into(),
+        }
+    }
+}
+
+impl fmt::Display for MergeError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.message)?;
+        self.cause
+            .iter()
+            .try_for_each(|cause| write!(f, ": {cause}"))
+    }
+}
+
+impl std::error::Error for MergeError {}
+
+/// The report of all shards. It serializes like a [`crate::Document`].
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+pub struct MergedReport {
+    version: String,
+    schema_version: u32,
+    elapsed_ms: u64,
+    entrypoints: Vec<Object>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    notices: Vec<Object>,
+    #[serde(skip)]
+    shards: usize,
+    #[serde(skip)]
+    fails_on: Option<Severity>,
+}
+
+/// Merges the reports of all shards of one run, which may be in any order.
+///
+/// # Errors
+///
+/// Fails if a shard is missing, duplicated or from another run.
+pub fn merge(mut reports: Vec<ShardReport>) -> Result<MergedReport, MergeError> {
+    reports.sort_by_key(|report| report.body.shard.index);
+    consistency::check(&reports)?;
+    let confirmed = take_confirmed(&mut reports);
+    let mut merged = MergedReport {
+        version: String::new(),
+        schema_version: SCHEMA_VERSION,
+        elapsed_ms: 0,
+        entrypoints: Vec::new(),
+        notices: Vec::new(),
+        shards: reports.len(),
+        fails_on: None,
+    };
+    let mut results = BTreeMap::new();
+    let mut order = Vec::new();
+    for ShardReport { body, .. } in reports.into_iter().rev() {
+        merged.version = body.version;
+        merged.elapsed_ms = merged.elapsed_ms.max(body.elapsed_ms);
+        merged.fails_on = merged.fails_on.max(body.shard.fails_on.map(Into::into));
+        merged.notices.splice(..0, body.notices);
+        order = body.shard.entrypoints;
+        results.extend(
+            body.entrypoints
+                .into_iter()
+                .map(|one| (entrypoint(&one), one)),
+        );
+    }
+    for deferred in confirmed {
+        merged.fails_on = merged.fails_on.max(deferred.fails_on.map(Into::into));
+        merged.notices.extend(deferred.notice);
+        if let Some(finding) = deferred.finding
+            && let Some(result) = results.get_mut(&entrypoint(&finding))
+        {
+            insert_finding(result, finding);
+        }
+    }
+    merged.entrypoints = order
+        .iter()
+        .filter_map(|path| results.remove(path))
+        .collect();
+    tidy_notices(&mut merged.notices);
+    Ok(merged)
+}
+
+/// Returns the deferred findings and notices that no shard contradicts.
+fn take_confirmed(reports: &mut [ShardReport]) -> Vec<Deferred> {
+    let mut all: Vec<Deferred> = (reports.iter_mut())
+        .flat_map(|report| std::mem::take(&mut report.body.shard.deferred))
+        .collect();
+    all.retain(|deferred| {
+        reports
+            .iter()
+            .map(|report| &report.body.shard)
+            .all(|shard| {
+                shard.claims.contains(&deferred.claim)
+                    || !deferred
+                        .subjects
+                        .iter()
+                        .any(|one| shard.subjects.contains(one))
+            })
+    });
+    // The wording of a notice can depend on the shard.
+    let mut claims = BTreeSet::new();
+    all.retain(|deferred| deferred.notice.is_none() || claims.insert(deferred.claim.clone()));
+    all
+}
+
+fn entrypoint(object: &Object) -> String {
+    object.text("entrypoint").unwrap_or_default().into()
+}
+
+/// Inserts a finding at its place in the order of [`crate::order::compare`].
+fn insert_finding(result: &mut Object, finding: Object) {
+    let Some(findings) = result.items_mut("findings") else {
+        return;
+    };
+    let index = findings.partition_point(
+        |other| matches!(other, Json::Object(other) if sort_key(other) <= sort_key(&finding)),
+    );
+    findings.insert(index, Json::Object(finding));
+}
+
+fn sort_key(finding: &Object) -> impl Ord {
+    let severity = finding.text("severity");
+    (
+        finding.scalar("existing").as_bool() == Some(true),
+        (severity != Some("error"), severity != Some("warning")),
+        finding.text("evidence") == Some("advice"),
+        finding.text("file"),
+        finding.scalar("line").as_u64(),
+        finding.scalar("column").as_u64(),
+        finding.text("rule"),
+        finding.text("component"),
+        finding.text("message"),
+    )
+}
+
+/// Removes repeated notices, and sorts the rest by location. Those without one come last.
+fn tidy_notices(notices: &mut Vec<Object>) {
+    let location = |notice: &Object| {
+        let file = notice.text("file").map(str::to_owned);
+        (file.is_none(), file, notice.scalar("line").as_u64())
+    };
+    let mut seen = BTreeSet::new();
+    notices.retain(|one| seen.insert((location(one), one.text("message").map(str::to_owned))));
+    notices.sort_by_cached_key(location);
+}
+
+impl MergedReport {
+    /// Renders the JSON document with a trailing newline.
+    pub fn json(&self) -> String {
+        // Serializing parsed JSON into memory cannot fail.
+        serde_json::to_string_pretty(self).unwrap_or_default() + "\n"
+    }
+
+    /// Whether `check` would fail with this threshold, given its gates and its base.
+    pub fn fails(&self, threshold: Severity) -> bool {
+        self.fails_on >= Some(threshold)
+    }
+
+    /// Returns one line with the numbers of shards, entrypoints and findings.
+    pub fn summary(&self) -> String {
+        let findings: Vec<&Object> = (self.entrypoints.iter())
+            .flat_map(|result| match result.get("findings") {
+                Some(Json::Array(findings)) => findings.as_slice(),
+                _ => &[],
+            })
+            .filter_map(|finding| match finding {
+                Json::Object(finding) if finding.text("severity") != Some("info") => Some(finding),
+                _ => None,
+            })
+            .collect();
+        let matching = |key: &str, value: serde_json::Value| {
+            findings
+                .iter()
+                .filter(|one| *one.scalar(key) == value)
+                .count()
+        };
+        let mut summary = format!(
+            "merged {} with {}: {}, {}",
+            count(self.shards, "shard"),
+            count(self.entrypoints.len(), "entrypoint"),
+            count(matching("severity", "error".into()), "error"),
+            count(matching("severity", "warning".into()), "warning"),
+        );
+        if let existing @ 1.. = matching("existing", true.into()) {
+            summary += &format!(" ({existing} also in the base)");
+        }
+        summary
+    }
+}
