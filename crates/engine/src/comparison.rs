@@ -35,6 +35,8 @@ impl Project {
     ) -> Result<Comparison, Error> {
         let mut options = options.clone();
         options.cache.get_or_insert_default();
+        // A digest depends on all inputs of its release, so it does not show whether a value changed.
+        options.allow_secret_digests = false;
         let head = self.render(&options)?;
         if let Some(shard) = head.shard() {
             options.head_entrypoints.clone_from(&shard.entrypoints);

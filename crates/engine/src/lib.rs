@@ -26,6 +26,7 @@
 //! ```
 
 mod analysis;
+mod build_store;
 mod cache;
 mod changes;
 mod comparison;

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use ecow::EcoString;
-use flux::{Mirror, Progress, Settings, Survey};
+use flux::{Mirror, Progress, SecretValues, Settings, Survey};
 use supply::{LookupLog, Network, Recording, Rewriting};
 use vfs::GitRepository;
 
@@ -36,6 +36,9 @@ pub struct RenderOptions<'a> {
     pub hook: Option<Arc<dyn flux::Engine>>,
     /// Shares builds with other calls. Without it, they are only reused within one call.
     pub cache: Option<RenderCache>,
+    /// Lets a persistent cache return digests in place of Secret values that no component or
+    /// assertion reads. Set it if the snapshot is analysed, but not printed or applied.
+    pub allow_secret_digests: bool,
     /// Receives rendering progress.
     pub progress: Option<RenderObserver<'a>>,
     /// Renders only this share of the entrypoints. Call [`crate::Analysis::defer`] before
@@ -109,7 +112,7 @@ impl Project {
                     &settings,
                     args,
                     &selection.directories,
-                    cache.builds(),
+                    (cache.builds(), self.secret_values(options)),
                     progress,
                 );
                 packages::declare_awaited(&repository, &mut config.externals);
@@ -117,7 +120,6 @@ impl Project {
             }),
         };
         let validation_cache = cache.validation.clone();
-        cache.drop_in_background();
         let shard =
             plan.map(|plan| pool::install(|| plan.finish(self.tree(), &settings, &mut repository)));
         let is_empty = match &shard {
@@ -134,7 +136,7 @@ impl Project {
             &mut repository,
         ));
         let statistics = fetcher.map(|fetcher| fetcher.statistics());
-        Ok(Snapshot::new(
+        let snapshot = Snapshot::new(
             repository,
             config,
             settings.partial,
@@ -143,7 +145,25 @@ impl Project {
             validation_cache,
             packages,
         )
-        .with_shard(shard))
+        .with_shard(shard);
+        let redactor = snapshot.redactor();
+        pool::install(|| {
+            cache
+                .builds()
+                .persist(&|text| redactor.contains_secret(text))
+        });
+        cache.drop_in_background();
+        Ok(snapshot)
+    }
+
+    fn secret_values(&self, options: &RenderOptions<'_>) -> SecretValues {
+        let is_asserted = self.config().assertions.iter().any(|assertion| {
+            (assertion.matches.kind.as_ref()).is_none_or(|kind| kind.matches("Secret"))
+        });
+        match options.allow_secret_digests && !is_asserted {
+            true => SecretValues::Optional,
+            false => SecretValues::Required,
+        }
     }
 
     pub(crate) fn fetcher(&self, options: &RenderOptions<'_>) -> Option<Arc<source::Fetcher>> {

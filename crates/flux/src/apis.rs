@@ -9,6 +9,8 @@ use kubeapi::Release;
 use model::Object;
 use rustc_hash::FxHashMap;
 
+use crate::memo::Digest;
+
 /// The Helm version embedded in helm-controller.
 const HELM_VERSION: &str = "v4.2.1";
 
@@ -99,6 +101,19 @@ impl ApiQueries {
             group.is_some_and(|group| groups.iter().any(|known| known.matches(group)))
         };
         apis.iter().filter(in_groups).cloned().collect()
+    }
+
+    /// Returns the digest of the Kubernetes version and the results of the queries.
+    pub fn answers(&self, capabilities: &helm::Capabilities) -> Digest {
+        let served = &capabilities.api_versions;
+        let answers: Vec<&String> = match self {
+            ApiQueries::None => Vec::new(),
+            ApiQueries::Specific(apis) => (apis.iter())
+                .filter(|api| served.binary_search(api).is_ok())
+                .collect(),
+            ApiQueries::All => served.iter().collect(),
+        };
+        Digest::of((&capabilities.kube_version, answers))
     }
 
     /// Whether the queries have the same results in `a` and `b`.

@@ -46,7 +46,7 @@ mod version_range;
 mod walk;
 mod workspace;
 
-pub use cache::BuildCache;
+pub use cache::{BuildCache, BuildStore, SecretValues};
 #[allow(deprecated)]
 pub use compat::{Absence, Asked, Grounds, HeldSecret, Introduction, Name, Provided};
 pub use content::source_address;

@@ -8,7 +8,7 @@ use sha2::{Digest as _, Sha256};
 
 /// A SHA-256 digest. It follows [`Hash`], so it is stable only within one build of the program.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub(crate) struct Digest([u8; 32]);
+pub(crate) struct Digest(pub [u8; 32]);
 
 impl Digest {
     pub fn of(value: impl Hash) -> Self {
@@ -48,14 +48,33 @@ impl Hasher for Digester {
 
 /// A table with one lock per entry, so that threads wait for a result instead of repeating it.
 #[derive(Default)]
-pub(crate) struct Memo<T>(Mutex<FxHashMap<Digest, Arc<Mutex<T>>>>);
+pub(crate) struct Memo<T>(Mutex<FxHashMap<Digest, Slot<T>>>);
+
+#[derive(Default)]
+struct Slot<T> {
+    value: Arc<Mutex<T>>,
+    is_used: bool,
+}
 
 impl<T: Default> Memo<T> {
     /// Calls `work` with the locked entry. It must not use rayon, which could run another job
     /// for the same entry on this thread.
     pub fn with<R>(&self, key: Digest, work: impl FnOnce(&mut T) -> R) -> R {
-        let entry = lock(&self.0).entry(key).or_default().clone();
+        let entry = {
+            let mut slots = lock(&self.0);
+            let slot = slots.entry(key).or_default();
+            slot.is_used = true;
+            slot.value.clone()
+        };
         work(&mut lock(&entry))
+    }
+
+    /// Removes the entries that were not used since the previous call, and calls `trim` with the
+    /// others.
+    pub fn evict_unused(&self, trim: impl Fn(&mut T)) {
+        let mut slots = lock(&self.0);
+        slots.retain(|_, slot| std::mem::take(&mut slot.is_used));
+        slots.values().for_each(|slot| trim(&mut lock(&slot.value)));
     }
 }
 

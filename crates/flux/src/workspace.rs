@@ -11,8 +11,8 @@ use rustc_hash::FxHashMap;
 use vfs::{Backend, DirEntry, Error, Filtered, Kind, Subtree, Tree};
 use yaml::SourceMap;
 
-use crate::cache::{BuildCache, CachedBuilder};
-use crate::chart::{self, ChartCache, ChartRequest, LoadError, LoadedChart};
+use crate::cache::{BuildCache, CachedBuilder, SecretValues};
+use crate::chart::{self, ChartCache, ChartRequest, LazyChart, LoadError};
 use crate::memo::lock;
 use crate::mirror::url::canonical_url;
 use crate::mirror::{BucketAddress, Checkout, Mirror, SourceRequest, lookup_failure};
@@ -63,10 +63,10 @@ impl From<EcoString> for OpenError {
 /// Artifacts by origin and file filter. Each is opened outside the map's lock.
 type Artifacts = FxHashMap<(Origin, FileFilter), Arc<OnceLock<OpenResult>>>;
 
-/// The result of loading a chart.
-pub(crate) type ChartResult = Result<Arc<LoadedChart>, LoadError>;
+/// The result of looking up a chart.
+pub(crate) type ChartResult = Result<Arc<LazyChart>, LoadError>;
 
-/// Charts by request. Each is loaded outside the map's lock.
+/// Charts by request. Each is looked up outside the map's lock.
 type Charts = FxHashMap<ChartRequest, Arc<OnceLock<ChartResult>>>;
 
 /// Parsed contracts by file name and content.
@@ -79,7 +79,7 @@ pub(crate) struct Workspace<'a> {
     pub controller_args: config::ControllerArgs,
     /// Set if builds are reused.
     pub cached: Option<CachedBuilder<'a>>,
-    chart_cache: Arc<ChartCache>,
+    pub chart_cache: Arc<ChartCache>,
     repository: Tree,
     artifacts: Mutex<Artifacts>,
     charts: Mutex<Charts>,
@@ -107,8 +107,8 @@ impl<'a> Workspace<'a> {
 
     /// Reuses the builds and charts of `cache`. This replaces the source map, so it must precede
     /// all other use.
-    pub fn use_cache(&mut self, cache: &'a BuildCache) {
-        let builder = CachedBuilder::new(cache, self.settings, &self.source_map);
+    pub fn use_cache(&mut self, cache: &'a BuildCache, secret_values: SecretValues) {
+        let builder = CachedBuilder::new(cache, self.settings, secret_values, &self.source_map);
         self.source_map = builder.source_map.clone();
         self.chart_cache = cache.charts.clone();
         // A render hook must see every build.
@@ -250,13 +250,13 @@ impl<'a> Workspace<'a> {
         }
     }
 
-    /// Loads and caches a chart.
+    /// Looks up and caches a chart.
     pub fn chart(&self, request: &ChartRequest) -> ChartResult {
         let slot = lock(&self.charts)
             .entry(request.clone())
             .or_default()
             .clone();
-        slot.get_or_init(|| chart::load(self.settings, &self.chart_cache, request))
+        slot.get_or_init(|| chart::locate(self.settings, &self.chart_cache, request))
             .clone()
     }
 

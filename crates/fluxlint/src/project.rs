@@ -2,7 +2,7 @@
 
 use engine::{
     Comparison, Compilation, ConfigSource, Error, NetworkOptions, OpenOptions, Project,
-    RenderOptions, Snapshot,
+    RenderCache, RenderOptions, Snapshot,
 };
 use packagespec::{Diagnostic, Severity};
 use source::Statistics;
@@ -31,13 +31,11 @@ pub fn open_options(args: &RepoArgs) -> OpenOptions {
     options
 }
 
-/// Opens and renders the repository with the native renderers.
+/// Opens and renders the repository with the native renderers, for queries on its graphs.
 pub fn snapshot(args: &RepoArgs, entrypoints: &[String], quiet: bool) -> Result<Snapshot, Error> {
-    let snapshot = render(
-        &open(args)?,
-        render_options(&args.network, entrypoints),
-        quiet,
-    )?;
+    let mut options = render_options(&args.network, entrypoints);
+    options.allow_secret_digests = true;
+    let snapshot = render(&open(args)?, options, quiet)?;
     require_compiled(&snapshot)?;
     Ok(snapshot)
 }
@@ -101,6 +99,12 @@ pub fn render_options(args: &NetworkArgs, entrypoints: &[String]) -> RenderOptio
     let mut options = RenderOptions::default();
     options.entrypoints = entrypoints.to_vec();
     options.network = Some(network);
+    // Stored builds are trusted, so the repository's `sources.cacheDir` must not provide them.
+    let directory = (args.cache_dir.clone()).or_else(source::cache::default_directory);
+    let max_bytes = u64::from(args.build_cache_size) << 20;
+    options.cache = directory
+        .filter(|_| !args.no_cache)
+        .map(|directory| RenderCache::persistent(&directory, max_bytes));
     options
 }
 

@@ -12,12 +12,20 @@ use crate::selector::Selector;
 #[derive(Clone, Debug, Default)]
 pub struct ResMap {
     resources: Vec<Resource>,
+    /// The keys of `resources` while nothing but `extend` has changed them, so that a kustomization
+    /// with many entries does not hash all earlier resources for each.
+    keys: Option<FxHashSet<ResId>>,
 }
 
 impl ResMap {
     /// Creates an empty map.
     pub fn new() -> Self {
         Self::default()
+    }
+
+    fn resources_mut(&mut self) -> &mut Vec<Resource> {
+        self.keys = None;
+        &mut self.resources
     }
 
     /// Returns the number of resources.
@@ -37,7 +45,7 @@ impl ResMap {
 
     /// Iterates mutably over the resources in order.
     pub fn iter_mut(&mut self) -> std::slice::IterMut<'_, Resource> {
-        self.resources.iter_mut()
+        self.resources_mut().iter_mut()
     }
 
     /// Returns the resources as a slice.
@@ -52,7 +60,7 @@ impl ResMap {
 
     /// Returns the resource at an index mutably.
     pub fn get_mut(&mut self, index: usize) -> Option<&mut Resource> {
-        self.resources.get_mut(index)
+        self.resources_mut().get_mut(index)
     }
 
     /// Appends a resource. Fails on a duplicate ID.
@@ -60,13 +68,15 @@ impl ResMap {
         if self.resources.iter().any(|r| r.id().same(resource.id())) {
             return Err(already_registered(&resource));
         }
-        self.resources.push(resource);
+        self.resources_mut().push(resource);
         Ok(())
     }
 
     /// Appends resources. Fails on a duplicate ID, but still adds the others.
     pub fn extend(&mut self, resources: impl IntoIterator<Item = Resource>) -> Result<(), Error> {
-        let mut taken: FxHashSet<ResId> = self.resources.iter().map(|r| key(r.id())).collect();
+        let taken = self
+            .keys
+            .get_or_insert_with(|| self.resources.iter().map(|r| key(r.id())).collect());
         let mut result = Ok(());
         for resource in resources {
             if taken.insert(key(resource.id())) {
@@ -83,13 +93,13 @@ impl ResMap {
         &mut self,
         resources: impl IntoIterator<Item = Resource>,
     ) -> Result<(), Error> {
-        self.resources.clear();
+        self.resources_mut().clear();
         self.extend(resources)
     }
 
     /// Removes and returns all resources.
     pub fn take(&mut self) -> Vec<Resource> {
-        std::mem::take(&mut self.resources)
+        std::mem::take(self.resources_mut())
     }
 
     /// Fails if any resource has inconsistent previous IDs.
@@ -100,12 +110,12 @@ impl ResMap {
 
     /// Removes the resources that a transformer emptied. Does not check IDs.
     pub fn drop_empty(&mut self) {
-        self.resources.retain(|resource| !resource.is_empty());
+        self.resources_mut().retain(|resource| !resource.is_empty());
     }
 
     /// Keeps only the resources that match the predicate.
     pub fn retain(&mut self, keep: impl FnMut(&Resource) -> bool) {
-        self.resources.retain(keep);
+        self.resources_mut().retain(keep);
     }
 
     /// Returns the indices of resources whose current or previous ID matches.

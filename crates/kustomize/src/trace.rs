@@ -38,6 +38,18 @@ pub struct DirectoryUse {
     pub files: Vec<FileId>,
 }
 
+impl DirectoryUse {
+    /// Creates a record from its fields.
+    pub fn new(tree: vfs::Tree, prefix: EcoString, path: EcoString, files: Vec<FileId>) -> Self {
+        DirectoryUse {
+            tree,
+            prefix,
+            path,
+            files,
+        }
+    }
+}
+
 impl std::fmt::Debug for DirectoryUse {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         write!(f, "{}{}", self.prefix, self.path)
@@ -54,6 +66,17 @@ pub struct EntryUse {
     pub span: Span,
     /// Whether it selected anything.
     pub matched: bool,
+}
+
+impl EntryUse {
+    /// Creates a record from its fields.
+    pub fn new(target: EntryTarget, span: Span, matched: bool) -> Self {
+        EntryUse {
+            target,
+            span,
+            matched,
+        }
+    }
 }
 
 /// What an entry selects.

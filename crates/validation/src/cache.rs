@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use kubeapi::Release;
 use model::ComponentKey;
-use rustc_hash::FxHashSet;
+use rustc_hash::FxHashMap;
 use schema::Apply;
 use yaml::Node;
 
@@ -14,20 +14,28 @@ use crate::{Applied, Cluster};
 /// The valid objects of earlier runs. Invalid objects are always validated again, because their
 /// diagnostics depend on the rest of the cluster.
 #[derive(Default)]
-pub struct ValidationCache(Mutex<FxHashSet<Key>>);
+pub struct ValidationCache(Mutex<FxHashMap<Key, bool>>);
 
 impl ValidationCache {
+    /// Forgets the objects that were not validated since the previous call.
+    pub fn evict_unused(&self) {
+        self.lock().retain(|_, is_used| std::mem::take(is_used));
+    }
+
     pub(crate) fn is_valid(&self, cluster: &Cluster<'_>, applied: &Applied<'_>) -> bool {
         let key = Key::new(cluster, applied);
-        self.lock().contains(&key)
+        self.lock()
+            .get_mut(&key)
+            .map(|is_used| *is_used = true)
+            .is_some()
     }
 
     pub(crate) fn record_valid(&self, cluster: &Cluster<'_>, applied: &Applied<'_>) {
         let key = Key::new(cluster, applied);
-        self.lock().insert(key);
+        self.lock().insert(key, true);
     }
 
-    fn lock(&self) -> MutexGuard<'_, FxHashSet<Key>> {
+    fn lock(&self) -> MutexGuard<'_, FxHashMap<Key, bool>> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

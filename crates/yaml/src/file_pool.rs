@@ -17,7 +17,8 @@ pub struct FilePool(RwLock<Files>);
 
 #[derive(Debug, Default)]
 struct Files {
-    all: Vec<Arc<SourceFile>>,
+    /// The files by ID. IDs of removed files are not assigned again.
+    all: Vec<Option<Arc<SourceFile>>>,
     by_hash: FxHashMap<u64, Vec<usize>>,
 }
 
@@ -28,20 +29,35 @@ impl FilePool {
         let Files { all, by_hash } = &mut *self.0.write().unwrap_or_else(PoisonError::into_inner);
         let candidates = by_hash.entry(hash).or_default();
         let known = candidates.iter().copied().find(|index| {
-            all.get(*index)
-                .is_some_and(|other| (&other.name, &other.origin, &other.text) == key)
+            let other = all.get(*index).and_then(Option::as_ref);
+            other.is_some_and(|other| (&other.name, &other.origin, &other.text) == key)
         });
         let index = known.unwrap_or(all.len());
         if known.is_none() {
             candidates.push(index);
-            all.push(file);
+            all.push(Some(file));
         }
-        u32::try_from(index).map_or(FileId::NONE, |index| FileId(FIRST_ID.saturating_add(index)))
+        id(index)
     }
 
     pub(crate) fn get(&self, id: FileId) -> Option<Arc<SourceFile>> {
         let index = id.0.checked_sub(FIRST_ID)?;
         let files = self.0.read().unwrap_or_else(PoisonError::into_inner);
-        files.all.get(index as usize).cloned()
+        files.all.get(index as usize)?.clone()
     }
+
+    /// Removes the files that `keep` rejects. Their spans no longer have a location.
+    pub fn retain(&self, keep: impl Fn(FileId) -> bool) {
+        let Files { all, by_hash } = &mut *self.0.write().unwrap_or_else(PoisonError::into_inner);
+        by_hash.retain(|_, indices| {
+            for index in indices.extract_if(.., |index| !keep(id(*index))) {
+                all[index] = None;
+            }
+            !indices.is_empty()
+        });
+    }
+}
+
+fn id(index: usize) -> FileId {
+    u32::try_from(index).map_or(FileId::NONE, |index| FileId(FIRST_ID.saturating_add(index)))
 }

@@ -179,6 +179,11 @@ impl SourceMap {
         unpooled.chain(self.pooled().iter().copied()).collect()
     }
 
+    /// Returns the IDs of the pooled files that were added to this map, in ascending order.
+    pub fn pooled_ids(&self) -> Vec<FileId> {
+        self.pooled().iter().copied().collect()
+    }
+
     fn unpooled(&self) -> Vec<Arc<SourceFile>> {
         self.files
             .read()

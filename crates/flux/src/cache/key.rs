@@ -4,7 +4,7 @@ use std::mem::discriminant;
 use std::sync::{Arc, Mutex};
 
 use model::ComponentKey;
-use rustc_hash::FxHashMap;
+use rustc_hash::{FxHashMap, FxHashSet};
 use yaml::{FileId, Node, Origin, SourceMap, Span, Value};
 
 use super::CachedBuilder;
@@ -13,20 +13,40 @@ use crate::memo::{Digest, Digester, lock};
 use crate::values::ValuesSource;
 
 impl CachedBuilder<'_> {
-    /// Returns the digest of a Flux object and the ConfigMaps and Secrets that it refers to.
+    /// Returns the digest of a Flux object and the ConfigMaps and Secrets that it refers to,
+    /// and the files of their spans in an order that follows from the digest.
     pub(super) fn digest(
         &self,
         component: &ComponentKey,
         object: &Node,
         values: &[ValuesSource],
-    ) -> Digest {
+    ) -> (Digest, Vec<FileId>) {
         let mut key = Key::new(&self.file_digests);
         key.digester.add(component);
         key.node(object);
         for source in values {
             key.values(source, self.settings);
         }
-        key.digester.digest()
+        (key.digester.digest(), self.with_origins(key.seen))
+    }
+
+    /// Adds the files that virtual files derive from, and removes repetitions.
+    fn with_origins(&self, mut pending: Vec<FileId>) -> Vec<FileId> {
+        let (mut files, mut seen) = (Vec::new(), FxHashSet::default());
+        while let Some(id) = pending.pop() {
+            let Some(file) = self.source_map.get(id).filter(|_| seen.insert(id)) else {
+                continue;
+            };
+            files.push(id);
+            match &file.origin {
+                Some(Origin::Block(span) | Origin::Whole(span)) => pending.push(span.file),
+                Some(Origin::Segments(segments)) => {
+                    pending.extend(segments.iter().map(|(.., span)| span.file));
+                }
+                None => {}
+            }
+        }
+        files
     }
 }
 
@@ -68,6 +88,8 @@ struct Key<'a> {
     files: &'a FileDigests,
     /// The file of the previous span.
     file: FileId,
+    /// The files of all spans so far.
+    seen: Vec<FileId>,
 }
 
 impl<'a> Key<'a> {
@@ -76,11 +98,13 @@ impl<'a> Key<'a> {
             digester: Digester::default(),
             files,
             file: FileId::NONE,
+            seen: Vec::new(),
         }
     }
 
     fn span(&mut self, span: Span) {
         let file = (span.file != self.file).then(|| self.files.get(span.file));
+        self.seen.extend(file.map(|_| span.file));
         self.digester.add((file, span.start, span.end));
         self.file = span.file;
     }

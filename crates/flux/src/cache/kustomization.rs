@@ -9,29 +9,72 @@ use vfs::{Backend, DirEntry, Error, Kind, Memory, Recorder, Trace, Tree};
 use yaml::SourceMap;
 
 use super::CachedBuilder;
+use super::codec::{Encoder, Tables, codec_struct};
+use super::files::Sources;
+use super::secrets::has_values;
+use super::store::Pending;
 use crate::build::{Built, Env, Request, build_with_usage};
 use crate::memo::{Digest, Digester, lock};
 use crate::usage::Usage;
 use crate::values::ValuesSource;
 
 pub(super) struct Entry {
+    conditions: Conditions,
+    result: (Built, Usage),
+    files: Arc<SourceMap>,
+}
+
+/// The reads of a build, which must have the same results for it to be valid.
+struct Conditions {
     accesses: Trace,
     /// The digest of the results of `accesses`.
     contents: Digest,
     remote_files: Vec<(EcoString, Digest)>,
-    built: Built,
-    usage: Usage,
-    files: Arc<SourceMap>,
 }
 
-impl Entry {
-    fn is_current(&self, request: &Request<'_>) -> bool {
+codec_struct!(Conditions {
+    accesses,
+    contents,
+    remote_files
+});
+
+impl Conditions {
+    fn hold(&self, request: &Request<'_>) -> bool {
         let fetch = |url: &str| request.remote.as_ref()?.file(url).map(Digest::of);
         self.contents == replay(&self.accesses, request.documents)
             && self
                 .remote_files
                 .iter()
                 .all(|(url, digest)| fetch(url) == Some(*digest))
+    }
+}
+
+impl Entry {
+    /// Returns `None` if the build cannot be stored.
+    fn encode(&self, key: Digest, sources: Sources<'_>) -> Option<Pending> {
+        // Every run needs these values, to redact them from its output.
+        if self
+            .result
+            .0
+            .objects
+            .iter()
+            .any(|object| has_values(object))
+        {
+            return None;
+        }
+        let mut encoder = Encoder::default();
+        sources.declare(
+            &mut encoder,
+            &self.files,
+            self.conditions.accesses.read.iter(),
+        )?;
+        encoder.put(&self.result);
+        let (record, strings) = encoder.finish(&self.conditions)?;
+        Some(Pending {
+            key,
+            record,
+            strings,
+        })
     }
 }
 
@@ -45,30 +88,54 @@ impl CachedBuilder<'_> {
         documents: &Arc<Documents>,
         values: &[ValuesSource],
     ) -> (Built, Usage) {
-        let inputs = self.digest(request.key, request.object, values);
-        let key = Digest::of((inputs, request.strict, request.no_remote_bases));
+        let (inputs, input_files) = self.digest(request.key, request.object, values);
+        let key = Digest::of(("build", inputs, request.strict, request.no_remote_bases));
+        let sources = Sources {
+            inputs: &input_files,
+            artifact: Some(documents),
+        };
+        let persistence = self.persistence(request.object, values);
+        let decode = |record: &[u8]| {
+            let (conditions, tables) = Tables::after_header::<Conditions>(record)
+                .filter(|(conditions, _)| conditions.hold(request))?;
+            let files = self.source_map.with_pool(&self.cache.files);
+            Some(Entry {
+                conditions,
+                result: tables.body(|file| sources.locate(file, &files))?,
+                files,
+            })
+        };
         let (built, mut usage) = self.cache.kustomizations.with(key, |entries| {
-            let found = entries.iter().rfind(|entry| entry.is_current(request));
+            let load = || persistence?.find(key, decode);
+            let found = entries.find(|entry| entry.conditions.hold(request), load);
             self.cache.count(found.is_some());
-            let Some(entry) = found else {
-                return self.build(request, env, documents, entries);
-            };
-            self.source_map.include(&entry.files);
-            (entry.built.clone(), entry.usage.clone())
+            if let Some(entry) = found {
+                self.source_map.include(&entry.files);
+                return entry.result.clone();
+            }
+            let (result, entry) = self.build(request, env, documents);
+            if let Some(entry) = entry {
+                if let Some(persistence) = persistence
+                    && let Some(pending) = entry.encode(key, sources)
+                {
+                    persistence.add(pending);
+                }
+                entries.add(entry);
+            }
+            result
         });
         // Contracts are read from these directories after the build.
         set_artifact(&mut usage, documents.tree());
         (built, usage)
     }
 
-    /// Runs a build, and adds it to `entries` if all its inputs could be recorded.
+    /// Runs a build. Also returns its entry if all its inputs could be recorded.
     fn build(
         &self,
         request: &Request<'_>,
         env: &dyn Env,
         documents: &Arc<Documents>,
-        entries: &mut Vec<Entry>,
-    ) -> (Built, Usage) {
+    ) -> ((Built, Usage), Option<Entry>) {
         let files = self.source_map.with_pool(&self.cache.files);
         let recorder = Recorder::new(Tree::new(CachedFiles(documents.clone())));
         let view = documents.view(recorder.tree(), files.clone());
@@ -81,22 +148,24 @@ impl CachedBuilder<'_> {
             remote: Some(remote.clone()),
             ..*request
         };
-        let (built, mut usage) = build_with_usage(&recorded, env);
+        let mut result = build_with_usage(&recorded, env);
         self.source_map.include(&files);
-        if !view.has_remote_bases() && !remote.is_incomplete.load(Ordering::Relaxed) {
-            // An entry must not keep the artifact of its revision alive.
-            set_artifact(&mut usage, &Tree::new(Memory::default()));
-            let accesses = recorder.trace();
-            entries.push(Entry {
+        if view.has_remote_bases() || remote.is_incomplete.load(Ordering::Relaxed) {
+            return (result, None);
+        }
+        // An entry must not keep the artifact of its revision alive.
+        set_artifact(&mut result.1, &Tree::new(Memory::default()));
+        let accesses = recorder.trace();
+        let entry = Entry {
+            conditions: Conditions {
                 contents: replay(&accesses, documents),
                 accesses,
                 remote_files: lock(&remote.files).clone(),
-                built: built.clone(),
-                usage: usage.clone(),
-                files,
-            });
-        }
-        (built, usage)
+            },
+            result: result.clone(),
+            files,
+        };
+        (result, Some(entry))
     }
 }
 

@@ -3,64 +3,173 @@
 use std::sync::Arc;
 
 use helm::Capabilities;
-use yaml::SourceMap;
+use model::ComponentKey;
+use yaml::{Node, SourceMap};
 
-use super::CachedBuilder;
+use super::codec::{Encoder, Tables, codec_struct};
+use super::files::Sources;
+use super::secrets::{Digested, collect_scalars, has_values};
+use super::store::Pending;
+use super::{CachedBuilder, SecretValues};
 use crate::apis::ApiQueries;
-use crate::compose::{Release, Request, compose};
+use crate::compose::Release;
 use crate::memo::Digest;
 use crate::usage::Usage;
+use crate::values::ValuesSource;
+
+/// The inputs that identify a render. They do not require loading the chart.
+pub(crate) struct ReleaseRequest<'a> {
+    pub key: &'a ComponentKey,
+    pub object: &'a Node,
+    pub values: &'a [ValuesSource],
+    pub chart: Digest,
+    pub capabilities: &'a Capabilities,
+    pub helm3: bool,
+    /// Whether another component reads one of the release's Secrets.
+    pub needs_secret_values: bool,
+}
+
+/// The result of a render.
+#[derive(Clone)]
+pub(crate) struct Rendered {
+    pub release: Release,
+    pub usage: Usage,
+    /// Whether digests replace the values of its Secrets.
+    pub has_digests: bool,
+}
+
+codec_struct!(Rendered {
+    release,
+    usage,
+    has_digests
+});
 
 pub(super) struct Entry {
-    capabilities: Arc<Capabilities>,
-    /// The part of `capabilities` that the result depends on.
-    queries: ApiQueries,
-    release: Release,
-    usage: Usage,
+    conditions: Conditions,
+    rendered: Rendered,
     files: Arc<SourceMap>,
 }
 
+/// The circumstances under which a result is valid.
+#[derive(Clone)]
+struct Conditions {
+    queries: ApiQueries,
+    /// The digest of the results of `queries`.
+    answers: Digest,
+    has_digests: bool,
+}
+
+codec_struct!(Conditions {
+    queries,
+    answers,
+    has_digests
+});
+
 impl CachedBuilder<'_> {
-    /// Like [`compose`]. `capabilities` are those of the request.
-    pub fn release(&self, request: &Request<'_>, capabilities: &Arc<Capabilities>) -> Release {
-        let inputs = self.digest(request.key, request.object, request.provided);
-        let key = Digest::of((inputs, request.loaded.digest, request.helm3));
-        self.cache.releases.with(key, |entries| {
-            let found = entries.iter().rposition(|entry| {
-                entry
-                    .queries
-                    .same_results(&entry.capabilities, capabilities)
-            });
-            self.cache.count(found.is_some());
-            let entry = match found {
-                Some(index) => entries.remove(index),
-                None => self.render(request, capabilities),
-            };
+    /// Returns an earlier result, or else calls `render` with the source map for its files.
+    pub fn release<E>(
+        &self,
+        request: &ReleaseRequest<'_>,
+        render: impl FnOnce(&Arc<SourceMap>) -> Result<Rendered, E>,
+    ) -> Result<Rendered, E> {
+        let (inputs, input_files) = self.digest(request.key, request.object, request.values);
+        let key = Digest::of(("release", inputs, request.chart, request.helm3));
+        let sources = Sources {
+            inputs: &input_files,
+            artifact: None,
+        };
+        let persistence = self.persistence(request.object, request.values);
+        let accepts_digests =
+            self.secret_values == SecretValues::Optional && !request.needs_secret_values;
+        let hold = |conditions: &Conditions| {
+            (accepts_digests || !conditions.has_digests)
+                && conditions.answers == conditions.queries.answers(request.capabilities)
+        };
+        let decode = |record: &[u8]| {
+            let (conditions, tables) = Tables::after_header(record).filter(|(it, _)| hold(it))?;
+            let files = self.source_map.with_pool(&self.cache.files);
+            Some(Entry {
+                conditions,
+                rendered: tables.body(|file| sources.locate(file, &files))?,
+                files,
+            })
+        };
+        let reuse = |entry: &Entry| {
             self.source_map.include(&entry.files);
-            request.usage.replace(entry.usage.clone());
-            let release = entry.release.clone();
-            entries.push(entry);
-            release
+            entry.rendered.clone()
+        };
+        self.cache.releases.with(key, |entries| {
+            let load = || persistence?.find(key, decode);
+            if let Some(entry) = entries.find(|entry| hold(&entry.conditions), load) {
+                self.cache.count(true);
+                return Ok(reuse(entry));
+            }
+            let files = self.source_map.with_pool(&self.cache.files);
+            let entry = Entry::new(render(&files)?, files, request.capabilities);
+            self.cache.count(false);
+            if let Some(persistence) = persistence
+                && let Some(pending) = entry.encode(key, request, sources)
+            {
+                persistence.add(pending);
+            }
+            Ok(reuse(entries.add(entry)))
         })
     }
+}
 
-    fn render(&self, request: &Request<'_>, capabilities: &Arc<Capabilities>) -> Entry {
-        let files = self.source_map.with_pool(&self.cache.files);
-        let release = compose(&Request {
-            source_map: &files,
-            ..*request
-        });
+impl Entry {
+    fn new(rendered: Rendered, files: Arc<SourceMap>, capabilities: &Capabilities) -> Self {
         // A failure is classified by further renders, whose queries are not recorded.
-        let queries = match request.loaded.lists_apis || release.objects.is_empty() {
+        let queries = match rendered.release.objects.is_empty() {
             true => ApiQueries::All,
-            false => release.api_queries.clone(),
+            false => rendered.release.api_queries.clone(),
         };
         Entry {
-            capabilities: capabilities.clone(),
-            queries,
-            release,
-            usage: request.usage.take(),
+            conditions: Conditions {
+                answers: queries.answers(capabilities),
+                queries,
+                has_digests: false,
+            },
+            rendered,
             files,
         }
+    }
+
+    /// Returns `None` if the render cannot be stored.
+    fn encode(
+        &self,
+        key: Digest,
+        request: &ReleaseRequest<'_>,
+        sources: Sources<'_>,
+    ) -> Option<Pending> {
+        // Contracts are read from the loaded chart.
+        if self.rendered.usage.chart_with_contracts.is_some() {
+            return None;
+        }
+        let mut rendered = self.rendered.clone();
+        let objects = &mut rendered.release.objects;
+        rendered.has_digests = objects.iter().any(|object| has_values(object));
+        let digested = Digested::new(objects, key)?;
+        objects.clone_from(&digested.objects);
+
+        let mut encoder = Encoder::default();
+        sources.declare(&mut encoder, &self.files, std::iter::empty())?;
+        encoder.put(&rendered);
+        let (record, mut strings) = encoder.finish(&Conditions {
+            has_digests: rendered.has_digests,
+            ..self.conditions.clone()
+        })?;
+        // A template can transform a secret beyond recognition, so search its inputs too.
+        collect_scalars(request.object, &mut strings);
+        for source in request.values {
+            if let ValuesSource::Object(object) = source {
+                collect_scalars(&object.node, &mut strings);
+            }
+        }
+        (!digested.occurs_in(&record)).then_some(Pending {
+            key,
+            record,
+            strings,
+        })
     }
 }

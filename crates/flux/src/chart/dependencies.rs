@@ -6,7 +6,8 @@ use helm::semver::{Constraint, Version};
 use helm::{Chart, Data};
 use vfs::Tree;
 
-use super::load::{LoadError, from_repository, read_content};
+use super::LoadError;
+use super::find::{from_repository, read_content};
 use crate::Settings;
 
 /// A dependency from the lock file or, without one, from the chart metadata.

@@ -4,9 +4,8 @@ use helm::{Chart, Data};
 
 use crate::memo::{Digest, Digester};
 
-/// Returns the digest of a chart with its subcharts. The digest of the archive that it was read
-/// from replaces that of its files.
-pub(super) fn of_chart(chart: &Chart, archive: Option<Digest>) -> Digest {
+/// Returns the digest of a chart with its subcharts.
+pub(super) fn of_chart(chart: &Chart) -> Digest {
     let Chart {
         metadata,
         lock,
@@ -20,15 +19,12 @@ pub(super) fn of_chart(chart: &Chart, archive: Option<Digest>) -> Digest {
     for data in [metadata, lock, values] {
         add_data(&mut digester, data);
     }
-    digester.add(archive);
-    if archive.is_none() {
-        digester.add((schema, templates.len(), files.len()));
-        for file in templates.iter().chain(files.iter()) {
-            digester.add((&file.name, &file.data));
-        }
-        for subchart in dependencies {
-            digester.add(of_chart(subchart, None));
-        }
+    digester.add((schema, templates.len(), files.len()));
+    for file in templates.iter().chain(files.iter()) {
+        digester.add((&file.name, &file.data));
+    }
+    for subchart in dependencies {
+        digester.add(of_chart(subchart));
     }
     digester.digest()
 }

@@ -5,6 +5,7 @@ mod contract;
 pub(crate) mod data;
 mod dependencies;
 mod digest;
+mod find;
 mod load;
 pub(crate) mod used_values;
 
@@ -16,7 +17,7 @@ use kustomize::Documents;
 use vfs::Tree;
 
 pub(crate) use contract::{contract_file, with_contracts};
-pub(crate) use load::{ChartCache, LoadError, LoadedChart, load};
+pub(crate) use load::{ChartCache, LazyChart, LoadError, LoadedChart, locate};
 
 use crate::mirror::{Mirror, SourceRequest, prefetch};
 use crate::version_range;

@@ -37,6 +37,8 @@ pub(crate) struct Definitions {
     pub flux: FluxHints,
     /// The events of a chart's hooks.
     pub hook_events: Vec<EcoString>,
+    /// Whether digests replace the values of the Secrets, because the build was stored.
+    pub has_digests: bool,
     /// Flux controllers.
     pub controllers: Vec<crate::controllers::Process>,
     /// Unsupported features.

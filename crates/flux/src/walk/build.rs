@@ -49,6 +49,32 @@ pub(crate) struct JobResult {
 /// Builds a component. The objects of a failed build are still followed, so that they can be
 /// checked too.
 pub(crate) fn build(workspace: &Workspace<'_>, job: &Job) -> JobResult {
+    let result = run(workspace, job);
+    if let Some(cached) = &workspace.cached
+        && let State::Rendered(built) | State::Partial(built, _) | State::Failed(built) =
+            &result.state
+    {
+        let mut inputs = vec![job.node.as_ref()];
+        let values = match &job.inputs {
+            ComponentInputs::Kustomization(inputs) => inputs.values.as_slice(),
+            ComponentInputs::Release(inputs) => &inputs.values,
+            ComponentInputs::ResourceSet(providers) => {
+                inputs.extend(providers.iter().map(Arc::as_ref));
+                &[]
+            }
+        };
+        // A FluxInstance implies a Kustomization that is not among the objects.
+        let components = result.definitions.components.iter();
+        let objects = built
+            .objects
+            .iter()
+            .chain(components.map(|(_, object)| object));
+        cached.track_secrets(&inputs, values, objects);
+    }
+    result
+}
+
+fn run(workspace: &Workspace<'_>, job: &Job) -> JobResult {
     match (&job.spec, &job.inputs) {
         (Spec::Kustomization(spec), ComponentInputs::Kustomization(inputs)) => kustomization(
             workspace,

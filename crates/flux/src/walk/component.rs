@@ -198,6 +198,7 @@ impl Slot {
             values: provided,
             capabilities: cluster.capabilities,
             helm3: cluster.helm3,
+            needs_secret_values: false,
         };
         (
             self.plan_with(Ok(ComponentInputs::Release(inputs))),
@@ -273,6 +274,23 @@ impl Slot {
                 None
             }
         }
+    }
+
+    /// Returns a job that repeats the last render of a release, with the values of its Secrets.
+    pub fn job_with_secret_values(&self) -> Option<Job> {
+        let plan = self.plan.as_ref()?;
+        let Ok(ComponentInputs::Release(inputs)) = &plan.inputs else {
+            return None;
+        };
+        Some(Job {
+            key: self.key.clone(),
+            spec: spec::read(&self.key, &plan.node),
+            node: plan.node.clone(),
+            inputs: ComponentInputs::Release(helm_release::ReleaseInputs {
+                needs_secret_values: true,
+                ..inputs.clone()
+            }),
+        })
     }
 
     /// Fails the component permanently and discards its objects.

@@ -96,6 +96,9 @@ impl<'a> Walk<'a> {
             if self.fail_over_limit() {
                 continue;
             }
+            if self.restore_secret_values() {
+                continue;
+            }
             let plans = self.changed_plans().select_round();
             if plans.is_empty() {
                 break;

@@ -4,14 +4,16 @@ use std::sync::Arc;
 
 use ecow::EcoString;
 use model::{ComponentKey, HelmReleaseSpec, Problem};
-use yaml::Node;
+use yaml::{Node, SourceMap};
 
 use crate::apis::ApiQueries;
 use crate::build::Outcome;
+use crate::cache::{ReleaseRequest, Rendered};
 use crate::chart::{ChartRequest, LoadError};
 use crate::compose::{self, Release, RenderError, Request, chart_span, version_span};
 use crate::engine::{ComposedRelease, Engine};
 use crate::extract::{Definitions, extract};
+use crate::usage::Usage;
 use crate::values::ValuesSource;
 use crate::walk::build::{JobResult, state};
 use crate::workspace::Workspace;
@@ -27,6 +29,8 @@ pub(crate) struct ReleaseInputs {
     pub capabilities: Arc<helm::Capabilities>,
     /// Whether post-renderers skip hooks by default, as in Helm 3.
     pub helm3: bool,
+    /// Whether another component reads one of its Secrets.
+    pub needs_secret_values: bool,
 }
 
 impl ReleaseInputs {
@@ -41,7 +45,7 @@ impl ReleaseInputs {
     }
 }
 
-/// Loads the chart and renders the release.
+/// Renders the release, or reuses an earlier result.
 pub(crate) fn build(
     workspace: &Workspace<'_>,
     key: &ComponentKey,
@@ -49,51 +53,20 @@ pub(crate) fn build(
     spec: &HelmReleaseSpec,
     inputs: &ReleaseInputs,
 ) -> JobResult {
-    let mut api_queries = ApiQueries::None;
-    let usage = std::cell::RefCell::default();
-    let rejected = |message: EcoString| RenderError::Rejected(message, chart_span(object));
-    let release = match &inputs.chart {
-        Err(message) => compose::from_error(rejected(message.clone())),
-        Ok(chart) => match workspace.chart(chart) {
-            Err(LoadError::Unavailable(reason)) => {
-                compose::from_error(RenderError::Unknown(reason))
-            }
-            Err(LoadError::Failed(reason)) => {
-                compose::from_error(RenderError::Failed(reason, chart_span(object)))
-            }
-            Err(LoadError::Absent(reason)) => {
-                compose::from_error(RenderError::Absent(reason, version_span(object)))
-            }
-            Err(LoadError::Rejected(message)) => compose::from_error(rejected(message)),
-            Ok(loaded) => {
-                let request = Request {
-                    key,
-                    object,
-                    spec,
-                    loaded: &loaded,
-                    provided: &inputs.values,
-                    capabilities: &inputs.capabilities,
-                    helm3: inputs.helm3,
-                    settings: workspace.settings,
-                    source_map: &workspace.source_map,
-                    usage: &usage,
-                };
-                let release = match &workspace.cached {
-                    Some(cached) => cached.release(&request, &inputs.capabilities),
-                    None => compose::compose(&request),
-                };
-                if let Some(engine) = &workspace.settings.engine {
-                    notify_hook(engine.as_ref(), &request, &release);
-                }
-                api_queries = match loaded.lists_apis {
-                    true => ApiQueries::All,
-                    false => release.api_queries.clone(),
-                };
-                release
-            }
-        },
-    };
-    let mut usage = usage.into_inner();
+    let Rendered {
+        release,
+        mut usage,
+        has_digests,
+    } = render(workspace, key, object, spec, inputs).unwrap_or_else(|error| Rendered {
+        release: compose::from_error(match error {
+            LoadError::Unavailable(reason) => RenderError::Unknown(reason),
+            LoadError::Failed(reason) => RenderError::Failed(reason, chart_span(object)),
+            LoadError::Absent(reason) => RenderError::Absent(reason, version_span(object)),
+            LoadError::Rejected(message) => RenderError::Rejected(message, chart_span(object)),
+        }),
+        usage: Usage::default(),
+        has_digests: false,
+    });
     if let (Some(chart), Ok(request)) = (usage.chart_with_contracts.take(), &inputs.chart) {
         usage.contracts = super::contracts::of_release(
             workspace,
@@ -106,13 +79,65 @@ pub(crate) fn build(
     JobResult {
         definitions: Definitions {
             hook_events: release.hook_events,
+            has_digests,
             ..extract(&release.objects)
         },
         state: state(release.outcome, release.objects),
         problems: release.problems,
         usage,
-        api_queries,
+        api_queries: release.api_queries,
     }
+}
+
+fn render(
+    workspace: &Workspace<'_>,
+    key: &ComponentKey,
+    object: &Node,
+    spec: &HelmReleaseSpec,
+    inputs: &ReleaseInputs,
+) -> Result<Rendered, LoadError> {
+    let request = inputs.chart.clone().map_err(LoadError::Rejected)?;
+    let chart = workspace.chart(&request)?;
+    let run = |source_map: &Arc<SourceMap>| {
+        let usage = std::cell::RefCell::default();
+        let request = Request {
+            key,
+            object,
+            spec,
+            loaded: chart.load(&workspace.chart_cache)?,
+            provided: &inputs.values,
+            capabilities: &inputs.capabilities,
+            helm3: inputs.helm3,
+            settings: workspace.settings,
+            source_map,
+            usage: &usage,
+        };
+        let mut release = compose::compose(&request);
+        if let Some(engine) = &workspace.settings.engine {
+            notify_hook(engine.as_ref(), &request, &release);
+        }
+        if request.loaded.lists_apis {
+            release.api_queries = ApiQueries::All;
+        }
+        Ok(Rendered {
+            release,
+            usage: usage.into_inner(),
+            has_digests: false,
+        })
+    };
+    let Some(cached) = &workspace.cached else {
+        return run(&workspace.source_map);
+    };
+    let request = ReleaseRequest {
+        key,
+        object,
+        values: &inputs.values,
+        chart: chart.digest,
+        capabilities: &inputs.capabilities,
+        helm3: inputs.helm3,
+        needs_secret_values: inputs.needs_secret_values,
+    };
+    cached.release(&request, run)
 }
 
 /// Passes the final result to the render hook.

@@ -14,6 +14,7 @@ mod limits;
 mod plan;
 mod resource_set;
 mod root;
+mod secret_values;
 mod source_facts;
 mod undefined_source;
 mod versions;
@@ -31,7 +32,7 @@ use crate::entrypoint::discovery::Discovery;
 use crate::provisioning::Provisioning;
 use crate::walk::fixpoint::Walk;
 use crate::workspace::Workspace;
-use crate::{BuildCache, Progress, Settings};
+use crate::{BuildCache, Progress, SecretValues, Settings};
 use crate::{evidence, helmfile, unreached};
 
 /// Renders all components of all entrypoints in a repository.
@@ -81,12 +82,12 @@ pub fn render_cached(
     settings: &Settings,
     controller_args: config::ControllerArgs,
     directories: &[EcoString],
-    cache: &BuildCache,
+    (cache, secret_values): (&BuildCache, SecretValues),
     progress: &(dyn Fn(Progress<'_>) + Sync),
 ) -> Repository {
     let mut workspace = Workspace::new(tree.clone(), source_map, settings);
     workspace.controller_args = controller_args;
-    workspace.use_cache(cache);
+    workspace.use_cache(cache, secret_values);
     render_workspace(tree, workspace, directories, progress)
 }
 

@@ -159,7 +159,15 @@ impl Revision {
     fn render(&self, cache: &BuildCache) -> Repository {
         let (tree, settings) = self.inputs();
         let args = config::ControllerArgs::default();
-        flux::render_cached(tree, SourceMap::new(), &settings, args, &[], cache, &|_| {})
+        flux::render_cached(
+            tree,
+            SourceMap::new(),
+            &settings,
+            args,
+            &[],
+            (cache, flux::SecretValues::Required),
+            &|_| {},
+        )
     }
 }
 

@@ -27,6 +27,15 @@ pub struct NetworkArgs {
     #[arg(long, value_name = "DIR")]
     pub cache_dir: Option<PathBuf>,
 
+    /// Build every component, without reading or writing the build cache. Downloads are still
+    /// cached.
+    #[arg(long)]
+    pub no_cache: bool,
+
+    /// The size limit of the build cache, in MiB.
+    #[arg(long, default_value_t = 512, value_name = "MIB")]
+    pub build_cache_size: u32,
+
     /// Refuse loopback and private addresses. Use it for untrusted changes.
     #[arg(long)]
     pub no_private_network: bool,

@@ -1,10 +1,10 @@
-//! `fluxlint cache`: manages the download cache.
+//! `fluxlint cache`: manages the cached downloads and builds.
 
 use std::time::Duration;
 
 use engine::Error;
 use source::Cache;
-use source::cache::Usage;
+use source::cache::{BuildDirectory, BuildUsage, Usage};
 
 use crate::Outcome;
 use crate::cli::{CacheArgs, CacheCommand};
@@ -21,18 +21,23 @@ pub fn run(args: &CacheArgs) -> Result<Outcome, Error> {
             .help("set it with --cache-dir or FLUXLINT_CACHE_DIR")
     })?;
     let cache = Cache::new(&directory);
+    // The size limit is applied by the runs that write builds.
+    let builds = BuildDirectory::new(&directory, u64::MAX);
     let text = match args.command {
         CacheCommand::Dir => format!("{}\n", directory.display()),
-        CacheCommand::Size => format!("{}\n", summary(cache.usage())),
+        CacheCommand::Size => {
+            let builds = builds_line("", builds.usage());
+            format!("{}\n{builds}", summary(cache.usage()))
+        }
         CacheCommand::Gc { older_than } => {
             let age = Duration::from_secs(u64::from(older_than) * 24 * 3600);
-            collect(&cache, age)?
+            collect(&cache, &builds, age)?
         }
     };
     output::write(&text, None).map(|()| Outcome::Clean)
 }
 
-fn collect(cache: &Cache, age: Duration) -> Result<String, Error> {
+fn collect(cache: &Cache, builds: &BuildDirectory, age: Duration) -> Result<String, Error> {
     if !cache.directory().exists() {
         return Ok("the cache is empty\n".into());
     }
@@ -45,7 +50,24 @@ fn collect(cache: &Cache, age: Duration) -> Result<String, Error> {
             .help("try again when that process has finished"));
     };
     let (removed, left) = (summary(cleaned.removed), summary(cleaned.left));
-    Ok(format!("removed {removed}\nkept {left}\n"))
+    let (removed_builds, left_builds) = builds
+        .collect(age)
+        .map_err(|error| Error::new("cannot clean the build cache").because(error))?;
+    Ok(format!(
+        "removed {removed}\nkept {left}\n{}{}",
+        builds_line("removed ", removed_builds),
+        builds_line("kept ", left_builds)
+    ))
+}
+
+/// Describes stored builds, unless there are none.
+fn builds_line(prefix: &str, usage: BuildUsage) -> String {
+    if usage.entries == 0 {
+        return String::new();
+    }
+    let size = usage.bytes as f64 / f64::from(1 << 20);
+    let builds = output::count(usage.entries, "build", "builds");
+    format!("{prefix}{builds}, {size:.1} MiB\n")
 }
 
 fn summary(usage: Usage) -> String {

@@ -55,6 +55,7 @@ impl<'a> Check<'a> {
             Selection::from_names(&args.report.only).map_err(|rule| rules::unknown(&rule))?;
         let mut render_options = project::render_options(&args.repo.network, &args.entrypoints);
         render_options.shard = args.shard;
+        render_options.allow_secret_digests = true;
         if let EngineChoice::Upstream = args.engine {
             render_options.hook = Some(Arc::new(Engine::new(verify::programs()?, Role::Replace)));
         }

@@ -79,25 +79,29 @@ impl Cache {
         Ok(Some(stats))
     }
 
-    /// Marks a key as recently used so that it is not collected. Writes at most once per hour
-    /// and key.
+    /// Marks a key as recently used so that it is not collected.
     pub(crate) fn touch(&self, key: &str) {
         let path = self.key_path(key);
-        let Ok(file) = fs::File::options().append(true).open(&path) else {
-            return;
-        };
-        let age = file.metadata().ok().map(|found| age(&found));
-        if age.is_some_and(|age| age > Duration::from_secs(3600)) {
-            // On failure, the entry is merely collected early and fetched again.
-            let _ = file.set_modified(SystemTime::now());
+        if let Ok(metadata) = fs::metadata(&path) {
+            touch(&path, &metadata);
         }
     }
 }
 
-struct CacheFile {
-    path: PathBuf,
-    bytes: u64,
-    age: Duration,
+/// Updates the modification time of a file, at most once per hour.
+pub(super) fn touch(path: &Path, metadata: &fs::Metadata) {
+    if age(metadata) > Duration::from_secs(3600)
+        && let Ok(file) = fs::File::options().append(true).open(path)
+    {
+        // On failure, the file is merely collected early.
+        let _ = file.set_modified(SystemTime::now());
+    }
+}
+
+pub(super) struct CacheFile {
+    pub path: PathBuf,
+    pub bytes: u64,
+    pub age: Duration,
 }
 
 fn age(found: &fs::Metadata) -> Duration {
@@ -107,7 +111,7 @@ fn age(found: &fs::Metadata) -> Duration {
 }
 
 /// Lists files recursively without following symlinks.
-fn files(directory: &Path) -> Vec<CacheFile> {
+pub(super) fn files(directory: &Path) -> Vec<CacheFile> {
     let mut found = Vec::new();
     let mut open = vec![directory.to_path_buf()];
     while let Some(directory) = open.pop() {

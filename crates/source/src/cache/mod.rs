@@ -14,6 +14,7 @@
 //! location, so the directory can be moved or copied.
 
 mod absence;
+mod builds;
 mod collect;
 mod digest;
 mod record;
@@ -28,6 +29,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use ecow::{EcoString, eco_format};
 
 pub use absence::Absence;
+pub use builds::{BuildDirectory, BuildUsage};
 pub use collect::{Collected, Usage};
 pub use digest::Digest;
 pub use record::{Facts, Record};
@@ -251,13 +253,16 @@ impl Cache {
         Ok(ScratchDir { path, _busy: busy })
     }
 
-    /// Returns a path that is unique across threads and processes.
     fn temp_path(&self) -> PathBuf {
+        self.temp_root().join(self.temp_name())
+    }
+
+    /// Returns a name that is unique across threads and processes.
+    fn temp_name(&self) -> String {
         let count = self.temp_counter.fetch_add(1, Ordering::Relaxed);
         let since = SystemTime::now().duration_since(UNIX_EPOCH);
         let nanos = since.unwrap_or(Duration::ZERO).as_nanos();
-        let name = format!("{}-{nanos}-{count}", std::process::id());
-        self.temp_root().join(name)
+        format!("{}-{nanos}-{count}", std::process::id())
     }
 
     /// Writes a file atomically.

@@ -62,6 +62,7 @@ fn collect(args: &VerdictArgs, quiet: bool, evidence: &mut Evidence) -> Result<(
 
     let log = Arc::new(LookupLog::default());
     let mut render = project::render_options(&args.repo.network, &args.entrypoints);
+    render.allow_secret_digests = true;
     render.lookup_log = Some(log.clone());
     let all_rules = AnalysisOptions::default();
     let analysis = match &args.base {

@@ -1,0 +1,94 @@
+//! Exchanges encoded builds with storage that outlives the process.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex};
+
+use ecow::EcoString;
+use rayon::prelude::*;
+
+use crate::memo::{Digest, lock};
+
+/// The number of results that are kept for one key, such as for the branches of a repository.
+const MAX_RECORDS: usize = 4;
+
+/// Storage for the builds of one version of the program.
+///
+/// It must not reveal the keys, which protect the digests of Secret values.
+pub trait BuildStore: Send + Sync {
+    /// Returns the bytes that were written for a key, or `None` if they are missing or damaged.
+    fn read(&self, key: &[u8; 32]) -> Option<Vec<u8>>;
+
+    /// Stores entries, replacing those with the same keys. Failures only cost a later build.
+    fn write(&self, entries: &[([u8; 32], Vec<u8>)]);
+}
+
+/// An encoded build that has not been written yet.
+pub(super) struct Pending {
+    pub key: Digest,
+    pub record: Vec<u8>,
+    /// The strings of its inputs and results, to be searched for secrets.
+    pub strings: Vec<EcoString>,
+}
+
+/// A store, and the builds that wait to be written to it.
+pub(super) struct Persistence {
+    store: Arc<dyn BuildStore>,
+    pending: Mutex<Vec<Pending>>,
+}
+
+impl Persistence {
+    pub fn new(store: Arc<dyn BuildStore>) -> Self {
+        Persistence {
+            store,
+            pending: Mutex::default(),
+        }
+    }
+
+    /// Returns the first result that `decode` accepts among the records of a key, newest first.
+    pub fn find<T>(&self, key: Digest, decode: impl FnMut(&[u8]) -> Option<T>) -> Option<T> {
+        records(&self.store.read(&key.0)?).find_map(decode)
+    }
+
+    pub fn add(&self, pending: Pending) {
+        lock(&self.pending).push(pending);
+    }
+
+    /// Writes the pending builds that contain no secret, and discards the others.
+    pub fn flush(&self, is_secret: &(dyn Fn(&str) -> bool + Sync)) {
+        let pending = std::mem::take(&mut *lock(&self.pending));
+        let public: Vec<Pending> = (pending.into_par_iter())
+            .filter(|pending| !pending.strings.iter().any(|text| is_secret(text)))
+            .collect();
+        let mut by_key: BTreeMap<[u8; 32], Vec<Vec<u8>>> = BTreeMap::new();
+        for Pending { key, record, .. } in public.into_iter().rev() {
+            by_key.entry(key.0).or_default().push(record);
+        }
+        let entries: Vec<_> = (by_key.into_par_iter())
+            .map(|(key, new)| (key, self.join(&key, &new)))
+            .collect();
+        if !entries.is_empty() {
+            self.store.write(&entries);
+        }
+    }
+
+    /// Joins new records and the stored ones, each after its length.
+    fn join(&self, key: &[u8; 32], new: &[Vec<u8>]) -> Vec<u8> {
+        let stored = self.store.read(key).unwrap_or_default();
+        let old = records(&stored).filter(|old| !new.iter().any(|new| new == old));
+        let mut entry = Vec::new();
+        // A run needs all its own records again, such as one for each cluster's APIs.
+        let count = new.len().max(MAX_RECORDS);
+        for record in new.iter().map(Vec::as_slice).chain(old).take(count) {
+            entry.extend((record.len() as u64).to_le_bytes());
+            entry.extend_from_slice(record);
+        }
+        entry
+    }
+}
+
+fn records(mut entry: &[u8]) -> impl Iterator<Item = &[u8]> {
+    std::iter::from_fn(move || {
+        let length = u64::from_le_bytes(entry.split_off(..8)?.try_into().ok()?);
+        entry.split_off(..usize::try_from(length).ok()?)
+    })
+}
