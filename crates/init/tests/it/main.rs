@@ -2,7 +2,9 @@
 
 #![cfg(test)]
 
-use engine::{AnalysisOptions, Project, RenderOptions};
+use std::sync::Mutex;
+
+use engine::{AnalysisOptions, Project, RenderCache, RenderOptions};
 use lint::Finding;
 use vfs::{Memory, Tree};
 
@@ -17,12 +19,14 @@ fn propose(tree: &Tree) -> init::Proposal {
 
 /// The findings of a tree checked with a configuration.
 fn check(tree: &Tree, config: &str) -> Vec<Finding> {
+    check_with(tree, config, &RenderOptions::default())
+}
+
+fn check_with(tree: &Tree, config: &str, options: &RenderOptions<'_>) -> Vec<Finding> {
     let project = Project::unconfigured(tree.clone())
         .with_config(config)
         .expect("a valid configuration");
-    let snapshot = project
-        .render(&RenderOptions::default())
-        .expect("an entrypoint");
+    let snapshot = project.render(options).expect("an entrypoint");
     snapshot
         .analyse(&AnalysisOptions::default())
         .findings()
@@ -256,9 +260,13 @@ fn covered(finding: &Finding) -> bool {
 
 /// Asserts that the proposal leaves no finding that an entry could resolve.
 fn is_quiet(name: &str, tree: &Tree) -> init::Proposal {
-    let proposal = propose(tree);
+    // The check reuses the builds and validation results of the proposal.
+    let mut options = RenderOptions::default();
+    options.cache = Some(RenderCache::default());
+    let proposal = init::propose_for(&Project::unconfigured(tree.clone()), &options)
+        .unwrap_or_else(|error| panic!("{name}: {error}"));
     assert!(!proposal.entrypoints.is_empty(), "{name}: no entrypoint");
-    for finding in check(tree, &proposal.text) {
+    for finding in check_with(tree, &proposal.text, &options) {
         assert_eq!(finding.external, None, "{name}: {finding:?}");
     }
     proposal
@@ -282,15 +290,29 @@ fn real_repositories_are_quiet_afterwards() {
     let archives = std::fs::read_dir(repos).unwrap();
     let mut archives: Vec<_> = archives.flatten().map(|entry| entry.path()).collect();
     archives.sort();
-    for (at, archive) in archives.into_iter().enumerate() {
-        let bytes = std::fs::read(&archive).expect("an archive");
-        let files = vfs::unpack_tar_gz(&bytes, vfs::ArchiveLimits::default()).expect("a tree");
-        let (name, tree) = (archive.display().to_string(), Tree::new(files));
-        let first = is_quiet(&name, &tree);
-        println!("{name}: {} externals", first.externals);
-        // Threads run in another order each time.
-        if at % 6 == 0 {
-            assert_eq!(propose(&tree).text, first.text, "{name}");
+    // Parts of an analysis use one core, so two repositories run at a time.
+    let queue = Mutex::new(archives.iter().enumerate());
+    let next = || queue.lock().unwrap().next();
+    std::thread::scope(|scope| {
+        for _ in 0..2 {
+            scope.spawn(|| {
+                while let Some((at, archive)) = next() {
+                    check_archive(archive, at % 6 == 0);
+                }
+            });
         }
+    });
+}
+
+/// Asserts that a packed repository is quiet, and with `repeat` that its proposal is stable.
+fn check_archive(archive: &std::path::Path, repeat: bool) {
+    let bytes = std::fs::read(archive).expect("an archive");
+    let files = vfs::unpack_tar_gz(&bytes, vfs::ArchiveLimits::default()).expect("a tree");
+    let (name, tree) = (archive.display().to_string(), Tree::new(files));
+    let first = is_quiet(&name, &tree);
+    println!("{name}: {} externals", first.externals);
+    // Threads run in another order each time.
+    if repeat {
+        assert_eq!(propose(&tree).text, first.text, "{name}");
     }
 }

@@ -1,7 +1,7 @@
 //! Git repositories, fetched from a directory and from `git http-backend`.
 
 use std::path::{Path, PathBuf};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use crate::common::{Body, fetcher, options, serve, status};
 use crate::common::{backend, git};
@@ -203,14 +203,16 @@ fn connect_timeout_occurs_once_per_host() {
     let mut options = options(directory.path());
     options.patience.connect = Duration::from_secs(1);
     let fetcher = Fetcher::new(options);
-    let started = Instant::now();
     for repository in ["a", "b", "c"] {
         let address = format!("http://{}/{repository}", full.address().unwrap());
         let error = content(&fetcher, &address, "").unwrap_err();
-        assert!(matches!(error, Error::Unreachable { .. }), "{error}");
+        // The configured timeout ends the attempt, not that of `git` or of the system.
+        assert!(
+            matches!(&error, Error::Unreachable { why, .. } if why == "no connection within 1 s"),
+            "{error}"
+        );
     }
     assert_eq!(fetcher.statistics().traffic.requests, 1);
-    assert!(started.elapsed() < Duration::from_secs(10));
 }
 
 #[test]

@@ -1,5 +1,6 @@
 //! Chart repositories over HTTP.
 
+use std::sync::OnceLock;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
@@ -291,21 +292,22 @@ fn unreachable_host_is_tried_once() {
 fn honours_retry_after() {
     let directory = tempfile::tempdir().unwrap();
     let asked = AtomicUsize::new(0);
+    let first_request = OnceLock::new();
     let server = serve(move |request| {
+        let reopens = *first_request.get_or_init(Instant::now) + Duration::from_secs(1);
         match (
             request.target.as_str(),
             asked.fetch_add(1, Ordering::Relaxed),
         ) {
             (_, 0) => status(429, "").with("retry-after", "1"),
+            _ if Instant::now() < reopens => status(400, "retried too early"),
             (_, 1) => status(503, ""),
             ("/index.yaml", _) => ok(one_chart("x", "''")),
             _ => status(429, "").with("retry-after", "3600"),
         }
     });
     let fetcher = fetcher(directory.path());
-    let started = Instant::now();
     fetcher.index(&server.http("")).unwrap();
-    assert!(started.elapsed() >= Duration::from_secs(1));
     assert_eq!(server.requests().len(), 3);
     let error = fetcher.chart(&server.http(""), "app", "1.2.0").unwrap_err();
     assert!(
@@ -336,18 +338,16 @@ fn enforces_response_limits() {
     });
     let fetcher = fetcher(directory.path());
     let error = |path: &str| fetcher.index(&server.http(path)).unwrap_err();
-    let started = Instant::now();
     assert!(matches!(error("/huge"), Error::TooLarge { limit, .. } if limit == 50 << 20));
-    assert!(
-        matches!(error("/drip"), Error::TooSlow { .. }),
-        "{}",
-        error("/drip")
-    );
-    assert!(
-        matches!(error("/silent"), Error::TooSlow { .. }),
-        "{}",
-        error("/silent")
-    );
+    // The minimum rate and the idle timeout end these transfers, and neither is retried.
+    for (path, limit) in [("/drip", " bytes in "), ("/silent", "the transfer stalled")] {
+        let error = error(path);
+        assert!(
+            matches!(&error, Error::TooSlow { why, .. } if why.contains(limit)),
+            "{error}"
+        );
+        assert_eq!(server.count(path), 1, "{path}");
+    }
     assert!(
         matches!(error("/cut"), Error::Answer { .. }),
         "{}",
@@ -370,11 +370,6 @@ fn enforces_response_limits() {
     );
     assert_eq!(server.count("/cut"), 3, "interrupted transfers are retried");
     assert_eq!(server.count("/broken"), 3);
-    assert!(
-        started.elapsed() < Duration::from_secs(15),
-        "{:?}",
-        started.elapsed()
-    );
 }
 
 #[test]

@@ -6,8 +6,8 @@
 use std::io::Write;
 use std::path::Path;
 use std::process::Command;
-use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::sync::{Arc, LazyLock};
+use std::time::Duration;
 
 use crate::common::{Body, Request, Response, ok, options, serve, status};
 use flate2::Compression;
@@ -27,7 +27,8 @@ struct Outcome {
     text: String,
     /// Peak memory in MiB.
     peak: u64,
-    took: Duration,
+    /// The number of requests that the server received.
+    requests: usize,
 }
 
 /// The entry point of child processes. Does nothing when run directly.
@@ -88,7 +89,6 @@ fn act(fetcher: &Fetcher, port: &str, action: &str) -> Result<String, Error> {
 fn run(action: &str, answer: impl Fn(&Request) -> Response + Send + Sync + 'static) -> Outcome {
     let directory = tempfile::tempdir().unwrap();
     let server = serve(answer);
-    let started = Instant::now();
     let done = Command::new(std::env::current_exe().unwrap())
         .args(["--exact", "hostile::child_process"])
         .env(DIRECTORY, directory.path())
@@ -106,15 +106,12 @@ fn run(action: &str, answer: impl Fn(&Request) -> Response + Send + Sync + 'stat
     let outcome = Outcome {
         text: read("said"),
         peak: kib >> 10,
-        took: started.elapsed(),
+        requests: server.requests().len(),
     };
     let left = directory.path().join("cache/v1/tmp");
     let left = std::fs::read_dir(left).map_or(0, |entries| entries.count());
     assert_eq!(left, 0, "nothing half-written is left");
-    println!(
-        "{action}: {} MiB, {:?}: {}",
-        outcome.peak, outcome.took, outcome.text
-    );
+    println!("{action}: {} MiB: {}", outcome.peak, outcome.text);
     outcome
 }
 
@@ -138,12 +135,38 @@ fn layer(bytes: Vec<u8>) -> impl Fn(&Request) -> Response + Send + Sync + 'stati
     }
 }
 
-struct Packer(tar::Builder<GzEncoder<Vec<u8>>>);
+const MIB: usize = 1 << 20;
+
+/// A gzip member with 1 MiB of zeros.
+static ZEROS: LazyLock<Vec<u8>> = LazyLock::new(|| gzip(&vec![0; MIB], Compression::best()));
+
+fn gzip(bytes: &[u8], level: Compression) -> Vec<u8> {
+    let mut encoder = GzEncoder::new(Vec::new(), level);
+    encoder.write_all(bytes).unwrap();
+    encoder.finish().unwrap()
+}
+
+/// Returns a well-formed archive with one file.
+fn archive(name: &str, content: &[u8]) -> Vec<u8> {
+    let mut builder = tar::Builder::new(Vec::new());
+    let mut header = tar::Header::new_gnu();
+    header.set_size(content.len() as u64);
+    builder.append_data(&mut header, name, content).unwrap();
+    gzip(&builder.into_inner().unwrap(), Compression::best())
+}
+
+/// A builder of archives whose files contain zeros. It repeats [`ZEROS`] for large files, because
+/// compressing gigabytes is slow and concatenated gzip members form one stream.
+#[derive(Default)]
+struct Packer {
+    packed: Vec<u8>,
+    /// Tar data that is not compressed yet.
+    pending: Vec<u8>,
+}
 
 impl Packer {
     fn new() -> Self {
-        let encoder = GzEncoder::new(Vec::new(), Compression::best());
-        Packer(tar::Builder::new(encoder))
+        Packer::default()
     }
 
     /// Appends an entry without validating its path.
@@ -156,8 +179,13 @@ impl Packer {
         header.set_size(size);
         header.set_mode(0o644);
         header.set_cksum();
-        let content = std::io::Read::take(std::io::repeat(0), size);
-        self.0.append(&header, content).unwrap();
+        self.pending.extend(header.as_bytes());
+        let padded = usize::try_from(size.next_multiple_of(512)).unwrap();
+        if padded >= MIB {
+            self.flush();
+            self.packed.extend(ZEROS.repeat(padded / MIB));
+        }
+        self.pending.extend(vec![0; padded % MIB]);
         self
     }
 
@@ -165,8 +193,15 @@ impl Packer {
         self.add(name, tar::EntryType::Regular, "", size)
     }
 
-    fn done(self) -> Vec<u8> {
-        self.0.into_inner().unwrap().finish().unwrap()
+    fn flush(&mut self) {
+        let pending = std::mem::take(&mut self.pending);
+        self.packed.extend(gzip(&pending, Compression::fast()));
+    }
+
+    fn done(mut self) -> Vec<u8> {
+        self.pending.extend([0; 1024]);
+        self.flush();
+        self.packed
     }
 }
 
@@ -215,13 +250,9 @@ fn rejects_archive_bombs() {
     }
     run("layer", layer(packer.done())).check("answer", "more than 100000 entries", 200);
     // Directory depth.
-    let mut packer = Packer::new();
-    packer.file(&format!("{}a", "a/".repeat(48)), 1);
-    let deep = format!("{}a", "a/".repeat(101));
-    let mut header = tar::Header::new_gnu();
-    header.set_size(1);
-    packer.0.append_data(&mut header, deep, &b"x"[..]).unwrap();
-    run("layer", layer(packer.done())).check("answer", "too many directories", 100);
+    let deep = |levels| archive(&format!("{}a", "a/".repeat(levels)), b"x");
+    run("layer", layer(deep(48))).check("ok", "a/a/a", 100);
+    run("layer", layer(deep(101))).check("answer", "too many directories", 100);
     // An oversized entry name, which does not count as content.
     let mut packer = Packer::new();
     packer.add("././@LongLink", tar::EntryType::GNULongName, "", 300 << 20);
@@ -233,14 +264,7 @@ fn rejects_archive_bombs() {
         packer.file("a", 10 << 20);
         packer.done()
     };
-    let mut builder = tar::Builder::new(GzEncoder::new(Vec::new(), Compression::best()));
-    let mut header = tar::Header::new_gnu();
-    header.set_size(inner.len() as u64);
-    builder
-        .append_data(&mut header, "inner.tgz", inner.as_slice())
-        .unwrap();
-    let outer = builder.into_inner().unwrap().finish().unwrap();
-    run("layer", layer(outer)).check("ok", "inner.tgz", 100);
+    run("layer", layer(archive("inner.tgz", &inner))).check("ok", "inner.tgz", 100);
 }
 
 #[test]
@@ -265,7 +289,10 @@ fn rejects_oversized_and_stalled_responses() {
     let drip = || Body::Drip(Duration::from_millis(50));
     let outcome = run("chart", chart(drip));
     outcome.check("too-slow", "bytes in", 80);
-    assert!(outcome.took < Duration::from_secs(15), "{:?}", outcome.took);
+    assert_eq!(
+        outcome.requests, 2,
+        "the index, and one attempt at the chart"
+    );
     run("chart", chart(|| Body::Silence)).check("too-slow", "transfer stalled", 80);
     let round = |request: &Request| status(302, "").with("location", request.target.clone());
     for action in ["index", "file", "layer"] {
@@ -305,13 +332,14 @@ fn large_index_uses_bounded_memory() {
     let text: Arc<[u8]> = text.into();
     let outcome = run("large index", move |_| ok(text.clone()));
     outcome.check("ok", &format!("{charts}"), 60);
-    // Fill the size limit with versions, then with other data.
+    // Five times the permitted number of versions, in 6 MiB.
     let mut text = Vec::from("apiVersion: v1\nentries:\n  a: [");
-    text.extend(b"{},".repeat(LARGEST / 3));
+    text.extend(b"{},".repeat(2_000_000));
     text.push(b']');
     let text: Arc<[u8]> = text.into();
     let outcome = run("large index", move |_| ok(text.clone()));
-    outcome.check("answer", "more than 400000 versions", 250);
+    outcome.check("answer", "more than 400000 versions", 60);
+    // An index that fills the size limit and cannot be streamed.
     let mut text = Vec::from("apiVersion: v1\ngenerated: &x now\nentries:\n  a: [{version: 1}]\n");
     text.resize(LARGEST, b'\n');
     let text: Arc<[u8]> = text.into();
