@@ -11,6 +11,8 @@ use notify::{ErrorKind, Event, EventKind, EventKindMask, RecursiveMode, Watcher}
 
 /// The pause that ends a batch. An editor needs less between the steps of a save.
 const DEBOUNCE: Duration = Duration::from_millis(3);
+/// The maximum wait for the content of a file that a save has truncated or moved away.
+const MAX_SAVE: Duration = Duration::from_millis(100);
 /// The maximum duration of a batch, so that continuous writes do not prevent an answer.
 const MAX_BATCH: Duration = Duration::from_secs(1);
 
@@ -76,7 +78,12 @@ impl Events {
     }
 
     /// Waits for events on accepted paths, until they pause and Git has unlocked its index.
-    pub fn next(&mut self, accept: impl Fn(&Path) -> bool) -> Result<Batch, Error> {
+    /// `is_input` selects the files whose save must be complete.
+    pub fn next(
+        &mut self,
+        accept: impl Fn(&Path) -> bool,
+        is_input: impl Fn(&Path) -> bool,
+    ) -> Result<Batch, Error> {
         let mut batch = loop {
             let event = self
                 .receiver
@@ -103,7 +110,9 @@ impl Events {
                         last = Instant::now();
                     }
                 }
-                Err(_) if batch.is_git_busy() => last = Instant::now(),
+                Err(_) if batch.is_git_busy() || batch.is_saving(&is_input) => {
+                    last = Instant::now()
+                }
                 Err(_) => break,
             }
         }
@@ -138,6 +147,15 @@ impl Batch {
     /// Whether a Git command that started during this batch may still be writing files.
     fn is_git_busy(&self) -> bool {
         (self.replaced.iter()).any(|path| path.ends_with(super::git::INDEX_LOCK) && path.exists())
+    }
+
+    /// Whether an input is empty or missing, as it is between the steps of a save.
+    fn is_saving(&self, is_input: impl Fn(&Path) -> bool) -> bool {
+        let has_content = |path: &Path| path.metadata().is_ok_and(|file| file.len() > 0);
+        self.started.elapsed() < MAX_SAVE
+            && self
+                .paths()
+                .any(|path| is_input(path) && !has_content(path))
     }
 
     /// Iterates over all paths.

@@ -77,9 +77,8 @@ impl Inputs {
         let read = trace.iter().flat_map(|trace| &trace.read);
         let read: HashSet<PathBuf> = read.map(|file| self.root.join(file.as_str())).collect();
         loop {
-            let batch = self
-                .events
-                .next(|path| self.scan.accepts(&self.root, path))?;
+            let is_input = |path: &Path| read.contains(path) || self.scan.is_named(path);
+            let batch = (self.events).next(|path| self.scan.accepts(&self.root, path), is_input)?;
             if !self.root.is_dir() {
                 let root = self.root.display();
                 return Err(Error::new(format!(
@@ -87,9 +86,7 @@ impl Inputs {
                 )));
             }
             let mut is_stale = batch.is_incomplete
-                || batch
-                    .paths()
-                    .any(|path| read.contains(path) || self.scan.is_named(path))
+                || batch.paths().any(|path| is_input(path))
                 || !batch.replaced.is_disjoint(&self.scan.directories);
             if self.scan.may_be_outdated(&batch) {
                 let next = Scan::new(check, &self.options, &self.root);
@@ -144,7 +141,7 @@ impl Scan {
         let mut scan = Scan {
             revisions: opened.and_then(|project| check.revisions(project)),
             git: GitDirectories::around(root),
-            outputs: Outputs::new(args, project.as_ref()),
+            outputs: Outputs::new(args, project.as_ref(), root),
             named_files,
             named_directories: Vec::new(),
             files: HashSet::new(),

@@ -70,7 +70,7 @@ fn answer(check: &Check<'_>, inputs: &mut Inputs, cache: &RenderCache, started: 
     // An invalid configuration must not cost the builds of the previous answer.
     if result.is_ok() {
         drop(result);
-        // EVICT
+        cache.evict_unused();
     }
 }
 

@@ -11,42 +11,37 @@ use crate::output;
 pub struct Outputs {
     /// The reports and their temporary files.
     files: Vec<PathBuf>,
-    cache: Option<PathBuf>,
+    caches: Vec<PathBuf>,
 }
 
 impl Outputs {
-    /// Collects the paths from the flags and the configuration.
-    pub fn new(args: &CheckArgs, project: Option<&Project>) -> Self {
+    /// Collects the paths from the flags and the configuration of the repository in `root`.
+    pub fn new(args: &CheckArgs, project: Option<&Project>, root: &Path) -> Self {
         let reports = args.report.reports.iter().map(|(_, file)| file);
-        let files = reports
-            .chain(&args.report.output)
-            .flat_map(|file| with_target(file));
-        let configured = project.and_then(|project| {
-            Some(project.resolve(&project.config().sources.cache_dir.as_ref()?.value))
-        });
-        let cache = (args.repo.network.cache_dir.clone())
-            .or(configured)
-            .or_else(source::cache::default_directory);
+        let files = (reports.chain(&args.report.output)).flat_map(|file| with_target(file));
+        let configured = project.and_then(|project| project.config().sources.cache_dir.as_ref());
+        let caches = (args.repo.network.cache_dir.clone())
+            .or_else(source::cache::default_directory)
+            .into_iter()
+            .chain(configured.map(|directory| root.join(&directory.value)))
+            .map(|directory| resolve(&directory))
+            // A cache such as `/tmp` must not hide the repository.
+            .filter(|directory| !root.starts_with(directory));
         Outputs {
             files: (files.flat_map(|file| [output::temporary_path(&file), file])).collect(),
-            cache: cache.map(|directory| resolve(&directory)),
+            caches: caches.collect(),
         }
     }
 
     /// Whether a check writes to a path.
     pub fn contains(&self, path: &Path) -> bool {
         self.files.iter().any(|file| file == path)
-            || self
-                .cache
-                .as_ref()
-                .is_some_and(|cache| path.starts_with(cache))
+            || self.caches.iter().any(|cache| path.starts_with(cache))
     }
 
-    /// Whether creating the cache may have created a directory.
+    /// Whether creating a cache may have created a directory.
     pub fn leads_to_cache(&self, directory: &Path) -> bool {
-        self.cache
-            .as_ref()
-            .is_some_and(|cache| cache.starts_with(directory))
+        self.caches.iter().any(|cache| cache.starts_with(directory))
     }
 }
 
