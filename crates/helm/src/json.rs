@@ -164,9 +164,20 @@ impl Writer {
     }
 
     fn string(&mut self, bytes: &[u8]) {
-        let text = String::from_utf8_lossy(bytes);
+        let text =
+            str::from_utf8(bytes).map_or_else(|_| String::from_utf8_lossy(bytes), Into::into);
         self.out.push('"');
-        for c in text.chars() {
+        let mut rest = text.as_ref();
+        loop {
+            // 0xE2 is the first byte of the line and paragraph separators.
+            let is_special =
+                |byte| matches!(byte, ..0x20 | b'"' | b'\\' | b'<' | b'>' | b'&' | 0xE2);
+            let (plain, special) =
+                rest.split_at(rest.bytes().position(is_special).unwrap_or(rest.len()));
+            self.out.push_str(plain);
+            let mut chars = special.chars();
+            let Some(c) = chars.next() else { break };
+            rest = chars.as_str();
             match c {
                 '"' => self.out.push_str("\\\""),
                 '\\' => self.out.push_str("\\\\"),

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use gostd::strconv::{quote, unquote};
+use smallvec::SmallVec;
 
 use super::ast::{Callee, Id, Kind as Node, Name};
 use super::number::Number;
@@ -14,12 +15,12 @@ use crate::builtin::Builtin;
 /// Maximum nesting of parentheses. Go allows 10000, because its stack grows.
 const MAX_DEPTH: usize = 200;
 
-impl Parser<'_> {
+impl<'t> Parser<'t> {
     /// Parses a pipeline and consumes `end`.
     pub(super) fn pipeline(&mut self, context: &str, end: Kind) -> Result<Id, ParseError> {
         let at = self.peek_word().start;
         let (assigns, declared) = self.declarations(context)?;
-        let mut commands = Vec::new();
+        let mut commands = SmallVec::<[Id; 4]>::new();
         loop {
             let token = self.next_word();
             match token.kind {
@@ -140,7 +141,7 @@ impl Parser<'_> {
 
     fn command(&mut self) -> Result<Id, ParseError> {
         let at = self.peek_word().start;
-        let mut args = Vec::new();
+        let mut args = SmallVec::<[Id; 8]>::new();
         loop {
             self.peek_word();
             args.extend(self.operand()?);
@@ -168,7 +169,7 @@ impl Parser<'_> {
             return Ok(None);
         };
         let at = self.peek().start;
-        let mut fields: Vec<Name> = Vec::new();
+        let mut fields = SmallVec::<[Name; 4]>::new();
         while self.peek().kind == Kind::Field {
             let token = self.next();
             fields.push(self.field_name(token));
@@ -187,7 +188,7 @@ impl Parser<'_> {
             Node::Field(first) => Node::Field(joined(first)),
             Node::Variable { name, .. } => Node::Variable {
                 name: *name,
-                fields: fields.into(),
+                fields: fields.into_boxed_slice(),
             },
             Node::Bool(_) | Node::String { .. } | Node::Number(_) | Node::Nil | Node::Dot => {
                 let term = quote(&show::show(&self.ast, term, false));
@@ -195,14 +196,22 @@ impl Parser<'_> {
             }
             _ => Node::Chain {
                 base: term,
-                fields: fields.into(),
+                fields: fields.into_boxed_slice(),
             },
         };
         Ok(Some(self.ast.push(at, node)))
     }
 
-    fn field_name(&self, token: Token) -> Name {
-        Arc::from(self.text(token).get(1..).unwrap_or_default())
+    fn field_name(&mut self, token: Token) -> Name {
+        self.name(self.text(token).get(1..).unwrap_or_default())
+    }
+
+    /// Returns the shared copy of a field or function name. A template repeats few names often.
+    fn name(&mut self, text: &'t [u8]) -> Name {
+        self.names
+            .entry(text)
+            .or_insert_with(|| text.into())
+            .clone()
     }
 
     fn term(&mut self) -> Result<Option<Id>, ParseError> {
@@ -240,7 +249,7 @@ impl Parser<'_> {
         Ok(Some(self.ast.push(token.start, node)))
     }
 
-    fn function(&self, name: &[u8]) -> Result<Node, ParseError> {
+    fn function(&mut self, name: &'t [u8]) -> Result<Node, ParseError> {
         let callee = match self.settings.functions.find(name) {
             Some(index) => Callee::Host(index),
             None => match Builtin::of(name) {
@@ -249,7 +258,7 @@ impl Parser<'_> {
             },
         };
         Ok(Node::Function {
-            name: Arc::from(name),
+            name: self.name(name),
             callee,
         })
     }

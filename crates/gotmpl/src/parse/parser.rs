@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use gostd::strconv::{quote, unquote};
 use gostd::unicode;
+use rustc_hash::FxHashMap;
 
 use super::ast::{Ast, Branch, Id, Kind as Node, Name, Span};
 use super::lexer::Lexer;
@@ -43,7 +44,10 @@ pub(crate) fn parse(
     let text = source.clone();
     let mut parser = Parser::new(name, &text, source, settings);
     match parser.file() {
-        Ok(()) => Ok((parser.ast, parser.templates)),
+        Ok(()) => {
+            parser.ast.nodes.shrink_to_fit();
+            Ok((parser.ast, parser.templates))
+        }
         Err(message) => Err(Error::parse(name, parser.line(parser.last.start), message)),
     }
 }
@@ -61,6 +65,8 @@ pub(super) struct Parser<'t> {
     last: Token,
     /// Variables in scope.
     pub(super) known: Vec<u32>,
+    /// The field and function names so far.
+    pub(super) names: FxHashMap<&'t [u8], Name>,
     /// Parentheses that are open.
     pub(super) parens: usize,
     loops: usize,
@@ -130,6 +136,7 @@ impl<'t> Parser<'t> {
                 end: 0,
             },
             known: vec![super::ast::ROOT],
+            names: FxHashMap::default(),
             parens: 0,
             loops: 0,
             action: None,

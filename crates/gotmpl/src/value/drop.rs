@@ -5,24 +5,20 @@ use super::Value;
 /// Drops values iteratively, because templates control their depth.
 pub(super) fn unlink(values: impl IntoIterator<Item = Value>) {
     let mut open: Vec<Value> = Vec::new();
-    let add = |open: &mut Vec<Value>, value: Value| {
-        if matches!(value, Value::List(_) | Value::Map(_)) {
-            open.push(value);
-        }
-    };
-    for value in values {
-        add(&mut open, value);
-    }
+    open.extend(values.into_iter().filter(is_collection));
     while let Some(mut value) = open.pop() {
-        let inner = match &mut value {
-            Value::List(list) => list.take_unshared(),
-            Value::Map(map) => map.take_unshared(),
-            _ => Vec::new(),
-        };
-        for value in inner {
-            add(&mut open, value);
+        match &mut value {
+            Value::List(list) => {
+                open.extend(list.take_unshared().into_iter().filter(is_collection))
+            }
+            Value::Map(map) => open.extend(map.take_unshared().filter(is_collection)),
+            _ => {}
         }
     }
+}
+
+fn is_collection(value: &Value) -> bool {
+    matches!(value, Value::List(_) | Value::Map(_))
 }
 
 #[cfg(test)]

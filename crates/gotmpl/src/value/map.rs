@@ -33,7 +33,10 @@ fn bytes_for(entries: usize) -> usize {
 
 impl Drop for Data {
     fn drop(&mut self) {
-        unlink(std::mem::take(self.entries.get_mut()).into_values());
+        let entries = self.entries.get_mut();
+        if !entries.is_empty() {
+            unlink(std::mem::take(entries).into_values());
+        }
     }
 }
 
@@ -149,13 +152,10 @@ impl Map {
     }
 
     /// The values to unlink, if nothing else holds the map.
-    pub(super) fn take_unshared(&mut self) -> Vec<Value> {
-        match Rc::get_mut(&mut self.data) {
-            Some(data) => std::mem::take(data.entries.get_mut())
-                .into_values()
-                .collect(),
-            None => Vec::new(),
-        }
+    pub(super) fn take_unshared(&mut self) -> impl Iterator<Item = Value> + use<> {
+        let data = Rc::get_mut(&mut self.data);
+        let entries = data.map(|data| std::mem::take(data.entries.get_mut()));
+        entries.unwrap_or_default().into_values()
     }
 
     /// Returns the map's address.

@@ -102,16 +102,14 @@ impl Loader {
                     self.limits.file
                 )));
             }
-            let mut data = Vec::new();
+            let mut data = Vec::with_capacity(usize::try_from(size).unwrap_or(0));
             entry.read_to_end(&mut data).map_err(archive_error)?;
             left = left.saturating_sub(data.len() as u64);
             if left == 0 {
                 return Err(too_large());
             }
-            files.push(File {
-                name: path,
-                data: super::plain(&data).to_vec(),
-            });
+            data.drain(..data.len() - super::plain(&data).len());
+            files.push(File { name: path, data });
         }
         if files.is_empty() {
             return Err(archive_error("no files in chart archive"));

@@ -42,6 +42,8 @@ pub(super) fn compile(text: &[u8]) -> Result<Rules, Problem> {
     };
     let base = compiler.names(&root, ROOT, 0)?;
     compiler.resources.insert(ROOT.to_owned(), &root);
+    // Rules are large, so growing the list would copy megabytes.
+    compiler.rules.reserve(compiler.bases.len());
     compiler.rule(&root, "", &base);
     while let Some(todo) = compiler.todo.pop() {
         let rule = compiler.compile(&todo)?;

@@ -273,10 +273,12 @@ fn repeated(node: &Node, at: &[String]) -> Option<Violation> {
 fn types(node: &Node, at: &mut Vec<String>) -> Vec<Violation> {
     let one = |node: &Node, at: &[String]| {
         let is = node.tag == Tag::Str && node.as_str().is_some_and(|name| TYPES.contains(&name));
-        let mut sorted = TYPES;
-        sorted.sort_unstable();
-        let listed: Vec<String> = sorted.iter().map(|name| single(name)).collect();
-        (!is).then(|| Violation::new(at, format!("value must be one of {}", listed.join(", "))))
+        (!is).then(|| {
+            let mut sorted = TYPES;
+            sorted.sort_unstable();
+            let listed: Vec<String> = sorted.iter().map(|name| single(name)).collect();
+            Violation::new(at, format!("value must be one of {}", listed.join(", ")))
+        })
     };
     if !node.is_seq() {
         let Some(first) = one(node, at) else {

@@ -68,6 +68,18 @@ impl Scanner<'_> {
     /// Skips spaces.
     fn skip_spaces(&mut self) {
         let rest = self.src.get(self.pos..).unwrap_or_default();
-        self.pos += rest.iter().take_while(|byte| **byte == b' ').count();
+        self.pos += leading_spaces(rest);
     }
+}
+
+/// Counts eight bytes at a time, because indentation is half of a CRD.
+pub(super) fn leading_spaces(bytes: &[u8]) -> usize {
+    let (words, rest) = bytes.as_chunks::<8>();
+    for (index, word) in words.iter().enumerate() {
+        let others = u64::from_le_bytes(*word) ^ u64::from_le_bytes([b' '; 8]);
+        if others != 0 {
+            return index * 8 + others.trailing_zeros() as usize / 8;
+        }
+    }
+    words.len() * 8 + rest.iter().take_while(|byte| **byte == b' ').count()
 }

@@ -1,5 +1,6 @@
 //! Literal and folded block scalars.
 
+use super::blank::leading_spaces;
 use super::chars::{break_len, is_blank, is_line_end};
 use super::scalar::Breaks;
 use super::scanner::{Scan, Scanner};
@@ -129,10 +130,14 @@ impl Scanner<'_> {
         let mut found = false;
         loop {
             let mut column = self.column();
-            while (*indent == 0 || column < *indent) && self.here(0) == b' ' {
-                self.pos += 1;
-                column += 1;
-            }
+            let spaces = leading_spaces(self.src.get(self.pos..).unwrap_or_default());
+            let limit = if *indent == 0 { i32::MAX } else { *indent };
+            let skipped = i32::try_from(spaces)
+                .unwrap_or(i32::MAX)
+                .min(limit - column)
+                .max(0);
+            self.pos += skipped as usize;
+            column += skipped;
             deepest = deepest.max(column);
             if (*indent == 0 || column < *indent) && self.here(0) == b'\t' {
                 let problem = "found a tab character where an indentation space is expected";

@@ -156,6 +156,13 @@ impl<'a> Scanner<'a> {
             match byte(self.src, at) {
                 b':' if !is_blank_or_end(self.src, at + 1) => at += 1,
                 b',' | b'?' | b'[' | b']' | b'{' | b'}' if !flow => at += 1,
+                // The caller would append one space and the next word unchanged.
+                b' ' if at > self.pos
+                    && self.late_mark.is_none()
+                    && byte(self.src, at + 1).is_ascii_alphanumeric() =>
+                {
+                    at += 1;
+                }
                 lead @ (0xC2 | 0xE2) if break_len(self.src, at) == 0 => at += width(lead),
                 _ => return at,
             }

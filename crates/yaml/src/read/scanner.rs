@@ -52,7 +52,7 @@ pub(crate) struct Scanner<'a> {
     /// at the start of the input matches on every line.
     pub(super) eats_until: usize,
     /// The offset of a byte order mark near the end of the input, see [`late_mark`].
-    late_mark: Option<usize>,
+    pub(super) late_mark: Option<usize>,
     /// One per flow level; never empty.
     keys: Vec<KeyStart>,
     pub(super) queue: VecDeque<Token<'a>>,
