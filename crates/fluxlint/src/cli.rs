@@ -115,7 +115,7 @@ pub enum Command {
     Contract(ContractArgs),
     /// Post Markdown reports as one comment on a pull or merge request.
     Comment(CommentArgs),
-    /// Manage the download cache.
+    /// Manage the cache of downloads and builds.
     Cache(CacheArgs),
     /// Print the JSON Schema of `.fluxlint.yaml`.
     Config(ConfigArgs),

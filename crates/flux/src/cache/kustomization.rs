@@ -13,7 +13,7 @@ use super::codec::{Encoder, Tables, codec_struct};
 use super::files::Sources;
 use super::secrets::has_values;
 use super::store::Pending;
-use crate::build::{Built, Env, Request, build_with_usage};
+use crate::build::{Built, Env, Outcome, Request, build_with_usage};
 use crate::memo::{Digest, Digester, lock};
 use crate::usage::Usage;
 use crate::values::ValuesSource;
@@ -52,13 +52,11 @@ impl Conditions {
 impl Entry {
     /// Returns `None` if the build cannot be stored.
     fn encode(&self, key: Digest, sources: Sources<'_>) -> Option<Pending> {
-        // Every run needs these values, to redact them from its output.
-        if self
-            .result
-            .0
-            .objects
-            .iter()
-            .any(|object| has_values(object))
+        let built = &self.result.0;
+        // An error can quote the input of a generator. And every run needs the values of a
+        // Secret, to redact them from its output.
+        if built.outcome != Outcome::Rendered
+            || built.objects.iter().any(|object| has_values(object))
         {
             return None;
         }

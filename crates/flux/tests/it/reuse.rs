@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 use std::io::Write;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 
-use flux::{AddressMirror, BuildCache, ExternalSubstitution, Settings};
+use flux::{AddressMirror, BuildCache, BuildStore, ExternalSubstitution, Settings};
 use model::Repository;
 use testkit::Random;
 use vfs::{Memory, Subtree, Tree};
@@ -79,6 +79,8 @@ struct Revision {
     external: &'static str,
     kubernetes: &'static str,
     strict: bool,
+    /// The kind of the external source. Builds that read a Secret are not stored.
+    external_kind: &'static str,
 }
 
 impl Revision {
@@ -87,7 +89,7 @@ impl Revision {
             .iter()
             .map(|(path, text)| (*path, text.to_string()))
             .collect();
-        let post_build = "postBuild: {substituteFrom: [{kind: ConfigMap, name: vars, optional: true}, {kind: Secret, name: external}]}";
+        let post_build = "postBuild: {substituteFrom: [{kind: ConfigMap, name: vars, optional: true}, {kind: Secret, name: external, optional: true}, {kind: ConfigMap, name: external, optional: true}]}";
         let components = [
             ("apps", post_build),
             ("plain", "commonMetadata: {labels: {a: ONE}}"),
@@ -108,13 +110,14 @@ impl Revision {
             external: "one",
             kubernetes: "1.33",
             strict: false,
+            external_kind: "ConfigMap",
         }
     }
 
     fn edit(&mut self, random: &mut Random) {
         let path = random.pick(&Vec::from_iter(self.files.keys().copied()));
         let text = self.files.get_mut(path).unwrap();
-        match random.below(12) {
+        match random.below(13) {
             0 => self.external = "two",
             1 => self.kubernetes = "1.34",
             2 => self.strict = true,
@@ -122,6 +125,7 @@ impl Revision {
             4 => text.push_str("# keeps the offsets\n"),
             5 => text.insert_str(0, "# moves the spans\n"),
             6 | 7 => drop(self.files.remove(path)),
+            8 => self.external_kind = "Secret",
             _ => *text = text.replacen("ONE", "two", 1),
         }
     }
@@ -145,7 +149,7 @@ impl Revision {
             strict_substitution: Some(self.strict),
             mirrors: vec![Arc::new(AddressMirror::new("https://example.com", mirror))],
             substitutions: vec![ExternalSubstitution {
-                kind: "Secret".into(),
+                kind: self.external_kind.into(),
                 name: "external".into(),
                 namespace: "".into(),
                 variables: vec![("external".into(), Some(self.external.into()))],
@@ -197,32 +201,120 @@ fn dump(repository: &Repository) -> String {
     format!("{:?} {files:?} end", repository.worlds)
 }
 
+/// Renders with `cache` and without one, and requires the same result.
+fn assert_equals_fresh_render(revision: &Revision, cache: &BuildCache, seed: u64) {
+    let reused = dump(&revision.render(cache));
+    // In the same pool, spans are equal only if their files have the same name and text.
+    let source_map = SourceMap::new().with_pool(cache.files());
+    let (tree, settings) = revision.inputs();
+    let fresh = dump(&flux::render(tree, source_map, &settings, &|_| {}));
+    let mut pairs = reused.split("Node").zip(fresh.split("Node"));
+    assert!(
+        reused == fresh,
+        "seed {seed}: {:#?}",
+        pairs.find(|(a, b)| a != b)
+    );
+}
+
+#[derive(Default)]
+struct MemoryStore(Mutex<BTreeMap<[u8; 32], Vec<u8>>>);
+
+impl BuildStore for MemoryStore {
+    fn read(&self, key: &[u8; 32]) -> Option<Vec<u8>> {
+        self.0.lock().unwrap().get(key).cloned()
+    }
+
+    fn write(&self, entries: &[([u8; 32], Vec<u8>)]) {
+        self.0.lock().unwrap().extend(entries.iter().cloned());
+    }
+}
+
 #[test]
 fn reused_builds_equal_fresh_ones_after_random_edits() {
     let cache = BuildCache::default();
     for seed in 0..80 {
         let (mut random, mut revision) = (Random::new(seed), Revision::new());
-        for step in 0..3 {
+        for _ in 0..3 {
             revision.edit(&mut random);
-            let reused = dump(&revision.render(&cache));
-            // In the same pool, spans are equal only if their files have the same name and text.
-            let source_map = SourceMap::new().with_pool(cache.files());
-            let (tree, settings) = revision.inputs();
-            let fresh = dump(&flux::render(tree, source_map, &settings, &|_| {}));
-            let difference = || {
-                reused
-                    .split("Node")
-                    .zip(fresh.split("Node"))
-                    .find(|(a, b)| a != b)
-            };
-            assert!(
-                reused == fresh,
-                "seed {seed}, step {step}: {:#?}",
-                difference()
-            );
+            assert_equals_fresh_render(&revision, &cache, seed);
+            if random.once_in(4) {
+                cache.evict_unused();
+            }
         }
     }
     assert!(cache.reused() > 2 * cache.built());
+}
+
+#[test]
+fn stored_builds_equal_fresh_ones_after_random_edits() {
+    let store = Arc::new(MemoryStore::default());
+    let (mut built, mut reused) = (0, 0);
+    for seed in 0..40 {
+        let (mut random, mut revision) = (Random::new(seed), Revision::new());
+        for _ in 0..3 {
+            revision.edit(&mut random);
+            let cache = BuildCache::with_store(store.clone());
+            assert_equals_fresh_render(&revision, &cache, seed);
+            cache.persist(&|_| false);
+            (built, reused) = (built + cache.built(), reused + cache.reused());
+        }
+    }
+    assert!(reused > 2 * built, "{built} built, {reused} reused");
+}
+
+#[test]
+fn only_the_readers_of_a_secret_are_built_again() {
+    // `apps` substitutes the value, and so its two releases may contain it.
+    for (external_kind, rebuilt) in [("ConfigMap", 0), ("Secret", 3)] {
+        let store = Arc::new(MemoryStore::default());
+        let revision = Revision {
+            external_kind,
+            ..Revision::new()
+        };
+        let [_, second] = [(); 2].map(|()| {
+            let cache = BuildCache::with_store(store.clone());
+            revision.render(&cache);
+            cache.persist(&|_| false);
+            cache.built()
+        });
+        assert_eq!(second, rebuilt, "{external_kind}");
+    }
+}
+
+#[test]
+fn corrupt_records_cause_no_panic() {
+    let (store, revision) = (Arc::new(MemoryStore::default()), Revision::new());
+    let cache = BuildCache::with_store(store.clone());
+    revision.render(&cache);
+    cache.persist(&|_| false);
+    let (mut random, mut rebuilt) = (Random::new(1), 0);
+    for _ in 0..100 {
+        let mut entries = store.0.lock().unwrap().clone();
+        for entry in entries.values_mut() {
+            let at = random.below(entry.len());
+            entry[at] = random.bits() as u8;
+        }
+        let cache = BuildCache::with_store(Arc::new(MemoryStore(entries.into())));
+        revision.render(&cache);
+        rebuilt += cache.built();
+    }
+    assert!(rebuilt > 100);
+}
+
+#[test]
+fn eviction_frees_only_what_the_last_render_did_not_use() {
+    let (cache, original) = (BuildCache::default(), Revision::new());
+    let mut edited = original.clone();
+    edited
+        .files
+        .insert("defaults.yaml", "default: two\n".into());
+    let built = [&original, &edited, &edited, &original].map(|revision| {
+        let before = cache.built();
+        revision.render(&cache);
+        cache.evict_unused();
+        cache.built() - before
+    });
+    assert_eq!(built, [7, 1, 0, 1]);
 }
 
 #[test]

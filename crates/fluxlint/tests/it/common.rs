@@ -37,7 +37,7 @@ pub fn fluxlint(args: &[&str]) -> Command {
     Command::new(cargo_bin!("fluxlint"))
         .current_dir(root())
         .env_remove("NO_COLOR")
-        // Tests use neither the network nor the cache of an earlier run.
+        // Tests use neither the network nor the user's cache.
         .env("FLUXLINT_OFFLINE", "1")
         .env("FLUXLINT_CACHE_DIR", root().join("target/tmp/no-cache"))
         .args(args)

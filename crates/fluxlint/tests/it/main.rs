@@ -6,6 +6,7 @@ mod about;
 mod assumptions;
 #[cfg(unix)]
 mod browser;
+mod build_cache;
 mod build_output;
 mod check;
 mod comment;
