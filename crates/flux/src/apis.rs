@@ -103,6 +103,21 @@ impl ApiQueries {
         apis.iter().filter(in_groups).cloned().collect()
     }
 
+    /// Whether a CRD that is rendered later is likely to change the results of the queries.
+    pub fn may_change(&self, capabilities: &helm::Capabilities) -> bool {
+        let is_missing_custom = |api: &String| {
+            let group = api.split('/').next().unwrap_or_default();
+            group.contains('.')
+                && !group.ends_with(".k8s.io")
+                && capabilities.api_versions.binary_search(api).is_err()
+        };
+        match self {
+            ApiQueries::None => false,
+            ApiQueries::Specific(apis) => apis.iter().any(is_missing_custom),
+            ApiQueries::All => true,
+        }
+    }
+
     /// Returns the digest of the Kubernetes version and the results of the queries.
     pub fn answers(&self, capabilities: &helm::Capabilities) -> Digest {
         let served = &capabilities.api_versions;

@@ -79,7 +79,7 @@ pub(crate) struct Workspace<'a> {
     pub controller_args: config::ControllerArgs,
     /// Set if builds are reused.
     pub cached: Option<CachedBuilder<'a>>,
-    pub chart_cache: Arc<ChartCache>,
+    chart_cache: Arc<ChartCache>,
     repository: Tree,
     artifacts: Mutex<Artifacts>,
     charts: Mutex<Charts>,

@@ -43,7 +43,7 @@ fn main() -> ExitCode {
     let thread = std::thread::Builder::new()
         .stack_size(engine::STACK_SIZE)
         .spawn(move || run(&cli));
-    ExitCode::from(match thread.map(std::thread::JoinHandle::join) {
+    exit(match thread.map(std::thread::JoinHandle::join) {
         Ok(Ok(Ok(Outcome::Clean))) => 0,
         Ok(Ok(Ok(Outcome::Findings))) => 1,
         Ok(Ok(Err(error))) => {
@@ -57,6 +57,19 @@ fn main() -> ExitCode {
             2
         }
     })
+}
+
+/// Skips the allocator's exit handler, which takes a tenth of a repeated check to release memory
+/// that the kernel is about to reclaim.
+#[cfg(unix)]
+fn exit(status: u8) -> ExitCode {
+    let _ = std::io::Write::flush(&mut std::io::stdout());
+    signal_hook::low_level::exit(status.into())
+}
+
+#[cfg(not(unix))]
+fn exit(status: u8) -> ExitCode {
+    status.into()
 }
 
 fn run(cli: &Cli) -> Result<Outcome, Error> {

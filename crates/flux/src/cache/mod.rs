@@ -63,7 +63,7 @@ impl BuildCache {
     pub fn evict_unused(&self) {
         self.kustomizations.evict_unused(Results::evict_unused);
         self.releases.evict_unused(Results::evict_unused);
-        self.charts.evict_unused();
+        self.charts.evict_unused(|_| {});
         let source_maps = std::mem::take(&mut *lock(&self.source_maps));
         let used: BTreeSet<_> = source_maps.iter().flat_map(|map| map.ids()).collect();
         self.files.retain(|id| used.contains(&id));

@@ -1,44 +1,38 @@
 //! Loads a chart on demand, and applies `valuesFiles` and the version's build metadata.
 
-use std::sync::{Arc, Mutex, MutexGuard, OnceLock};
+use std::sync::{Arc, Mutex, OnceLock};
 
 use ecow::{EcoString, eco_format};
 use helm::semver::Version;
 use helm::{Chart, Data, Package};
 use memchr::memmem;
 use rustc_hash::FxHashMap;
-use yaml::{FileId, Limits, Node};
+use yaml::{FileId, Limits, Node, Span};
 
 use super::find::{Content, digest_prefix, find, unloadable};
 use super::{BuildMetadata, ChartRequest};
 use crate::Settings;
 use crate::chart::data;
 use crate::chart::used_values::UsedValues;
-use crate::memo::{Digest, Memo};
+use crate::memo::{Digest, Memo, lock};
 
 /// Charts by their content. Versions and tags are resolved again in each render.
-#[derive(Default)]
-pub(crate) struct ChartCache {
-    archives: Memo<Option<Result<Chart, LoadError>>>,
-    charts: Memo<Option<Arc<LazyChart>>>,
-}
-
-impl ChartCache {
-    /// Frees the charts that were not requested since the previous call.
-    pub fn evict_unused(&self) {
-        self.archives.evict_unused(|_| {});
-        self.charts.evict_unused(|_| {});
-    }
-}
+pub(crate) type ChartCache = Memo<Option<Arc<LazyChart>>>;
 
 /// A chart that is loaded only if a release has to be rendered.
 pub(crate) struct LazyChart {
     /// The digest of the content and the adjustments.
     pub digest: Digest,
     content: Content,
-    content_digest: Digest,
     adjustments: Adjustments,
-    loaded: OnceLock<Result<LoadedChart, LoadError>>,
+    state: Mutex<LoadState>,
+}
+
+#[derive(Default)]
+struct LoadState {
+    loaded: Option<Result<Arc<LoadedChart>, LoadError>>,
+    /// The number of times that the chart was requested.
+    requests: usize,
 }
 
 /// The changes that Flux makes to a chart.
@@ -78,38 +72,36 @@ impl LoadedChart {
             .get_or_init(|| UsedValues::from_chart(self.package.chart()))
     }
 
-    /// Parses and caches the CRDs in a file of `crds/`. Other kinds are ignored.
-    pub fn crds(&self, file: &helm::chart::File) -> ParsedCrds {
-        let cached =
-            |map: MutexGuard<'_, FxHashMap<String, ParsedCrds>>| map.get(&file.name).cloned();
-        let lock = || match self.crds.lock() {
-            Ok(map) => map,
-            Err(poisoned) => poisoned.into_inner(),
-        };
-        if let Some(parsed) = cached(lock()) {
-            return parsed;
+    /// Parses and caches the CRDs in a file of `crds/`. Other kinds are ignored. All their nodes
+    /// have the `span` of the first call, so that one release can share them without a copy.
+    pub fn crds(&self, file: &helm::chart::File, span: Span) -> ParsedCrds {
+        if let Some(parsed) = lock(&self.crds).get(&file.name) {
+            return parsed.clone();
         }
         // Parse outside the lock: CRDs are large, and duplicate work is harmless.
-        let parsed = parse_crds(&file.data).map_err(|error| {
+        let parsed = parse_crds(&file.data, span).map_err(|error| {
             eco_format!(
                 "failed to parse CustomResourceDefinitions from {}: {error}",
                 file.name
             )
         });
-        lock().insert(file.name.clone(), parsed.clone());
+        lock(&self.crds).insert(file.name.clone(), parsed.clone());
         parsed
     }
 }
 
-fn parse_crds(text: &[u8]) -> ParsedCrds {
-    let failed = |error: yaml::Error| eco_format!("{error}");
-    let text = String::from_utf8_lossy(text);
-    let documents = yaml::parse(&text, FileId::NONE, &Limits::MANIFEST).map_err(failed)?;
-    let crds = documents
-        .iter()
+fn parse_crds(bytes: &[u8], span: Span) -> Result<Arc<[Node]>, yaml::Error> {
+    // The lossy conversion is much slower, even for valid input.
+    let text = str::from_utf8(bytes).map_or_else(|_| String::from_utf8_lossy(bytes), Into::into);
+    let documents = yaml::parse(&text, FileId::NONE, &Limits::MANIFEST)?;
+    (documents.into_iter())
         .filter(|node| kubeapi::Crd::read(node).is_some())
-        .map(|node| yaml::canonical(node).map_err(failed));
-    crds.collect()
+        .map(|node| {
+            let mut node = yaml::into_canonical(node)?;
+            node.each_span(&mut |own| *own = span);
+            Ok(node)
+        })
+        .collect()
 }
 
 /// An error loading a chart.
@@ -151,40 +143,46 @@ pub(crate) fn locate(
         Content::Parsed(chart) => super::digest::of_chart(chart),
     };
     let digest = Digest::of((content_digest, &adjustments));
-    Ok(cache.charts.get_or_init(digest, || {
+    Ok(cache.get_or_init(digest, || {
         Arc::new(LazyChart {
             digest,
             content: found.content,
-            content_digest,
             adjustments,
-            loaded: OnceLock::new(),
+            state: Mutex::default(),
         })
     }))
 }
 
 impl LazyChart {
-    /// Loads the chart on first use.
-    pub fn load(&self, cache: &ChartCache) -> Result<&LoadedChart, LoadError> {
-        let load = || {
-            let mut chart = match &self.content {
-                Content::Parsed(chart) => Chart::clone(chart),
-                Content::Archive(bytes) => {
-                    cache.archives.get_or_init(self.content_digest, || {
-                        helm::load::archive(bytes).map_err(unloadable)
-                    })?
-                }
-            };
-            self.adjustments.apply(&mut chart)?;
-            Ok(LoadedChart {
-                name: chart.name().into(),
-                version: chart.metadata.text_at("Version").into(),
-                lists_apis: lists_apis(&chart),
-                crds: Mutex::default(),
-                used_values: OnceLock::new(),
-                package: Package::new(chart),
-            })
+    /// Loads the chart, unless it is in memory.
+    pub fn load(&self) -> Result<Arc<LoadedChart>, LoadError> {
+        let mut state = lock(&self.state);
+        state.requests += 1;
+        state.loaded.get_or_insert_with(|| self.parse()).clone()
+    }
+
+    /// Frees a chart that was used only once, so that the next one can have its memory.
+    pub fn unload_if_used_once(&self) {
+        let mut state = lock(&self.state);
+        if state.requests == 1 {
+            state.loaded = None;
+        }
+    }
+
+    fn parse(&self) -> Result<Arc<LoadedChart>, LoadError> {
+        let mut chart = match &self.content {
+            Content::Parsed(chart) => Chart::clone(chart),
+            Content::Archive(bytes) => helm::load::archive(bytes).map_err(unloadable)?,
         };
-        self.loaded.get_or_init(load).as_ref().map_err(Clone::clone)
+        self.adjustments.apply(&mut chart)?;
+        Ok(Arc::new(LoadedChart {
+            name: chart.name().into(),
+            version: chart.metadata.text_at("Version").into(),
+            lists_apis: lists_apis(&chart),
+            crds: Mutex::default(),
+            used_values: OnceLock::new(),
+            package: Package::new(chart),
+        }))
     }
 }
 

@@ -8,7 +8,7 @@ use kubeapi::Scope;
 use kustomize::{ResMap, Resource};
 use model::{Identity, Object, Template};
 use rustc_hash::{FxHashMap, FxHashSet};
-use yaml::{FileId, Node};
+use yaml::{FileId, Node, Span};
 
 use super::post_render::{Document, PostRender, Strategy};
 use super::{Request, chart_span};
@@ -28,7 +28,7 @@ pub(super) fn objects(
     output: Output,
 ) -> Result<Vec<Arc<Object>>, EcoString> {
     let span = chart_span(request.object);
-    let mut nodes = crds(request, &output)?;
+    let mut nodes = crds(request, &output, span)?;
     let loaded = request.loaded;
     let read = |path: &str, text: &str, tree: Option<Vec<Node>>| {
         let objects = match tree {
@@ -59,14 +59,16 @@ pub(super) fn objects(
             hooks.extend(read(&hook.path, text, tree)?);
         }
     }
-    nodes.extend(post.run(manifests, hooks)?);
-    let results = nodes.into_iter().filter_map(|document| {
-        let mut node = document.node;
-        node.each_span(&mut |node_span| {
+    for mut document in post.run(manifests, hooks)? {
+        document.node.each_span(&mut |node_span| {
             if node_span.is_none() || post.is_rendered(*node_span) {
                 *node_span = span;
             }
         });
+        nodes.push(document);
+    }
+    let results = nodes.into_iter().filter_map(|document| {
+        let mut node = document.node;
         default_namespace(&mut node, &release.namespace);
         Some(Arc::new(Object {
             identity: Identity::of(&node)?,
@@ -154,7 +156,7 @@ fn template(loaded: &LoadedChart, path: &str, definitions: bool) -> Arc<Template
 
 /// Returns the CRDs in the chart's `crds/`, unless the policy is `Skip`. Other kinds are
 /// ignored.
-fn crds(request: &Request<'_>, output: &Output) -> Result<Vec<Document>, EcoString> {
+fn crds(request: &Request<'_>, output: &Output, span: Span) -> Result<Vec<Document>, EcoString> {
     let policy = request.object.str_at(&["spec", "install", "crds"]);
     match policy.unwrap_or_default() {
         "" | "Create" | "CreateReplace" => {}
@@ -169,10 +171,17 @@ fn crds(request: &Request<'_>, output: &Output) -> Result<Vec<Document>, EcoStri
     let mut documents = Vec::new();
     for file in &output.crds {
         let template = template(request.loaded, &file.name, true);
-        for node in request.loaded.crds(file)?.iter() {
+        for node in request.loaded.crds(file, span)?.iter() {
             let mut node = node.clone();
             let key = request.key;
             set_labels(&mut node, &origin_labels(&key.namespace, &key.name));
+            let relocated = match node.span == span {
+                true => node.get_mut("metadata"),
+                false => Some(&mut node),
+            };
+            if let Some(relocated) = relocated {
+                relocated.each_span(&mut |own| *own = span);
+            }
             documents.push(Document {
                 node,
                 template: template.clone(),

@@ -199,6 +199,7 @@ impl Slot {
             capabilities: cluster.capabilities,
             helm3: cluster.helm3,
             needs_secret_values: false,
+            shares_chart: false,
         };
         (
             self.plan_with(Ok(ComponentInputs::Release(inputs))),

@@ -1,13 +1,13 @@
 //! Walks one entrypoint to a fixpoint. Components are built in rounds and rebuilt only when
 //! their inputs change.
 
-use std::hash::BuildHasher;
+use std::collections::hash_map::Entry;
 use std::sync::Arc;
 
 use ecow::EcoString;
 use model::{ComponentKey, RenderedEntrypoint, Spec};
 use rayon::prelude::*;
-use rustc_hash::{FxBuildHasher, FxHashMap, FxHashSet};
+use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::apis::Apis;
 use crate::build_inputs::BuildInputs;
@@ -310,18 +310,27 @@ impl Plans {
 }
 
 /// Moves the first job for each chart to the front, so that slow loads start early and threads
-/// rarely wait for the same chart.
-fn chart_loads_first(jobs: Vec<(usize, Job)>) -> Vec<(usize, Job)> {
-    // A hash collision only affects the order.
-    let mut charts: FxHashSet<u64> = FxHashSet::default();
-    let loads = |(_, job): &(usize, Job)| match &job.inputs {
-        ComponentInputs::Release(inputs) => inputs
-            .chart
-            .as_ref()
-            .is_ok_and(|request| charts.insert(FxBuildHasher.hash_one(request))),
-        ComponentInputs::Kustomization(_) | ComponentInputs::ResourceSet(_) => false,
-    };
-    let (mut first, rest): (Vec<_>, Vec<_>) = jobs.into_iter().partition(loads);
-    first.extend(rest);
-    first
+/// rarely wait for the same chart. Also marks the jobs that share their chart.
+fn chart_loads_first(mut jobs: Vec<(usize, Job)>) -> Vec<(usize, Job)> {
+    let mut first_jobs = FxHashMap::default();
+    let mut is_first = vec![false; jobs.len()];
+    for (index, (_, job)) in jobs.iter_mut().enumerate() {
+        if let ComponentInputs::Release(inputs) = &mut job.inputs
+            && let Ok(chart) = &inputs.chart
+        {
+            match first_jobs.entry(chart.clone()) {
+                Entry::Vacant(entry) => {
+                    entry.insert(&mut inputs.shares_chart);
+                    is_first[index] = true;
+                }
+                Entry::Occupied(first) => {
+                    **first.into_mut() = true;
+                    inputs.shares_chart = true;
+                }
+            }
+        }
+    }
+    let mut jobs: Vec<_> = is_first.into_iter().zip(jobs).collect();
+    jobs.sort_by_key(|(is_first, _)| !is_first);
+    jobs.into_iter().map(|(_, job)| job).collect()
 }

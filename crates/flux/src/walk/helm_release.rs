@@ -31,6 +31,8 @@ pub(crate) struct ReleaseInputs {
     pub helm3: bool,
     /// Whether another component reads one of its Secrets.
     pub needs_secret_values: bool,
+    /// Whether another release in the same batch has the same chart.
+    pub shares_chart: bool,
 }
 
 impl ReleaseInputs {
@@ -100,11 +102,12 @@ fn render(
     let chart = workspace.chart(&request)?;
     let run = |source_map: &Arc<SourceMap>| {
         let usage = std::cell::RefCell::default();
+        let loaded = chart.load()?;
         let request = Request {
             key,
             object,
             spec,
-            loaded: chart.load(&workspace.chart_cache)?,
+            loaded: &loaded,
             provided: &inputs.values,
             capabilities: &inputs.capabilities,
             helm3: inputs.helm3,
@@ -118,6 +121,9 @@ fn render(
         }
         if request.loaded.lists_apis {
             release.api_queries = ApiQueries::All;
+        }
+        if !inputs.shares_chart && !release.api_queries.may_change(&inputs.capabilities) {
+            chart.unload_if_used_once();
         }
         Ok(Rendered {
             release,
