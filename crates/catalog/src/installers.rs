@@ -121,6 +121,11 @@ pub fn installs_group(name: &str, group: &str) -> bool {
         .any(|project| contains_words(name, project))
 }
 
+/// Whether any known operator creates a namespace at run time.
+pub fn is_operator_namespace(namespace: &str) -> bool {
+    NAMESPACES.iter().any(|(created, _)| *created == namespace)
+}
+
 /// Whether the operator of this name creates a namespace at run time.
 pub fn creates_namespace(name: &str, namespace: &str) -> bool {
     NAMESPACES

@@ -32,7 +32,7 @@ pub mod runtime;
 mod types;
 
 pub use fields::{expand_name, named};
-pub use installers::{creates_namespace, installs_group};
+pub use installers::{creates_namespace, installs_group, is_operator_namespace};
 pub use lookup::{
     creates, creates_unknown_objects, is_unhealthy_until_reconciled, keys, keys_of_created,
     kind_in_list_field, kind_in_name_field, kind_in_object_field, requires, value_source,

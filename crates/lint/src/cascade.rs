@@ -15,8 +15,8 @@ const DEPENDENCY: &str = "DependencyNotReady";
 
 /// The causal relations between component failures.
 pub(crate) struct CascadingFailures {
-    /// For each component, the unready components that explain its failure.
-    causes: Vec<Vec<usize>>,
+    /// For each component, those whose failure it explains while it is unready.
+    effects: Vec<Vec<usize>>,
     /// Whether each component's failure is caused by another component.
     is_cascading: Vec<bool>,
 }
@@ -33,28 +33,24 @@ impl CascadingFailures {
             .collect();
         // A cascade must start at an independent failure or a reconciliation in progress.
         // Failures that only refer to each other do not count.
-        let mut grounded: Vec<bool> = causes.iter().map(Vec::is_empty).collect();
+        let mut grounded: Vec<usize> = (0..count).filter(|at| causes[*at].is_empty()).collect();
+        let mut effects = vec![Vec::new(); count];
+        for (at, causes) in causes.iter().enumerate() {
+            for cause in causes {
+                effects[*cause].push(at);
+            }
+        }
         let mut is_cascading = vec![false; count];
-        loop {
-            let mut changed = false;
-            for (at, causes) in causes.iter().enumerate() {
-                let is_grounded = |cause: &usize| grounded.get(*cause) == Some(&true);
-                if grounded.get(at) == Some(&false)
-                    && causes.iter().any(is_grounded)
-                    && let (Some(own), Some(cascading)) =
-                        (grounded.get_mut(at), is_cascading.get_mut(at))
-                {
-                    *own = true;
-                    *cascading = true;
-                    changed = true;
+        while let Some(cause) = grounded.pop() {
+            for at in &effects[cause] {
+                if !std::mem::replace(&mut is_cascading[*at], true) {
+                    grounded.push(*at);
                 }
             }
-            if !changed {
-                return CascadingFailures {
-                    causes,
-                    is_cascading,
-                };
-            }
+        }
+        CascadingFailures {
+            effects,
+            is_cascading,
         }
     }
 
@@ -65,10 +61,8 @@ impl CascadingFailures {
 
     /// Returns the components that fail because of `cause`.
     pub(crate) fn caused_by(&self, cause: usize) -> Vec<usize> {
-        let all = self.causes.iter().enumerate();
-        all.filter(|(at, causes)| self.is_cascading(*at) && causes.contains(&cause))
-            .map(|(at, _)| at)
-            .collect()
+        let effects = self.effects.get(cause).into_iter().flatten().copied();
+        effects.filter(|at| self.is_cascading(*at)).collect()
     }
 }
 
@@ -80,11 +74,7 @@ fn causes(
     message: &str,
 ) -> Vec<usize> {
     let mut found = waited_for(linked, observed, at, reason, message);
-    let own = linked
-        .imports
-        .iter()
-        .filter(|import| import.component == at);
-    for import in own {
+    for (_, import) in linked.imports_of(at) {
         if names(message, &import.place.item) {
             found.extend(unready_producers(linked, observed, import));
         }

@@ -1,15 +1,16 @@
 //! The input of the transition rules, and the phrases that they share.
 
-use std::collections::BTreeMap;
+use std::sync::OnceLock;
 
 use ecow::{EcoString, eco_format};
 use link::Linked;
-use model::{Component, ComponentId, ComponentKey, Object, ObjectId, Spec};
+use model::{Component, ComponentId, Object, ObjectId, Spec};
 use rustc_hash::FxHashSet;
 use transition::{Compared, Transition};
 use validation::Diagnostic;
 use yaml::SourceMap;
 
+use crate::dependents::Dependents;
 use crate::{FindingBuilder, Sink, phrases};
 
 /// The change from a base revision to the entrypoint that is checked.
@@ -21,6 +22,7 @@ pub struct Change<'a> {
     pub(crate) deleted: FxHashSet<ObjectId>,
     /// The problems of updates that the creation of the same objects does not have.
     pub(crate) diagnostics: Vec<Diagnostic>,
+    dependents: OnceLock<Dependents>,
 }
 
 impl<'a> Change<'a> {
@@ -75,7 +77,15 @@ impl<'a> Change<'a> {
             transition,
             deleted: transition.deleted().collect(),
             diagnostics,
+            dependents: OnceLock::new(),
         }
+    }
+
+    /// Describes the components that a failed update of one keeps from becoming ready, if any.
+    pub(crate) fn describe_dependents(&self, failed: usize) -> Option<EcoString> {
+        self.dependents
+            .get_or_init(|| Dependents::new(self.head))
+            .describe(self.head, failed)
     }
 
     /// Returns an object of the base with its owner.
@@ -141,45 +151,6 @@ impl<'a> Change<'a> {
             at.line
         ))
     }
-}
-
-/// Returns the components that wait for one to be ready, through `dependsOn` or `wait`.
-pub(crate) fn dependents(linked: &Linked<'_>, failed: usize) -> Vec<usize> {
-    let mut waiting: BTreeMap<usize, Vec<usize>> = BTreeMap::new();
-    for (at, component) in linked.world.components.iter().enumerate() {
-        let parents = component.parents.iter().copied();
-        waiting
-            .entry(at)
-            .or_default()
-            .extend(parents.filter(|parent| {
-                linked
-                    .component(*parent)
-                    .is_some_and(Component::waits_for_all)
-            }));
-        for entry in component
-            .spec
-            .depends_on()
-            .iter()
-            .filter(|entry| !entry.ready_expr)
-        {
-            let key = ComponentKey {
-                kind: component.key.kind,
-                namespace: entry.namespace.clone(),
-                name: entry.name.clone(),
-            };
-            if let Some(dependency) = linked.find(&component.home, &key) {
-                waiting.entry(dependency).or_default().push(at);
-            }
-        }
-    }
-    let (mut pending, mut found) = (vec![failed], Vec::new());
-    while let Some(at) = pending.pop() {
-        if let Some(next) = waiting.remove(&at) {
-            pending.extend(next);
-            found.extend((at != failed).then_some(at));
-        }
-    }
-    found
 }
 
 /// Returns the annotation that keeps a component from deleting an object.

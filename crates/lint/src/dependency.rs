@@ -3,6 +3,8 @@
 use ecow::{EcoString, eco_format};
 use link::{Event, Linked, Phase};
 use model::Component;
+use rustc_hash::FxHashSet;
+use schedule::Closure;
 use yaml::{Node, Span};
 
 /// A dependency that makes one component come after another.
@@ -19,15 +21,14 @@ pub(crate) struct Edge {
 /// have the same kind, otherwise between their ancestors. Returns `None` if it would create a
 /// cycle.
 pub(crate) fn between(linked: &Linked<'_>, consumer: usize, producer: usize) -> Option<Edge> {
-    let (consumer_lineage, producer_lineage) = (linked.lineage(consumer), linked.lineage(producer));
+    let (mut consumer_lineage, mut producer_lineage) =
+        (linked.lineage(consumer), linked.lineage(producer));
+    let [of_consumer, of_producer] = [&consumer_lineage, &producer_lineage]
+        .map(|lineage| FxHashSet::from_iter(lineage.iter().copied()));
+    consumer_lineage.retain(|at| !of_producer.contains(at));
+    producer_lineage.retain(|at| !of_consumer.contains(at));
     for dependant in &consumer_lineage {
         for dependency in &producer_lineage {
-            if dependant == dependency
-                || consumer_lineage.contains(dependency)
-                || producer_lineage.contains(dependant)
-            {
-                continue;
-            }
             let (one, other) = (
                 linked.component(*dependant)?,
                 linked.component(*dependency)?,
@@ -58,7 +59,15 @@ pub(crate) fn creates_cycle(linked: &Linked<'_>, dependant: usize, dependency: u
     ) else {
         return false;
     };
-    linked.graph.after(start).get(ready.index()) == Some(&true)
+    linked.precedence().may_precede(start, ready)
+}
+
+/// Indexes the descendants of each component.
+pub(crate) fn tree(linked: &Linked<'_>) -> Closure {
+    let components = 0..linked.world.components.len();
+    Closure::new(&Vec::from_iter(
+        components.map(|at| linked.children(at).collect()),
+    ))
 }
 
 /// Whether the `dependsOn` entry already exists.

@@ -74,6 +74,9 @@ fn report_group(
     let Some((first, others)) = group.split_first() else {
         return;
     };
+    let change = sink
+        .change()
+        .filter(|_| status.is_some() && first.level == Level::Error);
     let components = group
         .iter()
         .map(|member| member.component.index())
@@ -105,15 +108,10 @@ fn report_group(
     for (note, span) in &first.notes {
         finding = finding.detail_at(note.as_str(), *span);
     }
-    if status.is_some() && first.level == Level::Error {
-        let dependents = crate::change::dependents(linked, first.component.index());
-        finding = finding.details((!dependents.is_empty()).then(|| {
-            format!(
-                "blocked by it: {}",
-                phrases::components(linked, &dependents)
-            )
-            .into()
-        }));
+    if let Some(blocked) =
+        change.and_then(|change| change.describe_dependents(first.component.index()))
+    {
+        finding = finding.detail(format!("blocked by it: {blocked}"));
     }
     for other in others.iter().take(MAX_LISTED) {
         finding = finding.detail(match other.component == first.component {

@@ -2,6 +2,7 @@
 //! findings. This runs after suppression, so a comment affects only its own location.
 
 use ecow::EcoString;
+use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::{Detail, Finding, FindingKey};
 
@@ -22,29 +23,33 @@ pub(crate) struct Grouping {
 /// Replaces each group of a rule's findings with one finding, at the position of its first
 /// member.
 pub(crate) fn group(findings: &mut Vec<Finding>, rule: &str, grouping: &Grouping) {
-    let mut groups: Vec<(EcoString, usize, Vec<Finding>)> = Vec::new();
-    let mut others: Vec<Finding> = Vec::with_capacity(findings.len());
+    if !findings.iter().any(|finding| finding.rule == rule) {
+        return;
+    }
+    // The position and the members of each group.
+    let mut groups: FxHashMap<EcoString, (usize, Vec<Finding>)> = FxHashMap::default();
+    let mut slots: Vec<Option<Finding>> = Vec::with_capacity(findings.len());
     for finding in std::mem::take(findings) {
         let group_by = match finding.rule == rule {
             true => (grouping.group_by)(&finding),
             false => None,
         };
-        let Some(group_by) = group_by else {
-            others.push(finding);
-            continue;
-        };
-        match groups.iter_mut().find(|(known, ..)| *known == group_by) {
-            Some((.., group)) => group.push(finding),
-            None => groups.push((group_by, others.len(), vec![finding])),
+        match group_by {
+            Some(group_by) => {
+                groups
+                    .entry(group_by)
+                    .or_insert((slots.len(), Vec::new()))
+                    .1
+                    .push(finding);
+                slots.push(None);
+            }
+            None => slots.push(Some(finding)),
         }
     }
-    // Insert in reverse order so that earlier positions stay valid.
-    for (_, at, group) in groups.into_iter().rev() {
-        if let Some(merged) = merge(group, grouping) {
-            others.insert(at, merged);
-        }
+    for (at, group) in groups.into_values() {
+        slots[at] = merge(group, grouping);
     }
-    *findings = others;
+    findings.extend(slots.into_iter().flatten());
 }
 
 /// Merges the members of a group.
@@ -66,6 +71,7 @@ fn merge(mut all: Vec<Finding>, grouping: &Grouping) -> Option<Finding> {
             merged.details.extend(help_note(first, grouping));
         }
     }
+    let mut seen: FxHashSet<_> = merged.components.iter().cloned().collect();
     for mut member in all {
         mark_first_note(&mut member, merged.details.len());
         merged.members.append(&mut member.members);
@@ -75,7 +81,7 @@ fn merge(mut all: Vec<Finding>, grouping: &Grouping) -> Option<Finding> {
         merged.details.extend(help_note(member.help, grouping));
         merged.severity = merged.severity.max(member.severity);
         for component in member.components {
-            if !merged.components.contains(&component) {
+            if seen.insert(component.clone()) {
                 merged.components.push(component);
             }
         }

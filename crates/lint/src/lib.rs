@@ -13,6 +13,7 @@ mod compat;
 mod container_contract;
 mod deadlock;
 mod dependency;
+mod dependents;
 mod diagnostics;
 mod failures;
 mod field_type;

@@ -3,7 +3,9 @@
 use std::collections::BTreeMap;
 
 use ecow::{EcoString, eco_format};
-use link::{Cause, ClusterResourceRef, Import, Linked, ResourceRef};
+use link::{Cause, ClusterResourceRef, Export, Import, Linked, ResourceRef};
+use model::Object;
+use rustc_hash::FxHashMap;
 use yaml::Span;
 
 use crate::{External, Sink, legacy, phrases};
@@ -18,12 +20,75 @@ pub(crate) fn check(linked: &Linked<'_>, cause: Cause, sink: &mut Sink<'_>) {
             missing.entry(&import.place).or_default().push(import);
         }
     }
+    if missing.is_empty() {
+        return;
+    }
+    let namesakes = Namesakes::new(linked);
     for imports in missing.into_values() {
-        report(linked, &imports, sink);
+        report(linked, &namesakes, &imports, sink);
     }
 }
 
-fn report(linked: &Linked<'_>, imports: &[&Import], sink: &mut Sink<'_>) {
+/// The objects that may explain why one of the same name is missing.
+#[derive(Default)]
+struct Namesakes<'a> {
+    /// The ExternalSecrets that do not create their target, by its cluster, namespace and name,
+    /// each with its `creationPolicy` and component.
+    external_secrets: FxHashMap<[&'a str; 3], Vec<(&'a Object, &'a str, usize)>>,
+    /// The namespace and first producer of each export, by cluster, group, kind and name.
+    exports: FxHashMap<[&'a str; 4], Vec<(&'a EcoString, &'a Export)>>,
+}
+
+impl<'a> Namesakes<'a> {
+    fn new(linked: &'a Linked<'_>) -> Self {
+        let mut index = Namesakes::default();
+        for (at, component) in linked.world.components.iter().enumerate() {
+            for object in component.objects() {
+                let identity = &object.identity;
+                if identity.kind == "ExternalSecret"
+                    && let Some(target) = object.node.path(&["spec", "target"])
+                    && let Some(policy @ ("Merge" | "None")) = target.str_at(&["creationPolicy"])
+                {
+                    let name = target.str_at(&["name"]).unwrap_or(&identity.name);
+                    index
+                        .external_secrets
+                        .entry([&component.cluster, &identity.namespace, name])
+                        .or_default()
+                        .push((object, policy, at));
+                }
+            }
+        }
+        for (target, exports) in linked.exports.iter() {
+            if let (
+                ResourceRef::Object {
+                    group,
+                    kind,
+                    namespace,
+                    name,
+                },
+                Some(export),
+            ) = (&target.item, exports.first())
+            {
+                index
+                    .exports
+                    .entry([&target.cluster, group, kind, name])
+                    .or_default()
+                    .push((namespace, export));
+            }
+        }
+        for exports in index.exports.values_mut() {
+            exports.sort_by_key(|(namespace, _)| *namespace);
+        }
+        index
+    }
+}
+
+fn report(
+    linked: &Linked<'_>,
+    namesakes: &Namesakes<'_>,
+    imports: &[&Import],
+    sink: &mut Sink<'_>,
+) {
     let Some(import) = imports.first() else {
         return;
     };
@@ -85,13 +150,13 @@ fn report(linked: &Linked<'_>, imports: &[&Import], sink: &mut Sink<'_>) {
             import.component,
         );
     }
-    for (reason, span, producer) in non_creating_external_secrets(linked, import) {
+    for (reason, span, producer) in non_creating_external_secrets(linked, namesakes, import) {
         report = report.detail_of(reason, span, producer);
     }
     let other_namespaces = match is_copied {
         // The copies usually have the same name.
         true => Vec::new(),
-        false => other_namespaces(linked, import),
+        false => other_namespaces(namesakes, import),
     };
     for (other, span, producer) in &other_namespaces {
         report = report.detail_of(
@@ -130,74 +195,42 @@ fn report(linked: &Linked<'_>, imports: &[&Import], sink: &mut Sink<'_>) {
 /// Finds ExternalSecrets that target the object without creating it.
 fn non_creating_external_secrets(
     linked: &Linked<'_>,
+    namesakes: &Namesakes<'_>,
     import: &Import,
 ) -> Vec<(EcoString, Span, usize)> {
-    let ResourceRef::Object {
-        namespace, name, ..
-    } = &import.place.item
-    else {
-        return Vec::new();
-    };
-    let components = linked.world.components.iter().enumerate();
-    let mut found = Vec::new();
-    for (at, component) in components.filter(|(_, c)| c.cluster == import.place.cluster) {
-        for object in component.objects() {
-            let identity = &object.identity;
-            let Some(target) = object.node.path(&["spec", "target"]) else {
-                continue;
-            };
-            let policy = target.str_at(&["creationPolicy"]);
-            let target_name = target.str_at(&["name"]).unwrap_or(&identity.name);
-            if identity.kind == "ExternalSecret"
-                && identity.namespace == *namespace
-                && target_name == name
-                && let Some(policy @ ("Merge" | "None")) = policy
-            {
-                let reason = eco_format!(
-                    "{} of `{}` does not create it, because it has `creationPolicy: {policy}`",
-                    phrases::object(identity),
-                    linked.name(at)
-                );
-                found.push((reason, object.node.span, at));
-            }
-        }
-    }
+    let (namespace, name) = import.place.item.namespaced_name();
+    let found = namesakes
+        .external_secrets
+        .get(&[import.place.cluster.as_str(), namespace, name]);
     found
+        .into_iter()
+        .flatten()
+        .map(|(object, policy, at)| {
+            let reason = eco_format!(
+                "{} of `{}` does not create it, because it has `creationPolicy: {policy}`",
+                phrases::object(&object.identity),
+                linked.name(*at)
+            );
+            (reason, object.node.span, *at)
+        })
+        .collect()
 }
 
 /// Finds other namespaces that have an object of this kind and name.
-fn other_namespaces(linked: &Linked<'_>, import: &Import) -> Vec<(EcoString, Span, usize)> {
+fn other_namespaces(namesakes: &Namesakes<'_>, import: &Import) -> Vec<(EcoString, Span, usize)> {
     let ResourceRef::Object {
         kind, name, group, ..
     } = &import.place.item
     else {
         return Vec::new();
     };
-    let mut found: Vec<(EcoString, Span, usize)> = linked
+    let found = namesakes
         .exports
-        .iter()
-        .filter(|(place, _)| is_namesake(place, &import.place.cluster, group, kind, name))
-        .filter_map(|(place, exports)| {
-            let ResourceRef::Object { namespace, .. } = &place.item else {
-                return None;
-            };
-            let export = exports.first()?;
-            Some((namespace.clone(), export.span, export.component))
-        })
-        .collect();
-    found.sort();
-    found.truncate(3);
+        .get(&[import.place.cluster.as_str(), group, kind, name]);
     found
-}
-
-fn is_namesake(
-    place: &ClusterResourceRef,
-    cluster: &str,
-    group: &str,
-    kind: &str,
-    name: &str,
-) -> bool {
-    place.cluster == cluster
-        && matches!(&place.item, ResourceRef::Object { group: g, kind: k, name: n, .. }
-            if g == group && k == kind && n == name)
+        .into_iter()
+        .flatten()
+        .take(3)
+        .map(|(namespace, export)| ((*namespace).clone(), export.span, export.component))
+        .collect()
 }

@@ -46,6 +46,43 @@ pub(crate) fn components(linked: &Linked<'_>, list: &[usize]) -> EcoString {
     join(&parts)
 }
 
+/// Returns a note on the components that wait for events which never fire, if there are any
+/// besides those in `except`.
+pub(crate) fn blocked(
+    linked: &Linked<'_>,
+    events: &[link::Event],
+    except: &[usize],
+) -> Option<EcoString> {
+    let mut except = except.to_vec();
+    except.sort_unstable();
+    except.dedup();
+    let blocked = counted_components(linked, linked.count_blocked(events, &except), || {
+        let mut all = linked.blocked_from(events.iter().cloned());
+        all.retain(|at| except.binary_search(at).is_err());
+        all
+    })?;
+    Some(eco_format!("blocked by it: {blocked}"))
+}
+
+/// Like [`components`], but calls `list` only if `counts` are small enough to print names.
+/// Returns `None` if there are no components.
+pub(crate) fn counted_components(
+    linked: &Linked<'_>,
+    mut counts: Vec<(ComponentKind, usize)>,
+    list: impl FnOnce() -> Vec<usize>,
+) -> Option<EcoString> {
+    counts.retain(|(_, number)| *number > 0);
+    match counts.iter().map(|(_, number)| number).sum::<usize>() {
+        0 => None,
+        total if total <= MAX_LISTED + 1 => Some(components(linked, &list())),
+        _ => Some(join(&Vec::from_iter(
+            counts
+                .iter()
+                .map(|(kind, number)| count(*number, kind.name())),
+        ))),
+    }
+}
+
 /// Counts the components of each kind that occurs in `list`.
 pub(crate) fn count_by_kind(
     linked: &Linked<'_>,

@@ -2,8 +2,9 @@
 
 use ecow::{EcoString, eco_format};
 use kubeapi::Scope;
-use link::{Cause, Import, Linked, ResourceRef};
+use link::{Cause, Import, Linked, Names, ResourceRef};
 use model::{Component, ComponentKey, ComponentKind};
+use rustc_hash::FxHashMap;
 use yaml::Span;
 
 use crate::phrases;
@@ -88,10 +89,51 @@ pub(crate) fn may_be_cluster_wide(linked: &Linked<'_>, import: &Import) -> bool 
         && (linked.exports.names(cluster, group, kind).iter()).any(|(_, known)| known == name)
 }
 
+/// The names of the components, for suggestions.
+#[derive(Default)]
+pub(crate) struct ComponentNames<'a> {
+    /// The components by the cluster of their Flux object and their name.
+    by_name: FxHashMap<[&'a str; 2], Vec<(usize, &'a ComponentKey)>>,
+    /// The names of each kind in a cluster, with their components and namespaces.
+    by_kind: FxHashMap<(&'a str, ComponentKind), Names<(usize, &'a str)>>,
+}
+
+impl<'a> ComponentNames<'a> {
+    pub(crate) fn new(linked: &Linked<'a>) -> Self {
+        let mut names = ComponentNames::default();
+        for (at, Component { home, key, .. }) in linked.world.components.iter().enumerate() {
+            names
+                .by_name
+                .entry([home, &key.name])
+                .or_default()
+                .push((at, key));
+            names
+                .by_kind
+                .entry((home, key.kind))
+                .or_default()
+                .insert(key.name.clone(), (at, &key.namespace));
+        }
+        names
+    }
+
+    /// Iterates over the components of a name in the cluster of an import.
+    fn named(
+        &self,
+        import: &'a Import,
+        name: &'a str,
+    ) -> impl Iterator<Item = (usize, &'a ComponentKey)> {
+        self.by_name
+            .get(&[import.place.cluster.as_str(), name])
+            .into_iter()
+            .flatten()
+            .copied()
+    }
+}
+
 /// Suggests the intended target of a reference.
-pub(crate) fn hint(linked: &Linked<'_>, import: &Import) -> Hint {
+pub(crate) fn hint(linked: &Linked<'_>, names: &ComponentNames<'_>, import: &Import) -> Hint {
     let found = match import.cause {
-        Cause::DependsOn { .. } => dependency(linked, import),
+        Cause::DependsOn { .. } => dependency(linked, names, import),
         Cause::Source => source(linked, import),
         Cause::HealthCheck => health_check(linked, import),
         _ => None,
@@ -124,7 +166,7 @@ fn target(import: &Import) -> Option<(&EcoString, &EcoString)> {
     }
 }
 
-fn dependency(linked: &Linked<'_>, import: &Import) -> Option<Hint> {
+fn dependency(linked: &Linked<'_>, names: &ComponentNames<'_>, import: &Import) -> Option<Hint> {
     let kind = linked.component(import.component)?.key.kind;
     let (namespace, name) = target(import)?;
     if name.is_empty() {
@@ -133,19 +175,9 @@ fn dependency(linked: &Linked<'_>, import: &Import) -> Option<Hint> {
             help: "add a `name` to the `dependsOn` entry".into(),
         });
     }
-    other_namespace(linked, import, kind, name)
-        .or_else(|| other_kind(linked, import, kind, name))
-        .or_else(|| misspelled(linked, import, kind, namespace, name))
-}
-
-fn keys<'a>(
-    linked: &'a Linked<'_>,
-    import: &'a Import,
-) -> impl Iterator<Item = (usize, &'a ComponentKey)> {
-    let components = linked.world.components.iter().enumerate();
-    components
-        .filter(|(_, component)| component.home == import.place.cluster)
-        .map(|(at, component)| (at, &component.key))
+    other_namespace(linked, names, import, kind, name)
+        .or_else(|| other_kind(linked, names, import, kind, name))
+        .or_else(|| misspelled(linked, names, import, kind, namespace, name))
 }
 
 fn span_of(linked: &Linked<'_>, at: usize) -> Span {
@@ -155,12 +187,14 @@ fn span_of(linked: &Linked<'_>, at: usize) -> Span {
 /// Looks for the same name in another namespace.
 fn other_namespace(
     linked: &Linked<'_>,
+    names: &ComponentNames<'_>,
     import: &Import,
     kind: ComponentKind,
     name: &str,
 ) -> Option<Hint> {
-    let same: Vec<(usize, &ComponentKey)> = keys(linked, import)
-        .filter(|(_, key)| key.kind == kind && key.name == name)
+    let same: Vec<(usize, &ComponentKey)> = names
+        .named(import, name)
+        .filter(|(_, key)| key.kind == kind)
         .collect();
     let (_, first) = same.first()?;
     let dependant = &linked.component(import.component)?.key;
@@ -190,13 +224,15 @@ fn other_namespace(
 /// Looks for a component with the same name and a different kind.
 fn other_kind(
     linked: &Linked<'_>,
+    names: &ComponentNames<'_>,
     import: &Import,
     kind: ComponentKind,
     name: &str,
 ) -> Option<Hint> {
     let (namespace, _) = target(import)?;
-    let (at, _) = keys(linked, import)
-        .filter(|(_, key)| key.kind != kind && key.name == name)
+    let (at, _) = names
+        .named(import, name)
+        .filter(|(_, key)| key.kind != kind)
         .min_by_key(|(at, key)| (key.namespace != *namespace, *at))?;
     let only = match kind {
         ComponentKind::Kustomization => "a Kustomization can only depend on Kustomizations",
@@ -256,29 +292,28 @@ fn by_name(key: &ComponentKey, from: &ComponentKey) -> EcoString {
 
 fn misspelled(
     linked: &Linked<'_>,
+    names: &ComponentNames<'_>,
     import: &Import,
     kind: ComponentKind,
     namespace: &str,
     name: &str,
 ) -> Option<Hint> {
-    let same_kind: Vec<(usize, &ComponentKey)> = keys(linked, import)
-        .filter(|(at, key)| key.kind == kind && *at != import.component)
-        .collect();
-    let names = |here: bool| {
-        let keys = same_kind.iter();
-        keys.filter(move |(_, key)| (key.namespace == namespace) == here)
-            .map(|(_, key)| key.name.as_str())
+    let same_kind = names.by_kind.get(&(import.place.cluster.as_str(), kind))?;
+    let nearest = |here: bool| {
+        same_kind.nearest(name, |(at, other)| {
+            *at != import.component && (*other == namespace) == here
+        })
     };
-    let near = nearest(name, names(true)).or_else(|| nearest(name, names(false)))?;
-    let (at, key) = same_kind
-        .iter()
-        .filter(|(_, key)| key.name == near)
+    let near = nearest(true).or_else(|| nearest(false))?;
+    let (at, key) = names
+        .named(import, near)
+        .filter(|(at, key)| key.kind == kind && *at != import.component)
         .min_by_key(|(_, key)| key.namespace != namespace)?;
     let dependant = &linked.component(import.component)?.key;
     Some(Hint {
         reasons: vec![(
-            eco_format!("{} exists", linked.describe_component(*at)),
-            span_of(linked, *at),
+            eco_format!("{} exists", linked.describe_component(at)),
+            span_of(linked, at),
         )],
         help: eco_format!("did you mean {}?", by_name(key, dependant)),
     })

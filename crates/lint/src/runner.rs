@@ -86,7 +86,10 @@ pub fn check_packages(
         suppression::by_config(findings, config, today, &mut used_ignores);
         suppression::by_comment(findings, source_map, &mut used_comments);
     };
-    let entries = REGISTRY.par_iter().filter(|entry| !entry.compares_cluster);
+    let entries = REGISTRY
+        .par_iter()
+        .with_max_len(1)
+        .filter(|entry| !entry.compares_cluster);
     let found: Vec<Vec<Finding>> = entries
         .map(|entry| run_rule(entry.rule, linked, change, None))
         .collect();

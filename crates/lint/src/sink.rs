@@ -4,6 +4,7 @@ use config::{Config, Level};
 use ecow::{EcoString, eco_format};
 use link::{Event, Import, ImportState, Linked};
 use model::{ComponentKey, Identity};
+use rustc_hash::FxHashSet;
 use yaml::Span;
 
 use crate::cluster::Observed;
@@ -78,14 +79,13 @@ impl<'a> Sink<'a> {
         components: impl IntoIterator<Item = usize>,
         message: impl Into<EcoString>,
     ) -> FindingBuilder<'_, 'a> {
-        let mut keys: Vec<ComponentKey> = Vec::new();
-        for at in components {
-            if let Some(component) = self.linked.component(at)
-                && !keys.contains(&component.key)
-            {
-                keys.push(component.key.clone());
-            }
-        }
+        let mut seen = FxHashSet::default();
+        let keys = components
+            .into_iter()
+            .filter_map(|at| Some(&self.linked.component(at)?.key))
+            .filter(|key| seen.insert(*key))
+            .cloned()
+            .collect();
         let finding = Finding {
             rule: self.rule.id,
             name: self.rule.name,
@@ -322,19 +322,13 @@ impl FindingBuilder<'_, '_> {
     /// Adds a note on the further components that wait for events which this problem prevents.
     pub(crate) fn blocks(self, events: impl IntoIterator<Item = Event>) -> Self {
         let linked = self.sink.linked;
-        let mut blocked = linked.blocked_from(events);
-        blocked.retain(|at| {
-            linked
-                .component(*at)
-                .is_some_and(|c| !self.finding.components.contains(&c.key))
-        });
-        match blocked.is_empty() {
-            true => self,
-            false => self.detail(eco_format!(
-                "blocked by it: {}",
-                phrases::components(linked, &blocked)
-            )),
-        }
+        let own: Vec<usize> = self
+            .finding
+            .components
+            .iter()
+            .flat_map(|key| linked.with_key(key))
+            .collect();
+        self.details(phrases::blocked(linked, &Vec::from_iter(events), &own))
     }
 
     /// Sets [`Finding::rebuild_only`].
@@ -369,8 +363,8 @@ impl FindingBuilder<'_, '_> {
             self.finding.components.first()?,
             self.finding.object.as_ref()?,
         );
-        let mut components = self.sink.linked.world.components.iter();
-        let component = components.find(|component| component.key == *key)?;
+        let linked = self.sink.linked;
+        let component = linked.component(linked.with_key(key).min()?)?;
         let mut objects = component.objects().iter();
         let object = objects.find(|object| object.identity == *identity)?;
         let template = object.template.as_ref()?;

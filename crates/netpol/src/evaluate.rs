@@ -46,6 +46,8 @@ pub struct Evaluator<'a> {
     /// For each policy, the workloads that it may select.
     selected: Vec<Vec<usize>>,
     by_namespace: BTreeMap<&'a str, Vec<usize>>,
+    /// The keys of `by_namespace` that contain an unknown value.
+    unknown_namespaces: Vec<&'a str>,
 }
 
 impl<'a> Evaluator<'a> {
@@ -63,13 +65,17 @@ impl<'a> Evaluator<'a> {
                 .or_default()
                 .push(at);
         }
+        let index = LabelIndex::new(workloads);
         let mut selecting = vec![Vec::new(); workloads.len()];
         let mut selected = vec![Vec::new(); policies.len()];
         for (at, policy) in policies.iter().enumerate() {
-            for workload in by_namespace.get(namespace_of(policy)).into_iter().flatten() {
-                if selects(policy, &workloads[*workload]) != Some(false) {
-                    selecting[*workload].push(at);
-                    selected[at].push(*workload);
+            let candidates = index
+                .candidates(policy)
+                .or_else(|| by_namespace.get(namespace_of(policy)).cloned());
+            for workload in candidates.unwrap_or_default() {
+                if selects(policy, &workloads[workload]) != Some(false) {
+                    selecting[workload].push(at);
+                    selected[at].push(workload);
                 }
             }
         }
@@ -85,6 +91,11 @@ impl<'a> Evaluator<'a> {
             namespaces: namespaces.collect(),
             selecting,
             selected,
+            unknown_namespaces: by_namespace
+                .keys()
+                .copied()
+                .filter(|name| !is_known(name))
+                .collect(),
             by_namespace,
         }
     }
@@ -155,9 +166,9 @@ impl<'a> Evaluator<'a> {
         for peer in items(rule, &[direction.peer_field()]) {
             let selector = labels(peer.path(&["podSelector", "matchLabels"]));
             let before = found.len();
-            for namespace in self.by_namespace.keys() {
+            for namespace in self.candidate_namespaces(policy, peer) {
                 if self.admits_namespace(policy, peer, namespace) {
-                    found.extend(self.network.select(&(*namespace).into(), &selector));
+                    found.extend(self.network.select(&namespace.into(), &selector));
                 }
             }
             if found.len() == before {
@@ -232,6 +243,21 @@ impl<'a> Evaluator<'a> {
             })
     }
 
+    /// Returns a sorted superset of the namespaces with workloads that a peer admits.
+    fn candidate_namespaces<'n>(&'n self, policy: &'n Node, peer: &'n Node) -> Vec<&'n str> {
+        let named = match field(peer, "namespaceSelector") {
+            Some(selector) => selector.str_at(&["matchLabels", NAMESPACE_NAME]),
+            None => Some(namespace_of(policy)),
+        };
+        let Some(name) = named.filter(|name| is_known(name)) else {
+            return self.by_namespace.keys().copied().collect();
+        };
+        let mut candidates = self.unknown_namespaces.clone();
+        candidates.extend(self.by_namespace.contains_key(name).then_some(name));
+        candidates.sort_unstable();
+        candidates
+    }
+
     fn admits_namespace(&self, policy: &Node, entry: &Node, namespace: &str) -> bool {
         let Some(selector) = field(entry, "namespaceSelector") else {
             return namespace == namespace_of(policy) || !is_known(namespace);
@@ -245,6 +271,59 @@ impl<'a> Evaluator<'a> {
             ),
         };
         result != Some(false)
+    }
+}
+
+/// Workloads by namespace and label, to avoid testing each policy against a whole namespace.
+#[derive(Default)]
+struct LabelIndex<'a> {
+    /// The workloads whose labels are all known, by namespace, key and value.
+    by_label: BTreeMap<[&'a str; 3], Vec<usize>>,
+    /// The other workloads, by namespace.
+    undecided: BTreeMap<&'a str, Vec<usize>>,
+}
+
+impl<'a> LabelIndex<'a> {
+    fn new(workloads: &'a [Workload]) -> Self {
+        let mut index = LabelIndex::default();
+        for (at, workload) in workloads.iter().enumerate() {
+            if workload.is_custom() || !workload.labels.values().all(|value| is_known(value)) {
+                index
+                    .undecided
+                    .entry(&workload.namespace)
+                    .or_default()
+                    .push(at);
+                continue;
+            }
+            for (key, value) in &workload.labels {
+                index
+                    .by_label
+                    .entry([&workload.namespace, key, value])
+                    .or_default()
+                    .push(at);
+            }
+        }
+        index
+    }
+
+    /// Returns a sorted superset of the workloads that a policy may select, or `None` if it requires
+    /// no known label.
+    fn candidates(&self, policy: &Node) -> Option<Vec<usize>> {
+        let namespace = namespace_of(policy);
+        let required = labels(policy.path(&["spec", "podSelector", "matchLabels"]));
+        let rarest = required
+            .iter()
+            .filter(|(key, value)| is_known(key) && is_known(value) && !is_runtime_label(key))
+            .map(|(key, value)| {
+                self.by_label
+                    .get(&[namespace, key, value])
+                    .map_or(&[][..], Vec::as_slice)
+            })
+            .min_by_key(|workloads| workloads.len())?;
+        let mut candidates = rarest.to_vec();
+        candidates.extend(self.undecided.get(namespace).into_iter().flatten());
+        candidates.sort_unstable();
+        Some(candidates)
     }
 }
 

@@ -1,6 +1,6 @@
 //! Merges duplicate findings, and groups findings that differ only in their subject.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 
 use ecow::EcoString;
 use lint::{Finding, Severity};
@@ -56,6 +56,7 @@ pub(crate) fn groups(mut findings: Vec<LocatedFinding<'_>>) -> Vec<Group<'_>> {
     findings.sort_by(compare);
     let mut groups: Vec<Group<'_>> = Vec::new();
     let mut by_content: HashMap<DuplicateKey<'_>, usize> = HashMap::new();
+    let (mut components, mut entrypoints) = (HashSet::new(), HashSet::new());
     for located in findings {
         let content = DuplicateKey::of(&located);
         let at = *by_content.entry(content).or_insert(groups.len());
@@ -68,19 +69,18 @@ pub(crate) fn groups(mut findings: Vec<LocatedFinding<'_>>) -> Vec<Group<'_>> {
         }
         if let Some(group) = groups.get_mut(at) {
             let finding = located.finding;
-            add(&mut group.components, finding.components.iter());
-            add(&mut group.entrypoints, [&finding.entrypoint].into_iter());
+            group.components.extend(
+                finding
+                    .components
+                    .iter()
+                    .filter(|key| components.insert((at, *key))),
+            );
+            if entrypoints.insert((at, &finding.entrypoint)) {
+                group.entrypoints.push(&finding.entrypoint);
+            }
         }
     }
     groups
-}
-
-fn add<'a, T: PartialEq>(list: &mut Vec<&'a T>, items: impl Iterator<Item = &'a T>) {
-    for item in items {
-        if !list.contains(&item) {
-            list.push(item);
-        }
-    }
 }
 
 /// The key by which duplicate findings are merged.

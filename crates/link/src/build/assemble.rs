@@ -6,20 +6,22 @@ use std::sync::OnceLock;
 
 use config::Config;
 use model::{Durations, RenderedEntrypoint};
+use rayon::prelude::*;
 use rustc_hash::FxHashMap;
 use schedule::Graph;
 use validation::Validation;
 
 use crate::build::contracts::Contracts;
 use crate::build::controllers::Controllers;
+
 use crate::build::events::{self, GraphOptions};
 use crate::build::exports::Exports;
 use crate::build::imports;
-use crate::build::linked::Linked;
+use crate::build::linked::{Linked, rank};
 use crate::build::preexisting::Preexisting;
 use crate::build::unrendered::has_unknown_objects;
 use crate::build::waits::suspended_sources;
-use crate::types::{Event, Import, Reason, object_id};
+use crate::types::{Event, Import, Inventory, Reason, Stages, object_id};
 
 /// Optional inputs in addition to the repository and its configuration.
 #[derive(Clone, Copy, Debug, Default)]
@@ -53,12 +55,30 @@ impl<'a> Linked<'a> {
             ranked(world)
         };
         let contracts = Contracts::bind(world);
-        let mut exports = Exports::of(world, &ranked, &config.producers);
+        let (mut exports, (is_incomplete, inventory, stages, given)) = rayon::join(
+            || Exports::of(world, &ranked, &config.producers),
+            || {
+                let is_incomplete: Vec<bool> =
+                    world.components.iter().map(has_unknown_objects).collect();
+                let inventory = Inventory::new(world, &ranked, &is_incomplete);
+                let stages = world
+                    .components
+                    .iter()
+                    .map(|component| Stages::of(world, component))
+                    .collect();
+                (
+                    is_incomplete,
+                    inventory,
+                    stages,
+                    Preexisting::of(world, config),
+                )
+            },
+        );
         contracts.export(world, &mut exports);
         let imports: Vec<Import> = ranked
-            .iter()
+            .par_iter()
             .filter_map(|at| Some((*at, world.components.get(*at)?)))
-            .flat_map(|(at, component)| {
+            .flat_map_iter(|(at, component)| {
                 imports::of(at, component, &exports)
                     .into_iter()
                     .chain(contracts.imports(at, component, &exports))
@@ -83,7 +103,7 @@ impl<'a> Linked<'a> {
             config,
             exports,
             imports,
-            given: Preexisting::of(world, config),
+            given,
             validation,
             graph: Graph::new(),
             firing: Graph::<Event, Reason>::new().fire(),
@@ -95,9 +115,10 @@ impl<'a> Linked<'a> {
             ranked,
             reconciled_objects,
             timing: OnceLock::new(),
-            inventory: OnceLock::new(),
+            inventory,
             runtime: Default::default(),
-            hints: OnceLock::new(),
+            hints: vec![OnceLock::new(); world.components.len()],
+            stages,
             untriggered: OnceLock::new(),
             children: children(world),
             assumed: BTreeMap::new(),
@@ -105,29 +126,45 @@ impl<'a> Linked<'a> {
             assumptions: Vec::new(),
             broken_references: Vec::new(),
             search_index: OnceLock::new(),
+            component_index: OnceLock::new(),
+            precedence: OnceLock::new(),
+            blocking: OnceLock::new(),
             ranges,
-            is_incomplete: world.components.iter().map(has_unknown_objects).collect(),
+            is_incomplete,
         };
-        linked.graph = events::graph(&linked, GraphOptions::NECESSARY);
+        (linked.graph, ()) = rayon::join(
+            || events::graph(&linked, GraphOptions::NECESSARY),
+            || linked.prepare_search(),
+        );
         // Evidence depends on the order of components, and assumptions only remove edges.
-        if linked.assume_unresolved() | linked.assume_in_deadlocks() | linked.check_references() {
-            linked.graph = events::graph(&linked, GraphOptions::NECESSARY);
+        let is_stale =
+            linked.assume_unresolved() | linked.assume_in_deadlocks() | linked.check_references();
+        let (graph, (assumptions, runtime)) = rayon::join(
+            || is_stale.then(|| events::graph(&linked, GraphOptions::NECESSARY)),
+            || (linked.list_assumptions(), linked.analyse_runtime()),
+        );
+        if let Some(graph) = graph {
+            linked.graph = graph;
         }
-        linked.assumptions = linked.list_assumptions();
-        linked.analyse_runtime();
+        (linked.assumptions, linked.runtime) = (assumptions, runtime);
+        linked.add_runtime_edges();
         linked.firing = linked.graph.fire();
         linked.deadlocks = linked.find_deadlocks();
         linked
+    }
+
+    /// Builds the index for unresolved imports ahead of its use, if there are any.
+    fn prepare_search(&self) {
+        if self.imports.iter().any(|import| self.is_missing(import)) {
+            self.search_index();
+        }
     }
 }
 
 /// Returns the component indices sorted by key, roots first.
 fn ranked(world: &RenderedEntrypoint) -> Vec<usize> {
     let mut ranked: Vec<usize> = (0..world.components.len()).collect();
-    ranked.sort_by_key(|at| {
-        let component = world.components.get(*at);
-        component.map(|c| (!c.parents.is_empty(), &c.home, &c.key))
-    });
+    ranked.sort_by_key(|at| rank(&world.components[*at]));
     ranked
 }
 

@@ -8,12 +8,20 @@ use schedule::{Firing, Graph, Link, Need, NeedId};
 use crate::build::delay::Attempts;
 use crate::build::events::{self, GraphOptions};
 use crate::build::linked::Linked;
-use crate::types::{Break, Cause, Deadlock, EdgeKind, Event, Phase, Reason};
+use crate::build::resolve::Providers;
+use crate::types::{Break, Cause, Deadlock, EdgeKind, Event, Import, Phase, Reason};
 
 impl Linked<'_> {
     /// Returns the proven deadlocks, then those inferred from component names.
     pub(crate) fn find_deadlocks(&self) -> Vec<Deadlock> {
         let mut found = self.proven_deadlocks();
+        if !self
+            .imports
+            .iter()
+            .any(|import| self.has_likely_installer(import))
+        {
+            return found;
+        }
         let likely = events::graph(
             self,
             GraphOptions {
@@ -25,6 +33,11 @@ impl Linked<'_> {
         let suggested = suggested.deadlocks().into_iter();
         found.extend(suggested.filter(|deadlock| deadlock.likely));
         found
+    }
+
+    fn has_likely_installer(&self, import: &Import) -> bool {
+        !self.likely_installers(import).is_empty()
+            && matches!(self.providers_of(import), Providers::Nothing)
     }
 
     /// Separates cycles of `dependsOn` from the larger deadlocks that contain them, because they
@@ -51,8 +64,15 @@ impl Linked<'_> {
             deadlock.blocked = whole.blocked_components(cycle, &members);
             found.push(deadlock);
         }
+        let by_member: FxHashMap<_, _> = cycles
+            .iter()
+            .flat_map(|cycle| cycle.members.iter().map(move |event| (*event, cycle)))
+            .collect();
         let rest = filtered(&|need| {
-            !is_dependency(need) || !cycles.iter().any(|cycle| is_within(cycle, need))
+            !is_dependency(need)
+                || !by_member
+                    .get(&need.event)
+                    .is_some_and(|cycle| is_within(cycle, need))
         });
         found.extend(Reader::new(self, &rest).deadlocks());
         found.sort_by_key(|deadlock| !deadlock.is_reached);
@@ -103,11 +123,7 @@ impl<'a, 'b> Reader<'a, 'b> {
         );
         let members = deadlock.members.iter();
         let members = unique(members.filter_map(|event| self.component_of(*event)));
-        let others: Vec<usize> = members
-            .iter()
-            .copied()
-            .filter(|member| !on_circle.contains(member))
-            .collect();
+        let others = unique(on_circle.iter().chain(&members).copied()).split_off(on_circle.len());
         let imports = between
             .iter()
             .filter_map(|link| self.graph.link(*link)?.1.reason.import)
@@ -170,7 +186,7 @@ impl<'a, 'b> Reader<'a, 'b> {
         if shortest
             .iter()
             .filter_map(|link| self.graph.get(link.need))
-            .any(|need| frontier.contains(&need.event))
+            .any(|need| frontier.binary_search(&need.event).is_ok())
         {
             return shortest;
         }
@@ -268,6 +284,7 @@ impl<'a, 'b> Reader<'a, 'b> {
     /// Returns the components whose readiness transitively waits for the deadlock.
     fn blocked_components(&self, deadlock: &schedule::Deadlock, members: &[usize]) -> Vec<usize> {
         let mut seen: FxHashSet<schedule::Event> = deadlock.members.iter().copied().collect();
+        let members: FxHashSet<&usize> = members.iter().collect();
         let mut stack = deadlock.members.clone();
         let mut blocked = Vec::new();
         while let Some(event) = stack.pop() {
@@ -291,14 +308,15 @@ impl<'a, 'b> Reader<'a, 'b> {
     }
 
     fn breaks(&self, deadlock: &schedule::Deadlock, between: &[Link]) -> Vec<Break> {
+        let dropped: Vec<_> = between
+            .iter()
+            .map(|link| self.same_cause(link.need))
+            .collect();
         let mut breaks: Vec<Break> = between
             .iter()
-            .filter(|link| {
-                let dropped = self.same_cause(link.need);
-                self.graph
-                    .fires_within(&deadlock.members, |need| dropped.contains(&need))
-            })
-            .filter_map(|link| self.broken(*link))
+            .zip(self.graph.releasing(&deadlock.members, &dropped))
+            .filter(|(_, releases)| *releases)
+            .filter_map(|(link, _)| self.broken(*link))
             .collect();
         breaks.sort_by_key(effort);
         breaks.dedup_by_key(|found| (found.why, found.component, found.span));

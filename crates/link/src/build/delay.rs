@@ -2,14 +2,14 @@
 
 use catalog::pods;
 use kubeapi::Crd;
-use model::{Component, Measured, Object, Retry};
+use model::{Component, Measured, Object, RenderedEntrypoint, Retry};
 use schedule::Delay;
 
 use crate::build::controllers;
 use crate::build::linked::Linked;
 pub(crate) use crate::build::release::Attempts;
 use crate::build::release::Release;
-use crate::types::{Cause, Event, Export, Import, apply_policy, resource};
+use crate::types::{Cause, Event, Export, Import, Stages, apply_policy, resource};
 
 const SECOND: u64 = 1_000_000_000;
 /// The maximum time that kustomize-controller waits for one apply stage.
@@ -19,9 +19,25 @@ const POLL: u64 = 5 * SECOND;
 /// The maximum backoff of a release that failed before Helm stored it (`--max-retry-delay`).
 const MAX_BACKOFF: u64 = 15 * 60 * SECOND;
 
-/// Returns the duration of a component's first apply stage.
-pub(crate) fn first_stage(component: &Component) -> Delay {
-    Delay::up_to(if definitions(component) { STAGE } else { 0 })
+impl Stages {
+    pub(crate) fn of(world: &RenderedEntrypoint, component: &Component) -> Self {
+        let has_definitions = definitions(component);
+        let first = Delay::up_to(if has_definitions { STAGE } else { 0 });
+        if !component.key.kind.applies_in_stages() {
+            return Stages {
+                first,
+                all: Delay::ZERO,
+            };
+        }
+        let custom = world.flags.of(component).value("custom-apply-stage-kinds");
+        let custom = custom.is_some_and(|kinds| has_kinds(component, kinds));
+        let stages = [has_definitions, has_classes(component), custom];
+        let waits = stages.iter().filter(|stage| **stage).count() as u64;
+        Stages {
+            first,
+            all: Delay::up_to(waits * STAGE),
+        }
+    }
 }
 
 /// Returns the delay between a CRD being applied and its kind being served.
@@ -95,30 +111,15 @@ fn pod_startup(component: &Component) -> Delay {
 }
 
 impl Linked<'_> {
-    /// Returns the delay between the start of a component and all its objects being applied.
-    pub(crate) fn apply_delay(&self, component: &Component) -> Delay {
-        if !component.key.kind.applies_in_stages() {
-            return Delay::ZERO;
-        }
-        let custom = self
-            .world
-            .flags
-            .of(component)
-            .value("custom-apply-stage-kinds");
-        let custom = custom.is_some_and(|kinds| has_kinds(component, kinds));
-        let stages = [definitions(component), has_classes(component), custom];
-        let waits = stages.iter().filter(|stage| **stage).count() as u64;
-        Delay::up_to(waits * STAGE)
-    }
-
     /// Returns the delay between a component being applied for the first time and being ready.
     /// `timeout` overrides the component's own.
     pub(crate) fn health_delay(
         &self,
-        component: &Component,
+        at: usize,
         attempts: Attempts,
         timeout: Option<u64>,
     ) -> Delay {
+        let component = &self.world.components[at];
         if let Some(release) = self.release(component, timeout) {
             return release.install(attempts);
         }
@@ -127,7 +128,7 @@ impl Linked<'_> {
         if attempts == Attempts::First || !self.own_deployment_fails_early(component, timeout) {
             return delay;
         }
-        delay.plus(Delay::up_to(self.retry_cost(component).unwrap_or(0)))
+        delay.plus(Delay::up_to(self.retry_cost(at).unwrap_or(0)))
     }
 
     /// Returns the timing settings of a release. `timeout` overrides its own.
@@ -146,9 +147,9 @@ impl Linked<'_> {
 
     /// Returns the time from a Kustomization's failure until it runs its health checks again.
     /// kustomize-controller adds no jitter to this pause.
-    pub(crate) fn retry_cost(&self, component: &Component) -> Option<u64> {
-        let pause = component.retry_period()?;
-        Some(pause.saturating_add(self.apply_delay(component).worst.unwrap_or(0)))
+    pub(crate) fn retry_cost(&self, at: usize) -> Option<u64> {
+        let pause = self.component(at)?.retry_period()?;
+        Some(pause.saturating_add(self.stages[at].all.worst.unwrap_or(0)))
     }
 
     /// Returns the delay between the event of another component's object and its health check

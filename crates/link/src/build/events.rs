@@ -44,12 +44,6 @@ const MAX_DEPTH: usize = 8;
 pub(crate) fn graph(linked: &Linked<'_>, options: GraphOptions) -> Graph<Event, Reason> {
     let mut builder = Builder {
         linked,
-        defines: linked
-            .world
-            .components
-            .iter()
-            .map(delay::first_stage)
-            .collect(),
         options,
         graph: Graph::new(),
     };
@@ -91,8 +85,6 @@ pub(crate) fn graph(linked: &Linked<'_>, options: GraphOptions) -> Graph<Event, 
 struct Builder<'a, 'b> {
     linked: &'b Linked<'a>,
     options: GraphOptions,
-    /// The duration of each component's first apply stage.
-    defines: Vec<Delay>,
     graph: Graph<Event, Reason>,
 }
 
@@ -201,10 +193,8 @@ impl Builder<'_, '_> {
             [Phase::Start, Phase::Applied, Phase::Ready].map(|phase| self.event(at, phase));
         let own = Reason::new(EdgeKind::Own, component.span());
         self.graph
-            .precede(start, applied, self.linked.apply_delay(component), own);
-        let health = self
-            .linked
-            .health_delay(component, self.options.attempts, None);
+            .precede(start, applied, self.linked.stages[at].all, own);
+        let health = self.linked.health_delay(at, self.options.attempts, None);
         let span = match component.explicit_timeout() {
             Some(_) => field_span(component, &["spec", "timeout"]),
             None => component.span(),
@@ -352,7 +342,7 @@ impl Builder<'_, '_> {
                 for export in &exports {
                     let event = self.graph.event(self.linked.event_of(import, export));
                     let available = match export.phase {
-                        Phase::Start => self.defines.get(export.component).copied(),
+                        Phase::Start => Some(self.linked.stages[export.component].first),
                         // The API server does not serve a new kind immediately.
                         _ if import.cause == Cause::CustomResource => Some(delay::served()),
                         _ => None,

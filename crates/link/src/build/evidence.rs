@@ -25,12 +25,22 @@ impl<'a> Linked<'a> {
         let is_flux_namespace = self.world.guessed
             && matches!(&resource.item, ResourceRef::Namespace(name)
 if self.world.components.iter().any(|c| c.parents == [0] && !c.key.kind.installs_chart() && c.key.namespace == *name));
-        self.world.bootstrap_facts.iter().find(|fact| {
+        self.facts_about(&resource.item).find(|fact| {
             !is_evidence(fact, &resource.item)
                 && (!is_flux_namespace || fact.file.starts_with(self.world.entrypoint.as_str()))
                 && matches!(fact.provides, Provision::Object { .. })
                 && provides(fact, &resource.item)
         })
+    }
+
+    /// Iterates over the bootstrap facts that may provide a resource.
+    pub(crate) fn facts_about(
+        &self,
+        item: &ResourceRef,
+    ) -> impl Iterator<Item = &'a BootstrapFact> + use<'a> {
+        self.component_index()
+            .facts_about(self.world, item)
+            .into_iter()
     }
 
     /// Returns another namespace in which Git or `externals` has an object of this kind and name.
@@ -62,31 +72,24 @@ if self.world.components.iter().any(|c| c.parents == [0] && !c.key.kind.installs
 
     /// Returns a similar name among the resources of the same kind and namespace.
     pub fn near_match(&self, resource: &ClusterResourceRef) -> Option<&str> {
-        nearest(
-            resource.item.namespaced_name().1,
-            self.sibling_names(resource),
-        )
-    }
-
-    /// Returns the names of the created resources of the same kind and namespace.
-    fn sibling_names(&self, resource: &ClusterResourceRef) -> Vec<&str> {
+        let (cluster, (_, name)) = (&resource.cluster, resource.item.namespaced_name());
         let names = match &resource.item {
             ResourceRef::Namespace(_) => {
-                let root = self.component(0).map(|root| &root.key.namespace);
-                let created = self
-                    .exports
-                    .namespaces(&resource.cluster)
+                let created = self.search_index().created_namespaces.get(cluster);
+                let root = self.component(0).map(|root| root.key.namespace.as_str());
+                let names = created
+                    .and_then(|names| names.nearest(name, |()| true))
                     .into_iter()
-                    .chain(root)
-                    .map(EcoString::as_str);
-                return created
-                    .chain(kubeapi::BUILTIN_NAMESPACES.iter().copied())
-                    .collect();
+                    .chain(root);
+                return nearest(
+                    name,
+                    names.chain(kubeapi::BUILTIN_NAMESPACES.iter().copied()),
+                );
             }
-            ResourceRef::Crd { group, .. } => self.exports.kinds_of_group(&resource.cluster, group),
+            ResourceRef::Crd { group, .. } => self.exports.kinds_of_group(cluster, group),
             ResourceRef::Object { .. } => self.search_index().siblings(resource).iter().collect(),
         };
-        names.into_iter().map(EcoString::as_str).collect()
+        nearest(name, names.into_iter().map(EcoString::as_str))
     }
 
     /// Whether a typo, a wrong namespace or an omitted manifest explains an unresolved import.
@@ -115,9 +118,7 @@ if self.world.components.iter().any(|c| c.parents == [0] && !c.key.kind.installs
                 && self.other_namespace(resource).is_some()
         };
         let mut facts = self
-            .world
-            .bootstrap_facts
-            .iter()
+            .facts_about(&resource.item)
             .filter(|_| self.is_known(&resource.cluster));
         facts
             .find(|fact| {
@@ -310,6 +311,7 @@ if self.world.components.iter().any(|c| c.parents == [0] && !c.key.kind.installs
                 .is_some_and(|component| self.names(component).any(test))
         };
         let operator = match &import.place.item {
+            ResourceRef::Namespace(namespace) if !catalog::is_operator_namespace(namespace) => None,
             ResourceRef::Namespace(namespace) => self
                 .ranked
                 .iter()

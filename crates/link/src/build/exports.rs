@@ -28,6 +28,8 @@ struct Copies {
 pub struct Exports {
     by_resource: FxHashMap<ClusterResourceRef, Vec<Export>>,
     crds: FxHashMap<KindKey, Vec<CrdExport>>,
+    /// The keys of `crds`, by cluster and group.
+    groups: FxHashMap<NameKey, Vec<KindKey>>,
     /// Objects that are created in several namespaces, by name.
     copies: FxHashMap<NameKey, Vec<Copies>>,
     /// The namespace and name of every rendered object.
@@ -224,6 +226,12 @@ impl Exports {
         }
         if let Some(crd) = crd {
             let key = KindKey::new(cluster, &crd.group, &crd.kind);
+            if !self.crds.contains_key(&key) {
+                self.groups
+                    .entry(NameKey::new(cluster, &crd.group))
+                    .or_default()
+                    .push(key.clone());
+            }
             self.crds.entry(key).or_default().push(CrdExport {
                 crd,
                 export: own.clone(),
@@ -436,12 +444,17 @@ impl Exports {
         self.crds.get(&key).map_or(&[], Vec::as_slice)
     }
 
+    fn keys_of_group(&self, cluster: &str, group: &str) -> std::slice::Iter<'_, KindKey> {
+        self.groups
+            .get(&NameKey::new(cluster, group))
+            .map_or(&[][..], Vec::as_slice)
+            .iter()
+    }
+
     /// Returns the kinds of a group that have a rendered CRD in a cluster, sorted.
     pub fn kinds_of_group(&self, cluster: &str, group: &str) -> Vec<&EcoString> {
         let mut kinds: Vec<&EcoString> = self
-            .crds
-            .keys()
-            .filter(|key| key.cluster == cluster && key.group == group)
+            .keys_of_group(cluster, group)
             .map(|key| &key.kind)
             .collect();
         kinds.sort();
@@ -451,10 +464,9 @@ impl Exports {
     /// Returns the components that install CRDs of a group in a cluster.
     pub(crate) fn crd_installers(&self, cluster: &str, group: &str) -> Vec<usize> {
         let mut producers: Vec<usize> = self
-            .crds
-            .iter()
-            .filter(|(key, _)| key.cluster == cluster && key.group == group)
-            .flat_map(|(_, crds)| crds.iter().map(|crd| crd.export.component))
+            .keys_of_group(cluster, group)
+            .flat_map(|key| &self.crds[key])
+            .map(|crd| crd.export.component)
             .collect();
         producers.sort_unstable();
         producers.dedup();

@@ -12,9 +12,11 @@ impl Linked<'_> {
     /// Looks for a manifest of the imported resource among the files of a failed build.
     pub(crate) fn failed_build_evidence(&self, import: &Import) -> Option<ProviderEvidence> {
         let (fact, at) = self
-            .omitted_facts()
+            .facts_about(&import.place.item)
             .filter(|fact| {
-                provides(fact, &import.place.item) && self.failed_producer(import).is_none()
+                fact.origin == FactOrigin::Omitted
+                    && provides(fact, &import.place.item)
+                    && self.failed_producer(import).is_none()
             })
             .find_map(|fact| Some((fact, self.failed_reader(fact, import)?)))?;
         Some(ProviderEvidence {

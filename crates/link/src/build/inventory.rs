@@ -9,16 +9,11 @@ use yaml::Node;
 use crate::build::linked::Linked;
 use crate::build::rbac::manages_pods;
 use crate::types::{
-    ClusterResourceRef, Deployed, Inventory, NameKey, NamespaceIndex, ProducedBy, ResourceRef,
-    core_object, is_literal, object_id, resource,
+    ClusterResourceRef, Deployed, NameKey, NamespaceIndex, ProducedBy, ResourceRef, core_object,
+    is_literal, object_id, resource,
 };
 
 impl<'a> Linked<'a> {
-    pub(crate) fn inventory(&self) -> &Inventory {
-        self.inventory
-            .get_or_init(|| Inventory::new(self.world, &self.ranked, &self.is_incomplete))
-    }
-
     /// Looks up an object with its component.
     pub fn deployed(&self, id: ObjectId) -> Option<Deployed<'a>> {
         Some(Deployed {
@@ -35,7 +30,7 @@ impl<'a> Linked<'a> {
     /// Returns the objects of a kind in all clusters.
     pub fn objects_of_kind(&self, group: &str, kind: &str) -> impl Iterator<Item = Deployed<'a>> {
         let ids = self
-            .inventory()
+            .inventory
             .kinds
             .get(group)
             .and_then(|kinds| kinds.get(kind));
@@ -79,7 +74,7 @@ impl<'a> Linked<'a> {
     /// Returns the built-in objects that run pods.
     pub fn workloads(&self) -> impl Iterator<Item = Deployed<'a>> {
         let namespaces = self
-            .inventory()
+            .inventory
             .clusters
             .values()
             .flat_map(|cluster| cluster.values());
@@ -89,7 +84,7 @@ impl<'a> Linked<'a> {
     /// Returns the namespaces of a cluster that contain objects.
     pub fn populated_namespaces(&self, cluster: &str) -> Vec<&str> {
         let names = self
-            .inventory()
+            .inventory
             .clusters
             .get(cluster)
             .into_iter()
@@ -101,7 +96,7 @@ impl<'a> Linked<'a> {
     }
 
     fn namespace_index(&self, cluster: &str, namespace: &str) -> Option<&NamespaceIndex> {
-        self.inventory().clusters.get(cluster)?.get(namespace)
+        self.inventory.clusters.get(cluster)?.get(namespace)
     }
 
     /// Whether a namespace contains a rendered workload.
@@ -118,17 +113,28 @@ impl<'a> Linked<'a> {
         namespace: &str,
         selector: &Node,
     ) -> Vec<Deployed<'a>> {
+        self.matching_pods(cluster, namespace, selector).collect()
+    }
+
+    /// Iterates over the result of [`Linked::select_pods`].
+    pub fn matching_pods(
+        &self,
+        cluster: &str,
+        namespace: &str,
+        selector: &Node,
+    ) -> impl Iterator<Item = Deployed<'a>> {
         let selector = without_runtime_labels(selector);
         let candidates = self
             .namespace_index(cluster, namespace)
             .map(|index| index.workloads.candidates(&selector))
             .unwrap_or_default();
-        self.all_deployed(&candidates)
-            .filter(|workload| {
+        candidates
+            .into_iter()
+            .flat_map(|ids| self.all_deployed(ids))
+            .filter(move |workload| {
                 admission::pod_template(&workload.object.node)
                     .is_some_and(|pod| match_labels(&selector, pod) != Match::No)
             })
-            .collect()
     }
 
     /// Returns the Services that may match a `LabelSelector`.
@@ -138,13 +144,25 @@ impl<'a> Linked<'a> {
         namespace: &str,
         selector: &Node,
     ) -> Vec<Deployed<'a>> {
+        self.matching_services(cluster, namespace, selector)
+            .collect()
+    }
+
+    /// Iterates over the result of [`Linked::select_services`].
+    pub fn matching_services(
+        &self,
+        cluster: &str,
+        namespace: &str,
+        selector: &Node,
+    ) -> impl Iterator<Item = Deployed<'a>> {
         let candidates = self
             .namespace_index(cluster, namespace)
             .map(|index| index.services.candidates(selector))
             .unwrap_or_default();
-        self.all_deployed(&candidates)
+        candidates
+            .into_iter()
+            .flat_map(|ids| self.all_deployed(ids))
             .filter(|service| match_labels(selector, &service.object.node) != Match::No)
-            .collect()
     }
 
     /// Returns the workloads behind a Service, or `None` if it does not select pods.
@@ -208,7 +226,7 @@ impl<'a> Linked<'a> {
 
     /// Whether a workload or Role in a namespace has permission to create or relabel pods.
     pub fn has_pod_manager(&self, cluster: &str, namespace: &str) -> bool {
-        let managed = self.inventory().managed.get_or_init(|| {
+        let managed = self.inventory.managed.get_or_init(|| {
             let workloads = self
                 .exports
                 .permissions
@@ -263,7 +281,7 @@ impl<'a> Linked<'a> {
         resource: &ClusterResourceRef,
     ) -> impl Iterator<Item = &'a model::Component> {
         let incomplete = self
-            .inventory()
+            .inventory
             .incomplete
             .iter()
             .filter_map(|at| self.component(*at));
@@ -295,7 +313,7 @@ impl<'a> Linked<'a> {
     /// Names a policy or tenant that may generate objects of a kind.
     pub(crate) fn generator_of(&self, kind: &str) -> Option<EcoString> {
         let ids = self
-            .inventory()
+            .inventory
             .kinds
             .values()
             .flat_map(|kinds| kinds.values());

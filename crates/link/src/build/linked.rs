@@ -7,17 +7,19 @@ use config::Config;
 use ecow::EcoString;
 use model::{Component, ComponentKey, Durations, Object, ObjectId, RenderedEntrypoint};
 use rustc_hash::{FxHashMap, FxHashSet};
-use schedule::{Firing, Graph};
+use schedule::{Closure, Firing, Graph, Precedence, Selection};
 
+use crate::build::component_index::ComponentIndex;
 use crate::build::contracts::Contracts;
 use crate::build::controllers::Controllers;
+
 use crate::build::exports::Exports;
 use crate::build::preexisting::Preexisting;
 use crate::build::search_index::SearchIndex;
 use crate::types::contract::BoundContract;
 use crate::types::{
     Assumption, BrokenReference, ClusterResourceRef, Deadlock, Event, Hint, Import, Inventory,
-    Phase, ProviderEvidence, Reason, RuntimeAnalysis, Timing, apply_policy, object_id,
+    Phase, ProviderEvidence, Reason, RuntimeAnalysis, Stages, Timing, apply_policy, object_id,
 };
 
 /// The dependency graph of a rendered entrypoint, with every import resolved.
@@ -54,8 +56,11 @@ pub struct Linked<'a> {
     /// The objects that have an [`Event::Working`] event.
     pub(crate) reconciled_objects: FxHashSet<ObjectId>,
     pub(crate) timing: OnceLock<Option<Timing>>,
-    pub(crate) inventory: OnceLock<Inventory>,
-    pub(crate) hints: OnceLock<Vec<Hint>>,
+    pub(crate) inventory: Inventory,
+    /// The hints of each component.
+    pub(crate) hints: Vec<OnceLock<Vec<Hint>>>,
+    /// The delays of each component's apply stages.
+    pub(crate) stages: Vec<Stages>,
     pub(crate) untriggered: OnceLock<Vec<bool>>,
     pub(crate) children: Vec<Vec<usize>>,
     /// The range of each component in `imports`.
@@ -69,6 +74,11 @@ pub struct Linked<'a> {
     pub(crate) assumptions: Vec<Assumption>,
     pub(crate) broken_references: Vec<BrokenReference>,
     pub(crate) search_index: OnceLock<SearchIndex>,
+    pub(crate) component_index: OnceLock<ComponentIndex>,
+    /// The order of the events in the finished graph.
+    pub(crate) precedence: OnceLock<Precedence>,
+    /// The events that each unfired event blocks, and the ready events of each kind of component.
+    pub(crate) blocking: OnceLock<(Closure, Vec<Selection>)>,
 }
 
 impl<'a> Linked<'a> {
@@ -87,6 +97,19 @@ impl<'a> Linked<'a> {
                 &self.config.producers,
             )
         })
+    }
+
+    pub(crate) fn component_index(&self) -> &ComponentIndex {
+        self.component_index.get_or_init(|| {
+            ComponentIndex::new(self.world, self.config, &self.ranked, &self.is_incomplete)
+        })
+    }
+
+    /// Returns the components with a key in any cluster, in arbitrary order.
+    pub fn with_key(&self, key: &ComponentKey) -> impl Iterator<Item = usize> {
+        self.by_key
+            .values()
+            .filter_map(|cluster| cluster.get(key).copied())
     }
 
     /// Looks up a component by its key and the cluster that contains its Flux object.
@@ -173,4 +196,13 @@ impl<'a> Linked<'a> {
     pub fn contracts_of(&self, component: usize) -> &[BoundContract<'a>] {
         self.contracts.0.get(&component).map_or(&[], Vec::as_slice)
     }
+}
+
+/// Returns the sort key of a component in [`Linked::ranked`].
+pub(crate) fn rank(component: &Component) -> (bool, &EcoString, &ComponentKey) {
+    (
+        !component.parents.is_empty(),
+        &component.home,
+        &component.key,
+    )
 }

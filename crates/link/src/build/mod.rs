@@ -4,6 +4,7 @@ pub(crate) mod admission_window;
 pub(crate) mod assemble;
 pub(crate) mod authorization;
 pub(crate) mod certainty;
+pub(crate) mod component_index;
 pub(crate) mod contents;
 mod contracts;
 pub(crate) mod controllers;

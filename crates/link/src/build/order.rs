@@ -1,7 +1,9 @@
 //! The order of events that the repository declares.
 
+use std::sync::OnceLock;
+
 use rustc_hash::FxHashMap;
-use schedule::{Event as Node, Graph, Link};
+use schedule::{Closure, Event as Node, Graph, Need, Selection};
 
 use crate::build::linked::Linked;
 use crate::types::{Cause, Event, Import, Phase, Reason};
@@ -27,63 +29,120 @@ impl Linked<'_> {
 
 /// Reachability over declared edges: dependencies, parents and health checks.
 pub(crate) struct Order {
-    /// The declared needs that each event can satisfy.
-    meets: Vec<Vec<usize>>,
-    /// Per need, the waiting event and the number of producers.
-    needs: Vec<(usize, usize)>,
-    known: FxHashMap<usize, Vec<bool>>,
+    /// Per event, the producers of its declared needs that have no alternative.
+    certain: Vec<Vec<usize>>,
+    /// The waiting event and the producers of each declared need with alternatives.
+    choices: Vec<(usize, Vec<usize>)>,
+    /// The closure of `certain`.
+    closure: OnceLock<Closure>,
+    /// Per first event, the waiting events of the `choices` whose producers all follow it.
+    followers: FxHashMap<usize, Selection>,
 }
 
 impl Order {
     /// Captures the current edges of a graph. Edges added later are ignored.
     pub(crate) fn of(graph: &Graph<Event, Reason>) -> Self {
-        let declared = |link: &&Link| {
-            let producer = graph.link(**link).map(|(_, producer)| producer);
-            producer.is_some_and(|producer| producer.reason.why.is_declared())
+        let is_declared = |need: &Need<Reason>| {
+            (need.producers.iter()).all(|producer| producer.reason.why.is_declared())
         };
+        let choices = (graph.needs().map(|(_, need)| need))
+            .filter(|need| need.producers.len() > 1 && is_declared(need))
+            .map(|need| {
+                let producers = need.producers.iter().map(|producer| producer.event.index());
+                (need.event.index(), producers.collect())
+            });
         Order {
-            meets: graph
-                .events()
-                .map(|event| {
-                    let links = graph.links_from(event).iter().filter(declared);
-                    links.map(|link| link.need.index()).collect()
-                })
-                .collect(),
-            needs: graph
-                .needs()
-                .map(|(_, need)| (need.event.index(), need.producers.len()))
-                .collect(),
-            known: FxHashMap::default(),
+            certain: graph.predecessors(|need| need.producers.len() == 1 && is_declared(need)),
+            choices: choices.collect(),
+            closure: OnceLock::new(),
+            followers: FxHashMap::default(),
         }
     }
 
     /// Whether `first` equals `then` or is declared to precede it. A need with alternative
     /// producers follows `first` only if all of them do.
     pub(crate) fn precedes(&mut self, first: Node, then: Node) -> bool {
-        let (meets, needs) = (&self.meets, &self.needs);
-        let reached = self.known.entry(first.index()).or_insert_with(|| {
-            let mut reached = vec![false; meets.len()];
-            // Per need, the number of producers that follow `first`.
-            let mut met: FxHashMap<usize, usize> = FxHashMap::default();
-            let mut stack = vec![first.index()];
-            while let Some(at) = stack.pop() {
-                match reached.get_mut(at) {
-                    Some(slot) if !*slot => *slot = true,
-                    _ => continue,
-                }
-                for need in meets.get(at).into_iter().flatten() {
-                    let met = met.entry(*need).or_default();
-                    *met += 1;
-                    stack.extend(
-                        needs
-                            .get(*need)
-                            .filter(|(_, producers)| met == producers)
-                            .map(|(event, _)| *event),
-                    );
-                }
-            }
-            reached
+        let closure = self.closure.get_or_init(|| Closure::new(&self.certain));
+        if closure.reaches(then.index(), first.index()) {
+            return true;
+        }
+        !self.choices.is_empty() && {
+            let followers = (self.followers.entry(first.index()))
+                .or_insert_with(|| followers(closure, &self.choices, first.index()));
+            closure.reaches_any(then.index(), followers)
+        }
+    }
+}
+
+/// Returns the waiting events of the choices that follow `first`, possibly through each other.
+fn followers(closure: &Closure, choices: &[(usize, Vec<usize>)], first: usize) -> Selection {
+    let mut events = vec![first];
+    let mut open: Vec<_> = choices.iter().collect();
+    loop {
+        let (selection, count) = (closure.select(events.iter().copied()), open.len());
+        open.retain(|(event, producers)| {
+            let follows = producers
+                .iter()
+                .all(|at| closure.reaches_any(*at, &selection));
+            events.extend(follows.then_some(*event));
+            !follows
         });
-        reached.get(then.index()).copied().unwrap_or(false)
+        if open.len() == count {
+            return selection;
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use schedule::{Delay, Producer};
+    use testkit::Random;
+    use yaml::Span;
+
+    use super::*;
+    use crate::types::EdgeKind;
+
+    /// Marks the events that follow `first` by iterating the definition to a fixpoint.
+    fn following(graph: &Graph<Event, Reason>, first: Node) -> Vec<bool> {
+        let mut follows: Vec<bool> = graph.events().map(|event| event == first).collect();
+        for _ in graph.events() {
+            for (_, need) in graph.needs() {
+                follows[need.event.index()] |= need.reason.why.is_declared()
+                    && !need.producers.is_empty()
+                    && need
+                        .producers
+                        .iter()
+                        .all(|from| follows[from.event.index()]);
+            }
+        }
+        follows
+    }
+
+    #[test]
+    fn matches_the_definition() {
+        for seed in 0..300 {
+            let mut random = Random::new(seed);
+            let mut graph = Graph::new();
+            let events: Vec<Node> = (0..10)
+                .map(|at| graph.event(Event::Component(at, Phase::Start)))
+                .collect();
+            for _ in 0..random.below(24) {
+                let why = random.pick(&[EdgeKind::Own, EdgeKind::AppliedBy, EdgeKind::Import]);
+                let reason = Reason::new(why, Span::NONE);
+                let producers: Vec<_> = (0..random.pick(&[0, 1, 1, 2, 2, 3]))
+                    .map(|_| Producer {
+                        event: random.pick(&events),
+                        delay: Delay::ZERO,
+                        reason,
+                    })
+                    .collect();
+                graph.need(random.pick(&events), reason, producers);
+            }
+            let mut order = Order::of(&graph);
+            for first in graph.events() {
+                let found = graph.events().map(|then| order.precedes(first, then));
+                assert!(found.eq(following(&graph, first)), "seed {seed}");
+            }
+        }
     }
 }

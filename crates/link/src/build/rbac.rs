@@ -1,5 +1,7 @@
 //! Reads the RBAC permissions of workloads to infer which controllers they run.
 
+use std::ops::Range;
+
 use catalog::pods;
 use ecow::EcoString;
 use model::{Component, Object, RenderedEntrypoint};
@@ -88,6 +90,8 @@ impl Workload {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Permissions {
     by_cluster: FxHashMap<EcoString, Vec<Workload>>,
+    /// The range of each component among the workloads of its cluster.
+    ranges: FxHashMap<usize, Range<usize>>,
 }
 
 #[derive(Clone, PartialEq, Eq, Hash)]
@@ -150,7 +154,12 @@ impl Permissions {
             let cluster = component.cluster.clone();
             let account = ServiceAccountKey::new(&cluster, &object.identity.namespace, name);
             if let Some(grants) = by_account.get(&account) {
-                self.by_cluster.entry(cluster).or_default().push(Workload {
+                let workloads = self.by_cluster.entry(cluster).or_default();
+                self.ranges
+                    .entry(at)
+                    .or_insert(workloads.len()..workloads.len())
+                    .end += 1;
+                workloads.push(Workload {
                     component: at,
                     object: position,
                     span,
@@ -199,12 +208,12 @@ impl Permissions {
     /// Returns the permissions of a component's workloads.
     pub(crate) fn grants(&self, component: &Component, at: usize) -> impl Iterator<Item = &Grant> {
         let workloads = self
-            .by_cluster
-            .get(&component.cluster)
-            .into_iter()
-            .flatten();
+            .ranges
+            .get(&at)
+            .and_then(|range| self.by_cluster.get(&component.cluster)?.get(range.clone()));
         workloads
-            .filter(move |workload| workload.component == at)
+            .into_iter()
+            .flatten()
             .flat_map(|workload| &workload.grants)
     }
 }

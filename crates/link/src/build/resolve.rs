@@ -1,9 +1,10 @@
 //! Resolves imports to their providers.
 
 use catalog::Usage;
+use ecow::EcoString;
 use model::ComponentKind;
 
-use crate::build::linked::Linked;
+use crate::build::linked::{Linked, rank};
 use crate::types::{
     AssumptionBasis, Cause, ClusterResourceRef, Event, Export, Import, ProducedBy, ResourceRef,
     component_key,
@@ -145,11 +146,9 @@ impl Linked<'_> {
     fn is_self_encrypted(&self, import: &Import, created: &[&Export]) -> bool {
         created.iter().any(|export| {
             export.component == import.component
-                || self.imports.iter().any(|other| {
-                    other.component == export.component
-                        && other.cause == Cause::Decryption
-                        && other.place == import.place
-                })
+                || self.imports[self.ranges[export.component].clone()]
+                    .iter()
+                    .any(|other| other.cause == Cause::Decryption && other.place == import.place)
         })
     }
 
@@ -160,17 +159,11 @@ impl Linked<'_> {
         if declared.is_empty() {
             return None;
         }
-        let ranked = self.ranked.iter();
-        Some(
-            ranked
-                .filter_map(|at| Some((*at, self.component(*at)?)))
-                .filter(|(_, component)| {
-                    let name = ecow::eco_format!("{}", component.key);
-                    declared.contains(&name)
-                })
-                .map(|(at, _)| at)
-                .collect(),
-        )
+        let named = |name: &EcoString| self.component_index().with_display_name(name);
+        let mut providers: Vec<usize> = declared.iter().flat_map(named).copied().collect();
+        providers.sort_by_key(|at| rank(&self.world.components[*at]));
+        providers.dedup();
+        Some(providers)
     }
 
     /// Returns the components with a workload that has permission to create the imported CRD

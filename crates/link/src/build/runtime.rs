@@ -12,15 +12,20 @@ use crate::types::{
 };
 
 impl Linked<'_> {
-    /// Fills in [`Linked::runtime`]. The graph must have all other edges.
-    pub(crate) fn analyse_runtime(&mut self) {
-        self.runtime = RuntimeAnalysis {
+    /// Runs the analyses that do not read the graph.
+    pub(crate) fn analyse_runtime(&self) -> RuntimeAnalysis {
+        RuntimeAnalysis {
             webhooks: webhooks::collect(self),
             windows: Vec::new(),
             quota_violations: quota::violations(self),
             hook_conflicts: hook_order::conflicts(self),
             denials: authorization::denials(self),
-        };
+        }
+    }
+
+    /// Adds the consequences of [`Linked::runtime`] to the graph, which must have all other edges, and
+    /// finds the admission windows.
+    pub(crate) fn add_runtime_edges(&mut self) {
         let mut order = Order::of(&self.graph);
         for (event, span) in self.blocked_at_runtime(&mut order) {
             let event = self.graph.event(event);

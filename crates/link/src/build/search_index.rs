@@ -8,7 +8,7 @@ use rustc_hash::{FxHashMap, FxHashSet};
 use crate::build::exports::Exports;
 use crate::build::producers;
 use crate::types::{
-    ClusterResourceRef, Import, NameKey, ResourceRef, is_custom, object_id, resource,
+    ClusterResourceRef, Import, NameKey, Names, ResourceRef, is_custom, object_id, resource,
 };
 
 /// The number of names on either side of a name, in sorted order, that are compared with it.
@@ -26,6 +26,8 @@ pub(crate) struct SearchIndex {
     patterns: FxHashMap<Key, Vec<EcoString>>,
     /// The sorted namespaces of the exports of each name.
     namespaces: FxHashMap<Key, Vec<EcoString>>,
+    /// The created namespaces, by cluster.
+    pub created_namespaces: FxHashMap<EcoString, Names<()>>,
     /// The custom resources that may create undescribed objects, by namespace.
     pub undescribed: FxHashMap<NameKey, Vec<ObjectId>>,
     /// The objects that may generate others anywhere, by cluster.
@@ -83,6 +85,12 @@ impl SearchIndex {
     }
 
     fn add_export(&mut self, target: &ClusterResourceRef) {
+        if let ResourceRef::Namespace(name) = &target.item {
+            self.created_namespaces
+                .entry(target.cluster.clone())
+                .or_default()
+                .insert(name.clone(), ());
+        }
         let ResourceRef::Object {
             namespace, name, ..
         } = &target.item

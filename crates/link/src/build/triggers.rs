@@ -1,6 +1,7 @@
 //! Determines which components a new source artifact, ConfigMap or Secret triggers.
 
-use model::{Component, ComponentKind, Flags, Object};
+use model::{ComponentKind, Flags, Object};
+use rustc_hash::FxHashSet;
 
 use crate::build::linked::Linked;
 use crate::build::resolve::Target;
@@ -59,19 +60,16 @@ impl Linked<'_> {
 
     /// Returns, per component, whether the consumers of its source contain a dependency cycle.
     fn untriggered(&self) -> Vec<bool> {
-        let members: Vec<&Component> = self
+        let sources: FxHashSet<_> = self
             .cycle_members()
             .into_iter()
             .filter_map(|member| self.component(member))
+            .map(|member| (&member.home, &member.source))
             .collect();
         self.world
             .components
             .iter()
-            .map(|component| {
-                members.iter().any(|member| {
-                    member.home == component.home && member.source == component.source
-                })
-            })
+            .map(|component| sources.contains(&(&component.home, &component.source)))
             .collect()
     }
 

@@ -1,6 +1,5 @@
 //! Determines which resources unrendered components may provide.
 
-use ecow::EcoString;
 use model::{Component, Identity, Problem, State};
 
 use crate::build::linked::Linked;
@@ -25,13 +24,17 @@ impl Linked<'_> {
                 && lost.name == *name
                 && (lost.namespace == *namespace || lost.namespace.is_empty())
         };
-        self.ranked.iter().copied().find(|at| {
-            let problems = self.component(*at).map_or(&[][..], |c| &c.problems);
-            problems.iter().any(|problem| match problem {
-                Problem::Build { lost, .. } => lost.iter().any(is_imported),
-                _ => false,
+        self.component_index()
+            .losing(name)
+            .iter()
+            .copied()
+            .find(|at| {
+                let problems = self.component(*at).map_or(&[][..], |c| &c.problems);
+                problems.iter().any(|problem| match problem {
+                    Problem::Build { lost, .. } => lost.iter().any(is_imported),
+                    _ => false,
+                })
             })
-        })
     }
 
     /// Returns the unrendered component that is assumed to provide an import.
@@ -65,31 +68,19 @@ impl Linked<'_> {
         let Some(owner) = owner(group) else {
             return Vec::new();
         };
-        let mut candidates = self.possible_producers_of(import);
-        candidates.retain(|at| {
-            self.component(*at).is_some_and(|component| {
-                let chart = component.chart().map(EcoString::as_str);
-                let source = component.spec.source().map(|source| source.name.as_str());
-                [Some(component.key.name.as_str()), chart, source]
-                    .into_iter()
-                    .flatten()
-                    .any(|name| is_named_after(name, owner))
-            })
-        });
-        candidates
+        let named = self
+            .component_index()
+            .incomplete_named_after(&import.place.cluster, owner);
+        let is_in_time = |at: &usize| import.phase != Phase::Start || *at != import.component;
+        named.iter().copied().filter(is_in_time).collect()
     }
 
     pub(crate) fn unrendered(&self, cluster: &str, category: UnrenderedKind) -> Vec<usize> {
-        let ranked = self.ranked.iter();
-        ranked
-            .filter_map(|at| Some((*at, self.component(*at)?)))
-            .filter(|(at, component)| {
-                component.cluster == cluster
-                    && self.is_incomplete.get(*at) == Some(&true)
-                    && (category == UnrenderedKind::Other || may_contain_flux_objects(component))
-            })
-            .map(|(at, _)| at)
-            .collect()
+        let mut found = self.component_index().incomplete(cluster).to_vec();
+        if category == UnrenderedKind::Flux {
+            found.retain(|at| self.component(*at).is_some_and(may_contain_flux_objects));
+        }
+        found
     }
 
     /// Returns the unrendered components that may satisfy an import. A component cannot provide
@@ -127,11 +118,6 @@ fn is_build(problem: &Problem) -> bool {
 fn owner(group: &str) -> Option<&str> {
     let owner = group.rsplit('.').nth(1)?;
     (owner.len() >= 4 && !owner.ends_with("k8s") && owner != "kubernetes").then_some(owner)
-}
-
-fn is_named_after(name: &str, owner: &str) -> bool {
-    name.strip_prefix(owner)
-        .is_some_and(|rest| rest.is_empty() || rest.starts_with('-'))
 }
 
 fn may_contain_flux_objects(component: &Component) -> bool {

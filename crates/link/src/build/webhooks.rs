@@ -229,7 +229,7 @@ fn candidates(linked: &Linked<'_>, entry: &Node) -> Vec<ObjectId> {
     let includes = |list: &[&str], value: &str| list.contains(&"*") || list.contains(&value);
     // The API server never calls a webhook for admission configuration.
     let kinds = linked
-        .inventory()
+        .inventory
         .kinds
         .iter()
         .filter(|(group, _)| *group != ADMISSION_GROUP && includes(&groups, group));

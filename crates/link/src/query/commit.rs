@@ -3,6 +3,7 @@
 //! A new revision triggers every Kustomization of the source, changed or not. Each waits until
 //! its dependencies on that source have applied the revision.
 
+use model::SourceKey;
 use rustc_hash::FxHashSet;
 use schedule::{Event as Node, Graph, Need};
 
@@ -47,15 +48,15 @@ impl Linked<'_> {
 
     /// Whether both are Kustomizations that receive the same revisions.
     fn share_revisions(&self, one: usize, other: usize) -> bool {
-        let home = |at| {
-            let component = self.component(at)?;
-            component
-                .key
-                .kind
-                .sorts_by_dependencies()
-                .then_some(&component.home)
-        };
-        home(one).is_some() && home(one) == home(other) && self.share_source(one, other)
+        self.revisions(one).is_some() && self.revisions(one) == self.revisions(other)
+    }
+
+    /// Returns the cluster and the source that deliver revisions to a Kustomization.
+    fn revisions(&self, at: usize) -> Option<(&str, &SourceKey)> {
+        let component = self
+            .component(at)
+            .filter(|component| component.key.kind.sorts_by_dependencies())?;
+        Some((&component.home, component.source.as_ref()?))
     }
 }
 
@@ -68,12 +69,16 @@ impl<'a> Commit<'a> {
         added: &[usize],
     ) -> Self {
         let changed: FxHashSet<_> = changed.iter().collect();
+        let sources: FxHashSet<_> = readers
+            .iter()
+            .filter_map(|at| linked.revisions(*at))
+            .collect();
         let components = linked.world.components.iter().enumerate();
         let effects = components.map(|(at, component)| {
             match !component.suspended
-                && readers
-                    .iter()
-                    .any(|reader| linked.share_revisions(at, *reader))
+                && linked
+                    .revisions(at)
+                    .is_some_and(|source| sources.contains(&source))
             {
                 _ if changed.contains(&at) => Effect::Changed,
                 true => Effect::Unchanged,

@@ -5,6 +5,7 @@ use ecow::EcoString;
 use model::{Component, Object};
 use yaml::{Node, Span};
 
+use crate::build::component_index::prefixes;
 use crate::build::linked::Linked;
 use crate::build::resolve::Providers;
 use crate::types::{
@@ -18,33 +19,30 @@ impl Linked<'_> {
     /// Returns the hints of a component. They include an entry of [`Linked::imports`] only if
     /// its producer is inferred from a name.
     pub fn hints(&self, component: usize) -> impl Iterator<Item = &Hint> {
-        let hints = self.hints.get_or_init(|| self.find_hints());
-        // They are sorted by component.
-        let from = hints.partition_point(|hint| hint.component < component);
-        let own = hints.iter().skip(from);
-        own.take_while(move |hint| hint.component == component)
+        let hints = self
+            .hints
+            .get(component)
+            .map(|hints| hints.get_or_init(|| self.find_hints(component)));
+        hints.into_iter().flatten()
     }
 
-    fn find_hints(&self) -> Vec<Hint> {
-        let mut found = Vec::new();
-        for (at, component) in self.world.components.iter().enumerate() {
-            let mut reader = Reader {
-                linked: self,
-                at,
-                component,
-                namespace: EcoString::new(),
-                found: Vec::new(),
-            };
-            reader.read();
-            found.append(&mut reader.found);
-        }
-        for import in &self.imports {
+    fn find_hints(&self, at: usize) -> Vec<Hint> {
+        let mut reader = Reader {
+            linked: self,
+            at,
+            component: &self.world.components[at],
+            namespace: EcoString::new(),
+            found: Vec::new(),
+        };
+        reader.read();
+        let mut found = reader.found;
+        for (_, import) in self.imports_of(at) {
             let by_name = matches!(import.cause, Cause::CustomResource | Cause::Controller);
             if by_name && matches!(self.providers_of(import), Providers::Nothing) {
                 let producers = self.likely_installers(import);
                 if !producers.is_empty() {
                     found.push(Hint {
-                        component: import.component,
+                        component: at,
                         what: HintTarget::Item(import.place.item.clone()),
                         span: import.span,
                         makers: producers,
@@ -52,7 +50,6 @@ impl Linked<'_> {
                 }
             }
         }
-        found.sort_by_key(|hint| hint.component);
         found
     }
 }
@@ -270,17 +267,19 @@ impl Linked<'_> {
         if kind != "Service" {
             return Vec::new();
         }
-        let components = self.world.components.iter().enumerate();
-        components
-            .filter(|(at, component)| {
-                let release = component.key.name.as_str();
-                component.cluster == resource_ref.cluster
-                    && self.is_incomplete.get(*at) == Some(&true)
-                    && component.default_namespace() == Some(namespace)
-                    && (name.strip_prefix(release))
-                        .is_some_and(|rest| rest.is_empty() || rest.starts_with('-'))
-            })
-            .map(|(at, _)| at)
-            .collect()
+        let index = self.component_index();
+        let named = |release| {
+            index
+                .incomplete_named_after(&resource_ref.cluster, release)
+                .iter()
+                .copied()
+                .filter(move |at| {
+                    self.component(*at).is_some_and(|component| {
+                        component.key.name == release
+                            && component.default_namespace() == Some(namespace)
+                    })
+                })
+        };
+        prefixes(name).flat_map(named).collect()
     }
 }

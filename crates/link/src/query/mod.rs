@@ -1,6 +1,7 @@
 //! Queries on a finished graph.
 
 pub(crate) mod addresses;
+mod blocked;
 pub(crate) mod commit;
 pub(crate) mod contracts;
 pub(crate) mod hints;

@@ -79,7 +79,11 @@ impl<'a> Linked<'a> {
             self.local_objects(group, kind)
                 .any(|policy| !is_namespaced || policy.namespace() == namespace)
         }) || self.may_exist("", "NetworkPolicy", namespace, namespace)
-            || self.generator_of("NetworkPolicy").is_some()
+            || self
+                .inventory
+                .policy_generator
+                .get_or_init(|| self.generator_of("NetworkPolicy"))
+                .is_some()
     }
 
     fn list_uninferred(&self, network: &mut Network) {

@@ -1,20 +1,37 @@
 //! Navigation between parents, children, dependencies and producers.
 
+use rustc_hash::FxHashSet;
+use schedule::Precedence;
+
 use crate::build::linked::Linked;
 use crate::build::resolve::{Providers, Target};
 use crate::types::{Cause, Deadlock, Import};
 
 impl Linked<'_> {
+    /// Returns an index of the order of events in [`Linked::graph`].
+    pub fn precedence(&self) -> &Precedence {
+        self.precedence.get_or_init(|| self.graph.precedence())
+    }
+
+    /// Returns `root` and its descendants, sorted.
+    pub fn descendants(&self, root: usize) -> Vec<usize> {
+        let mut seen = FxHashSet::default();
+        let mut stack = Vec::from_iter(self.component(root).map(|_| root));
+        while let Some(at) = stack.pop() {
+            if seen.insert(at) {
+                stack.extend(self.children(at));
+            }
+        }
+        let mut all = Vec::from_iter(seen);
+        all.sort_unstable();
+        all
+    }
+
     /// Returns, per component, whether it is `root` or one of its descendants.
     pub fn subtree(&self, root: usize) -> Vec<bool> {
         let mut below = vec![false; self.world.components.len()];
-        let mut stack = vec![root];
-        while let Some(at) = stack.pop() {
-            match below.get_mut(at) {
-                Some(slot) if !*slot => *slot = true,
-                _ => continue,
-            }
-            stack.extend(self.children(at));
+        for at in self.descendants(root) {
+            below[at] = true;
         }
         below
     }
@@ -38,9 +55,10 @@ impl Linked<'_> {
     /// each.
     pub fn lineage(&self, of: usize) -> Vec<usize> {
         let mut line = vec![of];
+        let mut seen = FxHashSet::from_iter([of]);
         let mut next = of;
         while let Some(parent) = self.component(next).and_then(|c| c.parents.first())
-            && !line.contains(parent)
+            && seen.insert(*parent)
         {
             line.push(*parent);
             next = *parent;
@@ -65,13 +83,13 @@ impl Linked<'_> {
             .imports
             .iter()
             .filter_map(|at| self.imports.get(*at));
-        imports.filter(|import| {
+        let members: FxHashSet<_> = deadlock.on_circle.iter().chain(&deadlock.others).collect();
+        imports.filter(move |import| {
             import.cause == Cause::CustomResource
-                && self.producers_of(import).iter().any(|producer| {
-                    *producer != import.component
-                        && (deadlock.on_circle.contains(producer)
-                            || deadlock.others.contains(producer))
-                })
+                && self
+                    .producers_of(import)
+                    .iter()
+                    .any(|producer| *producer != import.component && members.contains(producer))
         })
     }
 

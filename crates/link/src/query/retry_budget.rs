@@ -7,13 +7,13 @@ use catalog::pods;
 use catalog::pods::PodReference;
 use model::Component;
 use rustc_hash::FxHashSet;
-use schedule::{Delay, End, Event as Node, Graph, Producer};
+use schedule::{End, Event as Node, RelativeTimes};
 use yaml::Span;
 
 use crate::build::fail_fast::{PROGRESS_DEADLINE, progress_deadline};
 use crate::build::linked::Linked;
 use crate::build::resolve::Providers;
-use crate::types::{Cause, ClusterResourceRef, Event, Phase, ResourceRef};
+use crate::types::{Cause, ClusterResourceRef, Event, Phase, Reason, ResourceRef};
 
 /// A resource that may be created only after a release has exhausted its retries.
 #[derive(Clone, Debug)]
@@ -51,52 +51,82 @@ struct PodRequirement {
     deadline: Option<u64>,
 }
 
+/// A release with the requirements that are not ordered before its start.
+struct PendingRelease {
+    release: usize,
+    start: Node,
+    required: Vec<PodRequirement>,
+}
+
 impl Linked<'_> {
     /// Returns the resources that may be created too late for a release, sorted by release.
     pub fn exhausted_retries(&self) -> Vec<RetriesExhausted> {
         let components = self.world.components.iter().enumerate();
-        components
+        let pending: Vec<_> = components
             .filter(|(_, component)| retry_budget(component, None).is_some())
-            .flat_map(|(at, component)| self.late_requirements(at, component))
-            .collect()
-    }
-
-    fn late_requirements(&self, release: usize, component: &Component) -> Vec<RetriesExhausted> {
-        let Some(start) = self.graph.find(&Event::Component(release, Phase::Start)) else {
-            return Vec::new();
-        };
-        if !self.firing.fired(start) {
+            .filter_map(|(at, _)| self.pending_release(at))
+            .collect();
+        if pending.is_empty() {
             return Vec::new();
         }
-        let before = self.ancestors(start);
+        // A delay that precedes both a release and its requirement does not affect the time between
+        // them, so it is taken at the opposite extreme.
+        let (graph, precedence) = (&self.graph, self.precedence());
+        let (best, worst) = (graph.times(End::Best), graph.times(End::Worst));
+        let mut late = graph.times_after(precedence, &best, End::Worst);
+        let mut soon = graph.times_after(precedence, &worst, End::Best);
+        let unlimited = self.after_unlimited_delays();
+        let mut found = Vec::new();
+        for release in pending {
+            let soon = (!unlimited.contains(&release.start)).then_some(&mut soon);
+            found.extend(self.late_requirements(release, &mut late, soon));
+        }
+        found
+    }
+
+    /// Returns a release if it starts, and may do so before a requirement exists.
+    fn pending_release(&self, release: usize) -> Option<PendingRelease> {
+        let start = self
+            .graph
+            .find(&Event::Component(release, Phase::Start))
+            .filter(|start| self.firing.fired(*start))?;
         let mut required = self.required(release);
         // A resource that precedes the start of the release is never late.
         required.retain(|required| {
             let mut events = required.events.iter();
-            !events.any(|(_, event)| before.contains(event) || !self.firing.fired(*event))
+            !events.any(|(_, event)| {
+                self.precedence().may_precede(*event, start) || !self.firing.fired(*event)
+            })
         });
-        if required.is_empty() {
-            return Vec::new();
-        }
-        let late = self.lagging(&before, |delay| Delay::between(delay.best, delay.best));
-        let late = late.times(End::Worst);
-        let soon = self.lagging(&before, |delay| match delay.worst {
-            Some(worst) => Delay::between(worst, worst),
-            None => delay,
-        });
-        let limited = before.iter().all(|event| self.is_limited(*event));
-        let soon = limited.then(|| soon.times(End::Best));
+        (!required.is_empty()).then_some(PendingRelease {
+            release,
+            start,
+            required,
+        })
+    }
+
+    fn late_requirements<'g>(
+        &self,
+        PendingRelease {
+            release,
+            start,
+            required,
+        }: PendingRelease,
+        late: &mut RelativeTimes<'g, Event, Reason>,
+        mut soon: Option<&mut RelativeTimes<'g, Event, Reason>>,
+    ) -> Vec<RetriesExhausted> {
+        let component = &self.world.components[release];
         let mut found = Vec::new();
         for required in required {
-            let after = |times: &schedule::Times| {
-                let from = times.at(start).known()?;
+            let after = |times: &mut RelativeTimes<'g, Event, Reason>| {
+                let from = times.at(start, start).known()?;
                 let events = required.events.iter();
                 let first = events
-                    .filter_map(|(_, event)| times.at(*event).known())
+                    .filter_map(|(_, event)| times.at(start, *event).known())
                     .min()?;
                 Some(first.saturating_sub(from))
             };
-            let worst = after(&late);
+            let worst = after(late);
             let deadline = required
                 .deadline
                 .filter(|_| self.world.fails_fast(component));
@@ -110,7 +140,7 @@ impl Linked<'_> {
                     span: required.span,
                     makers: producers,
                     patience: budget,
-                    best: soon.as_ref().and_then(after),
+                    best: soon.as_deref_mut().and_then(after),
                     worst,
                     by_values: required.by_values,
                     deadline: deadline.filter(|deadline| *deadline < component.timeout()),
@@ -191,53 +221,22 @@ impl Linked<'_> {
             .collect()
     }
 
-    /// Returns an event and all its transitive prerequisites.
-    fn ancestors(&self, event: Node) -> FxHashSet<Node> {
+    /// Returns the events that may transitively wait for an unbounded delay.
+    fn after_unlimited_delays(&self) -> FxHashSet<Node> {
+        let mut stack: Vec<Node> = self
+            .graph
+            .needs()
+            .filter(|(_, need)| need.producers.iter().any(|from| from.delay.worst.is_none()))
+            .map(|(_, need)| need.event)
+            .collect();
         let mut seen = FxHashSet::default();
-        let mut stack = vec![event];
         while let Some(event) = stack.pop() {
             if seen.insert(event) {
-                for need in self.graph.needs_of(event) {
-                    let producers = self.graph.get(*need).map(|n| n.producers.as_slice());
-                    stack.extend(producers.unwrap_or_default().iter().map(|p| p.event));
-                }
+                let links = self.graph.links_from(event).iter();
+                stack.extend(links.filter_map(|link| Some(self.graph.get(link.need)?.event)));
             }
         }
         seen
-    }
-
-    fn is_limited(&self, event: Node) -> bool {
-        let needs = self.graph.needs_of(event).iter();
-        needs
-            .filter_map(|need| self.graph.get(*need))
-            .flat_map(|need| &need.producers)
-            .all(|producer| producer.delay.worst.is_some())
-    }
-
-    /// Copies the graph with adjusted delays for the events in `before`. A delay that precedes
-    /// both a release and its requirement does not affect the time between them.
-    fn lagging(&self, before: &FxHashSet<Node>, delay: impl Fn(Delay) -> Delay) -> Graph<Node, ()> {
-        let mut graph = Graph::new();
-        for event in self.graph.events() {
-            graph.event(event);
-        }
-        for (_, need) in self.graph.needs() {
-            let is_before = before.contains(&need.event);
-            let producers: Vec<Producer<()>> = need
-                .producers
-                .iter()
-                .map(|producer| Producer {
-                    event: producer.event,
-                    delay: match is_before {
-                        true => delay(producer.delay),
-                        false => producer.delay,
-                    },
-                    reason: (),
-                })
-                .collect();
-            graph.need(need.event, (), producers);
-        }
-        graph
     }
 }
 

@@ -7,6 +7,7 @@ use schedule::Time;
 use crate::build::delay::Attempts;
 use crate::build::linked::Linked;
 use crate::query::commit::Commit;
+use crate::query::latency::Fetching;
 use crate::types::{Event, Phase, Scenario, TimingQuery};
 
 /// The time from a push until the changed components are ready.
@@ -36,9 +37,10 @@ impl Linked<'_> {
             })
             .collect();
         let readers = Vec::from_iter(by_source.into_values());
+        let fetching = Fetching::of(self.world);
         let fetched = readers
             .iter()
-            .map(|at| self.source_latency(*at).delay)
+            .map(|at| self.latency_among(&fetching, *at).delay)
             .max()?;
         let commit = Commit::exact(self, &readers, &changed, added);
         [(Attempts::All, true), (Attempts::Bounded, false)]

@@ -1,7 +1,10 @@
 //! Solves the event graph for a timing query.
 
 use model::ComponentKind;
-use schedule::{Delay, End, Event as Node, Graph, Need, Pool, Producer, Task, Time, Times};
+use schedule::{
+    Delay, End, Event as Node, Graph, Need, Pool, Precedence, Producer, RelativeTimes, Task, Time,
+    Times,
+};
 
 use crate::build::admission_window;
 use crate::build::controllers;
@@ -18,6 +21,8 @@ pub(crate) const POOLS: [ComponentKind; 2] =
 /// An event graph with its best-case and worst-case times.
 pub(crate) struct SolvedGraph {
     pub graph: Graph<Event, Reason>,
+    /// The order of the events in `graph`.
+    pub precedence: Precedence,
     pub best: Times,
     pub worst: Times,
     /// The kind and number of workers of each controller process, in the order of [`POOLS`].
@@ -107,17 +112,17 @@ impl Linked<'_> {
         let workers: Vec<usize> = processes.iter().map(|(_, workers)| *workers).collect();
         let mut late: Vec<Option<u64>> = vec![None; self.world.components.len()];
         let mut extra = 0;
+        let (precedence, mut graph) = (plain.precedence(), plain);
         loop {
-            let graph = self.with_late(&plain, &late);
-            if self.find_late(&graph, query, extra, &mut late) {
+            if self.add_late(&mut graph, &precedence, query, extra, &mut late) {
                 continue;
             }
             let pools = match limit_workers {
-                true => graph.pools(&workers, &tasks),
+                true => graph.pools_with(&precedence, &workers, &tasks),
                 false => Vec::new(),
             };
             let wait: u64 = pools.iter().filter_map(|pool| pool.wait).sum();
-            if wait > extra && self.find_late(&graph, query, wait, &mut late) {
+            if wait > extra && self.add_late(&mut graph, &precedence, query, wait, &mut late) {
                 extra = wait;
                 continue;
             }
@@ -133,6 +138,7 @@ impl Linked<'_> {
                 pools,
                 affected,
                 late,
+                precedence,
                 graph,
             };
         }
@@ -173,7 +179,7 @@ impl Linked<'_> {
         }
         let delay = match (query.scenario, self.release(component, query.timeout(at))) {
             (Scenario::Commit(_), Some(release)) => release.upgrade(attempts),
-            _ => self.health_delay(component, attempts, query.timeout(at)),
+            _ => self.health_delay(at, attempts, query.timeout(at)),
         };
         match self.measured(at) {
             None => delay,
@@ -184,40 +190,18 @@ impl Linked<'_> {
         }
     }
 
-    /// Adds the cost of a retry to the Kustomizations whose health checks can time out.
-    fn with_late(
+    /// Adds the cost of a retry to the Kustomizations whose health checks can time out, and records
+    /// it in `late`. Returns whether it found new ones.
+    fn add_late(
         &self,
-        graph: &Graph<Event, Reason>,
-        late: &[Option<u64>],
-    ) -> Graph<Event, Reason> {
-        graph.adjusted(
-            |_| true,
-            |need, producer| {
-                let phase = graph.key(need.event).and_then(Event::component);
-                let late = match phase {
-                    Some((at, Phase::Ready)) if need.reason.why != EdgeKind::Own => {
-                        late.get(at).copied().flatten()
-                    }
-                    _ => None,
-                };
-                match late {
-                    Some(late) => producer.delay.plus(Delay::up_to(late)),
-                    None => producer.delay,
-                }
-            },
-        )
-    }
-
-    /// Records the cost of a retry for each Kustomization whose health checks can time out.
-    /// Returns whether it found new ones.
-    fn find_late(
-        &self,
-        graph: &Graph<Event, Reason>,
+        graph: &mut Graph<Event, Reason>,
+        precedence: &Precedence,
         query: &TimingQuery,
         extra: u64,
         late: &mut [Option<u64>],
     ) -> bool {
-        let mut found = false;
+        let mut lags = graph.lags(precedence);
+        let mut found = Vec::new();
         for (at, slot) in late.iter_mut().enumerate() {
             if slot.is_some() {
                 continue;
@@ -225,23 +209,17 @@ impl Linked<'_> {
             let Some(component) = self.component(at) else {
                 continue;
             };
-            let Some(retry_cost) = self.retry_cost(component) else {
+            let Some(retry_cost) = self.retry_cost(at) else {
                 continue;
             };
             let limit = query.timeout(at).unwrap_or_else(|| component.timeout());
             // Waiting for a worker can delay any event that does not have to precede the apply.
-            let first = match extra {
-                0 => None,
-                _ => graph
-                    .find(&Event::Component(at, Phase::Applied))
-                    .map(|applied| graph.necessary(applied)),
-            };
-            let comes_first = |event: Node| match &first {
-                Some(first) => first.get(event.index()) == Some(&true),
-                None => true,
+            let applied = graph.find(&Event::Component(at, Phase::Applied));
+            let comes_first = |event: Node| {
+                extra == 0 || applied.is_none_or(|applied| precedence.must_precede(event, applied))
             };
             let latest = self
-                .waits_of(graph, at)
+                .waits_of(graph, &mut lags, at)
                 .into_iter()
                 .map(|(event, lag, then)| match (lag, then) {
                     // An object that already exists has the whole timeout. An object of an
@@ -260,10 +238,21 @@ impl Linked<'_> {
             };
             if too_late {
                 *slot = Some(retry_cost);
-                found = true;
+                found.push((at, retry_cost));
             }
         }
-        found
+        for (at, retry_cost) in &found {
+            let ready = graph.find(&Event::Component(*at, Phase::Ready));
+            for id in ready.map_or(Vec::new(), |ready| graph.needs_of(ready).to_vec()) {
+                if graph
+                    .get(id)
+                    .is_some_and(|need| need.reason.why != EdgeKind::Own)
+                {
+                    graph.map_delays(id, |delay| delay.plus(Delay::up_to(*retry_cost)));
+                }
+            }
+        }
+        !found.is_empty()
     }
 
     /// Returns the events that a component waits for after it is applied. Each comes with its
@@ -272,6 +261,7 @@ impl Linked<'_> {
     pub(crate) fn waits_of(
         &self,
         graph: &Graph<Event, Reason>,
+        lags: &mut RelativeTimes<'_, Event, Reason>,
         at: usize,
     ) -> Vec<(Node, Time, Option<u64>)> {
         let phase = |phase| graph.find(&Event::Component(at, phase));
@@ -284,7 +274,7 @@ impl Linked<'_> {
             .filter(|need| need.reason.why != EdgeKind::Own)
             .flat_map(|need| &need.producers)
             .map(|producer| {
-                let lag = graph.lag(applied, producer.event);
+                let lag = lags.at(applied, producer.event);
                 (producer.event, lag, producer.delay.worst)
             })
             .filter(|(_, lag, _)| *lag != Time::Never)

@@ -1,13 +1,13 @@
 //! Finds components that wait for a suspended component or source.
 
 use model::Component;
-use schedule::Event as Node;
+
 use yaml::Span;
 
 use crate::build::linked::Linked;
 use crate::build::resolve::{Providers, Target};
 use crate::build::waits::{suspended_sources, waits_for_source, waits_span};
-use crate::types::{Cause, Event, Phase, field_span};
+use crate::types::{Cause, field_span};
 
 /// A component that waits for a suspended component or source.
 #[derive(Clone, Debug)]
@@ -140,36 +140,5 @@ impl Linked<'_> {
             first = first.or(Some(span));
         }
         first
-    }
-
-    /// Returns the other components that this one blocks, directly or transitively, sorted.
-    pub fn blocked_by(&self, component: usize) -> Vec<usize> {
-        let mut blocked = self.blocked_from([Event::Component(component, Phase::Ready)]);
-        blocked.retain(|at| *at != component);
-        blocked
-    }
-
-    /// Returns the components that cannot become ready because these events never fire, sorted.
-    pub fn blocked_from(&self, events: impl IntoIterator<Item = Event>) -> Vec<usize> {
-        let events = events
-            .into_iter()
-            .filter_map(|event| self.graph.find(&event));
-        let mut stack: Vec<Node> = events.filter(|event| !self.firing.fired(*event)).collect();
-        let mut seen = vec![false; self.graph.len()];
-        let mut blocked = Vec::new();
-        while let Some(event) = stack.pop() {
-            match seen.get_mut(event.index()) {
-                Some(seen) if !*seen => *seen = true,
-                _ => continue,
-            }
-            if let Some(Event::Component(at, Phase::Ready)) = self.graph.key(event) {
-                blocked.push(*at);
-            }
-            let links = self.graph.links_from(event).iter();
-            let unmet = links.filter(|link| !self.firing.met(link.need));
-            stack.extend(unmet.filter_map(|link| Some(self.graph.link(*link)?.0.event)));
-        }
-        blocked.sort_unstable();
-        blocked
     }
 }

@@ -1,6 +1,7 @@
 //! Computes the time until all components are ready.
 
 use ecow::EcoString;
+use rustc_hash::{FxHashMap, FxHashSet};
 use schedule::{Event as Node, Graph, Time, Times};
 
 use crate::build::delay::Attempts;
@@ -10,6 +11,11 @@ use crate::types::{
     Contribution, EdgeKind, Event, Phase, Reason, Scenario, TimeRange, Timeline, Timing,
     TimingQuery, Window, Workers,
 };
+
+/// The number of savings that are computed exactly in a graph of any size.
+const MAX_EXACT_SAVINGS: usize = 32;
+/// The total number of events that may be solved to compute more than those exactly.
+const MAX_SOLVED_EVENTS: usize = 100_000;
 
 /// A Kustomization that can time out while an object it waits for is still progressing.
 #[derive(Clone, Debug)]
@@ -84,25 +90,67 @@ impl Linked<'_> {
     /// Returns the length of the critical path in nanoseconds, with unlimited workers. Returns
     /// `None` if nothing becomes ready.
     pub fn critical_of(&self, query: &TimingQuery) -> Option<u64> {
+        critical(&self.solve_bounded(query))
+    }
+
+    /// Solves the graph with unlimited workers, and with one attempt for unlimited retries.
+    fn solve_bounded(&self, query: &TimingQuery) -> SolvedGraph {
         let budget = self.solve_with(query, Attempts::All, false);
-        let solved = match self.unlimited(query, &budget).is_empty() {
+        match self.unlimited(query, &budget).is_empty() {
             true => budget,
             false => self.solve_with(query, Attempts::Bounded, false),
+        }
+    }
+
+    /// Returns, per `dependsOn` entry, the nanoseconds by which removing it shortens the critical
+    /// path of a bootstrap. `imports` are indices into [`Linked::imports`].
+    ///
+    /// Each exact figure solves the graph again. For many entries in a large graph, one pass
+    /// estimates all of them, assuming that the same health checks time out and that each
+    /// resource keeps its producer.
+    pub fn savings(&self, imports: &[usize]) -> Vec<u64> {
+        if imports.is_empty() {
+            return Vec::new();
+        }
+        let solved = self.solve_bounded(&TimingQuery::default());
+        let Some(as_is) = critical(&solved) else {
+            return vec![0; imports.len()];
         };
-        let last = last_ready(&solved.worst, &solved)?;
-        solved.worst.at(last).known()
+        let graph = &solved.graph;
+        if imports.len() <= MAX_EXACT_SAVINGS.max(MAX_SOLVED_EVENTS / graph.len()) {
+            let saving = |at: &usize| {
+                let query = TimingQuery {
+                    without: vec![*at],
+                    ..TimingQuery::default()
+                };
+                as_is.saturating_sub(self.critical_of(&query).unwrap_or(as_is))
+            };
+            return imports.iter().map(saving).collect();
+        }
+        let savings = solved
+            .worst
+            .savings(graph, &Vec::from_iter(ready_events(&solved)));
+        let by_import: FxHashMap<usize, u64> = graph
+            .needs()
+            .filter_map(|(id, need)| Some((need.reason.import?, savings[id.index()])))
+            .collect();
+        imports
+            .iter()
+            .map(|at| by_import.get(at).copied().unwrap_or(0))
+            .collect()
     }
 
     /// Returns the Kustomizations that can time out even if every release succeeds on the first
     /// attempt.
     pub fn inversions(&self) -> Vec<Inversion> {
         let solved = self.solve_with(&TimingQuery::default(), Attempts::First, false);
+        let mut lags = solved.graph.lags(&solved.precedence);
         let mut found = Vec::new();
         for (at, component) in self.world.components.iter().enumerate() {
             if component.retry_period().is_none() {
                 continue;
             }
-            let waits = self.waits_of(&solved.graph, at);
+            let waits = self.waits_of(&solved.graph, &mut lags, at);
             let longest = waits
                 .into_iter()
                 .filter_map(|(event, lag, _)| Some((lag.known()?, event)))
@@ -239,7 +287,7 @@ impl Linked<'_> {
     }
 
     /// Returns the Kustomizations that wait for a component whose measured duration exceeds
-    /// their timeout.
+    /// their timeout, sorted by parent.
     pub fn measured_inversions(&self) -> Vec<Inversion> {
         let waits = self.graph.needs().map(|(_, need)| need);
         let waits =
@@ -289,6 +337,7 @@ impl Linked<'_> {
 
     fn lanes(&self, solved: &SolvedGraph, horizon: u64, chain: &[Contribution]) -> Vec<Timeline> {
         let latest = solved.worst.latest(&solved.graph, horizon);
+        let critical: FxHashSet<usize> = chain.iter().filter_map(|step| step.component).collect();
         let lane = |component: usize| {
             let event = |phase| solved.graph.find(&Event::Component(component, phase));
             let ready = event(Phase::Ready)?;
@@ -301,7 +350,7 @@ impl Linked<'_> {
                 applied: span_of(Phase::Applied)?,
                 ready,
                 slack: limit.saturating_sub(ready.latest),
-                critical: chain.iter().any(|step| step.component == Some(component)),
+                critical: critical.contains(&component),
             })
         };
         let affected = solved.affected.iter().enumerate();
@@ -336,11 +385,20 @@ fn span(solved: &SolvedGraph, event: Node) -> Option<TimeRange> {
     }
 }
 
+/// Returns the length of the critical path.
+fn critical(solved: &SolvedGraph) -> Option<u64> {
+    solved.worst.at(last_ready(&solved.worst, solved)?).known()
+}
+
 fn last_ready(times: &Times, solved: &SolvedGraph) -> Option<Node> {
+    times.last_of(ready_events(solved))
+}
+
+/// Iterates over the ready events of the affected components.
+fn ready_events(solved: &SolvedGraph) -> impl Iterator<Item = Node> {
     let graph: &Graph<Event, Reason> = &solved.graph;
-    let ready = graph.events().filter(|event| {
+    graph.events().filter(|event| {
         matches!(graph.key(*event), Some(Event::Component(at, Phase::Ready))
             if solved.affected.get(*at) == Some(&true))
-    });
-    times.last_of(ready)
+    })
 }

@@ -132,8 +132,8 @@ impl LabelIndex {
         }
     }
 
-    /// Returns a superset of the objects that a `LabelSelector` matches.
-    pub fn candidates(&self, selector: &Node) -> Vec<ObjectId> {
+    /// Returns two lists that together include all objects that a `LabelSelector` matches.
+    pub fn candidates(&self, selector: &Node) -> [&[ObjectId]; 2] {
         let pairs = selector
             .get("matchLabels")
             .into_iter()
@@ -142,10 +142,7 @@ impl LabelIndex {
             .filter_map(|pair| known(&pair.value))
             .map(|value| self.by_value.get(value).map_or(&[][..], Vec::as_slice))
             .min_by_key(|objects| objects.len());
-        rarest.map_or_else(
-            || self.all.clone(),
-            |objects| [objects, &self.undecided].concat(),
-        )
+        rarest.map_or([&self.all, &[]], |objects| [objects, &self.undecided])
     }
 }
 
@@ -175,6 +172,8 @@ pub(crate) struct Inventory {
     pub incomplete: Vec<usize>,
     /// The namespaces in which RBAC suggests that a controller creates or relabels pods.
     pub managed: OnceLock<FxHashSet<NameKey>>,
+    /// The first object that may generate NetworkPolicies, described for a message.
+    pub policy_generator: OnceLock<Option<EcoString>>,
 }
 
 impl Inventory {

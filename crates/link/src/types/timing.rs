@@ -189,3 +189,13 @@ impl std::fmt::Display for SourceLatency {
         }
     }
 }
+
+/// The durations of the stages that kustomize-controller applies before a component's other
+/// objects.
+#[derive(Clone, Copy)]
+pub(crate) struct Stages {
+    /// The duration of the first stage.
+    pub first: schedule::Delay,
+    /// The delay between the start of the component and all its objects being applied.
+    pub all: schedule::Delay,
+}

@@ -12,7 +12,7 @@ const LAYERS: [&str; 3] = ["types", "build", "query"];
 const _: for<'a> fn(&'a (), Linked<'static>) -> Linked<'a> = |_, covariant| covariant;
 const _: fn(Linked<'static>) -> Box<dyn Send + Sync> = |linked| Box::new(linked);
 
-/// Returns the code of each module in a layer by module path, without comments.
+/// Returns the code of each module in a layer by module path, without comments and tests.
 fn modules(layer: &str) -> BTreeMap<String, String> {
     let directory = Path::new(env!("CARGO_MANIFEST_DIR"))
         .join("src")
@@ -21,7 +21,10 @@ fn modules(layer: &str) -> BTreeMap<String, String> {
     for entry in fs::read_dir(directory).unwrap() {
         let path = entry.unwrap().path();
         let source = fs::read_to_string(&path).unwrap();
-        let code = source.lines().filter(|line| !line.trim().starts_with("//"));
+        let code = source
+            .lines()
+            .take_while(|line| *line != "#[cfg(test)]")
+            .filter(|line| !line.trim().starts_with("//"));
         let name = path.file_stem().unwrap().display();
         modules.insert(format!("{layer}::{name}"), code.collect());
     }

@@ -7,7 +7,7 @@ use model::{ComponentKey, ComponentKind, Repository};
 use vfs::{Memory, Tree};
 use yaml::SourceMap;
 
-fn render(files: &[(&str, &str)]) -> (Config, Repository) {
+pub(crate) fn render(files: &[(&str, &str)]) -> (Config, Repository) {
     let source_map = SourceMap::new();
     let config = match files.iter().find(|(path, _)| *path == config::FILE_NAME) {
         Some((path, text)) => Config::parse(path, text, &source_map).expect("a configuration"),
@@ -21,7 +21,7 @@ fn render(files: &[(&str, &str)]) -> (Config, Repository) {
     (config, repository)
 }
 
-fn kustomization(name: &str, more: &str) -> String {
+pub(crate) fn kustomization(name: &str, more: &str) -> String {
     format!(
         "apiVersion: kustomize.toolkit.fluxcd.io/v1
 kind: Kustomization

@@ -3,3 +3,4 @@
 
 mod layers;
 mod linking;
+mod reference;

@@ -239,14 +239,19 @@ impl<'a, 'b> Builder<'a, 'b> {
     /// Marks the nodes that are blocked only by likely deadlocks.
     fn mark_possibly_blocked(&mut self, blocked: &[usize], certain: &FxHashSet<usize>) {
         let linked = self.linked;
-        let lacks = |at: usize| {
-            let ready = linked.graph.find(&Event::Component(at, Phase::Ready));
-            ready.is_some_and(|event| !linked.firing.missing(&linked.graph, event).is_empty())
-        };
+        if blocked.is_empty() {
+            return;
+        }
+        let graph = &linked.graph;
+        let lacking = graph
+            .needs()
+            .filter(|(_, need)| need.producers.is_empty())
+            .filter_map(|(_, need)| graph.key(need.event).cloned());
+        let lacking = linked.blocked_from(lacking);
         for at in blocked {
             if let Some(node) = self.nodes.get_mut(*at) {
                 let is_certain = node.ready || node.deadlock || certain.contains(at);
-                node.doubtful = !is_certain && !lacks(*at);
+                node.doubtful = !is_certain && lacking.binary_search(at).is_err();
             }
         }
     }

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use ecow::{EcoString, eco_format};
 use link::{Break, Cause, Deadlock, EdgeKind, Import, Linked, Target};
+use rustc_hash::FxHashSet;
 
 use model::Component;
 
@@ -169,10 +170,12 @@ fn cycle_imports<'a>(
         .imports
         .iter()
         .filter_map(|at| linked.imports.get(*at));
-    imports.filter(|import| {
-        let mut waits = deadlock.circle.iter();
-        waits.any(|wait| wait.component == Some(import.component) && wait.span == Some(import.span))
-    })
+    let waits: FxHashSet<_> = deadlock
+        .circle
+        .iter()
+        .filter_map(|wait| wait.component.zip(wait.span))
+        .collect();
+    imports.filter(move |import| waits.contains(&(import.component, import.span)))
 }
 
 /// Returns the edit that removes an import from a cycle, where no single edit ends the deadlock.

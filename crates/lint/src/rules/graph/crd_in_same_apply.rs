@@ -25,9 +25,9 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
             continue;
         }
         let own: Vec<_> = linked
-            .imports
-            .iter()
-            .filter(|import| import.component == at && import.cause == Cause::CustomResource)
+            .imports_of(at)
+            .map(|(_, import)| import)
+            .filter(|import| import.cause == Cause::CustomResource)
             .filter_map(|import| {
                 let exports = linked.exports.producers(&import.place);
                 let export = exports.into_iter().find(|export| export.component == at)?;
@@ -74,10 +74,8 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
 /// Checks a chart. Helm resolves all kinds in the templates before it creates any object.
 fn check_release(linked: &Linked<'_>, at: usize, sink: &mut Sink<'_>) {
     let own: Vec<(&Import, &Export)> = linked
-        .imports
-        .iter()
-        .filter(|import| import.component == at)
-        .filter_map(|import| Some((import, own_templated_crd(linked, import)?)))
+        .imports_of(at)
+        .filter_map(|(_, import)| Some((import, own_templated_crd(linked, import)?)))
         .collect();
     let Some((first, crd)) = own.first() else {
         return;

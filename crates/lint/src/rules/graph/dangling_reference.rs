@@ -1,9 +1,12 @@
 //! FL-G001: a Flux object refers to an undefined object.
 
+use std::cell::OnceCell;
+
 use ecow::eco_format;
 use link::{Cause, Import, Linked};
 
 use crate::reference_hints;
+use crate::reference_hints::ComponentNames;
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, legacy};
 
 pub(crate) const RULE: Rule = Rule {
@@ -17,6 +20,7 @@ pub(crate) const RULE: Rule = Rule {
 };
 
 fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
+    let names = OnceCell::new();
     for import in &linked.imports {
         let is_checked = matches!(
             import.cause,
@@ -27,12 +31,17 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
             .component(import.component)
             .is_some_and(|component| !component.key.namespace.is_empty());
         if is_checked && exists && linked.is_known(&import.place.cluster) {
-            check_reference(linked, import, sink);
+            check_reference(linked, &names, import, sink);
         }
     }
 }
 
-fn check_reference(linked: &Linked<'_>, import: &Import, sink: &mut Sink<'_>) {
+fn check_reference<'a>(
+    linked: &Linked<'a>,
+    names: &OnceCell<ComponentNames<'a>>,
+    import: &Import,
+    sink: &mut Sink<'_>,
+) {
     if let Some(found) = reference_hints::wrong_api_version(linked, import) {
         let message = eco_format!(
             "{}, but `{}` has no such kind",
@@ -56,7 +65,11 @@ fn check_reference(linked: &Linked<'_>, import: &Import, sink: &mut Sink<'_>) {
     {
         return;
     }
-    let hint = reference_hints::hint(linked, import);
+    let hint = reference_hints::hint(
+        linked,
+        names.get_or_init(|| ComponentNames::new(linked)),
+        import,
+    );
     let name = linked.name(import.component);
     let effect = match import.cause {
         Cause::HealthCheck => {

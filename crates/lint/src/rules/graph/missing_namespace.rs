@@ -1,10 +1,12 @@
 //! FL-G004: objects are applied to a namespace that is never created.
 
+use std::cell::LazyCell;
 use std::collections::BTreeMap;
 
 use ecow::{EcoString, eco_format};
 use link::{Cause, ClusterResourceRef, Import, Linked, ResourceRef};
 use model::Component;
+use rustc_hash::FxHashMap;
 
 use crate::{Evidence, External, FindingSource, Rule, Severity, Sink, legacy, phrases};
 
@@ -33,15 +35,49 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
     for (at, component) in linked.world.components.iter().enumerate() {
         check_remote_storage(linked, at, component, sink);
     }
+    let decoys = LazyCell::new(|| Decoys::new(linked));
     for (place, imports) in missing {
         if let ResourceRef::Namespace(name) = &place.item {
-            report(linked, place, name, &imports, sink);
+            report(linked, &decoys, place, name, &imports, sink);
         }
+    }
+}
+
+/// Settings and objects that appear to create a namespace but do not.
+#[derive(Default)]
+struct Decoys<'a> {
+    /// The first release in each namespace that has `createNamespace` but no other target.
+    releases: FxHashMap<&'a str, &'a Component>,
+    /// The API group of the first custom resource of kind Namespace, by cluster and name.
+    groups: FxHashMap<[&'a str; 2], &'a str>,
+}
+
+impl<'a> Decoys<'a> {
+    fn new(linked: &Linked<'a>) -> Self {
+        let mut decoys = Decoys::default();
+        for component in &linked.world.components {
+            if component.creates_namespace() && component.target_namespace().is_none() {
+                decoys
+                    .releases
+                    .entry(&component.key.namespace)
+                    .or_insert(component);
+            }
+            for identity in component.objects().iter().map(|object| &object.identity) {
+                if identity.kind == "Namespace" && !identity.group.is_empty() {
+                    decoys
+                        .groups
+                        .entry([&component.cluster, &identity.name])
+                        .or_insert(&identity.group);
+                }
+            }
+        }
+        decoys
     }
 }
 
 fn report(
     linked: &Linked<'_>,
+    decoys: &Decoys<'_>,
     place: &ClusterResourceRef,
     name: &str,
     imports: &[&Import],
@@ -73,7 +109,7 @@ fn report(
     report = report.detail(eco_format!(
         "the apply fails with: namespaces \"{name}\" not found"
     ));
-    for reason in ineffective_producers(linked, name, imports) {
+    for reason in ineffective_producers(decoys, &place.cluster, name) {
         report = report.detail(reason);
     }
     let near = linked.near_match(place);
@@ -117,36 +153,19 @@ fn demand(linked: &Linked<'_>, import: &Import) -> EcoString {
 }
 
 /// Explains settings and objects that appear to create the namespace but do not.
-fn ineffective_producers(linked: &Linked<'_>, name: &str, imports: &[&Import]) -> Vec<EcoString> {
+fn ineffective_producers(decoys: &Decoys<'_>, cluster: &str, name: &str) -> Vec<EcoString> {
     let mut reasons = Vec::new();
-    let release = linked.world.components.iter().find(|component| {
-        component.creates_namespace()
-            && component.target_namespace().is_none()
-            && component.key.namespace == name
-    });
-    if let Some(release) = release {
+    if let Some(release) = decoys.releases.get(name) {
         reasons.push(eco_format!(
             "`install.createNamespace` of `{}` has no effect, because the HelmRelease itself is \
              in that namespace and is rejected first",
             release.key
         ));
     }
-    let cluster = imports.first().map(|import| &import.place.cluster);
-    let namesake = linked
-        .world
-        .components
-        .iter()
-        .filter(|component| Some(&component.cluster) == cluster)
-        .flat_map(Component::objects)
-        .map(|object| &object.identity)
-        .find(|identity| {
-            identity.kind == "Namespace" && !identity.group.is_empty() && identity.name == name
-        });
-    if let Some(namesake) = namesake {
+    if let Some(group) = decoys.groups.get(&[cluster, name]) {
         reasons.push(eco_format!(
-            "Namespace `{name}` of API group `{}` is a custom resource, not a Kubernetes \
+            "Namespace `{name}` of API group `{group}` is a custom resource, not a Kubernetes \
              namespace",
-            namesake.group
         ));
     }
     reasons

@@ -20,18 +20,15 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
     for held in linked.suspended_waits() {
         let (needs, other, help) = clauses(linked, &held);
         let message = eco_format!("{needs}, which is suspended: on an empty cluster {other}");
-        let blocked = linked.blocked_by(held.component);
-        let mut report = sink
-            .report([held.component], message)
+        let ready = link::Event::Component(held.component, link::Phase::Ready);
+        sink.report([held.component], message)
             .key(linked.name(held.component))
             .key(suspended_key(linked, &held))
             .at(held.span)
-            .detail_at("suspended here", held.suspended);
-        if !blocked.is_empty() {
-            let names = phrases::components(linked, &blocked);
-            report = report.detail(eco_format!("blocked by it: {names}"));
-        }
-        report.help(help).done();
+            .detail_at("suspended here", held.suspended)
+            .details(phrases::blocked(linked, &[ready], &[held.component]))
+            .help(help)
+            .done();
     }
 }
 

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use ecow::{EcoString, eco_format};
 use link::{Cause, Import, Linked, ResourceRef};
+use rustc_hash::FxHashSet;
 
 use crate::deadlock::is_reported_elsewhere;
 use crate::suggest::nearest;
@@ -27,7 +28,7 @@ type Group<'a> = (&'a EcoString, &'a EcoString, bool);
 
 fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
     // FL-G002 reports imports that a deadlock blocks.
-    let reported: Vec<usize> = linked
+    let reported: FxHashSet<usize> = linked
         .deadlocks
         .iter()
         .filter(|deadlock| !is_reported_elsewhere(linked, deadlock))

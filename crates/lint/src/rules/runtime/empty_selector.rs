@@ -2,6 +2,7 @@
 
 use ecow::{EcoString, eco_format};
 use link::{Deployed, Linked, items_at, service_selector};
+use rustc_hash::FxHashSet;
 use yaml::Node;
 
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases};
@@ -33,9 +34,16 @@ const SELECTORS: [(&str, &str, &str, &str); 4] = [
 const API_SERVER_LABELS: [&str; 2] = ["component=apiserver", "provider=kubernetes"];
 
 fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
+    // FL-R004 reports the Services of fail-closed webhooks.
+    let webhooks = linked
+        .runtime
+        .webhooks
+        .iter()
+        .filter(|webhook| webhook.fails_closed);
+    let webhook_services: FxHashSet<_> = webhooks.map(|webhook| &webhook.service).collect();
     for service in linked.objects_of_kind("", "Service") {
         if let Some(selector) = service_selector(service)
-            && !serves_webhook(linked, service)
+            && !webhook_services.contains(&link::ResourceRef::of(service.identity()))
         {
             check_selector(linked, service, &selector, "Pod", sink);
         }
@@ -49,16 +57,6 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
     }
 }
 
-/// Whether FL-R004 covers a Service.
-fn serves_webhook(linked: &Linked<'_>, service: Deployed<'_>) -> bool {
-    let service = link::ResourceRef::of(service.identity());
-    linked
-        .runtime
-        .webhooks
-        .iter()
-        .any(|webhook| webhook.fails_closed && webhook.service == service)
-}
-
 fn check_selector(
     linked: &Linked<'_>,
     object: Deployed<'_>,
@@ -68,10 +66,14 @@ fn check_selector(
 ) {
     let (cluster, namespaces) = (object.cluster(), namespaces(linked, object));
     let matches = |namespace: &&str| match target {
-        "Pod" => !linked.select_pods(cluster, namespace, selector).is_empty(),
-        _ => !linked
-            .select_services(cluster, namespace, selector)
-            .is_empty(),
+        "Pod" => linked
+            .matching_pods(cluster, namespace, selector)
+            .next()
+            .is_some(),
+        _ => linked
+            .matching_services(cluster, namespace, selector)
+            .next()
+            .is_some(),
     };
     let is_open = |namespace: &&str| {
         namespace.is_empty()

@@ -3,6 +3,7 @@
 use ecow::{EcoString, eco_format};
 use link::Linked;
 use model::{Artifact, Component, Object, Spec};
+use rustc_hash::FxHashSet;
 use yaml::{Node, Span};
 
 use crate::{Evidence, FindingKey, FindingSource, Rule, Severity, Sink};
@@ -26,20 +27,25 @@ struct Floating {
 }
 
 fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
-    let mut seen: Vec<Span> = Vec::new();
+    let mut seen = FxHashSet::default();
+    let own: FxHashSet<_> = linked
+        .world
+        .sources
+        .iter()
+        .filter(|(_, artifact, ..)| *artifact == Artifact::Repository)
+        .map(|(key, ..)| [&key.kind, &key.namespace, &key.name])
+        .collect();
     for (at, component) in linked.world.components.iter().enumerate() {
         for object in component.objects() {
-            if let Some(floating) = source(linked, object)
-                && !seen.contains(&floating.span)
+            if let Some(floating) = source(&own, object)
+                && seen.insert(floating.span)
             {
-                seen.push(floating.span);
                 report(at, Some(object), &floating, sink);
             }
         }
         if let Some(floating) = chart(component)
-            && !seen.contains(&floating.span)
+            && seen.insert(floating.span)
         {
-            seen.push(floating.span);
             report(at, component.object.as_deref(), &floating, sink);
         }
     }
@@ -62,9 +68,12 @@ fn report(at: usize, object: Option<&Object>, floating: &Floating, sink: &mut Si
         .done();
 }
 
-fn source(linked: &Linked<'_>, object: &Object) -> Option<Floating> {
+/// Checks a source, unless `own` lists it as serving this repository.
+fn source(own: &FxHashSet<[&EcoString; 3]>, object: &Object) -> Option<Floating> {
     let identity = &object.identity;
-    if identity.group != "source.toolkit.fluxcd.io" || is_this_repository(linked, object) {
+    if identity.group != "source.toolkit.fluxcd.io"
+        || own.contains(&[&identity.kind, &identity.namespace, &identity.name])
+    {
         return None;
     }
     match identity.kind.as_str() {
@@ -72,16 +81,6 @@ fn source(linked: &Linked<'_>, object: &Object) -> Option<Floating> {
         "OCIRepository" => oci(object),
         _ => None,
     }
-}
-
-/// Whether the source is the repository being checked, which is expected to follow a branch.
-fn is_this_repository(linked: &Linked<'_>, object: &Object) -> bool {
-    linked.world.sources.iter().any(|(key, artifact, ..)| {
-        *artifact == Artifact::Repository
-            && key.kind == object.identity.kind
-            && key.namespace == object.identity.namespace
-            && key.name == object.identity.name
-    })
 }
 
 fn name(object: &Object) -> EcoString {

@@ -3,6 +3,8 @@
 use ecow::{EcoString, eco_format};
 use link::Linked;
 use model::{Component, Problem};
+use rayon::prelude::*;
+use rustc_hash::FxHashMap;
 use yaml::{Node, Span, Value};
 
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, legacy, phrases};
@@ -23,10 +25,12 @@ const MAX_LISTED: usize = 8;
 fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
     // Components with the same gap share one finding.
     let mut gaps: Vec<(&EcoString, Vec<(usize, Span)>)> = Vec::new();
+    let mut positions = FxHashMap::default();
     for (at, component) in linked.world.components.iter().enumerate() {
         for problem in &component.problems {
             if let Problem::RenderGap { what, span } = problem {
-                match gaps.iter_mut().find(|(known, _)| *known == what) {
+                let position = *positions.entry(what).or_insert(gaps.len());
+                match gaps.get_mut(position) {
                     Some((_, locations)) => locations.push((at, *span)),
                     None => gaps.push((what, vec![(at, *span)])),
                 }
@@ -61,7 +65,7 @@ fn gap(linked: &Linked<'_>, what: &str, locations: &[(usize, Span)], sink: &mut 
 
 /// Reports all unknown values as one finding, since they need no fix.
 fn unknown_values(linked: &Linked<'_>, sink: &mut Sink<'_>) {
-    let components = linked.world.components.iter().enumerate();
+    let components = linked.world.components.par_iter().enumerate();
     let found: Vec<(usize, usize, Span)> = components
         .filter_map(|(at, component)| {
             let (number, first) = unknown(component);

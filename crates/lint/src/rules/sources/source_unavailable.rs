@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use ecow::{EcoString, eco_format};
 use link::Linked;
 use model::{Artifact, Component, ComponentKind, Fault, Problem, SourceKey};
+use rustc_hash::FxHashMap;
 use yaml::Span;
 
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, legacy, phrases};
@@ -26,9 +27,19 @@ const NOT_FOUND_HELP: &str =
     "correct the name or version in the reference, or publish the missing version";
 
 fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
+    let mut consumers: FxHashMap<&SourceKey, Vec<usize>> = FxHashMap::default();
+    for (at, component) in linked.world.components.iter().enumerate() {
+        if let Some(key) = &component.source {
+            consumers.entry(key).or_default().push(at);
+        }
+    }
     let mut gaps = Vec::new();
     for (key, artifact, _, span) in &linked.world.sources {
-        let source = Source { key, span: *span };
+        let source = Source {
+            key,
+            span: *span,
+            consumers: consumers.get(key).map_or(&[], Vec::as_slice),
+        };
         match artifact {
             Artifact::Unavailable(reason) => gaps.extend(files(linked, source, reason)),
             Artifact::Absent(reason) => report_missing_content(linked, sink, source, reason),
@@ -37,8 +48,11 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
         gaps.extend(charts(linked, sink, source));
     }
     let shared = shared_reasons(&gaps);
-    for reason in &shared {
-        let matching: Vec<&Gap<'_>> = gaps.iter().filter(|gap| gap.reason == *reason).collect();
+    let mut by_reason: BTreeMap<&EcoString, Vec<&Gap<'_>>> = BTreeMap::new();
+    for gap in gaps.iter().filter(|gap| shared.contains(gap.reason)) {
+        by_reason.entry(gap.reason).or_default().push(gap);
+    }
+    for (reason, matching) in by_reason {
         report_shared_failure(linked, sink, reason, &matching);
     }
     gaps.retain(|gap| !shared.contains(gap.reason));
@@ -53,6 +67,8 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
 struct Source<'a> {
     key: &'a SourceKey,
     span: Span,
+    /// The components that use it.
+    consumers: &'a [usize],
 }
 
 /// Content that a source failed to provide.
@@ -114,13 +130,14 @@ fn remote_bases(linked: &Linked<'_>, sink: &mut Sink<'_>) {
 /// Returns the components of a kind that use a source.
 fn users<'a>(
     linked: &'a Linked<'_>,
-    key: &'a SourceKey,
+    source: Source<'a>,
     kind: ComponentKind,
 ) -> impl Iterator<Item = (usize, &'a Component)> {
-    let components = linked.world.components.iter().enumerate();
-    components.filter(move |(_, component)| {
-        component.key.kind == kind && component.source.as_ref() == Some(key)
-    })
+    let components = source
+        .consumers
+        .iter()
+        .filter_map(|at| Some((*at, linked.component(*at)?)));
+    components.filter(move |(_, component)| component.key.kind == kind)
 }
 
 fn describe(key: &SourceKey) -> EcoString {
@@ -133,15 +150,15 @@ fn names(linked: &Linked<'_>, users: &[usize]) -> EcoString {
 }
 
 /// Returns the unrendered Kustomizations that use a source.
-fn builders(linked: &Linked<'_>, key: &SourceKey) -> Vec<usize> {
-    let users = users(linked, key, ComponentKind::Kustomization);
+fn builders(linked: &Linked<'_>, source: Source<'_>) -> Vec<usize> {
+    let users = users(linked, source, ComponentKind::Kustomization);
     let users = users.filter(|(_, component)| !component.is_rendered());
     users.map(|(at, _)| at).collect()
 }
 
 /// Returns the gap for a source whose files Kustomizations need.
 fn files<'a>(linked: &Linked<'_>, source: Source<'a>, reason: &'a EcoString) -> Option<Gap<'a>> {
-    let users = builders(linked, source.key);
+    let users = builders(linked, source);
     let requests: Vec<(usize, Span)> = users.into_iter().map(|at| (at, Span::NONE)).collect();
     (!requests.is_empty()).then_some(Gap {
         source,
@@ -157,9 +174,9 @@ fn report_missing_content(
     source: Source<'_>,
     reason: &EcoString,
 ) {
-    let mut users = builders(linked, source.key);
+    let mut users = builders(linked, source);
     if users.is_empty() {
-        let releases = self::users(linked, source.key, ComponentKind::HelmRelease);
+        let releases = self::users(linked, source, ComponentKind::HelmRelease);
         users.extend(releases.map(|(at, _)| at));
     }
     if users.is_empty() {
@@ -188,7 +205,7 @@ fn charts<'a>(
 ) -> impl Iterator<Item = Gap<'a>> {
     let mut absent: BTreeMap<&EcoString, Vec<(usize, Span)>> = BTreeMap::new();
     let mut failed: BTreeMap<&EcoString, Vec<(usize, Span)>> = BTreeMap::new();
-    for (at, component) in users(linked, source.key, ComponentKind::HelmRelease) {
+    for (at, component) in users(linked, source, ComponentKind::HelmRelease) {
         for problem in &component.problems {
             match problem {
                 Problem::Build {

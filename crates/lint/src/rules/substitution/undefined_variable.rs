@@ -145,19 +145,21 @@ fn report(
 /// optional one that is never created. Picks the first, but prefers a Secret if the variable's
 /// name contains "secret".
 fn external_source(linked: &Linked<'_>, at: usize, variable: &str) -> Option<External> {
-    let sources = linked.imports.iter().filter(|import| {
-        import.component == at
-            && import.cause == link::Cause::Substitute
-            && !import.place.item.is_undecided()
-            && match linked.providers_of(import) {
-                Providers::Nothing => import.optional,
-                Providers::Given => {
-                    linked.given.is_declared(&import.place)
-                        && linked.exports.producers(&import.place).is_empty()
+    let sources = linked
+        .imports_of(at)
+        .map(|(_, import)| import)
+        .filter(|import| {
+            import.cause == link::Cause::Substitute
+                && !import.place.item.is_undecided()
+                && match linked.providers_of(import) {
+                    Providers::Nothing => import.optional,
+                    Providers::Given => {
+                        linked.given.is_declared(&import.place)
+                            && linked.exports.producers(&import.place).is_empty()
+                    }
+                    _ => false,
                 }
-                _ => false,
-            }
-    });
+        });
     let mut sources: Vec<_> = sources
         .filter_map(|import| match &import.place.item {
             ResourceRef::Object {
@@ -274,11 +276,10 @@ fn defined(component: &Component) -> Vec<EcoString> {
 /// Returns a note for each missing optional source, which might have defined the variable.
 fn missing_sources(linked: &Linked<'_>, at: usize) -> Vec<(EcoString, Span)> {
     linked
-        .imports
-        .iter()
+        .imports_of(at)
+        .map(|(_, import)| import)
         .filter(|import| {
-            import.component == at
-                && import.optional
+            import.optional
                 && import.cause == link::Cause::Substitute
                 && matches!(linked.providers_of(import), Providers::Nothing)
         })

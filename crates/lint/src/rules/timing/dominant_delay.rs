@@ -1,5 +1,7 @@
 //! FL-T002: one component dominates the critical path.
 
+use std::collections::BTreeMap;
+
 use ecow::eco_format;
 use link::{Contribution, Linked};
 
@@ -28,20 +30,17 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
         let own = move |step: &&Contribution| step.component == Some(component) && step.added > 0;
         timing.chain.iter().filter(own)
     };
-    let mut components: Vec<usize> = timing
-        .chain
-        .iter()
-        .filter(|step| step.added > 0)
-        .filter_map(|step| step.component)
-        .collect();
-    components.sort_unstable();
-    components.dedup();
+    let mut components: BTreeMap<usize, u64> = BTreeMap::new();
+    for step in timing.chain.iter().filter(|step| step.added > 0) {
+        if let Some(component) = step.component {
+            *components.entry(component).or_default() += step.added;
+        }
+    }
     // A single component trivially dominates its path.
     if components.len() < 2 {
         return;
     }
-    for component in components {
-        let sum: u64 = of(component).map(|step| step.added).sum();
+    for (component, sum) in components {
         let part = sum as f64 / timing.critical as f64;
         if part < least {
             continue;

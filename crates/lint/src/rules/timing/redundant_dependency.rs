@@ -1,8 +1,11 @@
 //! FL-T005: a dependency that others imply.
 
+use std::collections::VecDeque;
+
 use ecow::eco_format;
 use link::{Cause, Import, Linked, Target};
-use rustc_hash::FxHashSet;
+use rustc_hash::{FxHashMap, FxHashSet};
+use schedule::Closure;
 use yaml::Span;
 
 use crate::{Evidence, FindingKey, FindingSource, Rule, Severity, Sink, phrases};
@@ -36,6 +39,14 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
             needed.insert(import.span);
         }
     }
+    if redundant.is_empty() {
+        return;
+    }
+    let mut next = vec![Vec::new(); linked.world.components.len()];
+    for (from, to) in &edges {
+        next[*from].push(*to);
+    }
+    let closure = Closure::new(&next);
     for position in redundant {
         let (Some((import, on)), Some(edge)) = (imports.get(position), edges.get(position)) else {
             continue;
@@ -43,7 +54,7 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
         if !needed.insert(import.span) {
             continue;
         }
-        let path = route(&edges, *edge);
+        let path = route(&next, &closure, *edge);
         // Kustomizations on the path must share a source. Otherwise the controller does not
         // wait for them to reach a new revision.
         let together = path
@@ -95,27 +106,25 @@ fn strict(linked: &Linked<'_>, import: &Import) -> Option<usize> {
 
 /// Finds a path between the ends of `edge` along other edges. Returns the edge itself if it is
 /// only duplicated.
-fn route(edges: &[(usize, usize)], edge: (usize, usize)) -> Vec<usize> {
-    let (from, to) = edge;
-    let mut seen = vec![from];
-    let mut routes = vec![vec![from]];
-    while !routes.is_empty() {
-        let mut longer = Vec::new();
-        for route in &routes {
-            for (source, next) in edges {
-                if route.last() != Some(source) || (*source, *next) == edge || seen.contains(next) {
-                    continue;
-                }
-                let mut route = route.clone();
-                route.push(*next);
-                if *next == to {
-                    return route;
-                }
-                seen.push(*next);
-                longer.push(route);
+fn route(next: &[Vec<usize>], closure: &Closure, (from, to): (usize, usize)) -> Vec<usize> {
+    let mut previous = FxHashMap::default();
+    let mut queue = VecDeque::from([from]);
+    while !previous.contains_key(&to)
+        && let Some(at) = queue.pop_front()
+    {
+        for step in next[at].iter().copied() {
+            if step != from && (at, step) != (from, to) && closure.reaches(step, to) {
+                previous.entry(step).or_insert_with(|| {
+                    queue.push_back(step);
+                    at
+                });
             }
         }
-        routes = longer;
     }
-    vec![from, to]
+    let earlier = |at: &usize| previous.get(at).copied().filter(|at| *at != from);
+    let mut route: Vec<usize> = std::iter::successors(Some(to), earlier)
+        .chain([from])
+        .collect();
+    route.reverse();
+    route
 }

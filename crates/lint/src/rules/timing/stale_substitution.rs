@@ -1,10 +1,12 @@
 //! FL-T010: variables may be read before they are updated.
 
+use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
 
 use ecow::{EcoString, eco_format};
 use link::{Cause, Linked, Providers};
 use model::{ComponentKind, Object};
+use schedule::Closure;
 use yaml::Span;
 
 use crate::dependency;
@@ -29,6 +31,7 @@ struct Read {
 }
 
 fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
+    let dependencies = LazyCell::new(|| dependencies(linked));
     // A manifest that is applied to several namespaces is reported once.
     let mut found: BTreeMap<(usize, Span), (&Object, Vec<Read>)> = BTreeMap::new();
     for import in linked
@@ -54,7 +57,7 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
             || !is_live(linked, reader)
             || linked.is_triggered_by(import)
             || has_hash_suffix(&object.identity.name)
-            || depends(linked, reader, producer)
+            || dependencies.reaches(reader, producer)
         {
             continue;
         }
@@ -88,26 +91,17 @@ fn is_live(linked: &Linked<'_>, at: usize) -> bool {
     linked.component(at).is_some_and(|c| !c.suspended)
 }
 
-/// Whether `reader` transitively depends on `producer`, in which case the controller waits for
-/// the same revision.
-fn depends(linked: &Linked<'_>, reader: usize, producer: usize) -> bool {
-    let mut seen = vec![reader];
-    let mut stack = vec![reader];
-    while let Some(at) = stack.pop() {
-        for (_, import) in linked.imports_of(at) {
-            if let (Cause::DependsOn { ready_expr: false }, link::Target::Component(on)) =
-                (import.cause, linked.target(import))
-                && !seen.contains(&on)
-            {
-                if on == producer {
-                    return true;
-                }
-                seen.push(on);
-                stack.push(on);
-            }
+/// Indexes the transitive dependencies, for which the controller waits to have the same revision.
+fn dependencies(linked: &Linked<'_>) -> Closure {
+    let mut next = vec![Vec::new(); linked.world.components.len()];
+    for import in &linked.imports {
+        if let (Cause::DependsOn { ready_expr: false }, link::Target::Component(on)) =
+            (import.cause, linked.target(import))
+        {
+            next[import.component].push(on);
         }
     }
-    false
+    Closure::new(&next)
 }
 
 fn report(

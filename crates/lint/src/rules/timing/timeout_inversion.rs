@@ -49,7 +49,9 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
     let mut possible = linked.inversions();
     possible.retain(|one| {
         one.takes > one.timeout.saturating_add(TOLERANCE)
-            && !measured.iter().any(|other| other.parent == one.parent)
+            && measured
+                .binary_search_by_key(&one.parent, |other| other.parent)
+                .is_err()
     });
     for (inversions, is_measured) in [(measured, true), (possible, false)] {
         for inversion in inversions {

@@ -1,9 +1,12 @@
 //! FL-T009: a dependency reports ready before the required resources exist.
 
+use std::cell::LazyCell;
+
 use ecow::{EcoString, eco_format};
 use link::{Cause, Import, Linked, Phase, ProducedBy, Providers, Target};
+use schedule::Closure;
 
-use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases};
+use crate::{Evidence, FindingSource, Rule, Severity, Sink, dependency, phrases};
 
 pub(crate) const RULE: Rule = Rule {
     id: "FL-T009",
@@ -17,6 +20,7 @@ pub(crate) const RULE: Rule = Rule {
 };
 
 fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
+    let tree = LazyCell::new(|| dependency::tree(linked));
     for import in &linked.imports {
         let (Cause::DependsOn { ready_expr: false }, Target::Component(on)) =
             (import.cause, linked.target(import))
@@ -26,7 +30,7 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
         if waits(linked, on) || !linked.reaches(on, Phase::Ready) {
             continue;
         }
-        let needs = late_needs(linked, import.component, on);
+        let needs = late_needs(linked, &tree, import.component, on);
         let Some((first, _)) = needs.first() else {
             continue;
         };
@@ -63,11 +67,11 @@ fn waits(linked: &Linked<'_>, at: usize) -> bool {
 /// some time after its own, each with a note on the producer.
 fn late_needs<'a>(
     linked: &'a Linked<'_>,
+    tree: &Closure,
     consumer: usize,
     on: usize,
 ) -> Vec<(&'a Import, EcoString)> {
-    let below = linked.subtree(on);
-    let is_below = |at: usize| at != on && below.get(at) == Some(&true);
+    let is_below = |at: usize| at != on && tree.reaches(on, at);
     let imports = linked.imports_of(consumer).map(|(_, import)| import);
     let imports = imports.filter(|import| {
         let declared = matches!(import.cause, Cause::DependsOn { .. } | Cause::HealthCheck);
