@@ -1,14 +1,13 @@
 //! `cargo xtask bench base`: alternates `check` with `check --base HEAD` after an image update.
 
-use std::fs;
-use std::path::{Path, PathBuf};
-use std::process::Command;
 use std::time::Duration;
 
-use corpus::list::{self, RemoteSources, Repository};
+use corpus::list::{self, RemoteSources};
 use harness::args::Args;
+use harness::paths;
 use harness::process::{self, Run, median};
-use harness::{cargo, paths};
+
+use crate::working_copy::WorkingCopy;
 
 const REPOSITORIES: [&str; 3] = [
     "onedr0p/home-ops",
@@ -21,14 +20,15 @@ pub fn command(mut args: Args) -> Result<(), String> {
     let rounds = args.number("--rounds")?.unwrap_or(9).max(1);
     let program = args.value("--program")?;
     args.done()?;
-    let program = program.map_or_else(cargo::build_fluxlint, |path| Ok(path.into()))?;
+    let program = program.map_or_else(corpus::program::fluxlint, |path| Ok(path.into()))?;
     for repository in list::repositories()? {
         if !REPOSITORIES.contains(&repository.name.as_str()) {
             continue;
         }
-        let root = changed_copy(&repository)?;
+        let mut copy = WorkingCopy::new(&repository, paths::target().join("bench-base"))?;
+        copy.next_edit()?.save()?;
         let check = |extra: &[&str]| {
-            let mut command = repository.check_in(&root, &program, RemoteSources::Mirror)?;
+            let mut command = repository.check_in(&copy.root, &program, RemoteSources::Mirror)?;
             let run = process::run(command.args(extra))?;
             match run.code {
                 Some(0 | 1) => Ok(run),
@@ -59,45 +59,4 @@ fn compare(runs: &[[Run; 2]], time: fn(&Run) -> Duration) -> String {
         "{plain:.2} s, with --base {base:.2} s ({:.2}x)",
         base / plain
     )
-}
-
-/// Commits a copy of the repository, then changes the image tag of one HelmRelease.
-fn changed_copy(repository: &Repository) -> Result<PathBuf, String> {
-    let root = paths::target().join("bench-base");
-    let failed = |error: std::io::Error| format!("{}: {error}", root.display());
-    if root.exists() {
-        fs::remove_dir_all(&root).map_err(failed)?;
-    }
-    process::output(
-        Command::new("cp")
-            .arg("-R")
-            .arg(repository.unpack()?.join("."))
-            .arg(&root),
-    )?;
-    git(&root, "init -q")?;
-    git(&root, "add -A")?;
-    git(
-        &root,
-        "-c user.name=bench -c user.email=bench@example.com commit -q --no-gpg-sign --allow-empty -m base",
-    )?;
-    // A clone has packed objects.
-    git(&root, "repack -adq")?;
-    let releases = git(
-        &root,
-        "grep -l tag:.[v0-9] -- kubernetes/*/helmrelease.yaml",
-    )?;
-    let file = root.join(
-        releases
-            .lines()
-            .next()
-            .ok_or("no HelmRelease has an image tag")?,
-    );
-    let text = fs::read_to_string(&file).map_err(failed)?;
-    fs::write(&file, text.replacen("tag: ", "tag: next-", 1)).map_err(failed)?;
-    Ok(root)
-}
-
-fn git(root: &Path, args: &str) -> Result<String, String> {
-    let output = process::output(Command::new("git").current_dir(root).args(args.split(' ')))?;
-    Ok(String::from_utf8_lossy(&output).into_owned())
 }

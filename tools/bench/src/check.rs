@@ -12,7 +12,6 @@ use std::time::Duration;
 use corpus::check::run_check;
 use corpus::list::{self, RemoteSources, Repository};
 use harness::args::Args;
-use harness::cargo;
 use harness::process::{self, median};
 use serde_json::Value;
 
@@ -35,7 +34,7 @@ pub fn command(mut args: Args) -> Result<(), String> {
     let count = args.number("--count")?.unwrap_or(6);
     args.done()?;
     let count = usize::try_from(count).unwrap_or(usize::MAX);
-    let program = cargo::build_fluxlint()?;
+    let program = corpus::program::fluxlint()?;
     let mut repositories = list::repositories()?;
     repositories.sort_by_key(|r| std::cmp::Reverse(r.kustomizations));
     println!(

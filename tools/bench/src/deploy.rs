@@ -6,7 +6,7 @@ use std::process::Command;
 use std::time::Duration;
 
 use harness::args::Args;
-use harness::{cargo, process};
+use harness::process;
 use serde_json::Value;
 use testkit::{ApiServer, TempRepo};
 
@@ -33,7 +33,7 @@ pub fn command(mut args: Args) -> Result<(), String> {
     let instances = args.number("--instances")?.unwrap_or(500) as usize;
     let program = args.value("--program")?;
     args.done()?;
-    let program = program.map_or_else(cargo::build_fluxlint, |path| Ok(path.into()))?;
+    let program = program.map_or_else(corpus::program::fluxlint, |path| Ok(path.into()))?;
     let server = ApiServer::start().ok_or("kube-apiserver and etcd are required")?;
     grant_access(&program, &server)?;
     // No controller is running, so no object gets a status.

@@ -1,8 +1,9 @@
 //! `flate`, which renders whole repositories with the upstream libraries.
 
-use std::fs;
+use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::process::Command;
+use std::{fmt, fs};
 
 use corpus::list::Repository;
 use corpus::sources::Stage;
@@ -22,6 +23,17 @@ pub struct Flate {
     stage: Stage,
 }
 
+/// Whether flate uses its persistent caches of Helm and kustomize output.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum RenderCaches {
+    Off,
+    On,
+}
+
+/// The numbers of objects by their result, as flate reports them.
+#[derive(Default)]
+pub struct Tally(BTreeMap<String, usize>);
+
 impl Flate {
     /// Builds the program and starts the hosts.
     pub fn ready() -> Result<Flate, String> {
@@ -36,18 +48,20 @@ impl Flate {
         })
     }
 
-    /// Runs `flate test all` on each entrypoint, caching only sources. It renders and checks
+    /// Runs `flate test all` on each entrypoint, with sources cached. It renders and checks
     /// everything and prints one line per object. Returns the runs and their object counts.
-    pub fn test(&self, repository: &Repository) -> Result<(Vec<Run>, String), String> {
+    pub fn test(
+        &self,
+        repository: &Repository,
+        caches: RenderCaches,
+    ) -> Result<(Vec<Run>, Tally), String> {
         let tree = self.tree(repository)?;
         let mut runs = Vec::new();
-        let mut summaries = Vec::new();
+        let mut tally = Tally::default();
         for entrypoint in &repository.entrypoints {
             let mut command = Command::new(&self.program);
             command
                 .args(["test", "all", "--no-progress", "--log-level", "error"])
-                .args(["--helm-render-cache-mb", "0"])
-                .args(["--kustomize-render-cache-mb", "0"])
                 .arg("--allow-missing-secrets")
                 .arg("--cache-dir")
                 .arg(self.stage.at("cache"))
@@ -57,11 +71,15 @@ impl Flate {
                 .env("SSL_CERT_FILE", self.stage.at("hosts.pem"))
                 .env("HTTPS_PROXY", self.proxy.address())
                 .env("GIT_CONFIG_GLOBAL", "/dev/null");
+            if caches == RenderCaches::Off {
+                command.args(["--helm-render-cache-mb", "0"]);
+                command.args(["--kustomize-render-cache-mb", "0"]);
+            }
             let run = process::run(&mut command)?;
-            summaries.push(tally(&run.stdout));
+            tally.add(&run.stdout);
             runs.push(run);
         }
-        Ok((runs, summaries.join("; ")))
+        Ok((runs, tally))
     }
 
     /// Copies the repository and sets its remote URL, which flate uses to identify the local
@@ -89,12 +107,51 @@ impl Flate {
     }
 }
 
-/// Returns the last line: `✗ 3 passed · 2 failed · 2 blocked   2.4s`, without the sign and
-/// the time.
-fn tally(printed: &[u8]) -> String {
-    let printed = String::from_utf8_lossy(printed);
-    let last = printed.trim_end().lines().last().unwrap_or_default();
-    let counts = last.trim().trim_start_matches(['✓', '✗']);
-    let counts = counts.split("   ").next().unwrap_or_default();
-    counts.trim().to_owned()
+impl Tally {
+    /// Adds the counts in flate's last line: `✗ 3 passed · 2 failed · 2 blocked   2.4s`.
+    fn add(&mut self, printed: &[u8]) {
+        let printed = String::from_utf8_lossy(printed);
+        let last = printed.trim_end().lines().last().unwrap_or_default();
+        let words: Vec<&str> = last.split_whitespace().collect();
+        for (number, label) in words.iter().zip(words.iter().skip(1)) {
+            if let Ok(number) = number.parse::<usize>() {
+                *self.0.entry((*label).to_owned()).or_default() += number;
+            }
+        }
+    }
+
+    /// Whether more than half of the objects passed.
+    pub fn is_mostly_passed(&self) -> bool {
+        self.0
+            .get("passed")
+            .is_some_and(|passed| passed * 2 > self.0.values().sum())
+    }
+}
+
+impl fmt::Display for Tally {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let (passed, others): (Vec<_>, Vec<_>) =
+            self.0.iter().partition(|(label, _)| *label == "passed");
+        let counts = passed.iter().chain(&others);
+        let counts: Vec<_> = counts
+            .map(|(label, number)| format!("{number} {label}"))
+            .collect();
+        f.write_str(&counts.join(", "))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn sums_the_last_lines() {
+        let mut tally = Tally::default();
+        assert!(!tally.is_mostly_passed());
+        tally.add("1 other\n✗ 3 passed · 2 failed · 2 blocked   2.4s\n".as_bytes());
+        assert!(!tally.is_mostly_passed());
+        tally.add("✓ 5 passed   1s\n".as_bytes());
+        assert!(tally.is_mostly_passed());
+        assert_eq!(tally.to_string(), "8 passed, 2 blocked, 2 failed");
+    }
 }

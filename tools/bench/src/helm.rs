@@ -12,6 +12,7 @@ use harness::process::{self, Run, median};
 use helm::{Capabilities, Options, Package, Release, Request};
 use serde_json::{Value, json};
 
+use crate::loops::Loops;
 use crate::{peers, repositories};
 
 /// The Go package to compare with.
@@ -27,27 +28,30 @@ const CHARTS: &[&str] = &[
 ];
 
 /// Prints medians of `--rounds` (5) for one in `--every` (4) charts of the mirror.
-/// `--repositories` measures only whole repositories. Builds a release binary unless
-/// `--program` is set.
+/// `--repositories` measures only whole repositories, and `--loops` adds `flux build` and `helm
+/// template` to them. Builds a release binary unless `--program` or `FLUXLINT_BIN` is set.
 pub fn command(mut args: Args) -> Result<(), String> {
     let rounds = args.number("--rounds")?.unwrap_or(5).clamp(1, 1000);
     let rounds = usize::try_from(rounds).unwrap_or(5);
     let every = args.number("--every")?.unwrap_or(4).max(1);
     let only_repositories = args.flag("--repositories");
+    let has_loops = args.flag("--loops");
     let named = args.value("--program")?;
     args.done()?;
-    let programs = Programs {
-        native: named.map_or_else(harness::cargo::build_fluxlint, |file| Ok(file.into()))?,
-        helm: peers::installed("helm", HELM)?,
-    };
+    let native = named.map_or_else(corpus::program::fluxlint, |file| Ok(file.into()))?;
     if !only_repositories {
+        let programs = Programs {
+            native: native.clone(),
+            helm: peers::installed("helm", HELM)?,
+        };
         let all = archives()?;
         let every = usize::try_from(every).unwrap_or(1);
         let some: Vec<&PathBuf> = all.iter().step_by(every).collect();
         in_process(&some, rounds)?;
         programs.templates(&all, rounds)?;
     }
-    repositories::compare(&programs.native, &programs.helm, rounds)
+    let loops = has_loops.then(|| Loops::ready(peers::installed("helm", HELM)?));
+    repositories::compare(&native, loops.transpose()?.as_ref(), rounds)
 }
 
 /// Sums over charts.

@@ -2,14 +2,18 @@
 
 mod base;
 mod check;
+mod cost;
 mod deploy;
 mod flate;
 mod helm;
 mod kustomize;
+mod loops;
 mod packages;
 mod peers;
 mod repositories;
 mod sources;
+mod watch;
+mod working_copy;
 
 use harness::args::Args;
 

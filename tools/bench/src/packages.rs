@@ -5,8 +5,8 @@ use std::path::Path;
 use std::process::Command;
 
 use harness::args::Args;
+use harness::paths;
 use harness::process::{self, Run, median};
-use harness::{cargo, paths};
 
 const SIZES: [usize; 2] = [200, 2000];
 const INSTANCES_PER_NAMESPACE: usize = 20;
@@ -17,7 +17,7 @@ pub fn command(mut args: Args) -> Result<(), String> {
     let rounds = args.number("--rounds")?.unwrap_or(5).max(1);
     let program = args.value("--program")?;
     args.done()?;
-    let program = program.map_or_else(cargo::build_fluxlint, |path| Ok(path.into()))?;
+    let program = program.map_or_else(corpus::program::fluxlint, |path| Ok(path.into()))?;
     let root = paths::target().join("bench-packages");
     generate(&root).map_err(|error| format!("{}: {error}", root.display()))?;
     let mut runs = Vec::new();

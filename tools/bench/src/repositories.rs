@@ -1,252 +1,146 @@
-//! Compares `check --offline` on whole repositories with `flate` and with a loop over `flux
-//! build` and `helm template`.
+//! Compares first, repeated and watching runs of `check --offline` on whole repositories with
+//! `flate`.
 
-use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::process::Command;
-use std::time::Duration;
 
-use base64::Engine as _;
-use base64::engine::general_purpose::STANDARD;
-use corpus::check::run_check;
-use corpus::compare;
-use corpus::list::{self, RemoteSources, Repository};
-use differential::diff_release;
-use harness::paths;
-use harness::process::{self, Run, median};
-use model::ComponentKind;
+use corpus::list::{self, Repository};
+use harness::{paths, process};
 
-use crate::flate::Flate;
-use crate::peers;
+use crate::cost::Cost;
+use crate::flate::{Flate, RenderCaches, Tally};
+use crate::loops::Loops;
+use crate::watch;
+use crate::working_copy::{self, WorkingCopy};
 
-/// The version of the `flux` program.
-const FLUX: &str = "2.9.5";
-/// Repositories that are checked whole.
+/// Repositories of which flate renders most components.
 const REPOSITORIES: &[&str] = &[
     "bjw-s-labs/home-ops",
-    "JJGadgets/Biohazard",
-    "haraldkoch/kochhaus-home",
+    "onedr0p/home-ops",
+    "buroa/k8s-gitops",
 ];
+/// The number of edits that `--watch` answers in each round.
+const WATCHED_EDITS: usize = 5;
 
-/// The total resource usage of sequential processes.
-#[derive(Clone, Copy, Default)]
-struct Cost {
-    wall: Duration,
-    cpu: Duration,
-    /// The highest peak memory, in bytes.
-    peak: u64,
-    /// The number of failed processes.
-    failed: usize,
-}
-
-impl Cost {
-    fn of(runs: &[Run]) -> Cost {
-        let mut cost = Cost::default();
-        for run in runs {
-            cost.wall += run.wall;
-            cost.cpu += run.cpu;
-            cost.peak = cost.peak.max(run.peak);
-            cost.failed += usize::from(run.code != Some(0));
-        }
-        cost
-    }
-
-    /// Medians of times, and the largest peak.
-    fn typical(costs: &[Cost]) -> Cost {
-        Cost {
-            wall: median(costs.iter().map(|cost| cost.wall).collect()),
-            cpu: median(costs.iter().map(|cost| cost.cpu).collect()),
-            peak: costs.iter().map(|cost| cost.peak).max().unwrap_or(0),
-            failed: costs.iter().map(|cost| cost.failed).max().unwrap_or(0),
-        }
-    }
-
-    fn print(&self, what: &str, native: &Cost, more: &str) {
-        println!(
-            "    {what:<38} {:>8.0} ms (cpu {:>6.0} ms, peak {:>4.0} MB) {:>6.1}x  {more}",
-            self.wall.as_secs_f64() * 1e3,
-            self.cpu.as_secs_f64() * 1e3,
-            self.peak as f64 / 1e6,
-            self.wall.as_secs_f64() / native.wall.as_secs_f64().max(f64::EPSILON),
-        );
-    }
-}
-
-/// Measures all repositories.
-pub fn compare(native: &Path, helm: &Path, rounds: usize) -> Result<(), String> {
-    println!("whole repositories, only sources cached; peak memory is per process");
-    let peers = Peers {
-        helm: helm.to_owned(),
-        flux: peers::flux(FLUX)?,
-        flate: Flate::ready()?,
-    };
+/// Measures all repositories. `loops` adds `flux build` and `helm template`.
+pub fn compare(native: &Path, loops: Option<&Loops>, rounds: usize) -> Result<(), String> {
+    println!(
+        "whole repositories, all rules on, sources cached; medians of {rounds} alternating rounds"
+    );
+    let flate = Flate::ready()?;
     let all = list::repositories()?;
-    for repository in all
-        .iter()
-        .filter(|r| REPOSITORIES.contains(&r.name.as_str()))
-    {
-        peers.measure(native, repository, rounds)?;
+    for name in REPOSITORIES {
+        let repository = all.iter().find(|repository| repository.name == *name);
+        let repository = repository.ok_or_else(|| format!("{name} is not in the corpus"))?;
+        println!("  {name}");
+        let mut fluxlint = Fluxlint::new(native, repository)?;
+        // Fill flate's caches of sources and renders.
+        flate.test(repository, RenderCaches::On)?;
+        let mut samples = Samples::default();
+        for _ in 0..rounds {
+            samples.add_round(&mut fluxlint, &flate)?;
+        }
+        samples.print();
+        if let Some(loops) = loops {
+            loops.measure(repository, &Cost::typical(&samples.first))?;
+        }
     }
     Ok(())
 }
 
-struct Peers {
-    helm: PathBuf,
-    flux: PathBuf,
-    flate: Flate,
+/// The program with its own copy of a repository, and its own cache.
+struct Fluxlint<'a> {
+    program: &'a Path,
+    repository: &'a Repository,
+    copy: WorkingCopy,
+    cache: PathBuf,
 }
 
-impl Peers {
-    fn measure(&self, native: &Path, repository: &Repository, rounds: usize) -> Result<(), String> {
-        println!("  {}", repository.name);
-        let releases = releases(repository)?;
-        let kustomizations = kustomizations(repository)?;
-        // Warm flate's source cache.
-        self.flate.test(repository)?;
-        let (mut ours, mut theirs) = (Vec::new(), Vec::new());
-        let mut tally = String::new();
-        for _ in 0..rounds {
-            ours.push(Cost::of(&[run_check(
-                native,
-                repository,
-                RemoteSources::Mirror,
-            )?]));
-            let (runs, summaries) = self.flate.test(repository)?;
-            theirs.push(Cost::of(&runs));
-            tally = summaries;
+impl<'a> Fluxlint<'a> {
+    fn new(program: &'a Path, repository: &'a Repository) -> Result<Self, String> {
+        let scratch = paths::target().join("bench-repositories");
+        Ok(Fluxlint {
+            program,
+            repository,
+            copy: WorkingCopy::new(repository, scratch.join("tree"))?,
+            cache: scratch.join("cache"),
+        })
+    }
+
+    fn command(&self) -> Result<Command, String> {
+        (self.repository).check_all_rules(&self.copy.root, self.program, &self.cache)
+    }
+
+    fn check(&self) -> Result<Cost, String> {
+        let run = process::run(&mut self.command()?)?;
+        match run.code {
+            Some(0 | 1) => Ok(Cost::of(&[run])),
+            code => Err(format!(
+                "{}: fluxlint exited with {code:?}",
+                self.repository.name
+            )),
         }
-        let ours = Cost::typical(&ours);
-        ours.print("fluxlint check --offline", &ours, "");
-        Cost::typical(&theirs).print("flate test all", &ours, &tally);
-        let flux = self.loop_of(&kustomizations, |dir| self.build(dir))?;
-        let helm = self.loop_of(&releases, |dir| self.template(dir))?;
-        for (what, cost, count) in [
-            ("flux build kustomization", flux, kustomizations.len()),
-            ("helm template", helm, releases.len()),
-        ] {
-            let of = format!("{count} times, {} failed", cost.failed);
-            cost.print(what, &ours, &of);
-        }
-        let both = Cost {
-            wall: flux.wall + helm.wall,
-            cpu: flux.cpu + helm.cpu,
-            peak: flux.peak.max(helm.peak),
-            failed: 0,
-        };
-        both.print("both loops", &ours, "");
+    }
+}
+
+/// The measurements of one repository.
+#[derive(Default)]
+struct Samples {
+    first: Vec<Cost>,
+    repeated: Vec<Cost>,
+    edited: Vec<Cost>,
+    watched: Vec<Cost>,
+    flate_uncached: Vec<Cost>,
+    flate_cached: Vec<Cost>,
+    /// flate's counts without and with its render caches.
+    tallies: [Tally; 2],
+}
+
+impl Samples {
+    fn add_round(&mut self, fluxlint: &mut Fluxlint<'_>, flate: &Flate) -> Result<(), String> {
+        working_copy::remove(&fluxlint.cache)?;
+        self.first.push(fluxlint.check()?);
+        let (runs, uncached) = flate.test(fluxlint.repository, RenderCaches::Off)?;
+        self.flate_uncached.push(Cost::of(&runs));
+        self.repeated.push(fluxlint.check()?);
+        let (runs, cached) = flate.test(fluxlint.repository, RenderCaches::On)?;
+        self.flate_cached.push(Cost::of(&runs));
+        self.tallies = [uncached, cached];
+        fluxlint.copy.next_edit()?.save()?;
+        self.edited.push(fluxlint.check()?);
+        let watched = watch::latencies(fluxlint.command()?, &mut fluxlint.copy, WATCHED_EDITS)?;
+        self.watched.extend(watched);
         Ok(())
     }
 
-    fn loop_of(
-        &self,
-        dirs: &[PathBuf],
-        command: impl Fn(&Path) -> Command,
-    ) -> Result<Cost, String> {
-        let runs = dirs.iter().map(|dir| process::run(&mut command(dir)));
-        Ok(Cost::of(&runs.collect::<Result<Vec<_>, _>>()?))
-    }
-
-    fn build(&self, kustomization: &Path) -> Command {
-        let mut command = Command::new(&self.flux);
-        command
-            .args(["build", "kustomization"])
-            .arg(read_setting(kustomization, "name"))
-            .arg("--namespace")
-            .arg(read_setting(kustomization, "namespace"))
-            .arg("--path")
-            .arg(read_setting(kustomization, "path"))
-            .arg("--kustomization-file")
-            .arg(kustomization.join("kustomization.json"))
-            .arg("--dry-run");
-        command
-    }
-
-    fn template(&self, release: &Path) -> Command {
-        let mut command = Command::new(&self.helm);
-        command
-            .args(["template", "rel"])
-            .arg(read_setting(release, "chart"))
-            .arg("--values")
-            .arg(release.join("values.yaml"))
-            .args(["--include-crds", "--skip-schema-validation"]);
-        command
-    }
-}
-
-fn read_setting(dir: &Path, file: &str) -> String {
-    std::fs::read_to_string(dir.join(file)).unwrap_or_default()
-}
-
-fn scratch_directory(repository: &Repository) -> PathBuf {
-    let name = repository.name.replace('/', "__");
-    paths::target().join("bench-helm").join(name)
-}
-
-/// Returns the Kustomizations of a repository's own source, as directories.
-fn kustomizations(repository: &Repository) -> Result<Vec<PathBuf>, String> {
-    let base = scratch_directory(repository);
-    // The program writes into the directories that it builds.
-    let tree = base.join("tree");
-    peers::copy(&repository.unpack()?, &tree).map_err(|e| e.to_string())?;
-    let snapshot = repository.render(engine::RenderOptions::default())?;
-    let mut found = Vec::new();
-    for world in snapshot.entrypoints() {
-        for component in &world.components {
-            let (Some(object), model::Spec::Kustomization(spec)) =
-                (&component.object, &component.spec)
-            else {
-                continue;
-            };
-            if component.key.kind != ComponentKind::Kustomization
-                || !compare::is_own(world, component)
-            {
-                continue;
-            }
-            let dir = base.join(format!("kustomization{}", found.len()));
-            let path = tree.join(spec.path.trim_start_matches("./"));
-            put(&dir, "name", component.key.name.as_bytes())?;
-            put(&dir, "namespace", component.key.namespace.as_bytes())?;
-            put(&dir, "path", path.to_string_lossy().as_bytes())?;
-            let text = yaml::to_json(&object.node);
-            put(&dir, "kustomization.json", text.as_bytes())?;
-            found.push(dir);
+    fn print(&self) {
+        let [first, repeated, edited, watched, uncached, cached] = [
+            &self.first,
+            &self.repeated,
+            &self.edited,
+            &self.watched,
+            &self.flate_uncached,
+            &self.flate_cached,
+        ]
+        .map(|costs| Cost::typical(costs));
+        first.print("fluxlint, first run", "empty build cache");
+        repeated.print("fluxlint, repeated run", "");
+        edited.print("fluxlint, after a one-line edit", "");
+        let edits = format!("{} edits, from write to answer", self.watched.len());
+        watched.print("fluxlint --watch, one-line edit", &edits);
+        uncached.print("flate, render caches off", &self.tallies[0].to_string());
+        cached.print("flate, caches on", &self.tallies[1].to_string());
+        for (what, ratio) in [
+            ("flate, caches off / first run", uncached.ratio(&first)),
+            ("flate, caches on / repeated run", cached.ratio(&repeated)),
+            ("first run / repeated run", first.ratio(&repeated)),
+            ("first run / run after an edit", first.ratio(&edited)),
+            ("first run / --watch", first.ratio(&watched)),
+        ] {
+            println!("    {what:<34} {ratio:>8.1}x");
+        }
+        if !self.tallies.iter().all(Tally::is_mostly_passed) {
+            println!("    warning: flate did not render most components, so it did less work");
         }
     }
-    Ok(found)
-}
-
-/// Returns the charts and values of a repository's releases, as directories.
-fn releases(repository: &Repository) -> Result<Vec<PathBuf>, String> {
-    let base = scratch_directory(repository);
-    let mut known: BTreeMap<String, PathBuf> = BTreeMap::new();
-    let mut found = Vec::new();
-    for (at, recorded) in diff_release::record(repository)?.iter().enumerate() {
-        let files = &recorded.request["filesBase64"];
-        let next = base.join(format!("chart{}", known.len()));
-        let chart = known.entry(files.to_string()).or_insert(next).clone();
-        for (name, content) in files.as_object().into_iter().flatten() {
-            let data = STANDARD.decode(content.as_str().unwrap_or_default());
-            put(&chart, name, &data.unwrap_or_default())?;
-        }
-        let values = &recorded.request["helmRelease"]["spec"]["values"];
-        let dir = base.join(format!("release{at}"));
-        let values = if values.is_object() {
-            values.to_string()
-        } else {
-            "{}".to_owned()
-        };
-        put(&dir, "values.yaml", values.as_bytes())?;
-        put(&dir, "chart", chart.to_string_lossy().as_bytes())?;
-        found.push(dir);
-    }
-    Ok(found)
-}
-
-fn put(dir: &Path, name: &str, data: &[u8]) -> Result<(), String> {
-    let path = dir.join(name);
-    let failed = |e: std::io::Error| format!("{}: {e}", path.display());
-    if let Some(parent) = path.parent() {
-        std::fs::create_dir_all(parent).map_err(failed)?;
-    }
-    std::fs::write(&path, data).map_err(failed)
 }

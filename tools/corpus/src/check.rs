@@ -4,7 +4,6 @@
 use std::collections::BTreeMap;
 
 use harness::args::Args;
-use harness::cargo;
 use harness::oracle::Pool;
 use harness::process::{self, Run};
 use serde_json::Value;
@@ -43,7 +42,7 @@ pub fn command(mut args: Args) -> Result<(), String> {
     // Run the checks first: a process's peak memory includes its parent's at the time of the
     // fork.
     if checks {
-        let program = cargo::build_fluxlint()?;
+        let program = crate::program::fluxlint()?;
         for repository in &repositories {
             if let Err(message) = check(&program, repository, errors, &mut total) {
                 failures.push(message);

@@ -5,4 +5,5 @@ pub mod compare;
 pub mod defects;
 pub mod faults;
 pub mod list;
+pub mod program;
 pub mod sources;

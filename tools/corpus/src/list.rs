@@ -6,7 +6,7 @@ use std::process::Command;
 
 use engine::{Project, RenderOptions, Snapshot};
 use harness::{checkout, paths};
-use serde_json::json;
+use serde_json::{Value, json};
 use yaml::{FileId, Limits, Node};
 
 /// The provider of charts and other remote sources.
@@ -84,7 +84,7 @@ impl Repository {
     }
 
     /// Returns a `fluxlint check --offline --format json` command for all entrypoints, with an
-    /// empty cache.
+    /// empty source cache and no build cache.
     pub fn check(&self, program: &Path, remote_sources: RemoteSources) -> Result<Command, String> {
         self.check_in(&self.unpack()?, program, remote_sources)
     }
@@ -96,19 +96,47 @@ impl Repository {
         program: &Path,
         remote_sources: RemoteSources,
     ) -> Result<Command, String> {
-        let dir = paths::target().join("corpus-check");
-        let name = self.name.replace('/', "__");
+        let config = match remote_sources {
+            RemoteSources::Nothing => None,
+            RemoteSources::Mirror => Some(mirror_config()?),
+        };
+        let cache = scratch_directory().join("no-cache");
+        let mut command = self.command(root, program, &cache, config)?;
+        command.arg("--no-cache");
+        Ok(command)
+    }
+
+    /// Like [`Repository::check_in`] with the mirror, but also enables the opt-in rules and uses
+    /// the build cache in the directory `cache`.
+    pub fn check_all_rules(
+        &self,
+        root: &Path,
+        program: &Path,
+        cache: &Path,
+    ) -> Result<Command, String> {
+        let mut config = mirror_config()?;
+        for rule in lint::RULES.iter().filter(|rule| rule.is_opt_in()) {
+            config["rules"][rule.id] = json!("info");
+        }
+        self.command(root, program, cache, Some(config))
+    }
+
+    fn command(
+        &self,
+        root: &Path,
+        program: &Path,
+        cache: &Path,
+        config: Option<Value>,
+    ) -> Result<Command, String> {
         let mut command = Command::new(program);
         command
             .args(["check", "--offline", "--format", "json", "--cache-dir"])
-            .arg(dir.join("no-cache"))
+            .arg(cache)
             .arg("--repo")
             .arg(root);
-        if remote_sources == RemoteSources::Mirror {
-            let mirror = paths::shared()?.join("corpus/mirror");
-            let mirror = mirror.canonicalize().map_err(|e| e.to_string())?;
-            let config = json!({"sources": {"mirrors": [{"path": mirror}]}});
-            let path = dir.join(format!("{name}.fluxlint.yaml"));
+        if let Some(config) = config {
+            let dir = scratch_directory();
+            let path = dir.join(format!("{}.fluxlint.yaml", self.name.replace('/', "__")));
             let written =
                 fs::create_dir_all(&dir).and_then(|()| fs::write(&path, config.to_string()));
             written.map_err(|e| format!("{}: {e}", path.display()))?;
@@ -117,4 +145,15 @@ impl Repository {
         command.args(&self.entrypoints);
         Ok(command)
     }
+}
+
+fn scratch_directory() -> PathBuf {
+    paths::target().join("corpus-check")
+}
+
+/// Returns a configuration that uses the corpus mirror.
+fn mirror_config() -> Result<Value, String> {
+    let mirror = paths::shared()?.join("corpus/mirror");
+    let mirror = mirror.canonicalize().map_err(|e| e.to_string())?;
+    Ok(json!({"sources": {"mirrors": [{"path": mirror}]}}))
 }

@@ -26,7 +26,11 @@ fn repository(args: Args) -> Result<Repository, String> {
 fn start(stage: &Stage, repository: &Repository, cache: &Path, to: &Path) -> Result<Child, String> {
     let file = fs::File::create(to).map_err(|e| e.to_string())?;
     let tree = repository.unpack()?;
-    let mut command = stage.command(&["check", "--format", "json"], "servers.yaml", cache);
+    let mut command = stage.command(
+        &["check", "--no-cache", "--format", "json"],
+        "servers.yaml",
+        cache,
+    );
     command
         .arg("--repo")
         .arg(&tree)

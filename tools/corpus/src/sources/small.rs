@@ -9,7 +9,7 @@ use std::process::Command;
 use flate2::Compression;
 use flate2::write::GzEncoder;
 use harness::args::Args;
-use harness::{cargo, process};
+use harness::process;
 use loopback::{Request, Response, Server};
 use testkit::Random;
 
@@ -46,7 +46,7 @@ impl Small {
     pub fn make(name: &str, args: &mut Args) -> Result<Small, String> {
         let program = match args.value("--program")? {
             Some(program) => program.into(),
-            None => cargo::build_fluxlint()?,
+            None => crate::program::fluxlint()?,
         };
         let location = harness::paths::target().join("sources").join(name);
         let _ = fs::remove_dir_all(&location);
@@ -81,7 +81,7 @@ impl Small {
     pub fn command(&self, cache: &Path) -> Command {
         let mut command = alone(&self.program, &self.at("home"), cache);
         command
-            .args(["check", "--format", "json", "--repo"])
+            .args(["check", "--no-cache", "--format", "json", "--repo"])
             .arg(self.at("repository"))
             .arg("cluster");
         command

@@ -7,7 +7,7 @@ use std::process::Command;
 use std::time::Duration;
 
 use harness::args::Args;
-use harness::{cargo, process};
+use harness::process;
 use serde_json::Value;
 
 use super::digested;
@@ -40,7 +40,7 @@ impl Stage {
     pub fn new(name: &str, args: &mut Args) -> Result<Stage, String> {
         let program = match args.value("--program")? {
             Some(program) => program.into(),
-            None => cargo::build_fluxlint()?,
+            None => crate::program::fluxlint()?,
         };
         Ok(Stage {
             program,
@@ -97,7 +97,7 @@ impl Stage {
         command
     }
 
-    /// Runs `check` on a repository to completion.
+    /// Runs `check` on a repository to completion. It reuses no builds, so it reads all sources.
     pub fn check(
         &self,
         repository: &Repository,
@@ -106,7 +106,7 @@ impl Stage {
         flags: &[&str],
     ) -> Result<Outcome, String> {
         let tree = repository.unpack()?;
-        let mut command = self.command(&["check", "--format", "json"], config, cache);
+        let mut command = self.command(&["check", "--no-cache", "--format", "json"], config, cache);
         command.args(flags).arg("--repo").arg(&tree);
         command.args(&repository.entrypoints);
         let run = process::run(&mut command)?;
