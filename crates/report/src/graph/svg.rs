@@ -21,6 +21,7 @@ const LABEL: (f64, f64) = (12.0, 5.4);
 
 const MARGIN: f64 = 16.0;
 const TITLE: f64 = 34.0;
+const LEGEND_WIDTH: f64 = 740.0;
 const LEGEND: f64 = 40.0;
 
 /// The stylesheet, embedded to keep the SVG self-contained.
@@ -34,7 +35,7 @@ pub fn svg(diagrams: &[Diagram], grouping: Grouping) -> String {
         .enumerate()
         .map(|(number, diagram)| draw(number, diagram, grouping, &palette))
         .collect();
-    let width = drawn.iter().fold(560.0_f64, |w, d| w.max(d.width)) + 2.0 * MARGIN;
+    let width = drawn.iter().fold(LEGEND_WIDTH, |w, d| w.max(d.width)) + 2.0 * MARGIN;
     let height: f64 = drawn.iter().map(|d| d.height).sum::<f64>() + LEGEND + 2.0 * MARGIN;
     let mut out = format!(
         "<svg xmlns=\"http://www.w3.org/2000/svg\" width=\"{width:.0}\" height=\"{height:.0}\" \
