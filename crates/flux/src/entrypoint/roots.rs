@@ -37,20 +37,28 @@ pub(crate) fn find(documents: &Documents, scan: &Scan) -> Vec<Entrypoint> {
             Some((path, files))
         })
         .collect();
-    let applies = |from: usize, to: usize| {
-        let file = kustomizations.get(to).map(|manifest| &manifest.file);
-        let reached = applied.get(from).and_then(Option::as_ref);
-        reached
-            .zip(file)
-            .is_some_and(|((_, files), file)| files.contains(file))
-    };
+    let mut by_file: FxHashMap<&EcoString, Vec<usize>> = FxHashMap::default();
+    for (index, manifest) in kustomizations.iter().enumerate() {
+        by_file.entry(&manifest.file).or_default().push(index);
+    }
+    let applies: Vec<Vec<usize>> = applied
+        .iter()
+        .map(|applied| {
+            let files = applied.iter().flat_map(|(_, files)| files.iter());
+            files
+                .filter_map(|file| by_file.get(file))
+                .flatten()
+                .copied()
+                .collect()
+        })
+        .collect();
     let mut found: Vec<Entrypoint> = patched;
-    for root in roots(kustomizations.len(), applies) {
+    for root in roots(&applies) {
         let (Some(manifest), path) = (kustomizations.get(root), applied.get(root)) else {
             continue;
         };
         match path {
-            Some(Some((path, _))) if applies(root, root) => {
+            Some(Some((path, _))) if applies[root].contains(&root) => {
                 let mut bootstrap = self_applied(&manifest.object, &manifest.sources);
                 bootstrap.source.directory = scan.subtree_of(&manifest.file);
                 found.push(Entrypoint {
@@ -130,42 +138,40 @@ fn is_below(path: &str, directory: &str) -> bool {
 
 /// Returns one member of each strongly connected component that has no incoming edge: the
 /// Kustomization that applies itself, or else the first.
-fn roots(count: usize, applies: impl Fn(usize, usize) -> bool) -> Vec<usize> {
-    let next: Vec<Vec<usize>> = (0..count)
-        .map(|from| (0..count).filter(|to| applies(from, *to)).collect())
+fn roots(applies: &[Vec<usize>]) -> Vec<usize> {
+    // Such a component is first visited from its first member, and no later search reaches it.
+    let mut seen = vec![false; applies.len()];
+    let mut starts: Vec<usize> = (0..applies.len())
+        .filter(|index| !visit(applies, *index, &mut seen).is_empty())
         .collect();
-    let reachable: Vec<FxHashSet<usize>> = (0..count)
-        .map(|start| {
-            let mut seen = FxHashSet::default();
-            let mut pending = vec![start];
-            while let Some(from) = pending.pop() {
-                let next = next.get(from).into_iter().flatten();
-                pending.extend(next.filter(|to| seen.insert(**to)));
-            }
-            seen
-        })
-        .collect();
-    let reaches = |from: usize, to: usize| reachable.get(from).is_some_and(|set| set.contains(&to));
-    let is_root = |index: usize| {
-        (0..count).all(|from| from == index || !reaches(from, index) || reaches(index, from))
-    };
-    let mut found = Vec::new();
-    let mut visited = FxHashSet::default();
-    for index in (0..count).filter(|index| is_root(*index)) {
-        if !visited.insert(index) {
-            continue;
+    seen.fill(false);
+    starts.reverse();
+    starts.retain(|start| !visit(applies, *start, &mut seen).is_empty());
+    let mut applied_by = vec![Vec::new(); applies.len()];
+    for (from, targets) in applies.iter().enumerate() {
+        for to in targets {
+            applied_by[*to].push(from);
         }
-        let group: Vec<usize> = (index..count)
-            .filter(|other| *other == index || (reaches(index, *other) && reaches(*other, index)))
-            .collect();
-        visited.extend(&group);
-        found.extend(
-            group
-                .iter()
-                .copied()
-                .find(|member| applies(*member, *member))
-                .or(Some(index)),
-        );
+    }
+    seen.fill(false);
+    let representative = |start: usize| {
+        let members = visit(&applied_by, start, &mut seen).into_iter();
+        members
+            .filter(|member| applies[*member].contains(member))
+            .min()
+            .unwrap_or(start)
+    };
+    starts.into_iter().rev().map(representative).collect()
+}
+
+/// Marks and returns the unseen nodes that `start` reaches, including itself.
+fn visit(next: &[Vec<usize>], start: usize, seen: &mut [bool]) -> Vec<usize> {
+    let (mut pending, mut found) = (vec![start], Vec::new());
+    while let Some(node) = pending.pop() {
+        if !std::mem::replace(&mut seen[node], true) {
+            found.push(node);
+            pending.extend(&next[node]);
+        }
     }
     found
 }
@@ -298,6 +304,38 @@ impl IncludedFiles<'_> {
                 return best;
             }
             dir = dir.rsplit_once('/').map_or("", |(dir, _)| dir);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use testkit::Random;
+
+    use super::{roots, visit};
+
+    #[test]
+    fn roots_match_their_definition() {
+        for seed in 0..500 {
+            let mut random = Random::new(seed);
+            let count = 1 + random.below(9);
+            let applies: Vec<Vec<usize>> = (0..count)
+                .map(|_| (0..random.below(3)).map(|_| random.below(count)).collect())
+                .collect();
+            let reaches = |from, to| visit(&applies, from, &mut vec![false; count]).contains(&to);
+            let expected: Vec<usize> = (0..count)
+                .filter_map(|index| {
+                    let ancestors: Vec<usize> =
+                        (0..count).filter(|from| reaches(*from, index)).collect();
+                    let is_first =
+                        ancestors[0] == index && ancestors.iter().all(|to| reaches(index, *to));
+                    let own = ancestors
+                        .iter()
+                        .find(|member| applies[**member].contains(member));
+                    is_first.then(|| own.copied().unwrap_or(index))
+                })
+                .collect();
+            assert_eq!(roots(&applies), expected, "seed {seed}");
         }
     }
 }

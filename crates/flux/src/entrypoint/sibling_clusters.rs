@@ -1,6 +1,8 @@
 //! Detects cluster directories that were copied from another cluster and whose root
 //! Kustomization still points to the original.
 
+use rustc_hash::FxHashSet;
+
 use crate::entrypoint::scan::Manifest;
 use crate::entrypoint::{BootstrapOrigin, Entrypoint};
 
@@ -10,6 +12,11 @@ use crate::entrypoint::{BootstrapOrigin, Entrypoint};
 /// `kubernetes/edge/flux`. It also defines the same root Kustomization in the same relative
 /// file.
 pub(crate) fn retain(implied: &mut Vec<Entrypoint>, known: &[Entrypoint], all: &[Manifest]) {
+    let paths: FxHashSet<_> = known.iter().map(|entrypoint| &entrypoint.path).collect();
+    implied.retain(|entrypoint| !paths.contains(&entrypoint.path));
+    if implied.is_empty() {
+        return;
+    }
     let roots: Vec<(&str, &Manifest, &str)> = known
         .iter()
         .filter(|entrypoint| entrypoint.bootstrap.origin == BootstrapOrigin::SelfApplied)
@@ -27,13 +34,12 @@ pub(crate) fn retain(implied: &mut Vec<Entrypoint>, known: &[Entrypoint], all: &
                 && manifest.object.identity == original.object.identity
         })
     };
-    let is_known = |path: &str| known.iter().any(|entrypoint| entrypoint.path == path);
+
     implied.retain(|entrypoint| {
         let path = entrypoint.path.as_str();
-        !is_known(path)
-            && roots.iter().any(|(original_path, original, file)| {
-                one_segment_differs(original_path, path) && defines(path, file, original)
-            })
+        roots.iter().any(|(original_path, original, file)| {
+            one_segment_differs(original_path, path) && defines(path, file, original)
+        })
     });
 }
 
