@@ -6,7 +6,7 @@ use crate::decode::{DecodeMode, decode};
 use crate::expand::expand;
 use crate::limits::Totals;
 use crate::read::raw::{RawDocument, RawKind, RawNode, RawReader};
-use crate::read::{Dialect, Grammar, input::stop, line_numbers, tree::TreeSink};
+use crate::read::{Dialect, Grammar, input::stop, line_numbers, simple, tree::TreeSink};
 use crate::{Error, ErrorKind, FileId, Limits, Node, Span, Tag, Text};
 
 /// A duplicate mapping key.
@@ -237,6 +237,14 @@ fn document(
     let part = text.get(start..end).unwrap_or_default();
     if stop(part).is_some() {
         return through_raw(part, start, file, limits, totals);
+    }
+    if let Some((node, nodes)) = simple::document(part, Dialect::V3, (file, start), limits) {
+        let own = Totals {
+            nodes,
+            aliased_bytes: 0,
+        };
+        totals.add(own, Span::new(file, start, start), limits)?;
+        return Ok(Some(Document::Tree(node)));
     }
     let mut sink = TreeSink::new(file, start, limits);
     match Grammar::new(part, Dialect::V3).document(&mut sink) {

@@ -5,7 +5,7 @@ use memchr::{memchr2, memmem};
 
 use crate::decode::canonical_scalar;
 use crate::deep_stack::SHALLOW;
-use crate::read::{Dialect, Grammar, input::stop, tree::TreeSink};
+use crate::read::{Dialect, Grammar, input::stop, simple, tree::TreeSink};
 use crate::scalar::resolve::{Resolved, resolve};
 use crate::{Entry, FileId, Limits, Mapping, Node, Style, Tag, Text, Value};
 
@@ -66,6 +66,9 @@ pub(crate) fn is_text(text: &str) -> bool {
 fn read(text: &str, dialect: Dialect, file: FileId, limits: &Limits) -> Option<Option<Node>> {
     if stop(text).is_some() {
         return None;
+    }
+    if let Some((node, _)) = simple::document(text, dialect, (file, 0), limits) {
+        return Some(Some(node));
     }
     let mut sink = TreeSink::new(file, 0, limits);
     let found = Grammar::new(text, dialect).document(&mut sink).ok()?;

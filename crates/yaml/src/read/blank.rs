@@ -51,8 +51,10 @@ impl Scanner<'_> {
 
     pub(super) fn skip_line_rest(&mut self) {
         let rest = self.src.get(self.pos..).unwrap_or_default();
-        if self.ascii {
-            self.pos += memchr2(b'\n', b'\r', rest).unwrap_or(rest.len());
+        let length = memchr2(b'\n', b'\r', rest).unwrap_or(rest.len());
+        // Only other text can contain the Unicode line breaks.
+        if self.ascii || rest[..length].is_ascii() {
+            self.pos += length;
             return;
         }
         while !is_line_end(self.src, self.pos) {

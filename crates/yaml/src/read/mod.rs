@@ -1,4 +1,4 @@
-//! The scanner, the parser and the two tree builders.
+//! The scanner, the parser, the two tree builders, and a faster reader for simple documents.
 
 mod blank;
 mod block;
@@ -11,6 +11,7 @@ mod property;
 pub(crate) mod raw;
 mod scalar;
 mod scanner;
+pub(crate) mod simple;
 pub(crate) mod tag;
 mod token;
 pub(crate) mod tree;

@@ -4,11 +4,13 @@
 //! go-yaml v3 looks two tokens ahead for comments, so a scanner error there precedes a parser
 //! error here. Tokens are therefore queued, with one candidate key per flow level.
 
+use std::borrow::Cow;
 use std::collections::VecDeque;
 
 use super::chars::{break_len, byte, is_blank, is_blank_or_end};
 use super::comments::PendingComments;
 use super::token::{Dialect, Kind, ScanError, Token};
+use crate::Style;
 
 /// A key has its `:` within this many characters, on one line.
 const KEY_REACH: usize = 1024;
@@ -38,7 +40,7 @@ pub(crate) struct Scanner<'a> {
     pub(super) src: &'a [u8],
     pub(super) pos: usize,
     pub(super) line: u32,
-    line_start: usize,
+    pub(super) line_start: usize,
     /// Whether the input is ASCII, so that columns can be counted in bytes.
     pub(super) ascii: bool,
     /// The most recently computed offset and column.
@@ -617,6 +619,15 @@ impl<'a> Scanner<'a> {
         }
         self.indicator(Kind::Value);
         Ok(())
+    }
+
+    /// Removes the last token, if it is a scalar, and returns its value, style and offsets.
+    pub(super) fn take_scalar(&mut self) -> Option<(Cow<'a, str>, Style, (usize, usize))> {
+        let Token { kind, start, end } = self.queue.pop_back()?;
+        match kind {
+            Kind::Scalar { value, style } => Some((value, style, (start, end))),
+            _ => None,
+        }
     }
 
     pub(super) fn scalar_token(&mut self, kind: Kind<'a>, start: usize, end: usize) {
