@@ -7,7 +7,7 @@ use config::Pattern;
 use ecow::{EcoString, eco_format};
 use kubeapi::Release;
 use model::Object;
-use rustc_hash::FxHashMap;
+use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::memo::Digest;
 
@@ -103,12 +103,19 @@ impl ApiQueries {
         apis.iter().filter(in_groups).cloned().collect()
     }
 
+    /// Whether the result may depend on an API.
+    pub fn includes(&self, api: &str) -> bool {
+        match self {
+            ApiQueries::None => false,
+            ApiQueries::Specific(apis) => apis.contains(api),
+            ApiQueries::All => true,
+        }
+    }
+
     /// Whether a CRD that is rendered later is likely to change the results of the queries.
     pub fn may_change(&self, capabilities: &helm::Capabilities) -> bool {
         let is_missing_custom = |api: &String| {
-            let group = api.split('/').next().unwrap_or_default();
-            group.contains('.')
-                && !group.ends_with(".k8s.io")
+            is_third_party(api.split('/').next().unwrap_or_default())
                 && capabilities.api_versions.binary_search(api).is_err()
         };
         match self {
@@ -167,6 +174,25 @@ pub(crate) fn registered_by(object: &Object) -> Vec<String> {
         }
         _ => Vec::new(),
     }
+}
+
+/// Whether a chart is likely to register a group. The APIs of Kubernetes projects, such as
+/// Gateway API, usually come from plain manifests or from the platform.
+fn is_third_party(group: &str) -> bool {
+    group.contains('.') && !group.ends_with(".k8s.io") && !kubeapi::is_flux(group)
+}
+
+/// Returns the third-party APIs of the objects that Kustomizations apply.
+pub(crate) fn used_by<'a>(objects: impl Iterator<Item = &'a Arc<Object>>) -> Vec<String> {
+    let kinds: FxHashSet<_> = objects
+        .filter(|object| object.template.is_none())
+        .map(|object| &object.identity)
+        .map(|identity| (&identity.group, &identity.version, &identity.kind))
+        .collect();
+    (kinds.into_iter())
+        .filter(|(group, ..)| is_third_party(group))
+        .flat_map(|(group, version, kind)| entries(group, version, Some(kind)))
+        .collect()
 }
 
 /// Returns `group/version` and, if there is a kind, `group/version/Kind`.

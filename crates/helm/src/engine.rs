@@ -195,7 +195,7 @@ impl Compiled {
             limits.bytes = limits.bytes.saturating_sub(output.bytes);
             rendered
                 .texts
-                .insert(path.clone(), without_no_value(&output.text).to_vec());
+                .insert(path.clone(), without_no_value(&output.text).into_owned());
         }
         rendered.unstable = host.unstable.calls();
         rendered.apis = host.apis.take();

@@ -1,8 +1,13 @@
 //! Converts between YAML nodes and values, with the same result as Go's round trip through
 //! JSON.
 
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
 use gostd::strconv::parse_float;
 use gotmpl::Value;
+use gotmpl::value::types::{ANY_MAP, ANY_SLICE};
+use gotmpl::value::{List, Map};
 use yaml::{FileId, Node, Tag};
 
 use crate::data::Data;
@@ -31,6 +36,24 @@ pub(crate) fn data(node: &Node) -> Data {
             },
             _ => Data::text(text),
         },
+    }
+}
+
+/// Like [`data`], but returns a template value without building the intermediate tree.
+pub(crate) fn value(node: &Node) -> Value {
+    match &node.value {
+        yaml::Value::Mapping(entries) => {
+            let mut map = BTreeMap::new();
+            for entry in entries {
+                let key = Arc::<[u8]>::from(entry.key.as_str().unwrap_or_default().as_bytes());
+                map.insert(key.into(), value(&entry.value));
+            }
+            Map::with(&ANY_MAP, map).into()
+        }
+        yaml::Value::Sequence(items) => {
+            List::new(&ANY_SLICE, items.iter().map(value).collect()).into()
+        }
+        yaml::Value::Scalar(_) => data(node).to_value(),
     }
 }
 
@@ -111,6 +134,7 @@ mod tests {
             assert_eq!(node, by_text, "{text}");
             let back = data(&by_text).to_value();
             assert_eq!(data(&by_text), Data::of(&back));
+            assert_eq!(data(&by_text), Data::of(&super::value(&by_text)));
             assert_eq!(Data::of(&back), Data::of(&value), "{text}");
         }
         let odd = Value::String(gotmpl::value::Str::from(&b"\xff"[..]));

@@ -46,7 +46,8 @@ pub(crate) struct Slot {
     /// Whether it exceeded a limit and is not built again.
     pub refused: bool,
     plan: Option<Plan>,
-    builds: usize,
+    /// The number of times that it was built.
+    pub builds: usize,
     /// The API queries of the last build.
     pub api_queries: apis::ApiQueries,
     pub state: State,
@@ -320,6 +321,14 @@ impl Slot {
     pub fn documents(&self) -> Option<&Arc<Documents>> {
         match &self.plan.as_ref()?.inputs {
             Ok(ComponentInputs::Kustomization(inputs)) => Some(&inputs.documents),
+            _ => None,
+        }
+    }
+
+    /// Returns the capabilities of the last render, if it is a release.
+    pub fn capabilities(&self) -> Option<&helm::Capabilities> {
+        match &self.plan.as_ref()?.inputs {
+            Ok(ComponentInputs::Release(inputs)) => Some(&inputs.capabilities),
             _ => None,
         }
     }

@@ -2,14 +2,12 @@
 //! their inputs change.
 
 use std::collections::hash_map::Entry;
-use std::sync::Arc;
 
 use ecow::EcoString;
 use model::{ComponentKey, RenderedEntrypoint, Spec};
 use rayon::prelude::*;
-use rustc_hash::{FxHashMap, FxHashSet};
+use rustc_hash::FxHashMap;
 
-use crate::apis::Apis;
 use crate::build_inputs::BuildInputs;
 use crate::content::{CompositeArtifact, SourceTable};
 use crate::entrypoint::{BootstrapOrigin, Entrypoint, RootSource};
@@ -18,6 +16,7 @@ use crate::in_cluster::InCluster;
 use crate::provisioning::versions::{self, Pin, Product};
 use crate::values::Values;
 use crate::walk::build::{self, Job};
+use crate::walk::capabilities::ClusterCapabilities;
 use crate::walk::component::{Cluster, Slot};
 use crate::walk::plan::{ComponentInputs, Plan};
 use crate::workspace::Workspace;
@@ -30,8 +29,8 @@ pub(crate) struct Walk<'a> {
     pub slots: Vec<Slot>,
     pub index: FxHashMap<InCluster<ComponentKey>, usize>,
     pub composites: Vec<CompositeArtifact>,
-    /// The latest capabilities of each cluster.
-    capabilities: FxHashMap<EcoString, Arc<helm::Capabilities>>,
+    /// The capabilities in the latest round.
+    pub(super) registered: ClusterCapabilities,
     pub hints: FluxHints,
     pub flags: model::ControllerFlags,
     /// The Flux version in the provisioning files.
@@ -68,7 +67,7 @@ impl<'a> Walk<'a> {
             slots: Vec::new(),
             index: FxHashMap::default(),
             composites: Vec::new(),
-            capabilities: FxHashMap::default(),
+            registered: FxHashMap::default(),
             hints: FluxHints::default(),
             flags: model::ControllerFlags::default(),
             flux_pin: versions::select(pins, Product::Flux, &entrypoint.path),
@@ -155,14 +154,13 @@ impl<'a> Walk<'a> {
         let skips_hooks = flux_version::post_render_skips_hooks(&self.hints);
         let implied = self.entrypoint.bootstrap.origin == BootstrapOrigin::Implied;
         let values = self.values();
-        let apis = self.apis();
+        let capabilities = self.capabilities();
         let mut composites = std::mem::take(&mut self.composites);
         let root = &self.entrypoint.bootstrap.source;
         let mut sources = sources(self.workspace, root, &self.slots, &mut composites);
         sources.register_auth(&values);
         prefetch(&self.slots, &sources);
         let fallbacks = self.source_fallbacks(&sources);
-        let mut refreshed = FxHashSet::default();
         let mut changed = Plans::default();
         for (index, slot) in self
             .slots
@@ -181,14 +179,6 @@ impl<'a> Walk<'a> {
                 }
                 Spec::ResourceSet(_) => slot.plan_resource_set(&self.slots),
                 Spec::HelmRelease(spec) => {
-                    let before = self.capabilities.get(&slot.target_cluster);
-                    let capabilities = match (refreshed.insert(&slot.target_cluster), before) {
-                        (false, Some(current)) => current.clone(),
-                        _ => apis.capabilities(&slot.target_cluster, before),
-                    };
-                    let latest = capabilities.clone();
-                    self.capabilities
-                        .insert(slot.target_cluster.clone(), latest);
                     let flags = self.flags.for_object(
                         &slot.flux_cluster,
                         controllers::HELM,
@@ -196,7 +186,7 @@ impl<'a> Walk<'a> {
                     );
                     let helm3 = skips_hooks || flags.is_enabled("UseHelm3Defaults");
                     let cluster = Cluster {
-                        capabilities,
+                        capabilities: capabilities.of(slot),
                         helm3,
                     };
                     slot.plan_release(spec, &mut sources, &values, cluster)
@@ -217,6 +207,7 @@ impl<'a> Walk<'a> {
         }
         drop(sources);
         self.composites = composites;
+        self.registered = capabilities.registered;
         changed
     }
 
@@ -229,19 +220,6 @@ impl<'a> Walk<'a> {
             }
         }
         values
-    }
-
-    /// Collects the APIs that components register, and the queried APIs in
-    /// `externals.crdGroups`.
-    fn apis(&self) -> Apis {
-        let settings = self.workspace.settings;
-        let mut apis = Apis::new(self.kube_version());
-        for slot in reachable(&self.slots) {
-            apis.add(&slot.target_cluster, &slot.definitions.apis);
-            let declared = slot.api_queries.declared(&settings.crd_groups);
-            apis.add(&slot.target_cluster, &declared);
-        }
-        apis
     }
 }
 

@@ -2,6 +2,7 @@
 
 mod build;
 mod build_inputs;
+mod capabilities;
 mod component;
 mod contracts;
 mod controller_flags;

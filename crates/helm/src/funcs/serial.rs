@@ -1,12 +1,12 @@
 //! JSON and YAML functions. Helm's `toJson` and `fromJson` override Sprig's.
 
-use std::cell::{Cell, RefCell};
-use std::collections::HashMap;
+use std::cell::{Cell, OnceCell, RefCell};
 
 use gotmpl::value::types::{ANY_MAP, ANY_SLICE};
 use gotmpl::value::{List, Map, Str};
 use gotmpl::{Args, Context, Failure, Functions, Value};
-use yaml::FileId;
+use rustc_hash::FxHashMap;
+use yaml::{FileId, Node};
 
 use super::templates::Rendering;
 use super::{ANY, TEXT, charged_string, limits};
@@ -100,10 +100,9 @@ fn from_yaml(cx: &Context<'_>, args: &Args) -> Result<Result<Value, String>, Fai
     if !tree::is_within(&node, tree::MAX_DEPTH) {
         return Ok(json::read(&yaml::to_json(&node)));
     }
-    let data = tree::data(&node);
-    let value = data.to_value();
+    let value = tree::value(&node);
     if let Some(host) = &host {
-        host.read.keep(args.bytes(0), data);
+        host.read.keep(args.bytes(0), node);
     }
     Ok(Ok(value))
 }
@@ -114,21 +113,28 @@ const CACHE_LIMIT: usize = 4 << 20;
 /// The `fromYaml` results of one render.
 #[derive(Debug, Default)]
 pub(crate) struct YamlCache {
-    known: RefCell<HashMap<Box<[u8]>, Data>>,
+    known: RefCell<FxHashMap<Box<[u8]>, Parsed>>,
     bytes: Cell<usize>,
 }
+
+/// A parsed text. Most are used once, so they are converted to the faster form when reused.
+type Parsed = (Node, OnceCell<Data>);
 
 impl YamlCache {
     /// Returns a deep copy, because templates may mutate it.
     fn get(&self, text: &[u8]) -> Option<Value> {
-        self.known.borrow().get(text).map(Data::to_value)
+        let known = self.known.borrow();
+        let (node, data) = known.get(text)?;
+        Some(data.get_or_init(|| tree::data(node)).to_value())
     }
 
-    fn keep(&self, text: &[u8], data: Data) {
+    fn keep(&self, text: &[u8], node: Node) {
         let bytes = self.bytes.get() + text.len();
         if bytes <= CACHE_LIMIT {
             self.bytes.set(bytes);
-            self.known.borrow_mut().insert(text.into(), data);
+            self.known
+                .borrow_mut()
+                .insert(text.into(), (node, OnceCell::new()));
         }
     }
 }

@@ -1,5 +1,6 @@
 //! Functions that execute templates, or end the render.
 
+use std::borrow::Cow;
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeSet, HashMap};
 
@@ -115,7 +116,7 @@ fn tpl(cx: &mut Context<'_>, text: &[u8], dot: Value) -> FuncResult {
     // Fast path: a string without actions needs no parsing.
     let actions = memchr::memmem::find_iter(text, b"{{").count();
     if actions == 0 {
-        return Ok(Value::String(without_no_value(text)));
+        return Ok(Value::String(Str::from(&*without_no_value(text))));
     }
     // Each level of a recursion retains its source and syntax tree.
     let parsed_size = 4 * text.len() + 256 * actions;
@@ -139,11 +140,11 @@ fn parse_and_execute(cx: &mut Context<'_>, text: &[u8], dot: Value) -> FuncResul
             quoted()
         ))
     })?;
-    Ok(Value::String(without_no_value(&output)))
+    Ok(Value::String(Str::from(&*without_no_value(&output))))
 }
 
 /// Removes Go's `<no value>` markers.
-pub(crate) fn without_no_value(text: &[u8]) -> Str {
+pub(crate) fn without_no_value(text: &[u8]) -> Cow<'_, [u8]> {
     const MARK: &[u8] = b"<no value>";
     let mut out = Vec::new();
     let mut rest = text;
@@ -151,11 +152,9 @@ pub(crate) fn without_no_value(text: &[u8]) -> Str {
         out.extend_from_slice(rest.get(..at).unwrap_or_default());
         rest = rest.get(at + MARK.len()..).unwrap_or_default();
     }
-    match rest.len() == text.len() {
-        true => Str::from(text),
-        false => {
-            out.extend_from_slice(rest);
-            Str::from(out)
-        }
+    if rest.len() == text.len() {
+        return text.into();
     }
+    out.extend_from_slice(rest);
+    out.into()
 }

@@ -1,7 +1,8 @@
 //! Writes a record.
 
 use ecow::EcoString;
-use rustc_hash::FxHashMap;
+use indexmap::IndexMap;
+use rustc_hash::{FxBuildHasher, FxHashMap};
 use yaml::{FileId, Node, Span, Style, Tag, Tagging, Value};
 
 use super::{Codec, HAS_SPAN, HAS_STYLE, IS_COLLECTION, IS_UNKNOWN, TAGS};
@@ -10,10 +11,8 @@ use super::{Codec, HAS_SPAN, HAS_STYLE, IS_COLLECTION, IS_UNKNOWN, TAGS};
 #[derive(Default)]
 pub(in crate::cache) struct Encoder {
     out: Vec<u8>,
-    strings: Vec<EcoString>,
-    string_numbers: FxHashMap<EcoString, usize>,
-    /// Whether each string occurs outside [`Encoder::public`].
-    is_private: Vec<bool>,
+    /// The strings, each with whether it occurs outside [`Encoder::public`].
+    strings: IndexMap<EcoString, bool, FxBuildHasher>,
     in_public: bool,
     /// The encoded files, which are numbered from 1.
     files: Vec<u8>,
@@ -47,13 +46,13 @@ impl Encoder {
     }
 
     pub fn string(&mut self, text: &EcoString) {
-        let number = self.string_numbers.get(text).copied().unwrap_or_else(|| {
-            self.string_numbers.insert(text.clone(), self.strings.len());
-            self.strings.push(text.clone());
-            self.is_private.push(false);
-            self.strings.len() - 1
-        });
-        self.is_private[number] |= !self.in_public;
+        let number = match self.strings.get_full_mut(text) {
+            Some((number, _, is_private)) => {
+                *is_private |= !self.in_public;
+                number
+            }
+            None => self.strings.insert_full(text.clone(), !self.in_public).0,
+        };
         self.number(number);
     }
 
@@ -146,19 +145,19 @@ impl Encoder {
         let middle = std::mem::take(&mut self.out);
 
         let strings = std::mem::take(&mut self.strings);
-        let size = strings.iter().map(|text| text.len() + 3).sum::<usize>();
+        let size = strings.keys().map(|text| text.len() + 3).sum::<usize>();
         self.out
             .reserve(size + middle.len() + self.collections.len() + body.len());
         self.number(strings.len());
-        for text in &strings {
+        for text in strings.keys() {
             self.number(text.len());
             self.bytes(text.as_bytes());
         }
         for part in [middle, self.collections, body] {
             self.out.extend(part);
         }
-        let private = (strings.into_iter().zip(self.is_private))
-            .filter_map(|(text, is_private)| is_private.then_some(text));
+        let private =
+            (strings.into_iter()).filter_map(|(text, is_private)| is_private.then_some(text));
         (!self.has_undeclared_file).then(|| (self.out, private.collect()))
     }
 }
