@@ -1,5 +1,6 @@
 //! Rendering charts.
 
+use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::rc::Rc;
 use std::sync::{Arc, LazyLock};
@@ -193,9 +194,11 @@ impl Compiled {
             }
             limits.steps = limits.steps.saturating_sub(output.steps);
             limits.bytes = limits.bytes.saturating_sub(output.bytes);
-            rendered
-                .texts
-                .insert(path.clone(), without_no_value(&output.text).into_owned());
+            let text = match without_no_value(&output.text) {
+                Cow::Borrowed(_) => output.text,
+                Cow::Owned(text) => text,
+            };
+            rendered.texts.insert(path.clone(), text);
         }
         rendered.unstable = host.unstable.calls();
         rendered.apis = host.apis.take();
