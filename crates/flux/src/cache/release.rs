@@ -12,6 +12,7 @@ use super::secrets::{Digested, collect_scalars, has_values};
 use super::store::Pending;
 use super::{CachedBuilder, SecretValues};
 use crate::apis::ApiQueries;
+use crate::chart::LazyChart;
 use crate::compose::Release;
 use crate::memo::Digest;
 use crate::usage::Usage;
@@ -22,7 +23,7 @@ pub(crate) struct ReleaseRequest<'a> {
     pub key: &'a ComponentKey,
     pub object: &'a Node,
     pub values: &'a [ValuesSource],
-    pub chart: Digest,
+    pub chart: &'a LazyChart,
     pub capabilities: &'a Capabilities,
     pub helm3: bool,
     /// Whether another component reads one of the release's Secrets.
@@ -73,7 +74,7 @@ impl CachedBuilder<'_> {
         render: impl FnOnce(&Arc<SourceMap>) -> Result<Rendered, E>,
     ) -> Result<Rendered, E> {
         let (inputs, input_files) = self.digest(request.key, request.object, request.values);
-        let key = Digest::of(("release", inputs, request.chart, request.helm3));
+        let key = Digest::of(("release", inputs, request.chart.digest, request.helm3));
         let sources = Sources {
             inputs: &input_files,
             artifact: None,
@@ -159,6 +160,10 @@ impl Entry {
             has_digests: rendered.has_digests,
             ..self.conditions.clone()
         })?;
+        // The text of a published chart is not secret, even if it has a word of a password.
+        if request.chart.is_archive() {
+            strings.clear();
+        }
         // A template can transform a secret beyond recognition, so search its inputs too.
         collect_scalars(request.object, &mut strings);
         for source in request.values {

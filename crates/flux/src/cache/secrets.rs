@@ -74,7 +74,12 @@ fn is_readable(node: &Node) -> bool {
 pub(super) fn may_define_secret(text: &str) -> bool {
     text.contains("stringData")
         || text.contains("secretGenerator")
-        || text.contains("data") && text.lines().any(declares_secret)
+        || has_data_key(text) && text.lines().any(declares_secret)
+}
+
+/// Patches often have `metadata` and refer to a Secret, but have no `data`.
+fn has_data_key(text: &str) -> bool {
+    (text.match_indices("data")).any(|(at, _)| !text[..at].ends_with(char::is_alphabetic))
 }
 
 fn declares_secret(line: &str) -> bool {
@@ -149,5 +154,23 @@ pub(super) fn collect_scalars(node: &Node, strings: &mut Vec<EcoString>) {
     let values = node.entries().iter().map(|entry| &entry.value);
     for child in node.items().iter().chain(values) {
         collect_scalars(child, strings);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::may_define_secret;
+
+    #[test]
+    fn a_reference_does_not_define_a_secret() {
+        for (text, expected) in [
+            ("kind: Secret\ndata: {a: YQ==}", true),
+            (r#"{"kind":"Secret","data":{"a":"YQ=="}}"#, true),
+            ("stringData: {a: b}", true),
+            ("metadata: {}\nsubstituteFrom: [{kind: Secret}]", false),
+            ("kind: SecretStore\ndata: {}", false),
+        ] {
+            assert_eq!(may_define_secret(text), expected, "{text}");
+        }
     }
 }

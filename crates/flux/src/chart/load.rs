@@ -161,6 +161,11 @@ impl LazyChart {
         state.loaded.get_or_insert_with(|| self.parse()).clone()
     }
 
+    /// Whether the chart is packaged, rather than a directory.
+    pub fn is_archive(&self) -> bool {
+        matches!(self.content, Content::Archive(_))
+    }
+
     /// Frees a chart that was used only once, so that the next one can have its memory.
     pub fn unload_if_used_once(&self) {
         let mut state = lock(&self.state);

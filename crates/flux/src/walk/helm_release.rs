@@ -138,7 +138,7 @@ fn render(
         key,
         object,
         values: &inputs.values,
-        chart: chart.digest,
+        chart: &chart,
         capabilities: &inputs.capabilities,
         helm3: inputs.helm3,
         needs_secret_values: inputs.needs_secret_values,
