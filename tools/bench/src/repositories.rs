@@ -18,6 +18,8 @@ const REPOSITORIES: &[&str] = &[
     "bjw-s-labs/home-ops",
     "onedr0p/home-ops",
     "buroa/k8s-gitops",
+    "kashalls/home-cluster",
+    "ahinko/home-ops",
 ];
 /// The number of edits that `--watch` answers in each round.
 const WATCHED_EDITS: usize = 5;
