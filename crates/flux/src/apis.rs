@@ -183,8 +183,9 @@ fn is_third_party(group: &str) -> bool {
 }
 
 /// Returns the third-party APIs of the objects that Kustomizations apply.
-pub(crate) fn used_by<'a>(objects: impl Iterator<Item = &'a Arc<Object>>) -> Vec<String> {
+pub(crate) fn used_by(objects: &[Arc<Object>]) -> Vec<String> {
     let kinds: FxHashSet<_> = objects
+        .iter()
         .filter(|object| object.template.is_none())
         .map(|object| &object.identity)
         .map(|identity| (&identity.group, &identity.version, &identity.kind))

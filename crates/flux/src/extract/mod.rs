@@ -33,6 +33,8 @@ pub(crate) struct Definitions {
     pub kubernetes: Option<Pin>,
     /// Registered APIs, as `group/version` and `group/version/Kind`.
     pub apis: Vec<String>,
+    /// The third-party APIs that the objects of a Kustomization have.
+    pub used_apis: Vec<String>,
     /// The Flux version and feature gates.
     pub flux: FluxHints,
     /// The events of a chart's hooks.
@@ -51,6 +53,7 @@ pub(crate) fn extract(objects: &[Arc<Object>]) -> Definitions {
     for object in objects {
         definitions.add(object);
     }
+    definitions.used_apis = crate::apis::used_by(objects);
     definitions
 }
 
