@@ -2,6 +2,7 @@
 
 #![cfg(test)]
 
+mod capabilities;
 mod discovery;
 mod entrypoints;
 mod helm_releases;
