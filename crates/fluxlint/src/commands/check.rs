@@ -16,6 +16,9 @@ use crate::{Outcome, observations, output, project};
 /// Checks a repository and writes the reports.
 pub fn run(args: &CheckArgs, quiet: bool) -> Result<Outcome, Error> {
     let started = Instant::now();
+    if args.shard.is_some() {
+        shard::remove_old_reports(&args.report);
+    }
     let check = Check::new(args, quiet)?;
     if args.watch {
         return watch::run(check);

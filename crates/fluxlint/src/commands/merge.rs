@@ -19,6 +19,9 @@ pub fn run(args: &MergeArgs, quiet: bool) -> Result<Outcome, Error> {
     let merged = report::merge(reports.collect::<Result<_, _>>()?).map_err(to_error)?;
     // Each shard has redacted its report.
     output::write_verbatim(&merged.json(), args.output.as_deref())?;
+    for line in merged.deferred_findings() {
+        output::eprint(line);
+    }
     if !quiet {
         output::eprint(&merged.summary());
     }

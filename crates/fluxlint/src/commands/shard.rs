@@ -8,7 +8,7 @@ use lint::Severity;
 use report::ShardResult;
 use vfs::GitRepository;
 
-use crate::cli::CheckArgs;
+use crate::cli::{CheckArgs, ReportArgs, ReportFormat};
 use crate::commands::check::{self, Revisions};
 use crate::commands::verdict::gate::Gates;
 use crate::output::{self, count};
@@ -92,5 +92,17 @@ pub fn print_share(info: &ShardInfo, analysis: &Analysis) {
             "note: all entrypoints were rendered, because a guessed one may be part of another; \
              list them in .fluxlint.yaml (`fluxlint init`) to render only this shard's",
         );
+    }
+}
+
+/// Removes the JSON reports of an earlier run, which would be merged if this one fails.
+pub fn remove_old_reports(args: &ReportArgs) {
+    let additional = args.reports.iter().map(|(format, file)| (*format, file));
+    for (format, file) in additional.chain(args.output.iter().map(|file| (args.format, file))) {
+        let is_regular = file.symlink_metadata().is_ok_and(|file| file.is_file());
+        if matches!(format, ReportFormat::Json) && is_regular {
+            // Writing the report shows any problem with the file.
+            let _ = std::fs::remove_file(file);
+        }
     }
 }

@@ -434,9 +434,18 @@ fn merge_reads_the_encodings_of_windows_and_writes_a_file() {
     let (status, printed, summary) =
         merge(&saved, &["-o", repo.join("all.json").to_str().unwrap()]);
     assert_eq!((status, printed.as_str()), (0, ""));
-    assert_eq!(
-        summary,
-        "merged 3 shards with 5 entrypoints: 0 errors, 5 warnings\n"
-    );
+    assert!(summary.starts_with("warning[FL-V013] "), "{summary}");
+    assert!(summary.ends_with("\nmerged 3 shards with 5 entrypoints: 0 errors, 5 warnings\n"));
     assert_eq!(repo.read("all.json"), merge(&reports, &[]).1);
+}
+
+#[test]
+fn a_failed_shard_leaves_no_old_report() {
+    let repo = fleet();
+    let args = ["check", "--shard", "1/1", "--report", "json=1.json"];
+    assert_eq!(run(&repo, &args).0, 0);
+    assert!(repo.join("1.json").exists());
+    repo.write(".fluxlint.yaml", "entrypoints: [");
+    assert_eq!(run(&repo, &args).0, 2);
+    assert!(!repo.join("1.json").exists());
 }

@@ -83,7 +83,7 @@ fn check_indices(reports: &[ShardReport], count: usize) -> Result<(), MergeError
     let message = match count - names.len() {
         0 => return Ok(()),
         1 => format!("the report of shard {list} is missing"),
-        ..=MAX_LISTED => format!("the reports of shards {list} are missing"),
+        2..=MAX_LISTED => format!("the reports of shards {list} are missing"),
         all => format!(
             "the reports of shards {list} and {} more are missing",
             all - MAX_LISTED

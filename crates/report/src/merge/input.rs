@@ -109,7 +109,7 @@ impl ShardReport {
             (header.schema_version, header.elapsed_ms, header.entrypoints)
         else {
             return Err(invalid(
-                "it lacks `schemaVersion`, `elapsedMs` or `entrypoints`".into(),
+                "it lacks `schemaVersion`, `elapsedMs` or `entrypoints`, so `check` did not write it".into(),
             ));
         };
         if version != u64::from(SCHEMA_VERSION) {

@@ -64,6 +64,9 @@ pub struct MergedReport {
     shards: usize,
     #[serde(skip)]
     fails_on: Option<Severity>,
+    /// One line for each error or warning that no shard has printed.
+    #[serde(skip)]
+    deferred: Vec<String>,
 }
 
 /// Merges the reports of all shards of one run, which may be in any order.
@@ -83,6 +86,7 @@ pub fn merge(mut reports: Vec<ShardReport>) -> Result<MergedReport, MergeError> 
         notices: Vec::new(),
         shards: reports.len(),
         fails_on: None,
+        deferred: Vec::new(),
     };
     let mut results = BTreeMap::new();
     let mut order = Vec::new();
@@ -104,6 +108,7 @@ pub fn merge(mut reports: Vec<ShardReport>) -> Result<MergedReport, MergeError> 
         if let Some(finding) = deferred.finding
             && let Some(result) = results.get_mut(&entrypoint(&finding))
         {
+            merged.deferred.extend(describe(&finding));
             insert_finding(result, finding);
         }
     }
@@ -140,6 +145,17 @@ fn take_confirmed(reports: &mut [ShardReport]) -> Vec<Deferred> {
 
 fn entrypoint(object: &Object) -> String {
     object.text("entrypoint").unwrap_or_default().into()
+}
+
+/// Formats a finding as one line, unless it is only a note.
+fn describe(finding: &Object) -> Option<String> {
+    let severity = finding.text("severity").filter(|text| *text != "info")?;
+    let (rule, message) = (finding.text("rule")?, finding.text("message")?);
+    let location = match (finding.text("file"), finding.scalar("line").as_u64()) {
+        (Some(file), Some(line)) => format!(" [{file}:{line}]"),
+        _ => String::new(),
+    };
+    Some(crate::clean(&format!("{severity}[{rule}] {message}{location}")).to_string())
 }
 
 /// Inserts a finding at its place in the order of [`crate::order::compare`].
@@ -189,6 +205,11 @@ impl MergedReport {
     /// Whether `check` would fail with this threshold, given its gates and its base.
     pub fn fails(&self, threshold: Severity) -> bool {
         self.fails_on >= Some(threshold)
+    }
+
+    /// Returns one line for each error or warning that the shards left to the merge.
+    pub fn deferred_findings(&self) -> &[String] {
+        &self.deferred
     }
 
     /// Returns one line with the numbers of shards, entrypoints and findings.

@@ -136,7 +136,8 @@ impl Scan {
             .chain(&args.cluster_state);
         let mut named_files: Vec<_> = flags.flat_map(|file| paths::with_target(file)).collect();
         if args.repo.config.is_none() {
-            named_files.extend(config::FILE_NAMES.iter().map(|name| root.join(name)));
+            let files = config::FILE_NAMES.iter().map(|name| root.join(name));
+            named_files.extend(files.flat_map(|file| paths::with_target(&file)));
         }
         let mut scan = Scan {
             revisions: opened.and_then(|project| check.revisions(project)),
