@@ -2,16 +2,18 @@
 
 use std::sync::Arc;
 
+use ecow::EcoString;
 use helm::Capabilities;
 use model::ComponentKey;
 use yaml::{Node, SourceMap};
 
 use super::codec::{Encoder, Tables, codec_struct};
 use super::files::Sources;
-use super::secrets::{Digested, collect_scalars, has_values};
+use super::secrets::{Digested, collect_scalars, has_values, values_written_in};
 use super::store::Pending;
 use super::{CachedBuilder, SecretValues};
 use crate::apis::ApiQueries;
+use crate::build::Outcome;
 use crate::chart::LazyChart;
 use crate::compose::Release;
 use crate::memo::Digest;
@@ -28,6 +30,28 @@ pub(crate) struct ReleaseRequest<'a> {
     pub helm3: bool,
     /// Whether another component reads one of the release's Secrets.
     pub needs_secret_values: bool,
+}
+
+impl ReleaseRequest<'_> {
+    /// Returns the scalar values of the HelmRelease and its `valuesFrom` sources.
+    fn scalars(&self) -> Vec<EcoString> {
+        let mut scalars = Vec::new();
+        collect_scalars(self.object, &mut scalars);
+        for source in self.values {
+            if let ValuesSource::Object(object) = source {
+                collect_scalars(&object.node, &mut scalars);
+            }
+        }
+        scalars
+    }
+
+    /// Returns the values of the release's Secrets that its inputs spell out.
+    fn inline_secrets(&self, release: &Release) -> Vec<String> {
+        match release.objects.iter().any(|object| has_values(object)) {
+            true => values_written_in(&release.objects, &self.scalars()),
+            false => Vec::new(),
+        }
+    }
 }
 
 /// The result of a render.
@@ -96,6 +120,10 @@ impl CachedBuilder<'_> {
             })
         };
         let reuse = |entry: &Entry| {
+            // The Kustomization that applies the release contains these values too.
+            if let Some(persistence) = &self.cache.persistence {
+                persistence.forbid(&request.inline_secrets(&entry.rendered.release));
+            }
             self.source_map.include(&entry.files);
             entry.rendered.clone()
         };
@@ -143,8 +171,13 @@ impl Entry {
         request: &ReleaseRequest<'_>,
         sources: Sources<'_>,
     ) -> Option<Pending> {
-        // Contracts are read from the loaded chart.
-        if self.rendered.usage.chart_with_contracts.is_some() {
+        let Rendered { release, usage, .. } = &self.rendered;
+        // Contracts are read from the loaded chart. An error can quote any value. And inline
+        // secrets must be known in every run, to keep them out of other builds.
+        if usage.chart_with_contracts.is_some()
+            || matches!(release.outcome, Outcome::Failed | Outcome::Opaque(_))
+            || !request.inline_secrets(release).is_empty()
+        {
             return None;
         }
         let mut rendered = self.rendered.clone();
@@ -165,12 +198,7 @@ impl Entry {
             strings.clear();
         }
         // A template can transform a secret beyond recognition, so search its inputs too.
-        collect_scalars(request.object, &mut strings);
-        for source in request.values {
-            if let ValuesSource::Object(object) = source {
-                collect_scalars(&object.node, &mut strings);
-            }
-        }
+        strings.extend(request.scalars());
         (!digested.occurs_in(&record)).then_some(Pending {
             key,
             record,

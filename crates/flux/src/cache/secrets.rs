@@ -148,6 +148,26 @@ fn is_public(value: &[u8]) -> bool {
     })
 }
 
+/// Returns the values of the Secrets among `objects` that are written in one of `inputs`.
+pub(super) fn values_written_in(objects: &[Arc<Object>], inputs: &[EcoString]) -> Vec<String> {
+    let mut values = Vec::new();
+    for secret in objects.iter().filter(|object| has_values(object)) {
+        let fields = ["data", "stringData"].map(|field| secret.node.get(field));
+        for entry in fields.into_iter().flatten().flat_map(Node::entries) {
+            let text = entry.value.text().map_or("", EcoString::as_str);
+            let decoded = STANDARD.decode(text).ok();
+            values.extend(decoded.and_then(|bytes| String::from_utf8(bytes).ok()));
+            values.push(text.to_owned());
+        }
+    }
+    values.retain(|value| {
+        value.len() >= MIN_COPIED_LEN
+            && !is_public(value.as_bytes())
+            && inputs.iter().any(|input| input.contains(value.as_str()))
+    });
+    values
+}
+
 /// Adds the scalar values of a tree to `strings`.
 pub(super) fn collect_scalars(node: &Node, strings: &mut Vec<EcoString>) {
     strings.extend(node.text().cloned());

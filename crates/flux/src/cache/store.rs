@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 
+use aho_corasick::AhoCorasick;
 use ecow::EcoString;
 use rayon::prelude::*;
 
@@ -34,6 +35,8 @@ pub(super) struct Pending {
 pub(super) struct Persistence {
     store: Arc<dyn BuildStore>,
     pending: Mutex<Vec<Pending>>,
+    /// Values that no pending build may contain.
+    forbidden: Mutex<Vec<String>>,
 }
 
 impl Persistence {
@@ -41,6 +44,7 @@ impl Persistence {
         Persistence {
             store,
             pending: Mutex::default(),
+            forbidden: Mutex::default(),
         }
     }
 
@@ -53,10 +57,19 @@ impl Persistence {
         lock(&self.pending).push(pending);
     }
 
+    /// Discards the builds of this render that contain one of the values.
+    pub fn forbid(&self, values: &[String]) {
+        lock(&self.forbidden).extend_from_slice(values);
+    }
+
     /// Writes the pending builds that contain no secret, and discards the others.
     pub fn flush(&self, is_secret: &(dyn Fn(&str) -> bool + Sync)) {
         let pending = std::mem::take(&mut *lock(&self.pending));
+        let Ok(forbidden) = AhoCorasick::new(std::mem::take(&mut *lock(&self.forbidden))) else {
+            return;
+        };
         let public: Vec<Pending> = (pending.into_par_iter())
+            .filter(|pending| forbidden.patterns_len() == 0 || !forbidden.is_match(&pending.record))
             .filter(|pending| !pending.strings.iter().any(|text| is_secret(text)))
             .collect();
         let mut by_key: BTreeMap<[u8; 32], Vec<Vec<u8>>> = BTreeMap::new();

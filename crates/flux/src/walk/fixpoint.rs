@@ -290,6 +290,7 @@ impl Plans {
 /// Moves the first job for each chart to the front, so that slow loads start early and threads
 /// rarely wait for the same chart. Also marks the jobs that share their chart.
 fn chart_loads_first(mut jobs: Vec<(usize, Job)>) -> Vec<(usize, Job)> {
+    #[expect(clippy::mutable_key_type, reason = "trees are compared by address")]
     let mut first_jobs = FxHashMap::default();
     let mut is_first = vec![false; jobs.len()];
     for (index, (_, job)) in jobs.iter_mut().enumerate() {

@@ -45,7 +45,7 @@ metadata: {name: login}
 spec:
   interval: 1m
   chart: {spec: {chart: ./login, sourceRef: {kind: GitRepository, name: flux-system}}}
-  values: {password: correct-horse}
+  values: {}
 === apps/web.yaml
 apiVersion: helm.toolkit.fluxcd.io/v2
 kind: HelmRelease
@@ -58,6 +58,8 @@ spec:
     port: ${port}
 === login/Chart.yaml
 {apiVersion: v2, name: login, version: 1.0.0}
+=== login/values.yaml
+password: correct-horse
 === login/templates/secret.yaml
 apiVersion: v1
 kind: Secret
@@ -103,19 +105,27 @@ const GENERATE_SECRET: Edit = (
     "patches:",
     "secretGenerator: [{name: generated, literals: [password=correct-horse]}]\npatches:",
 );
+const INLINE_PASSWORD: Edit = ("apps/login.yaml", "{}", "{password: correct-horse}");
+const QUOTE_IN_ERROR: Edit = (
+    "login/templates/secret.yaml",
+    "apiVersion",
+    "{{ fail .Values.password }}apiVersion",
+);
 const EDITS: &[Edit] = &[
     READ_SECRET,
     STRING_DATA,
     COPY_TO_LABEL,
     POST_RENDER,
     GENERATE_SECRET,
+    INLINE_PASSWORD,
+    QUOTE_IN_ERROR,
     ("cluster/settings.yaml", "'80'", "'800000'"),
     ("cluster/settings.yaml", "port:", "typo:"),
     ("cluster/apps.yaml", "./apps", "./apps/"),
     ("apps/kustomization.yaml", "ClusterIP", "Typo"),
     ("apps/kustomization.yaml", "{name: web}", "{name: none}"),
     ("apps/kustomization.yaml", "login.yaml", "absent.yaml"),
-    ("apps/login.yaml", "correct-horse", "other-horse"),
+    ("login/values.yaml", "correct-horse", "other-horse"),
     (
         "apps/web.yaml",
         "apiVersion",
@@ -246,14 +256,10 @@ fn secret_values_are_never_stored() {
         COPY_TO_LABEL,
         POST_RENDER,
         GENERATE_SECRET,
+        QUOTE_IN_ERROR,
     ];
     for edit in edits.into_iter().map(Some).chain([None]) {
         let fixture = Fixture::new();
-        // The release takes the value from its chart, because inline values are not secret.
-        fixture.toggle(("apps/login.yaml", "{password: correct-horse}", "{other: 1}"));
-        fixture
-            .repo
-            .write("login/values.yaml", format!("password: {CANARY}"));
         edit.into_iter().for_each(|edit| fixture.toggle(edit));
         fixture.report(&[]);
         fixture.run(&["render"]);
@@ -262,6 +268,17 @@ fn secret_values_are_never_stored() {
         for form in [CANARY, &STANDARD.encode(CANARY), "horse-correct"] {
             assert!(!stored.contains(form), "{form} after {edit:?}");
         }
+    }
+}
+
+#[test]
+fn an_inline_value_that_becomes_a_secret_is_not_stored() {
+    let fixture = Fixture::new();
+    fixture.toggle(INLINE_PASSWORD);
+    for _ in 0..2 {
+        fixture.report(&[]);
+        assert_eq!(fixture.entries().len(), ENTRIES - 2);
+        assert!(!String::from_utf8_lossy(&fixture.contents().concat()).contains(CANARY));
     }
 }
 
@@ -276,7 +293,7 @@ fn readers_of_a_stored_secret_get_its_value() {
     assert!(!fixture.run(&["diff", "--base", "HEAD"]).contains("Secret"));
     fixture.toggle(READ_SECRET);
     assert!(!fixture.run(&["check"]).contains("wrong password"));
-    fixture.toggle(("apps/login.yaml", CANARY, "other-horse"));
+    fixture.toggle(("login/values.yaml", CANARY, "other-horse"));
     assert!(fixture.run(&["check"]).contains("wrong password"));
 }
 
