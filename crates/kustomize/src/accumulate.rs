@@ -157,6 +157,12 @@ impl<'b, 'a> Target<'b, 'a> {
                 (result, _) => result?,
             };
         }
+        self.finish(accumulator)
+    }
+
+    /// Runs the steps of [`Target::accumulate`] that follow the components.
+    fn finish(&self, mut accumulator: Accumulator) -> Result<Accumulator, Error> {
+        let file = &*self.kustomization;
         self.transform(&mut accumulator)?;
         self.validate(&mut accumulator)?;
         vars::attach(&mut accumulator.map, &file.vars)
@@ -173,10 +179,12 @@ impl<'b, 'a> Target<'b, 'a> {
 
     /// Loads each entry as a file, or else as a directory or repository.
     fn add_resources(&self, accumulator: &mut Accumulator, entries: &[Item]) -> Result<(), Error> {
-        entries.iter().try_for_each(|entry| {
+        // These functions recurse, so they avoid the stack frames of adapters and closures.
+        for entry in entries {
             let result = self.add_resource(accumulator, entry);
-            self.build.tolerate(result.map_err(|e| e.at(entry.span)))
-        })
+            self.build.tolerate(result.map_err(|e| e.at(entry.span)))?;
+        }
+        Ok(())
     }
 
     fn add_resource(&self, accumulator: &mut Accumulator, entry: &Item) -> Result<(), Error> {
@@ -212,21 +220,26 @@ impl<'b, 'a> Target<'b, 'a> {
             Err(error) => return Err(context(error)),
         };
         let origin = self.origin.as_ref().map(|o| o.below(&entry.text));
-        let result = self.child(loader, origin).and_then(|child| {
-            if child.kustomization.component {
-                return Err(Error::new(eco_format!(
-                    "expected kind != 'Component' for path '{}'",
-                    child.loader.root()
-                )));
-            }
-            let sub = child
-                .accumulate(Accumulator::default())
-                .map_err(|e| recursed(e, "accumulation of", &child.loader))?;
-            accumulator
-                .merge(sub)
-                .map_err(|e| recursed(e, "merging from", &child.loader))
-        });
-        result.map_err(context)
+        match self.child(loader, origin) {
+            Ok(child) => child.merge_into(accumulator).map_err(context),
+            Err(error) => Err(context(error)),
+        }
+    }
+
+    /// Builds a kustomization that another one lists as a resource, and adds its objects.
+    fn merge_into(&self, accumulator: &mut Accumulator) -> Result<(), Error> {
+        if self.kustomization.component {
+            return Err(Error::new(eco_format!(
+                "expected kind != 'Component' for path '{}'",
+                self.loader.root()
+            )));
+        }
+        let own = self
+            .accumulate(Accumulator::default())
+            .map_err(|e| recursed(e, "accumulation of", &self.loader))?;
+        accumulator
+            .merge(own)
+            .map_err(|e| recursed(e, "merging from", &self.loader))
     }
 
     fn add_file(
