@@ -37,7 +37,7 @@ impl WorkingCopy {
         )?;
         // A clone has packed objects.
         git(&root, "repack -adq")?;
-        let files = git(&root, "ls-files kubernetes/*/helmrelease.yaml")?;
+        let files = git(&root, "ls-files kubernetes/*/helm*release.yaml")?;
         let has_tag =
             |file: &PathBuf| fs::read_to_string(file).is_ok_and(|text| tag(&text).is_some());
         let releases = files.lines().map(|file| root.join(file)).filter(has_tag);

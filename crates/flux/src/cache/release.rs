@@ -194,7 +194,7 @@ impl Entry {
             ..self.conditions.clone()
         })?;
         // The text of a published chart is not secret, even if it has a word of a password.
-        if request.chart.is_archive() {
+        if request.chart.archive_size() > 0 {
             strings.clear();
         }
         // A template can transform a secret beyond recognition, so search its inputs too.

@@ -161,9 +161,12 @@ impl LazyChart {
         state.loaded.get_or_insert_with(|| self.parse()).clone()
     }
 
-    /// Whether the chart is packaged, rather than a directory.
-    pub fn is_archive(&self) -> bool {
-        matches!(self.content, Content::Archive(_))
+    /// Returns the size of the archive in bytes, or 0 if the chart is a directory.
+    pub fn archive_size(&self) -> usize {
+        match &self.content {
+            Content::Archive(bytes) => bytes.len(),
+            Content::Parsed(_) => 0,
+        }
     }
 
     /// Frees a chart that was used only once, so that the next one can have its memory.

@@ -1,8 +1,6 @@
 //! Walks one entrypoint to a fixpoint. Components are built in rounds and rebuilt only when
 //! their inputs change.
 
-use std::collections::hash_map::Entry;
-
 use ecow::EcoString;
 use model::{ComponentKey, RenderedEntrypoint, Spec};
 use rayon::prelude::*;
@@ -15,10 +13,10 @@ use crate::flux_version::FluxHints;
 use crate::in_cluster::InCluster;
 use crate::provisioning::versions::{self, Pin, Product};
 use crate::values::Values;
-use crate::walk::build::{self, Job};
 use crate::walk::capabilities::ClusterCapabilities;
 use crate::walk::component::{Cluster, Slot};
 use crate::walk::plan::{ComponentInputs, Plan};
+use crate::walk::{build, job_order};
 use crate::workspace::Workspace;
 use crate::{Progress, controllers, flux_version, spec};
 
@@ -127,8 +125,8 @@ impl<'a> Walk<'a> {
         let jobs = plans
             .into_iter()
             .filter_map(|(index, plan)| Some((index, self.slots.get_mut(index)?.schedule(plan)?)));
-        let jobs: Vec<_> = chart_loads_first(jobs.collect());
         let workspace = self.workspace;
+        let jobs = job_order::sort(workspace, jobs.collect());
         let built: Vec<_> = jobs
             .into_iter()
             .par_bridge()
@@ -285,31 +283,4 @@ impl Plans {
         }
         self.ready
     }
-}
-
-/// Moves the first job for each chart to the front, so that slow loads start early and threads
-/// rarely wait for the same chart. Also marks the jobs that share their chart.
-fn chart_loads_first(mut jobs: Vec<(usize, Job)>) -> Vec<(usize, Job)> {
-    #[expect(clippy::mutable_key_type, reason = "trees are compared by address")]
-    let mut first_jobs = FxHashMap::default();
-    let mut is_first = vec![false; jobs.len()];
-    for (index, (_, job)) in jobs.iter_mut().enumerate() {
-        if let ComponentInputs::Release(inputs) = &mut job.inputs
-            && let Ok(chart) = &inputs.chart
-        {
-            match first_jobs.entry(chart.clone()) {
-                Entry::Vacant(entry) => {
-                    entry.insert(&mut inputs.shares_chart);
-                    is_first[index] = true;
-                }
-                Entry::Occupied(first) => {
-                    **first.into_mut() = true;
-                    inputs.shares_chart = true;
-                }
-            }
-        }
-    }
-    let mut jobs: Vec<_> = is_first.into_iter().zip(jobs).collect();
-    jobs.sort_by_key(|(is_first, _)| !is_first);
-    jobs.into_iter().map(|(_, job)| job).collect()
 }

@@ -11,6 +11,7 @@ mod finish;
 mod fixpoint;
 mod guesses;
 mod helm_release;
+mod job_order;
 mod limits;
 mod plan;
 mod resource_set;
