@@ -20,7 +20,7 @@ const MAX_DEPTH: usize = 300;
 /// Compiles the schemas reachable from the root.
 pub(super) fn compile(text: &[u8]) -> Result<Rules, Problem> {
     let rejected = |message: String| Problem::Rejected(message);
-    let text = String::from_utf8_lossy(text);
+    let text = str::from_utf8(text).map_or_else(|_| String::from_utf8_lossy(text), Into::into);
     let root = yaml::from_json(&text, FileId::NONE).map_err(|e| {
         rejected(match e.cause.as_str() {
             "unexpected end of JSON input" if text.trim().is_empty() => "EOF".to_owned(),

@@ -97,6 +97,13 @@ impl<'a> Reader<'a> {
         self.scanner.pos += memchr(b'\n', rest).unwrap_or(rest.len());
     }
 
+    fn skip_comment_lines(&mut self) {
+        while self.scanner.here(0) == b'#' {
+            self.skip_line_rest();
+            self.scanner.pos = self.src.len().min(self.scanner.pos + 1);
+        }
+    }
+
     fn is_separator(&self, at: usize) -> bool {
         matches!(byte(self.src, at), b' ' | b'\n' | 0)
     }
@@ -107,13 +114,15 @@ impl<'a> Reader<'a> {
 
     /// Skips a leading `---`. Returns the comment lines that directly precede the first key.
     fn header(&mut self) -> &'a str {
+        if self.skips_comments {
+            self.skip_comment_lines();
+        }
         if self.rest().starts_with(b"---\n") {
             self.scanner.pos += 4;
         }
         let start = self.scanner.pos;
-        while !self.skips_comments && self.scanner.here(0) == b'#' {
-            self.skip_line_rest();
-            self.scanner.pos += 1;
+        if !self.skips_comments {
+            self.skip_comment_lines();
         }
         if !self.scanner.here(0).is_ascii_alphabetic() {
             self.scanner.pos = start;
