@@ -1,175 +1,100 @@
-//! `cargo xtask compat`: checks that code written against the last release still compiles.
+//! `cargo xtask compat`: checks that code written against a release still compiles.
 
-use std::fs;
-use std::io::{self, Read};
+mod program;
+mod sources;
+mod syntax;
+#[cfg(test)]
+mod tests;
+
 use std::path::{Path, PathBuf};
-use std::process::Command;
 
 use harness::args::Args;
 use harness::{cargo, paths, process};
+use serde_json::Value;
 
-/// The commit of the last release.
-const RELEASE: &str = "4300c08";
+use crate::tables::{text, write};
 
-/// Libraries that are useful without Flux and follow semantic versioning in full.
-const STANDALONE: [&str; 7] = [
-    "yaml",
-    "vfs",
-    "gourl",
-    "gotmpl",
-    "kustomize",
-    "helm",
-    "schedule",
-];
+/// The commit of the first release.
+const FIRST_RELEASE: &str = "4300c08";
 
-/// Runs the check named by the first argument, or both.
+/// Hidden items include the aliases that earlier releases need.
+const RUSTDOC_FLAGS: &str = "-Zunstable-options --output-format=json --document-hidden-items";
+
 pub fn run(mut args: Args) -> Result<(), String> {
-    let revision = args.value("--rev")?.unwrap_or_else(|| RELEASE.to_owned());
-    let only = args.word(&["sources", "semver"]);
-    args.done()?;
-    if only.as_deref() != Some("semver") {
-        check_sources(&revision)?;
-        println!("the CLI and examples of {revision} compile against the current crates");
+    match args.word(&["semver", "sources", "record"]).as_deref() {
+        Some("record") => {
+            let directory = args.value("--json")?.map(PathBuf::from);
+            args.done()?;
+            record(directory)
+        }
+        Some("sources") => {
+            let revision = args.value("--rev")?.unwrap_or(FIRST_RELEASE.to_owned());
+            args.done()?;
+            sources::check(&revision)?;
+            println!("the CLI and examples of {revision} compile against the current crates");
+            Ok(())
+        }
+        _ => {
+            args.done()?;
+            check()
+        }
     }
-    if only.as_deref() != Some("sources") {
-        check_semver(&revision)?;
-        println!("the standalone libraries are compatible with {revision}");
-    }
+}
+
+/// Compiles the recorded program. With `--workspace`, features are those of `cargo test`, whose
+/// artifacts Cargo then reuses.
+fn check() -> Result<(), String> {
+    let arguments = ["build", "--workspace", "--test", "released_api"];
+    process::output(cargo::command().current_dir(paths::root()).args(arguments))
+        .map_err(|e| format!("{e}; an error in api.rs means that a released item changed"))?;
+    println!("every public item of the last release is still usable");
     Ok(())
 }
 
-/// Type-checks the old sources in a scratch workspace. It shares the lock file's versions and the
-/// target directory, so Cargo reuses the dependencies that it has already checked.
-fn check_sources(revision: &str) -> Result<(), String> {
+/// Records the API of the working tree, or the one in a directory of rustdoc's JSON files.
+fn record(directory: Option<PathBuf>) -> Result<(), String> {
     let root = paths::root();
-    let archive = process::output(
-        Command::new("git")
-            .current_dir(&root)
-            .args(["archive", revision]),
+    let mut libraries: Vec<String> = std::fs::read_dir(root.join("crates"))
+        .map_err(|e| format!("cannot list the crates: {e}"))?
+        .flatten()
+        .filter(|entry| entry.path().join("src/lib.rs").exists())
+        .map(|entry| entry.file_name().to_string_lossy().into_owned())
+        .collect();
+    libraries.sort();
+    let directory = directory.map_or_else(|| document(&libraries), Ok)?;
+    let documents = libraries
+        .iter()
+        .map(|name| read_document(&directory.join(format!("{name}.json"))))
+        .collect::<Result<Vec<_>, _>>()?;
+    let program = program::generate(&documents)?;
+    write(
+        &root.join("tools/xtask/tests/released_api/api.rs"),
+        &program,
     )
-    .map_err(|e| format!("{e}; in a shallow clone, run `git fetch --unshallow`"))?;
-    let scratch = paths::target().join("compat");
-    write_workspace(&archive, &root, &scratch)
-        .map_err(|e| format!("{}: {e}", scratch.display()))?;
+}
+
+/// Runs rustdoc and returns its output directory. The target directory is separate, because
+/// `RUSTC_BOOTSTRAP` makes Cargo rebuild some dependencies.
+fn document(libraries: &[String]) -> Result<PathBuf, String> {
+    let target = paths::target().join("api");
     process::output(
         cargo::command()
-            .current_dir(&root)
+            .current_dir(paths::root())
+            .env("RUSTC_BOOTSTRAP", "1")
+            .env("RUSTDOCFLAGS", RUSTDOC_FLAGS)
             .args([
-                "check",
-                "--bins",
-                "--examples",
-                "--keep-going",
-                "--manifest-path",
+                "doc",
+                "--lib",
+                "--no-deps",
+                "--all-features",
+                "--target-dir",
             ])
-            .arg(scratch.join("Cargo.toml"))
-            .arg("--target-dir")
-            .arg(paths::target()),
+            .arg(&target)
+            .args(libraries.iter().map(|name| format!("-pfluxlint-{name}"))),
     )?;
-    Ok(())
+    Ok(target.join("doc"))
 }
 
-fn write_workspace(archive: &[u8], root: &Path, scratch: &Path) -> io::Result<()> {
-    if scratch.exists() {
-        fs::remove_dir_all(scratch)?;
-    }
-    for entry in tar::Archive::new(archive).entries()? {
-        let mut entry = entry?;
-        let path = entry.path()?.to_string_lossy().into_owned();
-        let Some(relative) = destination(&path).filter(|_| entry.header().entry_type().is_file())
-        else {
-            continue;
-        };
-        let mut text = String::new();
-        entry.read_to_string(&mut text)?;
-        let text = match path.as_str() {
-            "Cargo.toml" => workspace_manifest(&text, root),
-            // The CLI's tests are not checked, and their support crates are not public.
-            "crates/fluxlint/Cargo.toml" => without_dev_dependencies(&text),
-            _ => text,
-        };
-        let file = scratch.join(relative);
-        fs::create_dir_all(file.parent().unwrap_or(scratch))?;
-        fs::write(file, text)?;
-    }
-    fs::copy(root.join("Cargo.lock"), scratch.join("Cargo.lock"))?;
-    Ok(())
-}
-
-/// Maps a file of the release into the scratch workspace. The examples of all crates become
-/// examples of the CLI, which depends on every library that they use.
-fn destination(path: &str) -> Option<PathBuf> {
-    let path = match path.splitn(4, '/').collect::<Vec<_>>()[..] {
-        ["Cargo.toml"] => path.to_owned(),
-        ["crates", "fluxlint", "Cargo.toml"] => "cli/Cargo.toml".to_owned(),
-        ["crates", "fluxlint", "src", file] => format!("cli/src/{file}"),
-        ["crates", name, "examples", file] => format!("cli/examples/{name}_{file}"),
-        _ => return None,
-    };
-    Some(path.into())
-}
-
-/// Points the release's root manifest at the current crates and allows deprecated aliases.
-fn workspace_manifest(released: &str, root: &Path) -> String {
-    let root = root
-        .to_string_lossy()
-        .replace('\\', "\\\\")
-        .replace('"', "\\\"");
-    let lines = released.lines().map(|line| match line {
-        "[workspace.lints.rust]" => format!("{line}\ndeprecated = \"allow\""),
-        _ if line.starts_with("members =") => "members = [\"cli\"]".to_owned(),
-        _ => line.replace("path = \"", &format!("path = \"{root}/")),
-    });
-    lines.collect::<Vec<_>>().join("\n")
-}
-
-fn without_dev_dependencies(manifest: &str) -> String {
-    let tables = manifest
-        .split("\n[")
-        .filter(|table| !table.starts_with("dev-dependencies"));
-    tables.collect::<Vec<_>>().join("\n[")
-}
-
-fn check_semver(revision: &str) -> Result<(), String> {
-    process::output(cargo::command().args(["semver-checks", "--version"]))
-        .map_err(|e| format!("{e}; run `cargo install --locked cargo-semver-checks`"))?;
-    let status = cargo::command()
-        .current_dir(paths::root())
-        .args([
-            "semver-checks",
-            "--release-type",
-            "minor",
-            "--baseline-rev",
-            revision,
-        ])
-        .args(STANDALONE.map(|name| format!("--package=fluxlint-{name}")))
-        .status()
-        .map_err(|e| format!("cannot run cargo: {e}"))?;
-    if !status.success() {
-        return Err(format!("cargo-semver-checks failed against {revision}"));
-    }
-    Ok(())
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn extracts_callers_but_not_libraries() {
-        assert_eq!(
-            destination("crates/fluxlint/src/a/b.rs"),
-            Some("cli/src/a/b.rs".into())
-        );
-        assert_eq!(
-            destination("crates/helm/examples/a.rs"),
-            Some("cli/examples/helm_a.rs".into())
-        );
-        assert_eq!(destination("crates/helm/src/lib.rs"), None);
-    }
-
-    #[test]
-    fn dependencies_point_at_the_checkout() {
-        let manifest = workspace_manifest(r#"a = { path = "crates/a" }"#, Path::new("/src"));
-        assert_eq!(manifest, r#"a = { path = "/src/crates/a" }"#);
-    }
+fn read_document(path: &Path) -> Result<Value, String> {
+    serde_json::from_str(&text(path)?).map_err(|e| format!("{}: {e}", path.display()))
 }

@@ -1,7 +1,8 @@
 //! `cargo xtask schemas kubernetes|flux RELEASE=SOURCE…`: updates the embedded schema tables.
 //!
-//! The rows of the named releases are replaced and all others are kept. The format is described
-//! in `crates/schema/src/table.rs`.
+//! The rows of the named releases are replaced and all others are kept. With `--missing`, Flux's
+//! releases only gain the kinds that they lack. The format is described in
+//! `crates/schema/src/table.rs`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -28,13 +29,14 @@ pub fn run(mut args: Args) -> Result<(), String> {
         .ok_or("expected `kubernetes` or `flux`")?;
     let path = paths::root().join(format!("crates/schema/data/{product}.tsv"));
     let mut table = Table::parse(&text(&path)?).ok_or("the existing table is malformed")?;
+    let keeps_rows = product == "flux" && args.flag("--missing");
     let mut replaced = BTreeSet::new();
     for argument in args.rest()? {
         let (minor, source) = argument
             .split_once('=')
             .and_then(|(release, source)| Some((release.split('.').nth(1)?.parse().ok()?, source)))
             .ok_or(format!("expected RELEASE=SOURCE, found `{argument}`"))?;
-        if replaced.insert(minor) {
+        if !keeps_rows && replaced.insert(minor) {
             table.0.retain(|_, releases| {
                 releases.remove(&minor);
                 !releases.is_empty()
@@ -196,6 +198,11 @@ impl Table {
             let spec = &parse_json(&yaml::to_json(&document))?["spec"];
             for version in items(&spec["versions"]).filter(|version| version["served"] == true) {
                 let (group, kind) = (&spec["group"], &spec["names"]["kind"]);
+                let name = kind_name([group, &version["name"], kind]);
+                let mut rows = self.0.iter();
+                if rows.any(|(row, releases)| row.0 == name && releases.contains(&minor)) {
+                    continue;
+                }
                 let mut schema = version["schema"]["openAPIV3Schema"].clone();
                 // The API server ignores the status of an applied object.
                 if let Some(status) = schema.pointer_mut("/properties/status") {

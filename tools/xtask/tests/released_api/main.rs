@@ -1,0 +1,6 @@
+//! Uses every public item of the last release. If this does not compile, a change breaks callers:
+//! see "Compatibility" in docs/architecture.md.
+
+#![allow(warnings, clippy::all)]
+
+include!("api.rs");
