@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use config::Pattern;
 use ecow::{EcoString, eco_format};
+use helm::internal::CapabilityReads;
 use kubeapi::Release;
 use model::Object;
 use rustc_hash::{FxHashMap, FxHashSet};
@@ -77,39 +78,31 @@ impl Apis {
     }
 }
 
-/// A chart's queries to `.Capabilities.APIVersions` during a render.
+/// The parts of `.Capabilities` that a release read, as the template engine recorded them.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) enum ApiQueries {
-    /// No queries.
-    #[default]
-    None,
-    /// The chart tested for these APIs.
-    Specific(BTreeSet<String>),
-    /// The chart may have read the whole list.
-    All,
+pub(crate) struct ApiQueries {
+    pub reads: CapabilityReads,
 }
 
 impl ApiQueries {
     /// Returns the queried APIs that belong to `groups`. The configuration declares only
     /// groups, so any version and kind in them is assumed to exist.
     pub fn declared(&self, groups: &[Pattern]) -> Vec<String> {
-        let ApiQueries::Specific(apis) = self else {
-            return Vec::new();
-        };
         let in_groups = |api: &&String| {
             let group = api.split_once('/').map(|(group, _)| group);
             group.is_some_and(|group| groups.iter().any(|known| known.matches(group)))
         };
-        apis.iter().filter(in_groups).cloned().collect()
+        self.reads
+            .tested_apis
+            .iter()
+            .filter(in_groups)
+            .cloned()
+            .collect()
     }
 
     /// Whether the result may depend on an API.
     pub fn includes(&self, api: &str) -> bool {
-        match self {
-            ApiQueries::None => false,
-            ApiQueries::Specific(apis) => apis.contains(api),
-            ApiQueries::All => true,
-        }
+        self.reads.api_list || self.reads.tested_apis.contains(api)
     }
 
     /// Whether a CRD that is rendered later is likely to change the results of the queries.
@@ -118,37 +111,37 @@ impl ApiQueries {
             is_third_party(api.split('/').next().unwrap_or_default())
                 && capabilities.api_versions.binary_search(api).is_err()
         };
-        match self {
-            ApiQueries::None => false,
-            ApiQueries::Specific(apis) => apis.iter().any(is_missing_custom),
-            ApiQueries::All => true,
-        }
+        self.reads.api_list || self.reads.tested_apis.iter().any(is_missing_custom)
     }
 
-    /// Returns the digest of the Kubernetes version and the results of the queries.
+    /// Returns the digest of the results of the queries.
     pub fn answers(&self, capabilities: &helm::Capabilities) -> Digest {
-        let served = &capabilities.api_versions;
-        let answers: Vec<&String> = match self {
-            ApiQueries::None => Vec::new(),
-            ApiQueries::Specific(apis) => (apis.iter())
-                .filter(|api| served.binary_search(api).is_ok())
-                .collect(),
-            ApiQueries::All => served.iter().collect(),
-        };
-        Digest::of((&capabilities.kube_version, answers))
+        Digest::of(self.results(capabilities))
     }
 
     /// Whether the queries have the same results in `a` and `b`.
     pub fn same_results(&self, a: &helm::Capabilities, b: &helm::Capabilities) -> bool {
-        let has = |capabilities: &helm::Capabilities, api: &String| {
-            capabilities.api_versions.binary_search(api).is_ok()
+        self.results(a) == self.results(b)
+    }
+
+    /// Returns the Kubernetes version if it was read, and the served APIs among those read.
+    fn results<'a>(
+        &'a self,
+        capabilities: &'a helm::Capabilities,
+    ) -> (Option<&'a String>, Vec<&'a String>) {
+        let served = &capabilities.api_versions;
+        let apis = match self.reads.api_list {
+            true => served.iter().collect(),
+            false => (self.reads.tested_apis.iter())
+                .filter(|api| served.binary_search(api).is_ok())
+                .collect(),
         };
-        match self {
-            _ if a.kube_version != b.kube_version => false,
-            ApiQueries::None => true,
-            ApiQueries::Specific(apis) => apis.iter().all(|api| has(a, api) == has(b, api)),
-            ApiQueries::All => a.api_versions == b.api_versions,
-        }
+        (
+            self.reads
+                .kube_version
+                .then_some(&capabilities.kube_version),
+            apis,
+        )
     }
 }
 

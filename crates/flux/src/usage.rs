@@ -18,6 +18,20 @@ pub(crate) struct Usage {
     /// The chart with its enabled subcharts, until their contracts have been read.
     pub chart_with_contracts: Option<helm::Chart>,
     pub contracts: Vec<model::AttachedContract>,
+    /// The objects that the controller drops after the build.
+    pub dropped: Vec<Dropped>,
+    /// The paths that a failed build looked for, and that its source leaves out of the artifact.
+    pub exclusions: Vec<(EcoString, model::Exclusion)>,
+}
+
+/// An object that is built, but not applied.
+#[derive(Clone)]
+pub(crate) struct Dropped {
+    pub identity: model::Identity,
+    pub span: Span,
+    /// Whether its type is the reason. Otherwise its identity is incomplete.
+    pub is_kustomization_file: bool,
+    pub has_spec: bool,
 }
 
 /// The usage of each component, by entrypoint path.

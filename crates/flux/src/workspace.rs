@@ -1,12 +1,12 @@
 //! Caches of artifacts and charts, shared by all entrypoints.
 
+use std::cell::LazyCell;
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock};
 
 use config::contract::Contract;
 use ecow::{EcoString, eco_format};
 use kustomize::Documents;
-use model::AttachedContract;
-use model::SourceKey;
+use model::{AttachedContract, Exclusion, SourceKey};
 use rustc_hash::FxHashMap;
 use vfs::{Backend, DirEntry, Error, Filtered, Kind, Subtree, Tree};
 use yaml::SourceMap;
@@ -82,6 +82,8 @@ pub(crate) struct Workspace<'a> {
     chart_cache: Arc<ChartCache>,
     repository: Tree,
     artifacts: Mutex<Artifacts>,
+    /// The tree of each open artifact, with the checkout and the filter that produced it.
+    checkouts: Mutex<Vec<(Tree, Tree, FileFilter)>>,
     charts: Mutex<Charts>,
     contracts: Mutex<Contracts>,
     usage_log: Mutex<UsageLog>,
@@ -98,6 +100,7 @@ impl<'a> Workspace<'a> {
             chart_cache: Arc::default(),
             repository,
             artifacts: Mutex::default(),
+            checkouts: Mutex::default(),
             charts: Mutex::default(),
             contracts: Mutex::default(),
             usage_log: Mutex::default(),
@@ -119,12 +122,13 @@ impl<'a> Workspace<'a> {
     pub fn drop_in_background(self) {
         let Workspace {
             artifacts,
+            checkouts,
             charts,
             chart_cache,
             overrides,
             ..
         } = self;
-        rayon::spawn(move || drop((artifacts, charts, chart_cache, overrides)));
+        rayon::spawn(move || drop((artifacts, checkouts, charts, chart_cache, overrides)));
     }
 
     /// Returns the repository as an artifact without `spec.ignore`.
@@ -169,9 +173,53 @@ impl<'a> Workspace<'a> {
             if !matches!(origin, Origin::Override(_)) {
                 check_sparse_checkout(&tree, filter)?;
             }
-            Ok(self.open(select(&tree, filter)?))
+            let artifact = select(&tree, filter)?;
+            self.record_checkout(&artifact, tree, filter);
+            Ok(self.open(artifact))
         })
         .clone()
+    }
+
+    /// Records the files from which `filter` selected an artifact.
+    pub fn record_checkout(&self, artifact: &Tree, checkout: Tree, filter: &FileFilter) {
+        lock(&self.checkouts).push((artifact.clone(), checkout, filter.clone()));
+    }
+
+    /// Returns those of `paths` that an artifact lacks although its source has them.
+    pub fn exclusions(
+        &self,
+        artifact: &Tree,
+        paths: impl IntoIterator<Item = EcoString>,
+    ) -> Vec<(EcoString, Exclusion)> {
+        let found = (lock(&self.checkouts).iter())
+            .find(|(known, ..)| known.is(artifact))
+            .cloned();
+        let Some((_, checkout, filter)) = found else {
+            return Vec::new();
+        };
+        let rules = LazyCell::new(|| match filter.rules {
+            IgnoreRules::All => ignore::Rules::load(&checkout, filter.ignore.as_deref()).ok(),
+            IgnoreRules::RootOnly => {
+                ignore::Rules::load_root(&checkout, filter.ignore.as_deref()).ok()
+            }
+            IgnoreRules::None => None,
+        });
+        let explain = |path: EcoString| {
+            let kind = checkout
+                .probe(&path)
+                .filter(|_| artifact.probe(&path).is_none())?;
+            let is_checked_out =
+                filter.sparse.is_empty() || is_in_sparse_checkout(&filter.sparse, &path, kind);
+            let exclusion = match is_checked_out {
+                true => (*rules)
+                    .as_ref()?
+                    .exclusion(&path, kind == Kind::Directory)?
+                    .clone(),
+                false => Exclusion::SparseCheckout,
+            };
+            Some((path, exclusion))
+        };
+        paths.into_iter().filter_map(explain).collect()
     }
 
     /// Returns the inputs that the finished entrypoints used.
@@ -327,15 +375,22 @@ fn select(tree: &Tree, filter: &FileFilter) -> Result<Tree, EcoString> {
     let tree = match filter.sparse.as_slice() {
         [] => tree.clone(),
         dirs => {
-            // Like the controller's Git library, match directories by string prefix.
             let keep = |path: &str, kind: Kind| {
-                let dir = path.rsplit_once('/').map_or("", |(dir, _)| dir);
-                kind == Kind::File && dirs.iter().any(|prefix| dir.starts_with(prefix.as_str()))
+                kind == Kind::File && is_in_sparse_checkout(dirs, path, kind)
             };
             Tree::new(Filtered::new(tree.clone(), keep).map_err(failed)?)
         }
     };
     apply_ignore_rules(&tree, filter)
+}
+
+/// Like the controller's Git library, matches directories by string prefix.
+fn is_in_sparse_checkout(dirs: &[EcoString], path: &str, kind: Kind) -> bool {
+    let dir = match kind {
+        Kind::File => path.rsplit_once('/').map_or("", |(dir, _)| dir),
+        Kind::Directory => path,
+    };
+    dirs.iter().any(|prefix| dir.starts_with(prefix.as_str()))
 }
 
 /// Applies ignore files and `spec.ignore` to a tree.

@@ -38,6 +38,8 @@ mod builtin;
 mod error;
 mod exec;
 pub mod fmt;
+#[doc(hidden)]
+pub mod internal;
 mod parse;
 pub mod regexp;
 pub mod strconv;

@@ -149,9 +149,46 @@ impl Compiled {
 
     /// Renders the chart. `top` holds `Values`, `Release` and `Capabilities`.
     pub fn render(&self, top: &Map, options: &Options) -> Result<Rendered, Error> {
+        self.render_with(top, options, &self.host(options))
+    }
+
+    /// Like [`Compiled::render`], with state that the caller can inspect after a failure.
+    pub(crate) fn render_with(
+        &self,
+        top: &Map,
+        options: &Options,
+        host: &Rc<Rendering>,
+    ) -> Result<Rendered, Error> {
         let mut scopes = BTreeMap::new();
         self.scope(&self.chart, true, &self.chart.name(), top, &mut scopes);
-        self.execute(options, |_, owner| scopes.get(owner).cloned())
+        self.execute_with(options, host, |_, owner| scopes.get(owner).cloned())
+    }
+
+    /// Returns the template data of the top-level chart, and the paths of the templates that it
+    /// executes.
+    pub(crate) fn root(&self, top: &Map) -> (Map, Vec<&str>) {
+        let name = self.chart.name();
+        let own = self
+            .order
+            .iter()
+            .filter(|(path, owner)| *owner == name && !is_helper(path));
+        (
+            self.scope(&self.chart, true, &name, top, &mut Scopes::new()),
+            own.map(|(path, _)| path.as_str()).collect(),
+        )
+    }
+
+    pub(crate) fn templates(&self) -> &Templates {
+        &self.set
+    }
+
+    /// Creates the state of one render.
+    pub(crate) fn host(&self, options: &Options) -> Rc<Rendering> {
+        let mut host = Rendering::new(options.strict, options.lint);
+        host.system_entropy = self.system_entropy;
+        host.uniform = options.uniform && !self.system_entropy;
+        host.again = options.again;
+        Rc::new(host)
     }
 
     /// Executes every template. `scope` maps the template's and its chart's path to the data
@@ -161,19 +198,22 @@ impl Compiled {
         options: &Options,
         scope: impl Fn(&str, &str) -> Option<(Map, String)>,
     ) -> Result<Rendered, Error> {
-        let mut host = Rendering::new(options.strict, options.lint);
-        host.system_entropy = self.system_entropy;
-        host.uniform = options.uniform && !self.system_entropy;
-        host.again = options.again;
-        let host = Rc::new(host);
+        self.execute_with(options, &self.host(options), scope)
+    }
+
+    fn execute_with(
+        &self,
+        options: &Options,
+        host: &Rc<Rendering>,
+        scope: impl Fn(&str, &str) -> Option<(Map, String)>,
+    ) -> Result<Rendered, Error> {
         let strict = self.set.clone().missing_key(MissingKey::Error);
         let set = if options.strict { &strict } else { &self.set };
         let mut rendered = Rendered::default();
         let mut limits = options.limits.clone();
         let mut output_bytes = 0;
         for (path, owner) in &self.order {
-            let name = path.rsplit('/').next().unwrap_or(path);
-            if name.starts_with('_') {
+            if is_helper(path) {
                 continue;
             }
             let Some((map, base)) = scope(path, owner) else {
@@ -201,7 +241,7 @@ impl Compiled {
             rendered.texts.insert(path.clone(), text);
         }
         rendered.unstable = host.unstable.calls();
-        rendered.apis = host.apis.take();
+        rendered.apis = host.apis.borrow().clone();
         Ok(rendered)
     }
 
@@ -249,6 +289,11 @@ impl Compiled {
         scopes.insert(path.to_owned(), (map.clone(), format!("{path}/templates")));
         map
     }
+}
+
+/// Whether a file only defines templates for others.
+fn is_helper(path: &str) -> bool {
+    path.rsplit('/').next().unwrap_or(path).starts_with('_')
 }
 
 /// Template sources by path, each with its chart's path.

@@ -14,6 +14,7 @@ pub struct Error {
     /// The output rendered before the failure.
     rendered: Option<BTreeMap<String, String>>,
     looked_up: bool,
+    pub(crate) is_schema_violation: bool,
 }
 
 impl fmt::Display for Error {
@@ -54,6 +55,14 @@ impl Error {
             cause: None,
             rendered: None,
             looked_up: false,
+            is_schema_violation: false,
+        }
+    }
+
+    pub(crate) fn schema_violation(message: String) -> Self {
+        Error {
+            is_schema_violation: true,
+            ..Error::plain(message)
         }
     }
 
@@ -77,6 +86,7 @@ impl Error {
             cause: Some(error.clone()),
             rendered: None,
             looked_up: false,
+            is_schema_violation: false,
         }
     }
 
@@ -86,6 +96,7 @@ impl Error {
             cause: Some(error.clone()),
             rendered: None,
             looked_up,
+            is_schema_violation: false,
         }
     }
 }

@@ -19,6 +19,8 @@ pub mod funcs;
 pub mod given;
 mod glob;
 pub mod hook;
+#[doc(hidden)]
+pub mod internal;
 pub mod json;
 pub mod load;
 pub mod manifest;
@@ -29,6 +31,7 @@ pub mod schema;
 pub mod semver;
 pub mod strvals;
 mod tree;
+mod unconditional;
 pub mod values;
 
 pub use chart::Chart;

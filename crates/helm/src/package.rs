@@ -10,8 +10,9 @@ use crate::data::Data;
 use crate::engine::{Compiled, Options, Rendered};
 use crate::error::Error;
 use crate::hook::Hook;
+use crate::internal::CapabilityReads;
 use crate::manifest::{self, Documents, Manifest};
-use crate::release::{Capabilities, Release};
+use crate::release::{Capabilities, Release, TrackedCapabilities};
 use crate::schema::Schemas;
 use crate::semver::{Constraint, Version};
 use crate::{dependencies, funcs, values};
@@ -93,8 +94,7 @@ pub struct Output {
     pub notes: String,
     /// Calls to nondeterministic functions, with their call sites.
     pub unstable: Vec<(&'static str, Site)>,
-    /// APIs queried with `.Capabilities.APIVersions.Has`. Clusters that agree on these render
-    /// the same release.
+    /// APIs queried with `.Capabilities.APIVersions.Has`. Other reads of the list are not included.
     pub apis: BTreeSet<String>,
     /// Helm's non-fatal warnings.
     pub warnings: Vec<String>,
@@ -141,12 +141,20 @@ impl Package {
     ///
     /// Returns Helm's error if it rejects the release.
     pub fn render(&self, request: &Request<'_>) -> Result<Output, Error> {
+        self.render_recording(request, &mut CapabilityReads::default())
+    }
+
+    pub(crate) fn render_recording(
+        &self,
+        request: &Request<'_>,
+        reads: &mut CapabilityReads,
+    ) -> Result<Output, Error> {
         let EngineOutput {
             chart,
             rendered,
             mut warnings,
             unjudged,
-        } = self.rendered(request)?;
+        } = self.rendered(request, reads)?;
         let mut texts = as_texts(rendered.texts).map_err(|e| e.with_rendered(BTreeMap::new()))?;
         let notes = take_notes(&chart, &mut texts);
         let documents = match manifest::documents(&texts) {
@@ -177,12 +185,17 @@ impl Package {
     ///
     /// Returns Helm's error if it fails before or while executing templates.
     pub fn texts(&self, request: &Request<'_>) -> Result<BTreeMap<String, Vec<u8>>, Error> {
-        Ok(self.rendered(request)?.rendered.texts)
+        let output = self.rendered(request, &mut CapabilityReads::default())?;
+        Ok(output.rendered.texts)
     }
 
     /// Renders on this thread, retrying on a larger stack for the few charts that need it.
-    fn rendered(&self, request: &Request<'_>) -> Result<EngineOutput, Error> {
-        let error = match self.rendered_here(request) {
+    fn rendered(
+        &self,
+        request: &Request<'_>,
+        reads: &mut CapabilityReads,
+    ) -> Result<EngineOutput, Error> {
+        let error = match self.rendered_here(request, reads) {
             Err(error) if error.is_stack_limit() => error,
             result => return result,
         };
@@ -194,7 +207,7 @@ impl Package {
         };
         let thread = std::thread::Builder::new().stack_size(STACK);
         std::thread::scope(|scope| {
-            let thread = thread.spawn_scoped(scope, || self.rendered_here(&request));
+            let thread = thread.spawn_scoped(scope, || self.rendered_here(&request, reads));
             match thread.map(std::thread::ScopedJoinHandle::join) {
                 Ok(Ok(result)) => result,
                 _ => Err(error),
@@ -202,7 +215,11 @@ impl Package {
         })
     }
 
-    fn rendered_here(&self, request: &Request<'_>) -> Result<EngineOutput, Error> {
+    fn rendered_here(
+        &self,
+        request: &Request<'_>,
+        reads: &mut CapabilityReads,
+    ) -> Result<EngineOutput, Error> {
         let (slot, mut warnings) = self.enabled(request.values)?;
         let enabled = match slot.get() {
             Some(enabled) => enabled.as_ref().map_err(Error::clone)?,
@@ -219,17 +236,21 @@ impl Package {
         let mut unjudged = Vec::new();
         if !request.skip_schema {
             let schemas = enabled.schemas.get_or_init(|| Schemas::new(&chart));
-            unjudged = schemas.check(&values).map_err(Error::plain)?;
+            unjudged = schemas.check(&values).map_err(Error::schema_violation)?;
         }
-        let top = request.release.top(&values, request.capabilities);
-        fits_cluster(&chart, request.capabilities).map_err(|e| e.with_rendered(BTreeMap::new()))?;
+        let capabilities = TrackedCapabilities::new(request.capabilities);
+        let top = request.release.top_with(&values, &capabilities);
+        fits_cluster(&chart, request.capabilities, reads)
+            .map_err(|e| e.with_rendered(BTreeMap::new()))?;
         let compiled = enabled.compiled.get_or_init(|| {
             Ok(Compiled::new(chart.clone())?.with_system_entropy(self.system_entropy))
         });
         let compiled = compiled
             .as_ref()
             .map_err(|e| e.clone().with_rendered(BTreeMap::new()))?;
-        let rendered = compiled.render(&top, request.options);
+        let host = compiled.host(request.options);
+        let rendered = compiled.render_with(&top, request.options, &host);
+        capabilities.record(&host, reads);
         let rendered = rendered.map_err(|e| e.with_rendered(BTreeMap::new()))?;
         Ok(EngineOutput {
             chart,
@@ -275,10 +296,12 @@ impl Package {
 /// Whether the chart or a subchart has dependencies with tags or conditions.
 fn has_conditions(chart: &Chart) -> bool {
     let mut listed = chart.metadata.items_at("Dependencies").iter();
-    let is_conditional = |dependency: &Data| {
-        !dependency.text_at("Condition").is_empty() || !dependency.items_at("Tags").is_empty()
-    };
     listed.any(is_conditional) || chart.dependencies.iter().any(has_conditions)
+}
+
+/// Whether values can disable an entry of `dependencies`.
+pub(crate) fn is_conditional(dependency: &Data) -> bool {
+    !dependency.text_at("Condition").is_empty() || !dependency.items_at("Tags").is_empty()
 }
 
 /// Builds a cache key from the enabled subcharts, the only difference between releases apart
@@ -297,8 +320,13 @@ fn shape(chart: &Chart, key: &mut String) {
     key.push('}');
 }
 
-fn fits_cluster(chart: &Chart, capabilities: &Capabilities) -> Result<(), Error> {
+pub(crate) fn fits_cluster(
+    chart: &Chart,
+    capabilities: &Capabilities,
+    reads: &mut CapabilityReads,
+) -> Result<(), Error> {
     let range = chart.metadata.text_at("KubeVersion");
+    reads.kube_version |= !range.is_empty();
     let (version, full_version) = (capabilities.normalized(), &capabilities.kube_version);
     let fits = || match (Version::parse(&version), Constraint::parse(&range)) {
         (Ok(version), Ok(range)) => range.check(&version),
@@ -328,7 +356,7 @@ fn as_texts(texts: BTreeMap<String, Vec<u8>>) -> Result<BTreeMap<String, String>
     texts.into_iter().map(text).collect()
 }
 
-const NOTES: &str = "NOTES.txt";
+pub(crate) const NOTES: &str = "NOTES.txt";
 
 /// Removes every `NOTES.txt` and returns the top-level chart's.
 fn take_notes(chart: &Chart, texts: &mut BTreeMap<String, String>) -> String {
@@ -339,7 +367,7 @@ fn take_notes(chart: &Chart, texts: &mut BTreeMap<String, String>) -> String {
 }
 
 /// Returns the `crds/` files of a chart, followed by those of its subcharts.
-fn crds(chart: &Chart, path: &str) -> Vec<File> {
+pub(crate) fn crds(chart: &Chart, path: &str) -> Vec<File> {
     let is_manifest = |name: &str| {
         let name = name.rsplit('/').next().unwrap_or_default();
         let suffix = name.rsplit_once('.').map(|(_, suffix)| suffix);

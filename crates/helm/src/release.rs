@@ -1,12 +1,15 @@
 //! The `.Release` and `.Capabilities` objects.
 
 use std::any::Any;
+use std::cell::Cell;
+use std::rc::Rc;
 
 use gotmpl::Value;
 use gotmpl::value::types::ANY_MAP;
 use gotmpl::value::{List, Map, Method, Object, SliceType, Str, Type};
 
 use crate::funcs::Rendering;
+use crate::internal::CapabilityReads;
 
 /// A release.
 #[derive(Clone, Debug)]
@@ -53,6 +56,11 @@ impl Default for Capabilities {
 impl Release {
     /// Builds the top-level template data.
     pub fn top(&self, values: &Map, capabilities: &Capabilities) -> Map {
+        self.top_with(values, &TrackedCapabilities::new(capabilities))
+    }
+
+    /// Like [`Release::top`], with capabilities whose reads the caller collects.
+    pub(crate) fn top_with(&self, values: &Map, capabilities: &TrackedCapabilities) -> Map {
         let release = Map::new(&ANY_MAP);
         let put = |key: &'static str, value: Value| release.insert(Str::from_static(key), value);
         put("Name", Value::from(self.name.as_str()));
@@ -64,7 +72,7 @@ impl Release {
         let top = Map::new(&ANY_MAP);
         top.insert(Str::from_static("Release"), release.into());
         top.insert(Str::from_static("Values"), values.clone().into());
-        top.insert(Str::from_static("Capabilities"), capabilities.value());
+        top.insert(Str::from_static("Capabilities"), capabilities.value.clone());
         top
     }
 }
@@ -83,7 +91,7 @@ static VERSIONS: SliceType = SliceType {
                 rendering.apis.borrow_mut().insert(api);
             }
             let items = match versions {
-                Value::List(list) => list.items(),
+                Value::List(list) => gotmpl::internal::peek(list),
                 _ => &[],
             };
             let is =
@@ -136,11 +144,7 @@ impl Capabilities {
         Ok(())
     }
 
-    fn value(&self) -> Value {
-        let versions = self
-            .api_versions
-            .iter()
-            .map(|text| Value::from(text.as_str()));
+    fn value(&self, apis: List, is_version_read: Rc<Cell<bool>>) -> Value {
         let number = |at: usize| {
             let version = self.kube_version.trim_start_matches('v');
             let part = version.split('.').nth(at).unwrap_or_default();
@@ -156,6 +160,7 @@ impl Capabilities {
             ],
             text: Some(self.normalized()),
             methods: KUBE_METHODS,
+            is_read: is_version_read,
         };
         let helm = Struct {
             name: "version.BuildInfo",
@@ -175,18 +180,44 @@ impl Capabilities {
             ],
             text: None,
             methods: &[],
+            is_read: Rc::default(),
         };
         Value::object(Struct {
             name: "*common.Capabilities",
             fields: &["KubeVersion", "APIVersions", "HelmVersion"],
-            values: vec![
-                Value::object(kube),
-                List::new(&VERSIONS, versions.collect()).into(),
-                Value::object(helm),
-            ],
+            values: vec![Value::object(kube), apis.into(), Value::object(helm)],
             text: None,
             methods: &[],
+            is_read: Rc::default(),
         })
+    }
+}
+
+/// `.Capabilities` for one render. The values record their own reads, so it does not matter how
+/// a template reaches them.
+pub(crate) struct TrackedCapabilities {
+    value: Value,
+    apis: List,
+    is_version_read: Rc<Cell<bool>>,
+}
+
+impl TrackedCapabilities {
+    pub(crate) fn new(capabilities: &Capabilities) -> Self {
+        let apis = (capabilities.api_versions.iter()).map(|api| Value::from(api.as_str()));
+        let apis = List::new(&VERSIONS, apis.collect());
+        let is_version_read = Rc::<Cell<bool>>::default();
+        TrackedCapabilities {
+            value: capabilities.value(apis.clone(), is_version_read.clone()),
+            apis,
+            is_version_read,
+        }
+    }
+
+    /// Adds the reads of the executions that used `host`.
+    pub(crate) fn record(&self, host: &Rendering, reads: &mut CapabilityReads) {
+        reads.tested_apis.append(&mut host.apis.borrow_mut());
+        reads.api_list |= gotmpl::internal::is_read(&self.apis);
+        reads.kube_version |= self.is_version_read.get();
     }
 }
 
@@ -218,6 +249,8 @@ struct Struct {
     values: Vec<Value>,
     text: Option<String>,
     methods: &'static [Method],
+    /// Set when a field or the text is read.
+    is_read: Rc<Cell<bool>>,
 }
 
 impl Object for Struct {
@@ -230,6 +263,7 @@ impl Object for Struct {
     }
 
     fn field(&self, name: &str) -> Option<Value> {
+        self.is_read.set(true);
         let at = self.fields.iter().position(|field| *field == name)?;
         self.values.get(at).cloned()
     }
@@ -239,6 +273,7 @@ impl Object for Struct {
     }
 
     fn text(&self) -> Option<Str> {
+        self.is_read.set(true);
         self.text.as_deref().map(Str::from)
     }
 

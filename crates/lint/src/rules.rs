@@ -73,6 +73,7 @@ rules! {
         "FL-G012" encrypted_without_decryption,
         "FL-G013" namespace_unset,
         "FL-G014" package_warning,
+        "FL-G015" empty_entrypoint,
     }
     network {
         "FL-N001" policy_gap,

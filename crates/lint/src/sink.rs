@@ -303,6 +303,27 @@ impl FindingBuilder<'_, '_> {
         self
     }
 
+    /// Like [`Self::member`], for an occurrence that the source text at `span` identifies.
+    pub(crate) fn member_at(
+        mut self,
+        component: usize,
+        span: Option<Span>,
+        key: impl Into<EcoString>,
+    ) -> Self {
+        self = self.member(component, None, key);
+        if let Some(member) = self.finding.members.last_mut() {
+            member.span = span;
+        }
+        self
+    }
+
+    /// Adds the members that the finding has by default, so that others can follow.
+    pub(crate) fn default_members(mut self) -> Self {
+        let members = self.finding.default_members();
+        self.finding.members.extend(members);
+        self
+    }
+
     /// Downgrades an error to a warning, with a note, if there is a reason to doubt it.
     pub(crate) fn doubt(self, reason: Option<&str>) -> Self {
         let Some(reason) = reason else {

@@ -14,7 +14,7 @@ pub struct IgnoredInput {
     pub file: EcoString,
     /// Its location.
     pub span: Span,
-    /// The key, the image name, or the fields of the patch's target.
+    /// The key, image, object, component or path, or the fields of the patch's target.
     pub name: EcoString,
     /// The reason why it has no effect.
     pub reason: IgnoredReason,
@@ -34,4 +34,36 @@ pub enum IgnoredReason {
     UnmatchedImage,
     /// The document is not the first one in a UTF-16 file.
     Utf16Document,
+    /// The object is dropped because it has the type of a kustomization file.
+    KustomizeGroup {
+        /// Whether it has a `spec`, and so is meant for Flux.
+        has_spec: bool,
+    },
+    /// The object is dropped because its name or API version is empty once it is rendered.
+    Unidentified,
+    /// A failed build looked for the path, which the source leaves out of its artifact.
+    Excluded(Exclusion),
+    /// The component is nested below more components than this, and is not rendered.
+    TooDeep(usize),
+}
+
+/// The setting that leaves a path out of an artifact.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Exclusion {
+    /// A default exclusion, which applies only if the source has no rules of its own.
+    Default(EcoString),
+    /// An exclusion of version control files, which applies unless a rule overrides it.
+    VersionControl(EcoString),
+    /// A rule of an ignore file.
+    IgnoreFile {
+        /// The rule.
+        pattern: EcoString,
+        /// The path of the file in the source.
+        file: EcoString,
+    },
+    /// A rule of `spec.ignore`.
+    SpecIgnore(EcoString),
+    /// `spec.sparseCheckout`.
+    SparseCheckout,
 }

@@ -39,7 +39,7 @@ pub use entrypoint::{
 };
 pub use flags::{ControllerFlags, Flags};
 pub use go_module::GoModule;
-pub use ignored::{IgnoredInput, IgnoredReason};
+pub use ignored::{Exclusion, IgnoredInput, IgnoredReason};
 pub use image::{Container, ImageRef, ImageStatus};
 pub use json_patch::JsonPatch;
 pub use key::{ComponentId, ComponentKey, ObjectId};

@@ -6,6 +6,8 @@ use ecow::{EcoString, eco_format};
 use model::{Identity, Object};
 use yaml::{Entry, Node, Span};
 
+use crate::usage::Dropped;
+
 /// Returns an object's identity. Missing fields are empty.
 pub(crate) fn identity(node: &Node) -> Identity {
     let text = |path: &[&str]| EcoString::from(node.str_at(path).unwrap_or_default());
@@ -31,10 +33,14 @@ pub(crate) fn has_identity(node: &Node) -> bool {
 }
 
 /// Decodes a built object like the controller. Lists are flattened. Kustomization files and
-/// objects without a name or API version are dropped.
+/// objects without a name or API version are added to `dropped`.
 ///
 /// Fails if the kind is missing. A malformed API version causes the same error.
-pub(crate) fn read(node: Node, into: &mut Vec<Node>) -> Result<(), (EcoString, Span)> {
+pub(crate) fn read(
+    node: Node,
+    into: &mut Vec<Node>,
+    dropped: &mut Vec<Dropped>,
+) -> Result<(), (EcoString, Span)> {
     let version = node.str_at(&["apiVersion"]).unwrap_or_default();
     let is_malformed = version.matches('/').count() > 1;
     if is_malformed || node.str_at(&["kind"]).is_none_or(str::is_empty) {
@@ -53,6 +59,13 @@ pub(crate) fn read(node: Node, into: &mut Vec<Node>) -> Result<(), (EcoString, S
     let is_set = |path: &[&str]| node.str_at(path).is_some_and(|text| !text.is_empty());
     if is_set(&["metadata", "name"]) && is_set(&["apiVersion"]) && !is_kustomize(&node) {
         into.push(node);
+    } else {
+        dropped.push(Dropped {
+            identity: identity(&node),
+            span: node.span,
+            is_kustomization_file: is_kustomize(&node),
+            has_spec: node.get("spec").is_some(),
+        });
     }
     Ok(())
 }

@@ -98,7 +98,7 @@ impl Builder<'_> {
         }
         let mut decoded = Vec::with_capacity(nodes.len());
         for node in nodes {
-            decode::read(node, &mut decoded)
+            decode::read(node, &mut decoded, &mut self.usage.dropped)
                 .map_err(|(message, span)| self.fail(message, Some(span)))?;
         }
         if let Some(spec) = self.request.object.get("spec") {

@@ -148,11 +148,7 @@ impl CachedBuilder<'_> {
 
 impl Entry {
     fn new(rendered: Rendered, files: Arc<SourceMap>, capabilities: &Capabilities) -> Self {
-        // A failure is classified by further renders, whose queries are not recorded.
-        let queries = match rendered.release.objects.is_empty() {
-            true => ApiQueries::All,
-            false => rendered.release.api_queries.clone(),
-        };
+        let queries = rendered.release.api_queries.clone();
         Entry {
             conditions: Conditions {
                 answers: queries.answers(capabilities),

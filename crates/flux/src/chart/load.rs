@@ -5,7 +5,6 @@ use std::sync::{Arc, Mutex, OnceLock};
 use ecow::{EcoString, eco_format};
 use helm::semver::Version;
 use helm::{Chart, Data, Package};
-use memchr::memmem;
 use rustc_hash::FxHashMap;
 use yaml::{FileId, Limits, Node, Span};
 
@@ -55,8 +54,6 @@ pub(crate) struct LoadedChart {
     pub name: EcoString,
     /// The chart version, including build metadata added by Flux.
     pub version: EcoString,
-    /// Whether the templates use `.Capabilities.APIVersions` other than through `Has`.
-    pub lists_apis: bool,
     /// The parsed files of `crds/`, by file name.
     crds: Mutex<FxHashMap<String, ParsedCrds>>,
     /// The values that the chart uses, computed on demand.
@@ -186,7 +183,6 @@ impl LazyChart {
         Ok(Arc::new(LoadedChart {
             name: chart.name().into(),
             version: chart.metadata.text_at("Version").into(),
-            lists_apis: lists_apis(&chart),
             crds: Mutex::default(),
             used_values: OnceLock::new(),
             package: Package::new(chart),
@@ -260,21 +256,4 @@ impl Adjustments {
         }
         Ok(merged)
     }
-}
-
-/// Whether any template uses `APIVersions` other than through `Has`.
-fn lists_apis(chart: &Chart) -> bool {
-    const LIST: &str = "APIVersions";
-    let finder = memmem::Finder::new(LIST);
-    let lists = |chart: &Chart| {
-        let mut templates = chart.templates.iter();
-        templates.any(|template| {
-            let mut offsets = finder.find_iter(&template.data);
-            offsets.any(|position| {
-                let rest = template.data.get(position + LIST.len()..);
-                !rest.is_some_and(|rest| rest.starts_with(b".Has"))
-            })
-        })
-    };
-    lists(chart) || chart.dependencies.iter().any(lists_apis)
 }

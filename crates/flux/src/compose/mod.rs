@@ -12,9 +12,11 @@ mod unstable;
 pub(crate) mod unused_values;
 mod values;
 
+use std::cell::RefCell;
 use std::sync::Arc;
 
 use ecow::{EcoString, eco_format};
+use helm::internal::{CapabilityReads, is_schema_violation};
 use helm::{Capabilities, Data, Options, Output};
 use model::{ComponentKey, Fault, HelmReleaseSpec, Object, Problem};
 use sha2::{Digest, Sha256};
@@ -27,9 +29,6 @@ use crate::chart::LoadedChart;
 use crate::engine::ChartRender;
 use crate::values::ValuesSource;
 use values::MergedValues;
-
-/// Identifies the chart renderer's errors for unsupported functions.
-const UNSUPPORTED_ERROR: &str = "is not modelled";
 
 /// The inputs for rendering a release.
 pub(crate) struct Request<'a> {
@@ -47,7 +46,9 @@ pub(crate) struct Request<'a> {
     pub settings: &'a Settings,
     pub source_map: &'a Arc<SourceMap>,
     /// Receives the inputs that the release uses.
-    pub usage: &'a std::cell::RefCell<crate::usage::Usage>,
+    pub usage: &'a RefCell<crate::usage::Usage>,
+    /// Receives the reads of all renders of the release.
+    pub reads: RefCell<CapabilityReads>,
 }
 
 /// The result of rendering a release.
@@ -86,7 +87,14 @@ pub(crate) fn compose(request: &Request<'_>) -> Release {
     request.usage.borrow_mut().chart_with_contracts =
         crate::chart::with_contracts(request.loaded.package.chart(), &merged.values);
     let mut hook_events = Vec::new();
-    let (result, api_queries) = run(request, &merged, &mut problems, &mut hook_events);
+    let result = run(request, &merged, &mut problems, &mut hook_events);
+    let mut reads = request.reads.take();
+    // A render hook may execute templates that the native render did not reach.
+    if request.settings.engine.is_some() {
+        reads.api_list |= result.is_err();
+        reads.kube_version = true;
+    }
+    let api_queries = ApiQueries { reads };
     let (outcome, objects) = match result {
         Ok(objects) => match merged.incomplete {
             Some(reason) => (Outcome::Partial(reason), objects),
@@ -135,21 +143,18 @@ pub(crate) fn from_error(error: RenderError) -> Release {
         outcome,
         objects: Vec::new(),
         problems,
-        api_queries: ApiQueries::None,
+        api_queries: ApiQueries::default(),
         hook_events: Vec::new(),
     }
 }
 
-type Objects = Result<Vec<Arc<Object>>, RenderError>;
-
-/// Returns the objects and the chart's API queries. A chart that fails to render is assumed to
-/// have queried all APIs.
+/// Returns the objects of the release.
 fn run(
     request: &Request<'_>,
     merged: &MergedValues,
     problems: &mut Vec<Problem>,
     hook_events: &mut Vec<EcoString>,
-) -> (Objects, ApiQueries) {
+) -> Result<Vec<Arc<Object>>, RenderError> {
     let release = helm::Release {
         name: shorten_name(&release_name(request.key, request.spec)).into(),
         namespace: namespace(request.key, request.spec).into(),
@@ -158,22 +163,16 @@ fn run(
     };
     let values = &merged.values;
     let has_markers = unknown::contains_marker(values);
-    let mut api_queries = ApiQueries::All;
     let skip_schema = install_flag(request, "disableSchemaValidation");
     let mut first = render(request, &release, values, skip_schema);
     // Markers are strings, but the schema may require another type.
-    if has_markers
-        && first
-            .as_ref()
-            .is_err_and(|error| error.to_string().starts_with(SCHEMA_ERROR_PREFIX))
-    {
+    if has_markers && first.as_ref().is_err_and(is_schema_violation) {
         first = render(request, &release, values, true);
     }
     let looked_up = first.as_ref().is_err_and(helm::Error::looked_up);
     let first = first.map_err(|error| eco_format!("{error}"));
     let mut calls = Vec::new();
     if let Ok(output) = &first {
-        api_queries = ApiQueries::Specific(output.apis.clone());
         let events = output.hooks.iter().flat_map(|hook| &hook.events);
         hook_events.extend(events.map(|event| EcoString::from(event.name())));
         problems.extend(unvalidated_schemas(request, output));
@@ -185,7 +184,7 @@ fn run(
     let first = with_engine(request, &release, values, first)
         .map(|output| without_hooks(request, output))
         .and_then(|output| objects::objects(request, &release, output));
-    let result = match first {
+    match first {
         Ok(mut objects) => {
             let unstable = unstable::detect(request, &release, values, calls, &mut objects);
             problems.extend(unused_values::detect(request).into_iter().chain(unstable));
@@ -194,22 +193,23 @@ fn run(
             }
             Ok(objects)
         }
-        Err(message) if looked_up => Err(RenderError::Unknown(eco_format!(
-            "rendering depends on a lookup in the cluster: {message}"
-        ))),
-        Err(message) => Err(classify_error(
-            request,
-            &release,
-            merged,
-            has_markers,
-            message,
-        )),
-    };
-    (result, api_queries)
+        Err(message) => {
+            let message = match doubt(request, &release, merged, looked_up) {
+                None => message,
+                Some(doubt) => unconditional_error(request, &release)
+                    .ok_or_else(|| RenderError::Unknown(eco_format!("{doubt}: {message}")))?,
+            };
+            let message = eco_format!(
+                "Helm install failed for release {}/{} with chart {}@{}: {message}",
+                release.namespace,
+                release_name(request.key, request.spec),
+                request.loaded.name,
+                request.loaded.version
+            );
+            Err(RenderError::Rejected(message, chart_span(request.object)))
+        }
+    }
 }
-
-/// The prefix of Helm's schema validation error.
-const SCHEMA_ERROR_PREFIX: &str = "values don't meet the specifications of the schema";
 
 /// Reports schemas that were not validated and could therefore still reject the values.
 fn unvalidated_schemas(request: &Request<'_>, output: &Output) -> impl Iterator<Item = Problem> {
@@ -220,29 +220,25 @@ fn unvalidated_schemas(request: &Request<'_>, output: &Output) -> impl Iterator<
     })
 }
 
-/// Decides whether a render error also occurs in Flux, or may be caused by unknown values or an
-/// incomplete chart.
-fn classify_error(
+/// Returns the reason why a failed render may succeed in Flux, if there is one.
+fn doubt(
     request: &Request<'_>,
     release: &helm::Release,
     merged: &MergedValues,
-    has_markers: bool,
-    message: EcoString,
-) -> RenderError {
-    if message.contains(UNSUPPORTED_ERROR) {
-        return RenderError::Unknown(message);
+    looked_up: bool,
+) -> Option<EcoString> {
+    if looked_up {
+        return Some("rendering depends on a lookup in the cluster".into());
     }
     if let Some(reason) = &merged.incomplete {
-        return RenderError::Unknown(eco_format!(
-            "{reason}; rendering without them failed: {message}"
-        ));
+        return Some(eco_format!("{reason}; rendering without them failed"));
     }
     // Helm only packages a chart with all its dependencies, so an incomplete copy differs from
     // the published chart.
     let missing = helm::dependencies::lacking(request.loaded.package.chart(), &merged.values);
     if !missing.is_empty() {
-        return RenderError::Unknown(eco_format!(
-            "chart {} {} is missing dependencies ({}); rendering without them failed: {message}",
+        return Some(eco_format!(
+            "chart {} {} is missing dependencies ({}); rendering without them failed",
             request.loaded.name,
             request.loaded.version,
             missing.join(", ")
@@ -254,20 +250,25 @@ fn classify_error(
         let output = output.map(|output| without_hooks(request, output));
         output.is_ok_and(|output| objects::objects(request, release, output).is_ok())
     };
-    if has_markers && unknown::SAMPLE_VALUES.iter().any(passes) {
-        return RenderError::Unknown(eco_format!(
-            "rendering depends on an unknown value: {message}"
-        ));
-    }
-    let loaded = request.loaded;
-    let message = eco_format!(
-        "Helm install failed for release {}/{} with chart {}@{}: {message}",
-        release.namespace,
-        release_name(request.key, request.spec),
-        loaded.name,
-        loaded.version
+    (unknown::contains_marker(&merged.values) && unknown::SAMPLE_VALUES.iter().any(passes))
+        .then(|| "rendering depends on an unknown value".into())
+}
+
+/// Returns an error that the release has with any values.
+fn unconditional_error(request: &Request<'_>, release: &helm::Release) -> Option<EcoString> {
+    let helm_request = helm::Request {
+        values: &Data::map(),
+        release,
+        capabilities: request.capabilities,
+        options: &Options::default(),
+        skip_schema: true,
+    };
+    let (chart, reads) = (
+        request.loaded.package.chart(),
+        &mut request.reads.borrow_mut(),
     );
-    RenderError::Rejected(message, chart_span(request.object))
+    let error = helm::internal::unconditional_error(chart, &helm_request, reads);
+    (error.map(|error| eco_format!("{error}"))).or_else(|| objects::unconditional_error(request))
 }
 
 fn render(
@@ -313,7 +314,11 @@ fn render_with(
         options,
         skip_schema,
     };
-    request.loaded.package.render(&helm_request)
+    helm::internal::render(
+        &request.loaded.package,
+        &helm_request,
+        &mut request.reads.borrow_mut(),
+    )
 }
 
 /// Passes the native result through the render hook, if there is one.

@@ -79,6 +79,14 @@ pub(super) fn objects(
     Ok(results.collect())
 }
 
+/// Returns an error in the chart's own CRDs or in the release's policies. No value affects them.
+pub(super) fn unconditional_error(request: &Request<'_>) -> Option<EcoString> {
+    let output = helm::internal::own_crds(request.loaded.package.chart());
+    let crds = crds(request, &output, chart_span(request.object));
+    (crds.and_then(|_| PostRender::new(request).strategy()).err())
+        .filter(|message| !yaml::unknown::contains(message))
+}
+
 /// The documents that lose their trailing whitespace.
 ///
 /// Unless hooks are post-rendered with the manifests, Helm rejoins each file's documents in

@@ -102,6 +102,7 @@ impl SourceTable<'_> {
         if let Some(reason) = invalid_include(includes, &parts) {
             return Content::Absent(reason);
         }
+        let workspace = self.workspace;
         let result = self.assemble_cached(Recipe::Included(includes.clone()), parts, |parts| {
             let mut mapped = Mapped::new();
             let base = ("", "");
@@ -112,7 +113,10 @@ impl SourceTable<'_> {
                 copy_all(part.tree(), from, to, &mut mapped)?;
             }
             // The source's ignore rules also apply to included files.
-            apply_ignore_rules(&mapped.into_tree(), &definition.filter)
+            let checkout = mapped.into_tree();
+            let artifact = apply_ignore_rules(&checkout, &definition.filter)?;
+            workspace.record_checkout(&artifact, checkout, &definition.filter);
+            Ok(artifact)
         });
         match result {
             Ok(documents) => Content::Tree(documents, artifact),

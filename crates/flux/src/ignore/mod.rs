@@ -2,6 +2,8 @@
 
 mod pattern;
 
+use ecow::EcoString;
+use model::Exclusion;
 use vfs::{Error, Filtered, Kind, Tree};
 
 use pattern::Pattern;
@@ -54,57 +56,79 @@ pub fn artifact(tree: &Tree, spec_ignore: Option<&str>) -> Result<Tree, Error> {
 /// Returns the artifact of a bucket. Only the root `.sourceignore` and `spec.ignore` apply,
 /// without default exclusions. That ignore file is itself excluded.
 pub fn bucket(tree: &Tree, spec_ignore: Option<&str>) -> Result<Tree, Error> {
-    let mut patterns = match tree.probe(IGNORE_FILE) {
-        Some(Kind::File) => read(&String::from_utf8_lossy(&tree.read(IGNORE_FILE)?), ""),
-        _ => Vec::new(),
-    };
-    patterns.extend(spec_ignore.into_iter().flat_map(|text| read(text, "")));
-    let rules = Rules { patterns };
+    let rules = Rules::load_root(tree, spec_ignore)?;
     let filtered = Filtered::new(tree.clone(), |path, kind| {
         kind == Kind::File && path != IGNORE_FILE && !rules.exclude(path, false)
     })?;
     Ok(Tree::new(filtered))
 }
 
-struct Rules {
-    patterns: Vec<Pattern>,
+/// The rules of a source, each with its origin. The last match wins.
+pub(crate) struct Rules {
+    patterns: Vec<(Pattern, Exclusion)>,
 }
 
 impl Rules {
-    fn load(tree: &Tree, spec_ignore: Option<&str>) -> Result<Self, Error> {
-        let built_in = |list: &[&str]| -> Vec<Pattern> {
-            list.iter().map(|text| Pattern::new(text, "")).collect()
-        };
-        let mut patterns = built_in(VERSION_CONTROL);
+    /// Reads the rules of [`artifact`].
+    pub(crate) fn load(tree: &Tree, spec_ignore: Option<&str>) -> Result<Self, Error> {
+        let mut patterns = read(&VERSION_CONTROL.join("\n"), "", Exclusion::VersionControl);
         let mut user_rules = Vec::new();
         load(tree, "", &mut user_rules)?;
-        user_rules.extend(spec_ignore.into_iter().flat_map(|text| read(text, "")));
+        user_rules.extend(read(
+            spec_ignore.unwrap_or_default(),
+            "",
+            Exclusion::SpecIgnore,
+        ));
         if user_rules.is_empty() {
-            user_rules = built_in(DEFAULTS);
+            user_rules = read(&DEFAULTS.join("\n"), "", Exclusion::Default);
         }
         patterns.append(&mut user_rules);
         Ok(Rules { patterns })
     }
 
+    /// Reads the rules of [`bucket`].
+    pub(crate) fn load_root(tree: &Tree, spec_ignore: Option<&str>) -> Result<Self, Error> {
+        let mut patterns = read_file(tree, "")?;
+        patterns.extend(read(
+            spec_ignore.unwrap_or_default(),
+            "",
+            Exclusion::SpecIgnore,
+        ));
+        Ok(Rules { patterns })
+    }
+
+    /// Returns the rule that excludes a path.
+    pub(crate) fn exclusion(&self, path: &str, directory: bool) -> Option<&Exclusion> {
+        let mut rules = self.patterns.iter();
+        let (pattern, origin) = rules.rfind(|(pattern, _)| pattern.matches(path, directory))?;
+        (!pattern.includes()).then_some(origin)
+    }
+
     fn exclude(&self, path: &str, directory: bool) -> bool {
-        self.patterns
-            .iter()
-            .rev()
-            .find(|pattern| pattern.matches(path, directory))
-            .is_some_and(|pattern| !pattern.includes())
+        self.exclusion(path, directory).is_some()
     }
 }
 
-/// Adds the rules of a directory's ignore file, then those of its subdirectories.
-fn load(tree: &Tree, dir: &str, rules: &mut Vec<Pattern>) -> Result<(), Error> {
-    let mut add = |dir: &str| {
-        let file = vfs::join(dir, IGNORE_FILE)?;
-        if tree.probe(&file) == Some(Kind::File) {
-            let bytes = tree.read(&file)?;
-            rules.extend(read(&String::from_utf8_lossy(&bytes), dir));
-        }
-        Ok(())
+/// Reads the ignore file of a directory, if it has one.
+fn read_file(tree: &Tree, dir: &str) -> Result<Vec<(Pattern, Exclusion)>, Error> {
+    let file = vfs::join(dir, IGNORE_FILE)?;
+    if tree.probe(&file) != Some(Kind::File) {
+        return Ok(Vec::new());
+    }
+    let origin = |pattern| Exclusion::IgnoreFile {
+        pattern,
+        file: file.clone(),
     };
+    Ok(read(
+        &String::from_utf8_lossy(&tree.read(&file)?),
+        dir,
+        origin,
+    ))
+}
+
+/// Adds the rules of a directory's ignore file, then those of its subdirectories.
+fn load(tree: &Tree, dir: &str, rules: &mut Vec<(Pattern, Exclusion)>) -> Result<(), Error> {
+    let mut add = |dir: &str| read_file(tree, dir).map(|found| rules.extend(found));
     add(dir)?;
     let mut failed = None;
     tree.walk(dir, &mut |path, kind| {
@@ -121,11 +145,15 @@ fn load(tree: &Tree, dir: &str, rules: &mut Vec<Pattern>) -> Result<(), Error> {
 const MAX_LINE: usize = 64 << 10;
 
 /// Parses ignore rules that apply under the directory `domain`.
-fn read(text: &str, domain: &str) -> Vec<Pattern> {
+fn read(
+    text: &str,
+    domain: &str,
+    origin: impl Fn(EcoString) -> Exclusion,
+) -> Vec<(Pattern, Exclusion)> {
     text.lines()
         .take_while(|line| line.len() < MAX_LINE)
         .filter(|line| !line.starts_with('#') && !line.trim().is_empty())
-        .map(|line| Pattern::new(line, domain))
+        .map(|line| (Pattern::new(line, domain), origin(line.trim_end().into())))
         .collect()
 }
 

@@ -167,7 +167,7 @@ fn upstream_vectors() {
             _ => continue,
         };
         let rules = Rules {
-            patterns: read(&lines.join("\n"), &domain),
+            patterns: read(&lines.join("\n"), &domain, Exclusion::SpecIgnore),
         };
         for path in strings(&case["matches"]) {
             assert!(rules.exclude(path, false), "{} {path}", row["name"]);

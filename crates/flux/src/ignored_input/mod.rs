@@ -49,9 +49,12 @@ pub(crate) fn record(workspace: &Workspace<'_>, entrypoints: &mut [RenderedEntry
     let files = keys::Files::parse(&builds, source_map);
     let mut found = files.ignored(&builds, source_map);
     found.extend(builds.iter().flat_map(ignored_documents));
+    found.extend(builds.iter().flat_map(dropped_objects));
     if !workspace.settings.partial {
         found.extend(entries::unmatched(&builds, &files, source_map));
     }
+
+    let exclusions: Vec<_> = builds.iter().flat_map(exclusions).collect();
 
     let mut inputs = BTreeMap::new();
     for (build, Ignored { span, name, reason }) in found {
@@ -83,6 +86,11 @@ pub(crate) fn record(workspace: &Workspace<'_>, entrypoints: &mut [RenderedEntry
             entrypoint.ignored_inputs.push(input);
         }
     }
+    for (index, input) in exclusions {
+        if let Some(entrypoint) = entrypoints.get_mut(index) {
+            entrypoint.ignored_inputs.push(input);
+        }
+    }
 }
 
 fn ignored_documents<'a>(build: &'a Build<'a>) -> impl Iterator<Item = (&'a Build<'a>, Ignored)> {
@@ -95,4 +103,35 @@ fn ignored_documents<'a>(build: &'a Build<'a>) -> impl Iterator<Item = (&'a Buil
             let (name, reason) = ("---".into(), IgnoredReason::Utf16Document);
             (build, Ignored { span, name, reason })
         })
+}
+
+fn dropped_objects<'a>(build: &'a Build<'a>) -> impl Iterator<Item = (&'a Build<'a>, Ignored)> {
+    build.usage.dropped.iter().map(move |object| {
+        let (name, reason) = match object.is_kustomization_file {
+            true => (
+                &object.identity.name,
+                IgnoredReason::KustomizeGroup {
+                    has_spec: object.has_spec,
+                },
+            ),
+            false => (&object.identity.kind, IgnoredReason::Unidentified),
+        };
+        let (span, name) = (object.span, name.clone());
+        (build, Ignored { span, name, reason })
+    })
+}
+
+/// Returns the excluded paths of a build, each with the index of its entrypoint.
+fn exclusions(build: &Build<'_>) -> Vec<(usize, IgnoredInput)> {
+    let input = |(path, exclusion): &(EcoString, model::Exclusion)| IgnoredInput {
+        components: vec![build.id],
+        file: path.clone(),
+        span: Span::NONE,
+        name: path.clone(),
+        reason: IgnoredReason::Excluded(exclusion.clone()),
+    };
+    let exclusions = build.usage.exclusions.iter();
+    exclusions
+        .map(|exclusion| (build.entrypoint, input(exclusion)))
+        .collect()
 }

@@ -112,7 +112,10 @@ pub(super) fn combine(
         .map(|provider| yaml::to_json(provider).len())
         .sum();
     if size.saturating_mul(inline.len()) > MAX_BYTES {
-        return Err(RenderError::Limit);
+        return Err(RenderError::Limit(ecow::eco_format!(
+            "its inputs are larger than {} MiB",
+            MAX_BYTES >> 20
+        )));
     }
     let mut shared = Data::map();
     for (provider, set) in exported {

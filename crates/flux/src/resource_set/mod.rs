@@ -5,7 +5,7 @@ mod template;
 
 use std::sync::Arc;
 
-use ecow::EcoString;
+use ecow::{EcoString, eco_format};
 use helm::Data;
 use model::{Fault, Object, Problem};
 use rustc_hash::FxHashSet;
@@ -13,6 +13,7 @@ use yaml::{Node, SourceMap, Span};
 
 use crate::build::{Outcome, decode};
 use crate::spec::{is_disabled_for_operator, items};
+use crate::usage::Dropped;
 use template::Template;
 
 /// Maximum number of objects that one ResourceSet generates, including duplicates.
@@ -23,52 +24,55 @@ pub(crate) struct Generated {
     pub outcome: Outcome,
     pub objects: Vec<Arc<Object>>,
     pub problems: Vec<Problem>,
+    pub dropped: Vec<Dropped>,
 }
 
 /// The reason why rendering stopped.
 enum RenderError {
     /// The operator fails with this message.
     Failed(EcoString, Span),
-    /// A limit of fluxlint was reached.
-    Limit,
+    /// The operator fails with this message, whatever the unknown values are.
+    Syntax(EcoString, Span),
+    /// This limit of fluxlint was reached.
+    Limit(EcoString),
 }
 
 /// Renders the ResourceSet `object` with the input providers that it selects.
 pub(crate) fn render(object: &Node, providers: &[Arc<Node>], source_map: &SourceMap) -> Generated {
     let spec = object.get("spec").unwrap_or(object);
     let mut nodes = Vec::new();
-    let mut problems = Vec::new();
+    let (mut problems, mut dropped) = (Vec::new(), Vec::new());
     let result = inputs::combine(object, providers)
-        .and_then(|sets| generate(spec, &sets, source_map, &mut nodes));
+        .and_then(|sets| generate(spec, &sets, source_map, &mut nodes, &mut dropped));
     let has_unknown = |node: &Node| yaml::unknown::contains(&yaml::to_json(node));
     let incomplete = |reason: &str| match nodes.is_empty() {
         true => Outcome::Opaque(reason.into()),
         false => Outcome::Partial(reason.into()),
     };
+    let mut fail = |message, span| {
+        problems.push(Problem::Build {
+            message,
+            span: Some(span),
+            fault: Fault::Other,
+            lost: Vec::new(),
+        });
+        Outcome::Failed
+    };
+    let is_over_limit = matches!(result, Err(RenderError::Limit(_)));
     let outcome = match result {
         Ok(()) if providers.iter().all(|provider| inputs::is_static(provider)) => Outcome::Rendered,
         Ok(()) => incomplete("its inputs are unknown: a provider fetches them at run time"),
-        Err(RenderError::Limit) => {
-            problems.push(Problem::RenderGap {
-                what: "ResourceSet templates beyond the size limit".into(),
-                span: object.span,
-            });
-            Outcome::Opaque("its templates exceed the size limit".into())
-        }
+        Err(RenderError::Limit(cause)) => fail(
+            eco_format!("the ResourceSet exceeds a limit of fluxlint: {cause}"),
+            object.span,
+        ),
+        Err(RenderError::Syntax(message, span)) => fail(message, span),
         Err(_) if has_unknown(spec) || providers.iter().any(|provider| has_unknown(provider)) => {
             incomplete("its templates cannot be rendered with unknown values")
         }
-        Err(RenderError::Failed(message, span)) => {
-            problems.push(Problem::Build {
-                message,
-                span: Some(span),
-                fault: Fault::Other,
-                lost: Vec::new(),
-            });
-            Outcome::Failed
-        }
+        Err(RenderError::Failed(message, span)) => fail(message, span),
     };
-    if matches!(outcome, Outcome::Opaque(_)) {
+    if is_over_limit || matches!(outcome, Outcome::Opaque(_)) {
         nodes.clear();
     }
     if let Some(second) = items(spec.get("steps")).nth(1) {
@@ -81,6 +85,7 @@ pub(crate) fn render(object: &Node, providers: &[Arc<Node>], source_map: &Source
         outcome,
         objects: applied_objects(nodes, spec),
         problems,
+        dropped,
     }
 }
 
@@ -90,6 +95,7 @@ fn generate(
     sets: &[Data],
     source_map: &SourceMap,
     nodes: &mut Vec<Node>,
+    dropped: &mut Vec<Dropped>,
 ) -> Result<(), RenderError> {
     if sets.is_empty() {
         return Ok(());
@@ -99,22 +105,34 @@ fn generate(
         bytes: 64 << 20,
         ..gotmpl::Limits::default()
     };
+    let mut templates = Vec::new();
     for step in std::iter::once(spec).chain(items(spec.get("steps"))) {
         let resources = items(step.get("resources")).map(Template::from_resource);
         let text = step
             .get("resourcesTemplate")
             .map(|text| Template::from_text(text, source_map));
-        for template in resources.chain(text) {
-            let template = template?;
-            for set in sets {
-                template.execute(set, &mut budget, nodes)?;
-                if nodes.len() > MAX_OBJECTS {
-                    return Err(RenderError::Limit);
-                }
-            }
-        }
+        templates.extend(resources.chain(text));
     }
-    Ok(())
+    let mut result = Ok(());
+    for template in templates {
+        result = match (result, template) {
+            // An earlier template may have failed only because of an unknown value.
+            (Ok(()) | Err(RenderError::Failed(..)), Err(error @ RenderError::Syntax(..))) => {
+                return Err(error);
+            }
+            (Err(error), _) | (_, Err(error)) => Err(error),
+            (Ok(()), Ok(template)) => sets.iter().try_for_each(|set| {
+                template.execute(set, &mut budget, nodes, dropped)?;
+                match nodes.len() + dropped.len() > MAX_OBJECTS {
+                    true => Err(RenderError::Limit(eco_format!(
+                        "it generates more than {MAX_OBJECTS} objects"
+                    ))),
+                    false => Ok(()),
+                }
+            }),
+        };
+    }
+    result
 }
 
 /// Drops disabled objects and all but the first of each identity, and adds `commonMetadata`. The data

@@ -11,6 +11,7 @@ use yaml::{FileId, Node, Origin, SourceMap, Span};
 
 use super::RenderError;
 use crate::build::decode;
+use crate::usage::Dropped;
 
 const NAME: &str = "resourceset";
 
@@ -73,7 +74,12 @@ impl Template {
             span,
             source,
         };
-        result.map_err(|error| template.error(&error))?;
+        result.map_err(|error| match template.error(&error) {
+            RenderError::Failed(message, span) if !yaml::unknown::contains(&template.text) => {
+                RenderError::Syntax(message, span)
+            }
+            other => other,
+        })?;
         Ok(template)
     }
 
@@ -83,6 +89,7 @@ impl Template {
         inputs: &Data,
         budget: &mut Limits,
         objects: &mut Vec<Node>,
+        dropped: &mut Vec<Dropped>,
     ) -> Result<(), RenderError> {
         let output = self
             .parsed
@@ -104,7 +111,7 @@ impl Template {
             }
             node.each_span(&mut |span| *span = locate(*span));
             // The decoder's message quotes the object, which may be a Secret.
-            decode::read(node, objects).map_err(|(_, span)| {
+            decode::read(node, objects, dropped).map_err(|(_, span)| {
                 RenderError::Failed(
                     "the template generates a document that is not a Kubernetes object".into(),
                     span,
@@ -116,7 +123,7 @@ impl Template {
 
     fn error(&self, error: &gotmpl::Error) -> RenderError {
         if error.kind() == ErrorKind::Limit {
-            return RenderError::Limit;
+            return RenderError::Limit(error.root().message().into());
         }
         let span = error.place().map_or(self.span, |place| {
             let before = self

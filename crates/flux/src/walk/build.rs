@@ -1,13 +1,14 @@
 //! Runs the build of one component during the walk.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use ecow::eco_format;
+use ecow::{EcoString, eco_format};
 use kustomize::git_url::GitUrl;
 use kustomize::{Documents, Remote};
 use model::{ComponentKey, KustomizationSpec, Object, Problem, Reference, Rendered, Spec, State};
-use vfs::{Kind, Tree};
-use yaml::Node;
+use vfs::{Kind, Recorder, Tree};
+use yaml::{Node, SourceMap};
 
 use crate::apis;
 use crate::build::{self, Env, Outcome, Request};
@@ -96,7 +97,7 @@ fn run(workspace: &Workspace<'_>, job: &Job) -> JobResult {
             problems: Vec::new(),
             definitions: Definitions::default(),
             usage: Usage::default(),
-            api_queries: apis::ApiQueries::None,
+            api_queries: apis::ApiQueries::default(),
         },
     }
 }
@@ -120,6 +121,10 @@ fn kustomization(workspace: &Workspace<'_>, job: &KustomizationJob<'_>) -> JobRe
         }
         None => build::build_with_usage(&request, &env),
     };
+    if built.outcome == Outcome::Failed && built.problems.iter().any(may_lack_a_file) {
+        usage.exclusions =
+            workspace.exclusions(job.inputs.documents.tree(), accessed_paths(&request, &env));
+    }
     if let Some(documents) = unfiltered_repository(workspace, job, &built.problems) {
         let unfiltered = build::build(
             &Request {
@@ -144,8 +149,26 @@ fn kustomization(workspace: &Workspace<'_>, job: &KustomizationJob<'_>) -> JobRe
         state: state(built.outcome, built.objects),
         problems: built.problems,
         usage,
-        api_queries: apis::ApiQueries::None,
+        api_queries: apis::ApiQueries::default(),
     }
+}
+
+fn may_lack_a_file(problem: &Problem) -> bool {
+    matches!(problem, Problem::Build { .. } | Problem::PathMissing { .. })
+}
+
+/// Repeats a build, and returns the paths of the artifact that it looks for.
+fn accessed_paths(request: &Request<'_>, env: &dyn Env) -> BTreeSet<EcoString> {
+    let recorder = Recorder::new(request.documents.tree().clone());
+    let recorded = Request {
+        documents: &Documents::new(recorder.tree(), SourceMap::new()),
+        remote: request.remote.clone(),
+        engine: None,
+        ..*request
+    };
+    build::build(&recorded, env);
+    let trace = recorder.trace();
+    trace.probed.into_keys().chain(trace.read).collect()
 }
 
 /// Combines the status and objects of a build.
@@ -195,20 +218,19 @@ impl Env for BuildEnv<'_> {
             .substitute_from
             .iter()
             .position(|entry| entry.reference == *reference)?;
-        let unreadable =
-            |provider, names: Option<&[ecow::EcoString]>, span| crate::ProvidedVariables {
-                provider,
-                variables: names
-                    .unwrap_or_default()
-                    .iter()
-                    .map(|name| Variable {
-                        name: name.clone(),
-                        value: None,
-                        span,
-                    })
-                    .collect(),
-                open: names.is_none(),
-            };
+        let unreadable = |provider, names: Option<&[EcoString]>, span| crate::ProvidedVariables {
+            provider,
+            variables: names
+                .unwrap_or_default()
+                .iter()
+                .map(|name| Variable {
+                    name: name.clone(),
+                    value: None,
+                    span,
+                })
+                .collect(),
+            open: names.is_none(),
+        };
         let provider_name = || {
             eco_format!(
                 "{}/{}/{}",

@@ -21,7 +21,7 @@ use crate::{apis, spec};
 /// chain of substitution sources needs one more build.
 const MAX_BUILDS: usize = 32;
 /// Maximum nesting depth of components.
-const MAX_DEPTH: usize = 64;
+pub(super) const MAX_DEPTH: usize = 64;
 
 /// The state of one component during the walk.
 pub(crate) struct Slot {
@@ -81,7 +81,7 @@ impl Slot {
             refused: false,
             plan: None,
             builds: 0,
-            api_queries: apis::ApiQueries::None,
+            api_queries: apis::ApiQueries::default(),
             state: State::Opaque("not built yet".into()),
             problems: Vec::new(),
             usage: Usage::default(),

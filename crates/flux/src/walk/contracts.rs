@@ -1,4 +1,5 @@
-//! Finds the contracts beside the manifests of a Kustomization and in the chart of a release.
+//! Finds the contracts beside the manifests of a Kustomization, in the chart of a release, and in
+//! the top directory of their source.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -79,7 +80,43 @@ pub(super) fn of_kustomization(
             add(contract, &covered);
         }
     }
-    found.into_values().collect()
+    let mut found = found.into_values().collect();
+    add_of_source(workspace, tree, objects, source, &mut found);
+    found
+}
+
+/// Adds the contract in the top directory of another repository to a component that runs
+/// workloads from it. That of the checked repository would apply to every component.
+pub(super) fn add_of_source(
+    workspace: &Workspace<'_>,
+    tree: &Tree,
+    objects: &[Arc<Object>],
+    source: Span,
+    found: &mut Vec<AttachedContract>,
+) {
+    let mut names = Contract::FILE_NAMES.iter();
+    let Some(path) = names.find(|name| tree.probe(name) == Some(Kind::File)) else {
+        return;
+    };
+    let (name, bytes) = (tree.origin(path), tree.read(path));
+    if found.iter().any(|known| known.file == name)
+        || !objects.iter().any(|object| is_workload(object))
+        || workspace
+            .repository_file(&name)
+            .is_some_and(|own| bytes == Ok(own))
+    {
+        return;
+    }
+    let mut contract = match bytes {
+        Ok(bytes) => attach(workspace, name, bytes, source),
+        Err(error) => AttachedContract::new(name, Err(config::Error::new(error.to_string()))),
+    };
+    contract.objects = (0..objects.len()).collect();
+    found.push(contract);
+}
+
+fn is_workload(object: &Object) -> bool {
+    object.identity.kind == "HelmRelease" || Container::all(object).next().is_some()
 }
 
 /// Groups the files that define workloads and HelmReleases by directory.
@@ -90,7 +127,7 @@ fn workload_directories(
 ) -> BTreeMap<EcoString, Vec<FileId>> {
     let mut directories: BTreeMap<EcoString, Vec<FileId>> = BTreeMap::new();
     for (object, id) in objects.iter().zip(files) {
-        if (object.identity.kind == "HelmRelease" || Container::all(object).next().is_some())
+        if is_workload(object)
             && let Some(file) = workspace.source_map.get(*id)
         {
             let directory = file

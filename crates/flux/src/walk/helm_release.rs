@@ -9,7 +9,7 @@ use yaml::{Node, SourceMap};
 use crate::apis::ApiQueries;
 use crate::build::Outcome;
 use crate::cache::{ReleaseRequest, Rendered};
-use crate::chart::{ChartRequest, LoadError};
+use crate::chart::{ChartLocation, ChartRequest, LoadError};
 use crate::compose::{self, Release, RenderError, Request, chart_span, version_span};
 use crate::engine::{ComposedRelease, Engine};
 use crate::extract::{Definitions, extract};
@@ -78,6 +78,26 @@ pub(crate) fn build(
             chart_span(object),
         );
     }
+    if let Ok(request) = &inputs.chart
+        && let ChartLocation::Files { files, path } = &request.location
+    {
+        let (tree, span) = (files.tree(), chart_span(object));
+        super::contracts::add_of_source(
+            workspace,
+            tree,
+            &release.objects,
+            span,
+            &mut usage.contracts,
+        );
+        if release.outcome == Outcome::Failed {
+            let chart = match tree.probe(path) {
+                Some(_) => vfs::join(path, "Chart.yaml"),
+                None => vfs::normalize(path),
+            };
+            let values = request.values_files.iter().map(|file| vfs::normalize(file));
+            usage.exclusions = workspace.exclusions(tree, values.chain([chart]).flatten());
+        }
+    }
     JobResult {
         definitions: Definitions {
             hook_events: release.hook_events,
@@ -114,13 +134,11 @@ fn render(
             settings: workspace.settings,
             source_map,
             usage: &usage,
+            reads: Default::default(),
         };
-        let mut release = compose::compose(&request);
+        let release = compose::compose(&request);
         if let Some(engine) = &workspace.settings.engine {
             notify_hook(engine.as_ref(), &request, &release);
-        }
-        if request.loaded.lists_apis {
-            release.api_queries = ApiQueries::All;
         }
         if !inputs.shares_chart && !release.api_queries.may_change(&inputs.capabilities) {
             chart.unload_if_used_once();

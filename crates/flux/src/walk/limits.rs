@@ -1,9 +1,9 @@
 //! Stops components that multiply without bound.
 
 use ecow::{EcoString, eco_format};
-use model::{SourceKey, Spec};
+use model::{ComponentId, IgnoredInput, IgnoredReason, SourceKey, Spec};
 
-use crate::walk::component::Slot;
+use crate::walk::component::{MAX_DEPTH, Slot};
 use crate::walk::fixpoint::{ROOT, Walk};
 
 /// Maximum number of components per entrypoint.
@@ -78,6 +78,22 @@ impl Walk<'_> {
             .skip(1)
             .last()
     }
+}
+
+/// Lists the components that are nested too deeply to be rendered.
+pub(super) fn too_deep<'a>(
+    slots: impl Iterator<Item = (ComponentId, &'a Slot)>,
+) -> Vec<IgnoredInput> {
+    slots
+        .filter(|(_, slot)| slot.depth > MAX_DEPTH)
+        .map(|(id, slot)| IgnoredInput {
+            components: vec![id],
+            file: EcoString::new(),
+            span: slot.node.span,
+            name: eco_format!("{}", slot.key),
+            reason: IgnoredReason::TooDeep(MAX_DEPTH),
+        })
+        .collect()
 }
 
 /// Whether two components build the same path or chart for the same cluster.

@@ -45,7 +45,10 @@ pub(super) fn build(object: &Node, providers: &[Arc<Node>], source_map: &SourceM
         definitions: extract(&generated.objects),
         state: state(generated.outcome, generated.objects),
         problems: generated.problems,
-        api_queries: ApiQueries::None,
-        usage: Usage::default(),
+        api_queries: ApiQueries::default(),
+        usage: Usage {
+            dropped: generated.dropped,
+            ..Usage::default()
+        },
     }
 }

@@ -102,8 +102,14 @@ fn dynamic_inputs_are_unknown() {
 }
 
 #[test]
-fn oversized_output_is_not_an_error() {
-    assert!(opaque(&namespaces("", "<< repeat 100000000 \"a\" >>"), SET).contains("size limit"));
+fn oversized_output_fails_the_build() {
+    let rendered = namespaces("", "<< repeat 100000000 \"a\" >>");
+    let set = component(&rendered, SET);
+    assert!(matches!(set.state, State::Failed(_)));
+    assert!(matches!(
+        set.problems.as_slice(),
+        [Problem::Build { message, .. }] if message.contains("exceeds a limit")
+    ));
 }
 
 #[test]

@@ -1,5 +1,6 @@
 //! Slices: views of shared, immutable elements.
 
+use std::cell::Cell;
 use std::fmt;
 use std::rc::Rc;
 
@@ -20,6 +21,8 @@ struct Data {
     ty: &'static SliceType,
     nil: bool,
     items: Vec<Value>,
+    /// Whether the elements or their number were read through any view.
+    is_read: Cell<bool>,
     _allocation: Allocation,
 }
 
@@ -38,6 +41,7 @@ impl List {
         let data = Rc::new(Data {
             ty,
             nil: false,
+            is_read: Cell::new(false),
             _allocation: Allocation::new(size_of::<Data>() + items.capacity() * size_of::<Value>()),
             items,
         });
@@ -53,6 +57,7 @@ impl List {
         let data = Rc::new(Data {
             ty,
             nil: true,
+            is_read: Cell::new(false),
             _allocation: Allocation::new(size_of::<Data>()),
             items: Vec::new(),
         });
@@ -75,12 +80,24 @@ impl List {
 
     /// The elements.
     pub fn items(&self) -> &[Value] {
+        self.data.is_read.set(true);
+        self.peek()
+    }
+
+    /// Returns the elements without recording a read.
+    pub(crate) fn peek(&self) -> &[Value] {
         let (start, len) = (self.start as usize, self.len as usize);
         self.data.items.get(start..start + len).unwrap_or_default()
     }
 
+    /// Whether the elements or their number were read through any view.
+    pub(crate) fn is_read(&self) -> bool {
+        self.data.is_read.get()
+    }
+
     /// Returns the capacity, like Go's `cap`.
     pub fn capacity(&self) -> usize {
+        self.data.is_read.set(true);
         self.data.items.len() - self.start as usize
     }
 

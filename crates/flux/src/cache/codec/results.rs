@@ -1,5 +1,6 @@
 //! The binary forms of the results of builds.
 
+use helm::internal::CapabilityReads;
 use kustomize::{DirectoryUse, EntryTarget, EntryUse, Gvk, ResId, Selector, Trace};
 use model::{Fault, Identity, Object, Problem, Reference, Template, VariableScope};
 use vfs::{Kind, Memory, Trace as Accesses, Tree};
@@ -9,8 +10,15 @@ use super::{Codec, Decoder, Encoder, codec_enum, codec_struct};
 use crate::apis::ApiQueries;
 use crate::build::{Built, Outcome};
 use crate::compose::Release;
-use crate::usage::Usage;
+use crate::usage::{Dropped, Usage};
 
+codec_struct!(ApiQueries { reads });
+codec_struct!(Dropped {
+    identity,
+    span,
+    is_kustomization_file,
+    has_spec
+});
 codec_struct!(Built {
     outcome,
     objects,
@@ -65,7 +73,6 @@ codec_struct!(Gvk {
 });
 
 codec_enum!(Outcome { 0 => Rendered, 1 => Partial(reason), 2 => Opaque(reason), 3 => Failed });
-codec_enum!(ApiQueries { 0 => None, 1 => Specific(apis), 2 => All });
 codec_enum!(EntryTarget { 0 => Patch(selector), 1 => Image(name) });
 codec_enum!(Kind { 0 => File, 1 => Directory });
 codec_enum!(Origin { 0 => Block(span), 1 => Whole(span), 2 => Segments(segments) });
@@ -117,7 +124,7 @@ impl Codec for Object {
     }
 }
 
-/// Omits contracts, which are read after the build.
+/// Omits contracts and exclusions, which are read after the build.
 impl Codec for Usage {
     fn encode(&self, encoder: &mut Encoder) {
         let Usage {
@@ -127,11 +134,14 @@ impl Codec for Usage {
             variables,
             chart_with_contracts: _,
             contracts: _,
+            dropped,
+            exclusions: _,
         } = self;
         encoder.put(trace);
         encoder.put(root_file);
         encoder.put(values);
         encoder.put(variables);
+        encoder.put(dropped);
     }
 
     fn decode(decoder: &mut Decoder<'_>) -> Option<Self> {
@@ -140,6 +150,7 @@ impl Codec for Usage {
             root_file: decoder.take()?,
             values: decoder.take()?,
             variables: decoder.take()?,
+            dropped: decoder.take()?,
             ..Usage::default()
         })
     }
@@ -162,6 +173,11 @@ macro_rules! codec_default {
     };
 }
 
+codec_default!(CapabilityReads {
+    tested_apis,
+    api_list,
+    kube_version
+});
 codec_default!(VariableScope { values, is_open });
 codec_default!(Trace {
     kustomizations,

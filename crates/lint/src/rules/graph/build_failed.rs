@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use ecow::{EcoString, eco_format};
 use link::{Cause, Import, Linked, Providers};
-use model::{Component, Fault, Identity, Problem};
+use model::{Component, Exclusion, Fault, Identity, IgnoredReason, Problem};
 use yaml::Span;
 
 use crate::sink::FindingBuilder;
@@ -19,6 +19,9 @@ pub(crate) const RULE: Rule = Rule {
     summary: "a Kustomization's path does not exist, or a kustomization or chart fails to build",
     check,
 };
+
+/// The maximum number of excluded paths in the notes of a finding.
+const MAX_EXCLUSIONS: usize = 5;
 
 fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
     let mut unresolved: BTreeMap<usize, Vec<&Import>> = BTreeMap::new();
@@ -38,14 +41,53 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
     for (at, component) in linked.world.components.iter().enumerate() {
         let mut errors = component.problems.iter().filter(|p| fails_build(p));
         if let Some(first) = errors.next() {
+            let (missing_entries, others): (Vec<_>, _) =
+                errors.partition(|error| missing_entry(error).is_some());
             let build = Build {
                 name: linked.name(at),
-                others: errors.collect(),
+                others,
                 unresolved: unresolved.remove(&at).unwrap_or_default(),
             };
             report_failure(linked, at, first, &build, sink);
+            for (message, span) in missing_entries.into_iter().filter_map(missing_entry) {
+                report_further_entry(at, &build.name, message, span, sink);
+            }
         }
     }
+}
+
+/// Returns the message and the location of an error about a missing entry of `resources`.
+fn missing_entry(problem: &Problem) -> Option<(&str, Span)> {
+    match problem {
+        Problem::Build {
+            message,
+            span: Some(span),
+            fault: Fault::MissingEntry,
+            ..
+        } => Some((message, *span)),
+        _ => None,
+    }
+}
+
+/// Reports a missing entry after the first error, which must not hide it in a base or baseline.
+fn report_further_entry(
+    at: usize,
+    name: &EcoString,
+    message: &str,
+    span: Span,
+    sink: &mut Sink<'_>,
+) {
+    let cause = root_cause(message).unwrap_or(message);
+    sink.report(
+        [at],
+        eco_format!("`{name}` cannot be built: {}", cause_first(message)),
+    )
+    .key(name)
+    .key(cause)
+    .member_at(at, Some(span), cause)
+    .at(span)
+    .detail("Flux reports this once the earlier errors of the build are fixed")
+    .done();
 }
 
 /// Returns the component that is assumed to define a dependency. A malformed manifest does not
@@ -122,6 +164,8 @@ fn report_failure(
                 .key(legacy::quoted_in(message));
             let report = report.at(location.unwrap_or(Span::NONE));
             match fault {
+                // `validate` has no build for the help to refer to.
+                _ if linked.world.standalone => report,
                 // Excluding a manifest that has a typo would prune its objects.
                 Fault::Malformed => report.help(
                     "fix the YAML syntax; if the file is not a manifest, exclude it in `.sourceignore`",
@@ -163,7 +207,13 @@ fn report_failure(
             ),
         _ => return,
     };
-    let mut report = further_errors(report, name, &build.others);
+    let report = match missing_entry(first) {
+        Some((message, span)) => {
+            report.member_at(at, Some(span), root_cause(message).unwrap_or(message))
+        }
+        None => report.default_members(),
+    };
+    let mut report = further_errors(exclusions(report, linked, at), at, name, &build.others);
     if linked.component(at).is_some_and(is_built_without_source) {
         report = report.detail(
             "its source is not defined, so the files of this repository were checked instead",
@@ -236,9 +286,68 @@ fn missing_path<'s, 'a>(
     report.help(help)
 }
 
-/// Adds the remaining errors of the build as notes.
+/// Names the paths that the build needs and that its source leaves out of the artifact.
+fn exclusions<'s, 'a>(
+    mut report: FindingBuilder<'s, 'a>,
+    linked: &Linked<'_>,
+    at: usize,
+) -> FindingBuilder<'s, 'a> {
+    let inputs = linked.world.ignored_inputs.iter();
+    let own = inputs.filter(|input| input.components.iter().any(|id| id.index() == at));
+    let described = own.filter_map(|input| match &input.reason {
+        IgnoredReason::Excluded(exclusion) => {
+            Some((&input.name, describe_exclusion(&input.name, exclusion)?))
+        }
+        _ => None,
+    });
+    for (index, (path, (setting, help))) in described.take(MAX_EXCLUSIONS).enumerate() {
+        report = report.detail(eco_format!(
+            "`{path}` exists, but {setting} leaves it out of the source's artifact"
+        ));
+        if index == 0 {
+            report = report.help(help);
+        }
+    }
+    report
+}
+
+/// Returns the setting that excludes a path, and the edit that includes it again.
+fn describe_exclusion(path: &str, exclusion: &Exclusion) -> Option<(EcoString, EcoString)> {
+    let include =
+        eco_format!("add `!/{path}` to `.sourceignore` in the top directory of the source");
+    Some(match exclusion {
+        Exclusion::Default(pattern) => (
+            eco_format!("source-controller's default exclusion `{pattern}`"),
+            eco_format!("{include}; a source with any rule of its own has no default exclusions"),
+        ),
+        Exclusion::VersionControl(pattern) => (
+            eco_format!("source-controller's exclusion `{pattern}`"),
+            include,
+        ),
+        Exclusion::IgnoreFile { pattern, file } => {
+            let directory = file.rfind('/').map_or(0, |slash| slash + 1);
+            (
+                eco_format!("the rule `{pattern}` in `{file}`"),
+                eco_format!("add `!/{}` at the end of `{file}`", path.get(directory..)?),
+            )
+        }
+        Exclusion::SpecIgnore(pattern) => (
+            eco_format!("the rule `{pattern}` in `spec.ignore`"),
+            eco_format!("add `!/{path}` at the end of `spec.ignore` of the source"),
+        ),
+        Exclusion::SparseCheckout => (
+            "`spec.sparseCheckout`".into(),
+            "add its directory to `spec.sparseCheckout` of the source".into(),
+        ),
+        _ => return None,
+    })
+}
+
+/// Adds the remaining errors of the build as notes. Each is a member, so that a base or baseline
+/// with fewer errors does not cover the finding.
 fn further_errors<'s, 'a>(
     mut report: FindingBuilder<'s, 'a>,
+    at: usize,
     name: &str,
     errors: &[&Problem],
 ) -> FindingBuilder<'s, 'a> {
@@ -251,6 +360,12 @@ fn further_errors<'s, 'a>(
         phrases::count(more, "more error")
     ));
     for fault in errors {
+        let span = match fault {
+            Problem::PathMissing { span, .. } => Some(*span),
+            Problem::Build { span, .. } | Problem::SubstitutedTextInvalid { span, .. } => *span,
+            _ => None,
+        };
+        report = report.member_at(at, span, name);
         report = match fault {
             Problem::PathMissing { path, span, .. } => {
                 report.detail_at(eco_format!("path `{path}` of {}", missing(name)), *span)

@@ -2,7 +2,7 @@
 
 use ecow::{EcoString, eco_format};
 use link::Linked;
-use model::{Component, Problem};
+use model::{Component, IgnoredReason, Problem};
 use rayon::prelude::*;
 use rustc_hash::FxHashMap;
 use yaml::{Node, Span, Value};
@@ -40,6 +40,7 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
     for (what, locations) in gaps {
         gap(linked, what, &locations, sink);
     }
+    too_deep(linked, sink);
     unknown_values(linked, sink);
     crate::diagnostics::report(linked, sink);
 }
@@ -61,6 +62,25 @@ fn gap(linked: &Linked<'_>, what: &str, locations: &[(usize, Span)], sink: &mut 
     report
         .detail("anything that depends on this was not checked")
         .done();
+}
+
+/// Warns of components that Flux applies, but that are beyond the nesting limit.
+fn too_deep(linked: &Linked<'_>, sink: &mut Sink<'_>) {
+    for input in &linked.world.ignored_inputs {
+        if let IgnoredReason::TooDeep(limit) = input.reason {
+            let message = eco_format!(
+                "`{}` is not rendered, because it is nested more than {limit} levels deep",
+                input.name
+            );
+            sink.report(input.components.iter().map(|id| id.index()), message)
+                .key(&input.name)
+                .severity(Severity::Warning)
+                .at(input.span)
+                .detail("its objects and the components below it were not checked")
+                .help("apply it from a component closer to the root, and order it with `dependsOn`")
+                .done();
+        }
+    }
 }
 
 /// Reports all unknown values as one finding, since they need no fix.

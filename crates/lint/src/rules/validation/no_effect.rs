@@ -42,6 +42,23 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
                 "kustomize silently drops the others",
                 "save the file as UTF-8".to_owned(),
             ),
+            IgnoredReason::KustomizeGroup { has_spec: true } => (
+                format!("Kustomization `{name}` has the `apiVersion` of a kustomization file"),
+                "Flux silently drops the object, so nothing under its path is applied or checked",
+                "set `apiVersion: kustomize.toolkit.fluxcd.io/v1`".to_owned(),
+            ),
+            IgnoredReason::KustomizeGroup { has_spec: false } => (
+                format!("kustomization `{name}` is loaded as a resource"),
+                "Flux silently drops the object, so its resources and patches have no effect",
+                "name the file `kustomization.yaml`, and list its directory under `resources`"
+                    .to_owned(),
+            ),
+            IgnoredReason::Unidentified => (
+                format!("this {name} has no name or no `apiVersion` once it is rendered"),
+                "Flux silently drops the object",
+                "check that the variables in those fields have a value, and that it is a string"
+                    .to_owned(),
+            ),
             _ => continue,
         };
         sink.report(input.components.iter().map(|id| id.index()), message)
