@@ -1,14 +1,23 @@
 //! Reading and parsing `.fluxlint.yaml`.
 
 use std::fmt::Display;
-use std::io::ErrorKind;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
-use config::{Config, FILE_NAMES};
-use vfs::Tree;
+use config::{Config, FILE_NAME, FILE_NAMES};
+use ecow::EcoString;
+use lint::Notice;
 use yaml::SourceMap;
 
 use crate::Error;
+use crate::checkout::{Checkout, LinkError};
+
+/// Names that are probably meant for the configuration, but are not read.
+const MISTAKEN_NAMES: [&str; 4] = [
+    "fluxlint.yaml",
+    "fluxlint.yml",
+    ".fluxlint",
+    ".fluxlint.json",
+];
 
 /// An unparsed configuration file.
 #[derive(Clone)]
@@ -16,38 +25,55 @@ pub(crate) struct ConfigFile {
     /// The name used in messages.
     pub name: String,
     pub text: String,
+    /// The file in the repository that has the text, after following links.
+    pub target: Option<PathBuf>,
 }
 
 impl ConfigFile {
-    /// Reads a file that must exist.
-    pub fn from_path(path: &Path) -> Result<Self, Error> {
+    /// Reads a file that must exist. If it is in the working tree, so must be its target.
+    pub fn from_path(path: &Path, working_tree: &Checkout) -> Result<Self, Error> {
         let name = path.display().to_string();
+        (working_tree.confine(path)).map_err(|error| unfollowed(&name, error))?;
         let bytes = std::fs::read(path).map_err(|error| unreadable(&name, error))?;
         Self::decode(&name, &bytes)
     }
 
-    /// Reads the configuration in a directory, even if Git ignores it.
-    pub fn from_directory(root: &Path) -> Result<Option<Self>, Error> {
+    /// Reads the configuration in the root of a project. Also returns a notice for each file that
+    /// looks like a configuration and is ignored.
+    pub fn find(checkout: &Checkout) -> Result<(Option<Self>, Vec<Notice>), Error> {
+        let mut found: Option<(Self, EcoString)> = None;
+        let mut ignored = Vec::new();
         for name in FILE_NAMES {
-            match std::fs::read(root.join(name)) {
-                Ok(bytes) => return Self::decode(name, &bytes).map(Some),
-                Err(error) if error.kind() == ErrorKind::NotFound => {}
-                Err(error) => return Err(unreadable(name, error)),
+            match (&found, checkout.find(name)) {
+                (_, Ok(None)) => {}
+                (Some((_, read)), Ok(Some(path))) if *read == path => {}
+                (Some((file, _)), _) => ignored.push(format!(
+                    "{name} is ignored, because {} takes precedence; merge the two files",
+                    file.name
+                )),
+                (None, Err(error)) => return Err(unfollowed(name, error)),
+                (None, Ok(Some(path))) => {
+                    let (path, bytes) = checkout
+                        .read(path)
+                        .map_err(|error| unreadable(name, error))?;
+                    let mut file = Self::decode(name, &bytes)?;
+                    file.target = checkout.location(&path);
+                    found = Some((file, path));
+                }
             }
         }
-        Ok(None)
-    }
-
-    /// Reads the configuration in the root of a tree.
-    pub fn from_tree(tree: &Tree) -> Result<Option<Self>, Error> {
-        for name in FILE_NAMES {
-            match tree.read(name) {
-                Ok(bytes) => return Self::decode(name, &bytes).map(Some),
-                Err(vfs::Error::NotFound(_)) => {}
-                Err(error) => return Err(unreadable(name, error)),
+        for name in MISTAKEN_NAMES {
+            if found.is_none() && checkout.has_file(name) {
+                ignored.push(format!(
+                    "{name} is not read; rename it to {FILE_NAME}, or pass it with --config"
+                ));
             }
         }
-        Ok(None)
+        let notices = ignored.into_iter().map(|message| Notice {
+            message: message.into(),
+            span: None,
+        });
+        Ok((found.map(|(file, _)| file), notices.collect()))
     }
 
     fn decode(name: &str, bytes: &[u8]) -> Result<Self, Error> {
@@ -55,6 +81,7 @@ impl ConfigFile {
         Ok(ConfigFile {
             name: name.into(),
             text: text.into(),
+            target: None,
         })
     }
 
@@ -83,4 +110,8 @@ impl ConfigFile {
 
 fn unreadable(name: &str, cause: impl Display) -> Error {
     Error::new(format!("cannot read the configuration {name}")).because(cause)
+}
+
+fn unfollowed(name: &str, cause: LinkError) -> Error {
+    unreadable(name, cause).help("point the link at a file in the repository, or remove it and pass the file itself with --config")
 }

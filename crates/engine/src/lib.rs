@@ -29,11 +29,14 @@ mod analysis;
 mod build_store;
 mod cache;
 mod changes;
+mod checkout;
 mod comparison;
 mod config_file;
 mod error;
 mod graph;
 mod images;
+#[doc(hidden)]
+pub mod internal;
 mod kyverno;
 mod manifests;
 mod network;

@@ -4,12 +4,13 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use ecow::{EcoString, eco_format};
+use lint::Notice;
 use model::{
     Component, ComponentKey, ComponentKind, Fault, Object, Problem, Rendered, RenderedEntrypoint,
     Repository, Spec, State, Versions,
 };
 use rayon::prelude::*;
-use yaml::{FileId, Limits, Node, SourceMap, Span, Value};
+use yaml::{FileId, Limits, Node, SourceMap, Span, Tag, Value};
 
 use crate::{Error, NetworkOptions, Packages, Project, Snapshot, network, pool, schemas};
 
@@ -36,6 +37,9 @@ impl Manifest {
     }
 }
 
+/// The maximum number of nodes in a JSON document, which can be a `List` of a whole cluster.
+const MAX_JSON_NODES: usize = 4_000_000;
+
 /// An object, or the reason why a document is not one.
 type Decoded = Result<Arc<Object>, (EcoString, Span)>;
 
@@ -52,18 +56,30 @@ impl Project {
         network: Option<&NetworkOptions>,
     ) -> Result<Snapshot, Error> {
         let source_map = self.new_source_map()?;
-        let decoded: Vec<_> = pool::install(|| {
+        let files: Vec<_> = pool::install(|| {
             manifests
                 .par_iter()
-                .flat_map_iter(|manifest| read(manifest, &source_map))
+                .map(|manifest| read(manifest, &source_map))
                 .collect()
         });
+        let skipped = manifests
+            .iter()
+            .zip(&files)
+            .filter(|(_, decoded)| decoded.is_empty());
+        let skipped: Vec<_> = skipped
+            .map(|(manifest, _)| manifest.name.as_str())
+            .collect();
+        let mut project = self.clone();
+        project
+            .notices
+            .extend(skipped_files("without Kubernetes objects", &skipped));
+        let decoded: Vec<_> = files.into_iter().flatten().collect();
         if decoded.is_empty() {
             return Err(Error::new("the input contains no Kubernetes objects").help(
                 "pass YAML or JSON manifests; to check a Flux repository, run `fluxlint check`",
             ));
         }
-        self.standalone_snapshot(decoded, source_map, network, Packages::default())
+        project.standalone_snapshot(decoded, source_map, network, Packages::default())
     }
 
     /// Creates a snapshot with one component that applies the objects server-side.
@@ -86,7 +102,8 @@ impl Project {
             ..RenderedEntrypoint::default()
         }];
         let fetcher = network.and_then(|options| network::fetcher(self, options));
-        let notices = schemas::load(self, fetcher.as_deref(), &mut worlds)?;
+        let mut notices = schemas::load(self, fetcher.as_deref(), &mut worlds)?;
+        notices.extend_from_slice(&self.notices);
         let statistics = fetcher.map(|fetcher| fetcher.statistics());
         Ok(Snapshot::new(
             Repository {
@@ -101,6 +118,25 @@ impl Project {
             packages,
         ))
     }
+}
+
+/// Counts the files that were not validated, and names the first ones. `kind` follows "files".
+pub fn skipped_files(kind: &str, names: &[impl AsRef<str>]) -> Option<Notice> {
+    const MAX_LISTED: usize = 5;
+    let listed = Vec::from_iter(names.iter().take(MAX_LISTED).map(AsRef::as_ref)).join(", ");
+    let message = match names.len() {
+        0 => return None,
+        1 => eco_format!("skipped 1 file {kind}: {listed}"),
+        count @ ..=MAX_LISTED => eco_format!("skipped {count} files {kind}: {listed}"),
+        count => eco_format!(
+            "skipped {count} files {kind}: {listed} and {} more",
+            count - MAX_LISTED
+        ),
+    };
+    Some(Notice {
+        message,
+        span: None,
+    })
 }
 
 fn component(decoded: Vec<Decoded>) -> Component {
@@ -221,13 +257,49 @@ fn documents(text: &str) -> Vec<Range<usize>> {
 /// Parses a document as kubectl does, with YAML 1.1 booleans such as `yes`.
 fn parse(text: &str, file: FileId) -> Result<Node, yaml::Error> {
     if text.trim_start().starts_with(['{', '[']) {
-        if let Ok(node) = yaml::from_json(text, file) {
-            return Ok(node);
+        match yaml::internal::from_json_within(text, file, MAX_JSON_NODES) {
+            Ok(mut node) => {
+                normalize_floats(&mut node);
+                return Ok(node);
+            }
+            Err(error) if error.kind == yaml::ErrorKind::Limit => return Err(error),
+            Err(_) => {}
         }
         // `manifest_to_json` would ignore whatever follows the first value.
         yaml::parse(text, file, &Limits::MANIFEST)?;
     }
     yaml::manifest_to_json(text, file, false)
+}
+
+/// Turns whole numbers such as `80.0` into integers, as kubectl does when it encodes them again.
+fn normalize_floats(node: &mut Node) {
+    match &mut node.value {
+        Value::Scalar(_) if node.tag == Tag::Float => *node = yaml::numbers_as_floats(node),
+        Value::Scalar(_) => {}
+        Value::Sequence(items) => items.make_mut().iter_mut().for_each(normalize_floats),
+        Value::Mapping(entries) => {
+            for entry in entries.make_mut() {
+                normalize_floats(&mut entry.value);
+            }
+        }
+    }
+}
+
+/// Whether a document that was found in a directory is meant to be applied. The configuration
+/// files of many tools have `apiVersion` and `kind` too, but no `metadata` or `spec`.
+fn is_meant_as_object(node: &Node, api_version: &str, kind: &str) -> bool {
+    if node.get("metadata").is_some() {
+        return !api_version.is_empty() || !kind.is_empty();
+    }
+    let keys = node.entries().iter().filter_map(|entry| entry.key.as_str());
+    let (group, _) = kubeapi::split_api_version(api_version);
+    !api_version.is_empty()
+        && !kind.is_empty()
+        && (kubeapi::scope(group, kind).is_some()
+            || ["spec", "data"]
+                .iter()
+                .any(|field| node.get(field).is_some())
+            || config::nearest("metadata", keys).is_some())
 }
 
 /// Flags the values that Flux would substitute or decrypt.
@@ -263,11 +335,15 @@ fn decode(mut node: Node, skips_others: bool, into: &mut Vec<Decoded>) {
         }
         return;
     }
-    let is_other = node.get("metadata").is_none() || api_version.is_empty() && kind.is_empty();
-    if api_version.starts_with("kustomize.config.k8s.io/") || skips_others && is_other {
+    let span = node.span;
+    if api_version.starts_with("kustomize.config.k8s.io/") {
+        let message = "the document has a `spec`, but the `apiVersion` of a kustomization file; a \
+                       Flux Kustomization has `kustomize.toolkit.fluxcd.io/v1`";
+        return into.extend(node.get("spec").map(|_| Err((message.into(), span))));
+    }
+    if skips_others && !is_meant_as_object(&node, api_version, kind) {
         return;
     }
-    let span = node.span;
     let missing = |field| {
         (
             eco_format!("the document is not a Kubernetes object: `{field}` is not set"),

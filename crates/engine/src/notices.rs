@@ -1,8 +1,9 @@
-//! Notices about the configuration and about suppression comments.
+//! Notices about the configuration, contracts and suppression comments.
 
 use std::collections::BTreeSet;
 
 use config::Date;
+use config::contract::Contract;
 use ecow::EcoString;
 use lint::{Notice, Selection};
 
@@ -26,6 +27,25 @@ pub(crate) fn collect(
     today: Date,
 ) -> Vec<Notice> {
     collect_with(snapshot, rules, used, today, !snapshot.is_partial())
+}
+
+/// Reports a contract in the top directory of the repository that no component reads.
+pub(crate) fn unused_contract(tree: &vfs::Tree, repository: &model::Repository) -> Option<Notice> {
+    let name = Contract::FILE_NAMES
+        .iter()
+        .find(|name| tree.probe(name).is_some())?;
+    let mut used = repository
+        .worlds
+        .iter()
+        .flat_map(|rendered| &rendered.contracts);
+    (!used.any(|(_, contract)| contract.file == *name)).then(|| Notice {
+        message: format!(
+            "{name} applies only to other repositories that use this one as a source; to check \
+             it here, move it beside the manifests that it describes"
+        )
+        .into(),
+        span: None,
+    })
 }
 
 /// Returns the notices that [`collect`] adds if no suppression is used.

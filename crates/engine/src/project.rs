@@ -4,9 +4,11 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use config::Config;
+use lint::Notice;
 use vfs::{Tree, WorkTree};
 use yaml::{SourceMap, Span};
 
+use crate::checkout::Checkout;
 use crate::config_file::ConfigFile;
 use crate::snapshot::format_location;
 use crate::{Error, revision, settings};
@@ -57,7 +59,9 @@ pub struct Project {
     has_own_config: bool,
     tree: Tree,
     config: Config,
-    config_file: Option<ConfigFile>,
+    pub(crate) config_file: Option<ConfigFile>,
+    /// Notices about configuration files that are ignored.
+    pub(crate) notices: Vec<Notice>,
     /// Contains the configuration file only.
     source_map: Arc<SourceMap>,
 }
@@ -70,19 +74,22 @@ impl Project {
     /// Fails if the repository or the revision is unreadable, or the configuration is invalid.
     pub fn open(options: &OpenOptions) -> Result<Self, Error> {
         let root = options.root.clone().map_or_else(find_root, Ok)?;
-        let tree = match &options.revision {
-            None => working_tree(&root)?,
+        let on_disk = || Checkout::on_disk(&root).map_err(|error| unreadable(&root, error));
+        let (tree, checkout) = match &options.revision {
+            None => (working_tree(&root)?, on_disk()?),
             Some(revision) => revision::tree(&root, revision)?,
         };
-        let config_file = match (&options.config, &options.revision) {
-            (ConfigSource::Defaults, _) => None,
-            (ConfigSource::File(path), _) => Some(ConfigFile::from_path(path)?),
-            (ConfigSource::Repository, None) => ConfigFile::from_directory(&root)?,
-            (ConfigSource::Repository, Some(_)) => ConfigFile::from_tree(&tree)?,
+        let (config_file, notices) = match &options.config {
+            ConfigSource::Defaults => (None, Vec::new()),
+            ConfigSource::File(path) => {
+                (Some(ConfigFile::from_path(path, &on_disk()?)?), Vec::new())
+            }
+            ConfigSource::Repository => ConfigFile::find(&checkout)?,
         };
         Self {
             root: Some(root),
             revision: options.revision.clone(),
+            notices,
             has_own_config: matches!(options.config, ConfigSource::Repository),
             ..Self::unconfigured(tree)
         }
@@ -97,8 +104,12 @@ impl Project {
     ///
     /// Fails if the configuration is invalid.
     pub fn from_tree(tree: Tree) -> Result<Self, Error> {
-        let config_file = ConfigFile::from_tree(&tree)?;
-        Self::unconfigured(tree).configure(config_file)
+        let (config_file, notices) = ConfigFile::find(&Checkout::of_tree(tree.clone()))?;
+        Self {
+            notices,
+            ..Self::unconfigured(tree)
+        }
+        .configure(config_file)
     }
 
     /// Opens any tree with the default configuration.
@@ -111,6 +122,7 @@ impl Project {
             tree,
             config: Config::default(),
             config_file: None,
+            notices: Vec::new(),
             source_map: SourceMap::new(),
         }
     }
@@ -124,6 +136,7 @@ impl Project {
         self.clone().configure(Some(ConfigFile {
             name: config::FILE_NAME.into(),
             text: text.into(),
+            target: None,
         }))
     }
 
@@ -147,11 +160,11 @@ impl Project {
         let root = self
             .root()
             .ok_or_else(|| Error::new("a project in memory has no Git history"))?;
-        let (hash, tree) =
+        let (hash, tree, checkout) =
             revision::merge_base(root, reference, self.revision().unwrap_or("HEAD"))?;
-        let file = ConfigFile::from_tree(&tree)
+        let file = ConfigFile::find(&checkout)
             .ok()
-            .flatten()
+            .and_then(|(file, _)| file)
             .filter(|_| self.has_own_config);
         let base = Project {
             tree,
@@ -281,15 +294,19 @@ fn find_root() -> Result<PathBuf, Error> {
         dir.join(".git").exists()
             || config::FILE_NAMES
                 .iter()
-                .any(|name| dir.join(name).is_file())
+                .any(|name| dir.join(name).is_file() || dir.join(name).is_symlink())
     });
     Ok(root.unwrap_or(&current).to_path_buf())
 }
 
 fn working_tree(root: &Path) -> Result<Tree, Error> {
-    WorkTree::new(root).map(Tree::new).map_err(|error| {
-        Error::new(format!("cannot read the repository {}", root.display()))
-            .because(error)
-            .help("pass the root directory of a repository with --repo")
-    })
+    WorkTree::new(root)
+        .map(Tree::new)
+        .map_err(|error| unreadable(root, error))
+}
+
+fn unreadable(root: &Path, error: vfs::Error) -> Error {
+    Error::new(format!("cannot read the repository {}", root.display()))
+        .because(error)
+        .help("pass the root directory of a repository with --repo")
 }

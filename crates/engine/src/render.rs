@@ -130,6 +130,10 @@ impl Project {
             return Err(no_entrypoint(self));
         }
         let mut notices = schemas::load(self, fetcher.as_deref(), &mut repository.worlds)?;
+        notices.extend_from_slice(&self.notices);
+        if !settings.partial && shard.is_none() {
+            notices.extend(crate::notices::unused_contract(self.tree(), &repository));
+        }
         notices.extend(crate::images::load(
             self,
             fetcher.as_deref(),

@@ -2,26 +2,32 @@
 
 use std::path::Path;
 
-use vfs::{GitRepository, RevisionError, Subtree, Tree};
+use vfs::{GitRepository, RevisionError, Tree};
 
 use crate::Error;
+use crate::checkout::Checkout;
 
 /// Returns the files of a commit below `root`, which is a Git repository or a directory in one.
-pub fn tree(root: &Path, revision: &str) -> Result<Tree, Error> {
-    let to_error = |error| unreadable(root, revision, error);
-    let repository = GitRepository::around(root).map_err(to_error)?;
-    let commit = Tree::new(repository.commit(revision).map_err(to_error)?);
-    match repository.prefix() {
-        "" => Ok(commit),
-        directory => match Subtree::new(commit, directory) {
-            Ok(tree) => Ok(Tree::new(tree)),
-            Err(error) => Err(
-                Error::new(format!("no directory `{directory}` in `{revision}`"))
-                    .because(error)
-                    .help("pass a directory that exists in that commit with --repo"),
-            ),
-        },
-    }
+pub fn tree(root: &Path, revision: &str) -> Result<(Tree, Checkout), Error> {
+    let repository =
+        GitRepository::around(root).map_err(|error| unreadable(root, revision, error))?;
+    let checkout = open(&repository, root, revision)?;
+    let tree = checkout.project_tree().map_err(|error| {
+        Error::new(format!(
+            "no directory `{}` in `{revision}`",
+            repository.prefix()
+        ))
+        .because(error)
+        .help("pass a directory that exists in that commit with --repo")
+    })?;
+    Ok((tree, checkout))
+}
+
+fn open(repository: &GitRepository, root: &Path, revision: &str) -> Result<Checkout, Error> {
+    let checkout = repository.commit(revision).and_then(|commit| {
+        Checkout::of_commit(commit, root, repository.prefix()).map_err(RevisionError::Broken)
+    });
+    checkout.map_err(|error| unreadable(root, revision, error))
 }
 
 fn unreadable(root: &Path, revision: &str, error: RevisionError) -> Error {
@@ -49,7 +55,11 @@ fn unreadable(root: &Path, revision: &str, error: RevisionError) -> Error {
 }
 
 /// Returns the hash of the merge base of two revisions, and its files below `root`.
-pub(crate) fn merge_base(root: &Path, base: &str, head: &str) -> Result<(String, Tree), Error> {
+pub(crate) fn merge_base(
+    root: &Path,
+    base: &str,
+    head: &str,
+) -> Result<(String, Tree, Checkout), Error> {
     let repository = GitRepository::around(root).map_err(|error| unreadable(root, base, error))?;
     let is_shallow = repository.is_shallow();
     let hash = repository
@@ -70,16 +80,9 @@ pub(crate) fn merge_base(root: &Path, base: &str, head: &str) -> Result<(String,
             false => "pass the branch that this change will be merged into".to_owned(),
         })
     })?;
-    let commit = Tree::new(
-        repository
-            .commit(&hash)
-            .map_err(|error| unreadable(root, &hash, error))?,
-    );
-    let tree = match repository.prefix() {
-        "" => commit,
-        directory => Subtree::new(commit, directory).map_or_else(|_| empty_tree(), Tree::new),
-    };
-    Ok((hash, tree))
+    let checkout = open(&repository, root, &hash)?;
+    let tree = checkout.project_tree().unwrap_or_else(|_| empty_tree());
+    Ok((hash, tree, checkout))
 }
 
 pub(crate) fn empty_tree() -> Tree {

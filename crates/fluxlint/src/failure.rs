@@ -3,21 +3,24 @@
 use anstyle::{AnsiColor, Style};
 use engine::Error;
 
+use crate::job_log::{Syntax, escape};
 use crate::output;
 
 /// Prints an error with its causes and remedy to standard error.
 pub fn print(error: &Error) {
     let red = AnsiColor::BrightRed.on_default().bold();
     let bold = Style::new().bold();
+    // Quoted content must not set colours. A secret is only recognised before it is escaped.
+    let plain = |text: &str| escape(&output::redacted(text), Syntax::Plain).into_owned();
     output::eprint(&format!(
         "{red}error{red:#}{bold}: {}{bold:#}",
-        error.message
+        plain(&error.message)
     ));
     for cause in &error.causes {
-        output::eprint(&format!("  {bold}cause{bold:#}: {cause}"));
+        output::eprint(&format!("  {bold}cause{bold:#}: {}", plain(cause)));
     }
     if let Some(help) = &error.help {
-        output::eprint(&format!("  {bold}help{bold:#}: {help}"));
+        output::eprint(&format!("  {bold}help{bold:#}: {}", plain(help)));
     }
 }
 

@@ -5,6 +5,7 @@ mod commands;
 mod definition_file;
 mod failure;
 mod interrupt;
+mod job_log;
 mod observations;
 mod output;
 mod progress;

@@ -1,4 +1,4 @@
-//! Writes results to files and the standard streams, without secrets.
+//! Writes results to files and the standard streams, without secrets or commands to a CI runner.
 
 use std::borrow::Cow;
 use std::io::{ErrorKind, Write};
@@ -8,6 +8,8 @@ use std::sync::{Arc, PoisonError, RwLock};
 
 use engine::{Error, Snapshot};
 use lint::Redactor;
+
+use crate::job_log::{self, Syntax};
 
 /// The redactors of the snapshots that this process has rendered.
 static REDACTORS: RwLock<Vec<Arc<Redactor>>> = RwLock::new(Vec::new());
@@ -55,11 +57,24 @@ pub fn redacted(text: &str) -> String {
 
 /// Prints a redacted line to standard error.
 pub fn eprint(line: &str) {
-    anstream::eprintln!("{}", redacted(line));
+    anstream::eprintln!("{}", job_log::escape(&redacted(line), Syntax::Styled));
 }
 
 /// Writes a redacted report to a file or to standard output.
 pub fn write(text: &str, to: Option<&Path>) -> Result<(), Error> {
+    write_as(Syntax::Plain, text, to)
+}
+
+/// Like [`write`], for a report with a syntax of its own.
+pub fn write_as(syntax: Syntax, text: &str, to: Option<&Path>) -> Result<(), Error> {
+    write_verbatim(
+        &job_log::escape(&redact(text, Redactor::document), syntax),
+        to,
+    )
+}
+
+/// Writes redacted input for another program, which escaping would change.
+pub fn write_data(text: &str, to: Option<&Path>) -> Result<(), Error> {
     write_verbatim(&redact(text, Redactor::document), to)
 }
 
@@ -117,11 +132,9 @@ pub fn temporary_path(path: &Path) -> PathBuf {
 pub fn write_styled(text: &str, to: Option<&Path>) -> Result<(), Error> {
     match to {
         Some(_) => write(&anstream::adapter::strip_str(text).to_string(), to),
-        None => check(
-            anstream::stdout()
-                .lock()
-                .write_all(redact(text, Redactor::document).as_bytes()),
-        ),
+        None => check(anstream::stdout().lock().write_all(
+            job_log::escape(&redact(text, Redactor::document), Syntax::Styled).as_bytes(),
+        )),
     }
 }
 

@@ -11,6 +11,9 @@ use crate::format::is_json;
 const EXPORT_HELP: &str =
     "export the objects with: kubectl get kustomizations,helmreleases -A -o json > state.json";
 
+/// The maximum number of nodes in a document. A component has a few hundred.
+const MAX_NODES: usize = 4_000_000;
+
 /// A component's live Flux object.
 pub(crate) struct Entry<'a> {
     pub(crate) key: ComponentKey,
@@ -20,9 +23,12 @@ pub(crate) struct Entry<'a> {
 /// Parses JSON or YAML into documents.
 pub(crate) fn documents(text: &str, file: FileId) -> Result<Vec<Node>, Error> {
     // A `List` of a whole fleet is a single document.
-    let limits = Limits::default();
+    let limits = Limits {
+        nodes: MAX_NODES,
+        ..Limits::default()
+    };
     let read = match is_json(text) {
-        true => yaml::from_json(text, file).map(|node| vec![node]),
+        true => yaml::internal::from_json_within(text, file, MAX_NODES).map(|node| vec![node]),
         false => yaml::parse(text, file, &limits),
     };
     read.map_err(|error| Error::new(eco_format!("{error}"), error.span))

@@ -13,12 +13,23 @@ use crate::{Entry, Error, ErrorKind, FileId, Limits, Node, Span, Text, Value};
 ///
 /// Fails on invalid JSON or nesting beyond the default limit.
 pub fn from_json(text: &str, file: FileId) -> Result<Node, Error> {
+    from_json_within(text, file, usize::MAX)
+}
+
+/// Like [`from_json`], for at most `max_nodes` keys and values.
+///
+/// # Errors
+///
+/// As [`from_json`], or with [`ErrorKind::Limit`].
+pub fn from_json_within(text: &str, file: FileId, max_nodes: usize) -> Result<Node, Error> {
     let mut reader = Reader {
         text,
         src: text.as_bytes(),
         at: 0,
         file,
         depth: Limits::default().depth,
+        nodes: 0,
+        max_nodes,
     };
     reader.blanks();
     let node = reader.value()?;
@@ -35,6 +46,8 @@ struct Reader<'a> {
     at: usize,
     file: FileId,
     depth: usize,
+    nodes: usize,
+    max_nodes: usize,
 }
 
 /// A collection that is being read.
@@ -120,6 +133,11 @@ impl Reader<'_> {
         loop {
             self.blanks();
             let start = self.at;
+            self.nodes += 1;
+            if self.nodes > self.max_nodes {
+                let cause = format!("the document has more than {} nodes", self.max_nodes);
+                return Err(Error::new(ErrorKind::Limit, cause, self.span(start)).prefixed(""));
+            }
             let mut node = match self.src.get(self.at) {
                 Some(b'{') => match self.open_object(start)? {
                     Some(object) => {
@@ -212,6 +230,7 @@ impl Reader<'_> {
         }
         let start = self.at;
         let key = Node::string(self.string()?).at(self.span(start));
+        self.nodes += 1;
         self.blanks();
         if self.src.get(self.at) != Some(&b':') {
             return Err(self.unexpected("after object key"));

@@ -27,6 +27,8 @@ mod events;
 mod expand;
 mod fast_path;
 mod file_pool;
+#[doc(hidden)]
+pub mod internal;
 mod json_read;
 mod limits;
 mod node;

@@ -29,7 +29,7 @@ pub fn config(args: &ConfigArgs) -> Result<Outcome, Error> {
 pub fn completions(args: &CompletionsArgs) -> Result<Outcome, Error> {
     let mut text = Vec::new();
     clap_complete::generate(args.shell, &mut Cli::command(), "fluxlint", &mut text);
-    output::write(&String::from_utf8_lossy(&text), None).map(|()| Outcome::Clean)
+    output::write_data(&String::from_utf8_lossy(&text), None).map(|()| Outcome::Clean)
 }
 
 /// `fluxlint man [COMMAND]`.
@@ -55,7 +55,7 @@ pub fn man(args: &ManArgs) -> Result<Outcome, Error> {
     clap_mangen::Man::new(page)
         .render(&mut text)
         .map_err(failed)?;
-    output::write(&String::from_utf8_lossy(&text), None).map(|()| Outcome::Clean)
+    output::write_data(&String::from_utf8_lossy(&text), None).map(|()| Outcome::Clean)
 }
 
 fn no_command(name: &str, cli: &clap::Command) -> Error {

@@ -11,6 +11,7 @@ use upstream::{Engine, Role};
 use crate::cli::{CheckArgs, EngineChoice, ReportArgs, ReportFormat};
 use crate::commands::verdict::gate::Gates;
 use crate::commands::{baseline, rules, shard, verify, watch};
+use crate::job_log::Syntax;
 use crate::{Outcome, observations, output, project};
 
 /// Checks a repository and writes the reports.
@@ -72,6 +73,9 @@ impl<'a> Check<'a> {
 
     /// Applies the flags to the project's configuration, and opens its base.
     pub fn revisions(&self, mut head: Project) -> Result<Revisions, Error> {
+        if let Some(path) = &self.args.baseline.baseline {
+            engine::internal::confine(&head, path)?;
+        }
         self.rules.enable(head.config_mut());
         head.config_mut().strict = self.args.strict;
         let base = self.args.base.as_ref().map(|base| head.base(base));
@@ -192,6 +196,7 @@ impl Reports<'_> {
             let text = self.render(&run, analysis, format);
             match format {
                 ReportFormat::Text => output::write_styled(&text, file)?,
+                ReportFormat::Github => output::write_as(Syntax::WorkflowCommands, &text, file)?,
                 _ => output::write(&text, file)?,
             }
         }

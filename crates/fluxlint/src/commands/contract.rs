@@ -84,7 +84,7 @@ fn pull(image: &str, path: Option<&Path>, network: &NetworkArgs) -> Result<Outco
         &format!("{image}/{}", CONTRACT_ATTACHMENT.file_name),
         &bytes,
     )?;
-    output::write(&text, path).map(|()| Outcome::Clean)
+    output::write_data(&text, path).map(|()| Outcome::Clean)
 }
 
 fn parse_image(image: &str) -> Result<ImageRef, Error> {

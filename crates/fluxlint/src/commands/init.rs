@@ -34,6 +34,9 @@ pub fn run(args: &InitArgs, quiet: bool) -> Result<Outcome, Error> {
     if !args.stdout && !args.force && path.exists() {
         return Err(exists(&path));
     }
+    if !args.stdout {
+        engine::internal::confine(&project, &path)?;
+    }
     let options = project::render_options(&args.network, &args.entrypoints);
     let proposal = project::with_progress(options, quiet, |options| {
         init::propose_for(&project, options)

@@ -18,11 +18,11 @@ pub fn run(args: &KustomizeArgs) -> Result<Outcome, Error> {
     let directory = absolute(&args.directory)?;
     let built = build(&directory, args)?;
     for warning in &built.warnings {
-        anstream::eprintln!("# Warning: {warning}");
+        output::eprint(&format!("# Warning: {warning}"));
     }
     match args.output.as_deref() {
         Some(path) if path.is_dir() => write_each(&built, path)?,
-        path => output::write(&built.to_yaml(), path)?,
+        path => output::write_data(&built.to_yaml(), path)?,
     }
     Ok(Outcome::Clean)
 }
@@ -100,7 +100,7 @@ fn write_each(built: &Output, directory: &Path) -> Result<(), Error> {
             return Err(Error::new(format!("`{name}` is not a valid file name")));
         }
         let text = yaml::emit_v2(resource.node());
-        output::write(&text, Some(&directory.join(name)))?;
+        output::write_data(&text, Some(&directory.join(name)))?;
     }
     Ok(())
 }

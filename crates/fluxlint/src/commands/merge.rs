@@ -8,6 +8,7 @@ use engine::Error;
 use report::{MergeError, ShardReport};
 
 use crate::cli::MergeArgs;
+use crate::job_log::{Syntax, escape};
 use crate::{Outcome, output};
 
 /// The maximum size of a report in MiB.
@@ -18,7 +19,10 @@ pub fn run(args: &MergeArgs, quiet: bool) -> Result<Outcome, Error> {
     let reports = args.files.iter().map(|path| read(path));
     let merged = report::merge(reports.collect::<Result<_, _>>()?).map_err(to_error)?;
     // Each shard has redacted its report.
-    output::write_verbatim(&merged.json(), args.output.as_deref())?;
+    output::write_verbatim(
+        &escape(&merged.json(), Syntax::Plain),
+        args.output.as_deref(),
+    )?;
     for line in merged.deferred_findings() {
         output::eprint(line);
     }

@@ -12,6 +12,7 @@ use crate::cli::ValidateArgs;
 use crate::commands::{check, rules};
 use crate::{Outcome, project};
 
+/// The maximum size of all inputs together.
 const MAX_INPUT_MIB: u64 = 256;
 
 /// Validates the inputs and writes the reports.
@@ -22,13 +23,20 @@ pub fn run(args: &ValidateArgs, quiet: bool) -> Result<Outcome, Error> {
         Selection::from_names(&args.report.only).map_err(|rule| rules::unknown(&rule))?;
     let mut project = open(args)?;
     options.rules.enable(project.config_mut());
-    let mut manifests = Vec::new();
+    let mut read = Input::default();
     for input in &args.inputs {
         match input.is_dir() {
-            true => read_directory(input, &mut manifests)?,
-            false => manifests.push(read_file(input)?),
+            true => read.directory(input)?,
+            false => read.file(input, false)?,
         }
     }
+    let Input {
+        mut manifests,
+        mut skipped,
+        ..
+    } = read;
+    skipped.sort();
+    skipped.dedup();
     manifests.sort_by(|a, b| a.name.cmp(&b.name));
     manifests.dedup_by(|a, b| a.name == b.name);
     let network = project::render_options(&args.network, &[]).network;
@@ -43,7 +51,10 @@ pub fn run(args: &ValidateArgs, quiet: bool) -> Result<Outcome, Error> {
         verbose: args.verbose,
         quiet,
     };
-    reports.write(&analysis, None)?;
+    reports.write(
+        &analysis,
+        engine::internal::skipped_files("as a link or chart template", &skipped),
+    )?;
     let outcome = match analysis.fails(args.report.fail_on.severity()) {
         true => Outcome::Findings,
         false => Outcome::Clean,
@@ -92,50 +103,73 @@ fn unreadable(path: &Path) -> impl Fn(io::Error) -> Error {
     move |cause| Error::new(format!("cannot read {}", path.display())).because(cause)
 }
 
-fn read_file(path: &Path) -> Result<Manifest, Error> {
-    let (name, reader): (_, Box<dyn Read>) = match path == Path::new("-") {
-        true => ("<stdin>".to_owned(), Box::new(io::stdin())),
-        false => (
-            path.strip_prefix(".").unwrap_or(path).display().to_string(),
-            Box::new(std::fs::File::open(path).map_err(unreadable(path))?),
-        ),
-    };
-    let mut bytes = Vec::new();
-    let mut reader = reader.take((MAX_INPUT_MIB << 20) + 1);
-    reader.read_to_end(&mut bytes).map_err(unreadable(path))?;
-    if reader.limit() == 0 {
-        return Err(
-            Error::new(format!("{name} is larger than {MAX_INPUT_MIB} MiB"))
-                .help("split it into several files"),
-        );
-    }
-    Ok(Manifest::new(name, bytes))
+/// The files that were read so far.
+#[derive(Default)]
+struct Input {
+    manifests: Vec<Manifest>,
+    bytes: u64,
+    /// The names of the links and chart templates that were not read.
+    skipped: Vec<String>,
 }
 
-/// Reads the manifests below a directory. Skips hidden entries, symbolic links and the templates
-/// of charts.
-fn read_directory(directory: &Path, manifests: &mut Vec<Manifest>) -> Result<(), Error> {
-    for entry in directory.read_dir().map_err(unreadable(directory))? {
-        let entry = entry.map_err(unreadable(directory))?;
-        let (path, name) = (
-            entry.path(),
-            entry.file_name().to_string_lossy().to_lowercase(),
-        );
-        let kind = entry.file_type().map_err(unreadable(&path))?;
-        if name.starts_with('.') || name == "templates" && directory.join("Chart.yaml").exists() {
-            continue;
+impl Input {
+    fn file(&mut self, path: &Path, skips_other_documents: bool) -> Result<(), Error> {
+        let (name, reader): (_, Box<dyn Read>) = match path == Path::new("-") {
+            true => ("<stdin>".to_owned(), Box::new(io::stdin())),
+            false => (
+                display_name(path),
+                Box::new(std::fs::File::open(path).map_err(unreadable(path))?),
+            ),
+        };
+        let mut bytes = Vec::new();
+        let mut reader = reader.take((MAX_INPUT_MIB << 20) - self.bytes + 1);
+        reader.read_to_end(&mut bytes).map_err(unreadable(path))?;
+        if reader.limit() == 0 {
+            return Err(
+                Error::new(format!("the input is larger than {MAX_INPUT_MIB} MiB"))
+                    .because(format!("the limit was reached in {name}"))
+                    .help("validate it in several runs"),
+            );
         }
-        if kind.is_dir() {
-            read_directory(&path, manifests)?;
-        } else if kind.is_file()
-            && [".yaml", ".yml", ".json"]
-                .iter()
-                .any(|extension| name.ends_with(extension))
-        {
-            let mut manifest = read_file(&path)?;
-            manifest.skips_other_documents = true;
-            manifests.push(manifest);
-        }
+        self.bytes += bytes.len() as u64;
+        let mut manifest = Manifest::new(name, bytes);
+        manifest.skips_other_documents = skips_other_documents;
+        self.manifests.push(manifest);
+        Ok(())
     }
-    Ok(())
+
+    /// Reads the manifests below a directory, except hidden entries.
+    fn directory(&mut self, directory: &Path) -> Result<(), Error> {
+        self.entries(directory, false)
+    }
+
+    fn entries(&mut self, directory: &Path, in_templates: bool) -> Result<(), Error> {
+        for entry in directory.read_dir().map_err(unreadable(directory))? {
+            let entry = entry.map_err(unreadable(directory))?;
+            let (path, name) = (
+                entry.path(),
+                entry.file_name().to_string_lossy().to_lowercase(),
+            );
+            let kind = entry.file_type().map_err(unreadable(&path))?;
+            let is_manifest = [".yaml", ".yml", ".json"]
+                .iter()
+                .any(|extension| name.ends_with(extension));
+            if name.starts_with('.') {
+                continue;
+            }
+            if kind.is_dir() {
+                let is_templates = name == "templates" && directory.join("Chart.yaml").exists();
+                self.entries(&path, in_templates || is_templates)?;
+            } else if is_manifest && kind.is_file() && !in_templates {
+                self.file(&path, true)?;
+            } else if is_manifest || kind.is_symlink() && path.is_dir() {
+                self.skipped.push(display_name(&path));
+            }
+        }
+        Ok(())
+    }
+}
+
+fn display_name(path: &Path) -> String {
+    path.strip_prefix(".").unwrap_or(path).display().to_string()
 }

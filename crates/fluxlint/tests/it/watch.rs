@@ -325,3 +325,17 @@ fn rejects_flags_that_cannot_be_repeated() {
         assert!(errors.contains(message), "{errors}");
     }
 }
+
+#[cfg(unix)]
+#[test]
+fn follows_a_linked_configuration() {
+    let repo = repository();
+    repo.write("cluster/app.yaml", config_map("shop"));
+    std::os::unix::fs::symlink("ci/lint.yaml", repo.join(".fluxlint.yaml")).unwrap();
+    let watch = Watch::start(&repo, &[]);
+    watch.expect("target does not exist");
+    repo.write("ci/lint.yaml", "{}");
+    watch.expect("failed in ");
+    repo.write("ci/lint.yaml", "externals: {namespaces: [shop]}");
+    watch.expect("passed in ");
+}

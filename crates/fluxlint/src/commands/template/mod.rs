@@ -15,6 +15,7 @@ use vfs::{Disk, Tree};
 
 use crate::Outcome;
 use crate::cli::TemplateArgs;
+use crate::job_log::{Syntax, escape};
 use crate::output;
 
 /// Renders a chart.
@@ -24,7 +25,11 @@ pub fn run(args: &TemplateArgs) -> Result<Outcome, Error> {
         Err(TemplateError::Own(failure)) => Err(failure),
         Err(TemplateError::Helm(message)) => {
             // Scripts match on Helm's error format.
-            let _ = writeln!(std::io::stderr().lock(), "Error: {message}");
+            let _ = writeln!(
+                std::io::stderr().lock(),
+                "Error: {}",
+                escape(&message, Syntax::Plain)
+            );
             Ok(Outcome::Findings)
         }
     }
@@ -103,7 +108,7 @@ fn warn(rendered: &Output) {
     let mut stderr = std::io::stderr().lock();
     for warning in &rendered.warnings {
         let message = warning.strip_prefix("warning: ").unwrap_or(warning);
-        let _ = writeln!(stderr, "warning: {message}");
+        let _ = writeln!(stderr, "warning: {}", escape(message, Syntax::Plain));
     }
 }
 
@@ -127,7 +132,7 @@ fn failed(args: &TemplateArgs, error: &helm::Error) -> TemplateError {
             let filled = texts.iter().filter(|(_, text)| !text.trim().is_empty());
             let documents = filled.map(|(path, text)| document(path, text));
             let documents = documents.collect::<String>();
-            match output::write(&format!("{}\n", documents.trim()), None) {
+            match output::write_data(&format!("{}\n", documents.trim()), None) {
                 Ok(()) => TemplateError::Helm(error.to_string()),
                 Err(failure) => failure.into(),
             }
@@ -280,7 +285,7 @@ fn print(args: &TemplateArgs, rendered: &Output, name: &str) -> Result<(), Templ
         for (path, text) in manifests.chain(hooks) {
             files.add(below, path, text)?;
         }
-        return Ok(output::write("\n", None)?);
+        return Ok(output::write_data("\n", None)?);
     }
     let crds = rendered.crds.iter().filter(|_| args.include_crds);
     let crds = crds.map(|crd| document(&crd.name, &String::from_utf8_lossy(&crd.data)));
@@ -292,9 +297,9 @@ fn print(args: &TemplateArgs, rendered: &Output, name: &str) -> Result<(), Templ
         .collect();
     let all = format!("{}\n{hooks}", all.trim());
     if args.show_only.is_empty() {
-        return Ok(output::write(&all, None)?);
+        return Ok(output::write_data(&all, None)?);
     }
-    Ok(output::write(&only(&args.show_only, &all)?, None)?)
+    Ok(output::write_data(&only(&args.show_only, &all)?, None)?)
 }
 
 /// Selects the documents for --show-only, in the order of the patterns.

@@ -139,6 +139,8 @@ impl Scan {
             let files = config::FILE_NAMES.iter().map(|name| root.join(name));
             named_files.extend(files.flat_map(|file| paths::with_target(&file)));
         }
+        let target = project.as_ref().and_then(engine::internal::config_target);
+        named_files.extend(target.map(PathBuf::from));
         let mut scan = Scan {
             revisions: opened.and_then(|project| check.revisions(project)),
             git: GitDirectories::around(root),
