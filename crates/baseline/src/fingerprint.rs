@@ -2,6 +2,7 @@
 
 use std::fmt::Write;
 
+use lint::internal::{hashable, hashable_source};
 use lint::{Finding, Member};
 use sha2::{Digest, Sha256};
 use yaml::{SourceMap, Span};
@@ -17,18 +18,9 @@ const MAX_SUBJECT: usize = 200;
 /// digits. The finding's key replaces source text that is missing, long or multi-line.
 ///
 /// Positions, file names and wording are not included, so the result survives moved lines,
-/// renamed files and fluxlint upgrades.
+/// renamed files and fluxlint upgrades. Nor are the secrets that [`lint::Redactor::findings`] found.
 pub fn fingerprint(finding: &Finding, source_map: &SourceMap) -> String {
-    let subject = subject(finding.span, source_map);
-    let names = subject
-        .as_deref()
-        .map_or_else(|| finding.key_names(), |text| vec![text]);
-    hash(
-        finding,
-        finding.components.first(),
-        finding.object.as_ref(),
-        &names,
-    )
+    Secrets::Replaced.finding(finding, source_map)
 }
 
 /// Like [`fingerprint`], for one member of a finding.
@@ -37,13 +29,46 @@ pub(crate) fn member_fingerprint(
     member: &Member,
     source_map: &SourceMap,
 ) -> String {
-    let subject = subject(member.span, source_map);
-    hash(
-        finding,
-        member.component.as_ref(),
-        member.object.as_ref(),
-        &[subject.as_deref().unwrap_or(&member.key)],
-    )
+    Secrets::Replaced.member(finding, member, source_map)
+}
+
+/// The treatment of secret values in a fingerprint.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Secrets {
+    Replaced,
+    /// As in baselines that earlier releases wrote. Such a fingerprint is only looked up.
+    Hashed,
+}
+
+impl Secrets {
+    pub const ALL: [Secrets; 2] = [Secrets::Replaced, Secrets::Hashed];
+
+    pub fn finding(self, finding: &Finding, source_map: &SourceMap) -> String {
+        let subject = self.subject(finding, finding.span, source_map);
+        let names = subject
+            .as_deref()
+            .map_or_else(|| finding.key_names(), |text| vec![text]);
+        let (component, object) = (finding.components.first(), finding.object.as_ref());
+        hash(finding, component, object, &names, self)
+    }
+
+    pub fn member(self, finding: &Finding, member: &Member, source_map: &SourceMap) -> String {
+        let subject = self.subject(finding, member.span, source_map);
+        let names = [subject.as_deref().unwrap_or(&member.key)];
+        let (component, object) = (member.component.as_ref(), member.object.as_ref());
+        hash(finding, component, object, &names, self)
+    }
+
+    fn subject(
+        self,
+        finding: &Finding,
+        span: Option<Span>,
+        source_map: &SourceMap,
+    ) -> Option<String> {
+        let text = subject(span, source_map)?;
+        let constant = hashable_source(finding, span?).filter(|_| self == Secrets::Replaced);
+        Some(constant.map_or(text, String::from))
+    }
 }
 
 fn hash(
@@ -51,15 +76,23 @@ fn hash(
     component: Option<impl ToString>,
     object: Option<impl ToString>,
     names: &[&str],
+    secrets: Secrets,
 ) -> String {
     let component = component.map(|key| key.to_string()).unwrap_or_default();
     let object = object
         .map(|identity| identity.to_string())
         .unwrap_or_default();
     let mut digest = Sha256::new();
-    for part in [finding.rule, &finding.entrypoint, &component, &object]
-        .iter()
-        .chain(names)
+    let variable = [component.as_str(), &object]
+        .into_iter()
+        .chain(names.iter().copied());
+    let variable = variable.map(|part| match secrets {
+        Secrets::Replaced => hashable(finding, part),
+        Secrets::Hashed => part.into(),
+    });
+    for part in [finding.rule.into(), finding.entrypoint.as_str().into()]
+        .into_iter()
+        .chain(variable)
     {
         digest.update((part.len() as u64).to_le_bytes());
         digest.update(part.as_bytes());

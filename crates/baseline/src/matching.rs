@@ -5,8 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use lint::Finding;
 use yaml::SourceMap;
 
+use crate::fingerprint::Secrets;
 use crate::record::{Baseline, Entry, Level, members};
-use crate::{fingerprint, version1};
+use crate::version1;
 
 /// The maximum number of new members that a note names.
 const MAX_LISTED: usize = 5;
@@ -75,8 +76,12 @@ impl<'a> Matching<'a> {
 
     fn match_members(&mut self, finding: &mut Finding, source_map: &SourceMap) -> bool {
         let mut new = members(finding, source_map);
+        let (mut originals, level) = (finding.members.iter(), finding.severity.into());
         new.retain(|member| {
-            self.take_member(&member.fingerprint, finding.severity.into())
+            let original = originals.next();
+            let older = || Some(Secrets::Hashed.member(finding, original?, source_map));
+            self.take_member(&member.fingerprint, level)
+                .or_else(|| self.take_member(&older()?, level))
                 .is_none()
         });
         if new.len() == finding.members.len() {
@@ -106,11 +111,11 @@ impl<'a> Matching<'a> {
     }
 
     fn match_whole(&mut self, finding: &Finding, source_map: &SourceMap) -> bool {
-        let candidates = self
-            .by_fingerprint
-            .get(fingerprint(finding, source_map).as_str());
-        let Some(&at) = candidates
-            .into_iter()
+        let Some(&at) = (Secrets::ALL.into_iter())
+            .filter_map(|it| {
+                self.by_fingerprint
+                    .get(it.finding(finding, source_map).as_str())
+            })
             .flatten()
             .find(|at| self.is_available(**at, finding))
         else {

@@ -6,6 +6,8 @@
 mod connection;
 pub mod deploy;
 mod error;
+#[doc(hidden)]
+pub mod internal;
 mod lease;
 pub mod operator;
 mod progress;

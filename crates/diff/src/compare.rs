@@ -112,9 +112,10 @@ impl<'a> Walker<'a> {
             Segment::Index(index) => format!("[{index}]"),
             Segment::Item(item, keys) => {
                 let fields = keys.iter().filter_map(|key| {
+                    let node = item.get(key)?;
                     Some(format!(
                         "{key}={}",
-                        self.options.mask_scalar(item.get(key)?.text()?)
+                        self.options.mask_scalar(node, node.text()?)
                     ))
                 });
                 format!("[{}]", Vec::from_iter(fields).join(","))

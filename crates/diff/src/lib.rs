@@ -20,6 +20,9 @@ pub struct Options<'a> {
     pub redact: Option<&'a dyn Fn(&str) -> String>,
     /// Whether a scalar is hidden as a whole.
     pub is_secret: Option<&'a dyn Fn(&str) -> bool>,
+    /// Whether a scalar outside a Secret's data is exempt from `redact` and `is_secret`.
+    #[doc(hidden)]
+    pub is_public: Option<&'a dyn Fn(&Node) -> bool>,
 }
 
 /// A changed field. If it has neither value, it is a list whose items are reordered.

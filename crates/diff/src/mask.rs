@@ -1,10 +1,9 @@
-//! Hides secret, encrypted and unknown values.
+//! Hides the data of Secrets, and encrypted and unknown values. The caller recognises copies.
 
+use kubeapi::internal::redact::MASK;
 use yaml::{Node, Value};
 
 use crate::Options;
-
-const HIDDEN: &str = "********";
 
 /// The position of a node relative to a Secret, which may be embedded in another object.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -52,18 +51,21 @@ impl Options<'_> {
             Value::Sequence(items) if secrecy < Secrecy::Data => {
                 Node::seq(items.iter().map(|item| self.mask(item, secrecy)))
             }
-            Value::Scalar(text) if secrecy < Secrecy::Data => match self.mask_scalar(text) {
+            Value::Scalar(text) if secrecy < Secrecy::Data => match self.mask_scalar(node, text) {
                 masked if masked != text.as_str() => Node::string(masked),
                 _ if node.unknown => Node::string("<unknown>"),
                 _ => node.clone(),
             },
-            _ => Node::string(HIDDEN),
+            _ => Node::string(MASK),
         }
     }
 
-    pub(crate) fn mask_scalar(&self, text: &str) -> String {
+    pub(crate) fn mask_scalar(&self, node: &Node, text: &str) -> String {
+        if self.is_public.is_some_and(|is_public| is_public(node)) {
+            return text.into();
+        }
         if text.starts_with("ENC[") || self.is_secret.is_some_and(|is_secret| is_secret(text)) {
-            return HIDDEN.into();
+            return MASK.into();
         }
         self.mask_parts(text)
     }

@@ -206,12 +206,13 @@ fn run_rules(
         crate::packages::adapt_findings(&mut outcome.findings, source_map);
     }
     options.rules.retain(&mut outcome.findings);
+    let snapshot = graph.snapshot();
+    let compared =
+        base.map(|(base, _)| snapshot.redactor_beside(base.snapshot(), base.linked().world));
+    let redactor = compared.as_ref().unwrap_or(snapshot.redactor());
     let result = EntrypointResult {
         kube_release: Some(linked.world.versions.kubernetes.to_string().into()),
-        findings: graph
-            .snapshot()
-            .redactor()
-            .findings(outcome.findings, source_map),
+        findings: redactor.findings(outcome.findings, source_map),
         timing: outcome.timing,
         externals: linked.config.externals.len(),
         unused_externals: linked.unused_externals(),

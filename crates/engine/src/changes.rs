@@ -24,15 +24,23 @@ impl Comparison {
         graphs: &[DependencyGraph],
         query: fn(&Changes<'_>, &Linked<'_>) -> T,
     ) -> Vec<T> {
-        let [base, head] = [self.base(), self.head()].map(|snapshot| Revision {
-            source_map: snapshot.source_map(),
-            redactor: snapshot.redactor(),
-        });
         let entrypoints = Vec::from_iter(self.entrypoints().zip(graphs));
         pool::install(|| {
             entrypoints
                 .par_iter()
                 .map(|(compared, graph)| {
+                    let (old, new) = (self.base(), self.head());
+                    let redactors = [
+                        old.redactor_beside(new, compared.head),
+                        new.redactor_beside(old, compared.base),
+                    ];
+                    let [base, head] =
+                        [(old, &redactors[0]), (new, &redactors[1])].map(|(snapshot, redactor)| {
+                            Revision {
+                                source_map: snapshot.source_map(),
+                                redactor,
+                            }
+                        });
                     let changes = Changes::new(*compared, base, head)
                         .with_locations(self.head().packages().file.is_some());
                     query(&changes, graph.linked())

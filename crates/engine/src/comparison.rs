@@ -131,10 +131,10 @@ impl Comparison {
                 old,
                 self.base.source_map(),
             );
-            result.findings = self
-                .base
-                .redactor()
-                .findings(std::mem::take(&mut result.findings), source_map);
+        }
+        for (result, compared) in analysis.results.iter_mut().zip(self.entrypoints()) {
+            let redactor = self.base.redactor_beside(&self.head, compared.head);
+            result.findings = redactor.findings(std::mem::take(&mut result.findings), source_map);
         }
         let gaps = self.gaps(analysis.results()).into_iter();
         analysis.notices.extend(gaps.map(|message| Notice {

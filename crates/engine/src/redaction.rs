@@ -1,7 +1,8 @@
-//! The view of a snapshot from which reports are rendered.
+//! The redacted views of a snapshot from which reports are rendered.
 
 use ecow::EcoString;
-use model::{Artifact, Problem, Repository, State};
+use lint::Redactor;
+use model::{Artifact, Problem, RenderedEntrypoint, Repository, State};
 
 use crate::Snapshot;
 
@@ -34,6 +35,15 @@ impl Snapshot {
             *text = self.redactor().message(text).as_ref().into();
         }
         repository
+    }
+
+    /// Returns the redactor for a comparison with `entrypoint` of the `other` revision.
+    pub(crate) fn redactor_beside(
+        &self,
+        other: &Snapshot,
+        entrypoint: &RenderedEntrypoint,
+    ) -> Redactor {
+        lint::internal::with_names_of(self.redactor(), other.redactor(), entrypoint)
     }
 }
 

@@ -4,12 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use link::Linked;
 use model::Component;
-use rustc_hash::FxHashSet;
 use transition::Fate;
 use yaml::{Node, Step};
 
 use crate::changes::{Edit, Version};
-use crate::redaction::Secrets;
+use crate::redaction::{Nearby, Secrets};
 use crate::{Action, Changes, ComponentDiff, EntrypointDiff, FieldDiff, ObjectDiff, Replacement};
 
 /// The labels that a chart upgrade changes on nearly every object.
@@ -46,6 +45,7 @@ impl<'a> Changes<'a> {
         secrets: &[Secrets<'a>; 2],
     ) -> Option<ComponentDiff> {
         let [old, new] = self.component(index).map(|component| chart(component?));
+        let nearby = Nearby::of_component(self.component(index), secrets);
         let mut result = ComponentDiff {
             owner: self.describe_component(index)?,
             chart: (old != new).then(|| self.replacement(old, new)),
@@ -55,7 +55,7 @@ impl<'a> Changes<'a> {
         };
         for mut object in edits
             .iter()
-            .filter_map(|edit| self.object_diff(edit, secrets))
+            .filter_map(|edit| self.object_diff(edit, &nearby, secrets))
         {
             if result.chart.is_some() {
                 object.fields.retain(|field| {
@@ -75,7 +75,12 @@ impl<'a> Changes<'a> {
         Some(result)
     }
 
-    fn object_diff(&self, edit: &Edit<'a>, secrets: &[Secrets<'a>; 2]) -> Option<ObjectDiff> {
+    fn object_diff(
+        &self,
+        edit: &Edit<'a>,
+        nearby: &Nearby,
+        secrets: &[Secrets<'a>; 2],
+    ) -> Option<ObjectDiff> {
         let (old, new) = (edit.old.as_ref(), edit.new.as_ref());
         let identity = &new.or(old)?.object.identity;
         let previous = new.and(old);
@@ -83,6 +88,10 @@ impl<'a> Changes<'a> {
             .map(|old| &old.object.identity.name)
             .filter(|name| **name != identity.name);
         let moved = previous.filter(|_| renamed.is_none() && edit.fate.is_some());
+        let is_moved = old
+            .zip(new)
+            .is_some_and(|(old, new)| old.owner.key != new.owner.key);
+        let own = nearby.of_object([old, new], secrets, is_moved);
         Some(ObjectDiff {
             object: self.redact(identity),
             action: Action::of(old, new),
@@ -90,30 +99,18 @@ impl<'a> Changes<'a> {
             source: self.location(edit),
             moved_from: moved.map(|old| self.redact(&old.owner.key)),
             note: note(edit),
-            fields: self.fields([old, new], secrets),
+            fields: self.fields([old, new], own.as_ref().unwrap_or(nearby)),
         })
     }
 
-    fn fields(
-        &self,
-        versions: [Option<&Version<'a>>; 2],
-        secrets: &[Secrets<'a>; 2],
-    ) -> Vec<FieldDiff> {
-        let mut nearby = FxHashSet::default();
-        for (version, secrets) in versions.into_iter().zip(secrets) {
-            if let Some(version) = version {
-                nearby.extend(
-                    secrets
-                        .read_by(version.owner)
-                        .chain(secrets.written_by(&version.object.identity)),
-                );
-            }
-        }
-        let redact = |text: &str| self.redact(text);
-        let is_secret = |text: &str| self.is_secret(text, &nearby);
+    fn fields(&self, versions: [Option<&Version<'a>>; 2], nearby: &Nearby) -> Vec<FieldDiff> {
+        let redact = |text: &str| self.redact_near(text, nearby);
+        let is_secret = |text: &str| nearby.is_secret(text);
+        let is_public = |node: &Node| self.is_public_name(node, versions);
         let mut options = diff::Options::default();
         options.redact = Some(&redact);
         options.is_secret = Some(&is_secret);
+        options.is_public = Some(&is_public);
         let [old, new] = versions.map(|version| version.map(|version| &version.node));
         diff::objects(old, new, &options)
             .into_iter()

@@ -1,44 +1,139 @@
-//! Keeps the secrets of both revisions out of the results.
+//! Collects the secrets of both revisions that can reach a changed object.
 
 use std::fmt::Display;
 
-use base64::Engine as _;
-use base64::engine::general_purpose::STANDARD as BASE64;
+use kubeapi::internal::redact::{MASK, Matcher, credentials, decode, is_trivial, secret_data};
+use lint::internal::matcher;
 use model::{Component, Identity, RenderedEntrypoint};
 use rustc_hash::{FxHashMap, FxHashSet};
+use validation::internal::{chart_secrets, is_in_names};
 use yaml::Node;
 
 use crate::Changes;
+use crate::changes::{Revision, Version};
 
 /// The lengths of SHA-256 and SHA-512 digests in hexadecimal. SHA-1 would match Git commits.
 const DIGEST_LENGTHS: [usize; 2] = [64, 128];
 
-impl Changes<'_> {
-    /// Redacts a text. A secret of one revision can be a part of a secret of the other, which is
-    /// then recognised in only one order.
-    pub(crate) fn redact(&self, text: impl Display) -> String {
-        let (text, base, head) = (text.to_string(), self.base.redactor, self.head.redactor);
-        let [one, other] = [(base, head), (head, base)]
-            .map(|(first, second)| second.message(&first.message(&text)).into_owned());
-        std::cmp::min_by_key(one, other, String::len)
+/// The Secret values that can reach some objects, beyond those that the redactors recognise.
+#[derive(Default)]
+pub(crate) struct Nearby {
+    /// The values that hide a scalar which equals them, including short and common ones.
+    values: FxHashSet<String>,
+    /// The values of a chart's Secrets.
+    from_charts: Matcher,
+    /// Whether a checksum can confirm a guess of a value from Git.
+    hides_digests: bool,
+}
+
+impl Nearby {
+    /// Collects the values for the objects of a component.
+    pub fn of_component<'a>(
+        versions: [Option<&'a Component>; 2],
+        secrets: &[Secrets<'a>; 2],
+    ) -> Self {
+        let mut nearby = Nearby::default();
+        for (component, secrets) in versions.into_iter().zip(secrets) {
+            nearby
+                .values
+                .extend(component.into_iter().flat_map(|it| secrets.read_by(it)));
+        }
+        nearby.hides_digests = !nearby.values.is_empty();
+        nearby.with_releases(versions, |release, value| {
+            !is_trivial(value) && !is_in_names(release, value)
+        })
     }
 
-    /// Whether a scalar reveals a secret in a form that redaction misses. `nearby` are the Secret
-    /// values that can reach its object, including those that are too common to search for.
-    pub(crate) fn is_secret(&self, text: &str, nearby: &FxHashSet<String>) -> bool {
+    /// Adds the values for an object that has another owner in the base, or is a HelmRelease.
+    pub fn of_object<'a>(
+        &self,
+        versions: [Option<&Version<'a>>; 2],
+        secrets: &[Secrets<'a>; 2],
+        is_moved: bool,
+    ) -> Option<Self> {
+        if is_moved {
+            let owners = Nearby::of_component(versions.map(|it| Some(it?.owner)), secrets);
+            return owners.of_object(versions, secrets, false).or(Some(owners));
+        }
+        let releases = [0, 1].map(|side| {
+            let identity = &versions[side]?.object.identity;
+            secrets[side].releases.get(identity).copied()
+        });
+        releases.iter().flatten().next()?;
+        let own = Nearby {
+            values: self.values.clone(),
+            from_charts: Matcher::default(),
+            hides_digests: true,
+        };
+        Some(own.with_releases(releases, |release, value| {
+            release.key.name != value && release.key.namespace != value
+        }))
+    }
+
+    fn with_releases(
+        mut self,
+        releases: [Option<&Component>; 2],
+        keep: fn(&Component, &str) -> bool,
+    ) -> Self {
+        for release in releases.into_iter().flatten() {
+            let values = rendered_secrets(release).flat_map(secret_data);
+            self.values
+                .extend(values.filter(|value| keep(release, value)));
+        }
+        let parts = releases.into_iter().flatten().flat_map(chart_secrets);
+        self.from_charts = Matcher::exact(parts, MASK);
+        self
+    }
+
+    /// Whether a scalar is one of the values, or is derived from a secret or unknown value.
+    pub fn is_secret(&self, text: &str) -> bool {
         let is_digest =
             DIGEST_LENGTHS.contains(&text.len()) && text.chars().all(|c| c.is_ascii_hexdigit());
-        let is_nearby = |text: &str| {
-            nearby.contains(text.trim())
-                || text
-                    .rsplit_once('=')
-                    .is_some_and(|(_, value)| nearby.contains(value))
+        let is_value = |text: &str| {
+            self.values.contains(text.trim())
+                || (text.rsplit_once('=')).is_some_and(|(_, value)| self.values.contains(value))
         };
-        is_digest && !nearby.is_empty()
-            || is_nearby(text)
+        is_digest && self.hides_digests
+            || is_value(text)
             || decode(text).is_some_and(|plain| {
-                is_nearby(&plain) || yaml::unknown::contains(&plain) || self.redact(&plain) != plain
+                is_value(&plain)
+                    || yaml::unknown::contains(&plain)
+                    || !credentials(&plain).is_empty()
             })
+    }
+}
+
+impl Changes<'_> {
+    /// Removes the secrets of both revisions from a text.
+    pub(crate) fn redact(&self, text: impl Display) -> String {
+        self.redact_near(&text.to_string(), &Nearby::default())
+    }
+
+    /// Like [`Changes::redact`], for a text in an object.
+    pub(crate) fn redact_near(&self, text: &str, nearby: &Nearby) -> String {
+        let [base, head] = [self.base, self.head].map(|side| matcher(side.redactor));
+        Matcher::message_of_all(&[base, head, &nearby.from_charts], text).into_owned()
+    }
+
+    /// Whether a scalar of an object is a name that Git shows in clear, and only happens to equal a secret.
+    pub(crate) fn is_public_name(&self, node: &Node, versions: [Option<&Version<'_>>; 2]) -> bool {
+        let Some(text) = node.as_str() else {
+            return false;
+        };
+        let sides = [self.base, self.head];
+        let is_literal = |side: &Revision<'_>| {
+            let span = side.source_map.resolve(node.span)?;
+            let file = side.source_map.get(span.file)?;
+            let source = file.text.get(span.start as usize..span.end as usize)?;
+            Some(source.trim_matches(['"', '\'']) == text)
+        };
+        let mut identifying = (versions.into_iter().flatten())
+            .filter_map(|version| version.node.get("metadata"))
+            .flat_map(|metadata| ["name", "namespace"].map(|key| metadata.get(key)));
+        sides.iter().any(|side| matcher(side.redactor).spares(text))
+            && self.redact(text) == text
+            && (identifying.any(|field| field.is_some_and(|field| std::ptr::eq(field, node)))
+                || sides.iter().any(|side| is_literal(side) == Some(true)))
     }
 }
 
@@ -46,8 +141,8 @@ impl Changes<'_> {
 pub(crate) struct Secrets<'a> {
     entrypoint: &'a RenderedEntrypoint,
     by_name: FxHashMap<[&'a str; 2], Vec<&'a Node>>,
-    /// The Secrets that the chart of each HelmRelease renders.
-    by_release: FxHashMap<&'a Identity, Vec<&'a Node>>,
+    /// The HelmReleases whose chart renders a Secret.
+    releases: FxHashMap<&'a Identity, &'a Component>,
 }
 
 impl<'a> Secrets<'a> {
@@ -55,7 +150,7 @@ impl<'a> Secrets<'a> {
         let mut secrets = Secrets {
             entrypoint,
             by_name: FxHashMap::default(),
-            by_release: FxHashMap::default(),
+            releases: FxHashMap::default(),
         };
         for component in &entrypoint.components {
             for secret in component
@@ -68,20 +163,21 @@ impl<'a> Secrets<'a> {
                     .entry([&secret.identity.namespace, &secret.identity.name])
                     .or_default()
                     .push(&secret.node);
-                if let (Some(release), Some(_)) = (&component.object, &secret.template) {
-                    secrets
-                        .by_release
-                        .entry(&release.identity)
-                        .or_default()
-                        .push(&secret.node);
-                }
+            }
+            if let Some(release) = &component.object
+                && rendered_secrets(component)
+                    .flat_map(secret_data)
+                    .next()
+                    .is_some()
+            {
+                secrets.releases.insert(&release.identity, component);
             }
         }
         secrets
     }
 
     /// Returns the plaintext values of the Secrets that a component or its ancestors read.
-    pub fn read_by(&self, component: &'a Component) -> impl Iterator<Item = String> {
+    fn read_by(&self, component: &'a Component) -> impl Iterator<Item = String> {
         let all = &self.entrypoint.components;
         std::iter::successors(Some(component), |child| all.get(*child.parents.first()?))
             .take(all.len())
@@ -99,33 +195,13 @@ impl<'a> Secrets<'a> {
                 ])
             })
             .flatten()
-            .flat_map(|secret| values(secret))
-    }
-
-    /// Returns the values that a HelmRelease puts into Secrets.
-    pub fn written_by(&self, release: &'a Identity) -> impl Iterator<Item = String> {
-        let secrets = self.by_release.get(release).into_iter().flatten();
-        secrets
-            .flat_map(|secret| values(secret))
-            .filter(|value| release.name != **value && release.namespace != **value)
+            .flat_map(|secret| secret_data(secret))
     }
 }
 
-fn values(secret: &Node) -> impl Iterator<Item = String> {
-    let texts = |field| {
-        secret
-            .get(field)
-            .into_iter()
-            .flat_map(Node::entries)
-            .filter_map(|entry| entry.value.text())
-    };
-    texts("data")
-        .filter_map(|text| decode(text))
-        .chain(texts("stringData").map(ToString::to_string))
-        .map(|text| text.trim().to_owned())
-        .filter(|text| !text.is_empty() && !yaml::unknown::contains(text))
-}
-
-fn decode(text: &str) -> Option<String> {
-    String::from_utf8(BASE64.decode(text.trim()).ok()?).ok()
+/// Returns the Secrets that a chart renders.
+fn rendered_secrets(release: &Component) -> impl Iterator<Item = &Node> {
+    (release.objects().iter())
+        .filter(|object| object.template.is_some() && object.identity.kind == "Secret")
+        .map(|secret| &*secret.node)
 }

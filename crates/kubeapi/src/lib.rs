@@ -2,6 +2,8 @@
 
 mod crd;
 mod group;
+#[doc(hidden)]
+pub mod internal;
 mod kinds;
 
 pub use crd::{Crd, CrdVersion};

@@ -1,9 +1,12 @@
 //! The identity of a finding, independent of the wording of its message.
 
-use std::fmt::Display;
+use std::borrow::Cow;
+use std::fmt::{self, Display};
 
 use ecow::{EcoString, eco_format};
+use kubeapi::internal::redact::{MASK, Matcher};
 use model::{Identity, SourceKey};
+use yaml::Span;
 
 use crate::Finding;
 
@@ -12,7 +15,30 @@ use crate::Finding;
 /// Baseline, SARIF and GitLab fingerprints hash the key, so a released rule must keep its keys.
 /// If the key is empty, they hash the names that the message quotes in backticks.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct FindingKey(Vec<Part>);
+pub struct FindingKey(Vec<Part>, Secrets);
+
+/// What the fingerprints of a finding must not hash, so that they cannot confirm a guess, and
+/// survive a new password. It takes no part in comparisons.
+#[derive(Clone, Default)]
+struct Secrets {
+    matchers: Vec<Matcher>,
+    /// The spans of the finding and its members whose source text is secret.
+    spans: Vec<Span>,
+}
+
+impl fmt::Debug for Secrets {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("..")
+    }
+}
+
+impl PartialEq for Secrets {
+    fn eq(&self, _: &Self) -> bool {
+        true
+    }
+}
+
+impl Eq for Secrets {}
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Part {
@@ -25,11 +51,11 @@ impl FindingKey {
     /// Creates a key from names. Their order matters.
     pub fn new(names: impl IntoIterator<Item = impl Display>) -> Self {
         let names = names.into_iter().map(|name| eco_format!("{name}"));
-        FindingKey(names.map(Part::Name).collect())
+        FindingKey(names.map(Part::Name).collect(), Secrets::default())
     }
 
     pub(crate) fn from_legacy_text(text: EcoString) -> Self {
-        FindingKey(vec![Part::Legacy(text)])
+        FindingKey(vec![Part::Legacy(text)], Secrets::default())
     }
 
     pub(crate) fn append(&mut self, other: FindingKey) {
@@ -43,10 +69,39 @@ impl FindingKey {
 
     /// Replaces a secret, so that a fingerprint cannot be used to confirm a guess of it.
     pub fn redact(&mut self, secret: &str, replacement: &str) {
-        for Part::Name(text) | Part::Legacy(text) in &mut self.0 {
+        for text in self.texts_mut() {
             *text = text.replace(secret, replacement);
         }
     }
+
+    pub(crate) fn texts_mut(&mut self) -> impl Iterator<Item = &mut EcoString> {
+        (self.0.iter_mut()).map(|(Part::Name(text) | Part::Legacy(text))| text)
+    }
+
+    /// Keeps the values of a matcher, and the source text of spans, out of fingerprints.
+    pub(crate) fn hide(&mut self, values: &Matcher, spans: impl Iterator<Item = Span>) {
+        self.1
+            .matchers
+            .extend((!values.is_empty()).then(|| values.clone()));
+        self.1.spans.extend(spans);
+    }
+}
+
+/// Returns a name or text of a finding with a constant in place of each secret. Everything that a
+/// fingerprint hashes from the repository must pass this function.
+pub fn hashable<'a>(finding: &Finding, text: &'a str) -> Cow<'a, str> {
+    let mut text = Cow::Borrowed(text);
+    for matcher in &finding.key.1.matchers {
+        if let Cow::Owned(redacted) = matcher.key(&text) {
+            text = Cow::Owned(redacted);
+        }
+    }
+    text
+}
+
+/// Returns the constant that replaces the source text at a span of a finding, if that is secret.
+pub fn hashable_source(finding: &Finding, span: Span) -> Option<&'static str> {
+    finding.key.1.spans.contains(&span).then_some(MASK)
 }
 
 impl Finding {
@@ -101,7 +156,7 @@ impl From<&str> for FindingKey {
 
 impl From<EcoString> for FindingKey {
     fn from(name: EcoString) -> Self {
-        FindingKey(vec![Part::Name(name)])
+        FindingKey(vec![Part::Name(name)], Secrets::default())
     }
 }
 

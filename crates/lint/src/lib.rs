@@ -19,6 +19,8 @@ mod failures;
 mod field_type;
 mod finding;
 mod grouping;
+#[doc(hidden)]
+pub mod internal;
 mod key;
 mod legacy;
 mod missing_input;

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use base64::prelude::{BASE64_STANDARD, Engine as _};
 use helm::{HookEvent, Options, Output, Release};
+use kubeapi::internal::redact::{MIN_LEN, Matcher};
 use packagespec::{Chart, Diagnostic, Str};
 use rustc_hash::FxHashSet;
 use yaml::{Node, Origin, Span, Tag, Text};
@@ -144,21 +144,13 @@ impl Renderer<'_> {
     fn redact(&self, message: String) -> String {
         let mut secrets = Vec::new();
         self.values.each_scalar(&mut |_, node| {
-            if let Some(text) = node
-                .text()
-                .filter(|text| text.len() >= 4 && !matches!(node.tag, Tag::Bool | Tag::Null))
-            {
-                secrets.extend([
-                    text.to_string(),
-                    text.escape_debug().to_string(),
-                    BASE64_STANDARD.encode(text.as_bytes()),
-                ]);
-            }
+            let is_hidden =
+                |text: &&Text| text.len() >= MIN_LEN && !matches!(node.tag, Tag::Bool | Tag::Null);
+            secrets.extend(node.text().filter(is_hidden).map(ToString::to_string));
         });
-        secrets.sort_by_key(|secret| std::cmp::Reverse(secret.len()));
-        secrets
-            .iter()
-            .fold(message, |message, secret| message.replace(secret, "***"))
+        Matcher::exact(secrets, "***")
+            .message(&message)
+            .into_owned()
     }
 }
 

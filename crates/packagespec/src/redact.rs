@@ -1,13 +1,13 @@
-//! Removes config values from messages, because any of them may feed a Secret.
+//! Collects the config values that a message must not quote, because any of them may feed a Secret.
 
+use kubeapi::internal::redact::Matcher;
 use schema::{Violation, ViolationKind};
 use yaml::{Node, Step, Tag};
 
-/// Shorter values are replaced only as whole words.
-const MIN_SUBSTRING_LEN: usize = 6;
+const MASK: &str = "(hidden)";
 
-/// The spellings of the values that a message must not quote, longest first.
-pub(crate) struct HiddenValues(Vec<String>);
+/// The values that a message must not quote.
+pub(crate) struct HiddenValues(Matcher);
 
 impl HiddenValues {
     /// Collects the defaults of a config schema.
@@ -41,7 +41,7 @@ impl HiddenValues {
         }
         match violation.kind {
             ViolationKind::UnknownField | ViolationKind::IgnoredField => Self::bare_keys(object),
-            ViolationKind::Required => Self(Vec::new()),
+            ViolationKind::Required => Self(Matcher::default()),
             // With `fieldPath`, a rule reports one field and can quote another.
             ViolationKind::Rule => {
                 Self::collect(object, |path| matches!(path, [Step::Key("config"), ..]))
@@ -61,8 +61,7 @@ impl HiddenValues {
                 keys.push((*key).to_owned());
             }
         });
-        keys.sort_by_key(|key| std::cmp::Reverse(key.len()));
-        Self(keys)
+        Self(Matcher::exact(keys, MASK))
     }
 
     fn collect(root: &Node, is_hidden: impl Fn(&[Step<'_>]) -> bool) -> Self {
@@ -73,39 +72,17 @@ impl HiddenValues {
                 && !matches!(node.tag, Tag::Bool | Tag::Null)
                 && is_hidden(path)
             {
-                values.extend([
-                    text.to_string(),
-                    yaml::to_json(node),
-                    gostd::strconv::quote(text.as_bytes()),
-                ]);
+                // JSON normalises a number.
+                values.extend([text.to_string(), yaml::to_json(node)]);
             }
         });
-        values.sort_by_key(|value| std::cmp::Reverse(value.len()));
-        Self(values)
+        Self(Matcher::exact(values, MASK))
     }
 
     /// Returns a message without the values.
     pub fn redact(&self, message: &str) -> String {
-        self.0
-            .iter()
-            .fold(message.into(), |message: String, value| {
-                replace(&message, value)
-            })
+        self.0.message(message).into_owned()
     }
-}
-
-fn replace(message: &str, value: &str) -> String {
-    let (mut result, mut copied) = (String::new(), 0);
-    for (start, _) in message.match_indices(value) {
-        let end = start + value.len();
-        let is_in_word = message[..start].ends_with(char::is_alphanumeric)
-            || message[end..].starts_with(char::is_alphanumeric);
-        if value.len() >= MIN_SUBSTRING_LEN || !is_in_word {
-            result.extend([&message[copied..start], "(hidden)"]);
-            copied = end;
-        }
-    }
-    result + &message[copied..]
 }
 
 /// Removes the value from a YAML error. An unquoted password may be read as an alias.

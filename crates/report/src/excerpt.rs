@@ -6,6 +6,7 @@ use std::sync::Arc;
 use annotate_snippets::{Annotation, AnnotationKind, Group, Level, Renderer, Snippet};
 use lint::SecretMask;
 use lint::Severity;
+use lint::internal::is_untyped_document;
 use yaml::{FileId, Location, SourceFile, SourceMap};
 
 use crate::format::clean;
@@ -46,7 +47,7 @@ impl<'a> Excerpts<'a> {
     pub fn line(&mut self, location: &Location) -> Option<(String, bool)> {
         let file: Arc<SourceFile> = self.source_map.get(location.span.file)?;
         let line = file.line(location.line)?;
-        if line.len() > LINE_LIMIT {
+        if line.len() > LINE_LIMIT || is_untyped_document(&file, location.span) {
             return None;
         }
         let mask = self.masks.entry(location.span.file);
@@ -67,6 +68,7 @@ fn excerpt(
     if file
         .line(location.line)
         .is_none_or(|line| line.len() > LINE_LIMIT)
+        || is_untyped_document(file, location.span)
     {
         let (name, line, column) = (clean(&location.file), location.line, location.column);
         return format!("  --> {name}:{line}:{column}");

@@ -12,11 +12,12 @@ use crate::group::Group;
 pub(crate) fn fingerprint(group: &Group<'_>, file: Option<&str>, occurrence: usize) -> String {
     let finding = group.first.finding;
     let mut digest = Sha256::new();
-    let mut add = |part: &str| {
+    let mut write = |part: &str| {
         digest.update((part.len() as u64).to_le_bytes());
         digest.update(part.as_bytes());
     };
-    add(finding.rule);
+    write(finding.rule);
+    let mut add = |part: &str| write(&lint::internal::hashable(finding, part));
     match file {
         Some(file) => add(file),
         None => add(&finding
@@ -34,7 +35,7 @@ pub(crate) fn fingerprint(group: &Group<'_>, file: Option<&str>, occurrence: usi
         false => names.into_iter().for_each(&mut add),
     }
     if occurrence > 0 {
-        add(&occurrence.to_string());
+        write(&occurrence.to_string());
     }
     let mut text = String::with_capacity(64);
     for byte in digest.finalize() {

@@ -2,6 +2,7 @@
 
 use cel::{Decl, Env, Type};
 use config::Level;
+use kubeapi::internal::redact::Matcher;
 use model::{ComponentId, Object, ObjectId};
 use rustc_hash::{FxHashMap, FxHashSet};
 use schema::FluxRelease;
@@ -235,9 +236,8 @@ impl Subject<'_> {
     /// because a token may be only a part of the value.
     fn quotable<'t>(&self, text: &'t str, source: &str) -> &'t str {
         let secrets = secrets::consumed(self.cluster.entrypoint, self.component);
-        let mut secrets = secrets.iter().map(|secret| secret.trim());
-        if secrets.any(|secret| !secret.is_empty() && source.contains(secret)) {
-            "***"
+        if Matcher::exact(secrets, secrets::MASK).is_match(source) {
+            secrets::MASK
         } else {
             text
         }

@@ -15,6 +15,8 @@ mod describe;
 mod diagnostic;
 mod expressions;
 mod inputs;
+#[doc(hidden)]
+pub mod internal;
 mod locate;
 mod objects;
 mod pass;

@@ -2,6 +2,7 @@
 //! certain each rejection is.
 
 use config::Level;
+use kubeapi::internal::redact::Matcher;
 use rayon::prelude::*;
 use schema::{Apply, CrdChecks, Options, Schema, Violation, ViolationKind as Kind};
 use yaml::{Node, Span};
@@ -305,9 +306,8 @@ pub(crate) fn trace(
     }) {
         let mut values = Vec::new();
         secrets::scalars(field.value, &mut values);
-        for value in values {
-            secrets::mask(&mut traced.message, &value);
-        }
+        let values = Matcher::exact(values, secrets::MASK).sparing([&violation.path]);
+        traced.message = values.message(&violation.message).into_owned();
     }
     Some(traced)
 }

@@ -1,48 +1,37 @@
-//! Removes Secret values from diagnostics. The API server quotes the values that it rejects, and
-//! substitution or a chart can copy a Secret's value into any field.
+//! Collects the Secret values that a diagnostic can quote. The API server quotes the values that
+//! it rejects, and substitution or a chart can copy a Secret's value into any field.
 
+use std::borrow::Cow;
 use std::collections::BTreeSet;
 
-use model::{ComponentId, Object, RenderedEntrypoint};
+use kubeapi::internal::redact::{Matcher, recognisable_parts, secret_data};
+use model::{Component, ComponentId, Object, RenderedEntrypoint};
 use rustc_hash::FxHashMap;
 use yaml::{FileId, Node};
 
 use crate::{Cluster, Diagnostic, inputs};
 
-/// Shorter values are replaced only as whole words, because they occur in unrelated text.
-pub(crate) const MIN_SUBSTRING_LEN: usize = 4;
+/// The replacement for a value in a diagnostic.
+pub(crate) const MASK: &str = "***";
 
+/// Removes the values that can reach each diagnostic's object, even short and common ones.
 pub(crate) fn redact(cluster: &Cluster<'_>, diagnostics: &mut [Diagnostic]) {
     let entrypoint = cluster.entrypoint;
     let mut by_component = FxHashMap::default();
     for diagnostic in diagnostics {
         let id = diagnostic.component;
-        let mut secrets = by_component
-            .entry(id)
-            .or_insert_with(|| consumed(entrypoint, id))
-            .clone();
-        secrets.extend(
-            diagnostic
-                .object
-                .and_then(|id| entrypoint.object(id))
-                .into_iter()
-                .flat_map(values),
-        );
-        secrets.sort_by_key(|secret| std::cmp::Reverse(secret.len()));
-        let notes = diagnostic.notes.iter_mut().map(|(text, _)| text);
-        for text in notes
-            .chain(&mut diagnostic.help)
-            .chain(&mut diagnostic.key)
-            .chain([&mut diagnostic.message])
-        {
-            for secret in &secrets {
-                mask(text, secret);
-            }
-        }
+        let read = by_component.entry(id).or_insert_with(|| {
+            let rendered = entrypoint.component(id).map(chart_secrets);
+            let all = consumed(entrypoint, id).into_iter();
+            Matcher::exact(all.chain(rendered.into_iter().flatten()), MASK)
+        });
+        let object = diagnostic.object.and_then(|id| entrypoint.object(id));
+        let own = Matcher::exact(object.into_iter().flat_map(values), MASK);
+        mask(entrypoint, diagnostic, &[read, &own]);
     }
 }
 
-/// Removes the Secret values that another component consumes from the notes of diagnostics.
+/// Removes the Secret values that another component consumes from diagnostics.
 pub(crate) fn redact_consumed(
     cluster: &Cluster<'_>,
     id: ComponentId,
@@ -51,35 +40,67 @@ pub(crate) fn redact_consumed(
     if diagnostics.is_empty() {
         return;
     }
-    let mut secrets = consumed(cluster.entrypoint, id);
-    secrets.sort_by_key(|secret| std::cmp::Reverse(secret.len()));
-    for (text, _) in diagnostics
-        .iter_mut()
-        .flat_map(|diagnostic| &mut diagnostic.notes)
-    {
-        secrets.iter().for_each(|secret| mask(text, secret));
+    let secrets = Matcher::exact(consumed(cluster.entrypoint, id), MASK);
+    for diagnostic in diagnostics {
+        mask(cluster.entrypoint, diagnostic, &[&secrets]);
     }
 }
 
-/// Replaces a value, as written and as escaped in a quotation.
-pub(crate) fn mask(text: &mut String, secret: &str) {
-    let secret = secret.trim();
-    let quoted = format!("{secret:?}");
-    for form in [quoted.get(1..quoted.len() - 1).unwrap_or(secret), secret] {
-        let starts: Vec<_> = text
-            .match_indices(form)
-            .map(|(start, _)| start)
-            .filter(|_| !form.is_empty())
-            .collect();
-        for start in starts.into_iter().rev() {
-            let end = start + form.len();
-            let is_word = !text[..start].ends_with(|c: char| c.is_alphanumeric() || c == '[')
-                && !text[end..].starts_with(char::is_alphanumeric);
-            if is_word || form.len() >= MIN_SUBSTRING_LEN {
-                text.replace_range(start..end, "***");
-            }
+/// Masks the text of a diagnostic, except for names and field paths. Only the repository's
+/// redactor can tell whether Git shows those in clear, so it handles them and the key.
+fn mask(entrypoint: &RenderedEntrypoint, diagnostic: &mut Diagnostic, secrets: &[&Matcher]) {
+    if secrets.iter().all(|matcher| matcher.is_empty()) {
+        return;
+    }
+    let quoted = diagnostic.message.split('`').skip(1).step_by(2);
+    let mut names: Vec<_> = (quoted.filter(|name| !name.contains(' ')))
+        .map(str::to_owned)
+        .collect();
+    names.extend(
+        entrypoint
+            .component(diagnostic.component)
+            .map(|it| it.key.to_string()),
+    );
+    if let Some(object) = diagnostic.object.and_then(|id| entrypoint.object(id)) {
+        let identity = &object.identity;
+        names.extend([
+            identity.to_string(),
+            format!("{} {:?}", identity.kind, identity.name.as_str()),
+        ]);
+    }
+    let secrets = Vec::from_iter(secrets.iter().map(|matcher| matcher.sparing(&names)));
+    let secrets = Vec::from_iter(&secrets);
+    let notes = diagnostic.notes.iter_mut().map(|(text, _)| text);
+    for text in notes
+        .chain(&mut diagnostic.help)
+        .chain([&mut diagnostic.message])
+    {
+        if let Cow::Owned(redacted) = Matcher::message_of_all(&secrets, text) {
+            *text = redacted;
         }
     }
+}
+
+/// Returns what a chart puts into its Secrets and may copy to its other objects, without the
+/// names of those objects.
+pub fn chart_secrets(release: &Component) -> Vec<String> {
+    let objects = release.objects();
+    let secrets = (objects.iter())
+        .filter(|object| object.template.is_some() && object.identity.kind == "Secret");
+    let mut parts = Vec::new();
+    for value in secrets.flat_map(|secret| secret_data(&secret.node)) {
+        parts.extend(recognisable_parts(&value).map(str::to_owned));
+    }
+    parts.retain(|part| !is_in_names(release, part));
+    parts
+}
+
+/// Whether a value is a part of the name or namespace of one of a component's objects.
+pub fn is_in_names(component: &Component, value: &str) -> bool {
+    let objects = component.objects().iter().chain(&component.object);
+    objects
+        .flat_map(|object| [&object.identity.namespace, &object.identity.name])
+        .any(|name| name.contains(value))
 }
 
 /// Returns the values of the Secrets that can reach a component's objects, directly or through

@@ -19,7 +19,7 @@ mod preview;
 mod prune;
 mod removal;
 mod report;
-mod secrets;
+pub(crate) mod secrets;
 mod setup;
 mod store;
 mod target;

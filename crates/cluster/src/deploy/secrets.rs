@@ -1,13 +1,9 @@
 //! The values of the Secrets in a graph.
 
-use std::cmp::Reverse;
-
 use base64::prelude::{BASE64_STANDARD, Engine};
+use kubeapi::internal::redact::{Matcher, decode, is_trivial};
 use sealed::Graph;
 use serde_json::Value;
-
-/// Shorter values would match ordinary words.
-const MIN_REDACTED: usize = 6;
 
 /// Moves `stringData` into `data`. Server-side apply cannot track a write-only field, so it would
 /// neither delete removed keys nor report conflicts.
@@ -35,22 +31,23 @@ pub(super) fn encode_string_data(object: &mut Value) {
     }
 }
 
-/// Returns the strings to remove from errors about other objects, longest first.
-pub(super) fn values(graph: &Graph) -> Vec<String> {
+/// Returns a matcher for the values of a graph's Secrets, and of the `live` versions of them.
+/// It spares the names of the graph's objects.
+pub fn secret_matcher(graph: &Graph, live: Vec<Value>, mask: &'static str) -> Matcher {
     let mut values = Vec::new();
     let indices =
         (0..graph.nodes().len()).filter(|index| graph.nodes()[*index].object.kind == "Secret");
-    for mut secret in indices.filter_map(|index| graph.manifest(index)) {
+    for mut secret in indices
+        .filter_map(|index| graph.manifest(index))
+        .chain(live)
+    {
         encode_string_data(&mut secret);
         let data = secret["data"].as_object().into_iter().flatten();
         for encoded in data.filter_map(|(_, value)| value.as_str()) {
-            let bytes = BASE64_STANDARD.decode(encoded).unwrap_or_default();
-            let plain = String::from_utf8_lossy(&bytes).trim().to_owned();
-            let quoted = Value::from(plain.as_str()).to_string();
-            values.extend([encoded.into(), quoted[1..quoted.len() - 1].into(), plain]);
+            values.push(decode(encoded).unwrap_or_else(|| encoded.into()));
         }
     }
-    values.retain(|value| value.len() >= MIN_REDACTED);
-    values.sort_by_key(|value| Reverse(value.len()));
-    values
+    values.retain(|value| !is_trivial(value.trim()));
+    let names = graph.nodes().iter().map(|node| node.object.to_string());
+    Matcher::exact(values, mask).sparing(names)
 }

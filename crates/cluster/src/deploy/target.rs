@@ -4,6 +4,7 @@ use std::collections::HashSet;
 use std::sync::OnceLock;
 
 use kube::Client;
+use kubeapi::internal::redact::Matcher;
 use rollout::deploy::Checks;
 use sealed::Graph;
 use serde_json::Value;
@@ -21,7 +22,7 @@ pub(super) struct Target<'a> {
     pub owner: String,
     /// The hashes of all nodes.
     pub hashes: HashSet<&'a str>,
-    secret_values: OnceLock<Vec<String>>,
+    secret_values: OnceLock<Matcher>,
 }
 
 impl<'a> Target<'a> {
@@ -79,10 +80,8 @@ impl<'a> Target<'a> {
             DeployError::Cluster(error) => {
                 let values = self
                     .secret_values
-                    .get_or_init(|| secrets::values(self.graph));
-                Ok(values
-                    .iter()
-                    .fold(error.to_string(), |text, value| text.replace(value, "***")))
+                    .get_or_init(|| secrets::secret_matcher(self.graph, Vec::new(), "***"));
+                Ok(values.message(&error.to_string()).into_owned())
             }
             _ => Err(error),
         }

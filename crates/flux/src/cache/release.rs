@@ -189,13 +189,16 @@ impl Entry {
             has_digests: rendered.has_digests,
             ..self.conditions.clone()
         })?;
+        if digested.occurs_in(&record, &strings) {
+            return None;
+        }
         // The text of a published chart is not secret, even if it has a word of a password.
         if request.chart.archive_size() > 0 {
             strings.clear();
         }
         // A template can transform a secret beyond recognition, so search its inputs too.
         strings.extend(request.scalars());
-        (!digested.occurs_in(&record)).then_some(Pending {
+        Some(Pending {
             key,
             record,
             strings,

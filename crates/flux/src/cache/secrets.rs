@@ -5,6 +5,7 @@ use std::sync::{Arc, Mutex};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use ecow::EcoString;
+use kubeapi::internal::redact::{MASK, Matcher, recognisable_parts};
 use memchr::memmem;
 use model::Object;
 use rustc_hash::FxHashMap;
@@ -93,7 +94,7 @@ fn declares_secret(line: &str) -> bool {
 /// The objects of a chart, with digests in place of the values of its Secrets.
 pub(super) struct Digested {
     pub objects: Vec<Arc<Object>>,
-    /// The replaced values, encoded and decoded.
+    /// The replaced values, each encoded and then decoded.
     values: Vec<Vec<u8>>,
 }
 
@@ -133,10 +134,16 @@ impl Digested {
     }
 
     /// Whether a record contains one of the values, because the chart also put it elsewhere.
-    pub fn occurs_in(&self, record: &[u8]) -> bool {
-        (self.values.iter())
-            .filter(|value| value.len() >= MIN_COPIED_LEN)
-            .any(|value| memmem::find(record, value).is_some())
+    /// `strings` are the record's strings, which may have a part of a value or encode it.
+    pub fn occurs_in(&self, record: &[u8], strings: &[EcoString]) -> bool {
+        let mut long = self.values.iter().filter(|it| it.len() >= MIN_COPIED_LEN);
+        if long.any(|value| memmem::find(record, value).is_some()) {
+            return true;
+        }
+        let decoded = self.values.iter().skip(1).step_by(2);
+        let texts = decoded.filter_map(|value| str::from_utf8(value).ok());
+        let parts = Matcher::exact(texts.flat_map(recognisable_parts), MASK);
+        !parts.is_empty() && strings.iter().any(|text| parts.is_match(text))
     }
 }
 

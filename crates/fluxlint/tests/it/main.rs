@@ -44,6 +44,7 @@ mod reconcile;
 mod render;
 mod rev;
 mod rules;
+mod secret_copies;
 mod secrets;
 mod shards;
 mod sources;

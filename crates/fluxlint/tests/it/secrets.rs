@@ -201,7 +201,7 @@ fn all_output(repo: &TempRepo, out: &TempRepo, random: &mut Random, online: bool
     text + &contents(out.path())
 }
 
-fn contents(path: &Path) -> String {
+pub fn contents(path: &Path) -> String {
     match std::fs::read_dir(path) {
         Ok(entries) => entries
             .map(|entry| contents(&entry.unwrap().path()))

@@ -5,15 +5,15 @@
 
 use std::collections::BTreeMap;
 
+use kubeapi::internal::redact::{MASK, credentials};
+use yaml::{SourceFile, Span};
+
 /// The number of lines scanned per file, which bounds time and memory. Later lines are hidden.
 const MAX_LINES: usize = 250_000;
 
 /// The secret parts of a file: the byte column from which each zero-based line is masked.
 #[derive(Debug, Default)]
 pub struct SecretMask(BTreeMap<usize, usize>);
-
-/// The replacement for a secret value.
-pub(crate) const REDACTED: &str = "********";
 
 impl SecretMask {
     /// Scans `text`, the contents of the file `name`, for secret values.
@@ -128,7 +128,7 @@ impl SecretMask {
     /// `number` is zero-based.
     pub fn apply(&self, number: usize, line: &str) -> (String, Option<usize>) {
         match self.visible(number, line) {
-            shown if shown.len() < line.len() => (format!("{shown}{REDACTED}"), Some(shown.len())),
+            shown if shown.len() < line.len() => (format!("{shown}{MASK}"), Some(shown.len())),
             _ => (line.into(), None),
         }
     }
@@ -138,9 +138,7 @@ impl SecretMask {
         if number >= MAX_LINES {
             return "";
         }
-        let credentials = super::url::credentials(line)
-            .into_iter()
-            .map(|range| range.start);
+        let credentials = credentials(line).into_iter().map(|range| range.start);
         let end = credentials
             .chain(self.column(number))
             .fold(line.len(), usize::min);
@@ -324,6 +322,38 @@ pub(super) fn is_manifest(name: &str, text: &str) -> bool {
         || ["apiVersion", "kind", "metadata"]
             .iter()
             .all(|key| text.contains(key))
+}
+
+/// Whether a span is a whole YAML document that is neither a Kubernetes object nor configuration
+/// for kustomize or fluxlint. Nothing tells which values of such a stray file are secret.
+pub fn is_untyped_document(file: &SourceFile, span: Span) -> bool {
+    let (start, end) = (span.start as usize, span.end as usize);
+    let parts = [0..start, start..end, end..file.text.len()].map(|range| file.text.get(range));
+    let [Some(before), Some(text), Some(after)] = parts else {
+        return false;
+    };
+    let has_content =
+        |line: &&str| !matches!(line.trim().chars().next(), None | Some('#' | '\u{feff}'));
+    let neighbours = [
+        before.lines().rfind(has_content),
+        after.lines().find(has_content),
+    ];
+    let name = file.name.rsplit('/').next().unwrap_or_default();
+    neighbours
+        .into_iter()
+        .flatten()
+        .all(|line| line.starts_with("---"))
+        && !name.to_ascii_lowercase().contains("kustomization")
+        && !name.contains("fluxlint")
+        && !text.is_empty()
+        && is_manifest(name, text)
+        && !text.lines().map(Line::parse).any(|line| {
+            let is_top_level = line.indent == 0 || text.starts_with('{');
+            is_top_level
+                && ["apiVersion", "kind"]
+                    .iter()
+                    .any(|key| line.after_key(key).is_some())
+        })
 }
 
 /// Whether the key on line `at` is a property in an OpenAPI schema.

@@ -2,23 +2,21 @@
 //! [`SecretMask`] and [`redact_findings`].
 
 mod mask;
+mod names;
 mod origins;
 mod package_config;
 mod redactor;
-mod url;
 
+use std::borrow::Cow;
 use std::collections::HashMap;
 
 use ecow::EcoString;
+use kubeapi::internal::redact::{MASK, MIN_LEN, Matcher, is_variable};
 use yaml::{FileId, SourceMap, Span};
 
 use crate::Finding;
-use mask::REDACTED;
-pub use mask::SecretMask;
-pub use redactor::Redactor;
-
-/// Minimum length of a redacted value. Shorter strings would match unrelated text.
-const MIN_SECRET_LEN: usize = 4;
+pub use mask::{SecretMask, is_untyped_document};
+pub use redactor::{Redactor, matcher, with_names_of};
 
 /// Replaces the Secret values that the findings point at with asterisks.
 /// [`Redactor::findings`] also covers values from other locations.
@@ -34,15 +32,14 @@ pub fn redact_findings(mut findings: Vec<Finding>, source_map: &SourceMap) -> Ve
             let Some(secret_span) = secret_span(span, source_map, &mut masks) else {
                 continue;
             };
-            for secret in secrets(finding, &secret_span) {
-                redact(finding, &secret);
-            }
+            let secrets = Matcher::exact(secrets(finding, &secret_span), MASK);
+            redact(finding, &secrets.sparing(subjects(finding)));
         }
     }
     findings
 }
 
-/// Returns the strings to redact, longest first: the text of the span, and any backticked part
+/// Returns the strings to redact: the text of the span, and any backticked part
 /// of the finding that occurs in the masked part of the span's line.
 fn secrets(finding: &Finding, secret_span: &SecretSpan) -> Vec<String> {
     let details = finding.details.iter().map(|detail| &detail.message);
@@ -57,34 +54,31 @@ fn secrets(finding: &Finding, secret_span: &SecretSpan) -> Vec<String> {
     let variants = variants
         .into_iter()
         .chain(secret_span.text.lines().map(str::trim));
-    let mut secrets: Vec<String> = variants
+    variants
         .chain(quoted)
-        .filter(|text| text.len() >= MIN_SECRET_LEN && !is_variable(text))
+        .filter(|text| text.len() >= MIN_LEN && !is_variable(text))
         .map(ToOwned::to_owned)
-        .collect();
-    secrets.sort_by_key(|text| std::cmp::Reverse(text.len()));
-    secrets.dedup();
-    secrets
+        .collect()
 }
 
-fn redact(finding: &mut Finding, secret: &str) {
-    let redact = |text: &mut EcoString| {
-        if text.contains(secret) {
-            *text = text.replace(secret, REDACTED);
+/// Returns the names that a report prints beside a finding. [`Redactor`] masks the secret ones.
+fn subjects(finding: &Finding) -> Vec<String> {
+    let components = finding.components.iter().map(ToString::to_string);
+    let object = finding.object.iter().map(crate::key::object_name);
+    components.chain(object.map(String::from)).collect()
+}
+
+fn redact(finding: &mut Finding, secrets: &Matcher) {
+    let notes = finding.details.iter_mut().map(|note| &mut note.message);
+    let members = finding.members.iter_mut().map(|member| &mut member.key);
+    let texts = notes.chain(&mut finding.help).chain([&mut finding.message]);
+    for text in texts.chain(members).chain(finding.key.texts_mut()) {
+        if let Cow::Owned(redacted) = secrets.message(text) {
+            *text = EcoString::from(redacted);
         }
-    };
-    redact(&mut finding.message);
-    finding.key.redact(secret, REDACTED);
-    finding
-        .members
-        .iter_mut()
-        .for_each(|member| redact(&mut member.key));
-    finding.help.iter_mut().for_each(redact);
-    for detail in &mut finding.details {
-        redact(&mut detail.message);
     }
     // A redacted edit would write asterisks to the file, so drop it.
-    finding.fix.retain(|fix| !fix.text.contains(secret));
+    finding.fix.retain(|fix| !secrets.is_match(&fix.text));
 }
 
 /// A span inside a Secret's value.
@@ -117,12 +111,4 @@ fn secret_span(
         text: file.text.get(range)?.into(),
         line: raw.get(hidden..)?.into(),
     })
-}
-
-/// Returns whether `text` has the form `${name}`.
-fn is_variable(text: &str) -> bool {
-    let name = text
-        .strip_prefix("${")
-        .and_then(|rest| rest.strip_suffix('}'));
-    name.is_some_and(|name| name.chars().all(|c| c.is_ascii_alphanumeric() || c == '_'))
 }

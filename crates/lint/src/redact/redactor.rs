@@ -1,25 +1,19 @@
 //! Replaces the secrets of a repository in any text.
 
 use std::borrow::Cow;
-use std::collections::BTreeSet;
-use std::ops::Range;
-use std::sync::Arc;
+use std::collections::HashMap;
 
-use aho_corasick::{AhoCorasick, Match};
-use config::{Config, SubstitutionKind};
-use ecow::{EcoString, eco_format};
-use model::{Repository, Spec};
+use config::Config;
+use kubeapi::internal::redact::{Matcher, Name, Occurrence, Search, is_variable};
+use model::{RenderedEntrypoint, Repository};
 use rayon::prelude::*;
 use rustc_hash::FxHashSet;
-use yaml::{SourceFile, SourceMap};
+use yaml::{FileId, SourceMap, Span};
 
-use super::mask::{REDACTED, SecretMask, is_manifest};
-use super::origins::{Part, Secrets, is_token, is_word_char, words};
-use super::{MIN_SECRET_LEN, redact_findings, url};
-use crate::{Finding, RULES, explain};
-
-/// The minimum length at which a truncated secret is recognised.
-const FRAGMENT_LEN: usize = 6;
+use super::mask::{SecretMask, is_manifest, is_untyped_document};
+use super::origins::{self, Manifest};
+use super::{names, redact_findings};
+use crate::{Finding, RULES, Status, explain};
 
 /// Keywords of the output formats, which a secret name must not replace.
 const KEYWORDS: &str = "advice authoritative blocker body catalog class code critical details \
@@ -34,36 +28,10 @@ const KEYWORDS: &str = "advice authoritative blocker body catalog class code cri
 /// Words and names that the manifests also use openly stay readable.
 #[derive(Default)]
 pub struct Redactor {
-    matcher: Option<AhoCorasick>,
-    /// The scope of each pattern of `matcher`.
-    scopes: Vec<Scope>,
-    /// All substrings of secrets that have the length [`FRAGMENT_LEN`].
-    fragments: FxHashSet<[u8; FRAGMENT_LEN]>,
-    /// Words that are used openly, and so are not truncated secrets.
-    public_words: FxHashSet<String>,
-    /// Whether the secrets exceed the matcher's capacity, so that all text is withheld.
-    overflowed: bool,
+    matcher: Matcher,
+    /// Whether a kustomization may copy a field of a Secret to another object.
+    copies_fields: bool,
 }
-
-/// The contexts in which a secret string is replaced. The more likely it is to occur by
-/// coincidence, the narrower its scope.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Scope {
-    Nowhere,
-    /// Between these quotes in messages.
-    Quoted(&'static [char]),
-    /// As a whole word in messages.
-    Messages,
-    /// Everywhere, even inside a word.
-    Token,
-    /// Everywhere, by a numbered placeholder that keeps different objects distinct.
-    Name {
-        number: usize,
-        is_token: bool,
-    },
-}
-
-type Manifest = (Arc<SourceFile>, SecretMask);
 
 impl Redactor {
     /// Collects the secrets of a rendered repository and its configuration.
@@ -75,63 +43,47 @@ impl Redactor {
             .filter(|file| is_manifest(&file.name, &file.text))
             .map(|file| (file.clone(), SecretMask::plaintext(&file.text)))
             .collect();
-        let secrets = collect(repository, config, &manifests);
-        let mut redactor = Redactor::default();
-        if secrets.0.is_empty() {
-            return redactor;
-        }
-        let Ok(matcher) = AhoCorasick::new(secrets.0.keys()) else {
-            redactor.overflowed = true;
-            return redactor;
-        };
-        let public = public_patterns(&matcher, &files, &manifests);
-        let names = names(repository)
-            .into_iter()
-            .chain(files.iter().map(|file| file.name.as_str()));
-        let in_names: BTreeSet<_> = names.flat_map(|name| patterns_in(&matcher, name)).collect();
-        let secret_names: Vec<_> = in_names.iter().filter(|id| !public.contains(id)).collect();
-        for (id, (text, part)) in secrets.0.iter().enumerate() {
-            let is_token = is_token(text);
-            let scope = match secret_names.binary_search(&&id) {
-                Ok(index) if is_token || *part == Part::Value && is_name(text) => Scope::Name {
-                    number: index + 1,
-                    is_token,
-                },
-                _ if is_token && !in_names.contains(&id) => Scope::Token,
-                _ if public.contains(&id) && *part != Part::Value => Scope::Nowhere,
-                // Findings put public names in backticks.
-                _ if public.contains(&id) => Scope::Quoted(&['"', '\'']),
-                _ if *part == Part::TextWord || text.len() < MIN_SECRET_LEN => {
-                    Scope::Quoted(&['"', '\'', '`'])
-                }
-                _ => Scope::Messages,
-            };
-            if !matches!(scope, Scope::Nowhere | Scope::Quoted(_)) {
-                redactor.fragments.extend(fragments(text));
-            } else if public.contains(&id) {
-                redactor.public_words.insert(text.clone());
+        let search = match Search::new(origins::collect(repository, config, &files, &manifests)) {
+            Ok(search) => search,
+            Err(matcher) => {
+                return Redactor {
+                    matcher,
+                    copies_fields: false,
+                };
             }
-            redactor.scopes.push(scope);
+        };
+        let mut paths: Vec<_> = files.iter().map(|file| file.name.as_str()).collect();
+        let public = public_occurrences(&search, &paths, &manifests);
+        let copies_fields = files.iter().any(|file| {
+            file.name.to_ascii_lowercase().contains("kustomization")
+                && ["replacements", "vars", "transformers"]
+                    .iter()
+                    .any(|key| file.text.contains(key))
+        });
+        let mut names: FxHashSet<_> = (repository.worlds.iter())
+            .flat_map(|entrypoint| names::collect(entrypoint, copies_fields))
+            .collect();
+        names.extend(paths.iter().map(|name| Name {
+            namespace: "",
+            name,
+            may_be_secret: true,
+        }));
+        paths.retain(|path| !path.contains("://"));
+        Redactor {
+            matcher: search.into_matcher(&public, &paths, &names),
+            copies_fields,
         }
-        let paths = files.iter().filter(|file| !file.name.contains("://"));
-        redactor.public_words.extend(
-            paths
-                .flat_map(|file| words(&file.name))
-                .map(str::to_ascii_lowercase),
-        );
-        redactor.matcher = Some(matcher);
-        redactor
     }
 
     /// Redacts free text, such as an error or a value. Call it before escaping or shortening.
     pub fn message<'a>(&self, text: &'a str) -> Cow<'a, str> {
-        self.redact(text, true)
+        Matcher::message_of_all(&[&self.matcher], text)
     }
 
     /// Redacts names and tokens in serialized output, and preserves its syntax. Free text in the
     /// document must have passed [`Redactor::message`], which also recognises weak passwords.
     pub fn document<'a>(&self, text: &'a str) -> Cow<'a, str> {
-        self.redact(text, false)
+        self.matcher.document(text)
     }
 
     /// Whether a text contains a secret. Use it for data that is useless once redacted.
@@ -139,9 +91,9 @@ impl Redactor {
         self.message(text) != text
     }
 
-    /// Redacts the free text of findings, without affecting their fingerprints.
+    /// Redacts the free text of findings, and keeps secrets out of their fingerprints.
     pub fn findings(&self, findings: Vec<Finding>, source_map: &SourceMap) -> Vec<Finding> {
-        let mut findings = redact_findings(findings, source_map);
+        let (mut findings, mut masks) = (redact_findings(findings, source_map), HashMap::new());
         for finding in &mut findings {
             let notes = finding.details.iter_mut().map(|note| &mut note.message);
             for text in notes.chain(&mut finding.help).chain([&mut finding.message]) {
@@ -150,213 +102,92 @@ impl Redactor {
                 }
             }
             finding.fix.retain(|fix| !self.contains_secret(&fix.text));
+            // The base of a comparison affects only the fingerprints of the transition's findings.
+            if matches!(finding.status, Some(Status::New | Status::Existing)) {
+                continue;
+            }
+            let spans = finding.members.iter().filter_map(|member| member.span);
+            let spans = (spans.chain(finding.span))
+                .filter(|span| is_secret_source(*span, source_map, &mut masks) == Some(true));
+            finding.key.hide(&self.matcher, spans);
         }
         findings
     }
+}
 
-    fn redact<'a>(&self, text: &'a str, is_message: bool) -> Cow<'a, str> {
-        if self.overflowed {
-            return Cow::Owned(REDACTED.into());
-        }
-        let mut edits: Vec<_> = (self.matcher.iter())
-            .flat_map(|matcher| find_all(matcher, text))
-            .filter_map(|found| Some((found.range(), self.replacement(text, found, is_message)?)))
-            .collect();
-        let mut ranges = self.truncated_secrets(text, is_message);
-        if is_message {
-            ranges.extend(url::credentials(text));
-        }
-        edits.extend(ranges.into_iter().map(|range| (range, REDACTED.into())));
-        replace(text, edits)
+/// Returns the matcher of a redactor, to combine it with others.
+pub fn matcher(redactor: &Redactor) -> &Matcher {
+    &redactor.matcher
+}
+
+/// Returns a redactor that also spares the names which another revision shows in clear.
+/// `other` is the redactor of the revision that has `entrypoint`.
+pub fn with_names_of(
+    redactor: &Redactor,
+    other: &Redactor,
+    entrypoint: &RenderedEntrypoint,
+) -> Redactor {
+    let mut matcher = redactor.matcher.clone();
+    if !matcher.is_empty() {
+        let names = names::collect(entrypoint, other.copies_fields);
+        matcher = matcher.sparing_names(names, &other.matcher);
     }
-
-    fn replacement(&self, text: &str, found: Match, is_message: bool) -> Option<EcoString> {
-        let (before, after) = (&text[..found.start()], &text[found.end()..]);
-        let is_secret = match *self.scopes.get(found.pattern().as_usize())? {
-            Scope::Nowhere => false,
-            Scope::Quoted(quotes) => {
-                is_message
-                    && before.ends_with(quotes)
-                    && after.trim_start_matches('\\').starts_with(quotes)
-            }
-            Scope::Messages => is_message && is_delimited(text, found),
-            Scope::Token => true,
-            Scope::Name { number, is_token } => {
-                let is_key = !is_message && (after.starts_with("\":") || after.starts_with('='));
-                return (is_token || is_delimited(text, found) && !is_key)
-                    .then(|| eco_format!("redacted-{number}"));
-            }
-        };
-        is_secret.then(|| REDACTED.into())
-    }
-
-    /// Finds the words that are a part of a secret, and either precede an ellipsis or are tokens.
-    fn truncated_secrets(&self, text: &str, is_message: bool) -> Vec<Range<usize>> {
-        let mut found = Vec::new();
-        if self.fragments.is_empty() {
-            return found;
-        }
-        let is_separator = |c| !is_word_char(c) && c != '-';
-        let mut start = 0;
-        for piece in text.split_inclusive(is_separator) {
-            let word = piece.trim_end_matches(is_separator);
-            let after = &text[start + word.len()..];
-            if word.len() >= FRAGMENT_LEN
-                && (after.starts_with('…')
-                    || after.starts_with("...")
-                    || is_message && is_token(word))
-                && !self.public_words.contains(&word.to_ascii_lowercase())
-                && fragments(word).all(|fragment| self.fragments.contains(&fragment))
-            {
-                found.push(start..start + word.len());
-            }
-            start += piece.len();
-        }
-        found
+    Redactor {
+        matcher,
+        ..*redactor
     }
 }
 
-fn collect(repository: &Repository, config: &Config, manifests: &[Manifest]) -> Secrets {
-    let mut secrets = Secrets::default();
-    for (file, mask) in manifests {
-        secrets.add_file(file, mask);
+/// Whether a span has a secret on its first line, however short or common that is.
+fn is_secret_source(
+    span: Span,
+    source_map: &SourceMap,
+    masks: &mut HashMap<FileId, SecretMask>,
+) -> Option<bool> {
+    let location = source_map.location(span)?;
+    let span = location.span;
+    let file = source_map.get(span.file)?;
+    let text = file.text.get(span.start as usize..span.end as usize)?;
+    let bare = text.trim().trim_matches(['"', '\'']);
+    if is_variable(bare) || bare.starts_with("ENC[") {
+        return Some(false);
     }
-    for entrypoint in &repository.worlds {
-        secrets.add_entrypoint(entrypoint);
-    }
-    (config.externals.substitutions.iter())
-        .filter(|source| matches!(source.kind, SubstitutionKind::Secret))
-        .flat_map(|source| &source.variables.0)
-        .filter_map(|(_, value)| value.as_deref())
-        .for_each(|value| secrets.add_encoded(value));
-    secrets
+    let mask =
+        masks
+            .entry(span.file)
+            .or_insert_with(|| match is_manifest(&file.name, &file.text) {
+                true => SecretMask::plaintext(&file.text),
+                false => SecretMask::default(),
+            });
+    let line = (location.line as usize).checked_sub(1)?;
+    let end = span.end.checked_sub(*file.line_starts().get(line)?)? as usize;
+    Some(mask.column(line).is_some_and(|column| column < end) || is_untyped_document(&file, span))
 }
 
-/// Returns the patterns that also occur in paths, outside Secrets, or in fluxlint's own vocabulary.
-fn public_patterns(
-    matcher: &AhoCorasick,
-    files: &[Arc<SourceFile>],
+/// Finds the secret strings that also occur in paths, outside Secrets, or in fluxlint's own vocabulary.
+fn public_occurrences(
+    search: &Search,
+    paths: &[&str],
     manifests: &[Manifest],
-) -> FxHashSet<usize> {
-    let mut public: FxHashSet<usize> = (manifests.par_iter())
+) -> FxHashSet<Occurrence> {
+    let mut public: FxHashSet<Occurrence> = (manifests.par_iter())
         // Other YAML files may be the input of a `secretGenerator`.
         .filter(|(file, _)| file.text.contains("apiVersion") || file.name.contains("kustomization"))
         .flat_map_iter(|(file, mask)| {
             (file.text.lines().enumerate())
                 .filter(|(_, line)| !line.trim_start().starts_with('#'))
-                .flat_map(|(number, line)| patterns_in(matcher, mask.visible(number, line)))
+                .flat_map(|(number, line)| search.occurrences(mask.visible(number, line)))
+                .collect::<FxHashSet<_>>()
         })
         .collect();
     let unmasked = SecretMask::default();
-    let paths = files.iter().map(|file| unmasked.visible(0, &file.name));
+    let paths = paths.iter().map(|path| unmasked.visible(0, path));
+    for text in paths.chain([KEYWORDS]) {
+        public.extend(search.occurrences(text));
+    }
     let pages = RULES
         .iter()
         .filter_map(|rule| explain(rule.id)?.split("```").next());
-    for text in paths.chain([KEYWORDS]) {
-        public.extend(patterns_in(matcher, text));
-    }
-    public.extend(pages.flat_map(|page| patterns_in(matcher, page)));
+    public.extend(pages.flat_map(|page| search.occurrences(page)));
     public
-}
-
-/// Returns the names that reports print outside messages.
-fn names(repository: &Repository) -> Vec<&str> {
-    let mut names = Vec::new();
-    for component in repository
-        .worlds
-        .iter()
-        .flat_map(|entrypoint| &entrypoint.components)
-    {
-        for object in component.objects() {
-            names.extend([&object.identity.namespace, &object.identity.name]);
-        }
-        for dependency in component.spec.depends_on() {
-            names.extend([&dependency.namespace, &dependency.name]);
-        }
-        let inputs = component
-            .variable_sources()
-            .iter()
-            .chain(component.value_sources());
-        for reference in inputs
-            .map(|input| &input.reference)
-            .chain(component.spec.source())
-            .chain(component.spec.kube_config())
-        {
-            names.extend([&reference.namespace, &reference.name]);
-        }
-        match &component.spec {
-            Spec::Kustomization(spec) => {
-                names.extend(spec.target_namespace.iter().chain([&spec.path]))
-            }
-            Spec::HelmRelease(spec) => {
-                names.extend(spec.target_namespace.iter().chain(&spec.chart))
-            }
-            Spec::ResourceSet(_) => {}
-        }
-    }
-    names.into_iter().map(EcoString::as_str).collect()
-}
-
-/// Whether a string is distinct from the numbers and punctuation of a document.
-fn is_name(text: &str) -> bool {
-    text.len() >= MIN_SECRET_LEN
-        && text.contains(char::is_alphabetic)
-        && !text.contains(['"', '\\', '<', '>'])
-}
-
-/// Matches in any case. A case-insensitive matcher would be much slower to build.
-fn find_all(matcher: &AhoCorasick, text: &str) -> Vec<Match> {
-    matcher
-        .find_overlapping_iter(&text.to_ascii_lowercase())
-        .collect()
-}
-
-fn patterns_in<'a>(matcher: &'a AhoCorasick, text: &'a str) -> impl Iterator<Item = usize> {
-    find_all(matcher, text)
-        .into_iter()
-        .filter(move |found| is_delimited(text, *found) || is_token(&text[found.range()]))
-        .map(|found| found.pattern().as_usize())
-}
-
-/// Whether a match neither starts nor ends inside a word.
-fn is_delimited(text: &str, found: Match) -> bool {
-    let is_boundary = |at| {
-        let (before, after) = text.split_at(at);
-        !before.ends_with(is_word_char)
-            || !after.starts_with(is_word_char)
-            || ends_with_escape(before)
-    };
-    is_boundary(found.start()) && is_boundary(found.end())
-}
-
-/// Whether a text ends with an escaped line break or a terminal colour.
-fn ends_with_escape(text: &str) -> bool {
-    text.ends_with("\\n")
-        || text.ends_with("%0A")
-        || text
-            .strip_suffix('m')
-            .is_some_and(|rest| rest.trim_end_matches(char::is_numeric).ends_with("\x1b["))
-}
-
-fn fragments(text: &str) -> impl Iterator<Item = [u8; FRAGMENT_LEN]> {
-    text.as_bytes()
-        .windows(FRAGMENT_LEN)
-        .map(|window| std::array::from_fn(|at| window[at].to_ascii_lowercase()))
-}
-
-/// Applies replacements. Overlapping ranges are merged into the first.
-fn replace(text: &str, mut edits: Vec<(Range<usize>, EcoString)>) -> Cow<'_, str> {
-    if edits.is_empty() {
-        return Cow::Borrowed(text);
-    }
-    edits.sort_by_key(|(range, _)| (range.start, std::cmp::Reverse(range.end)));
-    let (mut result, mut end) = (String::new(), 0);
-    for (range, replacement) in edits {
-        if let Some(kept) = text.get(end..range.start) {
-            result.push_str(kept);
-            result.push_str(&replacement);
-        }
-        end = end.max(range.end);
-    }
-    Cow::Owned(result + &text[end..])
 }

@@ -2,6 +2,7 @@
 
 use admission::kyverno::{Exclusions, Failure, Invocation, Policy, Report};
 use config::Level;
+use kubeapi::internal::redact::{Matcher, is_trivial};
 use yaml::Node;
 
 use super::context::Context;
@@ -152,15 +153,11 @@ fn writes_secret<'a>(
     let values = components
         .into_iter()
         .flat_map(|id| secrets::consumed(cluster.entrypoint, id));
-    values
-        .filter(|value| value.len() >= secrets::MIN_SUBSTRING_LEN && value.parse::<bool>().is_err())
-        .any(|value| {
-            let quoted = yaml::to_json(&Node::string(value.trim()));
-            invocation
-                .files
-                .iter()
-                .any(|(_, text)| text.contains(quoted.trim_matches('"')))
-        })
+    let values = Matcher::exact(values.filter(|value| !is_trivial(value)), secrets::MASK);
+    invocation
+        .files
+        .iter()
+        .any(|(_, text)| values.is_match(text))
 }
 
 fn violation<'a>(

@@ -1,24 +1,24 @@
 //! The output of `deploy --dry-run`.
 
-use std::collections::BTreeSet;
-
-use base64::prelude::{BASE64_STANDARD, Engine};
 use cluster::deploy::{Difference, Preview};
+use cluster::internal::secret_matcher;
 use engine::Error;
+use kubeapi::internal::redact::{MASK, Matcher};
 use sealed::Graph;
 use serde_json::{Value, json};
-use yaml::FileId;
+use yaml::{FileId, Node};
 
 use super::summary::{Summary, effect_name};
 use crate::output;
 
-/// The length below which a Secret's value is too common to hide in other objects.
-const MIN_SECRET_LEN: usize = 8;
-
 /// Summarises the difference between a graph and the live cluster.
 pub fn summarise(graph: &Graph, preview: &Preview) -> Result<Summary, Error> {
     let mut summary = Summary::new("preview", preview.failures.is_empty());
-    let secrets = secret_values(graph, preview);
+    // The repository's redactor does not cover live and stored Secrets.
+    let live = (preview.changes.iter())
+        .filter(|change| change.object.kind == "Secret")
+        .filter_map(|change| change.old.clone());
+    let secrets = secret_matcher(graph, live.collect(), MASK);
     let mut changes = Vec::new();
     for change in &preview.changes {
         let (effect, object) = (effect_name(change.effect), change.object.to_string());
@@ -47,45 +47,29 @@ pub fn summarise(graph: &Graph, preview: &Preview) -> Result<Summary, Error> {
     Ok(summary)
 }
 
-fn diff_lines(change: &Difference, secrets: &BTreeSet<String>) -> Result<Vec<String>, Error> {
+fn diff_lines(change: &Difference, secrets: &Matcher) -> Result<Vec<String>, Error> {
     let parse = |object: &Value| {
         yaml::from_json(&object.to_string(), FileId::NONE)
             .map_err(|_| Error::new(format!("{} is too large to compare", change.object)))
     };
     let old = change.old.as_ref().map(parse).transpose()?;
-    let is_secret = |text: &str| secrets.iter().any(|secret| text.contains(secret));
+    let new = parse(&change.new)?;
+    let is_secret = |text: &str| secrets.is_match(text);
+    let is_public = |node: &Node| {
+        let mut objects = old.iter().chain([&new]).filter_map(|it| it.get("metadata"));
+        node.as_str()
+            .is_some_and(|text| output::redacted(text) == text)
+            && objects.any(|metadata| {
+                (["name", "namespace"]
+                    .into_iter()
+                    .filter_map(|key| metadata.get(key)))
+                .any(|field| std::ptr::eq(field, node))
+            })
+    };
     let mut options = diff::Options::default();
+    options.is_public = Some(&is_public);
     options.redact = Some(&output::redacted);
     options.is_secret = Some(&is_secret);
-    let changes = diff::objects(old.as_ref(), Some(&parse(&change.new)?), &options);
+    let changes = diff::objects(old.as_ref(), Some(&new), &options);
     Ok(diff::text(&changes).lines().map(String::from).collect())
-}
-
-/// Collects the values of live and stored Secrets, which the repository's redactor does not cover.
-fn secret_values(graph: &Graph, preview: &Preview) -> BTreeSet<String> {
-    let desired = (0..graph.nodes().len())
-        .filter(|index| graph.nodes()[*index].object.kind == "Secret")
-        .filter_map(|index| graph.manifest(index));
-    let live = preview
-        .changes
-        .iter()
-        .filter(|change| change.object.kind == "Secret")
-        .filter_map(|change| change.old.clone());
-    let mut values = BTreeSet::new();
-    for secret in desired.chain(live) {
-        values.extend(strings(&secret["stringData"]).map(String::from));
-        values.extend(
-            strings(&secret["data"])
-                .filter_map(|data| String::from_utf8(BASE64_STANDARD.decode(data).ok()?).ok()),
-        );
-    }
-    values.retain(|value| value.len() >= MIN_SECRET_LEN);
-    values
-}
-
-fn strings(map: &Value) -> impl Iterator<Item = &str> {
-    map.as_object()
-        .into_iter()
-        .flatten()
-        .filter_map(|(_, value)| value.as_str())
 }

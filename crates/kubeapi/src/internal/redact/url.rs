@@ -15,7 +15,7 @@ const PARAMETERS: [&str; 8] = [
 ];
 
 /// Returns the byte ranges of user information and of tokens in queries, in order.
-pub(super) fn credentials(text: &str) -> Vec<Range<usize>> {
+pub fn credentials(text: &str) -> Vec<Range<usize>> {
     let mut found = Vec::new();
     let mut offset = 0;
     for part in text.split("://") {

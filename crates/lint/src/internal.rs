@@ -1,0 +1,4 @@
+//! Items for the other fluxlint crates. They are not part of the API, and may change in any release.
+
+pub use crate::key::{hashable, hashable_source};
+pub use crate::redact::{is_untyped_document, matcher, with_names_of};
