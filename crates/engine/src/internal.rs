@@ -3,6 +3,7 @@
 use std::path::Path;
 
 use crate::checkout::Checkout;
+pub use crate::focus::Focus;
 pub use crate::manifests::skipped_files;
 use crate::{Error, Project};
 

@@ -33,6 +33,7 @@ mod checkout;
 mod comparison;
 mod config_file;
 mod error;
+mod focus;
 mod graph;
 mod images;
 #[doc(hidden)]

@@ -58,16 +58,7 @@ impl Project {
     pub fn render(&self, options: &RenderOptions<'_>) -> Result<Snapshot, Error> {
         let fetcher = self.fetcher(options);
         let mirrors = self.mirrors(options, fetcher.clone())?;
-        let git = self
-            .root()
-            .and_then(|root| GitRepository::around(root).ok());
-        let mut repo_urls = git.map(|git| git.remotes()).unwrap_or_default();
-        repo_urls.extend(
-            options
-                .repository_urls
-                .iter()
-                .map(|url| url.as_str().into()),
-        );
+        let repo_urls = self.repository_urls(options);
         let cluster_file = packages::requested(self, &options.entrypoints)?;
         let mut selection = match cluster_file {
             Some(_) => settings::Selection::default(),
@@ -158,6 +149,20 @@ impl Project {
         });
         cache.drop_in_background();
         Ok(snapshot)
+    }
+
+    pub(crate) fn repository_urls(&self, options: &RenderOptions<'_>) -> Vec<EcoString> {
+        let git = self
+            .root()
+            .and_then(|root| GitRepository::around(root).ok());
+        let mut repo_urls = git.map(|git| git.remotes()).unwrap_or_default();
+        repo_urls.extend(
+            options
+                .repository_urls
+                .iter()
+                .map(|url| url.as_str().into()),
+        );
+        repo_urls
     }
 
     fn secret_values(&self, options: &RenderOptions<'_>) -> SecretValues {

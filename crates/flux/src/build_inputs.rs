@@ -137,25 +137,7 @@ impl BuildInputs {
 
     /// Adds the paths that a kustomization file references.
     fn add_listed(&mut self, dir: &str, file: &Kustomization, pending: &mut Vec<EcoString>) {
-        let patches = file.patches.iter().chain(&file.patches_json6902);
-        let replacements = file.replacements.iter().filter_map(|source| match source {
-            ReplacementSource::Path(item) => Some(item),
-            ReplacementSource::Inline(_) => None,
-        });
-        let generators = file.config_maps.iter().chain(&file.secrets);
-        let referenced = (file.resources.iter())
-            .chain(&file.components)
-            .chain(&file.patches_strategic_merge)
-            .chain(&file.crds)
-            .chain(&file.configurations)
-            .chain(&file.generators)
-            .chain(&file.transformers)
-            .chain(&file.validators)
-            .chain(patches.filter_map(|patch| patch.path.as_ref()))
-            .chain(replacements)
-            .map(|item| item.text.as_str())
-            .chain(generators.flat_map(generator_inputs));
-        for name in referenced {
+        for name in resources(file).chain(other_inputs(file)) {
             let Ok(path) = vfs::join(dir, name) else {
                 continue;
             };
@@ -189,6 +171,31 @@ impl BuildInputs {
             }
         });
     }
+}
+
+/// Returns the paths whose objects a kustomization file includes.
+pub(crate) fn resources(file: &Kustomization) -> impl Iterator<Item = &str> {
+    (file.resources.iter().chain(&file.components)).map(|item| item.text.as_str())
+}
+
+/// Returns the other paths that a kustomization file references.
+pub(crate) fn other_inputs(file: &Kustomization) -> impl Iterator<Item = &str> {
+    let patches = file.patches.iter().chain(&file.patches_json6902);
+    let replacements = file.replacements.iter().filter_map(|source| match source {
+        ReplacementSource::Path(item) => Some(item),
+        ReplacementSource::Inline(_) => None,
+    });
+    let generators = file.config_maps.iter().chain(&file.secrets);
+    (file.patches_strategic_merge.iter())
+        .chain(&file.crds)
+        .chain(&file.configurations)
+        .chain(&file.generators)
+        .chain(&file.transformers)
+        .chain(&file.validators)
+        .chain(patches.filter_map(|patch| patch.path.as_ref()))
+        .chain(replacements)
+        .map(|item| item.text.as_str())
+        .chain(generators.flat_map(generator_inputs))
 }
 
 /// Returns the input files of a ConfigMap or Secret generator.

@@ -1,6 +1,10 @@
 //! Conventions in the directory names of repositories.
 
 use ecow::EcoString;
+use model::internal::identifying_words;
+pub(crate) use model::internal::{
+    are_peers, is_cluster_directory, is_cluster_name, is_shared, is_unused,
+};
 use vfs::{Kind, Tree};
 
 /// Directories that contain test data, examples, templates or retired manifests.
@@ -36,22 +40,6 @@ const ENVIRONMENTS: [&str; 9] = [
     "staging",
 ];
 
-/// Words in paths that do not identify a cluster.
-const GENERIC: [&str; 12] = [
-    "",
-    "apps",
-    "base",
-    "bootstrap",
-    "cluster",
-    "clusters",
-    "config",
-    "flux",
-    "k8s",
-    "kube",
-    "kubernetes",
-    "system",
-];
-
 /// Maximum number of directories that a path with variables expands to.
 pub(crate) const MAX_MATCHES: usize = 256;
 
@@ -79,6 +67,15 @@ pub(crate) fn is_directory(tree: &Tree, base: &str, path: &str) -> bool {
     vfs::join(base, path).is_ok_and(|path| tree.probe(&path) == Some(Kind::Directory))
 }
 
+/// Returns the subdirectories of a directory. An unreadable one has none.
+pub(crate) fn subdirectories(tree: &Tree, directory: &str) -> Vec<EcoString> {
+    let entries = tree.list(directory).unwrap_or_default().into_iter();
+    entries
+        .filter(|entry| entry.directory)
+        .filter_map(|entry| vfs::join(directory, &entry.name).ok())
+        .collect()
+}
+
 /// Whether the part of `directory` below `scope` marks it as something that no cluster runs.
 pub(crate) fn is_fixture(tree: &Tree, scope: &str, directory: &str) -> bool {
     let relative = directory.strip_prefix(scope).unwrap_or(directory);
@@ -89,21 +86,11 @@ pub(crate) fn is_fixture(tree: &Tree, scope: &str, directory: &str) -> bool {
         || (is_test && !ENVIRONMENTS.iter().any(|name| is_directory(tree, "", name)))
 }
 
-/// Whether a directory is named as a base that clusters share.
-pub(crate) fn is_shared(directory: &str) -> bool {
-    let name = directory.rsplit('/').next().unwrap_or_default();
-    matches!(name.trim_matches('_'), "base" | "common" | "shared")
-}
-
 /// Counts the words that identify the cluster of `entrypoint` and also occur in `path`.
 pub(crate) fn affinity(entrypoint: &str, path: &str) -> usize {
-    const SEPARATORS: [char; 4] = ['/', '-', '_', '.'];
     let path = path.trim_end_matches("main.tf");
-    let words = entrypoint
-        .split(SEPARATORS)
-        .filter(|word| !GENERIC.contains(word));
-    words
-        .filter(|word| path.split(SEPARATORS).any(|other| other == *word))
+    identifying_words(entrypoint)
+        .filter(|word| identifying_words(path).any(|other| other == *word))
         .count()
 }
 

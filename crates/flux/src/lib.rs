@@ -34,6 +34,7 @@ mod memo;
 mod mirror;
 mod provisioning;
 mod resource_set;
+mod script;
 mod settings;
 mod sops;
 mod source;
@@ -65,3 +66,9 @@ pub use version_range::{
     select_artifact_tag as artifact_tag, select_chart_version as chart_version,
 };
 pub use walk::{render, render_cached, render_with_args};
+
+/// Items that only the other crates of fluxlint use.
+#[doc(hidden)]
+pub mod internal {
+    pub use crate::entrypoint::owners::owners;
+}

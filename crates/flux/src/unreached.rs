@@ -14,6 +14,7 @@ use yaml::{Node, Span};
 
 use crate::build_inputs::{BuildInputs, is_yaml};
 use crate::generate::FILE_NAMES;
+use crate::layout;
 
 /// Size in bytes above which a file is not scanned for manifests.
 const MAX_FILE_SIZE: usize = 1 << 20;
@@ -98,7 +99,7 @@ pub(crate) fn record(
     }
     for (directory, files) in groups {
         let whole = !directory.is_empty() && !reached_dirs.contains(directory.as_str());
-        let directory = if whole {
+        let directory = if whole && !layout::is_cluster_directory(&directory) {
             common_ancestor(&files)
         } else {
             directory
@@ -130,7 +131,8 @@ fn candidates(documents: &Documents) -> Vec<EcoString> {
             Kind::Directory => {
                 let chart = vfs::join(path, "Chart.yaml").ok();
                 return !name.starts_with('.')
-                    && !EXCLUDED_DIRECTORIES.contains(&name)
+                    && (!EXCLUDED_DIRECTORIES.contains(&name)
+                        || layout::is_cluster_directory(path))
                     && chart.is_none_or(|chart| tree.probe(&chart).is_none());
             }
         }

@@ -148,8 +148,9 @@ pub struct RepoArgs {
 #[derive(Args)]
 pub struct CheckArgs {
     /// The root directory of each cluster, as passed to `flux bootstrap --path`, or a directory
-    /// that contains some, or one cluster file. Default: the configured entrypoints, or else the
-    /// discovered ones.
+    /// that contains some, or one cluster file. For a file or directory inside a cluster, that
+    /// cluster is checked and the findings about the path are shown. Default: the configured
+    /// entrypoints, or else the discovered ones.
     #[arg(value_name = "ENTRYPOINT")]
     pub entrypoints: Vec<String>,
 

@@ -6,6 +6,7 @@
 
 mod behaviour;
 mod bootstrap;
+mod cluster_path;
 mod compat;
 mod component;
 mod contract;
@@ -53,3 +54,11 @@ pub use spec::{
 };
 pub use variables::VariableScope;
 pub use versions::Versions;
+
+/// Items that only the other crates of fluxlint use.
+#[doc(hidden)]
+pub mod internal {
+    pub use crate::cluster_path::{
+        are_peers, identifying_words, is_cluster_directory, is_cluster_name, is_shared, is_unused,
+    };
+}

@@ -2,16 +2,20 @@
 //! discovered.
 
 pub(crate) mod artifact_root;
+mod candidates;
 pub(crate) mod discovery;
+mod file_graph;
 mod moved;
 mod namespace;
 pub(crate) mod overlays;
 mod own_repository;
+pub(crate) mod owners;
 mod patched;
 mod provisioned;
+mod reading;
 pub(crate) mod roots;
 pub(crate) mod scan;
-mod sibling_clusters;
+mod sourceignore;
 pub(crate) mod survey;
 
 use std::sync::Arc;
@@ -20,7 +24,6 @@ use ecow::{EcoString, eco_format};
 use model::{Object, SourceKey};
 use yaml::Node;
 
-use crate::entrypoint::scan::{Scan, SyncConfig};
 use crate::source::definition::SourceDefinition;
 use crate::spec::{KUSTOMIZE_GROUP, flux_object, text};
 
@@ -34,6 +37,19 @@ pub(crate) struct Entrypoint {
 }
 
 impl Entrypoint {
+    /// Returns the entrypoint that `flux bootstrap --path` creates.
+    pub fn implied(path: EcoString) -> Self {
+        let bootstrap = implied(&path);
+        Entrypoint { path, bootstrap }
+    }
+
+    /// Iterates over the directories that the roots apply.
+    pub fn directories(&self) -> impl Iterator<Item = EcoString> {
+        let others = self.bootstrap.other_roots.iter();
+        std::iter::once(self.path.clone())
+            .chain(others.filter_map(|root| vfs::normalize(&root.path).ok()))
+    }
+
     /// Whether nothing in the repository defines the root.
     pub fn is_implied(&self) -> bool {
         self.bootstrap.origin == BootstrapOrigin::Implied
@@ -98,33 +114,10 @@ pub(crate) enum BootstrapOrigin {
     Instance,
     /// A Kustomization that applies its own directory.
     SelfApplied,
-    /// A script, or the configuration of a cloud extension.
+    /// A command, the configuration of a cloud extension, or a manifest that is applied by hand.
     Provisioned,
     /// No manifest. The defaults of `flux bootstrap` are assumed.
     Implied,
-}
-
-fn entrypoint_at(scan: &Scan, path: EcoString) -> Entrypoint {
-    // Prefer a bootstrap that is defined inside the directory.
-    let is_inside = |sync: &&SyncConfig| {
-        path.is_empty()
-            || sync
-                .file
-                .strip_prefix(path.as_str())
-                .is_some_and(|rest| rest.starts_with('/'))
-    };
-    let has_path = |sync: &&SyncConfig| {
-        sync.repository_path()
-            .is_some_and(|repository_path| repository_path == path)
-    };
-    let found = scan
-        .syncs
-        .iter()
-        .filter(has_path)
-        .find(is_inside)
-        .or_else(|| scan.syncs.iter().find(has_path));
-    let bootstrap = found.map_or_else(|| implied(&path), SyncConfig::bootstrap);
-    Entrypoint { path, bootstrap }
 }
 
 /// Returns the bootstrap that `flux bootstrap --path` creates.
@@ -137,8 +130,8 @@ pub(crate) fn implied(path: &EcoString) -> Bootstrap {
     implied_from(path, primary)
 }
 
-/// Like [`implied`], but with a different source.
-pub(crate) fn implied_from(path: &EcoString, source: SourceKey) -> Bootstrap {
+/// Returns a Kustomization in `flux-system` with the defaults of `flux bootstrap`.
+fn root_kustomization(name: &str, path: &str, source: &SourceKey) -> Arc<Object> {
     let reference = Node::map([
         ("kind", Node::string(source.kind.clone())),
         ("name", Node::string(source.name.clone())),
@@ -155,11 +148,16 @@ pub(crate) fn implied_from(path: &EcoString, source: SourceKey) -> Bootstrap {
         version: "v1".into(),
         kind: "Kustomization".into(),
         namespace: "flux-system".into(),
-        name: "flux-system".into(),
+        name: name.into(),
     };
+    Arc::new(flux_object(identity, spec))
+}
+
+/// Like [`implied`], but with a different source.
+pub(crate) fn implied_from(path: &EcoString, source: SourceKey) -> Bootstrap {
     Bootstrap {
         origin: BootstrapOrigin::Implied,
-        kustomization: Arc::new(flux_object(identity, spec)),
+        kustomization: root_kustomization("flux-system", path, &source),
         source: RootSource {
             key: source,
             definition: None,

@@ -10,8 +10,6 @@ use model::Object;
 use vfs::Kind;
 
 use crate::entrypoint::scan::{SyncConfig, gotk_sync};
-use crate::entrypoint::{Entrypoint, implied};
-use crate::layout;
 
 /// Returns a bootstrap for each overlay that includes `base` and sets its path.
 pub(crate) fn find(documents: &Documents, base: &SyncConfig) -> Vec<SyncConfig> {
@@ -22,24 +20,12 @@ pub(crate) fn find(documents: &Documents, base: &SyncConfig) -> Vec<SyncConfig> 
         .collect()
 }
 
-/// Replaces a guessed entrypoint that is a shared base by its overlays, if it has any.
-pub(super) fn instead_of_base(documents: &Documents, base: Entrypoint) -> Vec<Entrypoint> {
-    if !base.is_implied() || !layout::is_shared(&base.path) {
-        return vec![base];
-    }
-    let inside = format!("{}/", base.path);
+/// Returns the directories whose `resources` include the directory `base`.
+pub(super) fn of_base(documents: &Documents, base: &str) -> Vec<EcoString> {
+    let inside = format!("{base}/");
     let mut overlays = directories(documents);
     overlays.retain(|dir| includes(documents, dir, &inside));
-    if overlays.is_empty() {
-        return vec![base];
-    }
     overlays
-        .into_iter()
-        .map(|path| Entrypoint {
-            bootstrap: implied(&path),
-            path,
-        })
-        .collect()
 }
 
 /// Returns all directories with a kustomization file, sorted.

@@ -46,14 +46,15 @@ pub(super) fn entrypoints(
     entrypoints.collect()
 }
 
-/// Adds the roots that scripts create with an entrypoint's source. Among several `clusters`, the
+/// Returns the roots that commands create with an entrypoint's source. Among several `clusters`, the
 /// path of the root or of the script must identify this one.
-pub(super) fn attach(
+pub(super) fn other_roots(
     tree: &Tree,
     groups: &[RootGroup],
-    entrypoint: &mut Entrypoint,
-    clusters: &[EcoString],
-) {
+    entrypoint: &Entrypoint,
+    clusters: &[Entrypoint],
+) -> Vec<OtherRoot> {
+    let mut found = Vec::new();
     let Entrypoint { path, bootstrap } = entrypoint;
     let key = &bootstrap.source.key;
     for group in groups
@@ -68,10 +69,11 @@ pub(super) fn attach(
                 && root.kustomization.identity.name != bootstrap.kustomization.identity.name
                 && clusters
                     .iter()
-                    .all(|other| other == path || affinity(other) < affinity(path))
+                    .all(|other| other.path == *path || affinity(&other.path) < affinity(path))
         });
-        bootstrap.other_roots.extend(roots);
+        found.extend(roots);
     }
+    found
 }
 
 fn source(group: &RootGroup, default: &SourceKey) -> SourceKey {

@@ -27,6 +27,10 @@ pub(crate) struct Scan {
     pub placeholders: Vec<EcoString>,
     /// Flux Kustomizations.
     pub kustomizations: Vec<Manifest>,
+    /// Files with HelmReleases.
+    pub releases: Vec<EcoString>,
+    /// Paths that patches, templates, charts and generated artifacts name, each after its file.
+    pub mentions: Vec<(EcoString, EcoString)>,
     /// Subdirectories that are the root of an artifact.
     subtrees: Vec<EcoString>,
     /// Possible FluxInstances, with their files.
@@ -82,9 +86,13 @@ const FILES_PER_TASK: usize = 16;
 const MAX_FILE_SIZE: usize = 1 << 20;
 
 impl Scan {
-    /// Scans all YAML files. Unparsable files are skipped, since the build reports them.
-    pub fn new(documents: &Documents, is_own_url: &dyn Fn(&str) -> bool) -> Scan {
-        let found: Vec<Scan> = yaml_files(documents)
+    /// Scans YAML files. Unparsable files are skipped, since the build reports them.
+    pub fn new(
+        documents: &Documents,
+        files: &[EcoString],
+        is_own_url: &dyn Fn(&str) -> bool,
+    ) -> Scan {
+        let found: Vec<Scan> = files
             .par_iter()
             .with_max_len(FILES_PER_TASK)
             .map(|file| scan_file(documents, file))
@@ -94,6 +102,8 @@ impl Scan {
             scan.syncs.append(&mut part.syncs);
             scan.placeholders.append(&mut part.placeholders);
             scan.kustomizations.append(&mut part.kustomizations);
+            scan.releases.append(&mut part.releases);
+            scan.mentions.append(&mut part.mentions);
             scan.instances.append(&mut part.instances);
         }
         scan.add_instances(documents);
@@ -182,6 +192,15 @@ impl Scan {
                 self.syncs.push(sync);
             } else if let Some(path) = layout::matching_ancestor(&sync.path, &sync.file) {
                 self.syncs.push(SyncConfig { path, ..sync });
+            } else if sync.origin == BootstrapOrigin::GotkSync
+                && sync
+                    .path
+                    .split('/')
+                    .all(|name| name == "." || layout::has_variable(name))
+            {
+                let path = bootstrapped_by(&sync.file).filter(|path| !path.is_empty());
+                self.syncs
+                    .extend(path.map(|path| SyncConfig { path, ..sync }));
             } else {
                 let paths = layout::expand(documents.tree(), &sync.path)
                     .into_iter()
@@ -232,15 +251,6 @@ impl Scan {
             }
         }
     }
-
-    /// Returns the bootstrapped directories, sorted and deduplicated.
-    pub fn paths(&self) -> Vec<EcoString> {
-        let declared = self.syncs.iter().filter_map(SyncConfig::repository_path);
-        let mut paths: Vec<_> = declared.chain(self.placeholders.iter().cloned()).collect();
-        paths.sort();
-        paths.dedup();
-        paths
-    }
 }
 
 /// Returns all YAML files, sorted.
@@ -269,6 +279,18 @@ fn scan_file(documents: &Documents, file: &EcoString) -> Scan {
     let gotk = file.rsplit('/').next() == Some("gotk-sync.yaml");
     let instance = has("FluxInstance") || (has("instance:") && has("sync:"));
     let applies = has(KUSTOMIZE_GROUP);
+    let release = has("kind: HelmRelease") && has("helm.toolkit.fluxcd.io/");
+    if release {
+        scan.releases.push(file.clone());
+    }
+    if (has("Kustomization") && (has("patch") || has("ResourceSet")))
+        || (release && has("GitRepository"))
+        || has("ArtifactGenerator")
+    {
+        let text = String::from_utf8_lossy(&bytes);
+        let paths = text.lines().filter_map(mentioned_path);
+        scan.mentions.extend(paths.map(|path| (file.clone(), path)));
+    }
     if !(gotk || instance || applies) {
         return scan;
     }
@@ -311,6 +333,24 @@ fn scan_file(documents: &Documents, file: &EcoString) -> Scan {
             sources: sources.clone(),
         }));
     scan
+}
+
+/// Returns the relative path that a line of a manifest sets. `${}` stands for a template.
+fn mentioned_path(line: &str) -> Option<EcoString> {
+    let (key, value) = ["value: ", "chart: ", "from: ", "path: "]
+        .iter()
+        .find_map(|key| Some((*key, line.split_once(key)?.1)))?;
+    let value = value.split([',', '#', '*']).next()?;
+    let mut value = value.trim().trim_matches(['"', '\'']);
+    if !value.contains('{') {
+        value = value.trim_end_matches(['}', ']', ' ', '"', '\'']);
+    }
+    if key == "from: " {
+        value = value.strip_prefix('@')?.split_once('/')?.1;
+    }
+    let is_path = !value.starts_with('/') && value.contains('/') && !value.contains("://");
+    let path = is_path.then(|| value.replace("<<", "${").replace(">>", "}"))?;
+    vfs::normalize(&path).ok().filter(|path| !path.is_empty())
 }
 
 pub(super) fn is_kustomization(object: &Object) -> bool {

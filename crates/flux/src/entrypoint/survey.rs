@@ -12,7 +12,7 @@ use vfs::Tree;
 use yaml::SourceMap;
 
 use crate::build_inputs::BuildInputs;
-use crate::entrypoint::discovery::Discovery;
+use crate::entrypoint::discovery::Evidence;
 use crate::entrypoint::{BootstrapOrigin, Entrypoint};
 use crate::generate::FILE_NAMES;
 use crate::provisioning::Provisioning;
@@ -47,7 +47,8 @@ impl Survey {
         let (entrypoints, requested) =
             documents.clone().map_or_else(Default::default, |artifact| {
                 let provisioning = Provisioning::search(tree, &artifact);
-                Discovery::new(&workspace, artifact, &provisioning.roots)
+                Evidence::new(&workspace, artifact, &provisioning.roots)
+                    .discovery()
                     .resolve(&settings.entrypoints, directories)
             });
         Survey {

@@ -17,6 +17,7 @@ use vfs::{Kind, Tree};
 use yaml::SourceMap;
 
 use crate::build_inputs::BuildInputs;
+use crate::script;
 use crate::unreached::common_prefix_len;
 use paths::{Layout, Role};
 
@@ -65,6 +66,14 @@ pub(crate) fn record(
         facts.sort_by_key(|fact| fact.origin);
         rendered.bootstrap_facts = facts;
     }
+}
+
+/// Whether a text runs `kubectl`, `helm` or `flux`. Commands in a manifest run in a pod.
+fn holds_commands(text: &str) -> bool {
+    let has_any = |words: &[&str]| words.iter().any(|word| text.contains(word));
+    (has_any(&["helm install", "helm upgrade", "flux create"])
+        || (text.contains("kubectl") && has_any(&["apply", "create"])))
+        && (text.starts_with("#!") || !text.lines().any(|line| line.starts_with("apiVersion:")))
 }
 
 /// Whether a file is in the directory of another cluster.
@@ -116,12 +125,17 @@ impl Search<'_> {
             return Vec::new();
         };
         let text = self.read(file);
+        let role = match role {
+            _ if script::is_test_job(file, &text) => return Vec::new(),
+            Role::Manifest | Role::Omitted | Role::Other if holds_commands(&text) => Role::Script,
+            role => role,
+        };
         let origin = match role {
             Role::Script => Some(FactOrigin::Script),
             Role::Template | Role::Manifest => Some(FactOrigin::Unreached),
             Role::Omitted => Some(FactOrigin::Omitted),
             // Manifests in prose are usually illustrations.
-            Role::Readme => None,
+            Role::Readme | Role::Other => None,
         };
         let mut found = Vec::new();
         if let Some(origin) = origin {

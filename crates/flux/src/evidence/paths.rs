@@ -6,6 +6,7 @@ use vfs::{Kind, Tree};
 
 use crate::build_inputs::is_yaml;
 use crate::generate::FILE_NAMES;
+use crate::script::may_hold_commands;
 use crate::unreached::{ancestors, parent};
 
 /// Directories whose content is not used on a real cluster, without leading `.` or `_`.
@@ -87,6 +88,8 @@ pub(super) enum Role {
     Manifest,
     /// A manifest that is meant for Flux, but is not listed.
     Omitted,
+    /// A file that matters only if it holds commands, such as a workflow.
+    Other,
 }
 
 /// The files of the repository, and which of them Flux reads.
@@ -149,7 +152,7 @@ impl<'a> Layout<'a> {
             return (!has_sibling("kustomization.yaml.j2")).then_some(Role::Template);
         }
         if !is_yaml(file) {
-            return None;
+            return may_hold_commands(file).then_some(Role::Other);
         }
         // The part of the path below the nearest directory that Flux reads from.
         let nearest =
@@ -168,7 +171,7 @@ impl<'a> Layout<'a> {
             Some(Role::Omitted)
         } else if file.starts_with('.') || (self.partial && nearest.is_some()) {
             // In a partial run, another entrypoint may apply it.
-            None
+            Some(Role::Other)
         } else if FILE_NAMES.iter().any(|name| has_sibling(name)) {
             Some(Role::Omitted)
         } else {
@@ -197,16 +200,22 @@ impl<'a> Layout<'a> {
         if let Some(found) = exact.find(|path| self.tree.probe(path).is_some()) {
             return vec![found];
         }
+        // A path on the author's machine ends with one in the repository.
+        let is_local = ["/", "~", "$"].iter().any(|start| path.starts_with(start))
+            && !["/tmp/", "/etc/", "/var/", "/dev/"]
+                .iter()
+                .any(|start| path.starts_with(start));
+        let mut tails = suffix.match_indices('/').map(|(at, _)| &suffix[at + 1..]);
+        let tail = tails.find(|tail| is_local && self.tree.probe(tail).is_some());
         let suffix = format!("/{suffix}");
         let all = self.files.iter().chain(&self.directories);
         let matches: Vec<_> = all
             .filter(|path| path.ends_with(&suffix))
             .cloned()
             .collect();
-        if matches.len() > MAX_MATCHES {
-            Vec::new()
-        } else {
-            matches
+        match matches.len() {
+            1..=MAX_MATCHES => matches,
+            _ => Vec::from_iter(tail.map(EcoString::from)),
         }
     }
 }

@@ -4,9 +4,7 @@
 use model::Provision;
 
 use super::manifests::{Field, expand, is_name, object};
-
-/// The maximum number of lines of one command or block.
-const MAX_LINES: usize = 30;
+use crate::script::{MAX_LINES, command_length};
 
 /// Subcommands of `kubectl create` and `flux create`, and the kinds that they create. `*` stands
 /// for any word.
@@ -42,6 +40,8 @@ const VALUE_FLAGS: &[&str] = &[
     "--set",
     "-f",
     "--values",
+    "--load-restrictor",
+    "--helm-command",
 ];
 
 /// The effects of a script, each with its line.
@@ -66,7 +66,9 @@ pub(super) fn search(text: &str, is_prose: bool) -> Script {
         let block = &lines[at..lines.len().min(at + MAX_LINES)];
         let words = command(block);
         let is_apply = words.iter().any(|word| word.ends_with("kubectl"))
-            && words.iter().any(|word| matches!(*word, "apply" | "create"));
+            && words.iter().any(|word| matches!(*word, "apply" | "create"))
+            && !is_dry_run(&words);
+        let built = built_directory(&words);
         let mut provides = create_command(&words, &lines[..at]);
         provides.extend(helm_command(&words));
         if !is_prose {
@@ -86,16 +88,14 @@ pub(super) fn search(text: &str, is_prose: bool) -> Script {
         for (previous, word) in [""].iter().chain(&words).zip(&words) {
             let is_manifest = word.ends_with(".yaml") || word.ends_with(".yml");
             let is_argument = is_apply
-                && matches!(
-                    *previous,
-                    "-f" | "--filename" | "-k" | "--kustomize" | "build" | "kustomize"
-                );
+                && (matches!(*previous, "-f" | "--filename" | "-k" | "--kustomize")
+                    || built == Some(*word));
             if let Some(path) = url_path(word) {
                 if is_argument
                     || (!is_prose
                         && (is_manifest
                             || section == "resources"
-                            || (runs_apply && *previous == "build")
+                            || (runs_apply && built == Some(*word))
                             || path.contains("crd")))
                 {
                     provides.push(Provision::Bundle(path.into()));
@@ -113,6 +113,25 @@ pub(super) fn search(text: &str, is_prose: bool) -> Script {
     script
 }
 
+/// Whether the last command of a pipeline only validates its input.
+fn is_dry_run(words: &[&str]) -> bool {
+    let last = words.rsplit(|word| word.ends_with("kubectl")).next();
+    last.is_some_and(|last| last.contains(&"--dry-run"))
+}
+
+/// Returns the directory or URL that `kustomize build` or `kubectl kustomize` builds.
+fn built_directory<'a>(words: &[&'a str]) -> Option<&'a str> {
+    let built = operands(words, &["build", "kustomize"]);
+    match built.into_iter().find(|word| *word != "build")? {
+        "." | "|" => words
+            .iter()
+            .skip_while(|word| **word != "cd")
+            .nth(1)
+            .copied(),
+        built => Some(built),
+    }
+}
+
 /// Returns the path of a URL. The host and the query can contain credentials.
 fn url_path(word: &str) -> Option<&str> {
     let path = match word.strip_prefix("https://") {
@@ -124,32 +143,15 @@ fn url_path(word: &str) -> Option<&str> {
 
 /// Returns the words of the command on the first line, with continuation lines or `args`.
 fn command<'a>(lines: &[&'a str]) -> Vec<&'a str> {
-    let hook = lines
-        .first()
-        .and_then(|line| Field::of(line))
-        .filter(|field| field.key == "command");
-    let further = match hook {
-        Some(_) => lines
-            .iter()
-            .skip(1)
-            .take_while(|line| {
-                Field::of(line).is_none_or(|field| field.key == "args" || !line.contains(": "))
-            })
-            .count(),
-        None => lines
-            .iter()
-            .take_while(|line| line.trim_end().ends_with(['\\', '|']))
-            .count(),
-    };
     lines
         .iter()
-        .take(further + 1)
+        .take(command_length(lines))
         .flat_map(|line| {
             line.split([
                 ' ', '\t', '=', '"', '\'', '`', ',', '[', ']', '(', ')', ';', '\\',
             ])
         })
-        .filter(|word| !matches!(*word, "" | "-"))
+        .filter(|word| !matches!(*word, "" | "-" | "args:"))
         .collect()
 }
 

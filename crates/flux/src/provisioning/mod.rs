@@ -11,7 +11,7 @@ use kustomize::Documents;
 use rayon::prelude::*;
 use vfs::{Kind, Tree};
 
-use crate::layout;
+use crate::{layout, script};
 use roots::RootGroup;
 use versions::Pin;
 
@@ -61,10 +61,14 @@ impl Provisioning {
                 let bytes = artifact.bytes(path).or_else(|_| checkout.read(path));
                 let bytes = bytes.ok().filter(|bytes| bytes.len() <= MAX_FILE_SIZE)?;
                 let text = &config::decode_text(&bytes).ok()?;
-                Some(Self {
-                    roots: roots::find(path, *format, text),
-                    pins: versions::find(path, *format, text),
-                })
+                let mut found = Self::default();
+                if !script::is_test_job(path, text) {
+                    found.roots = roots::find(path, *format == Some(Format::Infrastructure), text);
+                }
+                if let Some(format) = format {
+                    found.pins = versions::find(path, *format, text);
+                }
+                Some(found)
             })
             .collect();
         let mut all = Self::default();
@@ -72,6 +76,8 @@ impl Provisioning {
             all.roots.extend(part.roots);
             all.pins.extend(part.pins);
         }
+        // Prose often repeats a script, with illustrative values.
+        all.roots.sort_by_key(|group| group.origin.contains(".md:"));
         let mut remaining = MAX_ROOTS;
         all.roots.retain_mut(|group| {
             group.roots.truncate(remaining);
@@ -82,17 +88,23 @@ impl Provisioning {
     }
 }
 
-/// Lists the files to search. Hidden directories hold CI jobs, whose clusters are disposable.
-fn files(tree: &Tree) -> Vec<(EcoString, Format)> {
+/// Lists the files to search, each with its format if it may pin versions. Those in hidden
+/// directories pin the tools of CI jobs.
+fn files(tree: &Tree) -> Vec<(EcoString, Option<Format>)> {
     let mut files = Vec::new();
     // An unreadable directory is treated as empty.
     let _ = tree.walk("", &mut |path, kind| {
-        if kind == Kind::File {
-            files.extend(Format::of(path).map(|format| (EcoString::from(path), format)));
-            return false;
+        if kind == Kind::Directory {
+            let name = path.rsplit('/').next().unwrap_or(path);
+            return !matches!(name, ".git" | ".venv" | ".terraform")
+                && !layout::is_fixture(tree, "", path);
         }
-        let name = path.rsplit('/').next().unwrap_or(path);
-        (!name.starts_with('.') || name == ".taskfiles") && !layout::is_fixture(tree, "", path)
+        let is_hidden = |name: &str| name.starts_with('.') && name != ".taskfiles";
+        let format = Format::of(path).filter(|_| !layout::parent(path).split('/').any(is_hidden));
+        if format.is_some() || script::may_hold_commands(path) {
+            files.push((EcoString::from(path), format));
+        }
+        false
     });
     files.sort_by(|a, b| a.0.cmp(&b.0));
     files
@@ -121,5 +133,5 @@ fn assignment(line: &str) -> Option<(&str, &str)> {
 }
 
 fn unquote(text: &str) -> &str {
-    text.trim_matches(['"', '\''])
+    text.trim_matches(['"', '\'', '`'])
 }

@@ -1,13 +1,17 @@
-//! Finds the Kustomizations that `flux create kustomization` or Azure's Flux extension creates.
+//! Finds the Kustomizations that the Flux CLI, its Terraform provider or Azure's Flux extension
+//! creates.
 
 use ecow::{EcoString, eco_format};
 
-use super::{Format, assignment, lines, mentions, unquote};
+use super::{assignment, lines, mentions, unquote};
 use crate::layout::has_variable;
+use crate::script::command_length;
 
-const FLUX_COMMAND: &str = "flux create kustomization ";
-const AZURE_COMMAND: &str = "k8s-configuration flux create ";
+const TERRAFORM_BOOTSTRAP: &str = "resource \"flux_bootstrap_git\"";
 const AZURE_RESOURCES: [&str; 2] = ["kubernetes_flux_configuration\"", "/fluxConfigurations@"];
+
+/// The maximum number of words of one command that are tried as the name of the program.
+const MAX_CALLS: usize = 4;
 
 /// Kustomizations that are created together and share a source.
 #[derive(Clone, Debug, Default)]
@@ -16,6 +20,8 @@ pub(crate) struct RootGroup {
     pub origin: EcoString,
     /// Whether a cloud extension creates them. It prefixes their names with that of the source.
     pub is_extension: bool,
+    /// Whether `flux bootstrap` creates the root, so that only its path is of interest.
+    pub is_bootstrap: bool,
     /// Their namespace, unless it is computed.
     pub namespace: Option<EcoString>,
     /// The source as `name` or `Kind/name`, unless it is computed.
@@ -35,37 +41,39 @@ pub(crate) struct Root {
     pub decrypts: bool,
 }
 
-/// Returns the groups that a file creates.
-pub(super) fn find(path: &str, format: Format, text: &str) -> Vec<RootGroup> {
+/// Returns the groups that a file creates. `is_infrastructure` is set for Terraform and Bicep.
+pub(super) fn find(path: &str, is_infrastructure: bool, text: &str) -> Vec<RootGroup> {
     let mut found = Vec::new();
-    if format == Format::Infrastructure {
-        let mut lines = lines(text);
-        while let Some((number, line)) = lines.next() {
-            if AZURE_RESOURCES.iter().any(|name| line.contains(name)) {
-                found.push((number, azure_resource(lines.by_ref().map(|(_, line)| line))));
-            }
+    let mut lines = lines(text);
+    while is_infrastructure && let Some((number, line)) = lines.next() {
+        let body = lines.by_ref().map(|(_, line)| line);
+        if AZURE_RESOURCES.iter().any(|name| line.contains(name)) {
+            found.push((number, azure_resource(body)));
+        } else if line.starts_with(TERRAFORM_BOOTSTRAP) {
+            let mut fields = body.take_while(|line| *line != "}").filter_map(assignment);
+            let path = fields.find(|(key, _)| *key == "path");
+            let path = path.and_then(|(_, value)| value.strip_prefix('"')?.split('"').next());
+            found.extend(path.map(|path| (number, bootstrap(path))));
         }
     }
-    if matches!(format, Format::Script | Format::Readme) {
-        found.extend(
-            commands(text, AZURE_COMMAND)
-                .iter()
-                .map(|(number, words)| (*number, azure_command(words))),
-        );
-    }
-    if format == Format::Script {
-        for (number, words) in commands(text, FLUX_COMMAND) {
-            let Some(group) = flux_command(&words) else {
-                continue;
-            };
-            match found.last_mut() {
-                Some((_, last))
-                    if last.source == group.source && last.namespace == group.namespace =>
-                {
-                    last.roots.extend(group.roots)
-                }
-                _ => found.push((number, group)),
+    for (number, words) in commands(text) {
+        let operands = operands(&words);
+        let group = match operands.as_slice() {
+            ["bootstrap", ..] => option(&words, &["--path"]).map(bootstrap),
+            ["create", "kustomization" | "ks", name, ..] => flux_command(name, &words),
+            ["create", ..] => Some(azure_command(&words)).filter(|group| !group.roots.is_empty()),
+            _ => None,
+        };
+        match (group, found.last_mut()) {
+            (Some(group), Some((_, last)))
+                if [&group, last]
+                    .iter()
+                    .all(|one| !one.is_bootstrap && !one.is_extension)
+                    && (&last.source, &last.namespace) == (&group.source, &group.namespace) =>
+            {
+                last.roots.extend(group.roots)
             }
+            (group, _) => found.extend(group.map(|group| (number, group))),
         }
     }
     found
@@ -77,29 +85,70 @@ pub(super) fn find(path: &str, format: Format, text: &str) -> Vec<RootGroup> {
         .collect()
 }
 
-/// Returns the line number and the arguments of each call of a command.
-fn commands<'a>(text: &'a str, command: &str) -> Vec<(usize, Vec<&'a str>)> {
+/// Returns the line number and the arguments of each call of `flux`, which may also be a
+/// subcommand of `az`.
+fn commands(text: &str) -> Vec<(usize, Vec<&str>)> {
     let mut found = Vec::new();
-    if !mentions(text, command) {
+    if !mentions(text, "flux") || !(mentions(text, "--path") || mentions(text, "path=")) {
         return found;
     }
-    let mut lines = lines(text).peekable();
-    while let Some((number, line)) = lines.next() {
-        let Some((_, mut line)) = line.split_once(command) else {
-            continue;
+    let (numbers, lines): (Vec<usize>, Vec<&str>) = lines(text).unzip();
+    let mut start = 0;
+    while let Some(number) = numbers.get(start) {
+        let end = start + command_length(&lines[start..]);
+        let words: Vec<&str> = (lines[start..end].iter())
+            .flat_map(|line| split_words(line))
+            .map(|word| word.trim_start_matches(['"', '\'', '`', '[', '@']))
+            .map(|word| word.trim_end_matches(['"', '\'', '`', ']', ',', ';', '\\']))
+            .filter(|word| !matches!(*word, "" | "-" | "args:"))
+            .collect();
+        let is_flux = |word: &&str| {
+            let name = word
+                .trim_end_matches([')', '}'])
+                .rsplit(['/', '(', '{', '.'])
+                .next();
+            name.is_some_and(|name| name.eq_ignore_ascii_case("flux"))
         };
-        let mut words = Vec::new();
-        loop {
-            words.extend(line.trim_end_matches('\\').split_whitespace());
-            // A folded YAML scalar continues without a backslash.
-            match lines.next_if(|(_, next)| line.ends_with('\\') || next.starts_with("--")) {
-                Some((_, next)) => line = next,
-                None => break,
-            }
+        for command in words.split(|word| matches!(*word, "&&" | "||" | "|")) {
+            let calls = (1..).zip(command).filter(|(_, word)| is_flux(word));
+            let mut calls = calls.map(|(after, _)| &command[after..]).take(MAX_CALLS);
+            let call = calls
+                .find(|words| matches!(operands(words).first(), Some(&"bootstrap" | &"create")));
+            found.extend(call.map(|words| (*number, words.to_vec())));
         }
-        found.push((number, words));
+        start = end;
     }
     found
+}
+
+/// Splits a line at whitespace, except within `{{ … }}`.
+fn split_words(line: &str) -> impl Iterator<Item = &str> {
+    let mut depth = 0usize;
+    line.split(move |c: char| {
+        depth = (depth + usize::from(c == '{')).saturating_sub(usize::from(c == '}'));
+        depth < 2 && c.is_whitespace()
+    })
+}
+
+/// Returns the first words that are neither options nor the values of global ones.
+fn operands<'a>(words: &[&'a str]) -> Vec<&'a str> {
+    let takes_value =
+        |word: &str| matches!(word, "-n" | "--namespace" | "--context" | "--kubeconfig");
+    let pairs = [""].iter().chain(words).zip(words);
+    let operands =
+        pairs.filter(|(previous, word)| !word.starts_with('-') && !takes_value(previous));
+    operands.map(|(_, word)| *word).take(3).collect()
+}
+
+fn bootstrap(path: &str) -> RootGroup {
+    RootGroup {
+        is_bootstrap: true,
+        roots: vec![Root {
+            path: path.into(),
+            ..Root::default()
+        }],
+        ..RootGroup::default()
+    }
 }
 
 /// Returns the value of `name=value` or `name value`.
@@ -129,7 +178,7 @@ fn names(list: &str) -> Vec<EcoString> {
         .collect()
 }
 
-fn flux_command(words: &[&str]) -> Option<RootGroup> {
+fn flux_command(name: &str, words: &[&str]) -> Option<RootGroup> {
     let target_namespace = option(words, &["--target-namespace"]);
     let is_elsewhere =
         |word: &&str| word.starts_with("--export") || word.starts_with("--kubeconfig-secret-ref");
@@ -140,7 +189,7 @@ fn flux_command(words: &[&str]) -> Option<RootGroup> {
         namespace: literal(option(words, &["--namespace", "-n"]).unwrap_or("flux-system")),
         source: literal(option(words, &["--source"])?),
         roots: vec![Root {
-            name: literal(unquote(words.first()?)).filter(|name| !name.starts_with('-'))?,
+            name: literal(name)?,
             path: option(words, &["--path"])?.into(),
             depends_on: option(words, &["--depends-on"])
                 .map(names)

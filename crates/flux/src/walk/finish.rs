@@ -182,6 +182,19 @@ impl Walk<'_> {
             .iter()
             .filter_map(|c| crate::spec::inline_source(c.object.as_ref()?));
         preexisting.extend(inline.map(|source| source.identity));
+        // The Flux Operator creates the source of a FluxInstance before its Kustomization.
+        let objects = components.iter().flat_map(Component::objects);
+        let sources = objects
+            .map(|object| &object.identity)
+            .filter(|one| one.group == crate::spec::SOURCE_GROUP);
+        let rendered: FxHashSet<_> = sources.collect();
+        let local = reachable(&self.slots).filter(|slot| slot.target_cluster.is_empty());
+        for source in local.flat_map(|slot| &slot.definitions.sources) {
+            let identity = &source.object.identity;
+            if !rendered.contains(identity) && !preexisting.contains(identity) {
+                preexisting.push(identity.clone());
+            }
+        }
         preexisting
     }
 

@@ -30,7 +30,7 @@ use vfs::Tree;
 use yaml::SourceMap;
 
 use crate::build_inputs::BuildInputs;
-use crate::entrypoint::discovery::Discovery;
+use crate::entrypoint::discovery::Evidence;
 use crate::provisioning::Provisioning;
 use crate::walk::fixpoint::Walk;
 use crate::workspace::Workspace;
@@ -108,7 +108,8 @@ fn render_workspace(
         };
     };
     let provisioning = Provisioning::search(&tree, &artifact);
-    let (entrypoints, requested) = Discovery::new(&workspace, artifact, &provisioning.roots)
+    let (entrypoints, requested) = Evidence::new(&workspace, artifact, &provisioning.roots)
+        .discovery()
         .resolve(&settings.entrypoints, directories);
     let (mut worlds, build_inputs): (Vec<RenderedEntrypoint>, Vec<Vec<BuildInputs>>) = entrypoints
         .into_par_iter()

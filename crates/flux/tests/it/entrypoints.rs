@@ -201,7 +201,7 @@ fn discovers_copied_sibling_clusters() {
         ("kubernetes/edge/flux/cluster.yaml", &root),
         ("kubernetes/edge/flux/apps.yaml", &edge),
         ("kubernetes/edge/apps/cm.yaml", &map),
-        ("kubernetes/none/flux/apps.yaml", &edge),
+        ("kubernetes/none/flux/apps.yaml", &unused),
     ];
     assert_eq!(
         discover(&files),
@@ -424,12 +424,12 @@ fn paths_in_other_repositories_are_not_entrypoints() {
     let pushed = INSTANCE.replace("clusters/prod", "kubernetes/flux");
     assert_eq!(
         discover_with_instance(&pushed, "https://git.example.com/operator"),
-        ["kubernetes", "kubernetes/flux"]
+        ["kubernetes/flux"]
     );
     // Another URL for the same repository.
     assert_eq!(
         discover_with_url("ssh://git@git.example.com/fleet"),
-        ["kubernetes", "kubernetes/flux"]
+        ["kubernetes/flux"]
     );
 }
 

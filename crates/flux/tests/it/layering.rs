@@ -42,6 +42,7 @@ const LAYERS: &[&str] = &[
     "version_range",
     "flux_version",
     "layout",
+    "script",
     "spec",
     "in_cluster",
     "usage",

@@ -7,6 +7,7 @@ mod discovery;
 mod entrypoints;
 mod helm_releases;
 mod layering;
+mod readings;
 mod recursion;
 mod resource_sets;
 mod reuse;

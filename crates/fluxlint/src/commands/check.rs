@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::Instant;
 
+use engine::internal::Focus;
 use engine::{Analysis, AnalysisOptions, Comparison, Error, Project, RenderOptions};
 use lint::{Finding, Notice, Selection, Severity};
 use report::{MapPath, Run, ShardResult, TextOptions};
@@ -50,6 +51,7 @@ pub struct Revisions {
 pub struct Checked {
     analysis: Analysis,
     options: AnalysisOptions,
+    focus: Focus,
     _comparison: Option<Comparison>,
 }
 
@@ -87,7 +89,8 @@ impl<'a> Check<'a> {
 
     /// Renders the revisions and runs the rules.
     pub fn analyse(&self, Revisions { head, base }: &Revisions) -> Result<Checked, Error> {
-        let (args, render_options) = (self.args, self.render_options.clone());
+        let (args, mut render_options) = (self.args, self.render_options.clone());
+        let focus = Focus::select(head, &mut render_options)?;
         let (snapshot, comparison) = match base {
             Some(base) => {
                 let comparison = project::compare_with(head, base, render_options, self.quiet)?;
@@ -106,6 +109,7 @@ impl<'a> Check<'a> {
         Ok(Checked {
             analysis,
             options,
+            focus,
             _comparison: comparison,
         })
     }
@@ -123,15 +127,16 @@ impl<'a> Check<'a> {
         }
         // The baseline applies to deferred findings, and verdicts depend on neither.
         let gates = match args.shard {
-            None => Gates::new(args, analysis),
+            None => Gates::new(args, analysis, &checked.focus),
             Some(_) => {
                 let mut decided = analysis.clone();
                 decided.defer(&checked.options);
-                Gates::new(args, &decided)
+                Gates::new(args, &decided, &checked.focus)
             }
         };
         let stale = baseline::apply(&args.baseline, analysis, &self.rules)?;
         let deferred = analysis.defer(&checked.options);
+        let omitted = checked.focus.narrow(analysis);
         let info = analysis.snapshot().shard();
         let reports = Reports {
             args: &args.report,
@@ -139,6 +144,7 @@ impl<'a> Check<'a> {
             shard: info.map(|info| {
                 shard::section(info, args, revisions, analysis, gates.as_ref(), deferred)
             }),
+            omitted,
             started,
             verbose: args.verbose,
             quiet: self.quiet,
@@ -172,6 +178,8 @@ pub struct Reports<'a> {
     pub args: &'a ReportArgs,
     pub paths: MapPath<'a>,
     pub shard: Option<ShardResult>,
+    /// The line about findings that do not concern the requested paths.
+    pub omitted: Option<String>,
     pub started: Instant,
     pub verbose: bool,
     pub quiet: bool,
@@ -182,7 +190,7 @@ impl Reports<'_> {
     pub fn write(&self, analysis: &Analysis, notice: Option<Notice>) -> Result<(), Error> {
         output::protect(analysis.snapshot());
         let repository = analysis.snapshot().redacted_repository();
-        let run = Run {
+        let mut run = Run {
             version: env!("CARGO_PKG_VERSION"),
             elapsed: self.started.elapsed(),
             repository: &repository,
@@ -192,13 +200,32 @@ impl Reports<'_> {
         let args = self.args;
         let additional =
             (args.reports.iter()).map(|(format, file)| (*format, Some(file.as_path())));
+        let notices = run.notices.len();
         for (format, file) in additional.chain([(args.format, args.output.as_deref())]) {
-            let text = self.render(&run, analysis, format);
+            let is_text = matches!(format, ReportFormat::Text);
+            run.notices.truncate(notices);
+            if let (Some(line), false) = (&self.omitted, is_text) {
+                let message = line.as_str().into();
+                run.notices.push(Notice {
+                    message,
+                    span: None,
+                });
+            }
+            let mut text = self.render(&run, analysis, format);
+            if let (Some(line), true) = (&self.omitted, is_text && !self.quiet) {
+                text = format!("{text}{line}\n");
+            }
             match format {
                 ReportFormat::Text => output::write_styled(&text, file)?,
                 ReportFormat::Github => output::write_as(Syntax::WorkflowCommands, &text, file)?,
                 _ => output::write(&text, file)?,
             }
+        }
+        // These formats have no place for a notice.
+        if let (Some(line), ReportFormat::Gitlab | ReportFormat::Junit) =
+            (&self.omitted, args.format)
+        {
+            output::eprint(line);
         }
         Ok(())
     }

@@ -47,6 +47,7 @@ pub fn run(args: &ValidateArgs, quiet: bool) -> Result<Outcome, Error> {
         args: &args.report,
         paths: &str::to_owned,
         shard: None,
+        omitted: None,
         started,
         verbose: args.verbose,
         quiet,

@@ -38,6 +38,7 @@ mod operator;
 mod package_secrets;
 mod packages;
 mod packaging;
+mod paths;
 mod randomness;
 #[cfg(feature = "cluster")]
 mod reconcile;

@@ -1,6 +1,7 @@
 //! `check --gate`: lets verdicts decide the exit status.
 
 use config::{Config, Gate};
+use engine::internal::Focus;
 use engine::{Analysis, Error};
 use evidence::{Entrypoint, Status};
 use lint::Severity;
@@ -14,11 +15,16 @@ pub struct Gates(Vec<(Option<Gate>, Entrypoint)>);
 
 impl Gates {
     /// Computes the verdicts if any entrypoint has a gate. Call it before applying a baseline.
-    pub fn new(args: &CheckArgs, analysis: &Analysis) -> Option<Self> {
+    pub fn new(args: &CheckArgs, analysis: &Analysis, focus: &Focus) -> Option<Self> {
         let snapshot = analysis.snapshot();
         let flag = args.gate.map(Gate::from);
         let gates: Vec<_> = (snapshot.entrypoints().iter())
-            .map(|rendered| flag.or_else(|| configured(snapshot.config(), &rendered.entrypoint)))
+            .map(|rendered| {
+                // Verdicts concern a whole cluster, so they do not decide about a path in it.
+                let gate = configured(snapshot.config(), &rendered.entrypoint);
+                let is_partial = focus.narrows(&rendered.entrypoint);
+                flag.or(gate.filter(|gate| !is_partial || matches!(gate, Gate::Advisory)))
+            })
             .collect();
         if gates.iter().all(Option::is_none) {
             return None;

@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 
 use ecow::{EcoString, eco_format};
 use link::Linked;
-use model::{Unreached, UnreachedFile};
+use model::internal::{are_peers, is_cluster_directory, is_unused};
+use model::{RenderedEntrypoint, Unreached, UnreachedFile};
 
 use crate::{Evidence, FindingKey, FindingSource, Rule, Severity, Sink, legacy, phrases};
 
@@ -25,11 +26,11 @@ const ROOT: usize = 0;
 
 fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
     for unreached in &linked.world.unreached {
-        look(unreached, sink);
+        look(unreached, linked.world, sink);
     }
 }
 
-fn look(unreached: &Unreached, sink: &mut Sink<'_>) {
+fn look(unreached: &Unreached, rendered: &RenderedEntrypoint, sink: &mut Sink<'_>) {
     let Unreached {
         directory,
         whole,
@@ -70,7 +71,42 @@ fn look(unreached: &Unreached, sink: &mut Sink<'_>) {
             report = report.detail(eco_format!("and {rest}"));
         }
     }
-    report.help(help).done();
+    match unread_cluster(unreached, rendered) {
+        Some(cluster) => report
+            .severity(Severity::Warning)
+            .detail(eco_format!(
+                "`{cluster}` looks like a cluster, but was not checked"
+            ))
+            .help(
+                "add it to `entrypoints` in .fluxlint.yaml; if it has a `gotk-sync.yaml`, check \
+                 its `spec.path`",
+            ),
+        None => report.help(help),
+    }
+    .done();
+}
+
+/// Returns the first unreached directory that looks like a cluster: it has a bootstrap manifest,
+/// or its path follows the convention of `clusters` or of the entrypoint.
+fn unread_cluster<'a>(unreached: &'a Unreached, rendered: &RenderedEntrypoint) -> Option<&'a str> {
+    let entrypoint = rendered.entrypoint.as_str();
+    let files = unreached.files.iter().filter(|_| unreached.whole);
+    let mut live = files.filter(|file| !file.path.split('/').any(is_unused));
+    live.find_map(|file| {
+        let path = file.path.as_str();
+        let has = |kind: &str| file.kinds.iter().any(|known| known == kind);
+        let mut ancestors = path.match_indices('/').map(|(end, _)| &path[..end]);
+        let found = ancestors.find(|directory| {
+            let is_peer = entrypoint.contains('/') && are_peers(directory, entrypoint);
+            directory.len() >= unreached.directory.len()
+                && match is_cluster_directory(directory) {
+                    true => is_peer || has("Kustomization") || directory.starts_with("clusters/"),
+                    false => is_peer && !rendered.guessed && has("Kustomization"),
+                }
+        });
+        let bootstrapped = path.strip_suffix("/flux-system/gotk-sync.yaml");
+        found.or(bootstrapped.filter(|directory| *directory != entrypoint))
+    })
 }
 
 fn shown(directory: &str) -> EcoString {

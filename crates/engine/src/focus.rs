@@ -1,0 +1,186 @@
+//! Checks the clusters that some paths are part of, and keeps the findings about those paths.
+
+use std::collections::{BTreeSet, HashSet};
+use std::path::Path;
+
+use ecow::EcoString;
+use flux::Settings;
+use lint::{Finding, Severity};
+use model::{Component, ComponentKey, Identity, RenderedEntrypoint, State};
+use yaml::{SourceMap, Span};
+
+use crate::{Analysis, Error, Project, RenderOptions, pool, settings};
+
+/// The requested files and directories that are inside clusters.
+#[derive(Default)]
+pub struct Focus {
+    paths: Vec<EcoString>,
+    /// The entrypoints that are rendered only because of them.
+    entrypoints: BTreeSet<EcoString>,
+}
+
+impl Focus {
+    /// Replaces each requested path that is inside clusters by their entrypoints.
+    ///
+    /// # Errors
+    ///
+    /// Fails for a file that no cluster reads.
+    pub fn select(project: &Project, options: &mut RenderOptions<'_>) -> Result<Self, Error> {
+        let requested = &options.entrypoints;
+        if requested.is_empty() || requested.iter().any(|path| project.is_cluster_file(path)) {
+            return Ok(Focus::default());
+        }
+        let paths: Vec<EcoString> = (requested.iter())
+            .map(|path| match project.cluster_file(path) {
+                Some(file) => Ok(file),
+                None => settings::requested_entrypoint(project, path),
+            })
+            .collect::<Result<_, _>>()?;
+        let configured = project.config().entrypoints.iter();
+        let settings = Settings {
+            entrypoints: configured
+                .filter_map(|entry| settings::directory(project.tree(), &entry.path))
+                .collect(),
+            repo_urls: project.repository_urls(options),
+            ..Settings::from_config(project.config())
+        };
+        let owners = pool::install(|| flux::internal::owners(project.tree(), &settings, &paths));
+        let (mut focus, mut whole) = (Focus::default(), Vec::new());
+        for (path, owners) in paths.into_iter().zip(owners) {
+            if !owners.is_empty() {
+                focus.paths.push(path);
+                focus.entrypoints.extend(owners);
+            } else if settings::directory(project.tree(), &path).is_some() {
+                whole.push(path);
+            } else {
+                return Err(Error::new(format!("no cluster reads the file `{path}`")).help(
+                    "list it in a kustomization.yaml, or check it alone with `fluxlint validate`",
+                ));
+            }
+        }
+        if !focus.paths.is_empty() {
+            (focus.entrypoints).retain(|one| !whole.iter().any(|outer| is_inside(one, outer)));
+            let all = whole.iter().chain(&focus.entrypoints);
+            options.entrypoints = all.map(ToString::to_string).collect();
+        }
+        Ok(focus)
+    }
+
+    /// Whether only some findings of an entrypoint are reported.
+    pub fn narrows(&self, entrypoint: &str) -> bool {
+        self.entrypoints.contains(entrypoint)
+    }
+
+    /// Removes the findings about other paths. Returns a line that counts them, if there are any.
+    pub fn narrow(&self, analysis: &mut Analysis) -> Option<String> {
+        let snapshot = analysis.snapshot().clone();
+        let mut omitted = Vec::new();
+        for (rendered, result) in snapshot.entrypoints().iter().zip(&mut analysis.results) {
+            if self.narrows(&rendered.entrypoint) {
+                let subjects = Subjects::new(&self.paths, rendered, snapshot.source_map());
+                let others = result.findings.extract_if(.., |one| !subjects.include(one));
+                let others: Vec<Severity> = others.map(|finding| finding.severity).collect();
+                // The remaining findings no longer explain the course of the bootstrap.
+                if others.contains(&Severity::Error) {
+                    result.timing = None;
+                }
+                omitted.extend(others);
+            }
+        }
+        let counts = [
+            (Severity::Error, "error"),
+            (Severity::Warning, "warning"),
+            (Severity::Info, "note"),
+        ];
+        let counts: Vec<String> = (counts.iter())
+            .filter_map(|(severity, noun)| {
+                match omitted.iter().filter(|one| *one == severity).count() {
+                    0 => None,
+                    1 => Some(format!("1 {noun}")),
+                    number => Some(format!("{number} {noun}s")),
+                }
+            })
+            .collect();
+        (!counts.is_empty()).then(|| {
+            let counts = counts.join(", ");
+            format!("not shown, because they concern other paths: {counts} (`fluxlint check` shows them)")
+        })
+    }
+}
+
+/// The components and objects of an entrypoint that some paths define.
+struct Subjects<'a> {
+    paths: &'a [EcoString],
+    source_map: &'a SourceMap,
+    components: HashSet<&'a ComponentKey>,
+    objects: HashSet<&'a Identity>,
+    /// The Kustomizations whose failure may have kept a path from being checked.
+    failed: HashSet<&'a ComponentKey>,
+}
+
+impl<'a> Subjects<'a> {
+    fn new(
+        paths: &'a [EcoString],
+        rendered: &'a RenderedEntrypoint,
+        source_map: &'a SourceMap,
+    ) -> Self {
+        let mut subjects = Subjects {
+            paths,
+            source_map,
+            components: HashSet::new(),
+            objects: HashSet::new(),
+            failed: HashSet::new(),
+        };
+        let directory = |component: &Component| vfs::normalize(component.path()?).ok();
+        let mut rendered_paths = HashSet::new();
+        for component in &rendered.components {
+            let applies_path =
+                directory(component).is_some_and(|one| subjects.path_of(&one).is_some());
+            if applies_path || subjects.path_at(component.span()).is_some() {
+                subjects.components.insert(&component.key);
+            }
+            for object in component.objects() {
+                if let Some(path) = subjects.path_at(object.node.span) {
+                    subjects.objects.insert(&object.identity);
+                    rendered_paths.extend(component.is_rendered().then_some(path));
+                }
+            }
+        }
+        for component in &rendered.components {
+            if let (State::Failed(_), Some(directory)) = (&component.state, directory(component))
+                && (paths.iter())
+                    .any(|path| is_inside(path, &directory) || !rendered_paths.contains(path))
+            {
+                subjects.failed.insert(&component.key);
+            }
+        }
+        subjects
+    }
+
+    fn path_of(&self, file: &str) -> Option<&'a EcoString> {
+        self.paths.iter().find(|path| is_inside(file, path))
+    }
+
+    fn path_at(&self, span: Span) -> Option<&'a EcoString> {
+        self.path_of(&self.source_map.location(span)?.file)
+    }
+
+    fn include(&self, finding: &Finding) -> bool {
+        let members = finding.members.iter();
+        let mut spans = (finding.span.into_iter())
+            .chain(members.clone().filter_map(|member| member.span))
+            .chain(finding.details.iter().filter_map(|detail| detail.span));
+        let mut objects =
+            (finding.object.iter()).chain(members.filter_map(|member| member.object.as_ref()));
+        spans.any(|span| self.path_at(span).is_some())
+            || objects.any(|object| self.objects.contains(object))
+            || finding.components.iter().any(|key| {
+                self.components.contains(key)
+                    || (finding.severity == Severity::Error && self.failed.contains(key))
+            })
+    }
+}
+
+fn is_inside(path: &str, directory: &str) -> bool {
+    Path::new(path).starts_with(directory)
+}

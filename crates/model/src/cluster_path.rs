@@ -1,0 +1,74 @@
+//! Conventions by which a directory's name shows that it holds a cluster.
+
+/// Words in paths that do not identify a cluster.
+const GENERIC: [&str; 12] = [
+    "",
+    "apps",
+    "base",
+    "bootstrap",
+    "cluster",
+    "clusters",
+    "config",
+    "flux",
+    "k8s",
+    "kube",
+    "kubernetes",
+    "system",
+];
+
+/// Names of directories that clusters share.
+const SHARED: [&str; 6] = ["base", "bases", "common", "shared", "components", "global"];
+
+/// Words in the names of directories that no cluster runs.
+const UNUSED: [&str; 13] = [
+    "archive",
+    "archived",
+    "backup",
+    "bak",
+    "deprecated",
+    "disabled",
+    "example",
+    "old",
+    "retired",
+    "skeleton",
+    "template",
+    "templates",
+    "unused",
+];
+
+/// Iterates over the words of a path that may identify a cluster.
+pub fn identifying_words(path: &str) -> impl Iterator<Item = &str> {
+    (path.split(['/', '-', '_', '.'])).filter(|word| !GENERIC.contains(word))
+}
+
+/// Whether a directory is named as a base that clusters share.
+pub fn is_shared(directory: &str) -> bool {
+    let name = directory.rsplit('/').next().unwrap_or_default();
+    SHARED.contains(&name.trim_matches('_'))
+}
+
+/// Whether a path segment may be the name of a running cluster.
+pub fn is_cluster_name(name: &str) -> bool {
+    !is_unused(name) && !is_shared(name) && identifying_words(name).next().is_some()
+}
+
+/// Whether a path segment marks a directory as hidden, retired or a template.
+pub fn is_unused(name: &str) -> bool {
+    name.starts_with(['.', '_']) || identifying_words(name).any(|word| UNUSED.contains(&word))
+}
+
+/// Whether a directory is `clusters/NAME`, at any depth and also as in `edge-clusters/NAME`.
+pub fn is_cluster_directory(directory: &str) -> bool {
+    directory.rsplit_once('/').is_some_and(|(parent, name)| {
+        parent.ends_with("clusters") && is_cluster_name(name) && !parent.split('/').any(is_shared)
+    })
+}
+
+/// Whether two paths differ only in the name of a cluster, as `sites/eu/flux` and `sites/us/flux`.
+pub fn are_peers(one: &str, other: &str) -> bool {
+    let pairs = one.split('/').zip(other.split('/'));
+    let mut different = pairs.filter(|(one, other)| one != other);
+    one.split('/').count() == other.split('/').count()
+        && (different.next()).is_some_and(|(a, b)| is_cluster_name(a) && is_cluster_name(b))
+        && different.next().is_none()
+}
