@@ -1,13 +1,13 @@
 //! Classifies findings as new or existing by comparison with a base revision.
 
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 
 use lint::{Finding, Member, Severity, Status};
 use yaml::SourceMap;
 
 use crate::fingerprint::member_fingerprint;
 
-/// Sets the status of the findings of one entrypoint that have none.
+/// Sets the status of the findings of one entrypoint that have none, and of their members.
 ///
 /// A finding exists if the base has each of its members with at least the same severity.
 pub fn classify(
@@ -32,12 +32,16 @@ pub fn classify(
         .enumerate()
         .filter(|(_, finding)| finding.status.is_none())
     {
-        pending.extend(
-            finding
-                .members
-                .iter()
-                .map(|member| (index, finding.severity, keys(finding, member, source_map))),
-        );
+        let members = finding.members.iter().enumerate();
+        pending.extend(members.filter(|(_, member)| member.status.is_none()).map(
+            |(at, member)| {
+                (
+                    (index, at),
+                    finding.severity,
+                    keys(finding, member, source_map),
+                )
+            },
+        ));
     }
     pending.sort_by_key(|(_, severity, _)| std::cmp::Reverse(*severity));
     for pass in 0..KEYS {
@@ -47,11 +51,30 @@ pub fn classify(
             found.and_then(|at| unmatched[*at].take()).is_none()
         });
     }
-    for (index, ..) in pending {
-        findings[index].status = Some(Status::New);
+    for ((index, at), ..) in pending {
+        findings[index].members[at].status = Some(Status::New);
     }
-    for finding in findings {
-        finding.status.get_or_insert(Status::Existing);
+    for finding in findings
+        .iter_mut()
+        .filter(|finding| finding.status.is_none())
+    {
+        let (mut new, mut existing) = (BTreeSet::new(), BTreeSet::new());
+        for member in &mut finding.members {
+            let name = member.component.as_ref().map(|key| format!("`{key}`"));
+            match member.status.get_or_insert(Status::Existing) {
+                Status::New => new.insert(name),
+                _ => existing.insert(name),
+            };
+        }
+        finding.status = Some(if new.is_empty() {
+            Status::Existing
+        } else {
+            Status::New
+        });
+        if !new.is_empty() && !existing.is_subset(&new) {
+            let names: Vec<_> = new.into_iter().flatten().collect();
+            finding.prepend_note(format!("new only for {}", names.join(", ")));
+        }
     }
 }
 

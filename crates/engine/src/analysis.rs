@@ -36,14 +36,16 @@ pub struct Analysis {
 }
 
 /// The graph of an entrypoint in the base revision, and the transition from it.
-type Base<'a> = (&'a DependencyGraph, &'a Transition);
+pub(crate) type Base<'a> = (&'a DependencyGraph, &'a Transition);
 
 impl Snapshot {
     /// Links every entrypoint and runs the rules on it.
     ///
     /// Every component that fails to build has an error, unless the user has suppressed it.
     pub fn analyse(&self, options: &AnalysisOptions) -> Analysis {
-        self.analyse_after(self.graphs_for(options), &[], options)
+        let mut analysis = self.analyse_after(self.graphs_for(options), &[], options);
+        analysis.group();
+        analysis
     }
 
     pub(crate) fn graphs_for(&self, options: &AnalysisOptions) -> Vec<DependencyGraph> {
@@ -51,7 +53,8 @@ impl Snapshot {
         self.graphs_on(options.observations.durations(), today)
     }
 
-    /// Also runs the transition rules on each entrypoint that has an entry in `bases`.
+    /// Also runs the transition rules on each entrypoint that has an entry in `bases`. Similar
+    /// findings are not grouped yet.
     pub(crate) fn analyse_after(
         &self,
         graphs: Vec<DependencyGraph>,
@@ -86,6 +89,12 @@ impl Snapshot {
 }
 
 impl Analysis {
+    pub(crate) fn group(&mut self) {
+        for result in &mut self.results {
+            lint::internal::group_all(&mut result.findings);
+        }
+    }
+
     /// Returns the analysed snapshot.
     pub fn snapshot(&self) -> &Snapshot {
         &self.snapshot
@@ -194,7 +203,7 @@ fn run_rules(
         )
     });
     let problems = graph.snapshot().packages().problems();
-    let mut outcome = lint::check_packages(
+    let mut outcome = lint::internal::check_ungrouped(
         linked,
         change.as_ref(),
         state,

@@ -111,17 +111,27 @@ impl Comparison {
     /// Analyses the head and the transition, and sets the [`Status`] of every finding.
     /// Existing findings do not fail the analysis.
     pub fn analyse(&self, options: &AnalysisOptions) -> Analysis {
-        // Linking one entrypoint is sequential, so the two revisions overlap.
-        let (before, graphs) = pool::install(|| {
+        // The head is linked against the graph of the base; the other steps overlap.
+        let today = options.today.unwrap_or_else(crate::analysis::today);
+        let (old_graphs, validations) = pool::install(|| {
             rayon::join(
-                || self.base.analyse(options),
-                || self.head.graphs_for(options),
+                || self.base.graphs_for(options),
+                || self.head.validate_all(today),
             )
         });
         let bases: Vec<_> = (self.transitions.iter())
-            .map(|(index, transition)| Some((before.graphs().get((*index)?)?, transition)))
+            .map(|(index, transition)| Some((old_graphs.get((*index)?)?, transition)))
             .collect();
-        let mut analysis = self.head.analyse_after(graphs, &bases, options);
+        let (before, mut analysis) = pool::install(|| {
+            rayon::join(
+                || self.base.analyse_after(old_graphs.clone(), &[], options),
+                || {
+                    let durations = options.observations.durations();
+                    let graphs = self.head.link(validations, durations, &bases);
+                    self.head.analyse_after(graphs, &bases, options)
+                },
+            )
+        });
         let source_map = self.head.source_map();
         for (result, (index, _)) in analysis.results.iter_mut().zip(&self.transitions) {
             let old = index.map_or(&[][..], |index| &before.results()[index].findings);
@@ -136,6 +146,7 @@ impl Comparison {
             let redactor = self.base.redactor_beside(&self.head, compared.head);
             result.findings = redactor.findings(std::mem::take(&mut result.findings), source_map);
         }
+        analysis.group();
         let gaps = self.gaps(analysis.results()).into_iter();
         analysis.notices.extend(gaps.map(|message| Notice {
             message: message.into(),

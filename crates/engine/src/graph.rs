@@ -7,6 +7,9 @@ use link::{Linked, Options};
 use model::{Durations, RenderedEntrypoint};
 use rayon::prelude::*;
 
+use ::validation::Validation;
+
+use crate::analysis::Base;
 use crate::{Snapshot, analysis, pool, validation};
 
 struct Inputs {
@@ -59,31 +62,47 @@ impl Snapshot {
 
     /// Builds the graphs with the suppressions that apply on a date.
     pub(crate) fn graphs_on(&self, durations: &Durations, today: Date) -> Vec<DependencyGraph> {
-        let indices = 0..self.entrypoints().len();
-        pool::install(|| {
-            indices
-                .into_par_iter()
-                .map(|index| self.graph(index, durations, today))
-                .collect()
-        })
+        self.link(self.validate_all(today), durations, &[])
     }
 
-    fn graph(&self, index: usize, durations: &Durations, today: Date) -> DependencyGraph {
-        let inputs = Inputs {
-            snapshot: self.clone(),
-            durations: durations.clone(),
-        };
-        DependencyGraph(Arc::new(OwnedGraph::new(inputs, |inputs| {
-            let Inputs {
-                snapshot,
-                durations,
-            } = inputs;
-            let options = Options {
-                durations: Some(durations),
+    /// Validates the objects of each entrypoint.
+    pub(crate) fn validate_all(&self, today: Date) -> Vec<Validation> {
+        let validate = |entrypoint| validation::run(self, entrypoint, today);
+        pool::install(|| self.entrypoints().par_iter().map(validate).collect())
+    }
+
+    /// Links each entrypoint, for a cluster that has applied its entry in `bases` if it has one.
+    pub(crate) fn link(
+        &self,
+        validations: Vec<Validation>,
+        durations: &Durations,
+        bases: &[Option<Base<'_>>],
+    ) -> Vec<DependencyGraph> {
+        let link = |(index, validation): (usize, Validation)| {
+            let base = bases
+                .get(index)
+                .copied()
+                .flatten()
+                .map(|(graph, transition): Base<'_>| {
+                    link::internal::Base::new(
+                        graph.linked(),
+                        graph.snapshot().source_map(),
+                        transition,
+                    )
+                });
+            let inputs = Inputs {
+                snapshot: self.clone(),
+                durations: durations.clone(),
             };
-            let entrypoint = &snapshot.entrypoints()[index];
-            let validation = validation::run(snapshot, entrypoint, today);
-            Linked::validated(entrypoint, snapshot.config(), options, validation)
-        })))
+            DependencyGraph(Arc::new(OwnedGraph::new(inputs, |inputs| {
+                let entrypoint = &inputs.snapshot.entrypoints()[index];
+                let options = Options {
+                    durations: Some(&inputs.durations),
+                };
+                let rendered = (entrypoint, inputs.snapshot.config());
+                link::internal::link(rendered, options, validation, base.as_ref())
+            })))
+        };
+        pool::install(|| validations.into_par_iter().enumerate().map(link).collect())
     }
 }

@@ -50,6 +50,11 @@ impl BuildInputs {
         self.files.iter().map(|path| tree.origin(path))
     }
 
+    /// Returns the paths of the files in the artifact.
+    pub fn files(&self) -> impl Iterator<Item = &EcoString> {
+        self.files.iter()
+    }
+
     /// Adds the inputs of a Flux Kustomization. If its path contains a variable, adds all files
     /// under the literal prefix.
     pub fn add_kustomization(&mut self, object: &Node) {
@@ -82,7 +87,11 @@ impl BuildInputs {
     /// Adds the inputs of Flux Kustomizations defined in the collected files. They would be
     /// applied if their parent's build succeeded.
     pub fn add_nested(&mut self) {
-        let mut seen = FxHashSet::default();
+        self.add_nested_except(FxHashSet::default());
+    }
+
+    /// Like [`Self::add_nested`], but skips the Kustomizations in the files of `seen`.
+    pub fn add_nested_except(&mut self, mut seen: FxHashSet<EcoString>) {
         loop {
             let new: Vec<_> = self.files.difference(&seen).cloned().collect();
             if new.is_empty() {
@@ -106,10 +115,9 @@ impl BuildInputs {
             }
             match self.kustomization_file(&dir) {
                 Some(file) => {
-                    if let Some(kustomization) =
-                        crate::generate::load_leniently(&self.documents, &file)
-                    {
-                        self.add_listed(&dir, &kustomization, &mut pending);
+                    match crate::generate::load_leniently(&self.documents, &file) {
+                        Some(kustomization) => self.add_listed(&dir, &kustomization, &mut pending),
+                        None => self.add_mentioned(&dir, &file, &mut pending),
                     }
                     self.files.insert(file);
                 }
@@ -137,7 +145,31 @@ impl BuildInputs {
 
     /// Adds the paths that a kustomization file references.
     fn add_listed(&mut self, dir: &str, file: &Kustomization, pending: &mut Vec<EcoString>) {
-        for name in resources(file).chain(other_inputs(file)) {
+        self.add_entries(dir, resources(file).chain(other_inputs(file)), pending);
+    }
+
+    /// Adds the list items of a kustomization file that does not parse.
+    fn add_mentioned(&mut self, dir: &str, file: &str, pending: &mut Vec<EcoString>) {
+        let bytes = self.documents.tree().read(file).unwrap_or_default();
+        let text = String::from_utf8_lossy(&bytes);
+        let items = text.lines().filter_map(|line| {
+            let item = line
+                .trim_start()
+                .strip_prefix('-')?
+                .split_whitespace()
+                .next()?;
+            Some(item.trim_matches(['"', '\'']))
+        });
+        self.add_entries(dir, items, pending);
+    }
+
+    fn add_entries<'e>(
+        &mut self,
+        dir: &str,
+        entries: impl Iterator<Item = &'e str>,
+        pending: &mut Vec<EcoString>,
+    ) {
+        for name in entries {
             let Ok(path) = vfs::join(dir, name) else {
                 continue;
             };

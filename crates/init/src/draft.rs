@@ -16,6 +16,8 @@ pub(crate) struct Need {
     pub evidence: Option<EcoString>,
     /// The reason to suspect a mistake instead.
     pub doubt: Option<EcoString>,
+    /// Whether it is an error without the entry.
+    pub is_error: bool,
 }
 
 impl Need {
@@ -58,7 +60,11 @@ pub(crate) struct Draft {
     pub settings: String,
     /// Whether `settings` includes the entrypoints.
     pub keeps_entrypoints: bool,
-    /// The assumptions that `externals` cannot express.
+    /// Whether an entrypoint is a guess, which listing it would confirm.
+    pub has_guess: bool,
+    /// The API groups of which Git provides CRDs. An entry would hide their removal.
+    pub groups_in_git: BTreeSet<EcoString>,
+    /// The assumptions that are not declared.
     pub other_assumptions: BTreeSet<EcoString>,
     /// `externals.namespaces`.
     pub namespaces: BTreeMap<EcoString, Need>,
@@ -140,7 +146,7 @@ impl Draft {
         self.needs().filter(|need| need.is_active()).count()
     }
 
-    /// Comments out the entries that look like a misspelling of another entry.
+    /// Comments out the errors that look like a misspelling of another entry.
     pub fn doubt_similar_entries(&mut self) {
         doubt_similar(self.namespaces.iter_mut().collect());
         doubt_similar(self.crd_groups.iter_mut().collect());
@@ -172,7 +178,7 @@ fn doubt_similar(entries: Vec<(&EcoString, &mut Need)>) {
         .iter()
         .map(|(name, need)| (*name, support(need)))
         .collect();
-    for (name, need) in entries {
+    for (name, need) in entries.into_iter().filter(|(_, need)| need.is_error) {
         if let Some((other, _)) = all
             .iter()
             .find(|(other, theirs)| *theirs >= support(need) && link::is_typo(name, other))

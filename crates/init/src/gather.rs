@@ -1,6 +1,7 @@
 //! Collects the assumed and missing resources of an analysed entrypoint.
 
 use ecow::{EcoString, eco_format};
+use link::internal::{self, Gap, Slip};
 use link::{AssumptionBasis, Cause, Import, Linked, Providers, ResourceRef};
 use lint::{External, Finding};
 use yaml::SourceMap;
@@ -29,7 +30,7 @@ pub(crate) fn variables(draft: &mut Draft, findings: &[Finding], source_map: &So
     }
 }
 
-/// Adds the assumptions, each with its evidence.
+/// Adds the assumptions, each with its evidence, unless their provider is in Git.
 pub(crate) fn assumptions(draft: &mut Draft, linked: &Linked<'_>, source_map: &SourceMap) {
     for assumption in linked.assumptions() {
         let evidence = &assumption.evidence;
@@ -40,61 +41,54 @@ pub(crate) fn assumptions(draft: &mut Draft, linked: &Linked<'_>, source_map: &S
         if let Some((file, line)) = evidence.location(source_map) {
             reason.push_str(&format!(" ({file}:{line})"));
         }
-        let mut is_declarable = false;
-        for import in assumption
-            .imports
-            .iter()
-            .filter_map(|at| linked.imports.get(*at))
-        {
-            if let Some(need) = add(draft, linked, import, source_map) {
-                is_declarable = true;
-                match evidence.basis {
-                    AssumptionBasis::Credentials => {
-                        need.doubt = need.doubt.take().or_else(|| doubt(linked, import))
-                    }
-                    _ => need.evidence = Some(reason.clone()),
+        let imports = assumption.imports.iter();
+        let mut is_declared = false;
+        for import in imports.filter_map(|at| linked.imports.get(*at)) {
+            if internal::is_in_git(evidence) || !linked.exports.producers(&import.place).is_empty()
+            {
+                draft
+                    .groups_in_git
+                    .extend(import.place.item.defined_group().map(EcoString::from));
+            } else if let Some(need) = add(draft, linked, import, source_map) {
+                is_declared = true;
+                if evidence.basis != AssumptionBasis::Credentials {
+                    need.evidence = Some(reason.clone());
                 }
             }
         }
-        if !is_declarable {
-            draft
-                .other_assumptions
-                .insert(eco_format!("{}: {reason}", assumption.claim));
+        if !is_declared {
+            (draft.other_assumptions).insert(eco_format!("{}: {reason}", assumption.claim));
         }
     }
 }
 
-/// Adds the missing resources, and decryption keys that are themselves encrypted.
+/// Adds the missing resources. Those that Git shows to be mistakes are commented out.
 pub(crate) fn missing(draft: &mut Draft, linked: &Linked<'_>, source_map: &SourceMap) {
     for import in &linked.imports {
-        if linked.is_missing(import) && import.cause != Cause::HealthCheck {
-            if let Some(need) = add(draft, linked, import, source_map) {
-                need.doubt = need.doubt.take().or_else(|| doubt(linked, import));
-            }
-        } else if import.cause == Cause::Decryption
-            && matches!(linked.providers_of(import), Providers::Given)
-            && !linked.given.has(&import.place)
-            && !import.place.item.is_undecided()
+        if let (ResourceRef::Crd { group, .. }, Providers::Made(_)) =
+            (&import.place.item, linked.providers_of(import))
         {
-            add(draft, linked, import, source_map);
+            draft.groups_in_git.insert(group.clone());
         }
-    }
-}
-
-/// Adds the CRDs that deadlocks wait for. A cluster that runs got them from outside Flux.
-pub(crate) fn deadlocks(draft: &mut Draft, linked: &Linked<'_>, source_map: &SourceMap) {
-    for deadlock in linked
-        .deadlocks
-        .iter()
-        .filter(|deadlock| deadlock.rebuild_only)
-    {
-        for import in linked.deadlocked_crds(deadlock) {
-            if let Some(need) = add(draft, linked, import, source_map) {
-                need.evidence.get_or_insert_with(|| {
-                    "a rebuild deadlocks (FL-G002) unless these CRDs are installed before Flux"
-                        .into()
-                });
-            }
+        let Some(missing) = internal::missing(linked, import) else {
+            continue;
+        };
+        if import.cause == Cause::HealthCheck || matches!(missing.gap, Gap::Unreadable(_)) {
+            continue;
+        }
+        let Some(need) = add(draft, linked, import, source_map) else {
+            continue;
+        };
+        need.is_error |= missing.is_error && !internal::is_root_guessed(linked);
+        if let Gap::Slip(slip) = missing.gap {
+            need.doubt.get_or_insert(match slip {
+                Slip::Omitted(file) => {
+                    eco_format!("{file} defines it, but no kustomization lists that file")
+                }
+                Slip::Kind(kind) => eco_format!("did you mean the {kind} of this name?"),
+                Slip::Namespace(other) => eco_format!("it exists in namespace {other}"),
+                Slip::Typo(name) => eco_format!("did you mean {name}?"),
+            });
         }
     }
 }
@@ -116,7 +110,11 @@ fn add<'d>(
         } if kind != "Secret"
             && matches!(
                 import.cause,
-                Cause::Reference(_) | Cause::ServiceAccount | Cause::Pod | Cause::PodAccount
+                Cause::Reference(_)
+                    | Cause::ServiceAccount
+                    | Cause::Pod
+                    | Cause::PodAccount
+                    | Cause::Contract
             ) =>
         {
             draft
@@ -151,32 +149,4 @@ fn add<'d>(
         source_map.location(import.span),
     );
     Some(need)
-}
-
-/// Returns the reason to suspect a mistake rather than an external resource.
-fn doubt(linked: &Linked<'_>, import: &Import) -> Option<EcoString> {
-    let resource = &import.place;
-    if let Some(manifest) = linked.omitted_manifest(resource) {
-        return Some(eco_format!(
-            "{} defines it, but no kustomization lists that file",
-            manifest.file
-        ));
-    }
-    if let Some(kind) = linked.other_issuer_kind(import) {
-        return Some(eco_format!("did you mean the {kind} of this name?"));
-    }
-    let near = match import.cause {
-        Cause::Reference(_) => linked.intended_name(resource),
-        _ => linked.near_match(resource),
-    };
-    if let Some(near) = near {
-        return Some(eco_format!("did you mean {near}?"));
-    }
-    if let Some(group) = resource.item.defined_group() {
-        let installed = linked.exports.kinds_of_group(&resource.cluster, group);
-        return (!installed.is_empty()).then(|| "Flux installs other CRDs of this group".into());
-    }
-    linked
-        .other_namespace(resource)
-        .map(|other| eco_format!("it exists in namespace {other}"))
 }

@@ -22,7 +22,11 @@ const HEAD: &str = "\
 
 const ENTRYPOINTS: &str = "\
 # The root directory of each cluster, as passed to `flux bootstrap --path`.
-entrypoints:
+";
+
+const GUESSED: &str = "\
+# No manifest confirms these. Uncomment them if they are right, so that the
+# warnings that depend on them become errors.
 ";
 
 const EXTERNALS: &str = "\
@@ -35,6 +39,12 @@ const NO_EXTERNALS: &str = "\
 # No external resources were detected. Declare those that are created outside Git
 # here: namespaces, crdGroups, secrets, objects, substitutions, runtimeCRDs.
 # externals: {}
+";
+
+const OTHER_ASSUMPTIONS: &str = "
+# Assumptions that are not declared, because the provider is in Git or `externals`
+# cannot express them. To check those on unrendered components, fetch their sources:
+# run without --offline, or use `fluxlint vendor`.
 ";
 
 const VALUES: &str = "  \
@@ -50,7 +60,7 @@ pub(crate) fn text(draft: &Draft) -> String {
     out.push_str(&draft.settings);
     externals(&mut out, draft, None);
     if !draft.other_assumptions.is_empty() {
-        out.push_str("\n# Further assumptions, which `externals` cannot express:\n");
+        out.push_str(OTHER_ASSUMPTIONS);
     }
     for assumption in &draft.other_assumptions {
         let _ = writeln!(out, "# - {}", clean(assumption));
@@ -99,13 +109,18 @@ pub(crate) fn settings(text: &str, with_entrypoints: bool) -> String {
 
 fn entrypoints(out: &mut String, draft: &Draft) {
     out.push_str(ENTRYPOINTS);
+    if draft.has_guess {
+        out.push_str(GUESSED);
+    }
+    let marker = marker(!draft.has_guess);
+    let _ = writeln!(out, "{marker}entrypoints:");
     for entrypoint in &draft.entrypoints {
         let path = if entrypoint.is_empty() {
             "."
         } else {
             entrypoint
         };
-        let _ = writeln!(out, "  - {}", scalar(path));
+        let _ = writeln!(out, "{marker}  - {}", scalar(path));
     }
     out.push('\n');
 }

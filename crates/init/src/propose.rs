@@ -70,9 +70,11 @@ pub fn propose_for(project: &Project, options: &RenderOptions<'_>) -> Result<Pro
             let (linked, source_map) = (graph.linked(), snapshot.source_map());
             gather::assumptions(&mut draft, linked, source_map);
             gather::missing(&mut draft, linked, source_map);
-            gather::deadlocks(&mut draft, linked, source_map);
+            draft.has_guess |= link::internal::is_root_guessed(linked);
             gather::variables(&mut draft, &result.findings, source_map);
         }
+        (draft.crd_groups)
+            .retain(|group, need| need.doubt.is_some() || !draft.groups_in_git.contains(group));
         draft.doubt_similar_entries();
         if draft.weight() == before {
             break;

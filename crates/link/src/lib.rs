@@ -18,6 +18,8 @@
 
 mod build;
 mod compat;
+#[doc(hidden)]
+pub mod internal;
 mod query;
 mod types;
 

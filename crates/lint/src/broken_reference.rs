@@ -8,7 +8,7 @@ use model::Identity;
 use yaml::Span;
 
 use crate::values_location::{MAX_LOCATIONS, locate};
-use crate::{Severity, Sink, nearest, phrases};
+use crate::{Finding, Member, Severity, Sink, nearest, phrases};
 
 /// A broken reference with its context.
 pub(crate) struct Site<'a> {
@@ -64,10 +64,7 @@ pub(crate) fn check(
             }
             is_same
         });
-        // FL-G008 reports the build that would create the object.
-        if let Some(first) = sites.first()
-            && linked.failed_producer(first.import).is_none()
-        {
+        if let Some(first) = sites.first() {
             report(linked, sink, first, &sites, effect(first));
         }
     }
@@ -91,13 +88,6 @@ fn report(
         .object(first.object)
         .at(first.span)
         .detail(effect);
-    if !first.broken.is_certain {
-        report = report.severity(match (first.broken.usage, &first.broken.defect) {
-            // Something outside Git usually deploys such a backend.
-            (Usage::Backend, Defect::Missing) => Severity::Info,
-            _ => Severity::Warning,
-        });
-    }
     let cause = eco_format!("{}/{}", target_key(target), first.qualifier());
     for site in sites {
         report = report.member(site.import.component, Some(site.object), &cause);
@@ -125,11 +115,23 @@ fn report(
     let blocked = sites
         .iter()
         .flat_map(|site| linked.events_blocked_by(site.broken));
-    report.help(first.help(linked)).blocks(blocked).done();
+    let is_optional = |site: &Site<'_>| {
+        matches!(
+            site.broken.usage,
+            Usage::PullSecret | Usage::UnmountedVolume
+        )
+    };
+    let imports: Vec<_> = sites.iter().map(|site| site.import).collect();
+    report = report.help(first.help(linked)).need(&imports);
+    if sites.iter().all(is_optional)
+        || first.broken.defect != Defect::Missing && !first.broken.is_certain
+    {
+        report = report.severity(Severity::Warning);
+    }
+    report.blocks(blocked).done();
 }
 
-/// Reports imports of Flux objects as missing, with one finding per resource. It is a warning if
-/// the resource is assumed to exist.
+/// Reports imports of Flux objects as missing, with one finding per resource.
 pub(crate) fn report_flux_imports<'a>(
     linked: &Linked<'_>,
     sink: &mut Sink<'_>,
@@ -137,11 +139,8 @@ pub(crate) fn report_flux_imports<'a>(
     effect: fn(&Import) -> &'static str,
 ) {
     let mut by_target: BTreeMap<_, Vec<&Import>> = BTreeMap::new();
-    // FL-G013 reports Flux objects without a namespace, and FL-G008 failed builds.
-    for import in imports.filter(|import| {
-        !import.place.item.namespaced_name().0.is_empty()
-            && linked.failed_producer(import).is_none()
-    }) {
+    // FL-G013 reports Flux objects without a namespace.
+    for import in imports.filter(|import| !import.place.item.namespaced_name().0.is_empty()) {
         by_target.entry(&import.place).or_default().push(import);
     }
     for (target, imports) in by_target {
@@ -154,15 +153,13 @@ pub(crate) fn report_flux_imports<'a>(
             .key(target_key(target))
             .at(first.span)
             .detail(effect(first));
-        if !linked.is_missing(first) {
-            report = report.severity(Severity::Warning);
-        }
         for other in others {
             report = report.detail_of(linked.describe_import(other), other.span, other.component);
         }
         report
             .cause(target_key(target))
             .help(help_for_missing(linked, target))
+            .need(&imports)
             .blocks(imports.iter().map(|import| import.event()))
             .done();
     }
@@ -274,11 +271,6 @@ fn help_for_missing(linked: &Linked<'_>, target: &ClusterResourceRef) -> EcoStri
             "it exists in namespace `{other}`, but must be in `{}`.",
             target.item.namespaced_name().0
         )
-    } else if let Some(manifest) = linked.omitted_manifest(target) {
-        eco_format!(
-            "`{}` defines it: list that file in a kustomization.yaml.",
-            manifest.file
-        )
     } else {
         "add a manifest for it.".into()
     };
@@ -288,4 +280,11 @@ fn help_for_missing(linked: &Linked<'_>, target: &ClusterResourceRef) -> EcoStri
         "objects"
     };
     eco_format!("{remedy} If it is created outside Git, list it under `externals.{section}`")
+}
+
+/// Groups the warnings of a rule, except for resources other than Secrets that Git does not manage.
+pub(crate) fn group_warnings(finding: &Finding) -> Option<EcoString> {
+    let is_separate = |member: &Member| member.is_external && !member.key.starts_with("Secret/");
+    (finding.severity < Severity::Error && !finding.members.iter().any(is_separate))
+        .then(EcoString::new)
 }

@@ -9,6 +9,7 @@ use link::{BoundContract, ClusterResourceRef, Linked, ProducedBy, ResourceRef};
 use model::{Component, Container, Object};
 use yaml::{Node, Span};
 
+use crate::premise::Premise;
 use crate::{Severity, Sink, phrases};
 
 /// A difference between a container and its contract.
@@ -98,9 +99,9 @@ fn report(
         .at(violation.span)
         .detail_at("declared here", violation.contract_span);
     if !environment.component.is_rendered() {
-        finding = finding
-            .severity(Severity::Warning)
-            .detail("not certain: the component is not completely rendered");
+        finding = finding.premise(Premise::Unknown(
+            "the component is not completely rendered".into(),
+        ));
     }
     finding.help(violation.help).done();
 }

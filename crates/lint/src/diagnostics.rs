@@ -227,7 +227,10 @@ pub(crate) fn merge_into_causes(
             let (severity, details) = (symptom.severity, symptom.details.clone());
             let cause = &mut findings[*cause];
             if severity > cause.severity {
-                cause.severity = severity;
+                cause.severity = match cause.members.iter().any(|member| member.is_uncertain) {
+                    true => severity.min(Severity::Warning),
+                    false => severity,
+                };
                 cause.details.extend(details);
             }
             *is_merged = true;

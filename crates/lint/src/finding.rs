@@ -157,6 +157,12 @@ pub struct Member {
     pub key: EcoString,
     /// The index into [`Finding::details`] at which the notes of a merged finding start.
     pub first_note: Option<usize>,
+    /// The relation to the base revision, if there is one.
+    pub status: Option<Status>,
+    /// Whether it is a missing resource of a kind that Git leaves to something else.
+    pub is_external: bool,
+    /// Whether it rests on a premise that is not certain.
+    pub(crate) is_uncertain: bool,
 }
 
 impl Finding {

@@ -4,6 +4,7 @@
 use ecow::EcoString;
 use rustc_hash::{FxHashMap, FxHashSet};
 
+use crate::rules::REGISTRY;
 use crate::{Detail, Finding, FindingKey};
 
 /// A strategy for merging the findings of a rule.
@@ -20,14 +21,23 @@ pub(crate) struct Grouping {
     pub keeps_member_help: bool,
 }
 
+/// Merges the findings of the rules that have a grouping. New and existing findings stay apart.
+pub fn group_all(findings: &mut Vec<Finding>) {
+    for entry in REGISTRY {
+        if let Some(grouping) = entry.grouping {
+            group(findings, entry.rule.id, grouping);
+        }
+    }
+}
+
 /// Replaces each group of a rule's findings with one finding, at the position of its first
 /// member.
-pub(crate) fn group(findings: &mut Vec<Finding>, rule: &str, grouping: &Grouping) {
+fn group(findings: &mut Vec<Finding>, rule: &str, grouping: &Grouping) {
     if !findings.iter().any(|finding| finding.rule == rule) {
         return;
     }
     // The position and the members of each group.
-    let mut groups: FxHashMap<EcoString, (usize, Vec<Finding>)> = FxHashMap::default();
+    let mut groups: FxHashMap<_, (usize, Vec<Finding>)> = FxHashMap::default();
     let mut slots: Vec<Option<Finding>> = Vec::with_capacity(findings.len());
     for finding in std::mem::take(findings) {
         let group_by = match finding.rule == rule {
@@ -37,7 +47,7 @@ pub(crate) fn group(findings: &mut Vec<Finding>, rule: &str, grouping: &Grouping
         match group_by {
             Some(group_by) => {
                 groups
-                    .entry(group_by)
+                    .entry((group_by, finding.status))
                     .or_insert((slots.len(), Vec::new()))
                     .1
                     .push(finding);

@@ -1,4 +1,6 @@
 //! Items for the other fluxlint crates. They are not part of the API, and may change in any release.
 
+pub use crate::grouping::group_all;
 pub use crate::key::{hashable, hashable_source};
 pub use crate::redact::{is_untyped_document, matcher, with_names_of};
+pub use crate::runner::check_ungrouped;

@@ -26,6 +26,7 @@ mod legacy;
 mod missing_input;
 mod package_problem;
 mod phrases;
+mod premise;
 mod redact;
 mod reference_hints;
 mod results;

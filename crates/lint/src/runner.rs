@@ -9,7 +9,7 @@ use rayon::prelude::*;
 use yaml::SourceMap;
 
 use crate::cluster::Observed;
-use crate::grouping::group;
+use crate::grouping::group_all;
 use crate::package_problem::{self, PackageProblem};
 use crate::rules::REGISTRY;
 use crate::{Change, Finding, Rule, Sink, diagnostics, failures, suppression, whitespace};
@@ -79,6 +79,20 @@ pub fn check_packages(
     today: Option<Date>,
     problems: &[PackageProblem],
 ) -> CheckResult {
+    let mut result = check_ungrouped(linked, change, state, source_map, today, problems);
+    group_all(&mut result.findings);
+    result
+}
+
+/// Like [`check_packages`], but leaves the grouping of similar findings to the caller.
+pub fn check_ungrouped(
+    linked: &Linked<'_>,
+    change: Option<&Change<'_>>,
+    state: Option<&ClusterState>,
+    source_map: &SourceMap,
+    today: Option<Date>,
+    problems: &[PackageProblem],
+) -> CheckResult {
     let config = linked.config;
     let mut used_ignores = vec![false; config.ignore.len()];
     let mut used_comments = Vec::new();
@@ -98,11 +112,6 @@ pub fn check_packages(
     package_problem::merge(linked, problems, source_map, &mut findings);
     suppress(&mut findings);
     diagnostics::merge_into_causes(&mut findings, config, source_map);
-    for entry in REGISTRY {
-        if let Some(grouping) = entry.grouping {
-            group(&mut findings, entry.rule.id, grouping);
-        }
-    }
     whitespace::explain(&mut findings, source_map);
     if let Some(state) = state {
         let observed = Observed {

@@ -8,6 +8,7 @@ use rustc_hash::FxHashSet;
 use yaml::Span;
 
 use crate::cluster::Observed;
+use crate::premise::Premise;
 use crate::{
     Change, Detail, Evidence, External, Finding, FindingKey, FindingSource, Fix, Member, Rule,
     Severity, Status, phrases,
@@ -110,6 +111,7 @@ impl<'a> Sink<'a> {
         FindingBuilder {
             sink: self,
             finding,
+            shared: Member::default(),
         }
     }
 
@@ -147,9 +149,15 @@ fn severity(config: &Config, rule: &Rule) -> Option<Severity> {
 pub struct FindingBuilder<'s, 'a> {
     sink: &'s mut Sink<'a>,
     finding: Finding,
+    /// The status and premises of all members.
+    pub(crate) shared: Member,
 }
 
-impl FindingBuilder<'_, '_> {
+impl<'a> FindingBuilder<'_, 'a> {
+    pub(crate) fn linked(&self) -> &'a Linked<'a> {
+        self.sink.linked
+    }
+
     /// Appends a name or an object to the finding's [`FindingKey`].
     ///
     /// Add what distinguishes the finding from others of the rule, such as a component or a field
@@ -262,28 +270,20 @@ impl FindingBuilder<'_, '_> {
         let linked = self.sink.linked;
         for import in imports.iter().filter_map(|at| linked.imports.get(*at)) {
             if let ImportState::Assumed(evidence) = linked.state(import) {
-                let lowered = self.finding.severity.min(Severity::Warning);
-                return self
-                    .severity(lowered)
-                    .detail(eco_format!("not certain: {}", evidence.reason));
+                return self.premise(Premise::Unknown(evidence.reason.clone()));
             }
         }
         self
     }
 
     /// Marks the finding as the report of a missing resource, which all of `imports` require.
-    /// Counts the blocked components, and replaces the help if a manifest was omitted.
-    pub(crate) fn missing(mut self, imports: &[&Import]) -> Self {
+    /// Counts the blocked components. Call it after [`Self::help`], which it may replace.
+    pub(crate) fn missing(self, imports: &[&Import]) -> Self {
         let Some(first) = imports.first() else {
             return self;
         };
-        if let Some(manifest) = self.sink.linked.omitted_manifest(&first.place)
-            && self.sink.linked.other_namespace(&first.place).is_none()
-        {
-            let help = self.finding.help.take().unwrap_or_default();
-            self = self.external(None).help(eco_format!("`{}` defines it, but Flux does not apply that file: list it under `resources` of a kustomization.yaml. Alternatively: {help}", manifest.file));
-        }
-        self.cause(eco_format!("{}", first.place.item))
+        self.need(imports)
+            .cause(eco_format!("{}", first.place.item))
             .blocks(imports.iter().map(|import| import.event()))
     }
 
@@ -324,16 +324,6 @@ impl FindingBuilder<'_, '_> {
         self
     }
 
-    /// Downgrades an error to a warning, with a note, if there is a reason to doubt it.
-    pub(crate) fn doubt(self, reason: Option<&str>) -> Self {
-        let Some(reason) = reason else {
-            return self;
-        };
-        let lowered = self.finding.severity.min(Severity::Warning);
-        self.severity(lowered)
-            .detail(eco_format!("not certain: {reason}"))
-    }
-
     /// Sets [`Finding::cause`].
     pub(crate) fn cause(mut self, cause: impl Into<EcoString>) -> Self {
         self.finding.cause = Some(cause.into());
@@ -365,6 +355,14 @@ impl FindingBuilder<'_, '_> {
         finding.details.extend(template_note);
         if finding.members.is_empty() {
             finding.members = finding.default_members();
+        }
+        for member in &mut finding.members {
+            member.status = self.shared.status;
+            member.is_external = self.shared.is_external;
+            member.is_uncertain = self.shared.is_uncertain;
+        }
+        if self.shared.is_uncertain {
+            finding.severity = finding.severity.min(Severity::Warning);
         }
         if let Some(level) = self.sink.level {
             finding.severity = level;

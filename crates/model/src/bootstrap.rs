@@ -33,6 +33,10 @@ pub enum Provision {
     Chart(EcoString),
     /// Downloaded manifests, by the path of their URL.
     Bundle(EcoString),
+    /// What a file of a suspended or failing Kustomization defines.
+    Unbuilt(crate::ComponentId, Box<Provision>),
+    /// The root itself: the user has named this entrypoint. It precedes all other facts.
+    Entrypoint,
 }
 
 /// The way in which a [`Provision`] reaches the cluster.

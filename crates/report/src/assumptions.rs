@@ -20,7 +20,7 @@ pub(crate) fn write(
     let mut all: Vec<&Assumption> = assumptions.iter().copied().flatten().collect();
     all.sort_by_key(|assumption| (assumption.evidence.basis, assumption.claim.clone()));
     all.dedup_by(|a, b| a.claim == b.claim);
-    // FL-G005 has already reported these.
+    // Findings have already reported these.
     all.sort_by_key(|assumption| assumption.evidence.basis == link::AssumptionBasis::Platform);
     if all.is_empty() {
         return;

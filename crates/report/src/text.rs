@@ -92,6 +92,12 @@ pub fn text_with_impact(
     let (effects, shown): (Vec<_>, Vec<_>) = shown
         .into_iter()
         .partition(|similar| similar.first.first.finding.status == Some(Status::Transition));
+    let (external, shown): (Vec<_>, Vec<_>) = shown.into_iter().partition(|similar| {
+        let finding = similar.first.first.finding;
+        let is_external =
+            !finding.members.is_empty() && finding.members.iter().all(|member| member.is_external);
+        is_external && finding.severity == Severity::Warning && !options.verbose
+    });
     for similar in effects {
         printer.similar(similar);
     }
@@ -106,6 +112,7 @@ pub fn text_with_impact(
     } else {
         printer.digest(shown);
     }
+    printer.external(&external);
     if !existing.is_empty() {
         printer.digest(existing);
     }
@@ -172,6 +179,44 @@ impl Printer<'_> {
         if !self.out.ends_with("\n\n") {
             self.out.push('\n');
         }
+    }
+
+    /// Prints the missing resources that Git leaves to something else, one line each.
+    fn external(&mut self, all: &[&SimilarFindings<'_>]) {
+        if all.is_empty() {
+            return;
+        }
+        let (style, bold) = (severity_style(Severity::Warning), Style::new().bold());
+        let _ = writeln!(
+            self.out,
+            "{style}warning{style:#}{bold}: needed from outside Git{bold:#}"
+        );
+        for similar in all.iter().take(MAX_NAMES) {
+            let located = &similar.first.first;
+            let at = located
+                .location
+                .as_ref()
+                .map(|at| format!(" [{}]", format_location(at)));
+            let line = format!(
+                "{}{}",
+                self.fit(&located.finding.message),
+                at.unwrap_or_default()
+            );
+            self.footer(2, located.finding.rule, &line);
+        }
+        if all.len() > MAX_NAMES {
+            self.footer(
+                2,
+                "also",
+                &format!("{} more (-v lists them)", all.len() - MAX_NAMES),
+            );
+        }
+        self.footer(
+            2,
+            "help",
+            "run `fluxlint init` to declare them under `externals`",
+        );
+        self.out.push('\n');
     }
 
     /// Prints the message, location and help of a finding that represents `more` others.

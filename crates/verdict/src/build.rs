@@ -8,7 +8,6 @@ use link::Linked;
 use model::{Component, State};
 
 use crate::attribution::{Attribution, ROOT, dependency_keys, is_kustomization, verdict_key};
-use crate::consequences::Consequences;
 use crate::findings;
 use crate::sources::Sources;
 
@@ -127,7 +126,6 @@ impl<'a> Builder<'a> {
     }
 
     fn add_findings(&mut self, all: &[lint::Finding]) {
-        let consequences = Consequences::new(self.linked);
         for finding in all {
             let Some(converted) = findings::convert(finding, self.snapshot) else {
                 continue;
@@ -139,10 +137,6 @@ impl<'a> Builder<'a> {
                 let (file, line) = location.map(|at| (at.file.to_string(), at.line)).unzip();
                 self.verdict(owner).findings.push(evidence::Finding {
                     component: component.to_string(),
-                    effect: match consequences.includes(finding, owner) {
-                        true => converted.effect.min(Status::Warn),
-                        false => converted.effect,
-                    },
                     file,
                     line,
                     ..converted.clone()

@@ -5,7 +5,6 @@
 
 mod attribution;
 mod build;
-mod consequences;
 mod findings;
 mod inputs;
 mod sources;

@@ -53,7 +53,7 @@ pub(super) fn object(kind: &str, namespace: Option<&str>, name: &str) -> Option<
 }
 
 /// Returns the objects in a text, each with the line of its `kind`.
-pub(super) fn objects(text: &str) -> Vec<(u32, Provision)> {
+pub(crate) fn objects(text: &str) -> Vec<(u32, Provision)> {
     let lines: Vec<&str> = text.lines().collect();
     let mut found = Vec::new();
     for (number, at) in (1..).zip(0..lines.len()) {

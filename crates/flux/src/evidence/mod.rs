@@ -2,7 +2,7 @@
 //!
 //! Files are only searched, never executed, and `.sourceignore` does not hide them.
 
-mod manifests;
+pub(crate) mod manifests;
 mod paths;
 mod scripts;
 
@@ -64,7 +64,7 @@ pub(crate) fn record(
             facts.extend(locate(objects, &root.file, FactOrigin::RootFile).map(|found| found.fact));
         }
         facts.sort_by_key(|fact| fact.origin);
-        rendered.bootstrap_facts = facts;
+        rendered.bootstrap_facts.extend(facts);
     }
 }
 

@@ -76,6 +76,7 @@ impl Walk<'_> {
             .zip(order.iter().filter_map(|index| self.slots.get(*index)));
         RenderedEntrypoint {
             entrypoint: self.entrypoint.path.clone(),
+            bootstrap_facts: self.unbuilt_facts(slots.clone(), &components),
             ignored_inputs: super::limits::too_deep(slots.clone()),
             json_patches,
             go_modules: source_facts::go_modules(&components, &mut sources),

@@ -18,6 +18,7 @@ mod resource_set;
 mod root;
 mod secret_values;
 mod source_facts;
+mod unbuilt;
 mod undefined_source;
 mod versions;
 
@@ -119,6 +120,7 @@ fn render_workspace(
         })
         .unzip();
     guesses::drop_nested(&mut worlds, &source_map, &requested);
+    unbuilt::record_named(&mut worlds, &requested);
     let reached = build_inputs
         .iter()
         .flatten()

@@ -31,6 +31,7 @@ mod limits;
 #[cfg(unix)]
 mod links;
 mod moved_cluster;
+mod needs;
 mod netpol;
 mod observed;
 #[cfg(feature = "cluster")]

@@ -11,6 +11,7 @@ use rustc_hash::FxHashMap;
 use schedule::Graph;
 use validation::Validation;
 
+use crate::build::base::Base;
 use crate::build::contracts::Contracts;
 use crate::build::controllers::Controllers;
 
@@ -48,6 +49,17 @@ impl<'a> Linked<'a> {
         options: Options<'a>,
         validation: Validation,
     ) -> Self {
+        Self::after(world, config, options, validation, None)
+    }
+
+    /// Builds the dependency graph for a cluster that has applied `base`, or for an empty one.
+    pub(crate) fn after(
+        world: &'a RenderedEntrypoint,
+        config: &'a Config,
+        options: Options<'a>,
+        validation: Validation,
+        base: Option<&Base<'_>>,
+    ) -> Self {
         let components = world.components.iter().enumerate();
         let ranked = if world.standalone {
             Vec::new()
@@ -60,7 +72,7 @@ impl<'a> Linked<'a> {
             || {
                 let is_incomplete: Vec<bool> =
                     world.components.iter().map(has_unknown_objects).collect();
-                let inventory = Inventory::new(world, &ranked, &is_incomplete);
+                let inventory = Inventory::new(world, &ranked);
                 let stages = world
                     .components
                     .iter()
@@ -122,6 +134,8 @@ impl<'a> Linked<'a> {
             untriggered: OnceLock::new(),
             children: children(world),
             assumed: BTreeMap::new(),
+            missing: BTreeMap::new(),
+            additions: Default::default(),
             assumed_variables: BTreeMap::new(),
             assumptions: Vec::new(),
             broken_references: Vec::new(),
@@ -132,13 +146,17 @@ impl<'a> Linked<'a> {
             ranges,
             is_incomplete,
         };
+        linked.assume_variables();
+        if let Some(base) = base {
+            linked.additions = base.additions(&linked);
+        }
         (linked.graph, ()) = rayon::join(
             || events::graph(&linked, GraphOptions::NECESSARY),
             || linked.prepare_search(),
         );
-        // Evidence depends on the order of components, and assumptions only remove edges.
+        // The decisions depend on the declared order of components, which they do not change.
         let is_stale =
-            linked.assume_unresolved() | linked.assume_in_deadlocks() | linked.check_references();
+            linked.decide_needs(base) | linked.assume_in_deadlocks() | linked.check_references();
         let (graph, (assumptions, runtime)) = rayon::join(
             || is_stale.then(|| events::graph(&linked, GraphOptions::NECESSARY)),
             || (linked.list_assumptions(), linked.analyse_runtime()),

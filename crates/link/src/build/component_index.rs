@@ -1,5 +1,7 @@
 //! Indexes of the components and bootstrap facts that can explain an unresolved import.
 
+use std::collections::BTreeMap;
+
 use ecow::{EcoString, eco_format};
 use model::{BootstrapFact, Component, Problem, Provision, RenderedEntrypoint};
 use rustc_hash::FxHashMap;
@@ -17,6 +19,8 @@ pub(crate) struct ComponentIndex {
     by_lost_name: FxHashMap<EcoString, Vec<usize>>,
     /// The components by display name, if any run-time CRDs are declared.
     by_display_name: FxHashMap<EcoString, Vec<usize>>,
+    /// What the files of each suspended or failing Kustomization define.
+    pub unbuilt: BTreeMap<usize, Vec<Provision>>,
     /// The positions of the facts about one object, by its name.
     facts_by_name: FxHashMap<EcoString, Vec<usize>>,
     /// The positions of the facts whose object has a variable in its name.
@@ -62,6 +66,10 @@ impl ComponentIndex {
                         .entry(name.clone())
                         .or_default()
                         .push(position);
+                }
+                Provision::Unbuilt(component, provision) => {
+                    let provisions = index.unbuilt.entry(component.index()).or_default();
+                    provisions.push((**provision).clone());
                 }
                 _ => {}
             }

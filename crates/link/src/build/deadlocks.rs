@@ -9,7 +9,9 @@ use crate::build::delay::Attempts;
 use crate::build::events::{self, GraphOptions};
 use crate::build::linked::Linked;
 use crate::build::resolve::Providers;
-use crate::types::{Break, Cause, Deadlock, EdgeKind, Event, Import, Phase, Reason};
+use crate::types::{
+    Break, Cause, ClusterResourceRef, Deadlock, EdgeKind, Event, Import, Phase, Reason,
+};
 
 impl Linked<'_> {
     /// Returns the proven deadlocks, then those inferred from component names.
@@ -133,12 +135,9 @@ impl<'a, 'b> Reader<'a, 'b> {
             circle_import: None,
             too_late: Vec::new(),
             rebuild_only: self.graph.fires_within(&deadlock.members, |need| {
-                self.graph.get(need).is_some_and(|need| {
-                    matches!(
-                        need.reason.why,
-                        EdgeKind::Import | EdgeKind::Likely | EdgeKind::AppliedBy
-                    )
-                })
+                self.graph
+                    .get(need)
+                    .is_some_and(|need| self.is_met_in_cluster(need))
             }),
             is_reached: self.is_reached(deadlock),
             likely: between
@@ -152,6 +151,20 @@ impl<'a, 'b> Reader<'a, 'b> {
             others,
             imports,
         }
+    }
+
+    /// Whether a need only asks for an object to exist, and a running cluster has that object.
+    fn is_met_in_cluster(&self, need: &Need<Reason>) -> bool {
+        let linked = self.linked;
+        let resource = match need.reason.why {
+            EdgeKind::Import | EdgeKind::Likely => {
+                (need.reason.import).and_then(|at| Some(linked.imports.get(at)?.place.clone()))
+            }
+            EdgeKind::AppliedBy => (self.component_of(need.event))
+                .and_then(|at| linked.component(at).map(ClusterResourceRef::of_component)),
+            _ => return false,
+        };
+        resource.is_none_or(|resource| !linked.additions.contains(&resource))
     }
 
     /// Returns the members that a cluster attempts first: those that wait for no other member in

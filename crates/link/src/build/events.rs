@@ -440,12 +440,13 @@ impl Builder<'_, '_> {
     fn add_unresolved(&mut self, at: usize, import: &Import) {
         let event = self.waiting(import);
         let reason = self.reason(at, import, None);
-        if matches!(import.cause, Cause::CustomResource | Cause::Controller) {
-            if self.options.likely && self.linked.is_known(&import.place.cluster) {
-                self.likely(event, reason, import);
-            }
-        } else if self.linked.is_never_created(import) {
+        if self.linked.is_never_created(import) {
             self.graph.need(event, reason, []);
+        } else if matches!(import.cause, Cause::CustomResource | Cause::Controller)
+            && self.options.likely
+            && self.linked.is_known(&import.place.cluster)
+        {
+            self.likely(event, reason, import);
         }
     }
 
@@ -461,11 +462,7 @@ impl Builder<'_, '_> {
             linked
                 .possible_producers_of(import)
                 .into_iter()
-                .filter(|at| {
-                    linked
-                        .component(*at)
-                        .is_some_and(|component| linked.could_create(component, &import.place.item))
-                }),
+                .filter(|at| linked.could_create(*at, &import.place.item)),
         );
         // A component applies its own CRDs first.
         if import.cause == Cause::CustomResource && installers.contains(&import.component) {

@@ -267,27 +267,13 @@ impl<'a> Linked<'a> {
             || !is_literal(name)
             || !self.exports.producers(&resource).is_empty()
             || self.is_preexisting(&resource)
-            || self.incomplete_creators(&resource).next().is_some()
+            || self.close_provider(&resource, &[]).is_some()
     }
 
-    /// Whether a resource is declared or assumed to exist before Flux starts.
+    /// Whether a resource is declared, or something other than a rendered manifest provides it.
     pub(crate) fn is_preexisting(&self, resource: &ClusterResourceRef) -> bool {
         self.given.has(resource)
-            || (!self.config.strict && self.bootstrap_evidence(resource).is_some())
-    }
-
-    fn incomplete_creators(
-        &self,
-        resource: &ClusterResourceRef,
-    ) -> impl Iterator<Item = &'a model::Component> {
-        let incomplete = self
-            .inventory
-            .incomplete
-            .iter()
-            .filter_map(|at| self.component(*at));
-        incomplete.filter(|component| {
-            component.cluster == resource.cluster && self.could_create(component, &resource.item)
-        })
+            || (!self.config.strict && self.exact_provider(resource, &[]).is_some())
     }
 
     /// Names an unrendered Kustomization that may apply objects of a kind in a namespace.
@@ -301,8 +287,10 @@ impl<'a> Linked<'a> {
             cluster: cluster.into(),
             item: core_object(kind, &namespace.into(), namespace.into()),
         };
-        let component = self
-            .incomplete_creators(&resource)
+        let incomplete = self.component_index().incomplete(cluster).iter();
+        let component = incomplete
+            .filter(|at| self.could_create(**at, &resource.item))
+            .filter_map(|at| self.component(*at))
             .find(|component| !component.key.kind.installs_chart())?;
         Some(eco_format!(
             "`{}` is not fully rendered and may create a {kind}",

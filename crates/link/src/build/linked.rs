@@ -19,7 +19,8 @@ use crate::build::search_index::SearchIndex;
 use crate::types::contract::BoundContract;
 use crate::types::{
     Assumption, BrokenReference, ClusterResourceRef, Deadlock, Event, Hint, Import, Inventory,
-    Phase, ProviderEvidence, Reason, RuntimeAnalysis, Stages, Timing, apply_policy, object_id,
+    Missing, Phase, ProviderEvidence, Reason, RuntimeAnalysis, Stages, Timing, apply_policy,
+    object_id,
 };
 
 /// The dependency graph of a rendered entrypoint, with every import resolved.
@@ -69,6 +70,10 @@ pub struct Linked<'a> {
     pub(crate) is_incomplete: Vec<bool>,
     /// The resources that are assumed to exist.
     pub(crate) assumed: BTreeMap<ClusterResourceRef, ProviderEvidence>,
+    /// The resources that nothing provides.
+    pub(crate) missing: BTreeMap<ClusterResourceRef, Missing>,
+    /// The components and imported resources that the base revision lacks, if there is one.
+    pub(crate) additions: FxHashSet<ClusterResourceRef>,
     /// The components whose undefined variables are assumed to be defined.
     pub(crate) assumed_variables: BTreeMap<usize, ProviderEvidence>,
     pub(crate) assumptions: Vec<Assumption>,
@@ -95,6 +100,7 @@ impl<'a> Linked<'a> {
                 &self.exports,
                 &self.imports,
                 &self.config.producers,
+                &self.given,
             )
         })
     }

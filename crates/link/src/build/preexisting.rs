@@ -126,6 +126,39 @@ impl<'a> Preexisting<'a> {
         }
     }
 
+    /// Whether `externals` lists any resource of the kind of `item`.
+    pub(crate) fn lists_kind(&self, item: &ResourceRef) -> bool {
+        let (externals, kind) = (&self.config.externals, item.kind());
+        let has_section = match kind {
+            "Namespace" => !externals.namespaces.is_empty(),
+            "CustomResourceDefinition" => !externals.crd_groups.is_empty(),
+            "Secret" => !externals.secrets.is_empty(),
+            _ => false,
+        };
+        has_section
+            || externals.objects.iter().any(|entry| entry.kind == kind)
+            || (externals.substitutions.iter()).any(|entry| entry.kind.as_str() == kind)
+    }
+
+    /// Iterates over the pre-existing names with the kind and namespace of `item`.
+    pub(crate) fn names_beside(&self, item: &ResourceRef) -> impl Iterator<Item = &str> {
+        let externals = &self.config.externals;
+        let installed = self
+            .bootstrap
+            .iter()
+            .map(|own| (own.kind(), own.namespaced_name()));
+        let namespaces = (externals.namespaces.iter()).map(|own| ("Namespace", ("", own.as_str())));
+        let secrets =
+            (externals.secrets.iter()).map(|own| ("Secret", (&*own.namespace, &*own.name)));
+        let sources = (externals.substitutions.iter())
+            .map(|own| (own.kind.as_str(), (&*own.namespace, &*own.name)));
+        (installed.chain(namespaces).chain(secrets).chain(sources))
+            .filter(|(kind, (namespace, _))| {
+                (*kind, *namespace) == (item.kind(), item.namespaced_name().0)
+            })
+            .map(|(_, (_, name))| name)
+    }
+
     /// Returns the keys of the components declared to create CRDs of a group at run time.
     pub fn runtime_crds(&self, group: &str) -> impl Iterator<Item = EcoString> {
         self.config

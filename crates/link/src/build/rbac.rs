@@ -25,6 +25,8 @@ pub(crate) struct Grant {
     writes: bool,
     /// Whether the rule allows `create`.
     creates: bool,
+    /// The namespace of the RoleBinding, or `None` for the whole cluster.
+    pub namespace: Option<EcoString>,
     /// The location of the rule.
     pub span: Span,
 }
@@ -41,7 +43,7 @@ impl Grant {
     }
 
     /// Whether the rule allows creating objects of a resource in the core group.
-    pub(crate) fn creates_core(&self, plural: &str) -> bool {
+    fn creates_core(&self, plural: &str) -> bool {
         self.creates
             && self.group.is_empty()
             && self
@@ -104,8 +106,8 @@ struct RoleKey {
 #[derive(Default)]
 struct Rbac {
     roles: FxHashMap<RoleKey, Vec<Grant>>,
-    /// Each ServiceAccount with a role bound to it.
-    bindings: Vec<(ServiceAccountKey, RoleKey)>,
+    /// Each ServiceAccount with a role bound to it, and the namespace of a RoleBinding.
+    bindings: Vec<(ServiceAccountKey, RoleKey, Option<EcoString>)>,
 }
 
 impl Permissions {
@@ -119,8 +121,12 @@ impl Permissions {
         }
         let mut by_account: FxHashMap<ServiceAccountKey, Vec<Grant>> = FxHashMap::default();
         for rbac in rbac.values() {
-            for (account, role) in &rbac.bindings {
-                let grants = rbac.roles.get(role).into_iter().flatten().cloned();
+            for (account, role, namespace) in &rbac.bindings {
+                let grants = rbac.roles.get(role).into_iter().flatten();
+                let grants = grants.map(|grant| Grant {
+                    namespace: namespace.clone(),
+                    ..grant.clone()
+                });
                 by_account
                     .entry(account.clone())
                     .or_default()
@@ -199,6 +205,23 @@ impl Permissions {
         found
     }
 
+    /// Iterates over the permissions to create a core resource, each with the workload's component.
+    pub(crate) fn creators(
+        &self,
+        cluster: &str,
+        plural: &str,
+    ) -> impl Iterator<Item = (usize, &Grant)> {
+        let workloads = self.by_cluster.get(cluster).into_iter().flatten();
+        workloads
+            .flat_map(|workload| {
+                workload
+                    .grants
+                    .iter()
+                    .map(|grant| (workload.component, grant))
+            })
+            .filter(move |(_, grant)| grant.creates_core(plural))
+    }
+
     /// Returns the workloads that can create or relabel pods.
     pub(crate) fn pod_managers(&self) -> impl Iterator<Item = &Workload> {
         let workloads = self.by_cluster.values().flatten();
@@ -275,7 +298,8 @@ impl Rbac {
                 let namespace = subject.str_at(&["namespace"]).map(EcoString::from);
                 let account =
                     ServiceAccountKey::new(cluster, namespace.as_ref().unwrap_or(own), name);
-                self.bindings.push((account, role.clone()));
+                let scope = (object.identity.kind == "RoleBinding").then(|| own.clone());
+                self.bindings.push((account, role.clone(), scope));
             }
         }
     }
@@ -296,6 +320,7 @@ fn grants(rule: &Node) -> Vec<Grant> {
             names: names.clone(),
             writes,
             creates,
+            namespace: None,
             span: rule.span,
         })
         .collect()

@@ -4,11 +4,14 @@ use config::Producer;
 use ecow::EcoString;
 use model::{Object, ObjectId, RenderedEntrypoint};
 use rustc_hash::{FxHashMap, FxHashSet};
+use yaml::Span;
 
 use crate::build::exports::Exports;
+use crate::build::preexisting::Preexisting;
 use crate::build::producers;
 use crate::types::{
-    ClusterResourceRef, Import, NameKey, Names, ResourceRef, is_custom, object_id, resource,
+    ClusterResourceRef, Export, Import, NameKey, Names, ProducedBy, ResourceRef, is_custom,
+    object_id, resource,
 };
 
 /// The number of names on either side of a name, in sorted order, that are compared with it.
@@ -23,7 +26,7 @@ pub(crate) struct SearchIndex {
     /// The sorted names of the exports in each namespace.
     names: FxHashMap<Key, Vec<EcoString>>,
     /// Those of `names` that contain an unknown value.
-    patterns: FxHashMap<Key, Vec<EcoString>>,
+    patterns: FxHashMap<Key, Vec<(EcoString, Span)>>,
     /// The sorted namespaces of the exports of each name.
     namespaces: FxHashMap<Key, Vec<EcoString>>,
     /// The created namespaces, by cluster.
@@ -34,8 +37,10 @@ pub(crate) struct SearchIndex {
     pub generators: FxHashMap<EcoString, Vec<ObjectId>>,
     /// The resources that anything imports.
     pub imported: FxHashSet<ClusterResourceRef>,
-    /// Whether Git has a Secret, ExternalSecret, SealedSecret or similar, other than in a chart.
-    pub has_managed_secrets: bool,
+    /// The namespaces in which Git runs pods.
+    pub with_workloads: FxHashSet<NameKey>,
+    /// The kinds of which Git defines an object, other than in a chart or as a part of Flux.
+    managed: FxHashSet<Key>,
 }
 
 fn key(target: &ClusterResourceRef, name: &str) -> Key {
@@ -52,13 +57,27 @@ impl SearchIndex {
         exports: &Exports,
         imports: &[Import],
         declared: &[Producer],
+        given: &Preexisting<'_>,
     ) -> Self {
         let mut index = SearchIndex::default();
         index
             .imported
             .extend(imports.iter().map(|import| import.place.clone()));
-        for (target, _) in exports.iter() {
-            index.add_export(target);
+        for (target, producers) in exports.iter() {
+            index.add_export(
+                target,
+                producers.first().map_or(Span::NONE, |first| first.span),
+            );
+            let is_defined = |export: &Export| match &export.how {
+                _ if world.components[export.component].key.kind.installs_chart() => false,
+                // An ExternalSecret or SealedSecret stands for the Secret, but a Certificate does not.
+                ProducedBy::Derived(kind) => kind.contains(target.item.kind()),
+                _ => true,
+            };
+            let is_flux_crd = target.item.defined_group().is_some_and(kubeapi::is_flux);
+            if producers.iter().any(is_defined) && !given.has_bootstrap(target) && !is_flux_crd {
+                index.managed.insert(key(target, ""));
+            }
         }
         for list in index
             .names
@@ -72,8 +91,10 @@ impl SearchIndex {
             .filter_map(|at| Some((*at, world.components.get(*at)?)))
         {
             for (position, object) in component.objects().iter().enumerate() {
-                index.has_managed_secrets |=
-                    object.template.is_none() && object.identity.kind.ends_with("Secret");
+                if catalog::pods::template(resource(object)).is_some() {
+                    let namespace = NameKey::new(&component.cluster, &object.identity.namespace);
+                    index.with_workloads.insert(namespace);
+                }
                 if is_custom(&object.identity.group)
                     && producers::matching(declared, object).next().is_none()
                 {
@@ -84,7 +105,7 @@ impl SearchIndex {
         index
     }
 
-    fn add_export(&mut self, target: &ClusterResourceRef) {
+    fn add_export(&mut self, target: &ClusterResourceRef, span: Span) {
         if let ResourceRef::Namespace(name) = &target.item {
             self.created_namespaces
                 .entry(target.cluster.clone())
@@ -115,7 +136,7 @@ impl SearchIndex {
             self.patterns
                 .entry(key(target, namespace))
                 .or_default()
-                .push(name.clone());
+                .push((name.clone(), span));
         }
     }
 
@@ -148,8 +169,13 @@ impl SearchIndex {
         &names[at.saturating_sub(MAX_NEIGHBOURS)..names.len().min(at + MAX_NEIGHBOURS)]
     }
 
+    /// Whether Git defines an object of the kind of `target`.
+    pub fn manages(&self, target: &ClusterResourceRef) -> bool {
+        self.managed.contains(&key(target, ""))
+    }
+
     /// Returns the partly unknown names of the exports with the kind and namespace of `target`.
-    pub fn patterns(&self, target: &ClusterResourceRef) -> &[EcoString] {
+    pub fn patterns(&self, target: &ClusterResourceRef) -> &[(EcoString, Span)] {
         self.patterns
             .get(&key(target, target.item.namespaced_name().0))
             .map_or(&[], Vec::as_slice)

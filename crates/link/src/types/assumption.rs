@@ -1,9 +1,10 @@
 //! Resources that are assumed to exist, and the evidence for them.
 
-use ecow::EcoString;
+use ecow::{EcoString, eco_format};
+use model::Object;
 use yaml::{SourceMap, Span};
 
-use crate::types::resource::ClusterResourceRef;
+use crate::types::resource::{ClusterResourceRef, ResourceRef};
 
 /// Something that the analysis relies on although no rendered component provides it in time.
 #[derive(Clone, Debug)]
@@ -28,9 +29,9 @@ pub struct ProviderEvidence {
     /// The evidence as a clause.
     pub reason: EcoString,
     pub(crate) location: EvidenceLocation,
-    /// Whether all plausible providers are suspended. The resource may then exist in a running
+    /// Whether the provider is suspended or fails to build. The resource may then exist in a running
     /// cluster, but not in an empty one.
-    pub(crate) is_suspended: bool,
+    pub(crate) is_stopped: bool,
     /// The unrendered component that is the likely provider.
     pub(crate) producer: Option<usize>,
 }
@@ -48,9 +49,28 @@ impl ProviderEvidence {
             basis,
             reason: reason.into(),
             location: EvidenceLocation::Span(span),
-            is_suspended: false,
+            is_stopped: false,
             producer: None,
         }
+    }
+
+    /// Describes a custom resource whose operator may create the resource.
+    pub(crate) fn of_object(object: &Object) -> Self {
+        let reason = eco_format!("{} is a likely provider", ResourceRef::of(&object.identity));
+        ProviderEvidence::new(AssumptionBasis::Operator, reason, object.node.span)
+    }
+
+    /// Whether the provider is a component or one of its objects.
+    pub(crate) fn is_in_git(&self) -> bool {
+        matches!(
+            self.basis,
+            AssumptionBasis::Unrendered | AssumptionBasis::Operator
+        )
+    }
+
+    /// Whether the evidence is in a file that Flux does not apply, and this is that file.
+    pub(crate) fn is_from(&self, file: &str) -> bool {
+        matches!(&self.location, EvidenceLocation::Line(own, _) if own == file)
     }
 
     /// Returns the file and line of the evidence.
@@ -66,8 +86,8 @@ impl ProviderEvidence {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[non_exhaustive]
 pub enum AssumptionBasis {
-    /// The resource is a CRD without any evidence. It is reported as missing, but blocks nothing,
-    /// because Kubernetes distributions install many CRDs.
+    /// The resource is a CRD, or of a kind that Git does not manage. It is reported as missing,
+    /// but blocks nothing.
     Platform,
     /// The entrypoint was guessed, so whatever creates its root is unknown.
     GuessedRoot,

@@ -45,3 +45,13 @@ pub(crate) fn object_span(object: &Object, path: &[&str]) -> Span {
         .filter(|span| !span.is_none())
         .unwrap_or(object.node.span)
 }
+
+/// Whether a string occurs as a value at any depth.
+pub(crate) fn has_value(node: &yaml::Node, value: &str) -> bool {
+    node.as_str() == Some(value)
+        || node.items().iter().any(|item| has_value(item, value))
+        || node
+            .entries()
+            .iter()
+            .any(|entry| has_value(&entry.value, value))
+}

@@ -168,8 +168,6 @@ pub(crate) struct Inventory {
     pub kinds: BTreeMap<EcoString, BTreeMap<EcoString, Vec<ObjectId>>>,
     /// Namespaces by cluster and name.
     pub clusters: BTreeMap<EcoString, BTreeMap<EcoString, NamespaceIndex>>,
-    /// The components that may create objects that are not rendered.
-    pub incomplete: Vec<usize>,
     /// The namespaces in which RBAC suggests that a controller creates or relabels pods.
     pub managed: OnceLock<FxHashSet<NameKey>>,
     /// The first object that may generate NetworkPolicies, described for a message.
@@ -177,16 +175,13 @@ pub(crate) struct Inventory {
 }
 
 impl Inventory {
-    pub fn new(world: &RenderedEntrypoint, ranked: &[usize], is_incomplete: &[bool]) -> Self {
+    pub fn new(world: &RenderedEntrypoint, ranked: &[usize]) -> Self {
         let mut inventory = Inventory::default();
         let mut seen = FxHashSet::default();
         for (at, component) in ranked
             .iter()
             .filter_map(|at| Some((*at, world.components.get(*at)?)))
         {
-            if is_incomplete.get(at) == Some(&true) {
-                inventory.incomplete.push(at);
-            }
             for (position, object) in by_identity(component) {
                 let Identity {
                     group,

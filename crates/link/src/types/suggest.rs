@@ -94,12 +94,33 @@ fn max_typos(a: &str, b: &str) -> usize {
     (a.len().max(b.len()) / 4).max(1)
 }
 
-/// Whether two names differ by a slip, rather than by a word or a number.
+/// Whether two names differ by a slip: in case, by one edit from three characters, or by two edits
+/// from eight. Another number or another word, as in `db-ro` and `db-rw`, is no slip.
 pub fn is_typo(a: &str, b: &str) -> bool {
+    if a.eq_ignore_ascii_case(b) {
+        return a != b;
+    }
+    let allowed = match a.len().max(b.len()) {
+        ..3 => return false,
+        3..8 => 1,
+        _ => 2,
+    };
+    if a.len().abs_diff(b.len()) > allowed || Letters::of(a).edits_to(Letters::of(b)) > allowed {
+        return false;
+    }
     let letters = |name: &str| name.replace(|c: char| c.is_ascii_digit(), "");
-    Letters::of(a).edits_to(Letters::of(b)) <= 2
-        && distance(a, b).is_some_and(|edits| edits <= 2)
+    let edits = strsim::damerau_levenshtein(a, b);
+    let words = || a.split(['-', '.', '_']).zip(b.split(['-', '.', '_']));
+    let is_other_word = |(a, b): (&str, &str)| {
+        let is_swap = Letters::of(a).0 == Letters::of(b).0;
+        !is_swap && 2 * strsim::damerau_levenshtein(a, b) >= a.len().max(b.len()) && a != b
+    };
+    let same_words = a.split(['-', '.', '_']).count() == b.split(['-', '.', '_']).count();
+    let is_extra_word = !same_words && is_one_word_more(a, b) && edits > 1;
+    edits <= allowed
         && letters(a) != letters(b)
+        && !is_extra_word
+        && !(same_words && words().any(is_other_word))
 }
 
 /// Returns the distance between two names, or `None` if they are not similar.
@@ -127,6 +148,30 @@ mod tests {
     use testkit::Random;
 
     use super::*;
+
+    #[test]
+    fn tells_typos_from_other_names() {
+        for (a, b) in [
+            ("Web", "web"),
+            ("wbe", "web"),
+            ("shop-bd", "shop-db"),
+            ("my-app", "myapp"),
+            ("postgers-crds", "postgres-crd"),
+        ] {
+            assert!(is_typo(a, b) && is_typo(b, a), "{a}");
+        }
+        for (a, b) in [
+            ("db", "dc"),
+            ("web", "web"),
+            ("node1", "node2"),
+            ("tenant-a", "tenant-b"),
+            ("shop-db-ro", "shop-db-rw"),
+            ("billing", "billing-x"),
+            ("kiln", "mill"),
+        ] {
+            assert!(!is_typo(a, b) && !is_typo(b, a), "{a}");
+        }
+    }
 
     #[test]
     fn pruning_matches_comparing_all_names() {

@@ -5,6 +5,7 @@ use ecow::eco_format;
 use link::Linked;
 use yaml::{Node, Span};
 
+use crate::premise::Premise;
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, assertion, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -53,9 +54,9 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
                     .component(at)
                     .is_some_and(|release| !release.is_rendered())
             {
-                finding = finding
-                    .severity(severity.min(Severity::Warning))
-                    .detail("not certain: some of the release's values are unknown");
+                finding = finding.premise(Premise::Unknown(
+                    "some of the release's values are unknown".into(),
+                ));
             }
             finding.done();
         }

@@ -58,7 +58,7 @@ fn check_resource(linked: &Linked<'_>, requirement: &Requirement<'_>, sink: &mut
         }
         finding = finding.help("add it to the repository, or declare it under `externals` if it is created outside Git");
         match import.optional {
-            true => finding.done(),
+            true => finding.need(&[import]).done(),
             false => finding.missing(&[import]).done(),
         }
     } else if let Some(producer) = requirement.unordered_producer

@@ -10,6 +10,7 @@ use model::Component;
 
 use crate::deadlock::is_reported_elsewhere;
 use crate::key::names_in;
+use crate::premise::Premise;
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, legacy, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -72,12 +73,12 @@ fn report(linked: &Linked<'_>, deadlock: &Deadlock, sink: &mut Sink<'_>) {
     }
     if deadlock.likely {
         report = report
-            .severity(Severity::Warning)
             .evidence(Evidence::Heuristic)
-            .detail(
-                "not certain: the chart was not rendered, and the CRD may be installed before \
-                 Flux",
-            );
+            .premise(Premise::Unknown(
+                "the chart was not rendered, and the CRD may be installed before Flux".into(),
+            ));
+    } else if deadlock.rebuild_only {
+        report = report.premise(Premise::Entrypoint);
     }
     if !deadlock.is_reached {
         report = report.detail("a bootstrap gets this far only once another problem is fixed");

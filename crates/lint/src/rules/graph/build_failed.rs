@@ -31,9 +31,7 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
         .filter(|import| is_checked_reference(import))
     {
         if matches!(linked.providers_of(import), Providers::Nothing)
-            && let Some(at) = linked
-                .failed_producer(import)
-                .or_else(|| assumed_dependency(linked, import))
+            && let Some(at) = linked.assumed_producer(import)
         {
             unresolved.entry(at).or_default().push(import);
         }
@@ -88,14 +86,6 @@ fn report_further_entry(
     .at(span)
     .detail("Flux reports this once the earlier errors of the build are fixed")
     .done();
-}
-
-/// Returns the component that is assumed to define a dependency. A malformed manifest does not
-/// reveal which objects it defines.
-fn assumed_dependency(linked: &Linked<'_>, import: &Import) -> Option<usize> {
-    linked
-        .assumed_producer(import)
-        .filter(|_| matches!(import.cause, Cause::DependsOn { .. }))
 }
 
 /// Context reported along with the first error of a build.

@@ -99,7 +99,10 @@ fn check_release(linked: &Linked<'_>, at: usize, sink: &mut Sink<'_>) {
         .key(&name)
         .key(legacy::names(&kinds))
         .severity(Severity::Error)
-        .rebuild_only(true)
+        .rebuild_only(
+            !own.iter()
+                .any(|(import, _)| link::internal::is_added(linked, &import.place)),
+        )
         .at(first.span);
     for (what, object) in [
         ("the CRD", crd.object),

@@ -30,7 +30,7 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
         let exists = linked
             .component(import.component)
             .is_some_and(|component| !component.key.namespace.is_empty());
-        if is_checked && exists && linked.is_known(&import.place.cluster) {
+        if is_checked && exists {
             check_reference(linked, &names, import, sink);
         }
     }
@@ -58,11 +58,7 @@ fn check_reference<'a>(
             .help(found.help)
             .done();
     }
-    if !linked.is_missing(import)
-        || reference_hints::may_be_cluster_wide(linked, import)
-        // FL-G008 reports this along with the failed build.
-        || linked.failed_producer(import).is_some()
-    {
+    if !linked.is_missing(import) || reference_hints::may_be_cluster_wide(linked, import) {
         return;
     }
     let hint = reference_hints::hint(

@@ -9,6 +9,7 @@ use model::{Component, Object};
 use rustc_hash::FxHashMap;
 use yaml::{Node, Span, Value};
 
+use crate::premise::Premise;
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, legacy, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -368,7 +369,10 @@ fn report(
              component may prune it for all",
         );
     }
-    report.help(help(linked, first)).done();
+    report
+        .premise(Premise::Entrypoint)
+        .help(help(linked, first))
+        .done();
 }
 
 /// Describes what the owners do to each other's copy.

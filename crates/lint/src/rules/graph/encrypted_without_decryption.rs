@@ -5,6 +5,7 @@ use link::Linked;
 use model::{Identity, Problem};
 use yaml::Span;
 
+use crate::premise::Premise;
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -98,5 +99,6 @@ fn report(
         .help(eco_format!(
             "add `decryption: {{provider: sops, secretRef: {{name: sops-age}}}}` to the spec of `{name}`"
         ))
+        .premise(Premise::Entrypoint)
         .done();
 }

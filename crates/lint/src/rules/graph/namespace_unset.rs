@@ -5,6 +5,7 @@ use ecow::{EcoString, eco_format};
 use link::{Event, Linked, Phase};
 use model::Object;
 
+use crate::premise::Premise;
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -60,6 +61,7 @@ fn report(linked: &Linked<'_>, at: usize, first: &Object, rest: &[&Object], sink
         );
     }
     report
+        .premise(Premise::Entrypoint)
         .blocks([Event::Component(at, Phase::Applied)])
         .help(eco_format!(
             "set `metadata.namespace` on the object, or `spec.targetNamespace` on `{name}`"

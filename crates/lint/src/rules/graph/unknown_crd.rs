@@ -128,6 +128,7 @@ fn report(
     report
         .help(help)
         .external(is_outside.then(|| External::CrdGroup(group.clone())))
+        .need(imports)
         .cause(group.clone())
         .done();
 }

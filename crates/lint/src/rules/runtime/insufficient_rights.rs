@@ -3,6 +3,7 @@
 use ecow::{EcoString, eco_format};
 use link::{ApiRequest, Event, Linked, Phase, field_span};
 
+use crate::premise::Premise;
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -63,7 +64,8 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
                     .is_none()
                     .then_some(Event::Component(at, Phase::Applied)),
             )
-            .doubt(denial.doubt.as_deref())
+            .premise(denial.doubt.clone().map(Premise::Unknown))
+            .premise(Premise::Entrypoint)
             .help("bind a role with these permissions, or move the objects to another component")
             .done();
     }

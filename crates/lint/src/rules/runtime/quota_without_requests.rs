@@ -3,6 +3,7 @@
 use ecow::eco_format;
 use link::Linked;
 
+use crate::premise::Premise;
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -38,7 +39,7 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
             .key(quota.identity())
             .at(violation.span)
             .detail_of(note, quota.span(&["spec", "hard"]), quota.owner())
-            .doubt(violation.doubt.as_deref())
+            .premise(violation.doubt.clone().map(Premise::Unknown))
             .help(eco_format!(
                 "set `resources` of {containers}, or add a LimitRange with defaults"
             ))

@@ -1,6 +1,6 @@
 //! FL-R014: the credentials, decryption key or kubeconfig of a Flux object do not exist.
 
-use link::{AssumptionBasis, Cause, Import, ImportState, Linked, Phase};
+use link::{Cause, Import, Linked, Phase};
 
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, broken_reference};
 
@@ -19,18 +19,9 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
         matches!(import.cause, Cause::Credentials | Cause::Decryption | Cause::KubeConfig)
             // A source that its component waits for imports its credentials twice.
             && import.phase != Phase::Ready
-            && (linked.is_missing(import) || is_misspelled(linked, import))
+            && linked.is_missing(import)
     });
     broken_reference::report_flux_imports(linked, sink, imports, effect);
-}
-
-/// Whether credentials are assumed to be created by hand, although Git has nearly the same name.
-fn is_misspelled(linked: &Linked<'_>, import: &Import) -> bool {
-    let (_, name) = import.place.item.namespaced_name();
-    matches!(linked.state(import), ImportState::Assumed(evidence) if evidence.basis == AssumptionBasis::Credentials)
-        && linked
-            .near_match(&import.place)
-            .is_some_and(|near| link::is_typo(name, near))
 }
 
 fn effect(import: &Import) -> &'static str {

@@ -1,6 +1,6 @@
 //! FL-R002: a ServiceAccount or image pull Secret does not exist.
 
-use ecow::{EcoString, eco_format};
+use ecow::eco_format;
 use link::{Cause, Linked, Usage};
 
 use crate::broken_reference::{self, Site};
@@ -18,7 +18,7 @@ pub(crate) const RULE: Rule = Rule {
 };
 
 pub(crate) const GROUPING: Grouping = Grouping {
-    group_by: |finding| (finding.severity < Severity::Error).then(EcoString::new),
+    group_by: broken_reference::group_warnings,
     message: |count, _| {
         eco_format!("nothing creates {count} image pull Secrets or ServiceAccounts")
     },

@@ -3,6 +3,7 @@
 use ecow::eco_format;
 use link::{Backend, BackendFault, Linked};
 
+use crate::premise::Premise;
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -62,7 +63,10 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
         })
         .at(webhook.span)
         .detail(consequence)
-        .doubt((!is_certain).then_some("an operator or the platform may create the backend"))
+        .premise(match is_certain {
+            true => Premise::Entrypoint,
+            false => Premise::Unknown("an operator or the platform may create the backend".into()),
+        })
         .help(help)
         .done();
     }

@@ -6,6 +6,7 @@ use link::Linked;
 use model::{Container, ImageStatus, Object};
 use yaml::Node;
 
+use crate::premise::Premise;
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -101,9 +102,9 @@ fn check_container(
         .component(at)
         .is_some_and(|component| !component.is_rendered())
     {
-        finding = finding
-            .severity(Severity::Warning)
-            .detail("not certain: the component is not completely rendered");
+        finding = finding.premise(Premise::Unknown(
+            "the component is not completely rendered".into(),
+        ));
     }
     finding.help(help).done();
 }

@@ -7,6 +7,7 @@ use link::{Linked, Providers, ResourceRef};
 use model::{Component, Identity, Problem};
 use yaml::{Node, Span};
 
+use crate::premise::Premise;
 use crate::suggest::nearest;
 use crate::{Evidence, External, FindingSource, Rule, Severity, Sink, legacy, phrases};
 
@@ -135,6 +136,7 @@ fn report(
         report = report.blocks([link::Event::Component(at, link::Phase::Start)]);
     }
     report
+        .premise(Premise::Entrypoint)
         .cause(variable)
         .help(help)
         .external(external.flatten())

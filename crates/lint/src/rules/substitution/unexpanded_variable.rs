@@ -7,6 +7,7 @@ use link::Linked;
 use model::{Component, Identity, Object, Problem};
 use yaml::{Node, Span, Value};
 
+use crate::premise::Premise;
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, legacy, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -187,6 +188,7 @@ fn report(
         );
     }
     report
+        .premise(Premise::Entrypoint)
         .help(
             "define the variables in `postBuild.substitute` or `postBuild.substituteFrom`; to \
              expand only defaults, set `substituteStrategy: Always` (Flux 2.9)",

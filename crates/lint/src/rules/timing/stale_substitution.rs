@@ -10,7 +10,7 @@ use schedule::Closure;
 use yaml::Span;
 
 use crate::dependency;
-use crate::{Evidence, FindingKey, FindingSource, Rule, Severity, Sink, phrases};
+use crate::{Evidence, FindingKey, FindingSource, Rule, Severity, Sink, Status, phrases};
 
 pub(crate) const RULE: Rule = Rule {
     id: "FL-T010",
@@ -31,6 +31,25 @@ struct Read {
 }
 
 fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
+    let key = |linked: &Linked<'_>, object: &Object, read: &Read| {
+        (linked.name(read.reader), object.identity.name.clone())
+    };
+    let mut existing = BTreeSet::new();
+    if let Some(base) = sink.change().map(|change| change.base) {
+        for (object, reads) in stale_reads(base).into_values() {
+            existing.extend(reads.iter().map(|read| key(base, object, read)));
+        }
+    }
+    for ((producer, _), (object, reads)) in stale_reads(linked) {
+        let (old, new): (Vec<_>, Vec<_>) =
+            (reads.into_iter()).partition(|read| existing.contains(&key(linked, object, read)));
+        report(linked, producer, object, &old, Some(Status::Existing), sink);
+        report(linked, producer, object, &new, None, sink);
+    }
+}
+
+/// Returns the reads by the producer and location of the object.
+fn stale_reads<'a>(linked: &Linked<'a>) -> BTreeMap<(usize, Span), (&'a Object, Vec<Read>)> {
     let dependencies = LazyCell::new(|| dependencies(linked));
     // A manifest that is applied to several namespaces is reported once.
     let mut found: BTreeMap<(usize, Span), (&Object, Vec<Read>)> = BTreeMap::new();
@@ -69,9 +88,7 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
             namespace: object.identity.namespace.clone(),
         });
     }
-    for ((producer, _), (object, reads)) in found {
-        report(linked, producer, object, &reads, sink);
-    }
+    found
 }
 
 fn object<'a>(linked: &Linked<'a>, producer: usize, position: usize) -> Option<&'a Object> {
@@ -109,6 +126,7 @@ fn report(
     producer: usize,
     object: &Object,
     reads: &[Read],
+    status: Option<Status>,
     sink: &mut Sink<'_>,
 ) {
     let namespaces: BTreeSet<_> = reads.iter().map(|read| &read.namespace).collect();
@@ -142,6 +160,7 @@ fn report(
         .key(source)
         .key(linked.name(producer))
         .object(&object.identity)
+        .status(status)
         .at(first.span);
     for read in reads.iter().skip(1) {
         let name = eco_format!("`{}` reads it", linked.name(read.reader));

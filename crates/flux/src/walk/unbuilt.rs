@@ -1,0 +1,177 @@
+//! Reads what the files of suspended and failing Kustomizations define, because Flux applies no
+//! output from which to tell.
+
+use ecow::{EcoString, eco_format};
+use kustomize::Documents;
+use model::{
+    BootstrapFact, Component, ComponentId, FactOrigin, Provision, RenderedEntrypoint, Spec, State,
+};
+use rustc_hash::FxHashSet;
+use yaml::Node;
+
+use crate::build_inputs::{BuildInputs, is_yaml};
+use crate::evidence::manifests;
+use crate::walk::component::Slot;
+use crate::walk::fixpoint::Walk;
+
+impl Walk<'_> {
+    /// Returns one fact for each resource in the files that such a Kustomization would apply,
+    /// directly or through further Kustomizations.
+    pub(super) fn unbuilt_facts<'s>(
+        &self,
+        slots: impl Iterator<Item = (ComponentId, &'s Slot)>,
+        components: &[Component],
+    ) -> Vec<BootstrapFact> {
+        let repository = self.workspace.repository().ok();
+        let mut facts = Vec::new();
+        for ((id, slot), component) in slots.zip(components) {
+            let is_local = component.source.is_none() || component.source == components[0].source;
+            let documents = match (&slot.spec, &component.state) {
+                (Spec::Kustomization(_), State::Failed(_)) => slot.documents(),
+                (Spec::Kustomization(_), State::Opaque(_)) if is_local => repository.as_ref(),
+                _ => None,
+            };
+            let Some(documents) = documents else { continue };
+            let objects = component.objects().iter();
+            let built: FxHashSet<EcoString> = objects
+                .filter_map(|object| Some(documents.sources().location(object.node.span)?.file))
+                .collect();
+            let mut inputs = BuildInputs::new(documents.clone());
+            match component.source {
+                Some(_) => inputs.add_kustomization(&slot.node),
+                None => inputs.add_unresolved(&slot.node),
+            }
+            inputs.add_nested_except(built.clone());
+            let mut files: Vec<_> = (inputs.files())
+                .filter(|file| is_yaml(file) && !built.contains(*file))
+                .collect();
+            files.sort();
+            let mut reader = Reader::default();
+            reader
+                .targets
+                .extend(component.namespace_override().cloned());
+            for file in &files {
+                reader.file(documents, file);
+            }
+            facts.extend(reader.finish().map(|provision| BootstrapFact {
+                provides: Provision::Unbuilt(id, Box::new(provision)),
+                origin: FactOrigin::Omitted,
+                file: component.path().cloned().unwrap_or_default(),
+                line: 1,
+            }));
+        }
+        facts
+    }
+}
+
+/// Marks the entrypoints that the user has named, in the configuration or as an argument.
+pub(super) fn record_named(entrypoints: &mut [RenderedEntrypoint], named: &[EcoString]) {
+    for rendered in entrypoints {
+        if rendered.guessed && named.contains(&rendered.entrypoint) {
+            let fact = BootstrapFact {
+                provides: Provision::Entrypoint,
+                origin: FactOrigin::RootFile,
+                file: rendered.entrypoint.clone(),
+                line: 1,
+            };
+            rendered.bootstrap_facts.insert(0, fact);
+        }
+    }
+}
+
+#[derive(Default)]
+struct Reader {
+    found: Vec<Provision>,
+    /// The namespaces that kustomizations set. They also rename Namespace manifests.
+    targets: Vec<EcoString>,
+}
+
+impl Reader {
+    fn file(&mut self, documents: &Documents, file: &str) {
+        let bytes = documents.tree().read(file).unwrap_or_default();
+        let text = config::decode_text(&bytes).unwrap_or_default();
+        match yaml::parse(&text, yaml::Span::NONE.file, &yaml::Limits::MANIFEST) {
+            Ok(nodes) => nodes.iter().for_each(|node| self.document(node)),
+            Err(_) => (self.found).extend(manifests::objects(&text).into_iter().map(|(_, o)| o)),
+        }
+    }
+
+    fn document(&mut self, node: &Node) {
+        let text = |path: &[&str]| node.str_at(path).unwrap_or_default();
+        let items = |key| node.get(key).map_or(&[][..], Node::items);
+        for (key, kind) in [
+            ("configMapGenerator", "ConfigMap"),
+            ("secretGenerator", "Secret"),
+        ] {
+            for name in items(key).iter().filter_map(|item| item.str_at(&["name"])) {
+                self.add(kind, "", name);
+            }
+        }
+        let urls = items("resources").iter().filter_map(Node::as_str);
+        let urls = urls.filter(|entry| entry.contains("://") || entry.starts_with("github.com/"));
+        self.found
+            .extend(urls.map(|url| Provision::Bundle(url.into())));
+        let target = text(&["spec", "targetNamespace"]);
+        self.targets
+            .extend([text(&["namespace"]), target].map(EcoString::from));
+        let Some(object) = model::Object::new(node.clone()) else {
+            return;
+        };
+        let identity = &object.identity;
+        self.add(&identity.kind, &identity.namespace, &identity.name);
+        let resource = catalog::Resource {
+            group: &identity.group,
+            kind: &identity.kind,
+            namespace: &identity.namespace,
+            name: &identity.name,
+            node,
+        };
+        for created in catalog::creates(resource) {
+            let namespace = match &created.namespaces {
+                catalog::Namespaces::One(namespace) => namespace.as_str(),
+                _ => "",
+            };
+            self.add(created.kind.kind, namespace, &created.name);
+        }
+        if identity.kind == "HelmRelease" {
+            let names = [&identity.name, text(&["spec", "chart", "spec", "chart"])];
+            let names = names.into_iter().filter(|name| !name.is_empty());
+            self.found
+                .extend(names.map(|name| Provision::Chart(name.into())));
+            let creates = node.path(&["spec", "install", "createNamespace"]);
+            if creates.and_then(Node::as_bool) == Some(true) {
+                self.add("Namespace", "", target);
+            }
+        }
+    }
+
+    fn add(&mut self, kind: &str, namespace: &str, name: &str) {
+        let name = match name.rsplit_once('}') {
+            Some((_, suffix)) => eco_format!("*{suffix}"),
+            None => name.into(),
+        };
+        if !matches!(name.as_str(), "" | "*") {
+            self.found.push(Provision::Object {
+                kind: kind.into(),
+                namespace: if namespace.contains("${") {
+                    ""
+                } else {
+                    namespace
+                }
+                .into(),
+                name,
+            });
+        }
+    }
+
+    fn finish(mut self) -> impl Iterator<Item = Provision> {
+        let is_namespace =
+            |p: &Provision| matches!(p, Provision::Object { kind, .. } if kind == "Namespace");
+        if self.found.iter().any(is_namespace) {
+            for target in std::mem::take(&mut self.targets) {
+                self.add("Namespace", "", &target);
+            }
+        }
+        self.found.into_iter()
+    }
+}

@@ -1,0 +1,365 @@
+//! The table of unresolved needs, with and without a base, and the premise of a guessed entrypoint.
+
+use std::collections::BTreeSet;
+
+use serde_json::Value;
+use testkit::{Random, TempRepo};
+
+use crate::common::{ROOT, fluxlint};
+
+fn object(api_version: &str, kind: &str, path: &str, fields: &str) -> String {
+    let metadata = match path.split_once('/') {
+        Some((namespace, name)) => format!("{{name: {name}, namespace: {namespace}}}"),
+        None => format!("{{name: {path}}}"),
+    };
+    format!("---\napiVersion: {api_version}\nkind: {kind}\nmetadata: {metadata}\n{fields}\n")
+}
+
+fn core(kind: &str, path: &str) -> String {
+    object("v1", kind, path, "")
+}
+
+/// Returns a Kustomization for the directory of the same name.
+fn kustomization(name: &str, fields: &str) -> String {
+    let source = match fields.contains("sourceRef") {
+        true => "",
+        false => "sourceRef: {kind: GitRepository, name: flux-system}, ",
+    };
+    object(
+        "kustomize.toolkit.fluxcd.io/v1",
+        "Kustomization",
+        &format!("flux-system/{name}"),
+        &format!("spec: {{interval: 1m, prune: true, path: ./{name}, {source}{fields}}}"),
+    )
+}
+
+/// Returns a Kustomization whose source cannot be fetched.
+fn remote(name: &str) -> String {
+    let url = format!("spec: {{interval: 1m, url: 'https://git.example.org/{name}'}}");
+    let path = format!("flux-system/{name}");
+    object("source.toolkit.fluxcd.io/v1", "GitRepository", &path, &url)
+        + &kustomization(
+            name,
+            &format!("sourceRef: {{kind: GitRepository, name: {name}}}"),
+        )
+}
+
+/// Returns a release whose chart cannot be fetched.
+fn release(path: &str) -> String {
+    let spec = "spec: {interval: 1m, chartRef: {kind: OCIRepository, name: NAME}}";
+    let url = "spec: {interval: 1m, url: 'oci://registry.example.org/chart', ref: {tag: 1.0.0}}";
+    let spec = spec.replace("NAME", path.rsplit('/').next().unwrap());
+    object("source.toolkit.fluxcd.io/v1", "OCIRepository", path, url)
+        + &object("helm.toolkit.fluxcd.io/v2", "HelmRelease", path, &spec)
+}
+
+/// Returns a Deployment that reads a ConfigMap or Secret.
+fn reader(path: &str, field: &str, name: &str) -> String {
+    let pod = format!(
+        "{{metadata: {{labels: {{app: a}}}}, spec: {{containers: [{{name: a, image: a, \
+         envFrom: [{{{field}: {{name: {name}}}}}]}}]}}}}"
+    );
+    let spec = format!("spec: {{selector: {{matchLabels: {{app: a}}}}, template: {pod}}}");
+    object("apps/v1", "Deployment", path, &spec)
+}
+
+/// Returns a cluster whose Kustomization `shop` applies `manifests`.
+fn cluster(manifests: &str) -> TempRepo {
+    TempRepo::from_files(&[
+        ("cluster/flux-system/gotk-sync.yaml", ROOT),
+        ("cluster/shop.yaml", &kustomization("shop", "")),
+        ("shop/all.yaml", manifests),
+    ])
+}
+
+fn run(repo: &TempRepo, args: &[&str]) -> String {
+    let command = fluxlint(args).arg("--offline").arg("--repo");
+    let output = command.arg(repo.path()).output().unwrap();
+    assert_ne!(output.status.code(), Some(2), "{output:?}");
+    String::from_utf8(output.stdout).unwrap()
+}
+
+/// Returns the errors and warnings of the graph and runtime rules.
+fn findings(repo: &TempRepo, args: &[&str]) -> Vec<Value> {
+    let report = run(repo, &[&["check", "--format", "json"], args].concat());
+    let report: Value = serde_json::from_str(&report).unwrap();
+    let all = report["entrypoints"][0]["findings"].as_array().unwrap();
+    let is_wanted = |finding: &&Value| {
+        let rule = finding["rule"].as_str().unwrap();
+        finding["severity"] != "info" && ["FL-G", "FL-R", "FL-S"].contains(&&rule[..4])
+    };
+    all.iter().filter(is_wanted).cloned().collect()
+}
+
+/// Asserts the severity, rule, status and scope of each finding.
+#[track_caller]
+fn assert_finds(repo: &TempRepo, args: &[&str], expected: &[&str]) {
+    let all = findings(repo, args);
+    let describe = |finding: &Value| {
+        let mut parts = ["severity", "rule", "existing", "scope"].map(|key| finding[key].as_str());
+        parts[2] = (finding["existing"] == true).then_some("existing");
+        Vec::from_iter(parts.into_iter().flatten()).join(" ")
+    };
+    assert_eq!(
+        Vec::from_iter(all.iter().map(describe)),
+        expected,
+        "{all:#?}"
+    );
+}
+
+const BASE: &[&str] = &["--base", "HEAD"];
+
+#[test]
+fn deleting_a_needed_resource_is_an_error() {
+    let uses = reader("default/web", "secretRef", "token") + &release("default/cache");
+    let generated = "spec: {secretStoreRef: {name: vault}, target: {name: token}}";
+    for provider in [
+        core("Secret", "default/token"),
+        object(
+            "external-secrets.io/v1",
+            "ExternalSecret",
+            "default/login",
+            generated,
+        ),
+    ] {
+        let repo = cluster(&(uses.clone() + &provider));
+        repo.commit();
+        repo.write("shop/all.yaml", &uses);
+        assert_finds(&repo, &[], &[]);
+        assert_finds(&repo, BASE, &["error FL-R001"]);
+        repo.write("up.sh", "kubectl -n default create secret generic token\n");
+        assert_finds(&repo, BASE, &[]);
+    }
+}
+
+#[test]
+fn the_manifest_of_a_deleted_resource_does_not_excuse_it() {
+    let repo = cluster(&core("ConfigMap", "team/settings"));
+    repo.write("cluster/teams.yaml", kustomization("teams", ""));
+    repo.write("teams/namespace.yaml", core("Namespace", "team"));
+    repo.commit();
+    repo.write("cluster/teams.yaml", "");
+    assert_finds(&repo, BASE, &["error FL-G004"]);
+}
+
+#[test]
+fn an_orphaned_resource_is_missing_only_in_a_rebuild() {
+    let uses = reader("default/web", "configMapRef", "settings");
+    let repo = cluster(&(uses.clone() + &core("ConfigMap", "default/settings")));
+    repo.write(
+        "cluster/shop.yaml",
+        kustomization("shop", "").replace("true", "false"),
+    );
+    repo.commit();
+    repo.write("shop/all.yaml", &uses);
+    assert_finds(&repo, BASE, &["error FL-R001 bootstrap"]);
+}
+
+#[test]
+fn a_need_of_the_base_is_never_new() {
+    let repo = cluster(&reader("default/web", "configMapRef", "settings"));
+    repo.commit();
+    repo.write(
+        "shop/more.yaml",
+        reader("default/mail", "configMapRef", "settings"),
+    );
+    assert_finds(&repo, BASE, &["error FL-R001 existing"]);
+}
+
+#[test]
+fn a_group_is_new_only_in_its_new_members() {
+    let old =
+        reader("default/web", "secretRef", "token") + &reader("default/db", "secretRef", "login");
+    let repo = cluster(&old);
+    repo.commit();
+    repo.write(
+        "shop/more.yaml",
+        reader("default/mail", "secretRef", "relay"),
+    );
+    let all = findings(&repo, BASE);
+    let message = |existing| {
+        all.iter()
+            .find(|found| (found["existing"] == true) == existing)
+            .unwrap()["message"]
+            .to_string()
+    };
+    assert!(message(false).contains("default/relay"), "{all:#?}");
+    assert!(message(true).contains("2 Secrets"), "{all:#?}");
+}
+
+#[test]
+fn a_cycle_is_rebuild_only_if_the_base_has_what_it_waits_for() {
+    let repo = cluster(&core("ConfigMap", "default/other"));
+    repo.commit();
+    let reads = "postBuild: {substituteFrom: [{kind: ConfigMap, name: settings}]}";
+    repo.write(
+        "shop/settings.yaml",
+        core("ConfigMap", "flux-system/settings"),
+    );
+    repo.write("cluster/shop.yaml", kustomization("shop", reads));
+    assert_finds(&repo, BASE, &["error FL-G002"]);
+    repo.write("cluster/shop.yaml", kustomization("shop", ""));
+    repo.commit();
+    repo.write("cluster/shop.yaml", kustomization("shop", reads));
+    assert_finds(&repo, BASE, &["error FL-G002 bootstrap"]);
+}
+
+#[test]
+fn a_release_of_that_name_outweighs_a_slip_and_a_neighbour_does_not() {
+    let uses = core("ConfigMap", "default/carts") + &reader("default/web", "configMapRef", "cards");
+    assert_finds(
+        &cluster(&(uses.clone() + &release("default/cards"))),
+        &[],
+        &[],
+    );
+    let neighbour = uses + &release("default/cache");
+    assert_finds(&cluster(&neighbour), &[], &["error FL-R001"]);
+}
+
+#[test]
+fn a_kind_that_git_does_not_manage_gives_warnings() {
+    let uses = ["red", "green", "blue"].map(|team| core("ConfigMap", &format!("{team}/settings")));
+    assert_finds(&cluster(&uses[..2].concat()), &[], &["error FL-G004"; 2]);
+    let repo = cluster(&uses.concat());
+    assert_finds(&repo, &[], &["warning FL-G004"; 3]);
+    let text = run(&repo, &["check"]);
+    assert_eq!(
+        text.matches("warning: needed from outside Git").count(),
+        1,
+        "{text}"
+    );
+    assert!(text.contains("converges if 3 assumptions hold"), "{text}");
+    assert_finds(&repo, &["--strict"], &["error FL-G004"; 3]);
+    repo.write(".fluxlint.yaml", "externals: {namespaces: [yellow]}");
+    assert_finds(&repo, &[], &["error FL-G004"; 3]);
+    repo.write(".fluxlint.yaml", "");
+    repo.write("shop/namespace.yaml", core("Namespace", "yellow"));
+    assert_finds(&repo, &[], &["error FL-G004"; 3]);
+}
+
+#[test]
+fn a_stopped_kustomization_provides_what_its_files_define() {
+    for (fields, extra, own) in [
+        ("suspend: true", "", &[][..]),
+        ("", "a: [\n", &["error FL-G008"]),
+    ] {
+        let repo = cluster(&(core("ConfigMap", "team/a") + &core("ConfigMap", "other/b")));
+        repo.write("cluster/infra.yaml", kustomization("infra", fields));
+        repo.write(
+            "infra/kustomization.yaml",
+            format!("resources:\n- teams.yaml\n{extra}"),
+        );
+        repo.write("infra/teams.yaml", kustomization("teams", ""));
+        repo.write("teams/namespace.yaml", core("Namespace", "team"));
+        assert_finds(&repo, &[], &[&["error FL-G004"], own].concat());
+        assert!(
+            findings(&repo, &[])[0]["message"]
+                .to_string()
+                .contains("`other`")
+        );
+    }
+}
+
+#[test]
+fn an_unavailable_dependency_makes_a_need_uncertain() {
+    let repo = cluster(&core("ConfigMap", "team/a"));
+    repo.write("cluster/platform.yaml", remote("platform"));
+    assert_finds(&repo, &[], &["error FL-G004"]);
+    repo.write(
+        "cluster/shop.yaml",
+        kustomization("shop", "dependsOn: [{name: platform}]"),
+    );
+    assert_finds(&repo, &[], &["warning FL-G004"]);
+}
+
+#[test]
+fn a_guessed_entrypoint_keeps_the_errors_of_any_root() {
+    let manifests = kustomization("shop", "dependsOn: [{name: mial}]") + &kustomization("mail", "");
+    let repo = TempRepo::from_files(&[
+        ("site/all.yaml", manifests),
+        ("shop/all.yaml", core("ConfigMap", "settings")),
+        ("mail/all.yaml", core("ConfigMap", "team/settings")),
+    ]);
+    let guessed = ["error FL-G001", "warning FL-G004", "warning FL-G013"];
+    assert_finds(&repo, &[], &guessed);
+    assert_finds(
+        &repo,
+        &["site"],
+        &["error FL-G001", "error FL-G004", "error FL-G013"],
+    );
+    run(&repo, &["init"]);
+    assert_finds(&repo, &[], &[guessed[0], guessed[2]]);
+}
+
+#[test]
+fn init_declares_nothing_that_git_provides() {
+    let certificate = object(
+        "cert-manager.io/v1",
+        "ClusterIssuer",
+        "public",
+        "spec: {selfSigned: {}}",
+    );
+    let uses = reader("default/web", "secretRef", "cert-manager-ca") + &certificate;
+    let by_hand = reader("flux-system/mail", "secretRef", "relay");
+    let repo = cluster(&(uses.clone() + &by_hand + &release("default/cert-manager")));
+    run(&repo, &["init"]);
+    assert_finds(&repo, &[], &[]);
+    repo.write("shop/all.yaml", uses + &by_hand);
+    assert_finds(&repo, &[], &["error FL-R001", "warning FL-G005"]);
+}
+
+#[test]
+fn an_unrelated_component_removes_no_error() {
+    let mut random = Random::new(7);
+    let faults = [
+        core("ConfigMap", "billing/settings"),
+        reader("default/web", "configMapRef", "colours"),
+        kustomization("mail", "dependsOn: [{name: database}]"),
+        kustomization(
+            "wiki",
+            "postBuild: {substituteFrom: [{kind: Secret, name: site}]}",
+        ),
+        kustomization("blog", "sourceRef: {kind: GitRepository, name: content}"),
+    ];
+    let errors = |repo: &TempRepo| -> BTreeSet<String> {
+        let all = findings(repo, &[]).into_iter();
+        let errors = all.filter(|finding| finding["severity"] == "error");
+        errors.map(|error| error["message"].to_string()).collect()
+    };
+    for _ in 0..12 {
+        let mut faults = faults.clone();
+        random.shuffle(&mut faults);
+        let repo = cluster(&faults[..=random.below(faults.len())].concat());
+        for directory in ["mail", "wiki"] {
+            repo.write(format!("{directory}/kustomization.yaml"), "resources: []\n");
+        }
+        let before = errors(&repo);
+        assert!(!before.is_empty());
+        for name in ["zebra", "yak", "ibis"] {
+            let own = core("Namespace", name) + &core("Secret", &format!("{name}/{name}"));
+            let (component, listed) = match random.below(7) {
+                0 => (
+                    kustomization(name, "suspend: true"),
+                    "resources: [all.yaml]",
+                ),
+                1 => (kustomization(name, ""), "resources: [all.yaml, gone.yaml]"),
+                2 => (kustomization(name, ""), "resources: [all.yaml"),
+                3 => (
+                    kustomization(name, ""),
+                    "resources: ['https://git.example.org/zoo/animals']",
+                ),
+                4 => (kustomization(name, "").replace("./", "./gone/"), ""),
+                5 => (remote(name), ""),
+                _ => (own.clone() + &release(&format!("{name}/{name}")), ""),
+            };
+            repo.write(format!("{name}/all.yaml"), own);
+            repo.write(format!("{name}/kustomization.yaml"), listed);
+            repo.write(format!("cluster/{name}.yaml"), &component);
+            let after = errors(&repo);
+            assert!(
+                after.is_superset(&before),
+                "{component}{listed}\n{before:#?}\n{after:#?}"
+            );
+        }
+    }
+}

@@ -1,0 +1,93 @@
+//! What findings rest on, and the severity that follows from it.
+
+use ecow::{EcoString, eco_format};
+use link::internal::{self, Gap, Slip};
+use link::{Import, Linked};
+
+use crate::{FindingBuilder, Severity, Status};
+
+/// Something that must be true for a finding to hold.
+pub(crate) enum Premise {
+    /// The root Kustomization applies the entrypoint as it is, and nothing else is in the cluster.
+    Entrypoint,
+    /// Something that cannot be read has no effect. Contains the reason to doubt that, as a clause.
+    Unknown(EcoString),
+}
+
+impl Premise {
+    /// Returns why the premise is not certain, and the setting that would settle it.
+    fn doubt(self, linked: &Linked<'_>) -> Option<EcoString> {
+        match self {
+            Premise::Entrypoint => internal::is_root_guessed(linked).then(|| {
+                "the entrypoint is a guess; if it is right, list it under `entrypoints`".into()
+            }),
+            Premise::Unknown(reason) => Some(reason),
+        }
+    }
+}
+
+impl FindingBuilder<'_, '_> {
+    /// Records what the finding rests on. If that is not certain, the finding is at most a warning,
+    /// with a note that names the premise.
+    pub(crate) fn premise(mut self, premise: impl Into<Option<Premise>>) -> Self {
+        match premise
+            .into()
+            .and_then(|premise| premise.doubt(self.linked()))
+        {
+            Some(doubt) => {
+                self.shared.is_uncertain = true;
+                self.detail(eco_format!("not certain: {doubt}"))
+            }
+            None => self,
+        }
+    }
+
+    /// Takes the severity and status from the decision on the missing resource that `imports` need.
+    pub(crate) fn need(mut self, imports: &[&Import]) -> Self {
+        let linked = self.linked();
+        let decisions: Vec<_> = (imports.iter())
+            .filter_map(|import| internal::missing(linked, import))
+            .collect();
+        let Some(worst) = decisions
+            .iter()
+            .rev()
+            .max_by_key(|missing| missing.is_error)
+        else {
+            return self;
+        };
+        self.shared.is_external = decisions
+            .iter()
+            .all(|missing| missing.gap == Gap::Unmanaged);
+        if decisions.iter().all(|missing| missing.is_existing) {
+            self.shared.status = Some(Status::Existing);
+        }
+        self = self
+            .rebuild_only(worst.is_live)
+            .severity(match worst.is_error {
+                true => Severity::Error,
+                false => Severity::Warning,
+            });
+        match &worst.gap {
+            Gap::Removed(owner) => self
+                .detail(eco_format!("this change deletes it: `{owner}` provides it in the base"))
+                .external(None)
+                .help("keep it, or remove what needs it in the same change"),
+            Gap::Slip(Slip::Omitted(file)) => self.external(None).help(eco_format!(
+                "`{file}` defines it, but Flux does not apply that file: list it under `resources` \
+                 of a kustomization.yaml, or declare it under `externals` if it is applied otherwise"
+            )),
+            // The rules suggest the rendered names, with the edit that fits their field.
+            Gap::Slip(Slip::Typo(name))
+                if imports.iter().all(|import| linked.near_match(&import.place).is_none()) =>
+            {
+                self.external(None).help(eco_format!("did you mean `{name}`?"))
+            }
+            Gap::Slip(_) | Gap::Unmanaged => self,
+            Gap::Unreadable(at) => self.premise(Premise::Unknown(eco_format!(
+                "`{}` comes first and may create it, but its source is not available",
+                linked.name(*at)
+            ))),
+            Gap::Unexplained => self.premise(worst.is_error.then_some(Premise::Entrypoint)),
+        }
+    }
+}
