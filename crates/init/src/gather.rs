@@ -4,6 +4,7 @@ use ecow::{EcoString, eco_format};
 use link::internal::{self, Gap, Slip};
 use link::{AssumptionBasis, Cause, Import, Linked, Providers, ResourceRef};
 use lint::{External, Finding};
+use model::{Component, Problem};
 use yaml::SourceMap;
 
 use crate::draft::{Draft, Need};
@@ -27,6 +28,44 @@ pub(crate) fn variables(draft: &mut Draft, findings: &[Finding], source_map: &So
                 finding.span.and_then(|span| source_map.location(span)),
             );
         }
+    }
+}
+
+/// Returns the undefined variables with their components.
+pub(crate) fn undefined<'a>(
+    linked: &Linked<'a>,
+) -> impl Iterator<Item = (&'a Component, &'a EcoString)> {
+    linked.world.components.iter().flat_map(|component| {
+        component
+            .problems
+            .iter()
+            .filter_map(move |problem| match problem {
+                Problem::UndefinedVariable { name, .. } => Some((component, name)),
+                _ => None,
+            })
+    })
+}
+
+/// Adds a variable to a declared source of its component, unless one has it. Without the declaration
+/// the source may define any variable, so leaving one out would add an error.
+pub(crate) fn variable(draft: &mut Draft, component: &Component, name: &EcoString) {
+    let keys = component.variable_sources().iter().map(|source| {
+        let source = &source.reference;
+        (
+            source.kind.clone(),
+            source.namespace.clone(),
+            source.name.clone(),
+        )
+    });
+    let declared: Vec<_> = keys
+        .filter(|key| draft.substitutions.contains_key(key))
+        .collect();
+    if !(declared.iter()).any(|key| draft.substitutions[key].variables.contains(name))
+        && let Some(source) = declared
+            .first()
+            .and_then(|key| draft.substitutions.get_mut(key))
+    {
+        source.variables.insert(name.clone());
     }
 }
 

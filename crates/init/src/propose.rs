@@ -1,5 +1,7 @@
 //! Repeats the analysis with new declarations until nothing else is missing.
 
+use std::collections::BTreeSet;
+
 use ecow::EcoString;
 use engine::{AnalysisOptions, Error, Project, RenderOptions};
 use flux::Progress;
@@ -55,7 +57,8 @@ pub fn propose_for(project: &Project, options: &RenderOptions<'_>) -> Result<Pro
     let mut options = options.clone();
     options.cache.get_or_insert_default();
     let mut redactors = Vec::new();
-    for _ in 0..MAX_ROUNDS {
+    let mut undefined = BTreeSet::new();
+    for round in 0..MAX_ROUNDS {
         let before = draft.weight();
         let snapshot = project
             .with_config(&print::probe(&draft))?
@@ -72,6 +75,14 @@ pub fn propose_for(project: &Project, options: &RenderOptions<'_>) -> Result<Pro
             gather::missing(&mut draft, linked, source_map);
             draft.has_guess |= link::internal::is_root_guessed(linked);
             gather::variables(&mut draft, &result.findings, source_map);
+            for (component, name) in gather::undefined(linked) {
+                let key = (component.key.clone(), name.clone());
+                if round == 0 {
+                    undefined.insert(key);
+                } else if !undefined.contains(&key) {
+                    gather::variable(&mut draft, component, name);
+                }
+            }
         }
         (draft.crd_groups)
             .retain(|group, need| need.doubt.is_some() || !draft.groups_in_git.contains(group));

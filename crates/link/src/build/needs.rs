@@ -22,8 +22,20 @@ use crate::types::{
 /// evidently leaves the kind to something else.
 const MIN_UNMANAGED: usize = 3;
 
-/// The API groups of network plugins, which a cluster has before Flux can run.
-const NETWORK_GROUPS: [&str; 4] = ["antrea.io", "cilium.io", "ovn.org", "projectcalico.org"];
+/// The API groups of network plugins and distributions, which a cluster has before Flux can run.
+const PLATFORM_GROUPS: &[&str] = &[
+    "antrea.io",
+    "cilium.io",
+    "cloud.google.com",
+    "eks.amazonaws.com",
+    "gke.io",
+    "helm.cattle.io",
+    "k8s.amazonaws.com",
+    "openshift.io",
+    "ovn.org",
+    "projectcalico.org",
+    "talos.dev",
+];
 
 /// The result of the table: the evidence for an assumption, or why there is none.
 type Decision = Result<ProviderEvidence, Gap>;
@@ -239,7 +251,9 @@ impl Linked<'_> {
         );
         let provides_none = !self.search_index().manages(&import.place);
         let (group, kind, namespace) = match item {
-            ResourceRef::Crd { group, .. } if NETWORK_GROUPS.iter().any(|g| group.ends_with(g)) => {
+            ResourceRef::Crd { group, .. }
+                if PLATFORM_GROUPS.iter().any(|g| group.ends_with(g)) =>
+            {
                 return true;
             }
             ResourceRef::Crd { .. } | ResourceRef::Namespace(_) => {

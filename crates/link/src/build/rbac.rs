@@ -281,6 +281,25 @@ impl Rbac {
             return;
         };
         let own = &object.identity.namespace;
+        // The role is built in. It identifies no controller, but lets an operator register its CRDs.
+        if (kind, name) == ("ClusterRole", "cluster-admin") {
+            let key = RoleKey {
+                kind: kind.into(),
+                namespace: EcoString::new(),
+                name: name.into(),
+            };
+            self.roles.entry(key).or_insert_with(|| {
+                vec![Grant {
+                    group: "apiextensions.k8s.io".into(),
+                    resources: vec!["*".into()],
+                    names: Vec::new(),
+                    writes: true,
+                    creates: true,
+                    namespace: None,
+                    span: node.span,
+                }]
+            });
+        }
         let namespace = match kind {
             "Role" => own.clone(),
             _ => EcoString::new(),
