@@ -148,7 +148,7 @@ impl BuildInputs {
         self.add_entries(dir, resources(file).chain(other_inputs(file)), pending);
     }
 
-    /// Adds the list items of a kustomization file that does not parse.
+    /// Adds the list items and the directory of a kustomization file that does not parse.
     fn add_mentioned(&mut self, dir: &str, file: &str, pending: &mut Vec<EcoString>) {
         let bytes = self.documents.tree().read(file).unwrap_or_default();
         let text = String::from_utf8_lossy(&bytes);
@@ -161,6 +161,7 @@ impl BuildInputs {
             Some(item.trim_matches(['"', '\'']))
         });
         self.add_entries(dir, items, pending);
+        self.add_all_under(dir);
     }
 
     fn add_entries<'e>(

@@ -247,14 +247,16 @@ fn an_object_without_a_namespace_blocks_the_timing() {
 #[test]
 fn suspended_provider_blocks_without_an_error() {
     let repo = repository(
-        &(kustomization("shop", READS_TOKEN) + &kustomization("paused", "suspend: true")),
+        &(kustomization("shop", READS_TOKEN)
+            + &kustomization("paused", "suspend: true").replace("./empty", "./paused")),
     );
+    repo.write("paused/token.yaml", TOKEN);
     assert_eq!(errors(&repo), [] as [Value; 0]);
     assert_prints(&repo, &["check"], "except for 2 components");
     assert_prints(
         &repo,
         &["check", "-v"],
-        "`flux-system/paused` is a likely provider, but is suspended",
+        "`flux-system/paused` defines it, but is suspended",
     );
 }
 

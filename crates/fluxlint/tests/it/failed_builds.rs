@@ -62,7 +62,6 @@ fn dependents_are_reported_only_for_their_own_typos() {
         ("infra", "infra"),
         ("infra/core", "infra"),
         ("infra/core", "infra/core"),
-        ("base", "infra"),
         ("base", "base"),
     ] {
         for (namespace, expected) in [
@@ -90,8 +89,8 @@ fn a_manifest_that_a_working_build_omits_stays_an_error() {
 }
 
 #[test]
-fn a_misspelled_entry_is_one_finding() {
+fn a_missing_entry_provides_nothing() {
     let repo = repository("infra", "billing");
     repo.write("infra/kustomization.yaml", "resources: [object.yaml]");
-    assert_eq!(errors(&repo), ["FL-G008"]);
+    assert_eq!(errors(&repo), ["FL-G004", "FL-G008", "FL-S002"]);
 }

@@ -88,7 +88,9 @@ fn findings(repo: &TempRepo, args: &[&str]) -> Vec<Value> {
         let rule = finding["rule"].as_str().unwrap();
         finding["severity"] != "info" && ["FL-G", "FL-R", "FL-S"].contains(&&rule[..4])
     };
-    all.iter().filter(is_wanted).cloned().collect()
+    let mut all: Vec<_> = all.iter().filter(is_wanted).cloned().collect();
+    all.sort_by_key(|finding| finding["rule"].to_string());
+    all
 }
 
 /// Asserts the severity, rule, status and scope of each finding.
@@ -303,9 +305,9 @@ fn init_declares_nothing_that_git_provides() {
     let by_hand = reader("flux-system/mail", "secretRef", "relay");
     let repo = cluster(&(uses.clone() + &by_hand + &release("default/cert-manager")));
     run(&repo, &["init"]);
-    assert_finds(&repo, &[], &[]);
+    assert_finds(&repo, &[], &["warning FL-G002 bootstrap"]);
     repo.write("shop/all.yaml", uses + &by_hand);
-    assert_finds(&repo, &[], &["error FL-R001", "warning FL-G005"]);
+    assert_finds(&repo, &[], &["warning FL-G005", "error FL-R001"]);
 }
 
 #[test]

@@ -237,7 +237,7 @@ impl Linked<'_> {
             (candidate.suspended, !self.is_related(candidate, item))
         });
         best.or_else(|| {
-            self.unbuilt_provider(resource, |provision, item| {
+            self.unbuilt_provider(resource, imports, |provision, item| {
                 matches!((provision, item), (Provision::Chart(release), ResourceRef::Object { name, .. })
                     if !item.is_flux() && contains_words(name, release))
             })
@@ -327,8 +327,12 @@ impl Linked<'_> {
             State::Rendered(_) => item.kind() == "ExternalArtifact",
             // Installation manifests rarely contain Flux objects.
             _ if has_missing_base && item.is_flux() => {
-                let suggests =
-                    |url: &str| words(name).all(|word| words(url).any(|own| own == word));
+                let suggests = |url: &str| {
+                    let is_bundle = words(url).any(|word| BUNDLE_WORDS.contains(&word));
+                    let is_shared = |word: &str| words(url).any(|own| own == word);
+                    words(name).all(is_shared)
+                        || !is_bundle && words(name).filter(is_distinctive).any(is_shared)
+                };
                 missing_bases(component).any(suggests)
             }
             // Its files are known, and provide only what they mention.

@@ -43,7 +43,7 @@ impl<'a> Linked<'a> {
                 let lost = imports
                     .iter()
                     .find_map(|import| self.failed_producer(import));
-                let at = lost.or_else(|| self.unbuilt_provider(resource, provides))?;
+                let at = lost.or_else(|| self.unbuilt_provider(resource, imports, provides))?;
                 Some(self.evidence_of(at, "defines it"))
             })
             .or_else(|| Some(self.evidence_of(*release()?, "has that name")))
@@ -62,12 +62,14 @@ impl<'a> Linked<'a> {
     pub(crate) fn unbuilt_provider(
         &self,
         resource: &ClusterResourceRef,
+        imports: &[&Import],
         test: impl Fn(&Provision, &ResourceRef) -> bool,
     ) -> Option<usize> {
         let mut unbuilt = self.component_index().unbuilt.iter();
         let (at, _) = unbuilt.find(|(at, provisions)| {
             self.world.components[**at].cluster == resource.cluster
                 && provisions.iter().any(|found| test(found, &resource.item))
+                && self.is_in_time(**at, imports)
         })?;
         Some(*at)
     }

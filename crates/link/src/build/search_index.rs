@@ -37,7 +37,7 @@ pub(crate) struct SearchIndex {
     pub generators: FxHashMap<EcoString, Vec<ObjectId>>,
     /// The resources that anything imports.
     pub imported: FxHashSet<ClusterResourceRef>,
-    /// The namespaces in which Git runs pods.
+    /// The namespaces in which Git has pods or Services.
     pub with_workloads: FxHashSet<NameKey>,
     /// The kinds of which Git defines an object, other than in a chart or as a part of Flux.
     managed: FxHashSet<Key>,
@@ -91,7 +91,9 @@ impl SearchIndex {
             .filter_map(|at| Some((*at, world.components.get(*at)?)))
         {
             for (position, object) in component.objects().iter().enumerate() {
-                if catalog::pods::template(resource(object)).is_some() {
+                if object.identity.kind == "Service"
+                    || catalog::pods::template(resource(object)).is_some()
+                {
                     let namespace = NameKey::new(&component.cluster, &object.identity.namespace);
                     index.with_workloads.insert(namespace);
                 }
