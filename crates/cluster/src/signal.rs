@@ -2,6 +2,11 @@
 
 /// Waits for SIGINT or SIGTERM. The first poll installs the handlers.
 pub(crate) async fn termination() {
+    termination_signal().await;
+}
+
+/// Like [`termination`], and returns the number of the signal.
+pub(crate) async fn termination_signal() -> u8 {
     #[cfg(unix)]
     let terminate = async {
         use tokio::signal::unix::{SignalKind, signal};
@@ -10,8 +15,8 @@ pub(crate) async fn termination() {
     #[cfg(not(unix))]
     let terminate = async { None };
     tokio::select! {
-        Ok(()) = tokio::signal::ctrl_c() => {}
-        Some(()) = terminate => {}
+        Ok(()) = tokio::signal::ctrl_c() => 2,
+        Some(()) = terminate => 15,
         else => std::future::pending().await,
     }
 }

@@ -1,6 +1,7 @@
 //! Feeds watch events to the planner and executes its actions.
 
 use std::collections::BTreeMap;
+use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -16,6 +17,7 @@ use super::Summary;
 use super::resources::{self, REQUESTED_AT};
 use crate::connection::Connection;
 use crate::retry::retry;
+use crate::signal::termination_signal;
 use crate::watch::{Change, watch};
 use crate::{ClusterError, ConnectOptions, Progress};
 
@@ -28,6 +30,7 @@ enum Message {
     Watch(Kind, Change),
     Retrying(Key, ClusterError),
     Rejected(Key, ClusterError),
+    Outdated(Key),
 }
 
 struct Driver<'a> {
@@ -56,11 +59,19 @@ pub(super) async fn run(
         Key::parse(Kind::Kustomization, &plan.root),
         plan.root_path.clone(),
     );
-    let mut driver = timeout(limit, Driver::connect(options, plan, progress))
-        .await
-        .map_err(|_| ClusterError::Unavailable("timed out while connecting".into()))??;
+    let mut termination = pin!(termination_signal());
+    let mut driver = tokio::select! {
+        biased;
+        signal = &mut termination => return Ok(Summary { signal: Some(signal), ..Summary::default() }),
+        driver = timeout(limit, Driver::connect(options, plan, progress)) => {
+            driver.map_err(|_| ClusterError::Unavailable("timed out while connecting".into()))??
+        }
+    };
     check_root(&driver.planner, &root, &root_path)?;
-    let ending = timeout(limit.saturating_sub(start.elapsed()), driver.drive()).await;
+    let (ending, signal) = tokio::select! {
+        signal = termination => (Ok(Ok(())), Some(signal)),
+        ending = timeout(limit.saturating_sub(start.elapsed()), driver.drive()) => (ending, None),
+    };
     let results = driver.planner.results();
     Ok(Summary {
         requested: results
@@ -71,6 +82,7 @@ pub(super) async fn run(
         results,
         existing: driver.planner.existing().cloned().collect(),
         timed_out: ending.is_err(),
+        signal,
         error: match ending {
             Ok(Err(error)) => Some(error),
             _ => driver
@@ -155,6 +167,7 @@ impl<'a> Driver<'a> {
                     Message::Retrying(key, error) => self
                         .progress
                         .notice(&format!("retrying the request for {key}: {error}")),
+                    Message::Outdated(key) => self.planner.handle(&key, Event::Outdated),
                     Message::Rejected(key, error) => {
                         self.planner
                             .handle(&key, Event::Rejected(error.to_string()));
@@ -215,21 +228,35 @@ impl<'a> Driver<'a> {
         let api =
             Api::<DynamicObject>::namespaced_with(self.client.clone(), &key.namespace, resource);
         let (sender, permits) = (self.sender.clone(), self.patch_permits.clone());
+        // A request would cancel a Helm action that has started since the planner saw the release.
+        let release = (self.planner.live(&key)).filter(|_| key.kind == Kind::HelmRelease);
+        let version = release.map(|live| live.resource_version.clone());
         tokio::spawn(async move {
             let _permit = permits.acquire().await;
             let now = Timestamp::now().to_string();
-            let patch = Patch::Merge(json!({"metadata": {"annotations": {REQUESTED_AT: now}}}));
+            let mut metadata = json!({"annotations": {REQUESTED_AT: now}});
+            if let Some(version) = version {
+                metadata["resourceVersion"] = version.into();
+            }
+            let patch = Patch::Merge(json!({"metadata": metadata}));
             let params = PatchParams {
                 field_manager: Some("fluxlint".into()),
                 ..PatchParams::default()
             };
             let result = retry(
-                || api.patch(&key.name, &params, &patch),
+                || async {
+                    match api.patch(&key.name, &params, &patch).await {
+                        Err(kube::Error::Api(status)) if status.code == 409 => Ok(false),
+                        result => result.map(|_| true),
+                    }
+                },
                 |error| drop(sender.send(Message::Retrying(key.clone(), error))),
             )
             .await;
-            if let Err(error) = result {
-                drop(sender.send(Message::Rejected(key, error)));
+            match result {
+                Ok(true) => {}
+                Ok(false) => drop(sender.send(Message::Outdated(key))),
+                Err(error) => drop(sender.send(Message::Rejected(key, error))),
             }
         });
     }

@@ -24,11 +24,13 @@ pub struct Summary {
     pub existing: BTreeSet<Key>,
     /// Whether the timeout ended the run.
     pub timed_out: bool,
+    /// The number of the signal that ended the run.
+    pub signal: Option<u8>,
     /// A failure of cluster access that left the run incomplete.
     pub error: Option<ClusterError>,
 }
 
-/// Runs a plan until nothing can progress or the timeout expires.
+/// Runs a plan until nothing can progress, the timeout expires, or SIGINT or SIGTERM arrives.
 ///
 /// # Errors
 ///

@@ -45,8 +45,16 @@ pub(super) fn observe(key: &Key, object: &DynamicObject) -> Observation {
         .map(|item| resolve(key.kind, item, key))
         .collect();
     live.has_values_from = items(&spec["valuesFrom"]).next().is_some();
-    live.health = health(status, live.generation);
-    live.message = string(&condition(status, "Ready")["message"]).into();
+    live.waits_for_all = spec["wait"] == true;
+    live.health_checks = items(&spec["healthChecks"])
+        .filter_map(|item| Some(resolve(Kind::from_name(string(&item["kind"]))?, item, key)))
+        .collect();
+    live.resource_version = object.resource_version().unwrap_or_default();
+    live.health = health(key.kind, status, live.generation);
+    live.message = message(status, live.health).into();
+    live.is_reconciling = condition(status, "Reconciling")["status"] == "True";
+    live.is_awaiting_health = live.health != Health::Unobserved && is_awaiting_health(status);
+    live.attempted_revision = string(&status["lastAttemptedRevision"]).into();
     live.requested_at = object
         .annotations()
         .get(REQUESTED_AT)
@@ -65,17 +73,25 @@ pub(super) fn observe(key: &Key, object: &DynamicObject) -> Observation {
     live
 }
 
-fn health(status: &Value, generation: i64) -> Health {
-    let (ready, reconciling) = (condition(status, "Ready"), condition(status, "Reconciling"));
-    // After a failure, only the condition records the generation.
+fn health(kind: Kind, status: &Value, generation: i64) -> Health {
+    let [ready, reconciling, stalled] =
+        ["Ready", "Reconciling", "Stalled"].map(|name| condition(status, name));
+    // After a failure, only the conditions record the generation.
     let is_finished = status["observedGeneration"] == generation;
-    let is_observed = is_finished || ready["observedGeneration"] == generation;
+    let is_current =
+        |condition: &Value| is_finished || condition["observedGeneration"] == generation;
+    let is_release = kind == Kind::HelmRelease;
     match (string(&ready["status"]), string(&ready["reason"])) {
-        _ if !is_observed => Health::Unobserved,
+        _ if stalled["status"] == "True" && is_current(stalled) => Health::Failed,
+        _ if !is_current(ready) => Health::Unobserved,
         ("True", _) if is_finished => Health::Ready,
         ("False", "DependencyNotReady") => Health::DependencyNotReady,
-        // Neither is a result: a chart is being fetched, or the next reconciliation is queued.
-        ("False", "SourceNotReady" | "HealthCheckCanceled") => Health::Progressing,
+        // Both are usual while a new chart is fetched.
+        ("False", "SourceNotReady" | "ArtifactFailed") if is_release => Health::SourceNotReady,
+        // The next reconciliation is queued.
+        ("False", "HealthCheckCanceled") => Health::Progressing,
+        // helm-controller leaves `Reconciling` as it is when it returns an error.
+        ("False", _) if is_release => Health::Failed,
         ("False", _)
             if reconciling["status"] != "True" || reconciling["reason"] != "Progressing" =>
         {
@@ -83,6 +99,28 @@ fn health(status: &Value, generation: i64) -> Health {
         }
         _ => Health::Progressing,
     }
+}
+
+fn message(status: &Value, health: Health) -> &str {
+    let [ready, stalled] = ["Ready", "Stalled"].map(|name| condition(status, name));
+    if health != Health::Failed {
+        return string(&ready["message"]);
+    }
+    // After a rollback or a cancellation, `Ready` no longer says why the action failed.
+    let is_consequence = ready["reason"] == "HealthCheckCanceled"
+        || ready["reason"] == condition(status, "Remediated")["reason"];
+    let actions = ["Released", "TestSuccess"].map(|name| condition(status, name));
+    let mut causes = (actions.into_iter().filter(|_| is_consequence)).chain([ready]);
+    let cause = causes.find(|cause| cause["status"] == "False");
+    string(&cause.unwrap_or(stalled)["message"])
+}
+
+fn is_awaiting_health(status: &Value) -> bool {
+    let [ready, reconciling, healthy] =
+        ["Ready", "Reconciling", "Healthy"].map(|name| condition(status, name));
+    // A cancelled check leaves `Healthy` unknown. A running one sets both conditions alike.
+    ready["reason"] == "HealthCheckFailed"
+        || (healthy["status"] == "Unknown" && healthy["message"] == reconciling["message"])
 }
 
 fn resolve(kind: Kind, reference: &Value, referrer: &Key) -> Key {
@@ -108,4 +146,81 @@ fn items(value: &Value) -> impl Iterator<Item = &Value> {
 
 fn string(value: &Value) -> &str {
     value.as_str().unwrap_or_default()
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    /// Observes an object with conditions such as `Ready=False:Reason`, whose message is their type.
+    fn observed(kind: Kind, conditions: &str) -> Observation {
+        let conditions = conditions.split(' ').map(|text| {
+            let parts = Vec::from_iter(text.split(['=', ':']));
+            json!({
+                "type": parts[0], "status": parts[1], "reason": parts[2], "message": parts[0],
+                "observedGeneration": 2,
+            })
+        });
+        let object = json!({
+            "metadata": {"generation": 2},
+            "status": {"observedGeneration": 1, "conditions": Vec::from_iter(conditions)},
+        });
+        let object = serde_json::from_value(object).unwrap();
+        observe(&Key::new(kind, "ns", "name"), &object)
+    }
+
+    #[test]
+    fn a_release_fails_with_its_cause() {
+        for (conditions, cause) in [
+            (
+                "Stalled=True:RetriesExceeded Ready=False:HealthCheckCanceled Released=False:UpgradeFailed",
+                "Released",
+            ),
+            ("Stalled=True:Other Ready=False:DependencyNotReady", "Ready"),
+            (
+                "Stalled=True:MissingRollbackTarget Ready=Unknown:Progressing",
+                "Stalled",
+            ),
+            (
+                "Reconciling=True:Progressing Ready=False:UpgradeFailed",
+                "Ready",
+            ),
+            (
+                "Ready=False:ValuesError Released=False:UpgradeFailed",
+                "Ready",
+            ),
+            (
+                "Ready=False:RollbackSucceeded Remediated=True:RollbackSucceeded Released=True:UpgradeSucceeded TestSuccess=False:TestFailed",
+                "TestSuccess",
+            ),
+        ] {
+            let live = observed(Kind::HelmRelease, conditions);
+            assert_eq!(
+                (live.health, &*live.message),
+                (Health::Failed, cause),
+                "{conditions}"
+            );
+        }
+    }
+
+    #[test]
+    fn a_passing_state_is_no_failure() {
+        for (kind, conditions) in [
+            (Kind::HelmRelease, "Ready=False:HealthCheckCanceled"),
+            (Kind::HelmRelease, "Ready=False:SourceNotReady"),
+            (Kind::HelmRelease, "Ready=False:ArtifactFailed"),
+            (
+                Kind::GitRepository,
+                "Reconciling=True:Progressing Ready=False:GitOperationFailed",
+            ),
+        ] {
+            assert_ne!(
+                observed(kind, conditions).health,
+                Health::Failed,
+                "{conditions}"
+            );
+        }
+    }
 }

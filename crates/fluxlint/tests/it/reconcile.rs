@@ -151,6 +151,36 @@ fn unusable_evidence_declines_everything_without_a_cluster() {
 }
 
 #[test]
+fn a_dry_run_names_each_cause_once() {
+    let fleet = Fleet::new();
+    for number in 0..7 {
+        fleet.add(&format!("app-{number}"), None);
+    }
+    fleet.merge();
+    let mut evidence: Value = serde_json::from_str(&fleet.scratch.read("evidence")).unwrap();
+    let verdicts = evidence["entrypoints"][0]["verdicts"].as_object_mut();
+    verdicts.unwrap().remove("flux-system/app-3");
+    fleet.scratch.write("evidence", evidence.to_string());
+    assert_result(
+        &fleet.reconcile(&["--dry-run"]),
+        0,
+        &[
+            "app-3: the evidence has no verdict",
+            "7 to trigger, 1 declined",
+        ],
+    );
+    fleet.add("later", None);
+    fleet.repo.commit();
+    let result = fleet.reconcile(&[]);
+    assert_result(
+        &result,
+        1,
+        &["app-5 and 2 more: the evidence is for another commit"],
+    );
+    assert_eq!(result.1.lines().count(), 2, "{}", result.1);
+}
+
+#[test]
 fn several_entrypoints_require_a_choice() {
     let fleet = Fleet::new();
     fleet.add("app", None);

@@ -4,8 +4,9 @@ use std::time::Duration;
 
 use evidence::Revision;
 
+use super::entry::Entry;
 use super::plan::Target;
-use super::planner::{Entry, Planner};
+use super::planner::Planner;
 use super::{Health, Key, Observation};
 use crate::State;
 
@@ -26,6 +27,12 @@ pub(super) enum Step {
     Request,
     /// The controller has yet to finish.
     AwaitController,
+    /// The controller may be about to start by itself.
+    Settle,
+    /// The object has failed for this reason, and the controller is trying again.
+    Retry(String),
+    /// The health checks of a Kustomization wait for this object, which has failed.
+    Blocked(Key),
     /// The object is suspended, in this state.
     Suspend(State),
     Decline(String),
@@ -42,14 +49,14 @@ impl Planner {
             (Some(Target::Source(revision)), Some(live)) => {
                 assess_source(key, entry, live, revision)
             }
+            (Some(Target::Release { owner, chart }), Some(live)) => {
+                self.assess_release(entry, live, owner, chart.as_ref())
+            }
             (Some(_), Some(live)) if entry.completed_generation == Some(live.generation) => {
                 Step::Complete
             }
             (Some(Target::Kustomization { source, path }), Some(live)) => {
-                self.assess_kustomization(entry, live, source, path)
-            }
-            (Some(Target::Release { owner, chart }), Some(live)) => {
-                self.assess_release(entry, live, owner, chart.as_ref())
+                self.assess_kustomization(key, entry, live, source, path)
             }
         }
     }
@@ -62,13 +69,27 @@ impl Planner {
             Health::Ready if is_current => State::Ready,
             _ if live.is_suspended => State::Unavailable,
             Health::Ready | Health::DependencyNotReady => State::Waiting,
-            Health::Unobserved | Health::Progressing => State::Progressing,
+            Health::Unobserved | Health::Progressing | Health::SourceNotReady => State::Progressing,
             Health::Failed => State::Unavailable,
         }
     }
 
+    /// Returns whether a Kustomization has applied the validated revision of its source.
+    pub(super) fn has_applied(&self, live: &Observation) -> bool {
+        let is_verified = |source: &Key| self.scheduler.state(source) == State::Ready;
+        live.source.as_ref().is_some_and(is_verified)
+            && (self.live_state(live) == State::Ready
+                || (live.is_awaiting_health && self.has_attempted_current(live)))
+    }
+
+    fn has_attempted_current(&self, live: &Observation) -> bool {
+        let source = live.source.as_ref().and_then(|source| self.live(source));
+        source.is_some_and(|source| source.revision == live.attempted_revision)
+    }
+
     fn assess_kustomization(
         &self,
+        key: &Key,
         entry: &Entry,
         live: &Observation,
         source: &Key,
@@ -86,40 +107,40 @@ impl Planner {
                 live.path
             ));
         }
-        self.unverified(source)
-            .unwrap_or_else(|| self.assess_component(entry, live))
-    }
-
-    fn assess_release(
-        &self,
-        entry: &Entry,
-        live: &Observation,
-        owner: &Key,
-        chart: Option<&Key>,
-    ) -> Step {
-        let (Some(Target::Kustomization { source, .. }), Some(owner)) =
-            (self.plan.targets.get(owner), self.entries.get(owner))
-        else {
-            return Step::Observe(self.live_state(live));
-        };
-        // An owner with `wait: true` becomes ready only after its releases, so they cannot wait for
-        // it. A change behind `valuesFrom` is invisible here, and is applied once the owner is ready.
-        let is_changed = entry.initial_generation != Some(live.generation)
-            || !matches!(live.health, Health::Ready | Health::Failed)
-            || (live.has_values_from && owner.completed_generation.is_some());
-        if !live.is_suspended
-            && (entry.request.is_some() || (is_changed && owner.request.is_some()))
-        {
-            self.unverified(source)
-                .or_else(|| self.unverified(chart?))
-                .unwrap_or_else(|| self.assess_component(entry, live))
-        } else {
-            Step::Observe(self.live_state(live))
+        if let Some(step) = self.unverified(source) {
+            return step;
+        }
+        let step = pending_request(entry).unwrap_or_else(|| match live.health {
+            Health::Failed => Step::Fail(live.message.clone()),
+            Health::DependencyNotReady => self.assess_dependent(entry, live),
+            _ if self.live_state(live) == State::Ready => Step::Complete,
+            _ => Step::AwaitController,
+        });
+        if !matches!(step, Step::AwaitController) {
+            return step;
+        }
+        // Flux starts by itself on a new revision, so a failure can precede the requested attempt.
+        let failure = entry.failure.as_ref();
+        let failure = failure.filter(|failure| self.has_attempted_current(failure));
+        match (self.failed_health_check(key, entry, live), failure) {
+            (Some(failed), _) => Step::Blocked(failed.clone()),
+            (None, Some(failure)) => Step::Retry(failure.message.clone()),
+            (None, None) => step,
         }
     }
 
+    /// Finds a failed object that a Kustomization would wait for until its own timeout.
+    fn failed_health_check(&self, key: &Key, entry: &Entry, live: &Observation) -> Option<&Key> {
+        entry.applied_at?;
+        let mut failed = self.failed.iter().filter(|failed| *failed != key);
+        failed.find(|failed| match live.waits_for_all {
+            true => self.plan.applier(failed) == Some(key),
+            false => live.health_checks.contains(failed),
+        })
+    }
+
     /// Returns the step for the consumers of a source that is not at the validated revision.
-    fn unverified(&self, source: &Key) -> Option<Step> {
+    pub(super) fn unverified(&self, source: &Key) -> Option<Step> {
         match self.scheduler.state(source) {
             State::Ready => None,
             State::Waiting | State::Progressing => Some(Step::AwaitSource),
@@ -134,24 +155,15 @@ impl Planner {
         }
     }
 
-    fn assess_component(&self, entry: &Entry, live: &Observation) -> Step {
-        if let Some(step) = pending_request(entry) {
-            return step;
-        }
-        match (live.health, &entry.request) {
-            (Health::Failed, _) => Step::Fail(live.message.clone()),
-            // A dependency is briefly not ready whenever it reconciles. Without another request,
-            // Flux would check again only after `--requeue-dependency`.
-            (Health::DependencyNotReady, Some(request)) if request.count >= MAX_REQUESTS => {
-                Step::Fail(live.message.clone())
-            }
-            (Health::DependencyNotReady, Some(request))
-                if self.now >= request.sent + REQUEST_INTERVAL =>
-            {
-                Step::Request
-            }
-            _ if self.live_state(live) == State::Ready => Step::Complete,
-            _ => Step::AwaitController,
+    /// Returns the step for an object that reports `DependencyNotReady`.
+    ///
+    /// A dependency is briefly not ready whenever it reconciles. Without another request, Flux
+    /// would check again only after `--requeue-dependency`.
+    pub(super) fn assess_dependent(&self, entry: &Entry, live: &Observation) -> Step {
+        match &entry.request {
+            Some(request) if request.count >= MAX_REQUESTS => Step::Fail(live.message.clone()),
+            Some(request) if self.now < request.sent + REQUEST_INTERVAL => Step::AwaitController,
+            _ => Step::Request,
         }
     }
 }
@@ -184,7 +196,7 @@ fn assess_source(key: &Key, entry: &Entry, live: &Observation, expected: &Revisi
 }
 
 /// Returns the step for an object whose status does not reflect a request yet.
-fn pending_request(entry: &Entry) -> Option<Step> {
+pub(super) fn pending_request(entry: &Entry) -> Option<Step> {
     let Some(request) = &entry.request else {
         return Some(Step::Request);
     };

@@ -117,6 +117,8 @@ pub enum Health {
     Failed,
     /// The last reconciliation succeeded.
     Ready,
+    /// The controller is waiting for a release's chart.
+    SourceNotReady,
 }
 
 /// The live state of an object. Absent strings are empty.
@@ -137,7 +139,8 @@ pub struct Observation {
     pub has_values_from: bool,
     /// The summary of the conditions.
     pub health: Health,
-    /// The message of the `Ready` condition.
+    /// The message of the `Ready` condition, or the cause of a failure if that names only its
+    /// consequence.
     pub message: String,
     /// The revision of a source's artifact, or the one that a Kustomization last applied.
     pub revision: String,
@@ -147,9 +150,30 @@ pub struct Observation {
     pub requested_at: String,
     /// `status.lastHandledReconcileAt`.
     pub handled_at: String,
+    /// `metadata.resourceVersion`.
+    pub resource_version: String,
+    /// Whether `Reconciling` is true: a reconciliation is running, or will be retried.
+    pub is_reconciling: bool,
+    /// `status.lastAttemptedRevision`.
+    pub attempted_revision: String,
+    /// Whether a Kustomization has applied that revision, and its health checks run or have failed.
+    pub is_awaiting_health: bool,
+    /// `spec.wait`.
+    pub waits_for_all: bool,
+    /// The Flux objects in `spec.healthChecks`.
+    pub health_checks: Vec<Key>,
 }
 
 impl Observation {
+    /// Returns whether the controller has written to the status since an earlier observation.
+    pub(super) fn has_report_since(&self, earlier: &Observation) -> bool {
+        self.health != Health::Unobserved
+            && (self.health != earlier.health
+                || self.message != earlier.message
+                || self.handled_at != earlier.handled_at
+                || self.revision != earlier.revision)
+    }
+
     /// Compares `spec.path`, ignoring redundant dots and slashes.
     pub fn has_path(&self, expected: &str) -> bool {
         segments(&self.path) == segments(expected)

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use evidence::{Decline, Entrypoint, Revision, Source, Verdict};
+use evidence::{Decline, Entrypoint, Revision, Source, Status, Verdict};
 
 use super::{Key, Kind};
 use crate::{Event, Scheduler, State};
@@ -18,6 +18,8 @@ pub struct Plan {
     pub root: String,
     /// The path that the root must have in the cluster.
     pub root_path: String,
+    /// Whether a Kustomization is declined for the verdict Fail.
+    pub has_failed_verdict: bool,
     pub(super) targets: BTreeMap<Key, Target>,
     /// The Kustomization that applies each source or Kustomization.
     pub(super) parents: BTreeMap<Key, Key>,
@@ -50,9 +52,9 @@ impl Plan {
         };
         for key in depth_order(entrypoint) {
             let component = key.to_string();
-            let verdict = entrypoint
-                .accept(&component)
-                .map_err(|reason| reason.to_string());
+            let verdict = entrypoint.accept(&component);
+            plan.has_failed_verdict |= matches!(verdict, Err(Decline::Status(Status::Fail, _)));
+            let verdict = verdict.map_err(|reason| reason.to_string());
             match verdict.and_then(|verdict| plan.add_kustomization(&key, verdict)) {
                 Ok(()) => plan.trigger.push(key),
                 Err(reason) => plan.declined.push(Declined { component, reason }),
@@ -79,6 +81,14 @@ impl Plan {
     /// Returns the kinds that a run must watch.
     pub fn kinds(&self) -> BTreeSet<Kind> {
         self.targets.keys().map(|key| key.kind).collect()
+    }
+
+    /// Returns the Kustomization that applies an object.
+    pub(super) fn applier(&self, key: &Key) -> Option<&Key> {
+        match self.targets.get(key) {
+            Some(Target::Release { owner, .. }) => Some(owner),
+            _ => self.parents.get(key),
+        }
     }
 
     fn add_kustomization(&mut self, key: &Key, verdict: &Verdict) -> Result<(), String> {

@@ -7,8 +7,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use super::assess::Step;
+use super::entry::{Entry, Request};
 use super::plan::Target;
-use super::{Health, Key, Observation, Plan};
+use super::{Key, Kind, Observation, Plan};
 use crate::Event::{DependsOn, Dequeued, Enqueued, Observed};
 use crate::{Phase, Scheduler, State, Status};
 
@@ -16,8 +17,6 @@ use crate::{Phase, Scheduler, State, Status};
 const READY_GRACE: Duration = Duration::from_millis(200);
 /// The wait for a recovery once nothing is progressing.
 const STALL_GRACE: Duration = Duration::from_secs(2);
-/// The time after which an unhandled request is reported.
-const SLOW_CONTROLLER: Duration = Duration::from_secs(30);
 
 /// An input of the [`Planner`], concerning one object.
 #[derive(Debug, Clone)]
@@ -29,12 +28,17 @@ pub enum Event {
     Deleted,
     /// The API server rejected the request, with this message.
     Rejected(String),
+    /// The request was not made, because the object has changed since it was observed.
+    Outdated,
 }
 
 /// An output of the [`Planner`].
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Action {
     /// Request a reconciliation, with an annotation value that has not been used before.
+    ///
+    /// For a HelmRelease, the [resource version](Observation::resource_version) must be a
+    /// precondition, because a request can cancel a Helm action that has started meanwhile.
     Request(Key),
     /// Show a changed status.
     Report(Key, Status),
@@ -55,32 +59,13 @@ pub struct Planner {
     dirty: BTreeSet<Key>,
     /// The objects that wait for a controller, whose step also depends on the time.
     running: BTreeSet<Key>,
+    /// The objects that have failed, or are blocked by one that has.
+    pub(super) failed: BTreeSet<Key>,
+    /// When each controller last changed a status.
+    last_reports: BTreeMap<&'static str, Duration>,
     has_started: bool,
     idle_since: Option<Duration>,
     actions: Vec<Action>,
-}
-
-#[derive(Debug, Default)]
-pub(super) struct Entry {
-    pub live: Option<Box<Observation>>,
-    pub initial_generation: Option<i64>,
-    pub completed_generation: Option<i64>,
-    pub request: Option<Request>,
-    /// Absent unless the object is part of the run.
-    pub status: Option<Status>,
-}
-
-/// The latest request for an object.
-#[derive(Debug)]
-pub(super) struct Request {
-    pub sent: Duration,
-    pub count: u32,
-    pub is_handled: bool,
-    pub rejection: Option<String>,
-    /// Annotation values that predate the request. Any other counts as handling it, because a
-    /// Receiver or a concurrent run can overwrite ours.
-    earlier_values: [String; 2],
-    was_up_to_date: bool,
 }
 
 impl Planner {
@@ -109,17 +94,17 @@ impl Planner {
         let entry = self.entries.entry(key.clone()).or_default();
         match event {
             Event::Observed(live) => {
-                if !self.has_started {
-                    entry.initial_generation = Some(live.generation);
+                let (source, dependencies) = (live.source.clone(), live.dependencies.clone());
+                if entry.observe(live, self.has_started.then_some(self.now)) {
+                    self.last_reports.insert(key.kind.controller(), self.now);
                 }
-                if let Some(request) = &mut entry.request {
-                    request.is_handled |= !request.earlier_values.contains(&live.handled_at);
-                }
-                self.scheduler
-                    .handle(key, DependsOn(live.dependencies.clone()));
-                if let Some(source) = entry.live.insert(live).source.clone() {
+                self.scheduler.handle(key, DependsOn(dependencies));
+                if let Some(source) = source {
                     self.add_consumer(&source, key);
                 }
+            }
+            Event::Outdated => {
+                entry.outdated_version = entry.request.take().map(|request| request.version);
             }
             Event::Deleted => *entry = Entry::default(),
             Event::Rejected(message) => {
@@ -136,6 +121,7 @@ impl Planner {
         self.now = now;
         self.has_started = true;
         self.dirty.append(&mut self.running);
+        self.dirty.extend(self.failed.iter().cloned());
         self.update_dirty();
         while let Some(key) = self.scheduler.poll() {
             self.request(key);
@@ -176,15 +162,35 @@ impl Planner {
             let Some(mut status) = entry.status.clone() else {
                 continue;
             };
-            let blockers: Vec<String> = self.scheduler.blockers(key).map(Key::to_string).collect();
             if status.phase == Phase::Running {
-                status.message = entry.explain_delay(key);
+                status.message = self.explain_delay(key, entry);
             } else if status.phase == Phase::Waiting && status.message.is_empty() {
+                let blockers = Vec::from_iter(self.first_blockers(key).map(Key::to_string));
                 status.message = format!("dependency not ready: {}", blockers.join(", "));
             }
             results.insert(key.clone(), status);
         }
         results
+    }
+
+    /// Follows dependencies that only wait for others, and returns those that they wait for.
+    fn first_blockers<'a>(&'a self, key: &'a Key) -> impl Iterator<Item = &'a Key> {
+        let (mut visited, mut first) = (BTreeSet::new(), BTreeSet::new());
+        let mut pending = Vec::from_iter(self.scheduler.blockers(key));
+        while let Some(next) = pending.pop() {
+            let is_waiting = self.scheduler.state(next) == State::Waiting;
+            if !is_waiting || self.scheduler.blockers(next).next().is_none() {
+                first.insert(next);
+            } else if visited.insert(next) {
+                pending.extend(self.scheduler.blockers(next));
+            }
+        }
+        // A cycle has no first member.
+        if first.is_empty() { visited } else { first }.into_iter()
+    }
+
+    fn explain_delay(&self, key: &Key, entry: &Entry) -> String {
+        entry.explain_delay(key, self.last_reports.get(key.kind.controller()).copied())
     }
 
     fn add_consumer(&mut self, provider: &Key, consumer: &Key) {
@@ -209,7 +215,15 @@ impl Planner {
     }
 
     fn update(&mut self, key: &Key, entry: &mut Entry) {
+        let has_applied = |live| key.kind == Kind::Kustomization && self.has_applied(live);
+        if entry.applied_at.is_none() && entry.live.as_deref().is_some_and(has_applied) {
+            entry.applied_at = Some(self.now);
+        }
         let step = self.assess(key, entry);
+        match step {
+            Step::Fail(_) | Step::Blocked(_) => self.failed.insert(key.clone()),
+            _ => self.failed.remove(key),
+        };
         let is_due = matches!(step, Step::Request);
         self.scheduler
             .handle(key, if is_due { Enqueued } else { Dequeued });
@@ -229,8 +243,26 @@ impl Planner {
             Step::Request => (State::Waiting, Status::new(Phase::Waiting, "")),
             Step::AwaitController => {
                 self.running.insert(key.clone());
-                (State::Progressing, entry.running_status(key, self.now))
+                let delay = (entry.is_slow(self.now)).then(|| self.explain_delay(key, entry));
+                let status = Status::new(Phase::Running, delay.unwrap_or_default());
+                (State::Progressing, status)
             }
+            Step::Settle => {
+                self.running.insert(key.clone());
+                let status = Status::new(Phase::Waiting, "its controller may be about to start");
+                (State::Progressing, status)
+            }
+            Step::Retry(reason) => {
+                self.running.insert(key.clone());
+                (State::Progressing, Status::new(Phase::Failed, reason))
+            }
+            Step::Blocked(failed) => (
+                State::Unavailable,
+                Status::new(
+                    Phase::Waiting,
+                    format!("its health checks wait for {failed}"),
+                ),
+            ),
             Step::Suspend(state) => (
                 state,
                 Status::new(Phase::Suspended, "it is suspended in the cluster"),
@@ -241,7 +273,7 @@ impl Planner {
                 let live = entry.live.as_ref().filter(|_| !key.kind.is_source());
                 (
                     live.map_or(State::Ready, |live| self.live_state(live)),
-                    entry.complete(self.now),
+                    entry.complete(key, self.now),
                 )
             }
         };
@@ -257,7 +289,9 @@ impl Planner {
         let Some(live) = self.live(&key) else { return };
         let earlier_values = [live.requested_at.clone(), live.handled_at.clone()];
         let was_up_to_date = self.live_state(live) == State::Ready;
+        let version = live.resource_version.clone();
         let entry = self.entries.entry(key.clone()).or_default();
+        entry.failure = None;
         entry.request = Some(Request {
             sent: self.now,
             count: entry
@@ -266,6 +300,7 @@ impl Planner {
                 .map_or(1, |previous| previous.count + 1),
             is_handled: false,
             rejection: None,
+            version,
             earlier_values,
             was_up_to_date,
         });
@@ -326,50 +361,6 @@ impl Planner {
         }
         for key in blocked {
             self.request(key);
-        }
-    }
-}
-
-impl Entry {
-    fn complete(&mut self, now: Duration) -> Status {
-        self.completed_generation = self.live.as_ref().map(|live| live.generation);
-        let previous = self
-            .status
-            .clone()
-            .filter(|status| status.phase == Phase::Ready);
-        let request = self
-            .request
-            .as_ref()
-            .filter(|request| !request.was_up_to_date);
-        previous.unwrap_or_else(|| Status {
-            duration: request.map(|request| now.saturating_sub(request.sent)),
-            ..Status::new(Phase::Ready, "")
-        })
-    }
-
-    fn running_status(&self, key: &Key, now: Duration) -> Status {
-        match &self.request {
-            Some(request) if now >= request.sent + SLOW_CONTROLLER => {
-                Status::new(Phase::Running, self.explain_delay(key))
-            }
-            _ => Status::new(Phase::Running, ""),
-        }
-    }
-
-    fn explain_delay(&self, key: &Key) -> String {
-        let controller = key.kind.controller();
-        match &self.live {
-            Some(live) if live.health == Health::Progressing => {
-                format!("{controller} last reported: {}", live.message)
-            }
-            _ if self
-                .request
-                .as_ref()
-                .is_some_and(|request| request.is_handled) =>
-            {
-                format!("{controller} has not reconciled the latest change")
-            }
-            _ => format!("{controller} has not handled the request; check that it is running"),
         }
     }
 }

@@ -64,6 +64,7 @@ impl Run {
             live
         });
         edit(live);
+        live.resource_version.push('+');
         self.planner
             .handle(&key(name), Event::Observed(Box::new(live.clone())));
     }
@@ -71,6 +72,8 @@ impl Run {
     fn handle(&mut self, name: &str, health: Health) {
         self.edit(name, |live| {
             live.handled_at.push('+');
+            live.is_reconciling = false;
+            live.attempted_revision = "main@sha1:new".into();
             live.health = health;
             live.message = format!("{health:?}");
             live.revision = "main@sha1:new".into();
@@ -178,27 +181,147 @@ fn repeats_a_request_that_raced_with_a_dependency_three_times() {
     }
 }
 
+/// Starts a run whose Kustomization `a` has these releases, and has been requested.
+fn with_releases(graph: &str, names: &[&str], prepare: impl FnOnce(&mut Run)) -> Run {
+    let mut entrypoint = entrypoint(graph);
+    let releases = names
+        .iter()
+        .map(|name| (format!("ns/{name}"), Release::default()));
+    verdict(&mut entrypoint, "a").releases.extend(releases);
+    let mut run = Run::new(&entrypoint);
+    prepare(&mut run);
+    assert_eq!(run.next(), "git");
+    assert_eq!(run.after("git", Health::Ready), "a");
+    run
+}
+
+fn start_health_checks(live: &mut Observation) {
+    live.health = Health::Progressing;
+    live.waits_for_all = true;
+    live.is_awaiting_health = true;
+    live.attempted_revision = "main@sha1:new".into();
+}
+
+fn start_upgrade(live: &mut Observation) {
+    live.health = Health::Progressing;
+    live.is_reconciling = true;
+}
+
 #[test]
-fn triggers_changed_releases_while_their_owner_waits_for_them() {
-    let mut entrypoint = entrypoint("a");
-    for name in ["ns/hr1", "ns/hr2", "ns/hr-unchanged", "ns/hr-values"] {
-        verdict(&mut entrypoint, "a")
-            .releases
-            .insert(name.into(), Release::default());
-    }
-    let mut run = Run::refreshed(&entrypoint);
-    run.edit("hr-values", |live| live.has_values_from = true);
-    assert_eq!(run.next(), "a");
-    run.edit("hr1", |live| live.generation += 1);
+fn requests_only_releases_that_wait_for_a_dependency_or_have_settled() {
+    let mut run = with_releases("a", &["hr1", "hr2", "hr-unchanged", "hr-values"], |run| {
+        run.edit("hr-values", |live| live.has_values_from = true);
+    });
+    run.edit("hr1", |live| {
+        live.generation += 1;
+        live.health = Health::Unobserved;
+    });
     run.edit("hr2", |live| {
         live.generation += 1;
+        live.health = Health::DependencyNotReady;
         live.dependencies = vec![key("hr1")];
     });
-    assert_eq!(run.next(), "hr1");
+    assert_eq!(run.next(), "");
+    run.edit("hr1", start_upgrade);
+    assert_eq!(run.next(), "");
     assert_eq!(run.after("hr1", Health::Ready), "hr2");
     assert_eq!(run.after("hr2", Health::Ready), "");
     assert_eq!(run.after("a", Health::Ready), "hr-values");
     assert_eq!(run.after("hr-values", Health::Ready), "finish");
+    let results = run.planner.results();
+    assert!(results[&key("hr1")].duration.is_some());
+    assert!(!results.contains_key(&key("hr-unchanged")));
+}
+
+#[test]
+fn never_requests_a_release_that_is_active_or_will_be_retried() {
+    for (health, is_reconciling) in [
+        (Health::Unobserved, false),
+        (Health::Progressing, true),
+        (Health::SourceNotReady, true),
+        (Health::Ready, true),
+        (Health::Failed, true),
+    ] {
+        let mut run = with_releases("a", &["hr"], |run| {
+            run.edit("hr", |live| {
+                live.has_values_from = true;
+                (live.health, live.is_reconciling) = (health, is_reconciling);
+            });
+        });
+        run.after("a", Health::Ready);
+        assert!(!run.planner.is_requested(&key("hr")), "{health:?}");
+        assert_eq!(run.after("hr", Health::Ready), "hr", "{health:?}");
+    }
+}
+
+#[test]
+fn a_release_that_starts_before_the_request_arrives_is_left_alone() {
+    let mut run = with_releases("a", &["hr"], |_| {});
+    run.edit("hr", |live| live.health = Health::DependencyNotReady);
+    assert_eq!(run.next(), "hr");
+    run.planner.handle(&key("hr"), Event::Outdated);
+    assert_eq!(run.next(), "");
+    run.edit("hr", |_| {});
+    assert_eq!(run.next(), "hr");
+    run.edit("hr", start_upgrade);
+    run.planner.handle(&key("hr"), Event::Outdated);
+    assert_eq!(run.after("a", Health::Ready), "");
+    run.edit("hr", |live| {
+        (live.health, live.is_reconciling) = (Health::Ready, false)
+    });
+    assert_eq!(run.next(), "finish");
+    assert_eq!(run.result("hr"), "ready: ");
+}
+
+#[test]
+fn a_failed_release_ends_the_wait_for_its_owner_and_is_the_only_failure() {
+    let mut run = with_releases("a b:a c:b", &["hr"], |_| {});
+    run.edit("a", start_health_checks);
+    assert_eq!(run.after("hr", Health::Failed), "b c");
+    run.handle("b", Health::DependencyNotReady);
+    assert_eq!(run.after("c", Health::DependencyNotReady), "finish");
+    assert_eq!(run.result("hr"), "failed: Failed");
+    assert_eq!(
+        run.result("a"),
+        "waiting: its health checks wait for HelmRelease/ns/hr"
+    );
+    assert_eq!(run.result("c"), "waiting: dependency not ready: ns/a");
+}
+
+#[test]
+fn a_failure_stays_visible_until_a_retry_succeeds() {
+    let mut run = with_releases("a", &["hr"], |_| {});
+    run.edit("a", |live| {
+        start_health_checks(live);
+        (live.health, live.message) = (Health::Failed, "timeout".into());
+    });
+    run.edit("a", start_health_checks);
+    run.handle("hr", Health::Failed);
+    run.edit("hr", start_upgrade);
+    assert_eq!(run.next(), "");
+    assert_eq!(run.result("a"), "failed: timeout");
+    assert_eq!(run.result("hr"), "failed: Failed");
+    run.handle("hr", Health::Ready);
+    assert_eq!(run.after("a", Health::Ready), "finish");
+    assert_eq!([run.result("a"), run.result("hr")], ["ready: "; 2]);
+}
+
+#[test]
+fn an_earlier_failure_of_a_release_counts_once_the_commit_is_applied() {
+    let mut run = with_releases("a", &["hr"], |run| run.handle("hr", Health::Failed));
+    assert!(!run.planner.results().contains_key(&key("hr")));
+    assert_eq!(run.after("a", Health::Ready), "finish");
+    assert_eq!(run.result("hr"), "failed: Failed");
+}
+
+#[test]
+fn only_a_silent_controller_is_blamed() {
+    let mut run = Run::refreshed(&entrypoint("a b"));
+    assert_eq!(run.next(), "a b");
+    assert_eq!(run.next(), "");
+    assert!(run.result("a").ends_with("check that it is running"));
+    assert_eq!(run.after("b", Health::Ready), "");
+    assert!(run.result("a").contains("kustomize-controller is running"));
 }
 
 #[test]
@@ -215,7 +338,7 @@ fn a_release_waits_until_the_commit_has_updated_its_chart_source() {
     run.edit("oci", |_| {});
     assert_eq!(run.next(), "oci a");
     run.edit("oci", |live| live.handled_at.push('+'));
-    run.edit("hr", |live| live.generation += 1);
+    run.edit("hr", |live| live.health = Health::DependencyNotReady);
     assert_eq!(run.next(), "");
     run.edit("oci", |live| live.origin_revision = "main/new".into());
     assert_eq!(run.next(), "hr");

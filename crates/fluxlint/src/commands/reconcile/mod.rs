@@ -10,7 +10,7 @@ use rollout::reconcile::Kind;
 use self::report::Report;
 use crate::cli::{ReconcileArgs, ReconcileFormat};
 use crate::rollout_progress::RolloutProgress;
-use crate::{Outcome, output};
+use crate::{Outcome, interrupt, output};
 
 /// Plans, triggers and reports.
 pub fn run(args: &ReconcileArgs, quiet: bool) -> Result<Outcome, Error> {
@@ -27,6 +27,7 @@ pub fn run(args: &ReconcileArgs, quiet: bool) -> Result<Outcome, Error> {
     let mut report = Report::planned(&plan);
     if !args.dry_run && !plan.trigger.is_empty() {
         let mut progress = RolloutProgress::new(quiet);
+        interrupt::defer(true);
         let summary = cluster::reconcile::run(
             &args.connection.options(),
             plan,
@@ -41,6 +42,11 @@ pub fn run(args: &ReconcileArgs, quiet: bool) -> Result<Outcome, Error> {
     }
     if let Some(path) = &args.save_observed {
         output::write(&report.durations(), Some(path))?;
+    }
+    if let Some(signal) = report.signal() {
+        output::eprint("interrupted; Flux continues, and running the command again resumes");
+        // Shells use this status for a process that a signal terminated.
+        std::process::exit(128 + i32::from(signal));
     }
     report.outcome().map_err(explain)
 }

@@ -4,9 +4,9 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 use engine::{Error, Project, RenderOptions};
-use evidence::{Entrypoint, Evidence};
+use evidence::{Decline, Entrypoint, Evidence};
 use model::ComponentKind;
-use rollout::reconcile::Plan;
+use rollout::reconcile::{Declined, Plan};
 
 use crate::cli::ReconcileArgs;
 use crate::project;
@@ -21,7 +21,18 @@ pub fn load(path: &Path, args: &ReconcileArgs) -> Result<Plan, Error> {
     };
     let entrypoint = select(&evidence.entrypoints, selected);
     let Err(reason) = evidence.verify(&verdict::binding(&project)) else {
-        return entrypoint.map(Plan::new);
+        let entrypoint = entrypoint?;
+        let mut plan = Plan::new(entrypoint);
+        // A live run finds these in the cluster.
+        if args.dry_run {
+            let names = discover(&project, Some(&entrypoint.entrypoint)).into_iter();
+            let unlisted = names.filter(|name| !entrypoint.verdicts.contains_key(name));
+            plan.declined.extend(unlisted.map(|component| Declined {
+                component,
+                reason: Decline::NoVerdict.to_string(),
+            }));
+        }
+        return Ok(plan);
     };
     let components = match entrypoint {
         Ok(entrypoint) => entrypoint.verdicts.keys().cloned().collect(),
@@ -72,6 +83,7 @@ fn discover(project: &Project, entrypoint: Option<&str>) -> Vec<String> {
         .iter()
         .flat_map(|rendered| &rendered.components)
         .filter(|component| component.key.kind == ComponentKind::Kustomization)
+        .filter(|component| component.home.is_empty())
         .map(|component| component.key.to_string())
         .collect();
     names.into_iter().collect()

@@ -1,6 +1,6 @@
 //! The output and exit status of `fluxlint reconcile`.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use cluster::ClusterError;
 use cluster::reconcile::Summary;
@@ -12,10 +12,14 @@ use serde_json::{Value, json};
 use crate::Outcome;
 use crate::rollout_progress::{single_line, status_line};
 
+/// The maximum number of components that are named for one cause.
+const MAX_NAMES: usize = 5;
+
 /// A plan and, unless no cluster was contacted, its result.
 pub struct Report {
     trigger: Vec<Key>,
     declined: Vec<Declined>,
+    has_failed_verdict: bool,
     summary: Option<Summary>,
 }
 
@@ -25,6 +29,7 @@ impl Report {
         Report {
             trigger: plan.trigger.clone(),
             declined: plan.declined.clone(),
+            has_failed_verdict: plan.has_failed_verdict,
             summary: None,
         }
     }
@@ -53,6 +58,11 @@ impl Report {
         self.summary = Some(summary);
     }
 
+    /// Returns the number of the signal that ended the run.
+    pub fn signal(&self) -> Option<u8> {
+        self.summary.as_ref()?.signal
+    }
+
     /// Returns the exit status, or the failure that left the run incomplete.
     pub fn outcome(&self) -> Result<Outcome, &ClusterError> {
         if let Some(error) = self
@@ -65,7 +75,9 @@ impl Report {
         let is_complete = self
             .components()
             .all(|(_, status)| matches!(status.phase, Phase::Ready | Phase::Suspended));
-        Ok(if is_complete && !self.trigger.is_empty() {
+        // Flux applies a declined Kustomization anyway, whether or not anything depends on it.
+        let is_broken = self.has_failed_verdict && self.summary.is_some();
+        Ok(if is_complete && !is_broken && !self.trigger.is_empty() {
             Outcome::Clean
         } else {
             Outcome::Findings
@@ -82,23 +94,27 @@ impl Report {
                     .map(|key| single_line(&format!("trigger   {key}"))),
             );
         }
-        for Declined { component, reason } in &self.declined {
-            lines.push(status_line(
-                component,
-                &Status::new(Phase::Declined, reason),
-            ));
-        }
-        lines.extend(
-            self.results()
-                .filter(|(_, status)| is_unfinished(status))
-                .map(|(key, status)| status_line(&key.to_string(), status)),
-        );
+        let declined = self.declined.iter().map(|Declined { component, reason }| {
+            (component.clone(), Phase::Declined, reason.as_str())
+        });
+        let mut unfinished =
+            Vec::from_iter(self.results().filter(|(_, status)| is_unfinished(status)));
+        unfinished.sort_by_key(|(_, status)| status.phase != Phase::Failed);
+        let has_failure = unfinished
+            .iter()
+            .any(|(_, status)| status.phase == Phase::Failed);
+        let unfinished = (unfinished.into_iter())
+            .map(|(key, status)| (key.to_string(), status.phase, status.message.as_str()));
+        lines.extend(lines_by_cause(declined.chain(unfinished)));
         if self
             .summary
             .as_ref()
             .is_some_and(|summary| summary.timed_out)
         {
-            lines.push("timed out; Flux continues, and a longer --timeout waits for it".into());
+            lines.push(match has_failure {
+                true => "timed out; Flux continues".into(),
+                false => "timed out; Flux continues, and a longer --timeout waits for it".into(),
+            });
         }
         if !quiet {
             lines.push(self.totals());
@@ -117,6 +133,7 @@ impl Report {
         let mut report = json!({"trigger": trigger, "declined": declined});
         if let Some(summary) = &self.summary {
             report["timedOut"] = summary.timed_out.into();
+            report["interrupted"] = summary.signal.is_some().into();
             report["results"] = self
                 .results()
                 .map(|(key, status)| {
@@ -173,6 +190,31 @@ impl Report {
     fn components(&self) -> impl Iterator<Item = (&Key, &Status)> {
         self.results().filter(|(key, _)| !key.kind.is_source())
     }
+}
+
+/// Formats one line for all components that have the same phase and message.
+fn lines_by_cause<'a>(statuses: impl Iterator<Item = (String, Phase, &'a str)>) -> Vec<String> {
+    let mut causes: Vec<(Status, Vec<String>)> = Vec::new();
+    let mut positions = BTreeMap::new();
+    for (name, phase, message) in statuses {
+        let position = *positions
+            .entry((phase.name(), message))
+            .or_insert(causes.len());
+        match causes.get_mut(position) {
+            Some((_, names)) => names.push(name),
+            None => causes.push((Status::new(phase, message), vec![name])),
+        }
+    }
+    let lines = causes.into_iter().map(|(status, names)| {
+        let subject = match names.split_at_checked(MAX_NAMES) {
+            Some((shown, rest @ [_, ..])) => {
+                format!("{} and {} more", shown.join(", "), rest.len())
+            }
+            _ => names.join(", "),
+        };
+        status_line(&subject, &status)
+    });
+    lines.collect()
 }
 
 fn is_unfinished(status: &Status) -> bool {

@@ -20,6 +20,8 @@ fn against_an_api_server() {
     missing_permissions(&cluster);
     wrong_cluster(&cluster);
     dependency_order(&cluster);
+    cluster.remove_broken();
+    interruption(&cluster);
     failed_reconciliation(&cluster);
     newer_commit(&cluster);
     stopped_controller(&cluster);
@@ -68,7 +70,7 @@ fn dependency_order(cluster: &Cluster) {
     cluster.await_requests(KUSTOMIZATION, &["second"]);
     assert_result(
         &cluster.finish(run),
-        0,
+        1,
         &[
             "3 ready, 0 not ready, 2 declined",
             "broken: the verdict is Fail",
@@ -78,6 +80,28 @@ fn dependency_order(cluster: &Cluster) {
     assert_eq!(cluster.fleet.scratch.read("durations").lines().count(), 3);
     let (status, output) = cluster.fleet.run(&["timing", "--observed", &durations]);
     assert!(status < 2, "{output}");
+}
+
+fn interruption(cluster: &Cluster) {
+    let run = cluster.start(&[]);
+    cluster.advance_to_first();
+    let kill = format!("kill -TERM {}", run.0.id());
+    assert!(
+        Command::new("sh")
+            .args(["-c", &kill])
+            .status()
+            .unwrap()
+            .success()
+    );
+    assert_result(
+        &cluster.wait(run, || ()),
+        143,
+        &[
+            "interrupted; Flux continues",
+            "second: dependency not ready",
+        ],
+    );
+    cluster.reconcile_pending(KUSTOMIZATION);
 }
 
 fn failed_reconciliation(cluster: &Cluster) {
@@ -222,6 +246,12 @@ impl Cluster {
             fleet,
             commit,
         }
+    }
+
+    /// Removes `broken` from Git. Its verdict fails every run.
+    fn remove_broken(&mut self) {
+        std::fs::remove_file(self.fleet.repo.join("cluster/broken.yaml")).unwrap();
+        self.commit = self.fleet.merge();
     }
 
     fn grant(&self, role: &str) {
