@@ -8,6 +8,7 @@
 //! Nodes must be canonical. A result that depends on an unknown value, the requesting user or an
 //! unknown server default is undecided, and is never returned as a violation.
 
+mod constraint;
 mod defaults;
 mod fields;
 pub mod kyverno;

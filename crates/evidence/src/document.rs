@@ -30,6 +30,20 @@ pub struct Evidence {
     pub entrypoints: Vec<Entrypoint>,
 }
 
+/// The verdicts of one commit.
+#[derive(Clone, Debug, Default, Serialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+#[schemars(rename = "Evidence")]
+#[non_exhaustive]
+pub struct EvidenceFile {
+    /// The fields that readers use.
+    #[serde(flatten)]
+    pub evidence: Evidence,
+    /// A line that counts what was not checked; absent if everything was.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub not_checked: Option<String>,
+}
+
 /// The inputs that evidence is valid for.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
@@ -201,6 +215,6 @@ pub struct Assumption {
 impl Evidence {
     /// Returns the JSON Schema of the file.
     pub fn schema() -> serde_json::Value {
-        schemars::schema_for!(Evidence).into()
+        schemars::schema_for!(EvidenceFile).into()
     }
 }

@@ -9,8 +9,8 @@ mod source;
 mod trust;
 
 pub use document::{
-    Assumption, Binding, Entrypoint, Evidence, Finding, Release, RenderMode, SCHEMA_VERSION,
-    Status, Verdict,
+    Assumption, Binding, Entrypoint, Evidence, EvidenceFile, Finding, Release, RenderMode,
+    SCHEMA_VERSION, Status, Verdict,
 };
 pub use read::MAX_BYTES;
 pub use source::{Revision, Source};

@@ -167,6 +167,11 @@ pub struct CheckArgs {
     #[arg(long, value_enum, conflicts_with = "write_baseline")]
     pub gate: Option<Gate>,
 
+    /// Also exit with 1 if a component was not rendered, or a policy that may match it was not
+    /// evaluated. An advisory gate still passes.
+    #[arg(long, conflicts_with_all = ["write_baseline", "only"])]
+    pub fail_on_not_proven: bool,
+
     /// Check only the I-th of N equal shares of the entrypoints; I counts from 1. Write `I+1/N` for
     /// an index that counts from 0. `fluxlint merge` combines the JSON reports.
     #[arg(long, value_name = "I/N", conflicts_with = "cluster_state")]

@@ -2,6 +2,7 @@
 
 mod cli;
 mod commands;
+mod coverage;
 mod definition_file;
 mod failure;
 mod interrupt;

@@ -5,6 +5,7 @@ use model::{Component, Problem, RenderedEntrypoint, State};
 use yaml::SourceMap;
 
 use crate::Run;
+use crate::coverage::Coverage;
 use crate::graph::labels::truncate;
 use crate::json::*;
 use crate::order::{LocatedFinding, locate_sorted};
@@ -38,6 +39,17 @@ pub fn json_with_shard(
     impacts: &[impact::Impact],
     shard: Option<crate::ShardResult>,
 ) -> String {
+    render(run, &Coverage::of_run(run), assumptions, impacts, shard)
+}
+
+/// Renders the run with the given coverage.
+pub fn render(
+    run: &Run<'_>,
+    coverage: &Coverage,
+    assumptions: &[&[link::Assumption]],
+    impacts: &[impact::Impact],
+    shard: Option<crate::ShardResult>,
+) -> String {
     let mut document = Document::of(run);
     document.shard = shard;
     for (entrypoint, impact) in document.entrypoints.iter_mut().zip(impacts) {
@@ -57,6 +69,10 @@ pub fn json_with_shard(
             });
         }
     }
+    let document = Report {
+        document,
+        not_checked: coverage.clone(),
+    };
     // Serialising plain structs of strings and numbers into memory cannot fail.
     let mut text = serde_json::to_string_pretty(&document).unwrap_or_default();
     text.push('\n');
@@ -67,7 +83,7 @@ pub fn json_with_shard(
 pub fn json_schema() -> serde_json::Value {
     let settings = schemars::generate::SchemaSettings::draft2020_12().for_serialize();
     let generator = settings.into_generator();
-    let schema = generator.into_root_schema_for::<Document>();
+    let schema = generator.into_root_schema_for::<Report>();
     schema.to_value()
 }
 

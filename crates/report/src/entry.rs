@@ -35,21 +35,9 @@ impl<'a> Entry<'a> {
     /// Returns a file and line for formats that require them. A finding without a location is
     /// attributed to the first Flux object or manifest of its entrypoint.
     pub fn file_and_line(&self, run: &Run<'_>) -> (String, u32) {
-        let entrypoint = &self.finding().entrypoint;
-        let location = self.location.clone().or_else(|| {
-            let mut worlds = run.repository.worlds.iter();
-            let components = &worlds
-                .find(|rendered| rendered.entrypoint == *entrypoint)?
-                .components;
-            let objects = components.iter().flat_map(|component| component.objects());
-            let spans = components.iter().map(|component| component.span());
-            spans
-                .chain(objects.map(|object| object.node.span))
-                .find_map(|span| run.repository.texts.location(span))
-        });
-        match location {
+        match &self.location {
             Some(location) => (location.file.to_string(), location.line),
-            None => (directory(entrypoint), 1),
+            None => first_location(run, &directory(&self.finding().entrypoint)),
         }
     }
 
@@ -66,6 +54,20 @@ impl<'a> Entry<'a> {
     pub fn entrypoints(&self) -> Vec<String> {
         let names = self.group.entrypoints.iter();
         names.map(|name| directory(name)).collect()
+    }
+}
+
+/// Returns the file and line of the first Flux object or manifest of an entrypoint.
+pub(crate) fn first_location(run: &Run<'_>, entrypoint: &str) -> (String, u32) {
+    let mut worlds = run.repository.worlds.iter();
+    let rendered = worlds.find(|rendered| directory(&rendered.entrypoint) == entrypoint);
+    let components = rendered.iter().flat_map(|rendered| &rendered.components);
+    let objects = components.clone().flat_map(|component| component.objects());
+    let mut spans = (components.map(|component| component.span()))
+        .chain(objects.map(|object| object.node.span));
+    match spans.find_map(|span| run.repository.texts.location(span)) {
+        Some(location) => (location.file.to_string(), location.line),
+        None => (entrypoint.into(), 1),
     }
 }
 

@@ -11,13 +11,8 @@ use crate::group::Group;
 /// findings that would otherwise collide.
 pub(crate) fn fingerprint(group: &Group<'_>, file: Option<&str>, occurrence: usize) -> String {
     let finding = group.first.finding;
-    let mut digest = Sha256::new();
-    let mut write = |part: &str| {
-        digest.update((part.len() as u64).to_le_bytes());
-        digest.update(part.as_bytes());
-    };
-    write(finding.rule);
-    let mut add = |part: &str| write(&lint::internal::hashable(finding, part));
+    let mut parts = vec![finding.rule.to_owned()];
+    let mut add = |part: &str| parts.push(lint::internal::hashable(finding, part).into());
     match file {
         Some(file) => add(file),
         None => add(&finding
@@ -35,7 +30,17 @@ pub(crate) fn fingerprint(group: &Group<'_>, file: Option<&str>, occurrence: usi
         false => names.into_iter().for_each(&mut add),
     }
     if occurrence > 0 {
-        write(&occurrence.to_string());
+        parts.push(occurrence.to_string());
+    }
+    digest(parts.iter().map(String::as_str))
+}
+
+/// Hashes a list of strings to 64 hexadecimal digits.
+pub(crate) fn digest<'a>(parts: impl Iterator<Item = &'a str>) -> String {
+    let mut digest = Sha256::new();
+    for part in parts {
+        digest.update((part.len() as u64).to_le_bytes());
+        digest.update(part.as_bytes());
     }
     let mut text = String::with_capacity(64);
     for byte in digest.finalize() {

@@ -6,6 +6,7 @@ use lint::Severity;
 use yaml::SourceMap;
 
 use crate::Run;
+use crate::coverage::Coverage;
 use crate::entry::{Entry, MapPath, count_severity, entries};
 use crate::escape::{github_log, github_message, github_property};
 use crate::format::{clean, count};
@@ -23,6 +24,11 @@ pub fn github(run: &Run<'_>, verbose: bool) -> String {
 
 /// Like [`github`], for a run in a subdirectory of the Git repository.
 pub fn github_with_paths(run: &Run<'_>, verbose: bool, paths: MapPath<'_>) -> String {
+    render(run, &Coverage::of_run(run), verbose, paths)
+}
+
+/// Renders the run with the given coverage.
+pub fn render(run: &Run<'_>, coverage: &Coverage, verbose: bool, paths: MapPath<'_>) -> String {
     let source_map = &run.repository.texts;
     let entries = entries(run);
     let mut out = String::new();
@@ -67,7 +73,15 @@ pub fn github_with_paths(run: &Run<'_>, verbose: bool, paths: MapPath<'_>) -> St
         count(count_severity(&entries, Severity::Error), "error"),
         count(count_severity(&entries, Severity::Warning), "warning"),
     );
-    let _ = writeln!(out, "fluxlint: {errors}, {warnings}{}", breakdown(run));
+    let gaps = coverage
+        .line()
+        .map(|line| format!("; {line}"))
+        .unwrap_or_default();
+    let _ = writeln!(
+        out,
+        "fluxlint: {errors}, {warnings}{}{gaps}",
+        breakdown(run)
+    );
     out
 }
 

@@ -4,7 +4,9 @@ use lint::Severity;
 use serde_json::{Value, json};
 
 use crate::Run;
-use crate::entry::{Entry, MapPath, entries};
+use crate::coverage::Coverage;
+use crate::entry::{Entry, MapPath, entries, first_location};
+use crate::fingerprint::digest;
 use crate::format::clean;
 
 /// Renders the run as a Code Quality report with a trailing newline. Fingerprints do not depend
@@ -15,9 +17,15 @@ pub fn gitlab(run: &Run<'_>) -> String {
 
 /// Like [`gitlab`], for a run in a subdirectory of the Git repository.
 pub fn gitlab_with_paths(run: &Run<'_>, paths: MapPath<'_>) -> String {
+    render(run, &Coverage::of_run(run), paths)
+}
+
+/// Renders the run with the given coverage.
+pub fn render(run: &Run<'_>, coverage: &Coverage, paths: MapPath<'_>) -> String {
     let issues: Vec<Value> = entries(run)
         .iter()
         .map(|entry| issue(entry, run, paths))
+        .chain(coverage_issue(coverage, run, paths))
         .collect();
     // A value of strings and numbers always serialises.
     let mut text = serde_json::to_string_pretty(&issues).unwrap_or_default();
@@ -52,4 +60,20 @@ fn issue(entry: &Entry<'_>, run: &Run<'_>, paths: MapPath<'_>) -> Value {
             "lines": { "begin": line },
         },
     })
+}
+
+/// Reports what was not checked, because the format has no place for anything but issues.
+fn coverage_issue(coverage: &Coverage, run: &Run<'_>, paths: MapPath<'_>) -> Option<Value> {
+    let (file, line) = first_location(run, &coverage.0.first()?.entrypoint);
+    let description = coverage.line()?;
+    // A merge request shows the issue as new if the counts change. Names can contain secrets.
+    let entrypoints = coverage.0.iter().map(|gaps| gaps.entrypoint.as_str());
+    let fingerprint = digest(entrypoints.chain([description.as_str()]));
+    Some(json!({
+        "description": description,
+        "check_name": "not-checked",
+        "fingerprint": fingerprint,
+        "severity": "info",
+        "location": { "path": paths(&file), "lines": { "begin": line } },
+    }))
 }

@@ -4,6 +4,7 @@ use std::fmt::Write;
 
 use lint::Severity;
 
+use crate::coverage::Coverage;
 use crate::document::directory;
 use crate::escape::{html as escape, xml, xml_lines};
 use crate::format::count;
@@ -21,16 +22,27 @@ pub fn html(run: &Run<'_>) -> String {
 
 /// Like [`html`], with the impact of a change on each entrypoint.
 pub fn html_with_impact(run: &Run<'_>, impacts: &[impact::Impact]) -> String {
+    render(run, &Coverage::of_run(run), impacts)
+}
+
+/// Renders the run with the given coverage.
+pub fn render(run: &Run<'_>, coverage: &Coverage, impacts: &[impact::Impact]) -> String {
     let sections = Section::all(run);
     let of = |severity| section::count_of(&sections, severity);
     let totals = format!(
-        "{}, {}{}, {}",
+        "{}, {}{}, {}{}",
         count(of(Severity::Error), "error"),
         count(of(Severity::Warning), "warning"),
         crate::status::breakdown(run),
-        count(of(Severity::Info), "note")
+        count(of(Severity::Info), "note"),
+        coverage.qualifier()
     );
     let mut out = page_start("fluxlint", &totals);
+    out.extend(
+        coverage
+            .line()
+            .map(|line| format!("<p class=\"notice\">{line}</p>\n")),
+    );
     entrypoints(&mut out, run);
     out += &crate::diff::html::impact(run, impacts);
     for notice in &run.notices {
@@ -77,7 +89,7 @@ fn entrypoints(out: &mut String, run: &Run<'_>) {
             xml(&directory(&rendered.entrypoint)),
             number(result, Severity::Error),
             number(result, Severity::Warning),
-            xml(&crate::coverage::overview(rendered)),
+            xml(&crate::validated::overview(rendered)),
             xml(timing.strip_prefix("bootstrap: ").unwrap_or(&timing)),
         );
     }

@@ -3,6 +3,8 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use crate::coverage::Coverage;
+
 /// Incremented when a key changes its meaning, but not when one is added.
 pub const SCHEMA_VERSION: u32 = 1;
 
@@ -24,6 +26,18 @@ pub struct Document {
     /// Present with `--shard`: the report then covers only a part of the entrypoints.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub shard: Option<crate::ShardResult>,
+}
+
+/// The result of one run of `check`.
+#[derive(Serialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+#[schemars(rename = "Document")]
+pub(crate) struct Report {
+    #[serde(flatten)]
+    pub document: Document,
+    /// What was not checked, by entrypoint. Absent if everything was.
+    #[serde(skip_serializing_if = "Coverage::is_complete")]
+    pub not_checked: Coverage,
 }
 
 /// The result for one entrypoint.

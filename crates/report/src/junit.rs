@@ -7,6 +7,7 @@ use lint::Finding;
 use model::{ComponentKey, RenderedEntrypoint, State};
 use yaml::SourceMap;
 
+use crate::coverage::Coverage;
 use crate::document::directory;
 use crate::escape::{xml, xml_lines};
 use crate::order::{LocatedFinding, locate_sorted};
@@ -17,10 +18,26 @@ use crate::{EntrypointResult, Run};
 /// for any of its findings; other findings go to `<system-out>`. An unrendered component
 /// without a failure is skipped.
 pub fn junit(run: &Run<'_>, fails: &dyn Fn(&Finding) -> bool) -> String {
+    render(run, &Coverage::of_run(run), fails)
+}
+
+/// Renders the run with the given coverage.
+pub fn render(run: &Run<'_>, coverage: &Coverage, fails: &dyn Fn(&Finding) -> bool) -> String {
     let source_map = &run.repository.texts;
     let worlds = run.repository.worlds.iter().zip(&run.judged);
     let suites: Vec<Suite> = worlds
-        .map(|(rendered, result)| suite(rendered, result, source_map, fails))
+        .map(|(rendered, result)| {
+            let mut suite = suite(rendered, result, source_map, fails);
+            let name = directory(&rendered.entrypoint);
+            // A skipped test shows the line in every viewer.
+            let gaps = coverage.0.iter().find(|gaps| gaps.entrypoint == name);
+            if let Some(line) =
+                gaps.and_then(|gaps| crate::coverage::line(std::slice::from_ref(gaps)))
+            {
+                suite.case("coverage", &[], Some(&line), source_map, fails);
+            }
+            suite
+        })
         .collect();
     let total = |of: fn(&Suite) -> usize| suites.iter().map(of).sum::<usize>();
     let (tests, failures) = (total(|s| s.tests), total(|s| s.failures));

@@ -39,6 +39,21 @@ mod status;
 mod summary;
 mod text;
 mod timing;
+mod validated;
+
+/// Items for the other crates of fluxlint. They are not a stable interface.
+#[doc(hidden)]
+pub mod internal {
+    pub use crate::coverage::Coverage;
+    pub use crate::document::render as json;
+    pub use crate::github::render as github;
+    pub use crate::gitlab::render as gitlab;
+    pub use crate::html::render as html;
+    pub use crate::junit::render as junit;
+    pub use crate::markdown::render as markdown;
+    pub use crate::sarif::render as sarif;
+    pub use crate::text::render as text;
+}
 
 #[allow(deprecated)]
 pub use compat::*;

@@ -5,6 +5,7 @@ use std::fmt::Write;
 use lint::Severity;
 
 use crate::Run;
+use crate::coverage::Coverage;
 use crate::document::directory;
 use crate::escape::{code, code_block, html_in_markdown, markdown as escape};
 use crate::format::count;
@@ -33,6 +34,16 @@ pub fn markdown(run: &Run<'_>, verbose: bool) -> String {
 
 /// Like [`markdown`], with the impact of a change on each entrypoint.
 pub fn markdown_with_impact(run: &Run<'_>, impacts: &[impact::Impact], verbose: bool) -> String {
+    render(run, &Coverage::of_run(run), impacts, verbose)
+}
+
+/// Renders the run with the given coverage.
+pub fn render(
+    run: &Run<'_>,
+    coverage: &Coverage,
+    impacts: &[impact::Impact],
+    verbose: bool,
+) -> String {
     let sections = Section::all(run);
     let of = |severity| section::count_of(&sections, severity);
     let [errors, warnings] = [Severity::Error, Severity::Warning].map(of);
@@ -43,9 +54,10 @@ pub fn markdown_with_impact(run: &Run<'_>, impacts: &[impact::Impact], verbose: 
         .sum();
     let mut out = format!(
         "{COMMENT_MARKER}\n### fluxlint: {}{}\n\n",
-        verdict(errors, warnings),
+        verdict(errors, warnings, coverage),
         breakdown(run)
     );
+    out.extend(coverage.line().map(|line| format!("⚠️ {line}\n\n")));
     entrypoints(&mut out, run);
     out += &crate::diff::markdown::impact(run, impacts);
     out +=
@@ -87,9 +99,10 @@ pub fn markdown_with_impact(run: &Run<'_>, impacts: &[impact::Impact], verbose: 
     out
 }
 
-fn verdict(errors: usize, warnings: usize) -> String {
+fn verdict(errors: usize, warnings: usize, coverage: &Coverage) -> String {
     match (errors, warnings) {
-        (0, 0) => "no errors or warnings ✔".into(),
+        (0, 0) if coverage.is_complete() => "no errors or warnings ✔".into(),
+        (0, 0) => format!("no errors or warnings{}", coverage.qualifier()),
         (0, _) => count(warnings, "warning"),
         (_, 0) => count(errors, "error"),
         _ => format!("{}, {}", count(errors, "error"), count(warnings, "warning")),
@@ -113,7 +126,7 @@ fn entrypoints(out: &mut String, run: &Run<'_>) {
             code(&directory(&rendered.entrypoint)),
             of(Severity::Error),
             of(Severity::Warning),
-            crate::coverage::overview(rendered),
+            crate::validated::overview(rendered),
             timing,
         );
     }

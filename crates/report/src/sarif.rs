@@ -6,6 +6,7 @@ use serde_json::{Map, Value, json};
 use yaml::{Location, SourceMap};
 
 use crate::Run;
+use crate::coverage::Coverage;
 use crate::entry::{Entry, MapPath, entries};
 use crate::escape::uri;
 use crate::excerpt::Excerpts;
@@ -29,6 +30,11 @@ pub fn sarif(run: &Run<'_>) -> String {
 
 /// Like [`sarif`], for a run in a subdirectory of the Git repository.
 pub fn sarif_with_paths(run: &Run<'_>, paths: MapPath<'_>) -> String {
+    render(run, &Coverage::of_run(run), paths)
+}
+
+/// Renders the run with the given coverage.
+pub fn render(run: &Run<'_>, coverage: &Coverage, paths: MapPath<'_>) -> String {
     let source_map = &run.repository.texts;
     let mut entries = entries(run);
     let truncation = truncate(&mut entries);
@@ -57,7 +63,7 @@ pub fn sarif_with_paths(run: &Run<'_>, paths: MapPath<'_>) -> String {
             notification
         })
         .collect();
-    let log = json!({
+    let mut log = json!({
         "$schema": "https://json.schemastore.org/sarif-2.1.0.json",
         "version": "2.1.0",
         "runs": [{
@@ -76,6 +82,10 @@ pub fn sarif_with_paths(run: &Run<'_>, paths: MapPath<'_>) -> String {
             "results": results,
         }],
     });
+    if let Some(line) = coverage.line() {
+        log["runs"][0]["invocations"][0]["toolExecutionNotifications"] =
+            json!([{ "level": "warning", "message": { "text": line } }]);
+    }
     // A value of strings and numbers always serialises.
     let mut text = serde_json::to_string_pretty(&log).unwrap_or_default();
     text.push('\n');

@@ -3,10 +3,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use lint::{Finding, Notice, Severity};
+use model::{RenderedEntrypoint, Unreached};
 use schemars::JsonSchema;
 use serde::Serialize;
 use yaml::SourceMap;
 
+use crate::coverage::{Gaps, unreached_files};
 use crate::document::{self, directory};
 use crate::json::{FindingResult, NoticeResult, SeverityName};
 use crate::order::LocatedFinding;
@@ -52,6 +54,9 @@ pub struct DeferredResult {
     /// The notice, unless this is a finding.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub notice: Option<NoticeResult>,
+    /// Unreached files for `notChecked`, instead of a finding or notice.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    not_checked: Option<Gaps>,
 }
 
 impl ShardResult {
@@ -88,6 +93,7 @@ impl ShardResult {
             fails_on: fails_on.map(Into::into),
             finding: Some(document::finding(&located, source_map)),
             notice: None,
+            not_checked: None,
         });
     }
 
@@ -106,6 +112,33 @@ impl ShardResult {
             fails_on: None,
             finding: None,
             notice: Some(notice),
+            not_checked: None,
         });
+    }
+
+    /// Adds unreached files of an entrypoint.
+    #[doc(hidden)]
+    pub fn defer_unreached(
+        &mut self,
+        rendered: &RenderedEntrypoint,
+        group: &Unreached,
+        claim: String,
+        subjects: Vec<String>,
+    ) {
+        let gaps = Gaps {
+            entrypoint: directory(&rendered.entrypoint),
+            files: unreached_files(rendered, std::slice::from_ref(group)),
+            ..Gaps::default()
+        };
+        if !gaps.files.is_empty() {
+            self.deferred.push(DeferredResult {
+                claim,
+                subjects,
+                fails_on: None,
+                finding: None,
+                notice: None,
+                not_checked: Some(gaps),
+            });
+        }
     }
 }

@@ -7,16 +7,20 @@ use lint::{Finding, Severity};
 use model::{Component, ComponentKind, RenderedEntrypoint, State};
 use yaml::SourceMap;
 
+use crate::coverage::Coverage;
 use crate::document::directory;
 use crate::format::{abridge, clean, count, duration};
 use crate::group::SimilarFindings;
 use crate::status;
 use crate::text::{TextOptions, severity_style};
 use crate::timing::worst_case;
-use crate::{EntrypointResult, Run, coverage};
+use crate::{EntrypointResult, Run, validated};
 
 /// The maximum number of "not rendered" reasons printed without `-v`.
 const MAX_REASONS: usize = 2;
+
+/// The maximum number of policies or files that a line names without `-v`.
+const MAX_NAMES: usize = 2;
 
 /// The maximum number of entrypoints that get their own line without `-v`.
 const MAX_ENTRYPOINTS: usize = 8;
@@ -24,22 +28,24 @@ const MAX_ENTRYPOINTS: usize = 8;
 /// Renders the summary with a trailing newline.
 pub(crate) fn summary(
     run: &Run<'_>,
+    coverage: &Coverage,
     similar_groups: &[SimilarFindings<'_>],
     options: TextOptions,
 ) -> String {
     let mut out = String::new();
-    totals(&mut out, run, similar_groups);
+    totals(&mut out, run, coverage, similar_groups);
+    not_checked(&mut out, coverage, options.verbose);
     if !options.verbose {
         hidden(&mut out, similar_groups);
     }
     if let [rendered] = run.repository.worlds.as_slice()
         && rendered.standalone
     {
-        out.extend(coverage::without_schema(rendered, options.verbose).map(|line| line + "\n"));
+        out.extend(validated::without_schema(rendered, options.verbose).map(|line| line + "\n"));
         let _ = writeln!(
             out,
             "{} in {:.2} s",
-            coverage::manifests(rendered),
+            validated::manifests(rendered),
             run.elapsed.as_secs_f64()
         );
         return out;
@@ -67,7 +73,12 @@ pub(crate) fn summary(
     out
 }
 
-fn totals(out: &mut String, run: &Run<'_>, similar_groups: &[SimilarFindings<'_>]) {
+fn totals(
+    out: &mut String,
+    run: &Run<'_>,
+    coverage: &Coverage,
+    similar_groups: &[SimilarFindings<'_>],
+) {
     let of = |severity| -> usize {
         let similar_groups = similar_groups.iter();
         let of = similar_groups.filter(|similar| similar.first.first.finding.severity == severity);
@@ -75,7 +86,7 @@ fn totals(out: &mut String, run: &Run<'_>, similar_groups: &[SimilarFindings<'_>
     };
     let (errors, warnings) = (of(Severity::Error), of(Severity::Warning));
     if errors == 0 && warnings == 0 {
-        out.push_str("no errors, no warnings\n");
+        let _ = writeln!(out, "no errors, no warnings{}", coverage.qualifier());
         return;
     }
     let part = |number, noun, severity| {
@@ -90,6 +101,41 @@ fn totals(out: &mut String, run: &Run<'_>, similar_groups: &[SimilarFindings<'_>
         parts.push(part(warnings, "warning", Severity::Warning));
     }
     let _ = writeln!(out, "{}{}", parts.join(", "), status::breakdown(run));
+}
+
+/// Writes the gaps. The reasons for unrendered components follow their entrypoint.
+fn not_checked(out: &mut String, coverage: &Coverage, verbose: bool) {
+    let Some(line) = coverage.line() else { return };
+    let style = severity_style(Severity::Warning);
+    let _ = writeln!(out, "{style}{line}{style:#}");
+    let mut by_reason = BTreeMap::<_, BTreeSet<_>>::new();
+    for gap in coverage.0.iter().flat_map(|gaps| &gaps.policies) {
+        by_reason
+            .entry(&gap.reason)
+            .or_default()
+            .insert(&gap.policy);
+    }
+    let list = |names: BTreeSet<&String>| {
+        let limit = if verbose { usize::MAX } else { MAX_NAMES };
+        let shown = Vec::from_iter(names.iter().take(limit).map(|name| clean(name))).join(", ");
+        match names.len().saturating_sub(limit) {
+            0 => shown,
+            more => format!("{shown} and {more} more"),
+        }
+    };
+    let limit = if verbose { usize::MAX } else { MAX_REASONS };
+    for (reason, policies) in by_reason.into_iter().take(limit) {
+        let _ = writeln!(
+            out,
+            "  not evaluated: {}: {}",
+            list(policies),
+            abridge(reason)
+        );
+    }
+    let files = BTreeSet::from_iter(coverage.0.iter().flat_map(|gaps| &gaps.files));
+    if !files.is_empty() {
+        let _ = writeln!(out, "  not reached: {}", list(files));
+    }
 }
 
 /// Writes the number of hidden info findings per rule.
@@ -136,7 +182,7 @@ fn entrypoint(
         indent,
         verbose,
     );
-    if let Some(line) = coverage::without_schema(rendered, verbose) {
+    if let Some(line) = validated::without_schema(rendered, verbose) {
         let _ = writeln!(out, "{indent}{line}");
     }
     if let Some(line) = bootstrap(result) {
@@ -172,7 +218,7 @@ fn overview(out: &mut String, run: &Run<'_>) {
     unrendered(out, &reasons, "", false);
     let gaps = all
         .iter()
-        .filter_map(|(rendered, _)| coverage::without_schema(rendered, false));
+        .filter_map(|(rendered, _)| validated::without_schema(rendered, false));
     for line in gaps.collect::<BTreeSet<_>>().iter().take(MAX_REASONS) {
         let _ = writeln!(out, "{line}");
     }

@@ -8,6 +8,7 @@ use lint::{Detail, Finding, Severity, Status};
 use yaml::{Location, SourceMap};
 
 use crate::Run;
+use crate::coverage::Coverage;
 use crate::document::directory;
 use crate::excerpt::Excerpts;
 use crate::format::{abridge, clean};
@@ -71,6 +72,17 @@ pub fn text_with_impact(
     impacts: &[impact::Impact],
     options: TextOptions,
 ) -> String {
+    render(run, &Coverage::of_run(run), assumptions, impacts, options)
+}
+
+/// Renders the run with the given coverage.
+pub fn render(
+    run: &Run<'_>,
+    coverage: &Coverage,
+    assumptions: &[&[link::Assumption]],
+    impacts: &[impact::Impact],
+    options: TextOptions,
+) -> String {
     let source_map = &run.repository.texts;
     let all = run.judged.iter();
     let all = all.flat_map(|result| locate_sorted(&result.findings, source_map));
@@ -121,7 +133,9 @@ pub fn text_with_impact(
         crate::assumptions::write(&mut printer.out, assumptions, source_map, options.verbose);
         printer
             .out
-            .push_str(&summary(run, &similar_groups, options));
+            .push_str(&summary(run, coverage, &similar_groups, options));
+    } else {
+        printer.out.extend(coverage.line().map(|line| line + "\n"));
     }
     printer.out
 }

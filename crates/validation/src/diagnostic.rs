@@ -1,5 +1,6 @@
 //! The result of one failed check.
 
+use std::collections::BTreeSet;
 use std::fmt::Display;
 
 use config::{Config, Level};
@@ -76,6 +77,18 @@ pub struct Diagnostic {
     pub is_community: bool,
     /// Whether it only blocks the graph, because the rule derives its finding from the graph.
     pub is_silent: bool,
+    /// The policies that it reports as not evaluated, unless they match no object.
+    pub skipped_policies: Vec<SkippedPolicy>,
+}
+
+/// An admission policy that was not evaluated.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct SkippedPolicy {
+    /// The policy or its binding.
+    pub policy: ObjectId,
+    /// The components with an object that it may reject.
+    pub components: BTreeSet<ComponentId>,
 }
 
 impl Diagnostic {
@@ -95,6 +108,7 @@ impl Diagnostic {
             cause: None,
             is_community: false,
             is_silent: false,
+            skipped_policies: Vec::new(),
         }
     }
 
@@ -157,6 +171,11 @@ impl Diagnostic {
     pub fn cause(mut self, cause: impl Display) -> Self {
         self.cause = Some(cause.to_string());
         self
+    }
+
+    /// Returns why the [skipped policies](Self::skipped_policies) were not evaluated.
+    pub fn skip_reason(&self) -> &str {
+        self.notes.first().map_or("", |(reason, _)| reason)
     }
 
     /// Returns the prevented event, if this is an error and the configuration does not lower it.

@@ -38,6 +38,14 @@ impl<'a> Attribution<'a> {
         seen
     }
 
+    /// Returns the owners of several components.
+    pub fn all_owners(&self, components: impl IntoIterator<Item = usize>) -> BTreeSet<usize> {
+        components
+            .into_iter()
+            .flat_map(|at| self.owners(at))
+            .collect()
+    }
+
     /// Returns the verdict key of a component's first owner.
     pub fn owner_key(&self, at: usize) -> Option<String> {
         self.owners(at)

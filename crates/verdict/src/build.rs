@@ -1,6 +1,6 @@
 //! Builds the verdicts of each entrypoint.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use engine::{Analysis, DependencyGraph, Snapshot};
 use evidence::{Assumption, Entrypoint, Release, Status, Verdict};
@@ -36,6 +36,7 @@ pub fn verdicts(analysis: &Analysis, options: &Options) -> Vec<Entrypoint> {
             builder.add_components(options);
             builder.add_findings(&result.findings);
             builder.add_assumptions();
+            builder.add_skipped_policies(&result.findings);
             builder.finish(options.is_partial || result.left_out > 0)
         })
         .collect()
@@ -145,6 +146,36 @@ impl<'a> Builder<'a> {
         }
     }
 
+    /// Keeps what an unevaluated policy may reject from passing. Without a finding about it, the
+    /// policy was evaluated without a result, or the user has accepted the gap.
+    fn add_skipped_policies(&mut self, findings: &[lint::Finding]) {
+        let linked = self.linked;
+        for diagnostic in &linked.validation.diagnostics {
+            for skipped in &diagnostic.skipped_policies {
+                let Some(policy) = linked.world.object(skipped.policy) else {
+                    continue;
+                };
+                let subject = diagnostic.object.and_then(|id| linked.world.object(id));
+                let is_reported = !diagnostic.is_silent
+                    && findings.iter().any(|finding| {
+                        finding.rule == diagnostic.rule.id
+                            && finding.object.as_ref() == subject.map(|object| &object.identity)
+                    });
+                let (name, reason) = (&policy.identity, diagnostic.skip_reason());
+                let users = skipped.components.iter().map(|id| id.index());
+                if is_reported {
+                    let gap = self.redact(&format!("`{name}` was not evaluated: {reason}"));
+                    for owner in self.attribution.all_owners(users) {
+                        self.verdict(owner).not_proven.push(gap.clone());
+                    }
+                } else {
+                    let claim = format!("`{name}` admits its objects, although {reason}");
+                    self.assume(users, &claim, None);
+                }
+            }
+        }
+    }
+
     fn add_assumptions(&mut self) {
         let linked = self.linked;
         for assumed in linked
@@ -190,11 +221,7 @@ impl<'a> Builder<'a> {
             file: file.map(String::from),
             line,
         };
-        let owners: BTreeSet<_> = users
-            .into_iter()
-            .flat_map(|at| self.attribution.owners(at))
-            .collect();
-        for owner in owners {
+        for owner in self.attribution.all_owners(users) {
             self.verdict(owner).assumptions.push(assumption.clone());
         }
     }

@@ -119,6 +119,8 @@ pub struct Report<'a> {
     pub failures: Vec<Failure<'a>>,
     /// The indices of the policies that the program skipped or failed to evaluate.
     pub incomplete: Vec<usize>,
+    /// The other failures.
+    pub undecided: Vec<Failure<'a>>,
 }
 
 /// A request that fails an enforced rule.
@@ -161,9 +163,14 @@ impl<'a> Report<'a> {
                     .position(|name| name == string(result, "policy"));
                 match string(result, "result") {
                     "fail" => {
-                        report.failures.extend(index.and_then(|index| {
+                        let found = index.and_then(|index| {
                             failure(result, index, policies.get(index)?, requests)
-                        }))
+                        });
+                        match found {
+                            Some((failure, false)) => report.failures.push(failure),
+                            Some((failure, true)) => report.undecided.push(failure),
+                            None => {}
+                        }
                     }
                     "error" => report.incomplete.extend(index),
                     _ => {}
@@ -182,12 +189,13 @@ impl<'a> Report<'a> {
     }
 }
 
+/// Returns a failure, and whether it is undecided.
 fn failure<'a>(
     result: &Node,
     index: usize,
     policy: &'a Policy<'a>,
     requests: &[Request<'_>],
-) -> Option<Failure<'a>> {
+) -> Option<(Failure<'a>, bool)> {
     let subject = items(result, "resources").first()?;
     let (position, request) = requests.iter().enumerate().find(|(_, request)| {
         request.name() == string(subject, "name")
@@ -213,10 +221,11 @@ fn failure<'a>(
     let applies = policy
         .namespace()
         .is_none_or(|namespace| namespace == request.namespace_name());
-    (applies && !rule.mutates && !policy.is_undecided(rule, request)).then(|| Failure {
+    let failure = Failure {
         request: position,
         policy: index,
         rule,
         message: format!("{name}: {}", string(result, "message").trim()),
-    })
+    };
+    (applies && !rule.mutates).then(|| (failure, policy.is_undecided(rule, request)))
 }

@@ -5,7 +5,7 @@
 mod exclusions;
 mod invocation;
 mod policy;
-mod wildcard;
+pub(crate) mod wildcard;
 
 pub use exclusions::Exclusions;
 pub use invocation::{Failure, Invocation, Report};

@@ -5,8 +5,9 @@ use std::collections::BTreeSet;
 use yaml::{Node, Span};
 
 use super::wildcard;
-use crate::Request;
+use crate::constraint::listed;
 use crate::fields::{contains_unknown, get, is_unknown, items, pod_template, string, words};
+use crate::{Match, Request};
 
 const AUTOGEN: &str = "pod-policies.kyverno.io/autogen-controllers";
 const EXTERNAL: &str = "reads data from a cluster, a registry or a URL";
@@ -168,10 +169,7 @@ impl Rule<'_> {
 
     /// Whether the rule lists the object's kind, or `Pod` for a workload.
     pub fn may_match(&self, object: &Node) -> bool {
-        let filters = get(self.node, "match")
-            .into_iter()
-            .chain(items(self.node, "match.any"))
-            .chain(items(self.node, "match.all"));
+        let filters = self.filters("match").chain(items(self.node, "match.all"));
         filters
             .flat_map(|filter| items(filter, "resources.kinds"))
             .filter_map(Node::as_str)
@@ -180,6 +178,32 @@ impl Rule<'_> {
                 wildcard::matches(kind, string(object, "kind"))
                     || (kind == "Pod" && pod_template(object).is_some())
             })
+    }
+
+    /// Like [`Rule::may_match`], and also respects plain lists of namespaces.
+    #[doc(hidden)]
+    pub fn may_apply(&self, object: &Node) -> bool {
+        let namespace = string(object, "metadata.namespace");
+        let lists = |filter: &Node| {
+            listed(filter, "resources.namespaces", namespace).filter(|_| !namespace.is_empty())
+        };
+        let mut included = (self.filters("match").chain(items(self.node, "match.all")))
+            .filter(|filter| get(filter, "resources").is_some());
+        let is_excluded = self.filters("exclude").any(|filter| {
+            let has_one_key = |node: &Node| node.entries().len() == 1;
+            has_one_key(filter)
+                && get(filter, "resources").is_some_and(has_one_key)
+                && lists(filter) == Some(Match::Yes)
+        });
+        (self.may_match(object) || get(self.node, "match").is_some_and(contains_unknown))
+            && included.any(|filter| lists(filter) != Some(Match::No))
+            && !is_excluded
+    }
+
+    /// Iterates over the alternatives in `match` or `exclude`.
+    fn filters(&self, field: &str) -> impl Iterator<Item = &Node> + use<'_> {
+        let parent = get(self.node, field);
+        (parent.into_iter()).chain(parent.into_iter().flat_map(|parent| items(parent, "any")))
     }
 }
 

@@ -1,7 +1,7 @@
 //! Kyverno's wildcard patterns.
 
 /// Matches a pattern in which `*` stands for any string and `?` for any byte.
-pub(super) fn matches(pattern: &str, text: &str) -> bool {
+pub(crate) fn matches(pattern: &str, text: &str) -> bool {
     let (mut pattern, mut text) = (pattern.as_bytes(), text.as_bytes());
     let mut after_star: Option<(&[u8], &[u8])> = None;
     loop {

@@ -2,6 +2,7 @@
 
 use yaml::Node;
 
+use super::evaluate::Progress;
 use super::{Denial, Policy};
 use crate::fields::{get, items, string};
 use crate::{Match, Request, match_labels};
@@ -20,7 +21,7 @@ pub struct Binding<'a> {
     object: &'a Node,
     policy: &'a Policy<'a>,
     action: Action,
-    budget: u64,
+    progress: Progress,
 }
 
 impl<'a> Binding<'a> {
@@ -34,12 +35,15 @@ impl<'a> Binding<'a> {
                     "Warn" => Some(Action::Warn),
                     _ => None,
                 })?;
-        let budget = cel::RUNTIME_BUDGET;
+        let progress = Progress {
+            budget: cel::RUNTIME_BUDGET,
+            is_undecided: false,
+        };
         (string(object, "spec.policyName") == policy.name()).then_some(Binding {
             object,
             policy,
             action,
-            budget,
+            progress,
         })
     }
 
@@ -50,20 +54,17 @@ impl<'a> Binding<'a> {
 
     /// Whether the total cost of all requests reached fluxlint's limit, which stops evaluation.
     pub fn is_exhausted(&self) -> bool {
-        self.budget == 0
+        self.progress.budget == 0
     }
 
     /// Whether the rules and selectors of both the policy and the binding certainly match.
     pub fn matches(&self, request: &Request<'_>) -> bool {
-        let matches = |criteria| request.match_resources(criteria) == Match::Yes;
-        // Policies cannot match policies or bindings, so that they can always be removed.
-        let is_exempt = || {
-            request.group_version().0 == "admissionregistration.k8s.io"
-                && request.kind().contains("AdmissionPolicy")
-        };
-        get(self.policy.object, "spec.matchConstraints").is_some_and(matches)
-            && get(self.object, "spec.matchResources").is_none_or(matches)
-            && !is_exempt()
+        request.match_policy(self.policy.object, self.object) == Match::Yes
+    }
+
+    /// Whether the last call of [`Binding::validate`] left an expression undecided.
+    pub fn is_undecided(&self) -> bool {
+        self.progress.is_undecided
     }
 
     /// Evaluates the policy for a request that [matches](Binding::matches). `candidates` are the
@@ -75,12 +76,13 @@ impl<'a> Binding<'a> {
         request: &Request<'_>,
         candidates: &[Request<'_>],
     ) -> Option<Vec<Denial>> {
+        self.progress.is_undecided = false;
         let Some(reference) = self
             .policy
             .param_kind()
             .and(get(self.object, "spec.paramRef"))
         else {
-            return Some(self.policy.evaluate(request, None, &mut self.budget));
+            return Some(self.policy.evaluate(request, None, &mut self.progress));
         };
         let namespace = match string(reference, "namespace") {
             "" => request.namespace_name(),
@@ -101,9 +103,27 @@ impl<'a> Binding<'a> {
             selected
                 .flat_map(|params| {
                     self.policy
-                        .evaluate(request, Some(params.defaulted()), &mut self.budget)
+                        .evaluate(request, Some(params.defaulted()), &mut self.progress)
                 })
                 .collect(),
         )
+    }
+}
+
+impl Request<'_> {
+    /// Matches the rules and selectors of a ValidatingAdmissionPolicy and its binding.
+    #[doc(hidden)]
+    pub fn match_policy(&self, policy: &Node, binding: &Node) -> Match {
+        // Policies cannot match policies or bindings, so that they can always be removed.
+        if self.group_version().0 == "admissionregistration.k8s.io"
+            && self.kind().contains("AdmissionPolicy")
+        {
+            return Match::No;
+        }
+        let matches = |criteria| self.match_resources(criteria);
+        match get(policy, "spec.matchConstraints").map_or(Match::No, matches) {
+            Match::No => Match::No,
+            result => result.min(get(binding, "spec.matchResources").map_or(Match::Yes, matches)),
+        }
     }
 }

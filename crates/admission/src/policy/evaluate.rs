@@ -24,15 +24,26 @@ pub struct Denial {
     pub span: Span,
 }
 
+/// The state of a binding across evaluations.
+pub(super) struct Progress {
+    /// The remaining cost. Once it is exhausted, all further expressions are undecided.
+    pub budget: u64,
+    /// Whether a condition or validation was undecided.
+    pub is_undecided: bool,
+}
+
 impl Policy<'_> {
-    /// Evaluates the policy, and subtracts the cost from `budget`. Once that is exhausted, all
-    /// further expressions are undecided.
+    /// Evaluates the policy, and records the cost and undecided results in `progress`.
     pub(super) fn evaluate(
         &self,
         request: &Request<'_>,
         params: Option<&Defaulted>,
-        budget: &mut u64,
+        progress: &mut Progress,
     ) -> Vec<Denial> {
+        let Progress {
+            budget,
+            is_undecided,
+        } = progress;
         let value = params.map_or(Value::Null, |params| Value::from_node(&params.object));
         let mut scope = Scope {
             values: environment::bind(request, value),
@@ -49,11 +60,15 @@ impl Policy<'_> {
             match scope.evaluate(condition) {
                 // The server does not resolve the namespace for match conditions.
                 _ if words(condition.source).any(|word| word == "namespaceObject") => {
+                    *is_undecided = true;
                     return Vec::new();
                 }
                 Ok(value) if value.as_bool() == Some(true) => {}
                 Err(EvalError::Failed(error)) => failure = failure.or(Some((condition, error))),
-                _ => return Vec::new(),
+                result => {
+                    *is_undecided |= result.ok().and_then(|value| value.as_bool()).is_none();
+                    return Vec::new();
+                }
             }
         }
         if let Some((condition, error)) = failure {
@@ -85,7 +100,10 @@ impl Policy<'_> {
                 Err(EvalError::Failed(error)) => {
                     self.apply_failure_policy(&validation.expression, &error)
                 }
-                _ => None,
+                result => {
+                    *is_undecided |= result.ok().and_then(|value| value.as_bool()).is_none();
+                    None
+                }
             })
             .collect()
     }

@@ -40,6 +40,8 @@ pub struct Deferred {
     pub findings: Vec<(usize, Finding, Condition)>,
     /// The notices.
     pub notices: Vec<(Notice, Condition)>,
+    /// The groups of unreached manifests, each with the index of its entrypoint.
+    pub unreached: Vec<(usize, Unreached, Condition)>,
     /// The subjects that this shard has seen.
     pub subjects: BTreeSet<String>,
     /// All claims of this shard, including those whose findings are suppressed.
@@ -125,6 +127,9 @@ impl Analysis {
             if components.any(|one| !one.is_rendered() && !one.key.kind.installs_chart()) {
                 deferred.subjects.insert(UNRENDERED.into());
             }
+            let groups = rendered.unreached.iter();
+            (deferred.unreached)
+                .extend(groups.map(|group| (index, group.clone(), unreached_condition(group))));
             let conditions = conditions(rendered, coverage, source_map);
             (deferred.claims).extend(conditions.values().map(|one| one.claim.clone()));
             self.results[index].findings.retain(|finding| {
@@ -147,11 +152,10 @@ fn conditions(
 ) -> BTreeMap<(&'static str, yaml::Location), Condition> {
     let unreached = rendered.unreached.iter().filter_map(|group| {
         let location = source_map.location(group.files.first()?.span)?;
-        let condition = Condition {
-            claim: unreached_claim(group),
-            subjects: vec![ANY.into()],
-        };
-        Some(((UNREACHED_MANIFEST[0], location), condition))
+        Some((
+            (UNREACHED_MANIFEST[0], location),
+            unreached_condition(group),
+        ))
     });
     let unmatched = (rendered.ignored_inputs.iter())
         .filter(|input| is_unmatched(input))
@@ -172,6 +176,13 @@ fn is_unmatched(input: &IgnoredInput) -> bool {
         input.reason,
         IgnoredReason::UnmatchedPatch | IgnoredReason::UnmatchedImage
     )
+}
+
+fn unreached_condition(group: &Unreached) -> Condition {
+    Condition {
+        claim: unreached_claim(group),
+        subjects: vec![ANY.into()],
+    }
 }
 
 fn unreached_claim(group: &Unreached) -> String {

@@ -101,6 +101,14 @@ pub struct ShardInfo {
     coverage: Option<FileCoverage>,
 }
 
+impl ShardInfo {
+    /// Whether only the merge of all shards can decide which files are unreached.
+    #[doc(hidden)]
+    pub fn defers_files(&self) -> bool {
+        self.shard.count > 1 && self.coverage.is_some()
+    }
+}
+
 /// A shard's choice of entrypoints, before they are rendered.
 pub(crate) struct Plan<'a> {
     shard: Shard,

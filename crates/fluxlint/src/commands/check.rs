@@ -6,6 +6,7 @@ use std::time::Instant;
 use engine::internal::Focus;
 use engine::{Analysis, AnalysisOptions, Comparison, Error, Project, RenderOptions};
 use lint::{Finding, Notice, Selection, Severity};
+use report::internal::{self as formats, Coverage};
 use report::{MapPath, Run, ShardResult, TextOptions};
 use upstream::{Engine, Role};
 
@@ -13,7 +14,7 @@ use crate::cli::{CheckArgs, EngineChoice, ReportArgs, ReportFormat};
 use crate::commands::verdict::gate::Gates;
 use crate::commands::{baseline, rules, shard, verify, watch};
 use crate::job_log::Syntax;
-use crate::{Outcome, observations, output, project};
+use crate::{Outcome, coverage, observations, output, project};
 
 /// Checks a repository and writes the reports.
 pub fn run(args: &CheckArgs, quiet: bool) -> Result<Outcome, Error> {
@@ -197,7 +198,7 @@ impl Reports<'_> {
             notices: analysis.notices().iter().cloned().chain(notice).collect(),
             judged: analysis.results().to_vec(),
         };
-        let args = self.args;
+        let (args, coverage) = (self.args, coverage::of_analysis(analysis));
         let additional =
             (args.reports.iter()).map(|(format, file)| (*format, Some(file.as_path())));
         let notices = run.notices.len();
@@ -211,7 +212,7 @@ impl Reports<'_> {
                     span: None,
                 });
             }
-            let mut text = self.render(&run, analysis, format);
+            let mut text = self.render(&run, &coverage, analysis, format);
             if let (Some(line), true) = (&self.omitted, is_text && !self.quiet) {
                 text = format!("{text}{line}\n");
             }
@@ -231,7 +232,13 @@ impl Reports<'_> {
     }
 
     /// Renders the report in the given format.
-    fn render(&self, run: &Run<'_>, analysis: &Analysis, format: ReportFormat) -> String {
+    fn render(
+        &self,
+        run: &Run<'_>,
+        coverage: &Coverage,
+        analysis: &Analysis,
+        format: ReportFormat,
+    ) -> String {
         let Reports {
             paths,
             verbose,
@@ -247,17 +254,17 @@ impl Reports<'_> {
                     quiet,
                     ..TextOptions::default()
                 };
-                report::text_with_impact(run, assumptions, impacts, options)
+                formats::text(run, coverage, assumptions, impacts, options)
             }
             ReportFormat::Json => {
-                report::json_with_shard(run, assumptions, impacts, self.shard.clone())
+                formats::json(run, coverage, assumptions, impacts, self.shard.clone())
             }
-            ReportFormat::Sarif => report::sarif_with_paths(run, paths),
-            ReportFormat::Gitlab => report::gitlab_with_paths(run, paths),
-            ReportFormat::Github => report::github_with_paths(run, verbose, paths),
-            ReportFormat::Junit => report::junit(run, &fails),
-            ReportFormat::Markdown => report::markdown_with_impact(run, impacts, verbose),
-            ReportFormat::Html => report::html_with_impact(run, impacts),
+            ReportFormat::Sarif => formats::sarif(run, coverage, paths),
+            ReportFormat::Gitlab => formats::gitlab(run, coverage, paths),
+            ReportFormat::Github => formats::github(run, coverage, verbose, paths),
+            ReportFormat::Junit => formats::junit(run, coverage, &fails),
+            ReportFormat::Markdown => formats::markdown(run, coverage, impacts, verbose),
+            ReportFormat::Html => formats::html(run, coverage, impacts),
         }
     }
 }

@@ -4,7 +4,7 @@ use engine::Error;
 use report::DiffReport;
 
 use crate::cli::{DiffArgs, DiffFormat};
-use crate::{Outcome, output, project};
+use crate::{Outcome, coverage, output, project};
 
 /// Renders both revisions and prints their differences.
 pub fn run(args: &DiffArgs, quiet: bool) -> Result<Outcome, Error> {
@@ -21,7 +21,8 @@ pub fn run(args: &DiffArgs, quiet: bool) -> Result<Outcome, Error> {
         env!("CARGO_PKG_VERSION"),
         comparison.diff(),
         comparison.uncompared(),
-    );
+    )
+    .with_coverage(coverage::of_snapshot(comparison.head()));
     // The process is about to exit, and freeing the objects is slow.
     std::mem::forget(comparison);
     let file = args.output.as_deref();

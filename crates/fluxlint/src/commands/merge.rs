@@ -28,6 +28,8 @@ pub fn run(args: &MergeArgs, quiet: bool) -> Result<Outcome, Error> {
     }
     if !quiet {
         output::eprint(&merged.summary());
+    } else if let Some(line) = merged.not_checked() {
+        output::eprint(&line);
     }
     Ok(match merged.fails(args.fail_on.severity()) {
         true => Outcome::Findings,

@@ -42,6 +42,10 @@ pub fn section(
     for (notice, condition) in deferred.notices {
         section.defer_notice(&notice, source_map, condition.claim, condition.subjects);
     }
+    for (entrypoint, group, condition) in deferred.unreached {
+        let rendered = &analysis.snapshot().entrypoints()[entrypoint];
+        section.defer_unreached(rendered, &group, condition.claim, condition.subjects);
+    }
     section.subjects = deferred.subjects;
     section.claims = deferred.claims;
     section
@@ -73,6 +77,7 @@ fn inputs(args: &CheckArgs, Revisions { head, base }: &Revisions) -> BTreeMap<St
             base.as_ref().and_then(|base| Some(base.revision()?.into())),
         ),
         ("--baseline", flag(args.baseline.baseline.is_some())),
+        ("--fail-on-not-proven", flag(args.fail_on_not_proven)),
         ("--gate", gate.map(|gate| gate.get_name().into())),
         ("--only", (!only.is_empty()).then(|| only.join(","))),
         ("--strict", flag(args.strict)),

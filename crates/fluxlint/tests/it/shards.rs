@@ -449,3 +449,20 @@ fn a_failed_shard_leaves_no_old_report() {
     assert_eq!(run(&repo, &args).0, 2);
     assert!(!repo.join("1.json").exists());
 }
+
+#[test]
+fn the_merge_has_the_gaps_of_the_whole_run() {
+    let repo = fleet();
+    let release = "apiVersion: helm.toolkit.fluxcd.io/v2\nkind: HelmRelease\n\
+        metadata: {name: shop, namespace: default}\n\
+        spec: {interval: 1h, chartRef: {kind: OCIRepository, name: shop}}\n";
+    repo.write("clusters/b/release.yaml", release);
+    repo.write("clusters/d/own.yaml", release);
+    let whole = parse(&check(&repo, &[]).1);
+    let (_, merged, summary) = merge(&shards(&repo, 3, &[]), &["-q"]);
+    assert_eq!(parse(&merged)["notChecked"], whole["notChecked"]);
+    assert!(
+        summary.contains("not checked: 1 component not rendered, 1 file that"),
+        "{summary}"
+    );
+}

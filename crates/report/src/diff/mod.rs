@@ -9,6 +9,8 @@ use impact::EntrypointDiff;
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use crate::coverage::Coverage;
+
 /// The result of one run of `diff`.
 #[derive(Clone, Debug, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
@@ -21,6 +23,9 @@ pub struct DiffReport {
     entrypoints: Vec<EntrypointDiff>,
     /// The components and entrypoints that could not be compared, with the reasons.
     notices: Vec<String>,
+    /// What the head has but was not rendered or reached, by entrypoint. Absent if there is nothing.
+    #[serde(skip_serializing_if = "Coverage::is_complete")]
+    not_checked: Coverage,
 }
 
 impl DiffReport {
@@ -31,6 +36,16 @@ impl DiffReport {
             schema_version: 1,
             entrypoints,
             notices,
+            not_checked: Coverage::default(),
+        }
+    }
+
+    /// Adds what was not rendered or reached in the head.
+    #[doc(hidden)]
+    pub fn with_coverage(self, not_checked: Coverage) -> Self {
+        DiffReport {
+            not_checked,
+            ..self
         }
     }
 

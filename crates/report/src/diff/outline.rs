@@ -128,9 +128,13 @@ impl DiffReport {
         let text = totals(&Vec::from_iter(
             self.changed().flat_map(|entrypoint| &entrypoint.components),
         ));
-        match self.notices.is_empty() {
+        let text = match self.notices.is_empty() {
             true => text,
             false => text + " (incomplete comparison)",
+        };
+        match self.not_checked.line() {
+            Some(line) => format!("{text}; {line}"),
+            None => text,
         }
     }
 }

@@ -36,6 +36,8 @@ impl DiffReport {
                     .map(|diff| summary(Summary::of_impact(&diff.entrypoint, &diff.impact))),
             );
             let _ = writeln!(out, "{}", self.totals());
+        } else {
+            out.extend(self.not_checked.line().map(|line| line + "\n"));
         }
         out
     }

@@ -9,6 +9,7 @@ use serde::de::IgnoredAny;
 use super::MergeError;
 use super::ordered::{Json, Object};
 use crate::SCHEMA_VERSION;
+use crate::coverage::{Coverage, Gaps};
 
 const HOW_TO_CREATE: &str =
     "pass only the files that `fluxlint check --shard I/N --format json --output FILE` wrote";
@@ -39,6 +40,8 @@ pub(super) struct Body {
     #[serde(default)]
     pub notices: Vec<Object>,
     pub shard: Shard,
+    #[serde(default)]
+    pub not_checked: Coverage,
 }
 
 /// The counterpart of [`crate::ShardResult`].
@@ -65,6 +68,7 @@ pub(super) struct Deferred {
     pub fails_on: Option<Threshold>,
     pub finding: Option<Object>,
     pub notice: Option<Object>,
+    pub not_checked: Option<Gaps>,
 }
 
 #[derive(Clone, Copy, Deserialize)]

@@ -13,6 +13,7 @@ use serde::Serialize;
 pub use input::ShardReport;
 
 use crate::SCHEMA_VERSION;
+use crate::coverage::{Coverage, Gaps};
 use crate::format::count;
 use input::Deferred;
 use ordered::{Json, Object};
@@ -60,6 +61,8 @@ pub struct MergedReport {
     entrypoints: Vec<Object>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     notices: Vec<Object>,
+    #[serde(skip_serializing_if = "Coverage::is_complete")]
+    not_checked: Coverage,
     #[serde(skip)]
     shards: usize,
     #[serde(skip)]
@@ -84,17 +87,20 @@ pub fn merge(mut reports: Vec<ShardReport>) -> Result<MergedReport, MergeError> 
         elapsed_ms: 0,
         entrypoints: Vec::new(),
         notices: Vec::new(),
+        not_checked: Coverage::default(),
         shards: reports.len(),
         fails_on: None,
         deferred: Vec::new(),
     };
     let mut results = BTreeMap::new();
     let mut order = Vec::new();
+    let mut gaps = Vec::new();
     for ShardReport { body, .. } in reports.into_iter().rev() {
         merged.version = body.version;
         merged.elapsed_ms = merged.elapsed_ms.max(body.elapsed_ms);
         merged.fails_on = merged.fails_on.max(body.shard.fails_on.map(Into::into));
         merged.notices.splice(..0, body.notices);
+        gaps.extend(body.not_checked.0);
         order = body.shard.entrypoints;
         results.extend(
             body.entrypoints
@@ -105,6 +111,7 @@ pub fn merge(mut reports: Vec<ShardReport>) -> Result<MergedReport, MergeError> 
     for deferred in confirmed {
         merged.fails_on = merged.fails_on.max(deferred.fails_on.map(Into::into));
         merged.notices.extend(deferred.notice);
+        gaps.extend(deferred.not_checked);
         if let Some(finding) = deferred.finding
             && let Some(result) = results.get_mut(&entrypoint(&finding))
         {
@@ -116,8 +123,25 @@ pub fn merge(mut reports: Vec<ShardReport>) -> Result<MergedReport, MergeError> 
         .iter()
         .filter_map(|path| results.remove(path))
         .collect();
+    merged.not_checked = merge_gaps(gaps, &order);
     tidy_notices(&mut merged.notices);
     Ok(merged)
+}
+
+/// Combines the gaps of each entrypoint, and puts the entrypoints in order.
+fn merge_gaps(parts: Vec<Gaps>, order: &[String]) -> Coverage {
+    let mut merged = BTreeMap::<String, Gaps>::new();
+    for part in parts {
+        let gaps = merged.entry(part.entrypoint.clone()).or_default();
+        gaps.entrypoint = part.entrypoint;
+        gaps.components.extend(part.components);
+        gaps.policies.extend(part.policies);
+        gaps.files.extend(part.files);
+    }
+    merged
+        .values_mut()
+        .for_each(|gaps| gaps.files.sort_unstable());
+    Coverage::from_gaps(order.iter().filter_map(|path| merged.remove(path)))
 }
 
 /// Returns the deferred findings and notices that no shard contradicts.
@@ -212,6 +236,11 @@ impl MergedReport {
         &self.deferred
     }
 
+    /// Returns the line that counts what was not checked, unless everything was.
+    pub fn not_checked(&self) -> Option<String> {
+        self.not_checked.line()
+    }
+
     /// Returns one line with the numbers of shards, entrypoints and findings.
     pub fn summary(&self) -> String {
         let findings: Vec<&Object> = (self.entrypoints.iter())
@@ -240,6 +269,7 @@ impl MergedReport {
         if let existing @ 1.. = matching("existing", true.into()) {
             summary += &format!(" ({existing} also in the base)");
         }
+        summary.extend(self.not_checked().map(|line| format!("; {line}")));
         summary
     }
 }

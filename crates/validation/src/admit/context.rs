@@ -113,6 +113,14 @@ impl<'a> Context<'a> {
         self.request_for(applied, object)
     }
 
+    /// Returns the request for a pod of a workload.
+    pub fn pod_request(&self, applied: &Applied<'_>) -> Option<Request<'_>> {
+        let mut pod = admission::pod_template(&applied.node)?.clone();
+        pod.insert("apiVersion", Node::string("v1"));
+        pod.insert("kind", Node::string("Pod"));
+        Some(Request::create(pod, None, self.namespace(applied)))
+    }
+
     fn request_for(&self, applied: &Applied<'_>, object: Node) -> Request<'_> {
         let identity = &applied.object.identity;
         Request::create(

@@ -1,12 +1,16 @@
 //! FL-V007: Kyverno policies, evaluated by a program that the caller runs.
 
-use admission::kyverno::{Exclusions, Failure, Invocation, Policy, Report};
+use std::collections::{BTreeMap, BTreeSet};
+
+use admission::Match;
+use admission::kyverno::{Exclusions, Failure, Invocation, Policy, Report, Rule};
 use config::Level;
 use kubeapi::internal::redact::{Matcher, is_trivial};
 use yaml::Node;
 
 use super::context::Context;
-use super::{not_evaluated, one_line};
+use super::one_line;
+use super::skipped::{self, Gap, is_in_scope, may_match_request};
 use crate::{Applied, Cluster, Diagnostic, RuleId, locate, secrets};
 
 const RULE: RuleId = RuleId {
@@ -16,9 +20,6 @@ const RULE: RuleId = RuleId {
 
 /// Runs the `kyverno` program, and returns its standard output or the reason why it failed.
 pub type KyvernoRunner<'a> = &'a dyn Fn(&Invocation) -> Result<String, String>;
-
-/// The policies that were not fully evaluated, each with the reason.
-type Gaps<'a> = Vec<(&'a Applied<'a>, String)>;
 
 pub(crate) fn check(cluster: &Cluster<'_>, run: KyvernoRunner<'_>) -> Vec<Diagnostic> {
     let objects = Vec::from_iter(
@@ -34,29 +35,30 @@ pub(crate) fn check(cluster: &Cluster<'_>, run: KyvernoRunner<'_>) -> Vec<Diagno
         .iter()
         .filter_map(|applied| Some((*applied, Policy::new(&applied.node)?)))
         .unzip();
-    let mut gaps = Gaps::new();
-    let mut found = evaluate(
-        &Context::new(cluster),
-        &manifests,
-        &policies,
-        run,
-        &mut gaps,
-    )
-    .unwrap_or_else(|reason| {
-        let enforced = manifests
-            .iter()
-            .zip(&policies)
-            .filter(|(_, policy)| policy.supported_rules().any(|rule| !rule.mutates));
-        gaps.extend(enforced.map(|(manifest, _)| (*manifest, reason.clone())));
-        Vec::new()
-    });
-    for (manifest, policy) in manifests.iter().zip(&policies) {
-        let reasons = policy
-            .rules
-            .iter()
-            .filter(|rule| !rule.mutates)
-            .filter_map(|rule| rule.unsupported);
-        gaps.extend(reasons.map(|reason| (*manifest, format!("a rule {reason}"))));
+    let context = Context::new(cluster);
+    let exclusions = Exclusions::new(cluster.objects.iter().map(|applied| &applied.node));
+    let (mut found, skipped) = match evaluate(&context, &exclusions, &manifests, &policies, run) {
+        Ok((found, incomplete)) => {
+            let reason = "`kyverno apply` skipped the policy or failed to evaluate a rule";
+            (found, (incomplete, reason.to_owned()))
+        }
+        Err(reason) => (Vec::new(), (Vec::from_iter(0..policies.len()), reason)),
+    };
+    let mut gaps = Vec::new();
+    for (index, (manifest, policy)) in manifests.iter().zip(&policies).enumerate() {
+        let reason = |rule: &Rule<'_>| match rule.unsupported {
+            Some(reason) => Some(format!("a rule {reason}")),
+            None => skipped.0.contains(&index).then(|| skipped.1.clone()),
+        };
+        for rule in policy.rules.iter().filter(|rule| !rule.mutates) {
+            gaps.extend(reason(rule).map(|reason| {
+                Gap::new(&context, manifest, reason, |applied| {
+                    is_in_scope(manifest, applied)
+                        && rule.may_apply(&applied.node)
+                        && !exclusions.contains(&context.request(applied))
+                })
+            }));
+        }
     }
     for applied in objects
         .into_iter()
@@ -69,25 +71,30 @@ pub(crate) fn check(cluster: &Cluster<'_>, run: KyvernoRunner<'_>) -> Vec<Diagno
         if actions
             .is_none_or(|actions| actions.iter().any(|action| action.as_str() == Some("Deny")))
         {
-            gaps.push((
-                applied,
-                "Kyverno's CEL policy kinds are not supported".to_owned(),
-            ));
+            let criteria = applied.node.path(&["spec", "matchConstraints"]);
+            let reason = "Kyverno's CEL policy kinds are not supported";
+            gaps.push(Gap::new(&context, applied, reason, |subject| {
+                is_in_scope(applied, subject)
+                    && may_match_request(&context, subject, |request| {
+                        criteria
+                            .is_some_and(|criteria| request.match_resources(criteria) != Match::No)
+                    })
+            }));
         }
     }
-    found.extend(report_gaps(gaps));
+    found.extend(skipped::report(gaps));
     found
 }
 
+/// Returns the diagnostics, and the indices of the policies that the program did not evaluate.
 fn evaluate<'a>(
     context: &Context<'a>,
+    exclusions: &Exclusions<'_>,
     manifests: &[&'a Applied<'a>],
     policies: &[Policy<'_>],
     run: KyvernoRunner<'_>,
-    gaps: &mut Gaps<'a>,
-) -> Result<Vec<Diagnostic>, String> {
+) -> Result<(Vec<Diagnostic>, Vec<usize>), String> {
     let cluster = context.cluster;
-    let exclusions = Exclusions::new(cluster.objects.iter().map(|applied| &applied.node));
     let rules = Vec::from_iter(
         policies
             .iter()
@@ -102,7 +109,7 @@ fn evaluate<'a>(
         .filter(|(_, request)| !exclusions.contains(request))
         .unzip();
     if requests.is_empty() {
-        return Ok(Vec::new());
+        return Ok(Default::default());
     }
     let exceptions = Vec::from_iter(context.objects_of("kyverno.io", "PolicyException"));
     let invocation = Invocation::new(
@@ -119,27 +126,28 @@ fn evaluate<'a>(
         return Err("a policy, exception or namespace label contains a Secret value, which is never written to disk".to_owned());
     }
     let report = Report::read(&run(&invocation)?, policies, &requests);
-    let incomplete = report
-        .incomplete
-        .iter()
-        .filter_map(|index| manifests.get(*index));
-    gaps.extend(incomplete.map(|manifest| {
-        (
-            *manifest,
-            "`kyverno apply` skipped the policy or failed to evaluate a rule".to_owned(),
-        )
-    }));
-    let failures = report.failures.iter();
-    Ok(failures
-        .filter_map(|failure| {
-            Some(violation(
-                context,
-                subjects.get(failure.request)?,
-                manifests.get(failure.policy)?,
-                failure,
-            ))
-        })
-        .collect())
+    let violations = report.failures.iter().filter_map(|failure| {
+        let (subject, policy) = (
+            subjects.get(failure.request)?,
+            manifests.get(failure.policy)?,
+        );
+        Some(violation(context, subject, policy, failure))
+    });
+    let mut undecided = BTreeMap::<_, BTreeSet<_>>::new();
+    for failure in &report.undecided {
+        let component = subjects
+            .get(failure.request)
+            .map(|subject| subject.id.component());
+        undecided
+            .entry(failure.policy)
+            .or_default()
+            .extend(component);
+    }
+    let undecided = (undecided.into_iter()).filter_map(|(policy, components)| {
+        Some(Gap::undecided(manifests.get(policy)?, components))
+    });
+    let found = violations.chain(undecided).collect();
+    Ok((found, report.incomplete))
 }
 
 /// Whether the invocation's files contain a Secret value that can reach the given objects.
@@ -202,25 +210,4 @@ fn violation<'a>(
         diagnostic = diagnostic.uncertain("a bootstrap creates the object before the policy, and Kyverno allows existing violations");
     }
     diagnostic.note_at("the rule is here", rule.span())
-}
-
-/// Returns one diagnostic per reason.
-fn report_gaps(mut gaps: Gaps<'_>) -> Vec<Diagnostic> {
-    gaps.sort_by_cached_key(|(policy, reason)| (reason.clone(), policy.object.identity.clone()));
-    gaps.dedup_by_key(|(policy, reason)| (reason.clone(), policy.object.identity.clone()));
-    gaps.chunk_by(|left, right| left.1 == right.1)
-        .filter_map(<[_]>::split_first)
-        .map(|((policy, reason), others)| {
-            let names = Vec::from_iter(
-                others
-                    .iter()
-                    .map(|(other, _)| format!("`{}`", other.object.identity.name)),
-            );
-            match names.as_slice() {
-                [] => not_evaluated(policy, reason),
-                _ => not_evaluated(policy, reason)
-                    .note(format!("the same applies to {}", names.join(", "))),
-            }
-        })
-        .collect()
 }

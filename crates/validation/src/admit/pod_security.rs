@@ -1,6 +1,5 @@
 //! FL-V002: pods that violate the Pod Security level of their namespace.
 
-use admission::Request;
 use admission::pod_security::{Mode, Standard, Violation, invalid_labels};
 use config::Level;
 use kubeapi::Release;
@@ -102,7 +101,7 @@ fn check_workload(
             .map(str::to_owned)
     });
     Some(
-        match doubt.or_else(|| mutation_doubt(context, applied, template, &violations)) {
+        match doubt.or_else(|| mutation_doubt(context, applied, &violations)) {
             Some(reason) => diagnostic.uncertain(reason),
             None => diagnostic,
         },
@@ -145,17 +144,13 @@ fn enforced(
 fn mutation_doubt(
     context: &Context<'_>,
     applied: &Applied<'_>,
-    template: &Node,
     violations: &[Violation],
 ) -> Option<String> {
     if !violations.iter().all(|violation| violation.is_omission) {
         return None;
     }
-    let mut pod = template.clone();
-    pod.insert("apiVersion", Node::string("v1"));
-    pod.insert("kind", Node::string("Pod"));
     let mutator = context
-        .mutator(&Request::create(pod, None, context.namespace(applied)))
+        .mutator(&context.pod_request(applied)?)
         .or_else(|| context.mutator(&context.request(applied)))
         .or_else(|| context.kyverno_mutator(|rule| rule.may_match(&applied.node)))?;
     Some(format!("{mutator} may add the missing fields"))

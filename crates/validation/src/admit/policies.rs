@@ -1,14 +1,18 @@
 //! FL-V005 and FL-V006: ValidatingAdmissionPolicies.
 
-use admission::Request;
+use std::collections::BTreeSet;
+
 use admission::policy::{Action, Binding, Denial, InvalidExpression, Policy};
+use admission::{Match, Request};
 use config::Level;
 use rayon::prelude::*;
+use yaml::Node;
 
 use super::context::Context;
-use super::{not_evaluated, one_line};
+use super::one_line;
+use super::skipped::Gap;
 use crate::update::Changes;
-use crate::{Applied, Cluster, Diagnostic, RuleId, describe, secrets};
+use crate::{Applied, Diagnostic, RuleId, describe, secrets};
 
 const VIOLATION: RuleId = RuleId {
     id: "FL-V005",
@@ -19,6 +23,7 @@ const INVALID: RuleId = RuleId {
     name: "policy-invalid",
 };
 const GROUP: &str = "admissionregistration.k8s.io";
+const NO_PARAMETERS: &str = "its parameters or their CRD are not rendered; the policy fails if they do not exist in the cluster";
 
 pub(super) fn check(context: &Context<'_>) -> Vec<Diagnostic> {
     let cluster = context.cluster;
@@ -29,13 +34,13 @@ pub(super) fn check(context: &Context<'_>) -> Vec<Diagnostic> {
             |manifest| match Policy::compile(&manifest.node, cluster.kubernetes) {
                 Ok(policy) => {
                     let bindings = context.objects_of(GROUP, "ValidatingAdmissionPolicyBinding");
-                    Vec::from_iter(
-                        bindings.flat_map(|binding| check_binding(context, &policy, binding)),
-                    )
+                    Vec::from_iter(bindings.flat_map(|binding| {
+                        check_binding(context, &policy, &manifest.node, binding)
+                    }))
                 }
                 Err(errors) => errors
                     .iter()
-                    .map(|error| invalid(cluster, manifest, error))
+                    .map(|error| invalid(context, manifest, error))
                     .collect(),
             },
         )
@@ -53,10 +58,25 @@ pub(crate) fn check_updates(changes: &Changes<'_>) -> Vec<Diagnostic> {
     check(&context)
 }
 
-fn invalid(cluster: &Cluster<'_>, policy: &Applied<'_>, error: &InvalidExpression) -> Diagnostic {
+fn invalid<'a>(
+    context: &Context<'a>,
+    policy: &'a Applied<'a>,
+    error: &InvalidExpression,
+) -> Diagnostic {
+    let cluster = context.cluster;
     let detail = format!("{}: {}", error.path, error.message);
     if error.is_unsupported {
-        return not_evaluated(policy, detail);
+        let name = Some(policy.object.identity.name.as_str());
+        let bindings = Vec::from_iter(
+            (context.objects_of(GROUP, "ValidatingAdmissionPolicyBinding"))
+                .filter(|binding| binding.node.str_at(&["spec", "policyName"]) == name),
+        );
+        let gap = Gap::new(context, policy, detail, |applied| {
+            let request = context.request(applied);
+            let mut bindings = bindings.iter();
+            bindings.any(|binding| request.match_policy(&policy.node, &binding.node) != Match::No)
+        });
+        return gap.diagnostic();
     }
     let diagnostic = Diagnostic::about(
         INVALID,
@@ -80,6 +100,7 @@ fn invalid(cluster: &Cluster<'_>, policy: &Applied<'_>, error: &InvalidExpressio
 fn check_binding<'a>(
     context: &Context<'a>,
     policy: &Policy<'a>,
+    policy_node: &Node,
     manifest: &'a Applied<'a>,
 ) -> Vec<Diagnostic> {
     let Some(mut binding) = Binding::new(&manifest.node, policy) else {
@@ -96,29 +117,62 @@ fn check_binding<'a>(
         .map(|applied| context.normalized_request(applied))
         .collect();
     let mut found = Vec::new();
+    let (mut reason, mut skipped, mut undecided) = (None, BTreeSet::new(), BTreeSet::new());
     for (applied, old) in context.subjects() {
         let request = old
             .iter()
             .map(|old| context.request(old))
             .fold(context.request(applied), Request::updating);
-        if !binding.matches(&request) {
-            continue;
+        let component = applied.id.component();
+        match request.match_policy(policy_node, &manifest.node) {
+            Match::No => continue,
+            Match::Undecided => {
+                undecided.insert(component);
+                continue;
+            }
+            Match::Yes if binding.is_exhausted() => {
+                skipped.insert(component);
+                continue;
+            }
+            Match::Yes => {}
         }
         let request = old
             .iter()
             .map(|old| context.normalized_request(old))
             .fold(context.normalized_request(applied), Request::updating);
         match binding.validate(&request, &params) {
-            Some(denials) => found.extend(denials.iter().map(|denial| violation(context, applied, policy.name(), manifest, binding.action(), denial))),
-            None => found.push(not_evaluated(manifest, "its parameters or their CRD are not rendered; the policy fails if they do not exist in the cluster")),
+            Some(denials) => found.extend(denials.iter().map(|denial| {
+                violation(
+                    context,
+                    applied,
+                    policy.name(),
+                    manifest,
+                    binding.action(),
+                    denial,
+                )
+            })),
+            None => {
+                reason.get_or_insert(NO_PARAMETERS);
+                skipped.insert(component);
+            }
         }
         if binding.is_exhausted() {
-            found.push(not_evaluated(
-                manifest,
-                "its expressions exceed fluxlint's cost limit",
-            ));
-            break;
+            reason.get_or_insert("its expressions exceed fluxlint's cost limit");
+            skipped.insert(component);
+        } else if binding.is_undecided() {
+            undecided.insert(component);
         }
+    }
+    found.extend(reason.map(|reason| {
+        Gap {
+            policy: manifest,
+            reason: reason.into(),
+            components: skipped,
+        }
+        .diagnostic()
+    }));
+    if !undecided.is_empty() {
+        found.push(Gap::undecided(manifest, undecided));
     }
     // A message can quote values that were substituted into the policy or its parameters.
     for source in sources {

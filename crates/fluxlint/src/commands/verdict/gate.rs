@@ -11,10 +11,13 @@ use crate::cli::{CheckArgs, ReportArgs, ReportFormat};
 use crate::output;
 
 /// The gate and the verdicts of each entrypoint, in the order of [`Analysis::results`].
-pub struct Gates(Vec<(Option<Gate>, Entrypoint)>);
+pub struct Gates {
+    entrypoints: Vec<(Option<Gate>, Entrypoint)>,
+    fails_on_not_proven: bool,
+}
 
 impl Gates {
-    /// Computes the verdicts if any entrypoint has a gate. Call it before applying a baseline.
+    /// Computes the verdicts if they affect any exit status. Call it before applying a baseline.
     pub fn new(args: &CheckArgs, analysis: &Analysis, focus: &Focus) -> Option<Self> {
         let snapshot = analysis.snapshot();
         let flag = args.gate.map(Gate::from);
@@ -26,27 +29,26 @@ impl Gates {
                 flag.or(gate.filter(|gate| !is_partial || matches!(gate, Gate::Advisory)))
             })
             .collect();
-        if gates.iter().all(Option::is_none) {
+        if gates.iter().all(Option::is_none) && !args.fail_on_not_proven {
             return None;
         }
         let mut options = verdict::Options::default();
         options.is_partial = !args.report.only.is_empty();
-        Some(Gates(
-            gates
-                .into_iter()
-                .zip(verdict::verdicts(analysis, &options))
-                .collect(),
-        ))
+        let verdicts = verdict::verdicts(analysis, &options);
+        Some(Gates {
+            entrypoints: gates.into_iter().zip(verdicts).collect(),
+            fails_on_not_proven: args.fail_on_not_proven,
+        })
     }
 
     /// Whether the entrypoint with this index never fails the run.
     pub fn is_advisory(&self, index: usize) -> bool {
-        matches!(self.0.get(index), Some((Some(Gate::Advisory), _)))
+        matches!(self.entrypoints.get(index), Some((Some(Gate::Advisory), _)))
     }
 
     /// Whether the run fails. The findings decide for an entrypoint without a gate.
     pub fn fails(&self, analysis: &Analysis, threshold: Severity) -> bool {
-        self.0
+        self.entrypoints
             .iter()
             .zip(analysis.results())
             .any(|((gate, entrypoint), result)| {
@@ -54,9 +56,12 @@ impl Gates {
                     .findings
                     .iter()
                     .any(|finding| analysis.is_failure(finding, threshold));
+                let mut verdicts = entrypoint.verdicts.values();
+                let has_gap = verdicts.any(|verdict| !verdict.not_proven.is_empty());
                 match gate {
-                    None => has_findings,
                     Some(Gate::Advisory) => false,
+                    _ if has_gap && self.fails_on_not_proven => true,
+                    None => has_findings,
                     Some(Gate::Required) => {
                         entrypoint
                             .verdicts
@@ -70,14 +75,15 @@ impl Gates {
 
     /// Lists the Fail and NotProven verdicts after a text report, or else on standard error.
     pub fn print(&self, args: &ReportArgs) -> Result<(), Error> {
-        for (gate, entrypoint) in &self.0 {
+        for (gate, entrypoint) in &self.entrypoints {
             let name = match gate {
+                None if self.fails_on_not_proven => "verdicts",
                 None => continue,
-                Some(Gate::Required) => "required",
-                Some(Gate::Advisory) => "advisory",
+                Some(Gate::Required) => "required gate",
+                Some(Gate::Advisory) => "advisory gate",
             };
             let text = format!(
-                "\n{name} gate of {}",
+                "\n{name} of {}",
                 table::render(entrypoint, Status::NotProven)
             );
             match (args.format, &args.output) {

@@ -7,11 +7,11 @@ use std::path::Path;
 use std::sync::Arc;
 
 use engine::{AnalysisOptions, Error, Project};
-use evidence::{Evidence, SCHEMA_VERSION, Status};
+use evidence::{Evidence, EvidenceFile, SCHEMA_VERSION, Status};
 use supply::LookupLog;
 
 use crate::cli::{Format, VerdictArgs};
-use crate::{Outcome, output, project};
+use crate::{Outcome, coverage, output, project};
 
 /// Records the verdicts. A Fail is not a failure of the command, so that a pipeline goes on to
 /// reconcile the other Kustomizations.
@@ -20,17 +20,15 @@ pub fn run(args: &VerdictArgs, quiet: bool) -> Result<Outcome, Error> {
         return output::write(&format!("{:#}\n", Evidence::schema()), None)
             .map(|()| Outcome::Clean);
     }
-    let mut evidence = Evidence {
-        schema_version: SCHEMA_VERSION,
-        ..Evidence::default()
-    };
-    let result = collect(args, quiet, &mut evidence);
+    let mut file = EvidenceFile::default();
+    file.evidence.schema_version = SCHEMA_VERSION;
+    let result = collect(args, quiet, &mut file);
     // A failed run replaces older evidence too, so that `reconcile` can report the cause.
-    evidence.error = result
+    file.evidence.error = result
         .as_ref()
         .err()
         .map(|error| output::redacted(&error.to_string()));
-    let json = serde_json::to_string_pretty(&evidence)
+    let json = serde_json::to_string_pretty(&file)
         .map_err(|error| Error::new("cannot serialize the evidence").because(error))?
         + "\n";
     let written = args
@@ -46,8 +44,9 @@ pub fn run(args: &VerdictArgs, quiet: bool) -> Result<Outcome, Error> {
             } else {
                 Status::Pass
             };
-            let tables: Vec<_> = (evidence.entrypoints.iter())
+            let tables: Vec<_> = (file.evidence.entrypoints.iter())
                 .map(|entrypoint| table::render(entrypoint, lowest))
+                .chain(file.not_checked.map(|line| line + "\n"))
                 .collect();
             output::write_styled(&tables.join("\n"), None)?;
         }
@@ -55,7 +54,8 @@ pub fn run(args: &VerdictArgs, quiet: bool) -> Result<Outcome, Error> {
     Ok(Outcome::Clean)
 }
 
-fn collect(args: &VerdictArgs, quiet: bool, evidence: &mut Evidence) -> Result<(), Error> {
+fn collect(args: &VerdictArgs, quiet: bool, file: &mut EvidenceFile) -> Result<(), Error> {
+    let evidence = &mut file.evidence;
     let mut project = project::open(&args.repo)?;
     project.config_mut().strict = args.strict;
     evidence.binding = verdict::binding(&project);
@@ -75,6 +75,7 @@ fn collect(args: &VerdictArgs, quiet: bool, evidence: &mut Evidence) -> Result<(
     options.files = Some(project.tree().clone());
     options.lookups = log.entries();
     evidence.entrypoints = verdict::verdicts(&analysis, &options);
+    file.not_checked = coverage::of_analysis(&analysis).line();
 
     let cause = match evidence.binding.commit {
         None => Some("the directory has no Git commit".to_owned()),

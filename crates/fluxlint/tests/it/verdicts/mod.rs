@@ -1,6 +1,7 @@
 //! Verdicts, the evidence file and the merge gate.
 
 mod attribution;
+mod coverage;
 mod file;
 mod gate;
 mod sources;
