@@ -8,7 +8,6 @@ use model::{RenderedEntrypoint, State, Unreached, UnreachedFile};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::Run;
 use crate::document::directory;
 use crate::format::count;
 
@@ -86,10 +85,6 @@ impl Coverage {
                 })
             }
         }))
-    }
-
-    pub(crate) fn of_run(run: &Run<'_>) -> Self {
-        Coverage::of_rendering(&run.repository.worlds)
     }
 
     pub(crate) fn from_gaps(gaps: impl IntoIterator<Item = Gaps>) -> Self {

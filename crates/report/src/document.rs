@@ -39,7 +39,7 @@ pub fn json_with_shard(
     impacts: &[impact::Impact],
     shard: Option<crate::ShardResult>,
 ) -> String {
-    render(run, &Coverage::of_run(run), assumptions, impacts, shard)
+    render(run, &Coverage::default(), assumptions, impacts, shard)
 }
 
 /// Renders the run with the given coverage.

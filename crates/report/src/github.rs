@@ -24,7 +24,7 @@ pub fn github(run: &Run<'_>, verbose: bool) -> String {
 
 /// Like [`github`], for a run in a subdirectory of the Git repository.
 pub fn github_with_paths(run: &Run<'_>, verbose: bool, paths: MapPath<'_>) -> String {
-    render(run, &Coverage::of_run(run), verbose, paths)
+    render(run, &Coverage::default(), verbose, paths)
 }
 
 /// Renders the run with the given coverage.

@@ -17,7 +17,7 @@ pub fn gitlab(run: &Run<'_>) -> String {
 
 /// Like [`gitlab`], for a run in a subdirectory of the Git repository.
 pub fn gitlab_with_paths(run: &Run<'_>, paths: MapPath<'_>) -> String {
-    render(run, &Coverage::of_run(run), paths)
+    render(run, &Coverage::default(), paths)
 }
 
 /// Renders the run with the given coverage.

@@ -22,7 +22,7 @@ pub fn html(run: &Run<'_>) -> String {
 
 /// Like [`html`], with the impact of a change on each entrypoint.
 pub fn html_with_impact(run: &Run<'_>, impacts: &[impact::Impact]) -> String {
-    render(run, &Coverage::of_run(run), impacts)
+    render(run, &Coverage::default(), impacts)
 }
 
 /// Renders the run with the given coverage.

@@ -18,7 +18,7 @@ use crate::{EntrypointResult, Run};
 /// for any of its findings; other findings go to `<system-out>`. An unrendered component
 /// without a failure is skipped.
 pub fn junit(run: &Run<'_>, fails: &dyn Fn(&Finding) -> bool) -> String {
-    render(run, &Coverage::of_run(run), fails)
+    render(run, &Coverage::default(), fails)
 }
 
 /// Renders the run with the given coverage.

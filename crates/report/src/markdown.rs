@@ -34,7 +34,7 @@ pub fn markdown(run: &Run<'_>, verbose: bool) -> String {
 
 /// Like [`markdown`], with the impact of a change on each entrypoint.
 pub fn markdown_with_impact(run: &Run<'_>, impacts: &[impact::Impact], verbose: bool) -> String {
-    render(run, &Coverage::of_run(run), impacts, verbose)
+    render(run, &Coverage::default(), impacts, verbose)
 }
 
 /// Renders the run with the given coverage.

@@ -30,7 +30,7 @@ pub fn sarif(run: &Run<'_>) -> String {
 
 /// Like [`sarif`], for a run in a subdirectory of the Git repository.
 pub fn sarif_with_paths(run: &Run<'_>, paths: MapPath<'_>) -> String {
-    render(run, &Coverage::of_run(run), paths)
+    render(run, &Coverage::default(), paths)
 }
 
 /// Renders the run with the given coverage.

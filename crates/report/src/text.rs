@@ -72,7 +72,7 @@ pub fn text_with_impact(
     impacts: &[impact::Impact],
     options: TextOptions,
 ) -> String {
-    render(run, &Coverage::of_run(run), assumptions, impacts, options)
+    render(run, &Coverage::default(), assumptions, impacts, options)
 }
 
 /// Renders the run with the given coverage.

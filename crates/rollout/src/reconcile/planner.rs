@@ -221,7 +221,7 @@ impl Planner {
         }
         let step = self.assess(key, entry);
         match step {
-            Step::Fail(_) | Step::Blocked(_) => self.failed.insert(key.clone()),
+            Step::Fail(_) | Step::Retry(_) | Step::Blocked(_) => self.failed.insert(key.clone()),
             _ => self.failed.remove(key),
         };
         let is_due = matches!(step, Step::Request);
@@ -243,7 +243,15 @@ impl Planner {
             Step::Request => (State::Waiting, Status::new(Phase::Waiting, "")),
             Step::AwaitController => {
                 self.running.insert(key.clone());
-                let delay = (entry.is_slow(self.now)).then(|| self.explain_delay(key, entry));
+                // The reason changes with each step of the controller, so only the first is shown.
+                let shown = (entry.status.as_ref())
+                    .filter(|status| status.phase == Phase::Running && !status.message.is_empty())
+                    .map(|status| status.message.clone());
+                let delay = shown.or_else(|| {
+                    entry
+                        .is_slow(self.now)
+                        .then(|| self.explain_delay(key, entry))
+                });
                 let status = Status::new(Phase::Running, delay.unwrap_or_default());
                 (State::Progressing, status)
             }

@@ -296,10 +296,11 @@ fn a_failure_stays_visible_until_a_retry_succeeds() {
         (live.health, live.message) = (Health::Failed, "timeout".into());
     });
     run.edit("a", start_health_checks);
+    assert_eq!(run.next(), "");
+    assert_eq!(run.result("a"), "failed: timeout");
     run.handle("hr", Health::Failed);
     run.edit("hr", start_upgrade);
     assert_eq!(run.next(), "");
-    assert_eq!(run.result("a"), "failed: timeout");
     assert_eq!(run.result("hr"), "failed: Failed");
     run.handle("hr", Health::Ready);
     assert_eq!(run.after("a", Health::Ready), "finish");

@@ -130,7 +130,8 @@ fn newer_commit(cluster: &Cluster) {
         &cluster.wait(run, || ()),
         1,
         &[
-            "declined  flux-system/second",
+            "declined  flux-system/first, ",
+            "flux-system/second: GitRepository",
             "superseded by revision `main@sha1:beef`",
         ],
     );
@@ -147,7 +148,7 @@ fn stopped_controller(cluster: &Cluster) {
         1,
         &[
             "timed out",
-            "first: kustomize-controller has not handled the request",
+            "first, flux-system/flux-system: kustomize-controller has not handled the request",
             "second: dependency not ready: flux-system/first",
         ],
     );
