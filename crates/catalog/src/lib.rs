@@ -19,12 +19,14 @@
 //! of it. Declare a requirement only if the controller cannot reconcile the object without it: a
 //! wrong one can produce a false deadlock. Declare any other reference as a `Reference`.
 
+mod compat;
 mod entry;
 mod fields;
 mod installers;
 pub mod lifecycle;
 mod lookup;
 mod operators;
+mod persistence;
 mod platform;
 pub mod pods;
 mod references;
@@ -45,3 +47,9 @@ pub use references::{Part, Reference, Usage, references};
 pub use types::{
     Created, GroupKind, Keys, Namespaces, Purpose, Requirement, Resource, ValueSource,
 };
+
+/// Items for fluxlint's own crates. They are not part of the public API.
+#[doc(hidden)]
+pub mod internal {
+    pub use crate::persistence::{Persistence, deletes_created, persistence};
+}

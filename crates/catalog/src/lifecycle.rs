@@ -1,34 +1,10 @@
 //! The consequences of updating and deleting objects that their schemas do not express.
 
-/// API groups with some of their kinds.
-type Kinds = &'static [(&'static str, &'static [&'static str])];
+#[allow(deprecated)]
+pub use crate::compat::holds_data;
 
-const DATA: Kinds = &[
-    (
-        "",
-        &[
-            "Namespace",
-            "PersistentVolume",
-            "PersistentVolumeClaim",
-            "Secret",
-        ],
-    ),
-    ("apiextensions.k8s.io", &["CustomResourceDefinition"]),
-    ("apps", &["StatefulSet"]),
-    (
-        "ceph.rook.io",
-        &[
-            "CephBlockPool",
-            "CephCluster",
-            "CephFilesystem",
-            "CephObjectStore",
-        ],
-    ),
-    ("kafka.strimzi.io", &["Kafka", "KafkaTopic"]),
-    ("objectbucket.io", &["ObjectBucketClaim"]),
-    ("postgresql.cnpg.io", &["Cluster"]),
-    ("rabbitmq.com", &["RabbitmqCluster"]),
-];
+/// API groups with some of their kinds.
+pub(crate) type Kinds = &'static [(&'static str, &'static [&'static str])];
 
 const FINALIZED: Kinds = &[
     (
@@ -40,26 +16,29 @@ const FINALIZED: Kinds = &[
             "CephObjectStore",
         ],
     ),
+    ("cluster.x-k8s.io", &["Cluster"]),
     ("elbv2.k8s.aws", &["TargetGroupBinding"]),
     ("fluxcd.controlplane.io", &["FluxInstance", "ResourceSet"]),
     ("helm.toolkit.fluxcd.io", &["HelmRelease"]),
+    ("infra.contrib.fluxcd.io", &["Terraform"]),
+    ("k8s.mariadb.com", &["Database", "Grant", "User"]),
     ("kafka.strimzi.io", &["KafkaTopic"]),
     ("karpenter.k8s.aws", &["EC2NodeClass"]),
     ("keda.sh", &["ScaledJob", "ScaledObject"]),
     ("kustomize.toolkit.fluxcd.io", &["Kustomization"]),
     ("objectbucket.io", &["ObjectBucketClaim"]),
-    ("rabbitmq.com", &["RabbitmqCluster"]),
+    ("postgres-operator.crunchydata.com", &["PostgresCluster"]),
+    ("postgresql.cnpg.io", &["Database"]),
+    (
+        "rabbitmq.com",
+        &["Exchange", "Queue", "RabbitmqCluster", "User", "Vhost"],
+    ),
 ];
 
-fn lists(table: Kinds, group: &str, kind: &str) -> bool {
+pub(crate) fn lists(table: Kinds, group: &str, kind: &str) -> bool {
     table
         .iter()
         .any(|(listed, kinds)| *listed == group && kinds.contains(&kind))
-}
-
-/// Whether deleting an object of this kind can destroy state that is not in Git.
-pub fn holds_data(group: &str, kind: &str) -> bool {
-    lists(DATA, group, kind)
 }
 
 /// Whether the controller of this kind is known to add a finalizer.

@@ -7,7 +7,7 @@ use model::RenderedEntrypoint;
 use rayon::prelude::*;
 use transition::{Compared, Side, Transition};
 
-use crate::{Analysis, AnalysisOptions, Error, Project, RenderOptions, Snapshot, pool};
+use crate::{Analysis, AnalysisOptions, Error, Project, RenderOptions, Snapshot, inactive, pool};
 
 /// The snapshots before and after a change, with their objects paired.
 ///
@@ -38,15 +38,21 @@ impl Project {
         // A digest depends on all inputs of its release, so it does not show whether a value changed.
         options.allow_secret_digests = false;
         let head = self.render(&options)?;
+        let head_options = options.clone();
         if let Some(shard) = head.shard() {
             options.head_entrypoints.clone_from(&shard.entrypoints);
         }
         let base = base.as_base_of(self, &mut options.entrypoints);
-        let base = base.render(&options)?;
+        let mut comparison = Comparison::new(base.render(&options)?, head);
+        let found = inactive::deletions(&comparison, [(&base, &options), (self, &head_options)])?;
+        for ((_, transition), found) in comparison.transitions.iter_mut().zip(found) {
+            transition.inactive = found;
+        }
+        drop(head_options);
         if let Some(cache) = options.cache {
             cache.drop_in_background();
         }
-        Ok(Comparison::new(base, head))
+        Ok(comparison)
     }
 }
 
@@ -200,6 +206,7 @@ impl Comparison {
         let (base, head) = (self.base.redactor(), self.head.redactor());
         components
             .chain(entrypoints)
+            .chain(inactive::postponed(self))
             .map(|text| head.message(&base.message(&text)).into_owned())
             .collect()
     }

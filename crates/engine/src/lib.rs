@@ -36,6 +36,7 @@ mod error;
 mod focus;
 mod graph;
 mod images;
+mod inactive;
 #[doc(hidden)]
 pub mod internal;
 mod kyverno;

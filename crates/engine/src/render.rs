@@ -46,6 +46,8 @@ pub struct RenderOptions<'a> {
     pub shard: Option<Shard>,
     /// The entrypoints of all shards in the head, while the base of a comparison is rendered.
     pub(crate) head_entrypoints: Vec<EcoString>,
+    /// Also builds the components that are suspended or not applied.
+    pub(crate) builds_inactive: bool,
 }
 
 impl Project {
@@ -97,7 +99,11 @@ impl Project {
                 packages::render(self, file, &settings, source_map, &mut config, progress)
             }
             None => pool::install(|| {
-                let repository = flux::render_cached(
+                let render = match options.builds_inactive {
+                    true => flux::internal::render_with_inactive,
+                    false => flux::render_cached,
+                };
+                let repository = render(
                     tree,
                     source_map,
                     &settings,

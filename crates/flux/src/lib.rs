@@ -71,4 +71,5 @@ pub use walk::{render, render_cached, render_with_args};
 #[doc(hidden)]
 pub mod internal {
     pub use crate::entrypoint::owners::owners;
+    pub use crate::walk::render_with_inactive;
 }

@@ -77,6 +77,8 @@ pub(crate) struct Workspace<'a> {
     pub settings: &'a Settings,
     pub source_map: Arc<SourceMap>,
     pub controller_args: config::ControllerArgs,
+    /// Whether components are built even if they are suspended or not applied.
+    pub builds_inactive: bool,
     /// Set if builds are reused.
     pub cached: Option<CachedBuilder<'a>>,
     chart_cache: Arc<ChartCache>,
@@ -96,6 +98,7 @@ impl<'a> Workspace<'a> {
             settings,
             source_map,
             controller_args: config::ControllerArgs::default(),
+            builds_inactive: false,
             cached: None,
             chart_cache: Arc::default(),
             repository,

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use link::Linked;
 use model::ObjectId;
-use rustc_hash::FxHashMap;
+use transition::internal::{deleted_with, may_hold_data};
 use transition::{Compared, Fate};
 use yaml::Node;
 
@@ -18,10 +18,14 @@ impl Changes<'_> {
         } = self.compared;
         let mut reasons: BTreeMap<ObjectId, String> = BTreeMap::new();
         let mut scaled_down = Vec::new();
+        let verb = |id| match transition.doubts.contains_key(&id) {
+            true => "may be deleted",
+            false => "deleted",
+        };
         for edit in self.edits.values().flatten() {
             match (&edit.old, &edit.new, edit.fate) {
                 (Some(old), None, Some(Fate::Deleted)) => {
-                    reasons.insert(old.id, "deleted".into());
+                    reasons.insert(old.id, verb(old.id).into());
                 }
                 (Some(old), Some(new), Some(Fate::Deleted))
                     if old.object.identity.name == new.object.identity.name =>
@@ -34,54 +38,31 @@ impl Changes<'_> {
                 _ => {}
             }
         }
-        for (cascades, verb) in [
-            (&transition.endangered, "may be deleted"),
-            (&transition.cascaded, "deleted"),
-        ] {
-            reasons.extend(cascades.iter().filter_map(|cascade| {
-                Some((
-                    cascade.object,
-                    format!("{verb} with `{}`", base.object(cascade.with)?.identity),
-                ))
-            }));
-        }
-        reasons.extend(self.recreated(linked).into_iter().map(|id| {
-            (
-                id,
-                "`force` may recreate it to apply a rejected update".into(),
-            )
+        let forced = validation::internal::forced_deletions(self.compared, linked.config);
+        let with_forced = deleted_with(self.compared, &forced);
+        let possible = (with_forced.iter().chain(&transition.endangered))
+            .map(|cascade| (cascade, "may be deleted"));
+        let cascaded = (transition.cascaded.iter()).map(|cascade| (cascade, verb(cascade.object)));
+        reasons.extend(possible.chain(cascaded).filter_map(|(cascade, verb)| {
+            let with = &base.object(cascade.with)?.identity;
+            Some((cascade.object, format!("{verb} with `{with}`")))
         }));
-        reasons.retain(|id, _| self.holds_data(*id));
+        let reason = "`force` may delete it to apply a rejected update";
+        reasons.extend(forced.into_iter().map(|id| (id, reason.into())));
+        reasons.retain(|id, _| base.object(*id).is_some_and(may_hold_data));
         reasons.extend(scaled_down);
+        let inactive = transition.inactive.iter().filter(|one| one.holds_data);
         reasons
             .iter()
             .filter_map(|(id, reason)| Some(self.consequence(&self.in_base(*id)?, reason)))
-            .collect()
-    }
-
-    fn holds_data(&self, id: ObjectId) -> bool {
-        self.compared
-            .base
-            .object(id)
-            .is_some_and(|object| transition::holds_data(&object.identity))
-    }
-
-    /// Returns the objects with data whose update is rejected and then forced.
-    fn recreated(&self, linked: &Linked<'_>) -> Vec<ObjectId> {
-        let forced: FxHashMap<_, _> = (self.compared.transition.paired.iter())
-            .filter(|pair| {
-                pair.is_changed && self.holds_data(pair.base) && self.compared.recreates(pair)
-            })
-            .map(|pair| (pair.head, pair.base))
-            .collect();
-        if forced.is_empty() {
-            return Vec::new();
-        }
-        validation::check_updates(self.compared, linked.config)
-            .iter()
-            .filter(|diagnostic| matches!(diagnostic.rule.id, "FL-D002" | "FL-D005"))
-            .filter(|diagnostic| diagnostic.level != config::Level::Info)
-            .filter_map(|diagnostic| forced.get(&diagnostic.object?).copied())
+            .chain(inactive.map(|one| Consequence {
+                object: self.redact(&one.object),
+                component: self.redact(&one.owner),
+                reason: match one.is_postponed {
+                    true => self.redact(format!("may be deleted when `{}` is resumed", one.cause)),
+                    false => "may be deleted".into(),
+                },
+            }))
             .collect()
     }
 }

@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use link::Linked;
-use model::Component;
-use transition::Fate;
+use model::{Component, RenderedEntrypoint};
+use transition::{Compared, Fate};
 use yaml::{Node, Step};
 
 use crate::changes::{Edit, Version};
@@ -98,7 +98,7 @@ impl<'a> Changes<'a> {
             renamed_from: renamed.map(|name| self.redact(name)),
             source: self.location(edit),
             moved_from: moved.map(|old| self.redact(&old.owner.key)),
-            note: note(edit),
+            note: note(self.compared, edit),
             fields: self.fields([old, new], own.as_ref().unwrap_or(nearby)),
         })
     }
@@ -194,29 +194,32 @@ pub(crate) fn images(object: &Node) -> BTreeSet<&str> {
     images
 }
 
-fn note(edit: &Edit<'_>) -> Option<String> {
+fn note(compared: Compared<'_>, edit: &Edit<'_>) -> Option<String> {
     match (&edit.old, &edit.new, edit.fate) {
         (_, None, Some(Fate::Orphaned(reason))) => Some(format!("stays in the cluster: {reason}")),
+        (Some(old), None, _) => {
+            let doubt = compared.transition.doubts.get(&old.id)?;
+            Some(format!("may be deleted: {doubt}"))
+        }
         (_, Some(new), _) if new.object.hook().is_some() => Some("Helm hook".into()),
         (Some(_), Some(new), None) => {
-            skip_reason(new).map(|reason| format!("not applied: {reason}"))
+            skip_reason(compared.head, new).map(|reason| format!("not applied: {reason}"))
         }
         _ => None,
     }
 }
 
 /// Explains why the owner does not update an existing object.
-pub(crate) fn skip_reason(version: &Version<'_>) -> Option<&'static str> {
+pub(crate) fn skip_reason(
+    entrypoint: &RenderedEntrypoint,
+    version: &Version<'_>,
+) -> Option<&'static str> {
     let object = version.object;
     match &object.template {
-        Some(file) => {
-            let policy = version
-                .owner
-                .field(&["spec", "upgrade", "crds"])
-                .and_then(Node::as_str);
-            (file.definitions && policy != Some("CreateReplace"))
-                .then_some("`upgrade.crds` is not `CreateReplace`")
+        Some(file) if file.definitions => {
+            validation::internal::crd_skip_reason(entrypoint, version.owner)
         }
+        Some(_) => None,
         None if object.is_skipped() => Some("its reconciliation is disabled"),
         None => object
             .is_marked("kustomize.toolkit.fluxcd.io/ssa", "IfNotPresent")

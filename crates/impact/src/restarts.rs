@@ -28,7 +28,9 @@ impl Changes<'_> {
                     Some("may be recreated while it changes owner".into())
                 } else if !rolls_out(&new.node) {
                     None
-                } else if skip_reason(&new).is_none() && differs(&old, &new, TEMPLATE) {
+                } else if skip_reason(self.compared.head, &new).is_none()
+                    && differs(&old, &new, TEMPLATE)
+                {
                     Some(template_change(&old, &new).into())
                 } else if changed.contains(&new.id.component().index())
                     && has_unstable_template(&new)
@@ -50,7 +52,7 @@ impl Changes<'_> {
                 && ["data", "stringData", "binaryData"]
                     .iter()
                     .any(|field| differs(old, new, &[field]))
-                && skip_reason(new).is_none()
+                && skip_reason(self.compared.head, new).is_none()
                 && new.object.annotation("reloader.stakater.com/ignore") != Some("true")
             {
                 let identity = &new.object.identity;

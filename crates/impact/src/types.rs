@@ -38,7 +38,7 @@ pub struct Impact {
 impl Impact {
     /// Whether nothing changes, and everything was compared.
     pub fn is_empty(&self) -> bool {
-        self.components.is_empty() && self.uncompared == 0
+        self.components.is_empty() && self.data_at_risk.is_empty() && self.uncompared == 0
     }
 }
 

@@ -29,6 +29,7 @@ mod phrases;
 mod premise;
 mod redact;
 mod reference_hints;
+mod removal;
 mod results;
 mod rule;
 mod rules;

@@ -57,6 +57,7 @@ rules! {
         "FL-D006" teardown_order,
         "FL-D007" resumed,
         "FL-D008" crd_not_upgraded,
+        "FL-D009" ineffective_protection,
     }
     graph {
         "FL-G001" dangling_reference,

@@ -1,5 +1,6 @@
 //! The changes to an object that both formats share.
 
+use catalog::internal::{Persistence, persistence};
 use package::{Compiled, EdgeKind, Object, Target};
 use yaml::Node;
 
@@ -48,15 +49,18 @@ pub(crate) fn slug(text: &str) -> String {
     parts.collect::<Vec<_>>().join("-").to_lowercase()
 }
 
-/// Whether deleting the object can lose data.
+/// Whether an object must survive its removal from the graph. A Secret need not, because its
+/// package has all its values.
 pub(crate) fn is_stateful(object: &Object) -> bool {
-    !kubeapi::is_builtin(object.group())
-        || matches!(
-            object.kind(),
-            "Namespace"
-                | "CustomResourceDefinition"
-                | "PersistentVolume"
-                | "PersistentVolumeClaim"
-                | "StatefulSet"
-        )
+    let resource = catalog::Resource {
+        group: object.group(),
+        kind: object.kind(),
+        namespace: object.namespace(),
+        name: object.name(),
+        node: &object.manifest,
+    };
+    matches!(
+        persistence(resource, kubeapi::is_builtin(object.group())),
+        Persistence::Data | Persistence::Unknown
+    )
 }

@@ -3,13 +3,15 @@
 use std::sync::Arc;
 
 use ecow::EcoString;
-use model::{Component, RenderedEntrypoint, State};
-use rustc_hash::FxHashSet;
+use model::{Component, ComponentId, RenderedEntrypoint, State};
+use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::deletion::Deletions;
-use crate::policy::{self, is_chart_crd};
+use crate::policy::{self, Outcome, is_chart_crd};
 use crate::revision::{Item, Revision};
-use crate::{Cascade, ComponentPair, Fate, Pair, Removal, Retention, Side, Transition, Uncompared};
+use crate::{
+    Cascade, ComponentPair, Doubt, Fate, Pair, Removal, Retention, Side, Transition, Uncompared,
+};
 
 impl Transition {
     /// Compares two renderings of an entrypoint, assuming that the cluster has applied `base`.
@@ -44,16 +46,31 @@ impl Transition {
         if leaving.is_empty() {
             return;
         }
+        let successors = successors(base, head);
+        let leaving =
+            Vec::from_iter(leaving.into_iter().map(|(item, partner)| {
+                (item, partner, on_leaving(base, head, &successors, &item))
+            }));
         let mut deletions = Deletions::new(base, head);
-        let pruned = leaving
-            .iter()
-            .filter(|(item, partner)| partner.is_none() && fate(base, item) == Fate::Deleted);
-        let mut cascaded = deletions.delete(pruned.map(|(item, _)| *item));
+        let pruned =
+            leaving
+                .iter()
+                .filter_map(|(item, partner, outcome)| match (partner, outcome) {
+                    (None, Outcome::Deleted(doubt)) => Some((*item, *doubt)),
+                    _ => None,
+                });
+        let mut deleted = deletions.delete(pruned);
+        self.doubts = (deleted.iter())
+            .filter_map(|(id, deletion)| Some((*id, deletion.doubt?)))
+            .collect();
         let mut at_risk = Vec::new();
-        for (item, partner) in leaving {
-            let fate = match deletions.torn_down.contains(&item.id.component()) {
-                true => policy::on_teardown(item.owner, item.object),
-                false => fate(base, &item),
+        for (item, partner, outcome) in leaving {
+            let is_torn_down = deletions.torn_down.contains(&item.id.component());
+            let fate = match outcome {
+                Outcome::Stays(_) if is_torn_down => {
+                    policy::on_teardown(item.owner, base.is_stale(item.owner), item.object).fate()
+                }
+                _ => outcome.fate(),
             };
             if let Some(partner) = partner {
                 self.paired.push(pair(&item, &partner, Some(fate)));
@@ -61,7 +78,7 @@ impl Transition {
                 continue;
             }
             if fate == Fate::Deleted {
-                cascaded.remove(&item.id);
+                deleted.remove(&item.id);
             }
             self.removed.push(Removal {
                 object: item.id,
@@ -69,15 +86,15 @@ impl Transition {
                 cause: base.anchor(item.id.component()),
             });
         }
-        self.cascaded = cascaded
-            .into_iter()
-            .map(|(object, (with, _))| Cascade { object, with })
+        self.cascaded = (deleted.into_iter())
+            .filter_map(|(object, deletion)| {
+                Some(Cascade {
+                    object,
+                    with: deletion.with?,
+                })
+            })
             .collect();
-        let endangered = deletions.delete(at_risk.into_iter());
-        self.endangered = endangered
-            .into_iter()
-            .map(|(object, (_, with))| Cascade { object, with })
-            .collect();
+        self.endangered = deletions.endanger(at_risk);
     }
 
     fn add_head_objects<'a>(&mut self, base: &Revision<'a>, head: &Revision<'a>) {
@@ -97,11 +114,46 @@ impl Transition {
     }
 }
 
-/// Returns the fate of an object that leaves an owner which stays in the cluster.
-fn fate(base: &Revision<'_>, item: &Item<'_>) -> Fate {
-    match base.counterpart(item.id.component()) {
-        Some((_, head)) => policy::on_removal(item.owner, head, item.object),
-        None => Fate::Orphaned(Retention::OwnerRemains),
+/// Maps each pruning Kustomization that only the base has to a new one that builds the same objects.
+fn successors(base: &Revision<'_>, head: &Revision<'_>) -> FxHashMap<ComponentId, ComponentId> {
+    let mut added: FxHashMap<_, Vec<_>> = FxHashMap::default();
+    for (id, new) in head.entrypoint.iter() {
+        if head.counterpart(id).is_none() && new.is_rendered() {
+            added.entry(new.path()).or_default().push((id, new));
+        }
+    }
+    (base.entrypoint.iter())
+        .filter(|(id, old)| base.counterpart(*id).is_none() && old.prunes() && !old.suspended)
+        .filter_map(|(id, old)| {
+            let mut candidates = added.get(&Some(old.path()?))?.iter();
+            Some((
+                id,
+                candidates
+                    .find(|(_, new)| policy::builds_the_same(old, new))?
+                    .0,
+            ))
+        })
+        .collect()
+}
+
+/// Returns the outcome for an object that leaves an owner, as long as the owner is in the cluster.
+fn on_leaving<'a>(
+    base: &Revision<'a>,
+    head: &Revision<'a>,
+    successors: &FxHashMap<ComponentId, ComponentId>,
+    item: &Item<'a>,
+) -> Outcome {
+    let owner = item.id.component();
+    match (base.counterpart(owner), successors.get(&owner)) {
+        (Some((_, new)), _) => {
+            let is_stale = base.is_stale(item.owner) || head.is_stale(new);
+            policy::on_removal([item.owner, new], is_stale, item.object)
+        }
+        // A renamed Kustomization can reconcile the commit before its parent deletes it.
+        (None, Some(new)) if !head.renders(*new, item.key) => {
+            policy::on_prune(item.owner, item.object).doubted(Doubt::OldSpec)
+        }
+        (None, _) => Outcome::Stays(Retention::OwnerRemains),
     }
 }
 

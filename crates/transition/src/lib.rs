@@ -4,12 +4,28 @@
 //! follows each deletion through Flux objects, Namespaces and CRDs.
 
 mod build;
+mod compat;
 mod deletion;
+mod inactive;
 mod policy;
 mod revision;
 mod types;
 
-pub use policy::{holds_data, is_crd, is_namespace, prunes_with_old_spec, reinstall_reason};
+#[allow(deprecated)]
+pub use compat::holds_data;
+pub use policy::{is_crd, is_namespace, prunes_with_old_spec, reinstall_reason};
 pub use types::{
-    Cascade, Compared, ComponentPair, Fate, Pair, Removal, Retention, Side, Transition, Uncompared,
+    Cascade, Compared, ComponentPair, Doubt, Fate, InactiveDeletion, Pair, Removal, Retention,
+    Side, Transition, Uncompared,
 };
+
+/// Items for fluxlint's own crates. They are not part of the public API.
+#[doc(hidden)]
+pub mod internal {
+    pub use crate::deletion::deleted_with;
+    pub use crate::inactive::{inactive_deletions, is_inactive};
+    pub use crate::policy::{
+        KEEP, forces, may_hold_data, may_recreate, removed_by_operator, renames_only_chart,
+        unapplied_mark,
+    };
+}

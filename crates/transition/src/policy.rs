@@ -1,10 +1,44 @@
 //! The conditions under which Flux's controllers delete an object.
 
+use catalog::internal::{Persistence, deletes_created, persistence};
+use catalog::{Created, Resource};
 use model::{Component, Identity, Object, Spec};
 
-use crate::{Compared, Fate, Pair, Retention};
+use crate::{Compared, Doubt, Fate, Pair, Retention};
 
+/// The label or annotation that keeps a Kustomization from pruning an object.
+pub const KEEP: (&str, &str) = ("kustomize.toolkit.fluxcd.io/prune", "disabled");
 const HELM_POLICY: &str = "helm.sh/resource-policy";
+/// The marks with which kustomize-controller does not update an existing object.
+const UNAPPLIED: [(&str, &str); 3] = [
+    ("kustomize.toolkit.fluxcd.io/reconcile", "disabled"),
+    ("kustomize.toolkit.fluxcd.io/ssa", "Ignore"),
+    ("kustomize.toolkit.fluxcd.io/ssa", "IfNotPresent"),
+];
+
+/// A [`Fate`] with its certainty.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Outcome {
+    Deleted(Option<Doubt>),
+    Stays(Retention),
+}
+
+impl Outcome {
+    pub fn fate(self) -> Fate {
+        match self {
+            Self::Deleted(_) => Fate::Deleted,
+            Self::Stays(retention) => Fate::Orphaned(retention),
+        }
+    }
+
+    /// Makes a deletion uncertain.
+    pub fn doubted(self, doubt: Doubt) -> Self {
+        match self {
+            Self::Deleted(None) => Self::Deleted(Some(doubt)),
+            other => other,
+        }
+    }
+}
 
 /// Whether an object is a Namespace.
 pub fn is_namespace(identity: &Identity) -> bool {
@@ -16,9 +50,39 @@ pub fn is_crd(identity: &Identity) -> bool {
     identity.kind == "CustomResourceDefinition" && identity.group == "apiextensions.k8s.io"
 }
 
+fn resource(object: &Object) -> Resource<'_> {
+    let identity = &object.identity;
+    Resource {
+        group: &identity.group,
+        kind: &identity.kind,
+        namespace: &identity.namespace,
+        name: &identity.name,
+        node: &object.node,
+    }
+}
+
 /// Whether deleting an object can destroy state that reverting the commit does not restore.
-pub fn holds_data(identity: &Identity) -> bool {
-    catalog::lifecycle::holds_data(&identity.group, &identity.kind)
+pub fn may_hold_data(object: &Object) -> bool {
+    let is_builtin = kubeapi::is_builtin(&object.identity.group);
+    matches!(
+        persistence(resource(object), is_builtin),
+        Persistence::Data | Persistence::Secret
+    )
+}
+
+/// Returns the objects that an operator has created for an object and deletes with it.
+pub fn removed_by_operator(object: &Object) -> Vec<Created> {
+    match deletes_created(resource(object)) {
+        true => catalog::creates(resource(object)),
+        false => Vec::new(),
+    }
+}
+
+/// Returns the label or annotation that keeps a Kustomization from updating an existing object.
+pub fn unapplied_mark(object: &Object) -> Option<(&'static str, &'static str)> {
+    UNAPPLIED
+        .into_iter()
+        .find(|(key, value)| object.template.is_none() && object.is_marked(key, value))
 }
 
 pub(crate) fn is_chart_crd(object: &Object) -> bool {
@@ -28,61 +92,113 @@ pub(crate) fn is_chart_crd(object: &Object) -> bool {
         .is_some_and(|file| file.definitions)
 }
 
-/// Returns the fate of an object that a remaining component stops rendering.
-pub(crate) fn on_removal(base: &Component, head: &Component, object: &Object) -> Fate {
+/// Returns the outcome for an object that a remaining component stops rendering. `is_stale` tells
+/// whether the cluster may have an older `spec` of the component.
+pub(crate) fn on_removal(
+    [base, head]: [&Component; 2],
+    is_stale: bool,
+    object: &Object,
+) -> Outcome {
     if base.cluster != head.cluster {
-        Fate::Orphaned(Retention::OtherCluster)
-    } else if !head.prunes() && !prunes_with_old_spec(base, head) {
-        Fate::Orphaned(Retention::PruneOff)
+        return Outcome::Stays(Retention::OtherCluster);
+    }
+    if reinstall_reason(base, head).is_some() {
+        return on_uninstall(object);
+    }
+    let pruned = on_prune(base, object);
+    if base.prunes() != head.prunes() && reads_same_files(base, head) {
+        pruned.doubted(Doubt::OldSpec)
+    } else if is_stale {
+        pruned.doubted(Doubt::OwnerNotApplied)
+    } else if head.prunes() {
+        pruned
     } else {
-        on_prune(base, object)
+        Outcome::Stays(Retention::PruneOff)
     }
 }
 
 /// Whether a component turns pruning off, but can reconcile the new commit before its parent has
 /// applied that. A change of `path` or source takes effect together with `prune`.
 pub fn prunes_with_old_spec(base: &Component, head: &Component) -> bool {
-    base.prunes() && !head.prunes() && base.path() == head.path() && base.source == head.source
+    base.prunes() && !head.prunes() && reads_same_files(base, head)
 }
 
-/// Returns the fate of an object whose owner is deleted.
-pub(crate) fn on_teardown(owner: &Component, object: &Object) -> Fate {
+fn reads_same_files(base: &Component, head: &Component) -> bool {
+    base.path() == head.path() && base.source == head.source
+}
+
+/// Whether the old `spec` of a Kustomization builds the same objects as a component of the head.
+pub(crate) fn builds_the_same(base: &Component, head: &Component) -> bool {
+    const INPUTS: [&str; 6] = [
+        "components",
+        "namePrefix",
+        "nameSuffix",
+        "patches",
+        "postBuild",
+        "targetNamespace",
+    ];
+    base.path().is_some()
+        && reads_same_files(base, head)
+        && (&base.cluster, &base.key.namespace) == (&head.cluster, &head.key.namespace)
+        && (INPUTS.iter()).all(|key| base.field(&["spec", key]) == head.field(&["spec", key]))
+}
+
+/// Returns the outcome for an object whose owner is deleted. See [`on_removal`] for `is_stale`.
+pub(crate) fn on_teardown(owner: &Component, is_stale: bool, object: &Object) -> Outcome {
     let policy = owner.field(&["spec", "deletionPolicy"]);
-    match policy.and_then(|node| node.as_str()) {
-        Some("Orphan") => Fate::Orphaned(Retention::DeletionPolicy),
-        None | Some("MirrorPrune") if !owner.prunes() => Fate::Orphaned(Retention::PruneOff),
-        _ => on_prune(owner, object),
-    }
-}
-
-fn on_prune(owner: &Component, object: &Object) -> Fate {
-    let marks: &[_] = match owner.spec {
-        Spec::Kustomization(_) => &[
-            ("kustomize.toolkit.fluxcd.io/prune", "disabled"),
-            ("kustomize.toolkit.fluxcd.io/reconcile", "disabled"),
-            ("kustomize.toolkit.fluxcd.io/ssa", "Ignore"),
-        ],
-        Spec::ResourceSet(_) => &[("fluxcd.controlplane.io/prune", "disabled")],
-        Spec::HelmRelease(_) => return on_uninstall(object),
+    let retention = match policy.and_then(|node| node.as_str()) {
+        _ if owner.suspended => Some(Retention::Suspended),
+        Some("Orphan") => Some(Retention::DeletionPolicy),
+        None | Some("MirrorPrune") if !owner.prunes() => Some(Retention::PruneOff),
+        _ => None,
     };
-    let mark = marks
-        .iter()
-        .find(|(key, value)| object.is_marked(key, value));
-    mark.map_or(Fate::Deleted, |(key, value)| {
-        Fate::Orphaned(Retention::Marked(key, value))
-    })
+    let deleted = match owner.release() {
+        Some(_) => on_uninstall(object),
+        None => on_prune(owner, object),
+    };
+    match retention {
+        _ if is_stale => deleted.doubted(Doubt::OwnerNotApplied),
+        None => deleted,
+        Some(retention) => Outcome::Stays(retention),
+    }
 }
 
-fn on_uninstall(object: &Object) -> Fate {
-    if is_chart_crd(object) {
-        Fate::Orphaned(Retention::ChartCrd)
-    } else if object.hook().is_some() {
-        Fate::Orphaned(Retention::Hook)
-    } else if object.annotation(HELM_POLICY) == Some("keep") {
-        Fate::Orphaned(Retention::Marked(HELM_POLICY, "keep"))
-    } else {
-        Fate::Deleted
+/// Returns the outcome of garbage collection, which reads its exemptions from the live object.
+pub(crate) fn on_prune(owner: &Component, object: &Object) -> Outcome {
+    let keep = match owner.spec {
+        Spec::Kustomization(_) => match unapplied_mark(object) {
+            Some((key, value)) => return Outcome::Deleted(Some(Doubt::NotApplied(key, value))),
+            None => Some(KEEP).filter(|(key, value)| object.is_marked(key, value)),
+        },
+        Spec::ResourceSet(_) => Some(("fluxcd.controlplane.io/prune", "disabled"))
+            .filter(|(key, value)| object.is_marked(key, value)),
+        Spec::HelmRelease(_) => match outside_release(object) {
+            Some(retention) => return Outcome::Stays(retention),
+            None => Some((HELM_POLICY, "keep"))
+                .filter(|(key, value)| object.annotation(key) == Some(*value)),
+        },
+    };
+    match keep {
+        None => Outcome::Deleted(None),
+        Some(_) if owner.suspended => Outcome::Deleted(Some(Doubt::OwnerNotApplied)),
+        Some((key, value)) => Outcome::Stays(Retention::Marked(key, value)),
     }
+}
+
+fn outside_release(object: &Object) -> Option<Retention> {
+    match is_chart_crd(object) {
+        true => Some(Retention::ChartCrd),
+        false => object.hook().map(|_| Retention::Hook),
+    }
+}
+
+/// Unlike an upgrade, an uninstall spares an object with any value of the policy.
+fn on_uninstall(object: &Object) -> Outcome {
+    let policy = object.annotation(HELM_POLICY).map(|policy| match policy {
+        "keep" => Retention::Marked(HELM_POLICY, "keep"),
+        _ => Retention::ResourcePolicy,
+    });
+    (outside_release(object).or(policy)).map_or(Outcome::Deleted(None), Outcome::Stays)
 }
 
 /// Names the changed property that makes helm-controller uninstall a release and install it again.
@@ -94,10 +210,21 @@ pub fn reinstall_reason(base: &Component, head: &Component) -> Option<&'static s
         "chart name",
     ];
     let values = release_target(base)?.into_iter().zip(release_target(head)?);
+    let strategy = head.field(&["spec", "upgrade", "chartNameChangeStrategy"]);
+    let is_in_place = strategy.and_then(|node| node.as_str()) == Some("InPlaceUpdate");
     names
         .into_iter()
         .zip(values)
+        .take(names.len() - usize::from(is_in_place))
         .find_map(|(name, (old, new))| (old? != new?).then_some(name))
+}
+
+/// Whether a release has a chart of another name, but the same name and namespaces.
+pub fn renames_only_chart(base: &Component, head: &Component) -> bool {
+    match (release_target(base), release_target(head)) {
+        (Some([old @ .., Some(from)]), Some([new @ .., Some(to)])) => old == new && from != to,
+        _ => false,
+    }
 }
 
 fn release_target(release: &Component) -> Option<[Option<String>; 4]> {
@@ -120,27 +247,35 @@ fn release_target(release: &Component) -> Option<[Option<String>; 4]> {
     ])
 }
 
+/// Whether a component recreates an object if the API server rejects its update as invalid.
+pub fn forces(owner: &Component, object: &Object) -> bool {
+    match &owner.spec {
+        Spec::Kustomization(spec) => {
+            spec.force || object.is_marked("kustomize.toolkit.fluxcd.io/force", "enabled")
+        }
+        Spec::ResourceSet(_) => object.is_marked("fluxcd.controlplane.io/force", "enabled"),
+        // `upgrade.force` replaces the object with a PUT, which is validated like any update.
+        Spec::HelmRelease(_) => false,
+    }
+}
+
+/// Like [`Compared::recreates`], and also true if the owner turns `force` off but can reconcile the
+/// new commit before its parent has applied that.
+pub fn may_recreate(compared: Compared<'_>, pair: &Pair) -> bool {
+    let old = compared.base.component(pair.base.component());
+    let new = compared.head.component(pair.head.component());
+    compared.recreates(pair)
+        || old.zip(new).is_some_and(|(old, new)| {
+            matches!(&old.spec, Spec::Kustomization(spec) if spec.force)
+                && reads_same_files(old, new)
+        })
+}
+
 impl Compared<'_> {
     /// Whether the owner deletes and recreates the object if the API server rejects its update.
     pub fn recreates(&self, pair: &Pair) -> bool {
-        let is_marked = |key| {
-            let versions = [self.base.object(pair.base), self.head.object(pair.head)];
-            versions
-                .into_iter()
-                .flatten()
-                .any(|object| object.is_marked(key, "enabled"))
-        };
-        match self
-            .head
-            .component(pair.head.component())
-            .map(|owner| &owner.spec)
-        {
-            Some(Spec::Kustomization(spec)) => {
-                spec.force || is_marked("kustomize.toolkit.fluxcd.io/force")
-            }
-            Some(Spec::ResourceSet(_)) => is_marked("fluxcd.controlplane.io/force"),
-            // `upgrade.force` replaces the object with a PUT, which is validated like any update.
-            Some(Spec::HelmRelease(_)) | None => false,
-        }
+        let versions = [self.base.object(pair.base), self.head.object(pair.head)];
+        (self.head.component(pair.head.component()))
+            .is_some_and(|owner| versions.into_iter().flatten().any(|one| forces(owner, one)))
     }
 }

@@ -6,7 +6,7 @@ use kubeapi::Scope;
 use model::{Component, ComponentId, Object, ObjectId, RenderedEntrypoint, State};
 use rustc_hash::FxHashMap;
 
-use crate::policy::is_chart_crd;
+use crate::policy::{is_chart_crd, unapplied_mark};
 
 /// The identity of an object across revisions.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
@@ -131,6 +131,26 @@ impl<'a> Revision<'a> {
             .into_iter()
             .find_map(|owner| other.by_key.get(&(item.key, owner)))?;
         other.items.get(*index).copied()
+    }
+
+    /// Whether a component renders an object.
+    pub fn renders(&self, id: ComponentId, key: Key<'a>) -> bool {
+        self.by_key.contains_key(&(key, Some(id)))
+    }
+
+    /// Whether the cluster may have an older `spec` of a component, because its manifest is not
+    /// applied.
+    pub fn is_stale(&self, component: &Component) -> bool {
+        let mut parents =
+            (component.parents.iter()).filter_map(|at| self.entrypoint.components.get(*at));
+        parents.any(|parent| {
+            parent.suspended
+                || component
+                    .object
+                    .as_deref()
+                    .and_then(unapplied_mark)
+                    .is_some()
+        })
     }
 
     /// Whether an object that this component has on only one side is really added or removed.

@@ -1,9 +1,10 @@
 //! The result of comparing two renderings of an entrypoint.
 
+use std::collections::BTreeMap;
 use std::fmt;
 
 use ecow::EcoString;
-use model::{ComponentId, ObjectId, RenderedEntrypoint};
+use model::{ComponentId, ComponentKey, Identity, ObjectId, RenderedEntrypoint};
 
 /// The differences between two renderings of an entrypoint.
 #[derive(Clone, Debug, Default)]
@@ -19,14 +20,21 @@ pub struct Transition {
     pub removed: Vec<Removal>,
     /// Objects that their owner keeps, but that are deleted with another object.
     pub cascaded: Vec<Cascade>,
-    /// Objects that are deleted if the old owner of a moved object deletes that.
+    /// Objects that are deleted if the old owner of a moved object deletes that, or if the root
+    /// Kustomization prunes itself.
     pub endangered: Vec<Cascade>,
     /// The components whose changes are unknown.
     pub uncompared: Vec<Uncompared>,
+    /// The objects of [`Transition::deleted`] that may stay after all.
+    pub doubts: BTreeMap<ObjectId, Doubt>,
+    /// Possible deletions among the objects that suspension keeps from being rendered.
+    /// [`Transition::new`] leaves this empty, because it takes a further rendering.
+    pub inactive: Vec<InactiveDeletion>,
 }
 
 impl Transition {
-    /// Iterates over the objects of the base that are deleted, except for moved and forced ones.
+    /// Iterates over the objects of the base that are or may be deleted, except for moved and
+    /// forced ones.
     pub fn deleted(&self) -> impl Iterator<Item = ObjectId> {
         let removed = self
             .removed
@@ -103,7 +111,7 @@ pub struct Cascade {
 /// The action that a component takes on an object that it no longer applies.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Fate {
-    /// It prunes or uninstalls the object.
+    /// It prunes or uninstalls the object, or may do so: see [`Transition::doubts`].
     Deleted,
     /// It leaves the object in the cluster.
     Orphaned(Retention),
@@ -127,6 +135,10 @@ pub enum Retention {
     ChartCrd,
     /// The object is a Helm hook.
     Hook,
+    /// The object has a `helm.sh/resource-policy` other than `keep`, and its release is uninstalled.
+    ResourcePolicy,
+    /// The owner is deleted while it is suspended.
+    Suspended,
 }
 
 impl fmt::Display for Retention {
@@ -139,8 +151,61 @@ impl fmt::Display for Retention {
             Self::OtherCluster => "the owner now has another `kubeConfig`",
             Self::ChartCrd => "Helm never deletes the contents of `crds/`",
             Self::Hook => "hooks are not part of a Helm release",
+            Self::ResourcePolicy => {
+                "an uninstall spares every object with a `helm.sh/resource-policy`"
+            }
+            Self::Suspended => "the owner is deleted while it is suspended",
         })
     }
+}
+
+/// The reason why Git does not determine whether an object is deleted. Prints as a clause.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
+pub enum Doubt {
+    /// The manifest has this label or annotation, so it is not applied to an existing object.
+    NotApplied(&'static str, &'static str),
+    /// The owner can reconcile the commit before or after its own Flux object changes.
+    OldSpec,
+    /// The owner's settings or the object's protection may never have reached the cluster.
+    OwnerNotApplied,
+    /// The object is deleted with another, whose deletion is not certain.
+    Indirect,
+}
+
+impl fmt::Display for Doubt {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::NotApplied(key, value) => {
+                return write!(
+                    f,
+                    "Flux does not update an object with `{key}: {value}`, and only the annotations in the cluster prevent pruning"
+                );
+            }
+            Self::OldSpec => "the owner can reconcile this commit with its old `spec`",
+            Self::OwnerNotApplied => {
+                "the owner is suspended or not updated, so the cluster may have other settings than Git"
+            }
+            Self::Indirect => "it depends on another deletion that is not certain",
+        })
+    }
+}
+
+/// An object that may be deleted, below a component that is suspended or whose manifest is not
+/// applied.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct InactiveDeletion {
+    /// The object.
+    pub object: Identity,
+    /// The component that applies it.
+    pub owner: ComponentKey,
+    /// The head's component that performs the deletion or starts it.
+    pub cause: ComponentKey,
+    /// Whether the deletion can lose data.
+    pub holds_data: bool,
+    /// Whether nothing happens until a later change resumes `cause`.
+    pub is_postponed: bool,
 }
 
 /// One of the two revisions.

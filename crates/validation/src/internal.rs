@@ -1,3 +1,4 @@
 //! Items for the other fluxlint crates. They are not part of the API, and may change in any release.
 
 pub use crate::secrets::{chart_secrets, is_in_names};
+pub use crate::update::{crd_skip_reason, forced_deletions};

@@ -30,7 +30,7 @@ pub(crate) fn check(cluster: &Cluster<'_>) -> Vec<Diagnostic> {
         .collect()
 }
 
-fn check_object(cluster: &Cluster<'_>, applied: &Applied<'_>) -> Vec<Diagnostic> {
+pub(crate) fn check_object(cluster: &Cluster<'_>, applied: &Applied<'_>) -> Vec<Diagnostic> {
     if cluster
         .cache
         .is_some_and(|cache| cache.is_valid(cluster, applied))

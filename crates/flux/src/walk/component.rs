@@ -36,6 +36,8 @@ pub(crate) struct Slot {
     pub node: Arc<Node>,
     pub spec: Spec,
     pub suspended: bool,
+    /// Whether it is built even if it is suspended or not applied.
+    pub builds_inactive: bool,
     /// Components that apply it, in order.
     pub parents: Vec<usize>,
     pub depth: usize,
@@ -74,6 +76,7 @@ impl Slot {
             object: None,
             node,
             suspended: false,
+            builds_inactive: false,
             parents: Vec::new(),
             depth,
             reachable: false,
@@ -221,6 +224,9 @@ impl Slot {
             return Some(eco_format!(
                 "components are nested more than {MAX_DEPTH} levels deep"
             ));
+        }
+        if self.builds_inactive {
+            return None;
         }
         if self.suspended {
             return Some("suspended: Flux does not apply it".into());

@@ -130,7 +130,9 @@ impl Walk<'_> {
         let index = self.slots.len();
         self.index
             .insert(InCluster::new(flux_cluster.clone(), key.clone()), index);
-        self.slots.push(Slot::new(flux_cluster, key, depth));
+        let mut slot = Slot::new(flux_cluster, key, depth);
+        slot.builds_inactive = self.workspace.builds_inactive;
+        self.slots.push(slot);
         index
     }
 

@@ -94,6 +94,23 @@ pub fn render_cached(
     render_workspace(tree, workspace, directories, progress)
 }
 
+/// Like [`render_cached`], and also builds the components that are suspended or not applied.
+pub fn render_with_inactive(
+    tree: Tree,
+    source_map: Arc<SourceMap>,
+    settings: &Settings,
+    controller_args: config::ControllerArgs,
+    directories: &[EcoString],
+    (cache, secret_values): (&BuildCache, SecretValues),
+    progress: &(dyn Fn(Progress<'_>) + Sync),
+) -> Repository {
+    let mut workspace = Workspace::new(tree.clone(), source_map, settings);
+    workspace.controller_args = controller_args;
+    workspace.builds_inactive = true;
+    workspace.use_cache(cache, secret_values);
+    render_workspace(tree, workspace, directories, progress)
+}
+
 fn render_workspace(
     tree: Tree,
     workspace: Workspace<'_>,

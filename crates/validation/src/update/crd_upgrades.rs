@@ -7,6 +7,7 @@ use rustc_hash::FxHashSet;
 use schema::Schema;
 use yaml::Span;
 
+use super::crd_policy::CONDITION;
 use super::{Changes, failure, find, has_upgrade_hook};
 use crate::{Applied, Diagnostic, RuleId, objects};
 
@@ -58,6 +59,12 @@ fn stale_crd(
         return Vec::new();
     };
     let release = &new.component.key;
+    let doubt = changes.may_overwrite(new).then_some(CONDITION);
+    let verb = if doubt.is_some() {
+        "may not"
+    } else {
+        "does not"
+    };
     let help = format!(
         "set `spec.{}.crds: CreateReplace` on `{release}`",
         changes.crd_policy(new).0
@@ -69,8 +76,7 @@ fn stale_crd(
     let mut found: Vec<_> = users
         .filter_map(|user| {
             let (error, span) = rejection(changes, old, user)?;
-            let message =
-                format!("{user} needs a change to its CRD that `{release}` does not apply");
+            let message = format!("{user} needs a change to its CRD that `{release}` {verb} apply");
             Some(
                 Diagnostic::about(RULE, user, span, message)
                     .note(failure(user, &error))
@@ -84,7 +90,7 @@ fn stale_crd(
                 RULE,
                 new,
                 new.node.span,
-                format!("`{release}` does not apply the change to {new}"),
+                format!("`{release}` {verb} apply the change to {new}"),
             )
             .level(Level::Warning)
             .cause(release)
@@ -92,7 +98,9 @@ fn stale_crd(
             .help(help),
         );
     }
-    found
+    (found.into_iter())
+        .map(|one| doubt.into_iter().fold(one, Diagnostic::uncertain))
+        .collect()
 }
 
 /// Returns an error that an object has under the old CRD only.

@@ -4,6 +4,7 @@ use config::Level;
 use kubeapi::{Crd, CrdVersion};
 use transition::Side;
 
+use super::crd_policy::CONDITION;
 use super::{Changes, Update, failure, find, has_upgrade_hook};
 use crate::{Applied, Diagnostic, RuleId};
 
@@ -17,13 +18,15 @@ pub(super) fn check(changes: &Changes<'_>) -> Vec<Diagnostic> {
     let mut found: Vec<_> = deleted
         .filter_map(|id| deleted_crd(changes, find(changes.base, id)?))
         .collect();
-    for update in changes.sent() {
-        if let (Some(old), Some(new)) = (Crd::read(&update.old.node), Crd::read(&update.new.node)) {
-            found.extend(
-                old.versions
-                    .iter()
-                    .filter_map(|version| removed_version(changes, update, &new, version)),
-            );
+    for update in &changes.updates {
+        let doubt = changes.may_overwrite(update.new).then_some(CONDITION);
+        if (doubt.is_some() || changes.overwrites(update.new))
+            && let (Some(old), Some(new)) =
+                (Crd::read(&update.old.node), Crd::read(&update.new.node))
+        {
+            let removed = (old.versions.iter())
+                .filter_map(|version| removed_version(changes, update, &new, version));
+            found.extend(removed.map(|one| doubt.into_iter().fold(one, Diagnostic::uncertain)));
         }
     }
     found
@@ -44,13 +47,17 @@ fn deleted_crd(changes: &Changes<'_>, manifest: &Applied<'_>) -> Option<Diagnost
     ))
     .help("keep the CRD, or remove its custom resources first");
     let mut uncompared = changes.compared.transition.uncompared.iter();
-    Some(if kubeapi::is_flux(&crd.group) {
-        diagnostic.uncertain("another installer of Flux may have adopted the CRD")
-    } else if uncompared.any(|component| component.side == Side::Head) {
-        diagnostic.uncertain("a component that is not rendered may adopt the CRD")
-    } else {
-        diagnostic
-    })
+    Some(
+        if let Some(doubt) = changes.compared.transition.doubts.get(&manifest.id) {
+            diagnostic.uncertain(doubt)
+        } else if kubeapi::is_flux(&crd.group) {
+            diagnostic.uncertain("another installer of Flux may have adopted the CRD")
+        } else if uncompared.any(|component| component.side == Side::Head) {
+            diagnostic.uncertain("a component that is not rendered may adopt the CRD")
+        } else {
+            diagnostic
+        },
+    )
 }
 
 fn removed_version(

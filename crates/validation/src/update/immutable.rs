@@ -5,14 +5,16 @@ use std::cmp::Ordering;
 use apiserver::{ForbiddenChange, compare_quantities};
 use catalog::{lifecycle, named};
 use config::Level;
-use model::{HelmReleaseSpec, Object};
+use model::HelmReleaseSpec;
 use schema::Options;
+use transition::internal::may_recreate;
 use yaml::{Node, Span};
 
+use super::force::loses_data;
 use super::{Changes, Update, failure, has_upgrade_hook};
 use crate::{Diagnostic, RuleId, inputs, locate, objects, secrets};
 
-const RULE: RuleId = RuleId {
+pub(super) const RULE: RuleId = RuleId {
     id: "FL-D002",
     name: "immutable-change",
 };
@@ -83,6 +85,12 @@ fn rejected(changes: &Changes<'_>, update: &Update<'_>, change: &ForbiddenChange
     let message = format!("cannot change {} of the existing {new}", subject(change));
     let mut diagnostic = at_field(changes, update, &change.path, change.span, message)
         .note(failure(new, &change.message));
+    if may_recreate(changes.compared, update.pair) {
+        diagnostic = diagnostic.note(format!(
+            "`{}` can reconcile this commit while it still has `force: true`, and then deletes and recreates the object",
+            new.component.key
+        ));
+    }
     if let Some(release) = new.component.release() {
         diagnostic = diagnostic.note(remediation(release));
     }
@@ -136,21 +144,6 @@ fn recreated(changes: &Changes<'_>, update: &Update<'_>, change: &ForbiddenChang
         false => diagnostic
             .level(Level::Warning)
             .help("keep the old value if the object must not be interrupted"),
-    }
-}
-
-/// Whether recreating an object from its manifest can lose data.
-fn loses_data(object: &Object) -> bool {
-    match object.identity.kind.as_str() {
-        "Secret" => false,
-        "StatefulSet" => {
-            object.node.str_at(&[
-                "spec",
-                "persistentVolumeClaimRetentionPolicy",
-                "whenDeleted",
-            ]) == Some("Delete")
-        }
-        _ => transition::holds_data(&object.identity),
     }
 }
 
@@ -213,15 +206,14 @@ fn operator_fields(changes: &Changes<'_>, update: &Update<'_>) -> Option<Diagnos
             ),
         };
         is_forbidden.then(|| {
-            at_field(
-                changes,
-                update,
-                path,
-                span,
-                format!("cannot {verb} `{path}` of the existing {}", update.new),
-            )
-            .uncertain("the operator enforces this, not its CRD")
-            .help("keep the old value, or create an object with another name")
+            let message = format!("cannot {verb} `{path}` of the existing {}", update.new);
+            let diagnostic = at_field(changes, update, path, span, message)
+                .uncertain("the operator enforces this, not its CRD")
+                .help("keep the old value, or create an object with another name");
+            match may_recreate(changes.compared, update.pair) {
+                true => diagnostic.note("`force` deletes and recreates the object if the operator's webhook rejects it as invalid"),
+                false => diagnostic,
+            }
         })
     })
 }

@@ -1,15 +1,19 @@
 //! Finds the changes that a cluster which runs the base revision rejects or never receives.
 
+mod crd_policy;
 mod crd_upgrades;
 mod crd_versions;
+mod force;
 mod immutable;
 
 use config::Config;
-use model::ObjectId;
+use model::{Component, ObjectId, RenderedEntrypoint};
 use rayon::prelude::*;
 use rustc_hash::{FxHashMap, FxHashSet};
+use transition::internal::may_recreate;
 use transition::{Compared, Fate, Pair};
 
+use self::crd_policy::{CrdUpdate, crd_update};
 use crate::{Applied, Cluster, Diagnostic, clusters, secrets};
 
 /// One cluster before and after a change.
@@ -32,8 +36,43 @@ pub(crate) struct Update<'a> {
 
 /// Validates the updates of a transition. The diagnostics refer to the head.
 pub fn check_updates(compared: Compared<'_>, config: &Config) -> Vec<Diagnostic> {
+    check(compared, config).0
+}
+
+/// Returns the objects of the base that `force` may delete to apply a rejected update.
+pub fn forced_deletions(compared: Compared<'_>, config: &Config) -> FxHashSet<ObjectId> {
+    let mut pairs = compared.transition.paired.iter();
+    match pairs.any(|pair| may_recreate(compared, pair)) {
+        true => check(compared, config).1,
+        false => FxHashSet::default(),
+    }
+}
+
+/// Explains why an upgrade of a release leaves the existing CRDs of its `crds/` unchanged, if it may.
+pub fn crd_skip_reason(
+    entrypoint: &RenderedEntrypoint,
+    release: &Component,
+) -> Option<&'static str> {
+    match crd_update(entrypoint, release, crd_setting(release, "upgrade")) {
+        CrdUpdate::Applied => None,
+        CrdUpdate::Skipped => Some("`upgrade.crds` is not `CreateReplace`"),
+        CrdUpdate::Unknown => Some(
+            "`upgrade.crds` is not `CreateReplace`, but Flux 2.8 and 2.9 may apply it server-side",
+        ),
+    }
+}
+
+fn crd_setting<'a>(release: &'a Component, action: &'static str) -> (&'static str, &'a str) {
+    let policy = release.field(&["spec", action, "crds"]);
+    (
+        action,
+        policy.and_then(|node| node.as_str()).unwrap_or("Create"),
+    )
+}
+
+fn check(compared: Compared<'_>, config: &Config) -> (Vec<Diagnostic>, FxHashSet<ObjectId>) {
     let bases = clusters(compared.base, config);
-    let mut all = Vec::new();
+    let (mut all, mut deleted) = (Vec::new(), FxHashSet::default());
     for head in &clusters(compared.head, config) {
         let Some(base) = bases.iter().find(|base| base.name == head.name) else {
             continue;
@@ -44,9 +83,13 @@ pub fn check_updates(compared: Compared<'_>, config: &Config) -> Vec<Diagnostic>
             .par_iter()
             .flat_map_iter(|update| immutable::check(&changes, update))
             .collect();
+        let denials = crate::admit::check_updates(&changes);
+        let forced = force::candidates(&changes);
+        force::check(&changes, &forced, &denials, &mut found);
         found.extend(crd_versions::check(&changes));
+        deleted.extend(force::follow(&changes, &forced, &mut found));
         found.extend(crd_upgrades::check(&changes));
-        found.extend(crate::admit::check_updates(&changes));
+        found.extend(denials);
         secrets::redact(head, &mut found);
         // CEL messages can quote the old object.
         for diagnostic in &mut found {
@@ -60,7 +103,7 @@ pub fn check_updates(compared: Compared<'_>, config: &Config) -> Vec<Diagnostic>
         }
         all.extend(found);
     }
-    all
+    (all, deleted)
 }
 
 impl<'a> Changes<'a> {
@@ -110,7 +153,7 @@ impl<'a> Changes<'a> {
     /// Whether an object's owner applies it although it already exists.
     fn overwrites(&self, applied: &Applied<'_>) -> bool {
         match &applied.object.template {
-            Some(file) if file.definitions => self.crd_policy(applied).1 == "CreateReplace",
+            Some(file) if file.definitions => self.crd_update(applied) == CrdUpdate::Applied,
             Some(_) => applied.object.hook().is_none(),
             None => !applied
                 .object
@@ -127,11 +170,21 @@ impl<'a> Changes<'a> {
             }
             _ => "install",
         };
-        let policy = applied.component.field(&["spec", action, "crds"]);
-        (
-            action,
-            policy.and_then(|node| node.as_str()).unwrap_or("Create"),
+        crd_setting(applied.component, action)
+    }
+
+    fn crd_update(&self, applied: &Applied<'_>) -> CrdUpdate {
+        crd_update(
+            self.compared.head,
+            applied.component,
+            self.crd_policy(applied),
         )
+    }
+
+    /// Whether an object is in `crds/`, and its update depends on [`crd_policy::CONDITION`].
+    fn may_overwrite(&self, applied: &Applied<'_>) -> bool {
+        (applied.object.template.as_ref()).is_some_and(|file| file.definitions)
+            && self.crd_update(applied) == CrdUpdate::Unknown
     }
 
     pub fn is_added(&self, head: ObjectId) -> bool {

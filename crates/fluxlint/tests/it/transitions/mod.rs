@@ -1,8 +1,10 @@
 //! `check --base` and `diff`.
 
+mod consequences;
 mod deletions;
 mod diff;
 mod impact;
+mod protection;
 mod reports;
 mod updates;
 
@@ -168,6 +170,21 @@ fn findings(repo: &TempRepo) -> Vec<Value> {
         .iter()
         .flat_map(|entrypoint| entrypoint["findings"].as_array().unwrap().clone())
         .collect()
+}
+
+/// Returns the sorted entries of `dataAtRisk`, as `object: reason`.
+fn data_at_risk(parts: &[String]) -> Vec<String> {
+    let report: Value = run_diff(&repository(parts), "json").parse().unwrap();
+    let risks = report["entrypoints"][0]["impact"]["dataAtRisk"]
+        .as_array()
+        .unwrap();
+    let mut risks = Vec::from_iter(risks.iter().map(|risk| {
+        ["object", "reason"]
+            .map(|key| risk[key].as_str().unwrap())
+            .join(": ")
+    }));
+    risks.sort();
+    risks
 }
 
 /// Asserts the severities and IDs of all transition findings, and parts of their text.

@@ -148,11 +148,20 @@ fn value_or_chart_version_changes_claim_templates() {
 
 #[test]
 fn new_field_needs_the_upgraded_crd() {
-    for (policy, expected) in [("Create", &["error FL-D008"][..]), ("CreateReplace", &[])] {
+    for (flux, upgrade, expected) in [
+        ("2.7", "crds: Create", &["error FL-D008"][..]),
+        ("2.7", "crds: CreateReplace", &[]),
+        ("2.8", "serverSideApply: enabled", &[]),
+        ("2.9", "", &["warning FL-D008"]),
+        ("2.9", "serverSideApply: disabled", &["error FL-D008"]),
+        ("2.9", "crds: Skip", &["error FL-D008"]),
+        ("2.10", "", &["error FL-D008"]),
+    ] {
         assert_reports(
             &[
-                release("a", &format!("upgrade: {{crds: {policy}}}")),
+                release("a", &format!("upgrade: {{{upgrade}}}")),
                 widget("a.io", "", "«|size: 1»"),
+                file(".fluxlint.yaml", &format!("fluxVersion: '{flux}'\n")),
                 chart("a", ""),
                 file(
                     "charts/a/crds/a.yaml",
@@ -216,5 +225,27 @@ fn admission_policy_sees_the_old_object() {
             "{text}"
         );
         assert!(text.contains("bootstrap: converges"), "{text}");
+    }
+}
+
+#[test]
+fn server_side_upgrade_may_drop_the_storage_version_in_crds() {
+    for (flux, expected) in [
+        ("2.7", &["warning FL-D008"][..]),
+        ("2.9", &["warning FL-D005", "warning FL-D008"]),
+    ] {
+        assert_reports(
+            &[
+                release("a", ""),
+                chart("a", ""),
+                file(
+                    "charts/a/crds/a.yaml",
+                    &crd("a.io", "").replace("name: v1", "name: «v1|v2»"),
+                ),
+                file(".fluxlint.yaml", &format!("fluxVersion: '{flux}'\n")),
+            ],
+            expected,
+            &[],
+        );
     }
 }

@@ -2,12 +2,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use ecow::eco_format;
+use ecow::{EcoString, eco_format};
 use link::Linked;
+use model::ObjectId;
 use transition::{Fate, Retention};
 
 use crate::change::{omitted, summarise};
-use crate::{Change, Evidence, FindingSource, Rule, Severity, Sink};
+use crate::removal::needs;
+use crate::{Change, Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
     id: "FL-D004",
@@ -19,7 +21,7 @@ pub(crate) const RULE: Rule = Rule {
     check,
 };
 
-fn check(_: &Linked<'_>, sink: &mut Sink<'_>) {
+fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
     let Some(change) = sink.change() else { return };
     let mut groups: BTreeMap<_, Vec<_>> = BTreeMap::new();
     for removal in change
@@ -37,7 +39,18 @@ fn check(_: &Linked<'_>, sink: &mut Sink<'_>) {
             .or_default()
             .push(removal.object);
     }
-    for ((owner, retention), ids) in groups {
+    let orphans = groups.values().flatten().copied().collect();
+    let unmet = needs::unmet(change, linked, &orphans);
+    for ((owner, retention), mut ids) in groups {
+        for id in &ids {
+            if let Some(needs) = unmet.get(id) {
+                report_unmet(change, *id, retention, needs, sink);
+            }
+        }
+        ids.retain(|id| !unmet.contains_key(id));
+        if ids.is_empty() {
+            continue;
+        }
         let names = change.names(ids);
         let message = eco_format!(
             "`{}` leaves {} in the cluster",
@@ -52,6 +65,38 @@ fn check(_: &Linked<'_>, sink: &mut Sink<'_>) {
             .done();
     }
     report_suspended(change, sink);
+}
+
+/// Reports an object that stays while objects that it needs are deleted.
+fn report_unmet(
+    change: &Change<'_>,
+    id: ObjectId,
+    retention: Retention,
+    needs: &BTreeMap<ObjectId, EcoString>,
+    sink: &mut Sink<'_>,
+) {
+    let Some((_, object)) = change.old(id) else {
+        return;
+    };
+    let is_certain = needs
+        .keys()
+        .any(|id| !change.transition.doubts.contains_key(id));
+    let message = eco_format!(
+        "{} stays in the cluster, but {} {}",
+        phrases::object(&object.identity),
+        if is_certain { "loses" } else { "may lose" },
+        phrases::join(&Vec::from_iter(needs.values().cloned()))
+    );
+    change
+        .report(sink, id.component(), message)
+        .key(&object.identity)
+        .object(&object.identity)
+        .severity(Severity::Warning)
+        .detail(eco_format!("it stays because {retention}"))
+        .detail("it stops working or can no longer be reconciled, and no component reports that")
+        .details(change.origin(object))
+        .help("keep what it needs, or lift its protection in an earlier change so that it is deleted too")
+        .done();
 }
 
 /// Reports the suspended components that are deleted. Their objects are not rendered.

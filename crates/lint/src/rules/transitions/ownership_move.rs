@@ -5,9 +5,11 @@ use std::collections::BTreeMap;
 use ecow::{EcoString, eco_format};
 use link::Linked;
 use model::{Component, ObjectId};
-use transition::{Fate, Pair, holds_data, reinstall_reason};
+use transition::internal::{may_hold_data, renames_only_chart, unapplied_mark};
+use transition::{Fate, Pair, reinstall_reason};
 
 use crate::change::{keep_annotation, omitted, pitfall, summarise};
+use crate::removal::{annotate_command, flux};
 use crate::{Change, Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -71,18 +73,42 @@ fn report(
     let data = change.names(at_risk.filter(|id| {
         change
             .old(*id)
-            .is_some_and(|(_, object)| holds_data(&object.identity))
+            .is_some_and(|(_, object)| may_hold_data(object))
     }));
-    let (message, consequence) = describe(old, new, &summarise(&names));
-    let help = match old.path() {
-        Some(_) if linked.find(&old.home, &old.key).is_none() => eco_format!(
-            "set `deletionPolicy: Orphan` on `{}` in an earlier change",
-            old.key
-        ),
-        _ => eco_format!(
+    let (message, consequence) = describe(linked, old, new, &summarise(&names));
+    let unadopted = pairs.iter().filter_map(|pair| {
+        let object = linked.world.object(pair.head)?;
+        let (key, value) = unapplied_mark(object)?;
+        Some(eco_format!(
+            "the new owner does not adopt {}, which has `{key}: {value}`; to keep it, run `{}`",
+            phrases::object(&object.identity),
+            annotate_command(object)
+        ))
+    });
+    let of_flux = moved
+        .clone()
+        .chain(endangered.iter().copied())
+        .filter(|id| {
+            (change.old(*id)).is_some_and(|(owner, object)| {
+                flux::consequence(change.base.world, owner, object).is_some()
+            })
+        });
+    let of_flux = change.names(of_flux);
+    let is_removed = old.path().is_some() && linked.find(&old.home, &old.key).is_none();
+    let help = if is_removed {
+        let setting = match linked.is_flux_since(2, 5) {
+            true => "deletionPolicy: Orphan",
+            false => "prune: false",
+        };
+        eco_format!("set `{setting}` on `{}` in an earlier change", old.key)
+    } else if old.key == new.key && renames_only_chart(old, new) && linked.is_flux_since(2, 9) {
+        "to upgrade the release instead, set `spec.upgrade.chartNameChangeStrategy: InPlaceUpdate`"
+            .into()
+    } else {
+        eco_format!(
             "annotate the objects with `{}` in an earlier change",
             keep_annotation(old)
-        ),
+        )
     };
     let mut finding = sink
         .report([first.head.component().index()], message)
@@ -98,24 +124,35 @@ fn report(
         .details(
             (!data.is_empty()).then(|| eco_format!("data can be lost: {}", phrases::join(&data))),
         )
-        .details((!endangered.is_empty()).then(|| {
-            eco_format!(
-                "the deletion extends to {}",
-                phrases::join(&change.names(endangered.iter().copied()))
-            )
-        }))
+        .details(
+            (!of_flux.is_empty())
+                .then(|| eco_format!("Flux itself needs {}", phrases::join(&of_flux))),
+        )
+        .details(unadopted)
         .details(moved.filter_map(|id| pitfall(old, change.old(id)?.1)))
         .details(omitted(&names))
+        .details(
+            (change.names(endangered.iter().copied()).into_iter())
+                .map(|name| eco_format!("the deletion extends to {name}")),
+        )
         .help(help)
         .done();
     Some(())
 }
 
 /// Returns the message and the consequence of a move.
-fn describe(old: &Component, new: &Component, objects: &str) -> (EcoString, &'static str) {
+fn describe(
+    linked: &Linked<'_>,
+    old: &Component,
+    new: &Component,
+    objects: &str,
+) -> (EcoString, &'static str) {
     let (from, to) = (&old.key, &new.key);
     if from != to {
         let consequence = match old.release() {
+            Some(_) if linked.is_flux_since(2, 10) && linked.find(&old.home, from).is_none() => {
+                "an uninstall by Helm 4.2 or older deletes an object even if another owner has adopted it; later versions may spare it"
+            }
             Some(_) => "Helm deletes an object even if another owner has adopted it",
             None => {
                 "the old owner deletes an object unless the new owner applies it first, which depends on timing"

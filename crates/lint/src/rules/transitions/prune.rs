@@ -4,11 +4,13 @@ use std::collections::BTreeMap;
 
 use ecow::{EcoString, eco_format};
 use link::Linked;
-use model::{Identity, ObjectId};
+use model::{Identity, Object, ObjectId};
 use rustc_hash::FxHashSet;
-use transition::holds_data;
+use transition::Doubt;
+use transition::internal::{may_hold_data, removed_by_operator, unapplied_mark};
 
 use crate::change::{keep_annotation, omitted, pitfall, summarise};
+use crate::removal::{annotate_command, flux};
 use crate::{Change, Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -38,22 +40,23 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
         .collect();
     let mut groups: BTreeMap<_, Vec<ObjectId>> = BTreeMap::new();
     for id in transition.deleted() {
-        let Some((_, object)) = change.old(id) else {
+        let Some((owner, object)) = change.old(id) else {
             continue;
         };
         let is_replaced =
             generator(&object.identity).is_some_and(|name| regenerated.contains(&name));
         let container = containers.get(&id).copied();
-        if holds_data(&object.identity) && !is_replaced {
-            report_data(change, id, container, sink);
+        let of_flux = flux::consequence(change.base.world, owner, object);
+        if of_flux.is_some() || may_hold_data(object) && !is_replaced {
+            report_harmful(change, id, container, of_flux, sink);
         } else {
             groups
-                .entry((id.component(), container))
+                .entry((id.component(), container, transition.doubts.get(&id)))
                 .or_default()
                 .push(id);
         }
     }
-    for ((owner, container), ids) in groups {
+    for ((owner, container, _), ids) in groups {
         let names = change.names(ids.iter().copied());
         let mut finding = change.report(sink, owner, message(change, &ids, container));
         if let [id] = ids[..]
@@ -63,10 +66,77 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
                 .object(&object.identity)
                 .details(change.origin(object));
         }
+        let objects = ids.iter().filter_map(|id| change.old(*id));
         finding
-            .details(change.late_protection(owner))
+            .details(ids.first().and_then(|id| uncertainty(change, *id)))
             .details(omitted(&names))
+            .details(objects.filter_map(|(_, object)| operator_deletions(object)))
             .done();
+    }
+    report_inactive(linked, change, sink);
+}
+
+/// Explains why the deletion of an object is not certain.
+fn uncertainty(change: &Change<'_>, id: ObjectId) -> Option<EcoString> {
+    let doubt = change.transition.doubts.get(&id)?;
+    let late = (*doubt == Doubt::OldSpec).then(|| change.late_protection(id.component()));
+    Some(
+        late.flatten()
+            .unwrap_or_else(|| eco_format!("not certain: {doubt}")),
+    )
+}
+
+/// Lists the objects that an operator deletes with a resource.
+fn operator_deletions(object: &Object) -> Option<EcoString> {
+    let created = removed_by_operator(object).into_iter();
+    let names = Vec::from_iter(created.map(|one| eco_format!("{} `{}`", one.kind.kind, one.name)));
+    (!names.is_empty()).then(|| {
+        let resource = phrases::object(&object.identity);
+        eco_format!(
+            "with {resource}, its operator deletes {}",
+            phrases::join(&names)
+        )
+    })
+}
+
+/// Reports the deletions below components that are suspended on one side, or not applied.
+fn report_inactive(linked: &Linked<'_>, change: &Change<'_>, sink: &mut Sink<'_>) {
+    let mut groups: BTreeMap<_, Vec<_>> = BTreeMap::new();
+    for one in change
+        .transition
+        .inactive
+        .iter()
+        .filter(|one| !one.is_postponed)
+    {
+        let data = one.holds_data.then_some(&one.object);
+        groups
+            .entry((&one.cause, &one.owner, data))
+            .or_default()
+            .push(phrases::object(&one.object));
+    }
+    for ((cause, owner, data), names) in groups {
+        let at = linked.with_key(cause).min();
+        let span = at
+            .and_then(|at| linked.component(at))
+            .map(|component| component.span());
+        let mut finding = sink
+            .report(at, eco_format!("{} of `{owner}` may be deleted", summarise(&names)))
+            .component(owner)
+            .key(eco_format!("{owner}"))
+            .at(span.unwrap_or(yaml::Span::NONE))
+            .detail("a Kustomization can reconcile the commit that suspends it, and a component catches up when it is resumed")
+            .detail("`reconcile: disabled` and `ssa: Ignore` on a Flux object do not suspend it")
+            .details(omitted(&names));
+        if let Some(identity) = data {
+            finding = finding
+                .key(identity)
+                .object(identity)
+                .severity(Severity::Warning)
+                .help(
+                    "to keep it, keep its manifest unchanged until it is protected in the cluster",
+                );
+        }
+        finding.done();
     }
 }
 
@@ -83,16 +153,23 @@ fn message(change: &Change<'_>, ids: &[ObjectId], container: Option<ObjectId>) -
         .first()
         .map(|id| change.base.name(id.component().index()))
         .unwrap_or_default();
-    match change.names(container).first() {
-        Some(container) => eco_format!("deleting {container} also deletes {objects} of `{owner}`"),
-        None => eco_format!("`{owner}` deletes {objects}"),
+    let is_certain = ids
+        .first()
+        .is_none_or(|id| !change.transition.doubts.contains_key(id));
+    match (change.names(container).first(), is_certain) {
+        (Some(with), true) => eco_format!("deleting {with} also deletes {objects} of `{owner}`"),
+        (Some(with), false) => eco_format!("{objects} of `{owner}` may be deleted with {with}"),
+        (None, true) => eco_format!("`{owner}` deletes {objects}"),
+        (None, false) => eco_format!("`{owner}` may delete {objects}"),
     }
 }
 
-fn report_data(
+/// Reports an object that holds data, or that is a part of Flux with the consequence `of_flux`.
+fn report_harmful(
     change: &Change<'_>,
     id: ObjectId,
     container: Option<ObjectId>,
+    of_flux: Option<&'static str>,
     sink: &mut Sink<'_>,
 ) {
     let Some((owner, object)) = change.old(id) else {
@@ -118,18 +195,39 @@ fn report_data(
         Some((_, container)) => {
             eco_format!("to keep it, keep {}", phrases::object(&container.identity))
         }
+        None if unapplied_mark(object).is_some() => {
+            eco_format!(
+                "to keep it, run `{}` before you merge",
+                annotate_command(object)
+            )
+        }
         None => eco_format!(
             "to keep it, annotate it with `{}` in an earlier change",
             keep_annotation(owner)
         ),
     };
+    let endangered = (change.transition.endangered.iter())
+        .filter(|cascade| cascade.with == id)
+        .map(|cascade| cascade.object);
+    let endangered = change.names(endangered);
     change
         .report(sink, id.component(), message(change, &[id], container))
         .key(&object.identity)
         .object(&object.identity)
         .severity(Severity::Warning)
-        .detail(consequence)
-        .details(change.late_protection(id.component()))
+        .detail(of_flux.unwrap_or(consequence))
+        .details(
+            of_flux
+                .map(|_| "it is a part of Flux, so reverting the commit may have no effect".into()),
+        )
+        .details((!endangered.is_empty()).then(|| {
+            eco_format!(
+                "unless another installer has taken it over, it prunes {}",
+                phrases::join(&endangered)
+            )
+        }))
+        .details(operator_deletions(object))
+        .details(uncertainty(change, id))
         .details(pitfall(owner, object))
         .details(change.origin(object))
         .help(help)

@@ -36,6 +36,11 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
         .key(linked.name(id.index()))
         .at(field_span(component, &["spec", "suspend"]))
         .details(
+            component
+                .prunes()
+                .then(|| "it deletes the objects that have left Git since then".into()),
+        )
+        .details(
             objects.map(|object| eco_format!("it applies {}", phrases::object(&object.identity))),
         )
         .help("to check those changes, pass the last commit before the suspension to `--base`")

@@ -9,6 +9,7 @@ use rustc_hash::FxHashSet;
 use yaml::Node;
 
 use crate::change::{omitted, summarise};
+use crate::removal::operator;
 use crate::{Change, Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -39,15 +40,21 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
             .insert([&identity.namespace, &identity.name], id);
         grants.extend(finalizer_grants(object));
     }
-    for (kind, objects) in &deleted {
-        check_kind(
-            linked,
-            change,
-            *kind,
-            objects.values().copied().collect(),
-            &grants,
-            sink,
-        );
+    if deleted.is_empty() {
+        return;
+    }
+    let mut resources: BTreeMap<_, Vec<_>> = BTreeMap::new();
+    for (id, owner) in change.base.world.iter() {
+        for (index, object) in owner.objects().iter().enumerate() {
+            let identity = &object.identity;
+            if !kubeapi::is_builtin(&identity.group) && object.hook().is_none() {
+                let kind = [owner.cluster.as_str(), &identity.group, &identity.kind];
+                resources.entry(kind).or_default().push(id.object(index));
+            }
+        }
+    }
+    for (kind, ids) in resources {
+        check_kind(linked, change, kind, ids, &grants, sink);
     }
     for (id, component) in change.base.world.iter() {
         check_component(change, id, component, &deleted, sink);
@@ -63,7 +70,7 @@ fn finalizer_grants(role: &Object) -> impl Iterator<Item = &str> {
     resources.filter_map(|resource| resource.as_str()?.strip_suffix("/finalizers"))
 }
 
-/// Reports the custom resources of one kind that are deleted with their controller.
+/// Reports the custom resources of one kind whose finalizers lose their controller.
 fn check_kind(
     linked: &Linked<'_>,
     change: &Change<'_>,
@@ -72,49 +79,49 @@ fn check_kind(
     grants: &FxHashSet<&str>,
     sink: &mut Sink<'_>,
 ) -> Option<()> {
-    let crd = change.base.exports.crds(cluster, group, kind).first()?;
+    let crd = change.base.exports.crds(cluster, group, kind).first();
     // If the controller is not identified, it is assumed to be removed with its CRD.
-    let providers = match change.base.exports.controllers(cluster, group, kind) {
-        [] => std::slice::from_ref(&crd.export),
-        controllers => controllers,
-    };
-    let providers: Vec<_> = providers
-        .iter()
-        .filter_map(|export| Some(ComponentId::new(export.component).object(export.object?)))
-        .collect();
-    if !providers.iter().all(|id| change.deleted.contains(id))
-        || !linked.exports.controllers(cluster, group, kind).is_empty()
-    {
-        return None;
-    }
-    if !catalog::lifecycle::has_finalizer(group, kind) && !grants.contains(crd.crd.plural.as_str())
-    {
+    let providers = operator::removed(change, linked, [cluster, group, kind]).or_else(|| {
+        let id = ComponentId::new(crd?.export.component).object(crd?.export.object?);
+        change.deleted.contains(&id).then(|| vec![id])
+    })?;
+    let operator = change.names(providers).into_iter().next()?;
+    let plural = crd.map_or_else(
+        || eco_format!("{}s", kind.to_lowercase()),
+        |crd| crd.crd.plural.clone(),
+    );
+    if !catalog::lifecycle::has_finalizer(group, kind) && !grants.contains(plural.as_str()) {
         ids.retain(|id| {
-            change
+            let finalizers = change
                 .old(*id)
-                .and_then(|(_, object)| {
-                    object
-                        .node
-                        .path(&["metadata", "finalizers"])?
-                        .items()
-                        .first()
-                })
-                .is_some()
+                .and_then(|(_, object)| object.node.path(&["metadata", "finalizers"]));
+            finalizers.is_some_and(|list| !list.items().is_empty())
         });
     }
-    let owner = ids.first()?.component();
-    let names = change.names(ids);
-    let message = eco_format!(
-        "deleting {} together with {} can hang",
-        summarise(&names),
-        change.names(providers).first()?
-    );
-    change.report(sink, owner, message)
-        .key(eco_format!("{kind}.{group}"))
-        .detail("if the controller stops before it removes its finalizers, the objects, their namespace and their CRD stay in `Terminating`")
-        .details(omitted(&names))
-        .help("remove the custom resources first, and the operator in a later change")
-        .done();
+    let (deleted, remaining): (Vec<_>, Vec<_>) =
+        ids.into_iter().partition(|id| change.deleted.contains(id));
+    for (ids, is_deleted) in [(deleted, true), (remaining, false)] {
+        let Some(owner) = ids.first().map(|id| id.component()) else {
+            continue;
+        };
+        let names = change.names(ids);
+        let objects = summarise(&names);
+        let finding = match is_deleted {
+            true => change
+                .report(sink, owner, eco_format!("deleting {objects} together with {operator} can hang"))
+                .key(eco_format!("{kind}.{group}"))
+                .detail("if the controller stops before it removes its finalizers, the objects, their namespace and their CRD stay in `Terminating`"),
+            false => change
+                .report(sink, owner, eco_format!("deleting {operator} leaves {objects} without a controller"))
+                .key(eco_format!("{kind}.{group}"))
+                .key("remaining")
+                .detail("nothing removes the finalizers, so a later deletion of the objects, their namespace or their CRD stays in `Terminating`"),
+        };
+        finding
+            .details(omitted(&names))
+            .help("remove the custom resources first, and the operator in a later change")
+            .done();
+    }
     Some(())
 }
 

@@ -1,0 +1,84 @@
+//! Which objects may hold data.
+
+use catalog::Resource;
+use catalog::internal::{Persistence, persistence};
+
+fn classify(group: &str, kind: &str, spec: &str) -> Persistence {
+    let text = format!("spec: {{{spec}}}");
+    let nodes = yaml::parse(&text, yaml::FileId(0), &yaml::Limits::default()).unwrap();
+    let resource = Resource {
+        group,
+        kind,
+        namespace: "shop",
+        name: "one",
+        node: &nodes[0],
+    };
+    persistence(resource, !group.contains('.'))
+}
+
+#[test]
+fn storage_requests_are_recognised_at_any_depth() {
+    for spec in [
+        "storage: 10Gi",
+        "storage: '${SIZE}'",
+        "volume: {size: 1Gi}",
+        "persistence: {enabled: true}",
+        "pools: [{volumeClaimTemplates: [{metadata: {name: data}}]}]",
+        "a: {dataVolumeClaimSpec: {accessModes: [ReadWriteOnce]}}",
+        "a: {resources: {requests: {storage: 1Gi}}}",
+        "forProvider: {allocatedStorage: 20}",
+        "storageClassName: fast",
+    ] {
+        assert_eq!(
+            classify("a.io", "Ledger", spec),
+            Persistence::Data,
+            "{spec}"
+        );
+    }
+}
+
+#[test]
+fn temporary_and_disabled_storage_is_not_data() {
+    for spec in [
+        "storage: memory",
+        "persistence: {enabled: false, size: 1Gi}",
+        "resources: {requests: {ephemeral-storage: 1Gi}}",
+        "volumes: [{ephemeral: {volumeClaimTemplate: {spec: {storageClassName: fast}}}}]",
+        "volumes: [{persistentVolumeClaim: {claimName: data}}]",
+        "volumeClaimTemplates: []",
+        "storageClassName: null",
+    ] {
+        assert_eq!(
+            classify("a.io", "Ledger", spec),
+            Persistence::Unknown,
+            "{spec}"
+        );
+    }
+}
+
+#[test]
+fn known_kinds_do_not_depend_on_their_fields() {
+    for (group, kind, expected) in [
+        (
+            "postgres-operator.crunchydata.com",
+            "PostgresCluster",
+            Persistence::Data,
+        ),
+        ("", "Secret", Persistence::Secret),
+        ("apps", "Deployment", Persistence::Stateless),
+        (
+            "monitoring.coreos.com",
+            "ServiceMonitor",
+            Persistence::Stateless,
+        ),
+        (
+            "helm.toolkit.fluxcd.io",
+            "HelmRelease",
+            Persistence::Unknown,
+        ),
+    ] {
+        for spec in ["", "storage: 1Gi"] {
+            assert_eq!(classify(group, kind, spec), expected, "{kind}");
+        }
+    }
+}

@@ -1,0 +1,221 @@
+//! What follows from a deletion: unmet needs, lost operators, lost data and the loss of Flux.
+
+use super::*;
+
+#[test]
+fn orphan_loses_what_it_needs() {
+    let app = |container| workload("Deployment", &format!("app, {NO_PRUNE}"), "", container);
+    let reader = app("image: a, envFrom: [{configMapRef: {name: settings}}]");
+    assert_reports(
+        &[removed(&(reader.clone() + &config_map("settings")))],
+        &["info FL-D001", "warning FL-D004"],
+        &["Deployment `default/app` stays in the cluster, but loses ConfigMap `default/settings`"],
+    );
+    assert_reports(
+        &[removed(&reader), config_map("settings")],
+        &["info FL-D004"],
+        &[],
+    );
+    let both = reader + &config_map(&format!("settings, {NO_PRUNE}"));
+    assert_reports(&[removed(&both)], &["info FL-D004"], &[]);
+    let optional = app("image: a, envFrom: [{configMapRef: {name: settings, optional: true}}]");
+    assert_reports(
+        &[removed(&(optional + &config_map("settings")))],
+        &["info FL-D001", "info FL-D004"],
+        &[],
+    );
+    let mounting = app("image: a, volumeMounts: [{name: a, mountPath: /a}]").replace(
+        "containers:",
+        "volumes: [{name: a, persistentVolumeClaim: {claimName: data}}], containers:",
+    );
+    assert_reports(
+        &[removed(&(mounting + &claim("data", "1Gi")))],
+        &["warning FL-D001", "warning FL-D004"],
+        &["loses PersistentVolumeClaim"],
+    );
+}
+
+#[test]
+fn orphaned_kustomization_loses_its_dependency() {
+    let orphan = kustomization(
+        &format!("a, {NO_PRUNE}"),
+        "path: a, prune: true, dependsOn: [{name: b}]",
+    );
+    assert_reports(
+        &[
+            removed(&(orphan + &kustomization("b", "path: b, prune: true"))),
+            file("a/all.yaml", ""),
+            file("b/all.yaml", ""),
+        ],
+        &["info FL-D001", "warning FL-D004"],
+        &["loses Kustomization `flux-system/b`"],
+    );
+}
+
+#[test]
+fn orphan_loses_the_secret_that_an_operator_deletes() {
+    for (policy, expected) in [("Owner", "warning FL-D004"), ("Orphan", "info FL-D004")] {
+        let external = object(
+            "external-secrets.io/v1",
+            "ExternalSecret",
+            "login, namespace: default",
+            &format!("spec: {{target: {{creationPolicy: {policy}}}}}"),
+        );
+        let container = "image: a, envFrom: [{secretRef: {name: login}}]";
+        let app = workload("Deployment", &format!("app, {NO_PRUNE}"), "", container);
+        assert_reports(
+            &[removed(&(external + &app))],
+            &["info FL-D001", expected],
+            &[],
+        );
+    }
+}
+
+/// A controller of Widgets, whose CRD is in `crds/` and so outlives it.
+fn operator() -> [String; 2] {
+    let rbac = "rbac.authorization.k8s.io";
+    let role = object(
+        &format!("{rbac}/v1"),
+        "ClusterRole",
+        "operator",
+        "rules: [{apiGroups: [a.io], resources: [widgets/status, widgets/finalizers], verbs: [update]}]",
+    );
+    let binding = object(
+        &format!("{rbac}/v1"),
+        "ClusterRoleBinding",
+        "operator",
+        &format!(
+            "roleRef: {{apiGroup: {rbac}, kind: ClusterRole, name: operator}}\nsubjects: [{{kind: ServiceAccount, name: operator, namespace: default}}]"
+        ),
+    );
+    let controller = workload("Deployment", "operator", "", "image: a")
+        .replace("containers:", "serviceAccountName: operator, containers:");
+    [
+        chart("a", &(role + &binding + &controller)),
+        file("charts/a/crds/a.yaml", &crd("a.io", "")),
+    ]
+}
+
+#[test]
+fn finalizers_lose_their_operator() {
+    let user = widget("a.io", "", "");
+    for (resource, text) in [
+        (
+            removed(&user),
+            "together with Deployment `default/operator` can hang",
+        ),
+        (
+            user.clone(),
+            "leaves Widget `default/one` without a controller",
+        ),
+    ] {
+        assert_reports(
+            &[removed(&release("a", "")), resource, operator().concat()],
+            &[
+                "info FL-D001",
+                "info FL-D001",
+                "info FL-D004",
+                "warning FL-D006",
+            ],
+            &[text],
+        );
+    }
+    assert_reports(
+        &[release("a", ""), removed(&user), operator().concat()],
+        &["info FL-D001"],
+        &[],
+    );
+}
+
+#[test]
+fn operator_deletes_the_namespace_of_a_resource() {
+    let project = object("kargo.akuity.io/v1alpha1", "Project", "shop", "");
+    assert_eq!(
+        data_at_risk(&[
+            removed(&project),
+            claim("data", "1Gi").replace("default", "shop")
+        ]),
+        [
+            "PersistentVolumeClaim/shop/data: deleted with `Project/shop`",
+            "Project/shop: deleted"
+        ]
+    );
+}
+
+#[test]
+fn pruning_flux_is_a_warning() {
+    let remote = |chart: &str| {
+        object(
+            "helm.toolkit.fluxcd.io/v2",
+            "HelmRelease",
+            "platform, namespace: flux-system",
+            &format!(
+                "spec: {{interval: 5m, chart: {{spec: {{chart: {chart}, sourceRef: {{kind: HelmRepository, name: charts}}}}}}}}"
+            ),
+        )
+    };
+    let controller = workload("Deployment", "source-controller", "", "image: a");
+    for part in [
+        object(
+            "fluxcd.controlplane.io/v1",
+            "FluxInstance",
+            "flux, namespace: flux-system",
+            "",
+        ),
+        remote("flux-operator"),
+        controller.replace("default", "flux-system"),
+    ] {
+        assert_reports(&[removed(&part)], &["warning FL-D001"], &["a part of Flux"]);
+    }
+    for other in [remote("flux-dashboard"), controller] {
+        assert_reports(&[removed(&other)], &["info FL-D001"], &[]);
+    }
+}
+
+#[test]
+fn root_that_prunes_itself_endangers_everything() {
+    let parts = [
+        claim("data", "1Gi"),
+        file(
+            "cluster/kustomization.yaml",
+            "resources: [all.yaml«, root.yaml|»]\n",
+        ),
+    ];
+    assert_reports(
+        &parts,
+        &["warning FL-D001", "warning FL-D001"],
+        &["it is the root Kustomization", "source of the root"],
+    );
+    assert_eq!(
+        data_at_risk(&parts),
+        [
+            "PersistentVolumeClaim/default/data: may be deleted with `Kustomization/flux-system/flux-system`"
+        ]
+    );
+}
+
+#[test]
+fn databases_and_resources_that_request_storage_hold_data() {
+    for (api_version, kind, spec, severity) in [
+        ("acid.zalan.do/v1", "postgresql", "", "warning"),
+        (
+            "a.io/v1",
+            "Ledger",
+            "nodes: [{storage: {size: 5Gi}}]",
+            "warning",
+        ),
+        ("a.io/v1", "Ledger", "storage: {type: memory}", "info"),
+    ] {
+        let resource = object(
+            api_version,
+            kind,
+            "one, namespace: default",
+            &format!("spec: {{{spec}}}"),
+        );
+        assert_reports(
+            &[removed(&resource)],
+            &[&format!("{severity} FL-D001")],
+            &[],
+        );
+    }
+}
