@@ -1,8 +1,10 @@
-//! Compares fluxlint's validation with server-side dry runs on a disposable API server.
+//! Compares fluxlint's validation with server-side dry runs on a disposable API server, and its
+//! predicted deletions with those of Flux.
 
 mod client;
 mod compare;
 mod corpus;
+mod deletions;
 mod mutate;
 mod oracle;
 mod tally;
@@ -11,6 +13,7 @@ mod updates;
 pub use client::{Answer, Client};
 pub use compare::Comparison;
 pub use corpus::Corpus;
+pub use deletions::deletions;
 pub use tally::Tally;
 pub use updates::updates;
 

@@ -1,4 +1,4 @@
-//! `cargo xtask diff-apiserver`.
+//! `cargo xtask diff-apiserver` and `diff-deletions`.
 
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -7,9 +7,14 @@ use dryrun::{Client, Comparison, Corpus};
 use harness::args::Args;
 
 fn main() -> ExitCode {
-    harness::dispatch(&[("diff-apiserver", |args| {
-        run(args).map_err(|error| error.to_string())
-    })])
+    harness::dispatch(&[
+        ("diff-apiserver", |args| {
+            run(args).map_err(|error| error.to_string())
+        }),
+        ("diff-deletions", |args| {
+            dryrun::deletions(args).map_err(|error| error.to_string())
+        }),
+    ])
 }
 
 fn run(mut args: Args) -> dryrun::Result<()> {

@@ -1,0 +1,94 @@
+//! Drives the disposable cluster in `$FLUXLINT_SHARED/cluster`.
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
+use std::time::Duration;
+
+use serde_json::{Value, json};
+
+use crate::{Result, text};
+
+const KINDS: &str =
+    "namespaces,configmaps,secrets,persistentvolumeclaims,kustomizations,helmreleases";
+
+/// A running cluster with Flux. It is stopped when this is dropped.
+pub(super) struct Cluster(PathBuf);
+
+impl Cluster {
+    pub fn start() -> Result<Self> {
+        let cluster = Cluster(harness::paths::shared()?.join("cluster/cluster"));
+        harness::process::output(cluster.command().args(["up", "flux", "--fresh"]))?;
+        Ok(cluster)
+    }
+
+    fn command(&self) -> Command {
+        let mut command = Command::new(&self.0);
+        command.env("CLUSTER_NAME", "deletions");
+        command
+    }
+
+    /// Lets Flux reconcile a directory, and returns the generated objects once they stop changing.
+    pub fn apply(&self, directory: &Path) -> Result<Value> {
+        // It exits with 1 if a component is not ready, which the histories provoke.
+        let mut command = self.command();
+        command
+            .arg("apply-repo")
+            .arg(directory)
+            .args(["cluster", "--quiet", "45"]);
+        command.stdout(Stdio::null()).status()?;
+        let mut known = self.objects()?;
+        for _ in 0..10 {
+            std::thread::sleep(Duration::from_secs(15));
+            let previous = std::mem::replace(&mut known, self.objects()?);
+            if previous == known {
+                break;
+            }
+        }
+        Ok(json!(known))
+    }
+
+    /// Returns the UID, the namespace and the owner's state of each generated object, by name.
+    fn objects(&self) -> Result<BTreeMap<String, Value>> {
+        let list = [
+            "run",
+            "kubectl",
+            "get",
+            KINDS,
+            "--all-namespaces",
+            "--output=json",
+        ];
+        let list: Value =
+            serde_json::from_slice(&harness::process::output(self.command().args(list))?)?;
+        let items = list["items"].as_array().ok_or("kubectl printed no list")?;
+        let is_failing = |owner: &Value| {
+            let owner = items
+                .iter()
+                .find(|item| item["kind"] == "Kustomization" && item["metadata"]["name"] == *owner);
+            let conditions = owner.and_then(|owner| owner["status"]["conditions"].as_array());
+            (conditions.into_iter().flatten())
+                .any(|condition| condition["type"] == "Ready" && condition["status"] != "True")
+        };
+        let metadata = items.iter().map(|item| &item["metadata"]);
+        Ok(metadata
+            .filter(|metadata| metadata["deletionTimestamp"].is_null())
+            .filter(|metadata| text(&metadata["name"]).starts_with('h') && text(&metadata["name"]).ends_with('x'))
+            .map(|metadata| {
+                let state = json!({
+                    "uid": metadata["uid"],
+                    "namespace": metadata["namespace"],
+                    "ownerFails": is_failing(&metadata["labels"]["kustomize.toolkit.fluxcd.io/name"]),
+                });
+                (text(&metadata["name"]).to_owned(), state)
+            })
+            .collect())
+    }
+}
+
+impl Drop for Cluster {
+    fn drop(&mut self) {
+        if let Err(error) = self.command().args(["down", "--wipe"]).status() {
+            eprintln!("warning: cannot stop the cluster: {error}");
+        }
+    }
+}
