@@ -216,8 +216,7 @@ impl Flags {
         if !number.is_finite() {
             let bare = body.first() == Some(&b'N') && !self.space && !self.plus;
             // NaN has no sign unless a flag requests one.
-            let shown = shown && !bare;
-            if shown {
+            if !bare {
                 body.insert(0, sign);
             }
             self.without_zeros().pad(out, &body);

@@ -9,6 +9,7 @@ mod crypto;
 mod dates;
 mod defaults;
 mod dicts;
+mod durations;
 mod entropy;
 mod hashes;
 mod limits;
@@ -51,6 +52,7 @@ pub fn add(all: &mut Functions) {
     toml::add(all);
     regexes::add(all);
     dates::add(all);
+    durations::add(all);
     paths::add(all);
     urls::add(all);
     hashes::add(all);

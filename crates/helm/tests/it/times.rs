@@ -1,4 +1,4 @@
-//! Methods of `time.Time`, compared with output recorded from Helm 4.2.1.
+//! Methods of `time.Time`, compared with output recorded from Helm 4.2.1, and duration functions.
 
 use helm::chart::File;
 use helm::{Capabilities, Data, Options, Package, Release, Request};
@@ -56,33 +56,84 @@ const CASES: &[(&str, &str)] = &[
     ),
 ];
 
+fn render(template: &str) -> Result<String, String> {
+    let files = [
+        ("Chart.yaml", "apiVersion: v2\nname: t\nversion: 1.0.0\n"),
+        ("templates/a.yaml", template),
+    ];
+    let files = files.map(|(name, text)| File {
+        name: name.to_owned(),
+        data: text.as_bytes().to_vec(),
+    });
+    let package = Package::new(helm::load::files(files.into()).unwrap());
+    let texts = package.texts(&Request {
+        values: &Data::map(),
+        release: &Release {
+            name: "r".to_owned(),
+            namespace: "ns".to_owned(),
+            revision: 1,
+            is_upgrade: false,
+        },
+        capabilities: &Capabilities::default(),
+        options: &Options::default(),
+        skip_schema: false,
+    });
+    let texts = texts.map_err(|error| error.to_string())?;
+    let text = String::from_utf8_lossy(&texts["t/templates/a.yaml"]);
+    Ok(text.trim_start().to_owned())
+}
+
 #[test]
 fn time_methods_match_go() {
     for (expression, expected) in CASES {
-        let template = format!("{TIMES}{expression}");
-        let files = [
-            ("Chart.yaml", "apiVersion: v2\nname: t\nversion: 1.0.0\n"),
-            ("templates/a.yaml", &template),
-        ];
-        let files = files.map(|(name, text)| File {
-            name: name.to_owned(),
-            data: text.as_bytes().to_vec(),
-        });
-        let package = Package::new(helm::load::files(files.into()).unwrap());
-        let texts = package.texts(&Request {
-            values: &Data::map(),
-            release: &Release {
-                name: "r".to_owned(),
-                namespace: "ns".to_owned(),
-                revision: 1,
-                is_upgrade: false,
-            },
-            capabilities: &Capabilities::default(),
-            options: &Options::default(),
-            skip_schema: false,
-        });
-        let texts = texts.unwrap_or_else(|error| panic!("{expression}: {error}"));
-        let text = String::from_utf8_lossy(&texts["t/templates/a.yaml"]);
-        assert_eq!(text.trim_start(), *expected, "{expression}");
+        let text = render(&format!("{TIMES}{expression}"));
+        assert_eq!(text.as_deref(), Ok(*expected), "{expression}");
+    }
+}
+
+#[test]
+fn durations_are_converted_and_rounded() {
+    for (expression, expected) in [
+        (r#"mustToDuration " 90m ""#, "1h30m0s"),
+        (r#"mustToDuration "0.25""#, "250ms"),
+        ("mustToDuration 75 | mustToDuration", "1m15s"),
+        ("(mustToDuration 1.5).Milliseconds", "1500"),
+        (r#"durationSeconds "1m500ms""#, "60.5"),
+        (r#"durationMilliseconds "-1999us""#, "-1"),
+        ("durationMicroseconds 2", "2000000"),
+        (r#"durationNanoseconds "3us" | typeOf"#, "int64"),
+        ("durationMinutes 45", "0.75"),
+        (r#"durationHours "15m""#, "0.25"),
+        (r#"durationDays "60h""#, "2.5"),
+        (r#"durationWeeks "252h""#, "1.5"),
+        (r#"durationSeconds "2d""#, "0"),
+        (r#"durationRoundTo "-150s" "1m""#, "-3m0s"),
+        (r#"durationRoundTo "149s" 60"#, "2m0s"),
+        (r#"durationRoundTo "149s" "soon""#, "2m29s"),
+        (
+            r#"durationRoundTo "2562047h" "1500000h""#,
+            "2562047h47m16.854775807s",
+        ),
+        (r#"durationTruncateTo "-179s" "1m""#, "-2m0s"),
+        (r#"durationTruncateTo "179s" -5"#, "2m59s"),
+        ("durationTruncateTo true 5", "0s"),
+    ] {
+        let text = render(&format!("{{{{ {expression} }}}}"));
+        assert_eq!(text.as_deref(), Ok(expected), "{expression}");
+    }
+}
+
+#[test]
+fn must_to_duration_rejects_invalid_input() {
+    for (argument, expected) in [
+        (r#""2d""#, r#"could not parse duration "2d""#),
+        (r#"" ""#, "empty duration"),
+        (".Values.absent", "invalid duration"),
+        ("true", "unsupported duration type bool"),
+        ("9223372037", "duration seconds overflow: 9223372037"),
+        (r#""Inf""#, "invalid duration seconds: +Inf"),
+    ] {
+        let error = render(&format!("{{{{ mustToDuration {argument} }}}}")).unwrap_err();
+        assert!(error.ends_with(expected), "{error}");
     }
 }
