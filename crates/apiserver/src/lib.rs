@@ -50,8 +50,8 @@ use yaml::Node;
 
 pub use update::{ForbiddenChange, check_update, compare_quantities};
 
-/// The oldest release whose rules are modelled.
-const OLDEST: Release = Release(29);
+/// The oldest and the newest release whose rules are modelled.
+const MODELLED: [u16; 2] = [29, kubeapi::NEWEST.0];
 
 /// The violations of one object, by origin.
 #[derive(Debug, Default)]
@@ -72,7 +72,8 @@ pub fn validate(
     crd_checks: CrdChecks,
 ) -> Validation {
     let schema = schema.map_or_else(Vec::new, |schema| schema.validate(object, options));
-    let mut checks = check(object, options.release);
+    let possible = schema::internal::possible(options).map_or(MODELLED, |it| it.kubernetes);
+    let mut checks = check_within(object, options.release, possible);
     if kinds::type_of(object) == ("apiextensions.k8s.io/v1", "CustomResourceDefinition") {
         checks.extend(schema::validate_crd(object, options.release, crd_checks));
     }
@@ -93,10 +94,15 @@ fn is_within(path: &str, ancestor: &str) -> bool {
 ///
 /// Skips unknown values and values of the wrong type, and returns at most 100 violations.
 pub fn check(object: &Node, release: Release) -> Vec<Violation> {
+    check_within(object, release, MODELLED)
+}
+
+fn check_within(object: &Node, release: Release, possible: [u16; 2]) -> Vec<Violation> {
+    let [from, to] = possible.map(|end| end.clamp(MODELLED[0], MODELLED[1]));
     let run = |release| field::visit(object, release, kinds::check);
     let mut violations = run(release);
     if !violations.is_empty() {
-        for others in (OLDEST.0..=kubeapi::NEWEST.0).map(Release).map(run) {
+        for others in (from..=to).map(Release).map(run) {
             for violation in &mut violations {
                 violation.version_dependent |= !others
                     .iter()

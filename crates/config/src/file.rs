@@ -26,7 +26,7 @@ pub struct Config {
     #[serde(default)]
     pub entrypoints: Vec<Spanned<Entrypoint>>,
     /// The Kubernetes version of the clusters, for charts and validation. Default: detected in the
-    /// repository, otherwise the newest version that fluxlint supports.
+    /// repository, otherwise the newest version that serves the manifests.
     #[serde(default)]
     pub kube_version: Option<Spanned<Version>>,
     /// One or more Flux sources that point at this repository, in addition to the bootstrap
@@ -44,7 +44,7 @@ pub struct Config {
     #[serde(default)]
     pub sources: SourceSettings,
     /// The Flux version. Default: detected in the repository, otherwise the newest version that
-    /// fluxlint supports.
+    /// serves the manifests.
     #[serde(default)]
     pub flux_version: Option<Spanned<Version>>,
     /// Directories or URLs with community JSON Schemas in the layout `group/kind_version.json`,

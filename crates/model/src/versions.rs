@@ -1,8 +1,15 @@
 //! The releases of Kubernetes and Flux that an entrypoint is checked against.
 
+use std::ops::RangeInclusive;
+
 use kubeapi::Release;
 
-/// The releases that a cluster runs. A finding that depends on a guess is at most a warning.
+/// The oldest releases that a cluster is taken to run, unless it specifies an older one.
+const OLDEST_KUBERNETES: u16 = 22;
+const OLDEST_FLUX: u16 = 4;
+
+/// The releases that a cluster runs. A guess is the newest of the possible releases, and a finding
+/// is an error only if it holds in all of them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Versions {
@@ -14,6 +21,8 @@ pub struct Versions {
     pub flux: u16,
     /// Whether neither the configuration nor the repository specifies `flux`.
     pub flux_is_guess: bool,
+    oldest_kubernetes: u16,
+    oldest_flux: u16,
 }
 
 impl Versions {
@@ -38,8 +47,39 @@ impl Versions {
             kubernetes_is_guess: kubernetes.is_none(),
             flux: flux.unwrap_or(Self::NEWEST_FLUX),
             flux_is_guess: flux.is_none(),
+            oldest_kubernetes: OLDEST_KUBERNETES,
+            oldest_flux: OLDEST_FLUX,
         }
     }
+
+    /// Returns the minor releases of Kubernetes that the cluster may run.
+    pub fn possible_kubernetes(&self) -> RangeInclusive<u16> {
+        possible(
+            self.kubernetes_is_guess,
+            self.oldest_kubernetes,
+            self.kubernetes.0,
+        )
+    }
+
+    /// Returns the minor releases of Flux that the cluster may run.
+    pub fn possible_flux(&self) -> RangeInclusive<u16> {
+        possible(self.flux_is_guess, self.oldest_flux, self.flux)
+    }
+
+    /// Limits the guesses to ranges of minor releases. A specified release stays.
+    pub fn within(mut self, kubernetes: RangeInclusive<u16>, flux: RangeInclusive<u16>) -> Self {
+        if self.kubernetes_is_guess {
+            (self.oldest_kubernetes, self.kubernetes.0) = kubernetes.into_inner();
+        }
+        if self.flux_is_guess {
+            (self.oldest_flux, self.flux) = flux.into_inner();
+        }
+        self
+    }
+}
+
+fn possible(is_guess: bool, oldest: u16, newest: u16) -> RangeInclusive<u16> {
+    (if is_guess { oldest.min(newest) } else { newest })..=newest
 }
 
 impl Default for Versions {

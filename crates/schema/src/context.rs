@@ -4,6 +4,7 @@ use kubeapi::Release;
 use rustc_hash::FxHashSet;
 use yaml::{Entry, Node, Span, Text};
 
+use crate::internal::Possible;
 use crate::{Violation, ViolationKind};
 
 /// The work allowed for one object. A step is about the cost of visiting one value.
@@ -32,6 +33,7 @@ pub struct Options {
     pub release: Release,
     /// The apply method.
     pub apply: Apply,
+    pub(crate) possible: Option<Possible>,
 }
 
 impl Options {
@@ -40,6 +42,7 @@ impl Options {
         Options {
             release,
             apply: Apply::ServerSide,
+            possible: None,
         }
     }
 

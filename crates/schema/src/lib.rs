@@ -10,6 +10,8 @@ mod crd;
 mod embedded;
 mod flux;
 mod formats;
+#[doc(hidden)]
+pub mod internal;
 mod lists;
 mod normalize;
 mod path;

@@ -1,5 +1,6 @@
 //! The sources of schemas, and the order in which the API server applies their checks.
 
+use std::collections::BTreeSet;
 use std::fmt;
 use std::sync::{Arc, LazyLock, Mutex, PoisonError};
 
@@ -53,6 +54,8 @@ struct Row {
     /// The release whose schema is used.
     minor: u16,
     requested: u16,
+    /// Whether the schema is that of another `apiVersion` of the kind.
+    is_other_version: bool,
 }
 
 impl Row {
@@ -111,6 +114,7 @@ impl Schema {
                     name,
                     minor,
                     requested: release.0,
+                    is_other_version: false,
                 },
                 Origin::Builtin,
             )
@@ -118,7 +122,8 @@ impl Schema {
     }
 
     /// Returns the schema of a Flux kind, as extended by the Flux Operator if `operator` is set.
-    /// A release without a table uses the next one, or else the last.
+    /// A release without a table uses the next one, or else the last. A version without any
+    /// table uses the most recent version of its kind.
     pub fn flux(
         api_version: &str,
         kind: &str,
@@ -128,7 +133,12 @@ impl Schema {
         if flux::flux_availability(api_version, kind, release) != Availability::Served {
             return None;
         }
-        let name = format!("{api_version}/{kind}");
+        let own = format!("{api_version}/{kind}");
+        let name = FLUX
+            .kinds()
+            .filter(|(_, other)| *other == kind)
+            .map(|(api_version, _)| format!("{api_version}/{kind}"))
+            .max_by_key(|name| (*name == own, FLUX.releases(name).pop()))?;
         let releases = FLUX.releases(&name);
         let minor = *releases
             .iter()
@@ -137,6 +147,7 @@ impl Schema {
         Some(Self::from_row(
             Row {
                 table: &FLUX,
+                is_other_version: name != own,
                 name,
                 minor,
                 requested: release.0,
@@ -246,21 +257,62 @@ impl Schema {
         let Some(row) = self.row.as_ref().filter(|_| !violations.is_empty()) else {
             return violations;
         };
+        self.mark_version_dependent(row, &mut violations, options, |root| {
+            self.run(root, object, old, options)
+        });
+        if self.origin == (Origin::Flux { operator: true }) {
+            flux::allow_operator_kinds(object, &mut violations);
+        }
+        if row.name.ends_with("/v2/HelmRelease") && row.minor < 10 {
+            flux::allow_chart_kind(object, FluxRelease(row.requested), &mut violations);
+        }
+        violations
+    }
+
+    /// Marks the violations that another possible release may not report.
+    fn mark_version_dependent(
+        &self,
+        row: &Row,
+        violations: &mut [Violation],
+        options: &Options,
+        validate: impl Fn(&LazyShape) -> Vec<Violation>,
+    ) {
         let is_builtin = self.origin == Origin::Builtin;
         let releases = row.table.releases(&row.name);
-        for &minor in releases
-            .first()
-            .into_iter()
-            .chain(releases.last())
-            .filter(|minor| **minor != row.minor)
-        {
-            let others = self.run(&row.load(minor), object, old, options);
-            for violation in &mut violations {
+        let Some((&first, &last)) = releases.first().zip(releases.last()) else {
+            return;
+        };
+        let possible = options.possible.map(|possible| match is_builtin {
+            true => possible.kubernetes,
+            false => possible.flux,
+        });
+        // A release outside the table may have other fields and values, but not other types. If
+        // the cluster may as well run a release in the table, only a new field is likely.
+        if row.is_other_version || !(first..=last).contains(&row.requested) {
+            let may_be_exact = possible.is_some_and(|[from, to]| from <= last && first <= to);
+            for violation in &mut *violations {
+                violation.version_dependent |= match violation.kind {
+                    _ if row.is_other_version => true,
+                    ViolationKind::Type | ViolationKind::Duplicate => false,
+                    ViolationKind::Invalid if is_builtin || violation.is_duration => false,
+                    ViolationKind::UnknownField if violation.suggestion.is_none() => true,
+                    _ => !may_be_exact,
+                };
+            }
+        }
+        let [from, to] =
+            possible.map_or([first, last], |ends| ends.map(|end| end.clamp(first, last)));
+        for minor in BTreeSet::from([from, to, last]) {
+            if minor == row.minor {
+                continue;
+            }
+            let others = validate(&row.load(minor));
+            for violation in &mut *violations {
                 if !others.iter().any(|other| {
                     other.kind == violation.kind && other.path == violation.path
                         || is_below_unknown(violation, other)
                 }) {
-                    violation.version_dependent = true;
+                    violation.version_dependent |= minor <= to;
                     if violation.kind == ViolationKind::UnknownField && minor > row.minor {
                         let product = if is_builtin { "Kubernetes" } else { "Flux" };
                         violation.suggestion =
@@ -269,23 +321,6 @@ impl Schema {
                 }
             }
         }
-        // A release outside the table may have other fields and values. Types and syntax are stable.
-        if row.requested > row.minor || releases.first().is_some_and(|first| row.requested < *first)
-        {
-            for violation in &mut violations {
-                violation.version_dependent |= !matches!(
-                    violation.kind,
-                    ViolationKind::Type | ViolationKind::Invalid | ViolationKind::Duplicate
-                );
-            }
-        }
-        if self.origin == (Origin::Flux { operator: true }) {
-            flux::allow_operator_kinds(object, &mut violations);
-        }
-        if row.name.ends_with("/v2/HelmRelease") && row.minor < 10 {
-            flux::allow_chart_kind(object, FluxRelease(row.requested), &mut violations);
-        }
-        violations
     }
 
     fn run(

@@ -222,8 +222,10 @@ fn check_string(value: &Node, shape: &Shape, path: &Path, context: &mut Context)
     {
         let mut violation = invalid(path, value, format!("should match '{}'", pattern.source));
         let spellings = duration_spellings(text).into_iter().flatten();
+        let is_duration = pattern.source.contains("|s|m");
+        violation.is_duration = is_duration;
         violation.suggestion = spellings
-            .filter(|_| pattern.source.contains("|s|m"))
+            .filter(|_| is_duration)
             .find(|text| !pattern.rejects(text, context))
             .map(|text| format!("this unit is not supported: write `{text}`"));
         context.report(violation);

@@ -61,6 +61,8 @@ pub struct Violation {
     pub needs_quotes: bool,
     /// Whether another release of Kubernetes or Flux may accept the field.
     pub version_dependent: bool,
+    /// Whether the value is not a duration, whose syntax is the same in every release.
+    pub(crate) is_duration: bool,
 }
 
 impl Violation {
@@ -74,6 +76,7 @@ impl Violation {
             suggestion: None,
             needs_quotes: false,
             version_dependent: false,
+            is_duration: false,
         }
     }
 

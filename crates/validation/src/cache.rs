@@ -1,6 +1,7 @@
 //! Records the objects that have passed their schemas and the API server's rules.
 
 use std::hash::{Hash, Hasher};
+use std::ops::RangeInclusive;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use kubeapi::Release;
@@ -48,8 +49,7 @@ struct Key {
     owner: ComponentKey,
     apply: Apply,
     kubernetes: Release,
-    flux: u16,
-    flux_is_guess: bool,
+    flux: RangeInclusive<u16>,
     standalone: bool,
 }
 
@@ -66,8 +66,7 @@ impl Key {
             owner: applied.component.key.clone(),
             apply: applied.apply,
             kubernetes: cluster.kubernetes,
-            flux: cluster.flux.0,
-            flux_is_guess: cluster.entrypoint.versions.flux_is_guess,
+            flux: cluster.entrypoint.versions.possible_flux(),
             standalone: cluster.entrypoint.standalone,
         }
     }

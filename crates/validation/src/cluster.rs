@@ -144,37 +144,6 @@ impl<'a> Cluster<'a> {
                 .is_empty()
     }
 
-    /// Explains why the cluster may run another release of Flux, or else of Kubernetes.
-    pub(crate) fn version_doubt(&self, of_flux: bool) -> Option<String> {
-        let versions = &self.entrypoint.versions;
-        let (assumed, is_guess, key, flag) = match of_flux {
-            true => (
-                format!("Flux {}", self.flux),
-                versions.flux_is_guess,
-                "fluxVersion",
-                "--flux-version",
-            ),
-            false => (
-                format!("Kubernetes {}", self.kubernetes),
-                versions.kubernetes_is_guess,
-                "kubeVersion",
-                "--kube-version",
-            ),
-        };
-        match is_guess {
-            _ if !self.name.is_empty() => {
-                Some(format!("{assumed} is assumed for the remote cluster"))
-            }
-            true if self.entrypoint.standalone => {
-                Some(format!("{assumed} is assumed; pass {flag}"))
-            }
-            true => Some(format!(
-                "{assumed} is assumed; set `{key}` in .fluxlint.yaml"
-            )),
-            false => None,
-        }
-    }
-
     /// Returns a mutating webhook configuration or policy that may match an object's creation.
     /// The namespace's labels and match conditions are not evaluated.
     pub fn mutator(&self, applied: &Applied<'_>) -> Option<&'a Object> {

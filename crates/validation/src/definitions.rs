@@ -3,7 +3,7 @@
 use kubeapi::Crd;
 use model::{Component, Object, RenderedEntrypoint, Versions};
 use rustc_hash::FxHashMap;
-use schema::{Availability, FluxRelease, Schema};
+use schema::{FluxRelease, Schema};
 
 /// A rendered CRD.
 pub(crate) struct Definition<'a> {
@@ -65,15 +65,9 @@ impl<'a> Definitions<'a> {
     }
 
     fn embedded(&self, api_version: &str, kind: &str) -> Option<Schema> {
-        let mut flux = FluxRelease(self.versions.flux);
         // If the cluster accepts a removed version, it runs an older Flux than was guessed.
-        if self.versions.flux_is_guess
-            && let Availability::Removed { release, .. } =
-                schema::flux_availability(api_version, kind, flux)
-        {
-            flux = FluxRelease(FluxRelease::parse(&release)?.0.saturating_sub(1));
-        }
+        let mut possible = self.versions.possible_flux().rev().map(FluxRelease);
         Schema::builtin(api_version, kind, self.versions.kubernetes)
-            .or_else(|| Schema::flux(api_version, kind, flux, true))
+            .or_else(|| possible.find_map(|flux| Schema::flux(api_version, kind, flux, true)))
     }
 }

@@ -8,6 +8,7 @@ use model::{ComponentId, ObjectId};
 use yaml::Span;
 
 use crate::Applied;
+use crate::premise::VersionPremise;
 
 /// The rule that reports a diagnostic.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -77,6 +78,9 @@ pub struct Diagnostic {
     pub is_community: bool,
     /// Whether it only blocks the graph, because the rule derives its finding from the graph.
     pub is_silent: bool,
+    /// Whether [`Diagnostic::uncertain`] turned it from an error into a warning.
+    pub(crate) is_lowered: bool,
+    pub(crate) premise: Option<VersionPremise>,
     /// The policies that it reports as not evaluated, unless they match no object.
     pub skipped_policies: Vec<SkippedPolicy>,
 }
@@ -108,6 +112,8 @@ impl Diagnostic {
             cause: None,
             is_community: false,
             is_silent: false,
+            is_lowered: false,
+            premise: None,
             skipped_policies: Vec::new(),
         }
     }
@@ -157,6 +163,7 @@ impl Diagnostic {
     pub fn uncertain(mut self, reason: impl Display) -> Self {
         if self.level == Level::Error {
             self.level = Level::Warning;
+            self.is_lowered = true;
         }
         self.note(format_args!("not certain: {reason}"))
     }

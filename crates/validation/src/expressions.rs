@@ -8,7 +8,11 @@ use rustc_hash::{FxHashMap, FxHashSet};
 use schema::FluxRelease;
 use yaml::{Node, Span};
 
+use crate::premise::Product;
 use crate::{Blocks, Cluster, Diagnostic, RuleId, secrets};
+
+/// The first release that rejects two health checks for one kind.
+const REJECTS_DUPLICATES: FluxRelease = FluxRelease(8);
 
 const RULE: RuleId = RuleId {
     id: "FL-V012",
@@ -91,7 +95,7 @@ impl Subject<'_> {
                         found.extend(self.expression(entry, field, &Signature::Status));
                     }
                 }
-                if self.cluster.flux >= FluxRelease(8) {
+                if self.cluster.flux >= REJECTS_DUPLICATES {
                     found.extend(self.duplicates(list("healthCheckExprs")));
                 }
             }
@@ -266,12 +270,9 @@ impl Subject<'_> {
                 .diagnostic(entry, "healthCheckExprs", entry.span, &problem)
                 .note_at("duplicate custom health check for GroupKind", previous)
                 .help("keep one entry; it applies to all versions");
-            let doubt = self.cluster.version_doubt(true);
-            found.push(
-                doubt
-                    .into_iter()
-                    .fold(self.terminal(diagnostic), Diagnostic::uncertain),
-            );
+            let holds = |minor| FluxRelease(minor) >= REJECTS_DUPLICATES;
+            let premise = self.cluster.premise(Product::Flux, holds);
+            found.push(self.terminal(diagnostic).assuming(premise));
         }
         found
     }

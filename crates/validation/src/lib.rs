@@ -20,6 +20,7 @@ pub mod internal;
 mod locate;
 mod objects;
 mod pass;
+mod premise;
 mod secrets;
 mod served;
 mod update;

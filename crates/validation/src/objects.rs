@@ -4,11 +4,16 @@
 use config::Level;
 use kubeapi::internal::redact::Matcher;
 use rayon::prelude::*;
+use schema::internal::{Possible, with_possible};
 use schema::{Apply, CrdChecks, Options, Schema, Violation, ViolationKind as Kind};
 use yaml::{Node, Span};
 
 use crate::locate::{self, Field};
+use crate::premise::{Product, VersionPremise};
 use crate::{Applied, Cluster, Diagnostic, RuleId, applier, describe, inputs, secrets};
+
+/// The minor release of Flux since which Helm applies server-side by default.
+const SERVER_SIDE_SINCE: u16 = 8;
 
 /// A violation with its rule and its effect.
 pub(crate) struct Fault {
@@ -76,19 +81,32 @@ pub(crate) fn check_object(cluster: &Cluster<'_>, applied: &Applied<'_>) -> Vec<
             .flatten()
             .any(|other| is_misspelling_of(other, fault))
     });
-    faults.into_iter().filter_map(|fault| {
-        let diagnostic = describe::fault(cluster, applied, fault, &trace(cluster, applied, &node, &fault.violation)?);
-        let doubt = if !fault.is_rejection {
-            None
-        } else if !all_reject(&by_schema, fault) {
-            Some("several CRDs are rendered for this kind, and one of them accepts the field".to_owned())
-        } else if client_side.as_ref().is_some_and(|faults| !all_reject(faults, fault)) {
-            cluster.version_doubt(true).map(|doubt| format!("only server-side apply, the default since Flux 2.8, rejects this, and {doubt}"))
-        } else {
-            doubt(cluster, applied, fault)
-        };
-        Some(doubt.into_iter().fold(diagnostic, Diagnostic::uncertain))
-    }).collect()
+    let diagnose = |fault: &Fault| {
+        let traced = trace(cluster, applied, &node, &fault.violation)?;
+        let diagnostic = describe::fault(cluster, applied, fault, &traced);
+        let premise = premise(cluster, applied, fault);
+        if !fault.is_rejection {
+            return Some(diagnostic.assuming(premise));
+        }
+        if !all_reject(&by_schema, fault) {
+            let reason =
+                "several CRDs are rendered for this kind, and one of them accepts the field";
+            return Some(diagnostic.uncertain(reason));
+        }
+        if client_side
+            .as_ref()
+            .is_some_and(|faults| !all_reject(faults, fault))
+        {
+            let premise = cluster.premise(Product::Flux, |minor| minor >= SERVER_SIDE_SINCE);
+            let note = "only server-side apply, the default since Flux 2.8, rejects this";
+            return Some(diagnostic.note(note).assuming(premise));
+        }
+        Some(match doubt(cluster, applied, fault, premise.is_some()) {
+            Some(reason) => diagnostic.uncertain(reason),
+            None => diagnostic.assuming(premise),
+        })
+    };
+    faults.into_iter().filter_map(diagnose).collect()
 }
 
 /// Returns the faults under each schema that the cluster may use.
@@ -125,12 +143,11 @@ pub(crate) fn faults(
     } else {
         CrdChecks::Full
     };
-    let result = apiserver::validate(
-        node,
-        schema,
-        &Options::new(cluster.kubernetes).with_apply(apply),
-        depth,
-    );
+    let [kubernetes, flux] = [Product::Kubernetes, Product::Flux]
+        .map(|product| cluster.possible(product).into_inner().into());
+    let options = Options::new(cluster.kubernetes).with_apply(apply);
+    let options = with_possible(options, Possible { kubernetes, flux });
+    let result = apiserver::validate(node, schema, &options, depth);
     let checks = result
         .checks
         .into_iter()
@@ -192,7 +209,7 @@ fn all_reject(by_schema: &[Vec<Fault>], fault: &Fault) -> bool {
 fn is_apply_guessed(cluster: &Cluster<'_>, applied: &Applied<'_>) -> bool {
     applied.object.template.is_some()
         && applied.apply == Apply::ServerSide
-        && cluster.entrypoint.versions.flux_is_guess
+        && *cluster.entrypoint.versions.possible_flux().start() < SERVER_SIDE_SINCE
         && applier::server_side_setting(applied.component).is_none()
 }
 
@@ -215,9 +232,13 @@ fn concerns_absent_field(violation: &Violation) -> bool {
     matches!(violation.kind, Kind::Required | Kind::NotFound | Kind::Rule)
 }
 
-/// Explains why the cluster may accept the object after all.
-fn doubt(cluster: &Cluster<'_>, applied: &Applied<'_>, fault: &Fault) -> Option<String> {
-    let identity = &applied.object.identity;
+/// Explains why the assumed release may accept the object after all.
+fn doubt(
+    cluster: &Cluster<'_>,
+    applied: &Applied<'_>,
+    fault: &Fault,
+    has_premise: bool,
+) -> Option<String> {
     // The API server prunes nulls when it decodes the result of a mutation.
     let is_null = fault.violation.message.contains("Invalid value: \"null\"");
     if (is_null || concerns_absent_field(&fault.violation))
@@ -228,19 +249,19 @@ fn doubt(cluster: &Cluster<'_>, applied: &Applied<'_>, fault: &Fault) -> Option<
             mutator.identity.kind, mutator.identity.name
         ));
     }
-    if !fault.violation.version_dependent {
-        return None;
-    }
-    let of_flux = fault.rule != RuleId::INVALID_VALUE
-        && kubeapi::is_flux(&identity.group)
-        && cluster
-            .definitions
-            .of(&identity.group, &identity.kind)
-            .is_empty();
-    cluster.version_doubt(of_flux).or_else(|| {
-        let is_exact = cluster.schema(applied).is_none_or(Schema::is_exact);
-        (!is_exact).then(|| "the schema of a neighbouring release was used".to_owned())
-    })
+    let is_exact = cluster.schema(applied).is_none_or(Schema::is_exact);
+    (fault.violation.version_dependent && !is_exact && !has_premise)
+        .then(|| "the schema of a neighbouring release was used".to_owned())
+}
+
+fn premise(cluster: &Cluster<'_>, applied: &Applied<'_>, fault: &Fault) -> Option<VersionPremise> {
+    let identity = &applied.object.identity;
+    let is_embedded = (cluster.definitions.of(&identity.group, &identity.kind)).is_empty();
+    let product = match fault.rule != RuleId::INVALID_VALUE && kubeapi::is_flux(&identity.group) {
+        true if is_embedded => Product::Flux,
+        _ => Product::Kubernetes,
+    };
+    cluster.premise(product, |_| !fault.violation.version_dependent)
 }
 
 /// Returns the object with spans that [`trace`] can follow.

@@ -58,7 +58,7 @@ impl Validation {
                 .collect();
             found.extend(crate::admit::kyverno::check(&cluster, kyverno));
             secrets::redact(&cluster, &mut found);
-            validation.extend(found);
+            validation.extend(crate::premise::apply(found));
         }
         validation
     }

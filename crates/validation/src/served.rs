@@ -2,13 +2,13 @@
 
 use std::collections::BTreeMap;
 
-use schema::Availability;
+use kubeapi::Release;
+use model::Versions;
+use schema::{Availability, FluxRelease};
 use yaml::{Node, Span};
 
+use crate::premise::{Product, VersionPremise};
 use crate::{Applied, Cluster, Diagnostic, RuleId, describe, inputs};
-
-/// Kubernetes releases whose API removals apply even if the cluster's version is a guess.
-const LONG_GONE: [&str; 2] = ["1.16", "1.22"];
 
 /// The reason why a kind is not served.
 struct Unserved {
@@ -19,10 +19,14 @@ struct Unserved {
     /// The field to point at.
     field: &'static str,
     doubt: Option<String>,
+    premise: Option<VersionPremise>,
 }
 
+/// Objects by `apiVersion` and kind.
+type ByType<'a> = BTreeMap<(&'a str, &'a str), Vec<&'a Applied<'a>>>;
+
 pub(crate) fn check(cluster: &Cluster<'_>) -> Vec<Diagnostic> {
-    let mut by_type: BTreeMap<_, Vec<&Applied<'_>>> = BTreeMap::new();
+    let mut by_type = ByType::new();
     for applied in &cluster.objects {
         if !["apiVersion", "kind"].iter().any(|field| {
             applied
@@ -36,7 +40,10 @@ pub(crate) fn check(cluster: &Cluster<'_>) -> Vec<Diagnostic> {
                 .push(applied);
         }
     }
-    let mut found = Vec::new();
+    let products = [Product::Kubernetes, Product::Flux].into_iter();
+    let mut found: Vec<_> = products
+        .filter_map(|product| upgrade_note(cluster, product, &by_type))
+        .collect();
     for ((api_version, kind), objects) in by_type {
         let (group, _) = kubeapi::split_api_version(api_version);
         let is_rendered = !cluster.definitions.of(group, kind).is_empty();
@@ -64,7 +71,8 @@ pub(crate) fn check(cluster: &Cluster<'_>) -> Vec<Diagnostic> {
             )
             .key(api_version)
             .cause(&error)
-            .help(&unserved.help);
+            .help(&unserved.help)
+            .assuming(unserved.premise.clone());
             diagnostic.is_silent = is_rendered && !cluster.entrypoint.standalone;
             let diagnostic = describe::rejected(cluster, applied, diagnostic, &error);
             found.push(
@@ -94,6 +102,7 @@ fn by_crd(cluster: &Cluster<'_>, api_version: &str, kind: &str) -> Option<Unserv
             help: migrate(served.first().map(|version| format!("{group}/{version}"))),
             field: "apiVersion",
             doubt: None,
+            premise: None,
         })
 }
 
@@ -119,6 +128,7 @@ fn by_group(cluster: &Cluster<'_>, group: &str, kind: &str) -> Option<Unserved> 
         help,
         field: "apiVersion",
         doubt: None,
+        premise: None,
     })
 }
 
@@ -140,38 +150,35 @@ fn is_external(cluster: &Cluster<'_>, group: &str) -> bool {
 
 fn by_release(cluster: &Cluster<'_>, api_version: &str, kind: &str) -> Option<Unserved> {
     let (group, _) = kubeapi::split_api_version(api_version);
-    let is_flux = kubeapi::is_flux(group);
-    let (rule, product, availability) = match is_flux {
-        true => (
-            RuleId::UNSERVED_VERSION,
-            "Flux",
-            schema::flux_availability(api_version, kind, cluster.flux),
-        ),
-        false => (
-            RuleId::INVALID_BUILTIN,
-            "Kubernetes",
-            schema::builtin_availability(api_version, kind, cluster.kubernetes),
-        ),
+    let (product, assumed) = match kubeapi::is_flux(group) {
+        true => (Product::Flux, cluster.flux.0),
+        false => (Product::Kubernetes, cluster.kubernetes.0),
     };
+    let name = product.name();
     let uses = format!("uses `{api_version}`, which");
-    let mut field = "apiVersion";
-    let (problem, help, doubt) = match availability {
+    let (mut field, mut premise) = ("apiVersion", None);
+    let holds = |minor| {
+        matches!(
+            availability(product, api_version, kind, minor),
+            Availability::Removed { .. } | Availability::NotYet { .. }
+        )
+    };
+    if holds(assumed) {
+        premise = cluster.premise(product, holds);
+    }
+    let (problem, help, doubt) = match availability(product, api_version, kind, assumed) {
         Availability::Removed {
             release,
             replacement,
-        } => {
-            let is_long_gone = !is_flux && LONG_GONE.contains(&release.as_str());
-            let doubt = cluster.version_doubt(is_flux).filter(|_| !is_long_gone);
-            (
-                format!("{uses} was removed in {product} {release}"),
-                migrate(replacement),
-                doubt,
-            )
-        }
+        } => (
+            format!("{uses} was removed in {name} {release}"),
+            migrate(replacement),
+            None,
+        ),
         Availability::NotYet { release } => (
-            format!("{uses} requires {product} {release}"),
-            format!("upgrade {product}, or use an older API version"),
-            cluster.version_doubt(is_flux),
+            format!("{uses} requires {name} {release}"),
+            format!("upgrade {name}, or use an older API version"),
+            None,
         ),
         Availability::Disabled { replacement } if !is_external(cluster, group) => (
             format!("{uses} is disabled by default"),
@@ -203,12 +210,75 @@ fn by_release(cluster: &Cluster<'_>, api_version: &str, kind: &str) -> Option<Un
         _ => return None,
     };
     Some(Unserved {
-        rule,
+        rule: rule(product),
         problem,
         help,
         field,
         doubt,
+        premise,
     })
+}
+
+fn rule(product: Product) -> RuleId {
+    match product {
+        Product::Kubernetes => RuleId::INVALID_BUILTIN,
+        Product::Flux => RuleId::UNSERVED_VERSION,
+    }
+}
+
+fn availability(product: Product, api_version: &str, kind: &str, minor: u16) -> Availability {
+    match product {
+        Product::Kubernetes => schema::builtin_availability(api_version, kind, Release(minor)),
+        Product::Flux => schema::flux_availability(api_version, kind, FluxRelease(minor)),
+    }
+}
+
+/// Lists the API versions because of which an older release than the newest is guessed.
+fn upgrade_note(cluster: &Cluster<'_>, product: Product, types: &ByType<'_>) -> Option<Diagnostic> {
+    let versions = &cluster.entrypoint.versions;
+    let (is_guess, release) = match product {
+        Product::Kubernetes => (versions.kubernetes_is_guess, cluster.kubernetes.to_string()),
+        Product::Flux => (versions.flux_is_guess, cluster.flux.to_string()),
+    };
+    let [assumed, newest] = [versions, &Versions::default()].map(|it| *product.possible(it).end());
+    if !is_guess || assumed == newest {
+        return None;
+    }
+    let (name, mut first, mut lines) = (product.name(), None, Vec::new());
+    for ((api_version, kind), objects) in types {
+        if availability(product, api_version, kind, assumed) == Availability::Served
+            && let Availability::Removed {
+                release,
+                replacement,
+            } = availability(product, api_version, kind, newest)
+            && let Some(applied) = objects
+                .iter()
+                .min_by_key(|it| (&it.component.key, &it.object.identity))
+        {
+            let span = applied
+                .node
+                .get("apiVersion")
+                .map_or(Span::NONE, |node| node.span);
+            let successor = replacement.map_or(String::new(), |it| format!("; use `{it}`"));
+            lines.push((
+                format!("{name} {release} removes `{api_version}` of {kind}{successor}"),
+                span,
+            ));
+            first = first.or(Some((applied.id.component(), span)));
+        }
+    }
+    let (component, span) = first?;
+    let message =
+        format!("{name} {release} is assumed, because newer versions do not serve the manifests");
+    let mut note = Diagnostic::new(rule(product), component, span, message);
+    note.notes = lines;
+    let help = format!("migrate these objects before you upgrade {name}");
+    Some(
+        note.key("upgrade")
+            .key(name)
+            .level(config::Level::Info)
+            .help(help),
+    )
 }
 
 /// Checks that the repository's installation of Flux, if it has one, includes a kind's controller.
@@ -267,6 +337,7 @@ fn by_controller(cluster: &Cluster<'_>, group: &str, kind: &str) -> Option<Unser
         problem: format!("requires {controller}, which is not installed"),
         help,
         field: "kind",
+        premise: None,
         doubt: unrendered
             .map(|component| format!("`{}` was not rendered and may install it", component.key)),
     })

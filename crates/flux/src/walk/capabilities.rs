@@ -39,7 +39,7 @@ impl Walk<'_> {
     /// Collects the APIs that components register, and the queried APIs in
     /// `externals.crdGroups`.
     pub(super) fn capabilities(&self) -> Round {
-        let mut apis = Apis::new(self.kube_version());
+        let mut apis = Apis::new(Some(&self.kube_version()));
         for slot in reachable(&self.slots) {
             apis.add(&slot.target_cluster, &confirmed_apis(slot));
             let declared = (slot.api_queries).declared(&self.workspace.settings.crd_groups);

@@ -96,11 +96,11 @@ impl Walk<'_> {
             given: self.preexisting(&components),
             sources: all_sources(&sources, &self.charts()),
             assumptions: self.assumptions(),
-            flux_version: flux_version::display_version(&self.hints),
-            strict_substitution: flux_version::is_strict(&self.hints),
+            flux_version: flux_version::display_version(&self.assumed_flux()),
+            strict_substitution: flux_version::is_strict(&self.assumed_flux()),
             flags: self.flags.clone(),
             components,
-            versions: model::Versions::new(self.kube_version(), self.hints.version.as_deref()),
+            versions: self.versions(),
             ..RenderedEntrypoint::default()
         }
     }

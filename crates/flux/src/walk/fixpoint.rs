@@ -35,6 +35,8 @@ pub(crate) struct Walk<'a> {
     pub flux_pin: Option<Pin>,
     /// The Kubernetes version in the provisioning files.
     pub kubernetes_pin: Option<Pin>,
+    /// The releases that the manifests allow, once they have been inferred.
+    pub possible_versions: Option<model::Versions>,
     /// Whether the root and its source are explicit or have already been inferred.
     pub inferred: bool,
     /// The components that exceeded a limit in this round, with their errors.
@@ -70,6 +72,7 @@ impl<'a> Walk<'a> {
             flags: model::ControllerFlags::default(),
             flux_pin: versions::select(pins, Product::Flux, &entrypoint.path),
             kubernetes_pin: versions::select(pins, Product::Kubernetes, &entrypoint.path),
+            possible_versions: None,
             over_limit: FxHashMap::default(),
             recursive: 0,
             inferred: entrypoint.bootstrap.origin != BootstrapOrigin::Implied,
@@ -97,7 +100,7 @@ impl<'a> Walk<'a> {
                 continue;
             }
             let plans = self.changed_plans().select_round();
-            if plans.is_empty() {
+            if plans.is_empty() && !self.infer_versions() {
                 break;
             }
             self.run_round(plans, progress);
@@ -148,8 +151,9 @@ impl<'a> Walk<'a> {
 
     /// Returns new plans for the components that are out of date.
     fn changed_plans(&mut self) -> Plans {
-        let strict = flux_version::is_strict(&self.hints);
-        let skips_hooks = flux_version::post_render_skips_hooks(&self.hints);
+        let flux = self.assumed_flux();
+        let strict = flux_version::is_strict(&flux);
+        let skips_hooks = flux_version::post_render_skips_hooks(&flux);
         let implied = self.entrypoint.bootstrap.origin == BootstrapOrigin::Implied;
         let values = self.values();
         let capabilities = self.capabilities();

@@ -14,6 +14,7 @@ mod helm_release;
 mod job_order;
 mod limits;
 mod plan;
+mod possible_versions;
 mod resource_set;
 mod root;
 mod secret_values;

@@ -1,14 +1,70 @@
-//! Chooses between the configured, rendered and pinned versions of an entrypoint.
+//! Chooses between the configured, rendered, pinned and inferred versions of an entrypoint.
 
 use ecow::{EcoString, eco_format};
+use model::{State, Versions};
 
-use crate::flux_version;
+use crate::flux_version::{self, FluxHints};
 use crate::provisioning::versions::Pin;
-use crate::walk::fixpoint::{Walk, reachable};
+use crate::walk::fixpoint::{ROOT, Walk, reachable};
+use crate::walk::possible_versions;
 
 impl Walk<'_> {
-    /// Returns the Kubernetes version, unless it has to be guessed.
-    pub(super) fn kube_version(&self) -> Option<&str> {
+    /// Returns the specified releases, or else the possible ones.
+    pub(super) fn versions(&self) -> Versions {
+        let possible = self.possible_versions.unwrap_or_default();
+        Versions::new(self.specified_kubernetes(), self.hints.version.as_deref())
+            .within(possible.possible_kubernetes(), possible.possible_flux())
+    }
+
+    /// Infers the possible releases once all manifests are known. Returns whether the guess
+    /// changed, so that components may have to be built again.
+    pub(super) fn infer_versions(&mut self) -> bool {
+        if self.possible_versions.is_some() {
+            return false;
+        }
+        let before = self.versions();
+        // A chart adapts its API versions to the guess, so its objects are no evidence.
+        let objects: Vec<_> = reachable(&self.slots)
+            .filter(|slot| slot.target_cluster.is_empty() && !slot.key.kind.installs_chart())
+            .filter(|slot| !slot.suspended)
+            .flat_map(|slot| match &slot.state {
+                State::Rendered(it) | State::Partial(it, _) | State::Failed(it) => &it.objects[..],
+                State::Opaque(_) => &[],
+            })
+            .filter(|object| !object.is_skipped())
+            .map(|object| &object.identity)
+            .collect();
+        let source = self.slots.get(ROOT).and_then(|root| root.spec.source());
+        let source = source.map(model::SourceKey::from);
+        let mut root = vec![&self.entrypoint.bootstrap.kustomization.identity];
+        root.extend(objects.iter().copied().filter(|id| {
+            source.as_ref().is_some_and(|source| {
+                source.kind == id.kind && source.namespace == id.namespace && source.name == id.name
+            })
+        }));
+        self.possible_versions = Some(possible_versions::infer(&root, &objects));
+        let after = self.versions();
+        (before.kubernetes, before.flux) != (after.kubernetes, after.flux)
+    }
+
+    /// Returns the Flux version and feature gates with which components are built.
+    pub(super) fn assumed_flux(&self) -> FluxHints {
+        let versions = self.versions();
+        let mut hints = self.hints.clone();
+        let is_specified = hints.version.as_deref().is_some_and(flux_version::is_exact);
+        if !is_specified && versions.flux < Versions::NEWEST_FLUX {
+            hints.version = Some(eco_format!("2.{}.x", versions.flux));
+        }
+        hints
+    }
+
+    /// Returns the Kubernetes version with which charts are rendered.
+    pub(super) fn kube_version(&self) -> String {
+        let specified = self.specified_kubernetes();
+        specified.map_or_else(|| self.versions().kubernetes.to_string(), str::to_owned)
+    }
+
+    fn specified_kubernetes(&self) -> Option<&str> {
         let configured = self.workspace.settings.kube_version(&self.entrypoint.path);
         configured.or_else(|| Some(self.detected_kubernetes()?.version.as_str()))
     }
@@ -26,13 +82,24 @@ impl Walk<'_> {
         let describe = |product: &str, pin: &Pin| {
             eco_format!("{product} {}, as pinned in {}", pin.version, pin.origin)
         };
+        let versions = self.versions();
+        let inferred = "the newest version that serves the API versions in the manifests";
         let flux = match &self.flux_pin {
+            _ if self.assumed_flux() != self.hints => {
+                eco_format!("Flux 2.{}, {inferred}", versions.flux)
+            }
             Some(pin) if self.hints.version.as_ref() == Some(&pin.version) => describe("Flux", pin),
             _ => flux_version::reason(&self.hints),
         };
         let kubernetes = self
             .detected_kubernetes()
-            .filter(|pin| self.kube_version() == Some(pin.version.as_str()));
-        std::iter::once(flux).chain(kubernetes.map(|pin| describe("Kubernetes", pin)))
+            .filter(|pin| self.specified_kubernetes() == Some(pin.version.as_str()));
+        let kubernetes = match versions.kubernetes {
+            guess if versions.kubernetes_is_guess && guess < kubeapi::NEWEST => {
+                Some(eco_format!("Kubernetes {guess}, {inferred}"))
+            }
+            _ => kubernetes.map(|pin| describe("Kubernetes", pin)),
+        };
+        std::iter::once(flux).chain(kubernetes)
     }
 }

@@ -17,7 +17,9 @@ impl Linked<'_> {
 
     /// Whether only the guessed Flux version decides if undefined variables fail a component.
     pub fn is_strictness_guessed(&self, component: usize) -> bool {
-        self.world.versions.flux_is_guess
+        // Flux 2.9 made them fail.
+        let possible = self.world.versions.possible_flux();
+        (possible.contains(&8) && possible.contains(&9))
             && !self.config.strict
             && self.config.controllers.strict_substitution.is_none()
             && self.component(component).is_some_and(|component| {

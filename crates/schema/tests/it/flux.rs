@@ -113,3 +113,49 @@ fn removed_versions_name_their_replacement() {
         Some("image-reflector-controller")
     );
 }
+
+#[test]
+fn artifact_generators_follow_their_release() {
+    let spec = "pathPattern: '@git/teams/{team}', sources: [{alias: git, kind: GitRepository, name: a}], \
+        artifacts: [{name: '{team}', copy: [{from: '@git/teams/**', to: '@artifact/'}]}]";
+    let found = |minor| {
+        let api_version = "source.extensions.fluxcd.io/v1beta1";
+        validate(api_version, "ArtifactGenerator", minor, false, spec)
+    };
+    assert_eq!([7, 8, 9, 10].map(|minor| found(minor).len()), [2, 2, 0, 0]);
+    assert!((4..=9).all(|minor| FluxRelease(minor).has_table()));
+}
+
+#[test]
+fn a_schema_that_stands_in_is_uncertain() {
+    for (api_version, kind, spec, expected) in [
+        (
+            "notification.toolkit.fluxcd.io/v1",
+            "Provider",
+            "type: slak",
+            "did you mean `slack`?",
+        ),
+        (
+            "notification.toolkit.fluxcd.io/v1",
+            "Provider",
+            "type: slack, channel: 1",
+            "expected string",
+        ),
+        (
+            "image.toolkit.fluxcd.io/v1",
+            "ImageRepository",
+            "image: a, interval: 1m, provider: other",
+            "Unsupported value",
+        ),
+        (
+            "source.extensions.fluxcd.io/v1beta1",
+            "ArtifactGenerator",
+            "sources: [{alias: A, kind: Bucket, name: a}], artifacts: [{name: a, copy: [{from: '@a/b', to: '@artifact/'}]}]",
+            "should match",
+        ),
+    ] {
+        let found = validate(api_version, kind, 10, false, spec);
+        assert_reports(&found, expected);
+        assert!(found.iter().all(|violation| violation.version_dependent));
+    }
+}

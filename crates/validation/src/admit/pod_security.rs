@@ -6,6 +6,7 @@ use kubeapi::Release;
 use yaml::{Node, Span};
 
 use super::context::Context;
+use crate::premise::Product;
 use crate::{Applied, Blocks, Cluster, Diagnostic, RuleId, describe, locate};
 
 const RULE: RuleId = RuleId {
@@ -13,8 +14,8 @@ const RULE: RuleId = RuleId {
     name: "pod-security",
 };
 
-/// The releases that a violation must hold on if the version is a guess.
-const SUPPORTED: [Release; 2] = [Release(29), kubeapi::NEWEST];
+/// The oldest minor release that a violation must hold on if the version is a guess.
+const OLDEST_SUPPORTED: u16 = 29;
 
 pub(super) fn check(context: &Context<'_>) -> Vec<Diagnostic> {
     let cluster = context.cluster;
@@ -83,23 +84,16 @@ fn check_workload(
         "the namespace sets the level here",
         namespace.label(mode.label())?.span,
     );
-    if mode != Mode::Enforce {
-        return Some(diagnostic);
+    let oldest = OLDEST_SUPPORTED.min(cluster.kubernetes.0);
+    let holds = |minor| minor < oldest || !standard.check(template, Release(minor)).is_empty();
+    let premise = cluster.premise(Product::Kubernetes, holds);
+    if mode != Mode::Enforce || premise.is_some() {
+        return Some(diagnostic.assuming(premise));
     }
-    let doubt = if SUPPORTED
-        .iter()
-        .any(|release| standard.check(template, *release).is_empty())
-    {
-        cluster.version_doubt(false)
-    } else {
-        None
-    };
-    let doubt = doubt.or_else(|| {
-        context
-            .content_doubt(applied)
-            .filter(|_| in_values.is_none())
-            .map(str::to_owned)
-    });
+    let doubt = context
+        .content_doubt(applied)
+        .filter(|_| in_values.is_none())
+        .map(str::to_owned);
     Some(
         match doubt.or_else(|| mutation_doubt(context, applied, &violations)) {
             Some(reason) => diagnostic.uncertain(reason),

@@ -11,6 +11,7 @@ use yaml::Node;
 use super::context::Context;
 use super::one_line;
 use super::skipped::Gap;
+use crate::premise::Product;
 use crate::update::Changes;
 use crate::{Applied, Diagnostic, RuleId, describe, secrets};
 
@@ -89,12 +90,8 @@ fn invalid<'a>(
     if error.message.ends_with("but got dyn") {
         diagnostic = diagnostic.help("fields have no static type: compare the value, as in `== true`, or convert it with `string()`");
     }
-    match cluster.version_doubt(false) {
-        Some(reason) if Policy::compile(&policy.node, kubeapi::NEWEST).is_ok() => {
-            diagnostic.uncertain(reason)
-        }
-        _ => diagnostic,
-    }
+    let holds = |minor| Policy::compile(&policy.node, kubeapi::Release(minor)).is_err();
+    diagnostic.assuming(cluster.premise(Product::Kubernetes, holds))
 }
 
 fn check_binding<'a>(
