@@ -71,7 +71,7 @@ pub(crate) const DATA: Kinds = &[
     ("pgv2.percona.com", &["PerconaPGCluster"]),
     ("pingcap.com", &["TidbCluster"]),
     ("postgres-operator.crunchydata.com", &["PostgresCluster"]),
-    ("postgresql.cnpg.io", &["Cluster"]),
+    ("postgresql.cnpg.io", &["Cluster", "Database"]),
     ("ps.percona.com", &["PerconaServerMySQL"]),
     ("psmdb.percona.com", &["PerconaServerMongoDB"]),
     ("pxc.percona.com", &["PerconaXtraDBCluster"]),

@@ -109,7 +109,7 @@ pub(crate) fn on_removal(
     if base.prunes() != head.prunes() && reads_same_files(base, head) {
         pruned.doubted(Doubt::OldSpec)
     } else if is_stale {
-        pruned.doubted(Doubt::OwnerNotApplied)
+        under_stale_spec(base, pruned)
     } else if head.prunes() {
         pruned
     } else {
@@ -157,9 +157,23 @@ pub(crate) fn on_teardown(owner: &Component, is_stale: bool, object: &Object) ->
         None => on_prune(owner, object),
     };
     match retention {
-        _ if is_stale => deleted.doubted(Doubt::OwnerNotApplied),
+        _ if is_stale => under_stale_spec(owner, deleted),
         None => deleted,
         Some(retention) => Outcome::Stays(retention),
+    }
+}
+
+/// Doubts an outcome because the cluster may have an older `spec` of the owner, and so may lack a
+/// mark that this `spec` adds.
+fn under_stale_spec(owner: &Component, outcome: Outcome) -> Outcome {
+    let adds_marks = ["commonMetadata", "patches"]
+        .iter()
+        .any(|key| owner.field(&["spec", key]).is_some());
+    match outcome {
+        Outcome::Stays(Retention::Marked(..)) if adds_marks => {
+            Outcome::Deleted(Some(Doubt::OwnerNotApplied))
+        }
+        _ => outcome.doubted(Doubt::OwnerNotApplied),
     }
 }
 

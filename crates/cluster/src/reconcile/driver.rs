@@ -235,6 +235,7 @@ impl<'a> Driver<'a> {
             let _permit = permits.acquire().await;
             let now = Timestamp::now().to_string();
             let mut metadata = json!({"annotations": {REQUESTED_AT: now}});
+            let is_conditional = version.is_some();
             if let Some(version) = version {
                 metadata["resourceVersion"] = version.into();
             }
@@ -246,7 +247,9 @@ impl<'a> Driver<'a> {
             let result = retry(
                 || async {
                     match api.patch(&key.name, &params, &patch).await {
-                        Err(kube::Error::Api(status)) if status.code == 409 => Ok(false),
+                        Err(kube::Error::Api(status)) if status.code == 409 && is_conditional => {
+                            Ok(false)
+                        }
                         result => result.map(|_| true),
                     }
                 },
