@@ -44,7 +44,7 @@ pub(crate) fn command_length(lines: &[&str]) -> usize {
     let lines = &lines[..lines.len().min(MAX_LINES)];
     let key = |line: &str| {
         let (key, _) = line.trim_start_matches([' ', '\t', '-']).split_once(':')?;
-        (!key.contains(' ')).then(|| matches!(key, "command" | "argv" | "args"))
+        (!key.contains(' ')).then_some(matches!(key, "command" | "argv" | "args"))
     };
     let is_list = lines.first().and_then(|line| key(line)) == Some(true);
     let continues = |pair: &&[&str]| {

@@ -5,6 +5,7 @@ use model::RenderedEntrypoint;
 use validation::Validation;
 
 pub use crate::build::base::Base;
+pub use crate::build::exports::controllers;
 pub use crate::types::missing::{Gap, Missing, Slip};
 use crate::{ClusterResourceRef, Import, Linked, Options, ProviderEvidence};
 

@@ -65,9 +65,3 @@ pub use types::timing::{
     Contribution, FetchTrigger, Scenario, SourceLatency, TimeRange, Timeline, Timing, TimingQuery,
     Window, Workers,
 };
-
-/// Items for fluxlint's own crates. They are not part of the public API.
-#[doc(hidden)]
-pub mod internal {
-    pub use crate::build::exports::controllers;
-}

@@ -249,7 +249,7 @@ impl Wiring {
             .flat_map(Node::items)
             .filter_map(|entry| Some(EcoString::from(entry.str_at(&["name"])?)))
             .filter(|name| {
-                !names.contains(name) && !(is_guess && *name == cluster.root().identity.name)
+                !(names.contains(name) || is_guess && *name == cluster.root().identity.name)
             })
             .collect();
         let source = match is_guess {

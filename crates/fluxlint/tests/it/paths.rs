@@ -30,13 +30,13 @@ fn fleet() -> TempRepo {
     for name in ["eu", "us"] {
         let directory = format!("clusters/{name}");
         let root = ROOT.replace("./cluster", &directory);
-        repo.write(&format!("{directory}/flux-system/gotk-sync.yaml"), root);
+        repo.write(format!("{directory}/flux-system/gotk-sync.yaml"), root);
         repo.write(
-            &format!("{directory}/good.yaml"),
+            format!("{directory}/good.yaml"),
             kustomization("good", "./apps/good"),
         );
         let namespace = "{apiVersion: v1, kind: Namespace, metadata: {name: shop}}";
-        repo.write(&format!("{directory}/ns.yaml"), namespace);
+        repo.write(format!("{directory}/ns.yaml"), namespace);
     }
     repo
 }
