@@ -5,9 +5,9 @@ use model::RenderedEntrypoint;
 use validation::Validation;
 
 pub use crate::build::base::Base;
-pub use crate::build::exports::controllers;
+use crate::types::KindKey;
 pub use crate::types::missing::{Gap, Missing, Slip};
-use crate::{ClusterResourceRef, Import, Linked, Options, ProviderEvidence};
+use crate::{ClusterResourceRef, Export, Import, Linked, Options, ProviderEvidence};
 
 /// Like [`Linked::validated`], for a cluster that has applied `base`.
 pub fn link<'a>(
@@ -37,4 +37,9 @@ pub fn is_added(linked: &Linked<'_>, resource: &ClusterResourceRef) -> bool {
 /// Whether the assumed provider is a component or one of its objects.
 pub fn is_in_git(evidence: &ProviderEvidence) -> bool {
     evidence.is_in_git()
+}
+
+/// Like [`crate::Exports::controllers`], for any kind.
+pub fn controllers(linked: &Linked<'_>, cluster: &str, group: &str, kind: &str) -> Vec<Export> {
+    (linked.exports).controllers_of(&KindKey::new(cluster, group, kind))
 }

@@ -31,7 +31,10 @@ impl Walk<'_> {
                 (Spec::Kustomization(_), State::Opaque(_)) if is_local => repository.as_ref(),
                 _ => None,
             };
-            let Some(documents) = documents else { continue };
+            let is_literal = component.path().is_none_or(|path| !path.contains("${"));
+            let Some(documents) = documents.filter(|_| is_literal) else {
+                continue;
+            };
             let objects = component.objects().iter();
             let built: FxHashSet<EcoString> = objects
                 .filter_map(|object| Some(documents.sources().location(object.node.span)?.file))

@@ -53,16 +53,6 @@ pub struct Exports {
     pub(crate) permissions: Permissions,
 }
 
-/// Like [`Exports::controllers`], for any kind.
-pub fn controllers(
-    linked: &crate::build::linked::Linked<'_>,
-    cluster: &str,
-    group: &str,
-    kind: &str,
-) -> Vec<Export> {
-    (linked.exports).controllers_of(&KindKey::new(cluster, group, kind))
-}
-
 impl Exports {
     /// Collects the exports of all components in `ranked` order.
     pub(crate) fn of(
@@ -116,7 +106,7 @@ impl Exports {
         }
     }
 
-    fn controllers_of(
+    pub(crate) fn controllers_of(
         &self,
         KindKey {
             cluster,
