@@ -77,7 +77,16 @@ impl Linked<'_> {
     pub(crate) fn is_never_created(&self, import: &Import) -> bool {
         match self.state(import) {
             ImportState::Resolved => false,
-            ImportState::Assumed(evidence) => evidence.is_stopped && self.is_checked(import),
+            // Whatever often comes from outside Git may exist although its provider is stopped.
+            ImportState::Assumed(evidence) => {
+                evidence.is_stopped
+                    && self.is_checked(import)
+                    && self.is_error(&Gap::Unexplained, import)
+                    && !matches!(
+                        import.cause,
+                        Cause::Credentials | Cause::Decryption | Cause::KubeConfig
+                    )
+            }
             ImportState::Missing => self.missing(import).is_some_and(|missing| {
                 missing.is_error && !(missing.gap == Gap::Unexplained && self.is_root_guessed())
             }),
