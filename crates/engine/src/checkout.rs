@@ -29,6 +29,7 @@ pub(crate) enum LinkError {
     Outside,
     Dangling,
     Loop,
+    Ignored,
 }
 
 impl fmt::Display for LinkError {
@@ -36,6 +37,7 @@ impl fmt::Display for LinkError {
         f.write_str(match self {
             LinkError::Outside => "it is a symbolic link that leaves the repository",
             LinkError::Dangling => "it is a symbolic link whose target does not exist",
+            LinkError::Ignored => "it is a symbolic link to a file that Git ignores",
             LinkError::Loop => "too many levels of symbolic links",
         })
     }
@@ -180,6 +182,17 @@ impl Checkout {
         match target {
             Some(target) => self.tree.read(&target).map(|bytes| (target, bytes)),
             None => Ok((path, bytes)),
+        }
+    }
+
+    /// Fails if `name` in the project led to another `path`, which Git ignores. CI jobs keep
+    /// credentials in such files.
+    pub fn refuse_ignored(&self, name: &str, path: &str) -> Result<(), LinkError> {
+        let is_followed = vfs::join(&self.prefix, name).is_ok_and(|own| own != path);
+        let top = (self.top.as_ref()).filter(|_| is_followed && self.links.is_none());
+        match top.map(|top| vfs::WorkTree::new(top).map(Tree::new)) {
+            Some(Ok(files)) if files.probe(path).is_none() => Err(LinkError::Ignored),
+            _ => Ok(()),
         }
     }
 

@@ -56,6 +56,9 @@ impl ConfigFile {
                     let (path, bytes) = checkout
                         .read(path)
                         .map_err(|error| unreadable(name, error))?;
+                    checkout
+                        .refuse_ignored(name, &path)
+                        .map_err(|error| unfollowed(name, error))?;
                     let mut file = Self::decode(name, &bytes)?;
                     file.target = checkout.location(&path);
                     found = Some((file, path));

@@ -159,3 +159,17 @@ fn an_ignored_configuration_is_mentioned() {
         "{text}"
     );
 }
+
+#[test]
+fn a_link_to_an_ignored_file_is_refused() {
+    let repo = repository();
+    repo.write(".gitignore", ".env\n");
+    repo.write(".env", format!("TOKEN={TOKEN}\n"));
+    link(&repo, ".fluxlint.yaml", ".env");
+    repo.commit();
+    let (status, text) = run(&repo, &["check"]);
+    assert!(
+        status == 2 && text.contains("Git ignores") && !text.contains(TOKEN),
+        "{text}"
+    );
+}

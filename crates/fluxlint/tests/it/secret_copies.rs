@@ -69,6 +69,9 @@ const ENCODINGS: &[&str] = &[
     r#"b64enc | printf "auth=%s" | b64enc"#,
     "b64enc | urlquery",
     "toString",
+    "toJson",
+    "urlquery",
+    "toJson | b64enc",
 ];
 
 /// The ways in which a secret enters the objects.
@@ -95,15 +98,16 @@ fn letters(random: &mut Random, alphabet: &str, len: usize) -> String {
     (0..len).map(|_| random.pick(&letters)).collect()
 }
 
-/// Returns a token, a word or a passphrase.
+/// Returns a token, a word, a passphrase or a password with punctuation.
 fn secret(random: &mut Random) -> String {
     let mut word = |len| letters(random, "bcdfghjkmpqvwxzBDGKQZ", len);
     let choices = [
         format!("{}7{}", word(6), word(9)),
         word(14),
         format!("{}-{}.{}", word(5), word(5), word(5)),
+        format!("{}&{}<{}@{}", word(7), word(2), word(3), word(7)),
     ];
-    choices[random.below(3)].clone()
+    choices[random.below(choices.len())].clone()
 }
 
 fn release(fields: &str, template: &str) -> String {
@@ -234,6 +238,15 @@ fn all_output(repo: &TempRepo, random: &mut Random) -> String {
         );
         text += &streams;
     }
+    let merge = fluxlint(&["merge", "shard"]);
+    let validate = fluxlint(&["validate", "cluster"]);
+    for command in [
+        merge.current_dir(out.path()),
+        validate.current_dir(repo.path()),
+    ] {
+        let output = command.output().unwrap();
+        text += &String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
+    }
     for name in ["head.json", "change.sarif", "baseline", "shard", "evidence"] {
         serde_json::from_str::<serde_json::Value>(&out.read(name)).unwrap();
     }
@@ -256,7 +269,7 @@ fn leak<'a>(output: &'a str, secret: &str) -> Option<&'a str> {
 
 #[test]
 fn a_planted_secret_reaches_no_output() {
-    let rounds = std::env::var("FLUXLINT_CANARY_ROUNDS").map_or(4, |text| text.parse().unwrap());
+    let rounds = std::env::var("FLUXLINT_CANARY_ROUNDS").map_or(6, |text| text.parse().unwrap());
     let leaks: Vec<_> = (0..ROUTES.len() * rounds)
         .into_par_iter()
         .filter_map(|seed| {
@@ -278,6 +291,31 @@ fn a_planted_secret_reaches_no_output() {
         })
         .collect();
     assert!(leaks.is_empty(), "{}", leaks.join("\n"));
+}
+
+#[test]
+fn a_private_key_is_hidden_in_longer_text() {
+    let template = "\
+apiVersion: v1
+kind: Secret
+metadata: {name: web, namespace: default}
+stringData: {key: {{ quote .Values.key }}}
+---
+apiVersion: v1
+kind: ConfigMap
+metadata: {name: web, namespace: default}
+data:
+  plain: {{ printf \"key:\\n%s\" .Values.key | quote }}
+  json: {{ dict \"key\" .Values.key | toJson | quote }}
+";
+    let files = release("", template)
+        + "=== chart/values.yaml\nkey: \"-----BEGIN EC PRIVATE KEY-----\\nCANARY\\n-----END EC PRIVATE KEY-----\"\n";
+    let mut random = Random::new(0);
+    let lines = [(); 10].map(|()| letters(&mut random, "bcdfghjkBDGKQZ37+/", 64));
+    let keys = [&lines[..5], &lines[5..]].map(|lines| lines.join("\\n"));
+    let output = all_output(&history(&files, [&keys[0], &keys[1]]), &mut random);
+    assert!(output.contains("data.plain") && output.contains("data.json"));
+    assert_eq!(lines.iter().find_map(|line| leak(&output, line)), None);
 }
 
 fn check(repo: &TempRepo, args: &[&str]) -> String {
@@ -355,6 +393,15 @@ fn a_name_in_clear_is_not_masked() {
             "{diff}"
         );
     }
+}
+
+#[test]
+fn a_name_in_a_template_is_not_masked() {
+    let template = "apiVersion: v1\nkind: Pod\nmetadata: {name: web, namespace: default}\n\
+        spec: {containers: [{name: web, image: a:1, envFrom: [{secretRef: {name: postgres}}]}]}\n";
+    let files = format!("{}{LOGIN}  user: CANARY\n", release("", template));
+    let report = check(&history(&files, ["postgres"; 2]), &["-v"]);
+    assert!(report.contains("`default/postgres`"), "{report}");
 }
 
 #[test]

@@ -3,6 +3,10 @@
 use kubeapi::internal::redact::Name;
 use model::{Component, RenderedEntrypoint, Spec};
 use rustc_hash::FxHashSet;
+use yaml::Node;
+
+/// The kinds whose fields are not references.
+const UNSEARCHED: [&str; 3] = ["ConfigMap", "CustomResourceDefinition", "Secret"];
 
 /// Returns the names that reports print outside messages. `copies_fields` tells whether a
 /// kustomization may copy a field of one object to another.
@@ -12,13 +16,39 @@ pub(super) fn collect(
 ) -> impl Iterator<Item = Name<'_>> {
     let readers = secret_readers(entrypoint, copies_fields);
     (entrypoint.components.iter().zip(readers)).flat_map(|(component, may_be_secret)| {
-        let names = names_of(component).into_iter();
-        names.map(move |(namespace, name)| Name {
+        let mut names = names_of(component);
+        if !may_be_secret {
+            let objects = component.objects().iter();
+            for object in objects.filter(|it| !UNSEARCHED.contains(&it.identity.kind.as_str())) {
+                add_references(&object.identity.namespace, &object.node, &mut names);
+            }
+        }
+        names.into_iter().map(move |(namespace, name)| Name {
             namespace,
             name,
             may_be_secret,
         })
     })
+}
+
+/// Adds the names in the references of an object, which a patch or a chart's template may set.
+fn add_references<'a>(namespace: &'a str, node: &'a Node, names: &mut Vec<(&'a str, &'a str)>) {
+    for item in node.items() {
+        add_references(namespace, item, names);
+    }
+    for entry in node.entries() {
+        let key = entry.key.as_str().unwrap_or_default();
+        let name = match key.ends_with("Ref") || key == "configMap" {
+            true => entry.value.get("name"),
+            false => ["secretName", "claimName", "serviceAccountName"]
+                .contains(&key)
+                .then_some(&entry.value),
+        };
+        match name.and_then(Node::as_str) {
+            Some(name) => names.push((namespace, name)),
+            None => add_references(namespace, &entry.value, names),
+        }
+    }
 }
 
 /// Returns for each component whether a Secret's value can reach its definition or its objects.

@@ -82,10 +82,12 @@ impl Matcher {
         for value in values {
             let value = value.as_ref().trim();
             texts.extend(pieces(value).map(str::to_owned));
-            // The API server, Rust and JSON each escape a quotation differently.
+            for form in super::values::escaped_forms(value) {
+                texts.extend(pieces(&form).map(str::to_owned));
+            }
+            // The API server and JSON each escape a quotation differently again.
             for quoted in [
                 gostd::strconv::quote(value.as_bytes()),
-                format!("{value:?}"),
                 yaml::to_json(&yaml::Node::string(value)),
             ] {
                 let inner = quoted.strip_prefix('"').and_then(|it| it.strip_suffix('"'));

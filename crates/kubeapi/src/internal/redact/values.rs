@@ -7,7 +7,8 @@ use base64::engine::general_purpose::STANDARD_NO_PAD as BASE64;
 use yaml::{FileId, Node};
 
 use super::text::{
-    LONG_WORD_LEN, MAX_PATTERN_LEN, is_token, is_variable, is_word_char, pieces, words,
+    LONG_WORD_LEN, MAX_PATTERN_LEN, is_distinctive, is_token, is_variable, is_word_char, pieces,
+    words,
 };
 use super::{MIN_LEN, url};
 
@@ -94,9 +95,10 @@ impl Values {
             self.insert(&BASE64.encode(value), Part::Value);
         }
         for line in known.lines().map(str::trim) {
-            let quoted = format!("{line:?}");
             self.insert(line, Part::Value);
-            self.insert(&quoted[1..quoted.len() - 1], Part::Value);
+            for form in escaped_forms(line) {
+                self.insert(&form, Part::Value);
+            }
             let part = match line.contains(' ') || line.ends_with(':') {
                 true => Part::TextWord,
                 false => Part::ValueWord,
@@ -119,6 +121,26 @@ impl Values {
             }
         }
     }
+}
+
+/// Returns a line as `quote`, `toJson` and `urlquery` print it, where that differs.
+pub(super) fn escaped_forms(line: &str) -> impl Iterator<Item = String> {
+    let quoted = format!("{line:?}");
+    let quoted = quoted[1..quoted.len() - 1].to_owned();
+    let json = (quoted.replace('&', "\\u0026"))
+        .replace('<', "\\u003c")
+        .replace('>', "\\u003e");
+    let mut query = String::new();
+    for byte in line.bytes() {
+        match byte {
+            b' ' => query.push('+'),
+            _ if byte.is_ascii_alphanumeric() || b"-_.~".contains(&byte) => query.push(byte.into()),
+            _ => query += &format!("%{byte:02X}"),
+        }
+    }
+    [quoted, json, query]
+        .into_iter()
+        .filter(move |form| form != line)
 }
 
 /// Replaces variable references with their defaults, because findings must be able to name them.
@@ -172,13 +194,19 @@ pub fn is_trivial(value: &str) -> bool {
 /// Returns the parts of a value whose occurrence in other text proves a copy. Charts keep whole
 /// configuration files in Secrets, most of which is not secret.
 pub fn recognisable_parts(value: &str) -> impl Iterator<Item = &str> {
-    let whole =
-        Some(value.trim()).filter(|it| (LONG_WORD_LEN..=MAX_PATTERN_LEN).contains(&it.len()));
-    // A certificate, which is public, has a part of its key.
-    let searched = (!value.contains("-----BEGIN ")).then_some(value);
-    let tokens = searched
-        .into_iter()
-        .flat_map(words)
-        .filter(|word| is_token(word));
-    whole.into_iter().chain(tokens)
+    let whole = Some(value.trim()).filter(|it| is_distinctive(it) && it.len() <= MAX_PATTERN_LEN);
+    // Splitting PEM at its dashes puts each body after its label.
+    let sections = value.split("-----");
+    let labels = [""].into_iter().chain(sections.clone());
+    let parts = labels.zip(sections).flat_map(|(label, section)| {
+        let label = label.strip_prefix("BEGIN ");
+        // A certificate has words of its private key, but wraps them differently.
+        let lines = (label.filter(|label| label.contains("PRIVATE")).into_iter())
+            .flat_map(move |_| section.split("\\n"))
+            .flat_map(str::split_whitespace)
+            .filter(|line| line.len() >= 2 * LONG_WORD_LEN);
+        let tokens = words(section).filter(move |word| label.is_none() && is_token(word));
+        lines.chain(tokens)
+    });
+    whole.into_iter().chain(parts)
 }
