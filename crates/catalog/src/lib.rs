@@ -51,5 +51,5 @@ pub use types::{
 /// Items for fluxlint's own crates. They are not part of the public API.
 #[doc(hidden)]
 pub mod internal {
-    pub use crate::persistence::{Persistence, deletes_created, persistence};
+    pub use crate::persistence::{Persistence, deletes_created, persistence, requests_storage};
 }

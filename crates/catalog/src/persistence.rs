@@ -178,12 +178,13 @@ fn creates_namespace(object: Resource<'_>) -> bool {
 }
 
 /// Whether any field describes a volume to provision, by the names that operators commonly use.
-fn requests_storage(spec: &Node) -> bool {
+pub fn requests_storage(spec: &Node) -> bool {
     let mut pending = vec![spec];
     while let Some(node) = pending.pop() {
         pending.extend(node.items());
         for entry in node.entries() {
-            let key = entry.key.as_str().unwrap_or_default().to_ascii_lowercase();
+            let key = entry.key.as_str().unwrap_or_default();
+            let key = key.to_ascii_lowercase().replace(['_', '-'], "");
             let value = &entry.value;
             let is_disabled = value.get("enabled").and_then(Node::as_bool) == Some(false);
             if value.is_null() || is_disabled || matches!(&*key, "emptydir" | "ephemeral") {
@@ -207,15 +208,26 @@ fn is_storage_request(key: &str, value: &Node) -> bool {
             && (!value.entries().is_empty() || !value.items().is_empty())
     } else if ends_with(&["storageclass", "storageclassname"]) {
         value.text().is_some()
-    } else if ends_with(&["storagesize", "storagegb", "volumesize", "disksize"]) {
+    } else if ends_with(&[
+        "storagesize",
+        "storagegb",
+        "volumesize",
+        "disksize",
+        "sizegb",
+    ]) {
         is_size(value)
     } else if ends_with(&["storage", "persistence", "volume", "volumeclaim", "pvc"]) {
-        let sizes = ["size", "capacity"].iter().filter_map(|key| value.get(key));
-        sizes.chain([value]).any(is_size)
+        has_size(value)
+            || is_size(value)
             || key == "persistence" && value.get("enabled").and_then(Node::as_bool) == Some(true)
     } else {
-        false
+        key == "volumes" && value.items().iter().any(has_size)
     }
+}
+
+fn has_size(volume: &Node) -> bool {
+    let mut sizes = ["size", "capacity", "request"].iter();
+    sizes.any(|key| volume.get(key).is_some_and(is_size))
 }
 
 /// Whether a value is a number or a quantity, or may become one.

@@ -3,9 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use lint::{EntrypointResult, Notice, Severity, Status};
-use model::RenderedEntrypoint;
+use model::{Component, Object, RenderedEntrypoint};
 use rayon::prelude::*;
 use transition::{Compared, Side, Transition};
+use vfs::{Kind, Tree};
 
 use crate::{Analysis, AnalysisOptions, Error, Project, RenderOptions, Snapshot, inactive, pool};
 
@@ -43,7 +44,11 @@ impl Project {
             options.head_entrypoints.clone_from(&shard.entrypoints);
         }
         let base = base.as_base_of(self, &mut options.entrypoints);
-        let mut comparison = Comparison::new(base.render(&options)?, head);
+        let mut comparison = Comparison::of_trees(
+            base.render(&options)?,
+            head,
+            Some([base.tree(), self.tree()]),
+        );
         let found = inactive::deletions(&comparison, [(&base, &options), (self, &head_options)])?;
         for ((_, transition), found) in comparison.transitions.iter_mut().zip(found) {
             transition.inactive = found;
@@ -59,19 +64,30 @@ impl Project {
 impl Comparison {
     /// Pairs the entrypoints of two snapshots by their directory, and compares them.
     pub fn new(base: Snapshot, head: Snapshot) -> Self {
+        Self::of_trees(base, head, None)
+    }
+
+    fn of_trees(base: Snapshot, head: Snapshot, trees: Option<[&Tree; 2]>) -> Self {
         let empty = RenderedEntrypoint::default();
+        let is_edited = |owner: &Component, object: &Object| {
+            let (Some([old, new]), Some(Ok(directory))) =
+                (trees, owner.path().map(|path| vfs::normalize(path)))
+            else {
+                return false;
+            };
+            let manifest = base.source_map().location(object.node.span);
+            let list = vfs::join(&directory, "kustomization.yaml").ok();
+            let mut files = manifest.map(|at| at.file).into_iter().chain(list);
+            new.probe(&directory) == Some(Kind::Directory)
+                && files.any(|file| old.read(&file).ok() != new.read(&file).ok())
+        };
         let compare = |new: &RenderedEntrypoint| {
             let index = base
                 .entrypoints()
                 .iter()
                 .position(|old| old.entrypoint == new.entrypoint);
-            (
-                index,
-                Transition::new(
-                    index.map_or(&empty, |index| &base.entrypoints()[index]),
-                    new,
-                ),
-            )
+            let old = index.map_or(&empty, |index| &base.entrypoints()[index]);
+            (index, transition::internal::compare(old, new, &is_edited))
         };
         let transitions = pool::install(|| head.entrypoints().par_iter().map(compare).collect());
         Comparison {

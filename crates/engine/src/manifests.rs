@@ -289,7 +289,7 @@ fn normalize_floats(node: &mut Node) {
 /// files of many tools have `apiVersion` and `kind` too, but no `metadata` or `spec`.
 fn is_meant_as_object(node: &Node, api_version: &str, kind: &str) -> bool {
     if node.get("metadata").is_some() {
-        return !api_version.is_empty() || !kind.is_empty();
+        return !api_version.is_empty() || !kind.is_empty() || node.get("spec").is_some();
     }
     let keys = node.entries().iter().filter_map(|entry| entry.key.as_str());
     let (group, _) = kubeapi::split_api_version(api_version);

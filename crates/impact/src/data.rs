@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use link::Linked;
 use model::ObjectId;
-use transition::internal::{deleted_with, may_hold_data};
+use transition::internal::{deleted_with, hides_data, may_hold_data};
 use transition::{Compared, Fate};
 use yaml::Node;
 
@@ -49,8 +49,19 @@ impl Changes<'_> {
         }));
         let reason = "`force` may delete it to apply a rejected update";
         reasons.extend(forced.into_iter().map(|id| (id, reason.into())));
-        reasons.retain(|id, _| base.object(*id).is_some_and(may_hold_data));
+        reasons.retain(|id, _| {
+            (base.object(*id)).is_some_and(|it| may_hold_data(it) || hides_data(base, it))
+        });
         reasons.extend(scaled_down);
+        // A shortened list must show volumes and databases.
+        let mut reasons = Vec::from_iter(reasons);
+        reasons.sort_by_key(
+            |(id, _)| match base.object(*id).map(|it| &*it.identity.kind) {
+                Some("PersistentVolume" | "PersistentVolumeClaim") => 0,
+                Some("Secret") => 2,
+                _ => 1,
+            },
+        );
         let inactive = transition.inactive.iter().filter(|one| one.holds_data);
         reasons
             .iter()

@@ -6,6 +6,7 @@ use validation::Validation;
 
 pub use crate::build::base::Base;
 use crate::types::KindKey;
+pub use crate::types::fields::has_value;
 pub use crate::types::missing::{Gap, Missing, Slip};
 use crate::{ClusterResourceRef, Export, Import, Linked, Options, ProviderEvidence};
 

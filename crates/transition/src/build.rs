@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use ecow::EcoString;
-use model::{Component, ComponentId, RenderedEntrypoint, State};
+use model::{Component, ComponentId, Object, RenderedEntrypoint, State};
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::deletion::Deletions;
@@ -13,23 +13,41 @@ use crate::{
     Cascade, ComponentPair, Doubt, Fate, Pair, Removal, Retention, Side, Transition, Uncompared,
 };
 
+/// Tells whether a change edits the files from which a Kustomization of the base builds an object,
+/// and keeps its directory.
+pub type IsEdited<'a> = &'a dyn Fn(&Component, &Object) -> bool;
+
+/// Like [`Transition::new`], for a caller that can read the files of both revisions.
+pub fn compare(
+    base: &RenderedEntrypoint,
+    head: &RenderedEntrypoint,
+    is_edited: IsEdited<'_>,
+) -> Transition {
+    let (base, head) = (Revision::new(base, head), Revision::new(head, base));
+    let mut transition = Transition {
+        components: pair_components(&base, &head),
+        uncompared: uncompared(&head, Side::Head)
+            .chain(uncompared(&base, Side::Base))
+            .collect(),
+        ..Transition::default()
+    };
+    transition.add_base_objects(&base, &head, is_edited);
+    transition.add_head_objects(&base, &head);
+    transition
+}
+
 impl Transition {
     /// Compares two renderings of an entrypoint, assuming that the cluster has applied `base`.
     pub fn new(base: &RenderedEntrypoint, head: &RenderedEntrypoint) -> Self {
-        let (base, head) = (Revision::new(base, head), Revision::new(head, base));
-        let mut transition = Transition {
-            components: pair_components(&base, &head),
-            uncompared: uncompared(&head, Side::Head)
-                .chain(uncompared(&base, Side::Base))
-                .collect(),
-            ..Transition::default()
-        };
-        transition.add_base_objects(&base, &head);
-        transition.add_head_objects(&base, &head);
-        transition
+        compare(base, head, &|_, _| false)
     }
 
-    fn add_base_objects<'a>(&mut self, base: &Revision<'a>, head: &Revision<'a>) {
+    fn add_base_objects<'a>(
+        &mut self,
+        base: &Revision<'a>,
+        head: &Revision<'a>,
+        is_edited: IsEdited<'_>,
+    ) {
         let mut leaving = Vec::new();
         for item in base
             .items
@@ -47,10 +65,13 @@ impl Transition {
             return;
         }
         let successors = successors(base, head);
-        let leaving =
-            Vec::from_iter(leaving.into_iter().map(|(item, partner)| {
-                (item, partner, on_leaving(base, head, &successors, &item))
-            }));
+        let leaving = Vec::from_iter(leaving.into_iter().map(|(item, partner)| {
+            (
+                item,
+                partner,
+                on_leaving(base, head, &successors, is_edited, &item),
+            )
+        }));
         let mut deletions = Deletions::new(base, head);
         let pruned =
             leaving
@@ -123,7 +144,7 @@ fn successors(base: &Revision<'_>, head: &Revision<'_>) -> FxHashMap<ComponentId
         }
     }
     (base.entrypoint.iter())
-        .filter(|(id, old)| base.counterpart(*id).is_none() && old.prunes() && !old.suspended)
+        .filter(|(id, old)| base.counterpart(*id).is_none() && policy::keeps_pruning(old))
         .filter_map(|(id, old)| {
             let mut candidates = added.get(&Some(old.path()?))?.iter();
             Some((
@@ -141,6 +162,7 @@ fn on_leaving<'a>(
     base: &Revision<'a>,
     head: &Revision<'a>,
     successors: &FxHashMap<ComponentId, ComponentId>,
+    is_edited: IsEdited<'_>,
     item: &Item<'a>,
 ) -> Outcome {
     let owner = item.id.component();
@@ -151,6 +173,10 @@ fn on_leaving<'a>(
         }
         // A renamed Kustomization can reconcile the commit before its parent deletes it.
         (None, Some(new)) if !head.renders(*new, item.key) => {
+            policy::on_prune(item.owner, item.object).doubted(Doubt::OldSpec)
+        }
+        // So can a removed one, and an orphaned one does. No rendering shows what it builds.
+        (None, None) if policy::keeps_pruning(item.owner) && is_edited(item.owner, item.object) => {
             policy::on_prune(item.owner, item.object).doubted(Doubt::OldSpec)
         }
         (None, _) => Outcome::Stays(Retention::OwnerRemains),

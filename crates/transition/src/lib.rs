@@ -22,10 +22,11 @@ pub use types::{
 /// Items for fluxlint's own crates. They are not part of the public API.
 #[doc(hidden)]
 pub mod internal {
+    pub use crate::build::{IsEdited, compare};
     pub use crate::deletion::deleted_with;
     pub use crate::inactive::{inactive_deletions, is_inactive};
     pub use crate::policy::{
-        KEEP, forces, may_hold_data, may_recreate, removed_by_operator, renames_only_chart,
-        unapplied_mark,
+        KEEP, forces, hides_data, keeps_pruning, may_hold_data, may_recreate, removed_by_operator,
+        renames_only_chart, unapplied_mark,
     };
 }

@@ -1,8 +1,8 @@
 //! The conditions under which Flux's controllers delete an object.
 
-use catalog::internal::{Persistence, deletes_created, persistence};
+use catalog::internal::{Persistence, deletes_created, persistence, requests_storage};
 use catalog::{Created, Resource};
-use model::{Component, Identity, Object, Spec};
+use model::{Component, Identity, Object, RenderedEntrypoint, Spec};
 
 use crate::{Compared, Doubt, Fate, Pair, Retention};
 
@@ -70,6 +70,18 @@ pub fn may_hold_data(object: &Object) -> bool {
     )
 }
 
+/// Whether an object is a HelmRelease that is not rendered, and whose values request storage.
+pub fn hides_data(entrypoint: &RenderedEntrypoint, object: &Object) -> bool {
+    let is_unrendered = |release: &Component| {
+        !release.is_rendered()
+            && !release.suspended
+            && (release.object.as_ref()).is_some_and(|own| own.identity == object.identity)
+    };
+    object.identity.kind == "HelmRelease"
+        && (object.node.path(&["spec", "values"])).is_some_and(requests_storage)
+        && entrypoint.components.iter().any(is_unrendered)
+}
+
 /// Returns the objects that an operator has created for an object and deletes with it.
 pub fn removed_by_operator(object: &Object) -> Vec<Created> {
     match deletes_created(resource(object)) {
@@ -121,6 +133,11 @@ pub(crate) fn on_removal(
 /// applied that. A change of `path` or source takes effect together with `prune`.
 pub fn prunes_with_old_spec(base: &Component, head: &Component) -> bool {
     base.prunes() && !head.prunes() && reads_same_files(base, head)
+}
+
+/// Whether a Kustomization that Git no longer has prunes for as long as it is in the cluster.
+pub fn keeps_pruning(component: &Component) -> bool {
+    component.path().is_some() && component.prunes() && !component.suspended
 }
 
 fn reads_same_files(base: &Component, head: &Component) -> bool {
@@ -273,16 +290,24 @@ pub fn forces(owner: &Component, object: &Object) -> bool {
     }
 }
 
-/// Like [`Compared::recreates`], and also true if the owner turns `force` off but can reconcile the
-/// new commit before its parent has applied that.
+/// Like [`Compared::recreates`], and also true if the owner may still have `force` in the cluster:
+/// it can reconcile the commit before its parent has turned `force` off, or is never updated.
 pub fn may_recreate(compared: Compared<'_>, pair: &Pair) -> bool {
     let old = compared.base.component(pair.base.component());
     let new = compared.head.component(pair.head.component());
     compared.recreates(pair)
         || old.zip(new).is_some_and(|(old, new)| {
             matches!(&old.spec, Spec::Kustomization(spec) if spec.force)
-                && reads_same_files(old, new)
+                && (reads_same_files(old, new) || is_stale(compared.head, new))
         })
+}
+
+/// Whether the cluster may have an older `spec` of a component, because its manifest is not applied.
+pub(crate) fn is_stale(entrypoint: &RenderedEntrypoint, component: &Component) -> bool {
+    let is_marked = (component.object.as_deref()).is_some_and(|it| unapplied_mark(it).is_some());
+    (component.parents.iter())
+        .filter_map(|at| entrypoint.components.get(*at))
+        .any(|parent| parent.suspended || is_marked)
 }
 
 impl Compared<'_> {

@@ -6,7 +6,7 @@ use kubeapi::Scope;
 use model::{Component, ComponentId, Object, ObjectId, RenderedEntrypoint, State};
 use rustc_hash::FxHashMap;
 
-use crate::policy::{is_chart_crd, unapplied_mark};
+use crate::policy::{is_chart_crd, is_stale};
 
 /// The identity of an object across revisions.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
@@ -141,16 +141,7 @@ impl<'a> Revision<'a> {
     /// Whether the cluster may have an older `spec` of a component, because its manifest is not
     /// applied.
     pub fn is_stale(&self, component: &Component) -> bool {
-        let mut parents =
-            (component.parents.iter()).filter_map(|at| self.entrypoint.components.get(*at));
-        parents.any(|parent| {
-            parent.suspended
-                || component
-                    .object
-                    .as_deref()
-                    .and_then(unapplied_mark)
-                    .is_some()
-        })
+        is_stale(self.entrypoint, component)
     }
 
     /// Whether an object that this component has on only one side is really added or removed.

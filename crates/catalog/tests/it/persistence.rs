@@ -28,6 +28,9 @@ fn storage_requests_are_recognised_at_any_depth() {
         "a: {resources: {requests: {storage: 1Gi}}}",
         "forProvider: {allocatedStorage: 20}",
         "storageClassName: fast",
+        "postgres_storage_class: fast",
+        "storage: {volumes: [{size: 10Gi}]}",
+        "diskSizeGb: 10",
     ] {
         assert_eq!(
             classify("a.io", "Ledger", spec),

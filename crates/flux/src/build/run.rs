@@ -180,7 +180,7 @@ impl Builder<'_> {
                     &options,
                     &mut self.usage.trace,
                 );
-                self.recover(&error, partial.ok())?
+                self.recover(&error, partial)?
             }
         };
         self.report_remotes(&output.remotes)?;
@@ -240,7 +240,11 @@ impl Builder<'_> {
     ///
     /// An unavailable remote base may cause further errors, so in that case only errors in
     /// local files are reported.
-    fn recover(&mut self, first: &Error, partial: Option<Output>) -> Result<Output, Outcome> {
+    fn recover(
+        &mut self,
+        first: &Error,
+        partial: Result<Output, Error>,
+    ) -> Result<Output, Outcome> {
         if first.cause == Cause::Unmodelled {
             self.problems.push(Problem::RenderGap {
                 what: first.message.clone(),
@@ -252,7 +256,7 @@ impl Builder<'_> {
             .remote
             .as_deref()
             .map(|url| self.unavailable_remote(url));
-        if unavailable.is_none() || partial.is_none() || self.request.no_remote_bases {
+        if unavailable.is_none() || partial.is_err() || self.request.no_remote_bases {
             let status = self.report_error(first);
             if unavailable.is_some() {
                 return Err(status);
@@ -266,7 +270,13 @@ impl Builder<'_> {
             self.failed = true;
             self.report_missing_remote(reason.clone(), first.span);
         }
-        let partial = partial.ok_or(Outcome::Failed)?;
+        let partial = partial.map_err(|last| {
+            // The retry cannot skip everything, such as a missing patch.
+            if last.cause == Cause::Missing && last.span.is_some() && last.span != first.span {
+                self.fail(eco_format!("kustomize build failed: {last}"), last.span);
+            }
+            Outcome::Failed
+        })?;
         let further = partial.faults.iter().filter(|fault| {
             (&fault.message, fault.span) != (&first.message, first.span)
                 && (unavailable.is_none() || fault.is_of_files())

@@ -47,7 +47,7 @@ pub(crate) fn object_span(object: &Object, path: &[&str]) -> Span {
 }
 
 /// Whether a string occurs as a value at any depth.
-pub(crate) fn has_value(node: &yaml::Node, value: &str) -> bool {
+pub fn has_value(node: &yaml::Node, value: &str) -> bool {
     node.as_str() == Some(value)
         || node.items().iter().any(|item| has_value(item, value))
         || node

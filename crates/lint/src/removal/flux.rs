@@ -38,9 +38,12 @@ pub(crate) fn consequence(
         ("apps", "Deployment") => (CONTROLLERS.contains(&name)
             && (is_labelled || roots.any(|root| root.key.namespace == identity.namespace)))
         .then_some("nothing reconciles this controller's objects or removes their finalizers"),
-        ("", "ServiceAccount") | ("rbac.authorization.k8s.io", "ClusterRoleBinding") => {
+        ("", "ServiceAccount")
+        | ("rbac.authorization.k8s.io", "ClusterRole" | "ClusterRoleBinding") => {
             is_labelled.then_some("Flux's controllers lose their permissions")
         }
+        ("", "Service") => (is_labelled && name == "source-controller")
+            .then_some("no controller can download an artifact, not even that of a revert"),
         ("", "Namespace") => (is_labelled || roots.any(|root| root.key.namespace == name))
             .then_some(
                 "everything in the namespace is deleted, including Flux's objects and credentials",

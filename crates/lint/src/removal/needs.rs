@@ -49,7 +49,7 @@ pub(crate) fn unmet(change: &Change<'_>, head: &Linked<'_>, orphans: &BTreeSet<O
             continue;
         };
         // The graph has the claims and classes of a pod only if a component waits for it.
-        for item in pod_needs(object) {
+        for item in pod_needs(object).chain(bound_object(object)) {
             let cluster = owner.cluster.clone();
             if let Some(lost) = lost(change, head, &ClusterResourceRef { cluster, item }) {
                 add(*id, lost);
@@ -88,6 +88,27 @@ fn pod_needs(object: &Object) -> impl Iterator<Item = ResourceRef> {
             identity.namespace.clone()
         },
         name: need.name,
+    })
+}
+
+/// Returns the volume of a claim, or the role of a binding.
+fn bound_object(object: &Object) -> Option<ResourceRef> {
+    let field = |path: &[&str]| object.node.str_at(path);
+    let (kind, name) = match object.identity.kind.as_str() {
+        "PersistentVolumeClaim" => ("PersistentVolume", field(&["spec", "volumeName"])?),
+        "RoleBinding" | "ClusterRoleBinding" => {
+            (field(&["roleRef", "kind"])?, field(&["roleRef", "name"])?)
+        }
+        _ => return None,
+    };
+    Some(ResourceRef::Object {
+        group: object.identity.group.clone(),
+        kind: kind.into(),
+        namespace: match kind {
+            "Role" => object.identity.namespace.clone(),
+            _ => EcoString::new(),
+        },
+        name: name.into(),
     })
 }
 

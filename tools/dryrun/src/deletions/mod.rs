@@ -84,6 +84,8 @@ struct Announcement {
     possible: BTreeSet<String>,
     /// The names of the objects that `diff` lists as removed without a reservation.
     certain: BTreeSet<String>,
+    /// The names of the objects that an orphaned Kustomization can prune in a later commit.
+    exposed: BTreeSet<String>,
 }
 
 fn items(list: &Value) -> impl Iterator<Item = &Value> {
@@ -121,6 +123,12 @@ fn announcement(repository: &Path, program: &Path, commit: usize) -> Result<Anno
         // An immutable field alone causes no deletion.
         if finding["rule"] != "FL-D002" || statement.contains("delet") {
             result.possible.extend(object_names(&statement));
+        }
+    }
+    for finding in items(&check["entrypoints"][0]["findings"]) {
+        let statement = format!("{} {}", finding["message"], finding["detail"]);
+        if finding["rule"] == "FL-D004" && statement.contains("still prunes") {
+            result.exposed.extend(object_names(&statement));
         }
     }
     for notice in items(&diff["notices"]) {
@@ -187,6 +195,9 @@ fn compare(directory: &Path, program: &Path) -> Result<()> {
                 (None, _) if announced.names(&name) => "deleted, announced as possible or forced",
                 (None, _) if earlier.iter().any(|one| one.names(&name)) => {
                     "deleted late, announced for an earlier commit"
+                }
+                (None, _) if earlier.iter().any(|one| one.exposed.contains(&name)) => {
+                    "pruned by an orphaned Kustomization, announced when it was orphaned"
                 }
                 (None, _) if announced.names(namespace) => "deleted, only its namespace announced",
                 (None, _) => MISSED,

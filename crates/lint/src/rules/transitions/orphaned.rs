@@ -4,7 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use ecow::{EcoString, eco_format};
 use link::Linked;
-use model::ObjectId;
+use model::{Component, ObjectId};
+use transition::internal::keeps_pruning;
 use transition::{Fate, Retention};
 
 use crate::change::{omitted, summarise};
@@ -57,9 +58,18 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
             change.base.name(owner.index()),
             summarise(&names)
         );
+        let pruned = (change.base.world.component(owner))
+            .filter(|owner| retention == Retention::OwnerRemains && keeps_pruning(owner))
+            .and_then(Component::path);
         change
             .report(sink, owner, message)
             .detail(eco_format!("{retention}"))
+            .details(pruned.map(|path| {
+                eco_format!(
+                    "it still prunes: a later commit that removes an object from `{path}` deletes it, \
+                     and no check can report that"
+                )
+            }))
             .details(omitted(&names))
             .help("delete what is no longer needed with `kubectl delete`")
             .done();

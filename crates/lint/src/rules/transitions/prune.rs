@@ -4,10 +4,11 @@ use std::collections::BTreeMap;
 
 use ecow::{EcoString, eco_format};
 use link::Linked;
-use model::{Identity, Object, ObjectId};
+use link::internal::has_value;
+use model::{Component, Identity, Object, ObjectId};
 use rustc_hash::FxHashSet;
-use transition::Doubt;
-use transition::internal::{may_hold_data, removed_by_operator, unapplied_mark};
+use transition::internal::{hides_data, may_hold_data, removed_by_operator, unapplied_mark};
+use transition::{Doubt, is_namespace};
 
 use crate::change::{keep_annotation, omitted, pitfall, summarise};
 use crate::removal::{annotate_command, flux};
@@ -38,6 +39,14 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
         .iter()
         .map(|cascade| (cascade.object, cascade.with))
         .collect();
+    let namespaces: BTreeMap<_, _> = (transition.deleted())
+        .filter_map(|id| {
+            let (owner, object) = change
+                .old(id)
+                .filter(|(_, it)| is_namespace(&it.identity))?;
+            Some(((&owner.cluster, &object.identity.name), id))
+        })
+        .collect();
     let mut groups: BTreeMap<_, Vec<ObjectId>> = BTreeMap::new();
     for id in transition.deleted() {
         let Some((owner, object)) = change.old(id) else {
@@ -47,8 +56,17 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
             generator(&object.identity).is_some_and(|name| regenerated.contains(&name));
         let container = containers.get(&id).copied();
         let of_flux = flux::consequence(change.base.world, owner, object);
-        if of_flux.is_some() || may_hold_data(object) && !is_replaced {
-            report_harmful(change, id, container, of_flux, sink);
+        let reader = unrendered_reader(linked, change, object).filter(|_| !is_replaced);
+        let holds_data = may_hold_data(object) || hides_data(change.base.world, object);
+        if of_flux.is_some() || reader.is_some() || holds_data && !is_replaced {
+            let namespace = namespaces.get(&(&owner.cluster, &object.identity.namespace));
+            report_harmful(
+                change,
+                id,
+                [container, namespace.copied()],
+                (of_flux, reader),
+                sink,
+            );
         } else {
             groups
                 .entry((id.component(), container, transition.doubts.get(&id)))
@@ -74,6 +92,24 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
             .done();
     }
     report_inactive(linked, change, sink);
+}
+
+/// Returns a release that stays and is not rendered, and whose values name a Secret or ConfigMap.
+fn unrendered_reader<'a>(
+    linked: &Linked<'a>,
+    change: &Change<'_>,
+    object: &Object,
+) -> Option<&'a Component> {
+    let identity = &object.identity;
+    let is_input = matches!(identity.kind.as_str(), "Secret" | "ConfigMap");
+    let is_user = |release: &&Component| {
+        !release.is_rendered()
+            && release.default_namespace() == Some(&identity.namespace)
+            && release.key.name != identity.name
+            && change.base.find(&release.home, &release.key).is_some()
+            && (release.field(&["spec", "values"])).is_some_and(|it| has_value(it, &identity.name))
+    };
+    (linked.world.components.iter().filter(|_| is_input)).find(is_user)
 }
 
 /// Explains why the deletion of an object is not certain.
@@ -164,12 +200,13 @@ fn message(change: &Change<'_>, ids: &[ObjectId], container: Option<ObjectId>) -
     }
 }
 
-/// Reports an object that holds data, or that is a part of Flux with the consequence `of_flux`.
+/// Reports an object that holds data, that is a part of Flux with the consequence `of_flux`, or
+/// that the values of `reader` name.
 fn report_harmful(
     change: &Change<'_>,
     id: ObjectId,
-    container: Option<ObjectId>,
-    of_flux: Option<&'static str>,
+    [container, namespace]: [Option<ObjectId>; 2],
+    (of_flux, reader): (Option<&'static str>, Option<&Component>),
     sink: &mut Sink<'_>,
 ) {
     let Some((owner, object)) = change.old(id) else {
@@ -188,10 +225,12 @@ fn report_harmful(
         "StatefulSet" => {
             "its pods stop, and its claims are deleted with the namespace or under `whenDeleted: Delete`"
         }
+        "HelmRelease" => "its values request storage, and what its chart deletes is unknown",
+        "ConfigMap" => "pods that read it cannot start",
         "Secret" => "values that were generated or added in the cluster are lost",
         _ => "its operator may delete the data that it stores",
     };
-    let help = match container.and_then(|id| change.old(id)) {
+    let mut help = match container.and_then(|id| change.old(id)) {
         Some((_, container)) => {
             eco_format!("to keep it, keep {}", phrases::object(&container.identity))
         }
@@ -206,20 +245,28 @@ fn report_harmful(
             keep_annotation(owner)
         ),
     };
+    if namespace.is_some() && namespace != container {
+        help = eco_format!("{help}, and keep Namespace `{}`", object.identity.namespace);
+    }
+    let mut message = message(change, &[id], container);
+    message.push_str(of_flux.map_or("", |_| ", a part of Flux"));
     let endangered = (change.transition.endangered.iter())
         .filter(|cascade| cascade.with == id)
         .map(|cascade| cascade.object);
     let endangered = change.names(endangered);
     change
-        .report(sink, id.component(), message(change, &[id], container))
+        .report(sink, id.component(), message)
         .key(&object.identity)
         .object(&object.identity)
         .severity(Severity::Warning)
         .detail(of_flux.unwrap_or(consequence))
-        .details(
-            of_flux
-                .map(|_| "it is a part of Flux, so reverting the commit may have no effect".into()),
-        )
+        .details(of_flux.map(|_| "reverting the commit may have no effect".into()))
+        .details(reader.map(|release| {
+            eco_format!(
+                "the values of `{}`, which is not rendered, still name it",
+                release.key
+            )
+        }))
         .details((!endangered.is_empty()).then(|| {
             eco_format!(
                 "unless another installer has taken it over, it prunes {}",
