@@ -44,6 +44,7 @@ const GROUPS: &[(&str, &[&str])] = &[
         "infra.contrib.fluxcd.io",
         &["tf-controller", "tofu-controller"],
     ),
+    ("jaegertracing.io", &["jaeger"]),
     (
         "k8s.cni.cncf.io",
         &["multus", "network-attachment-definition-client"],

@@ -5,7 +5,7 @@ use std::path::Path;
 
 use ecow::EcoString;
 use flux::Settings;
-use lint::{Finding, Severity};
+use lint::{Finding, Severity, Status};
 use model::{Component, ComponentKey, Identity, RenderedEntrypoint, State};
 use yaml::{SourceMap, Span};
 
@@ -48,7 +48,12 @@ impl Focus {
         let (mut focus, mut whole) = (Focus::default(), Vec::new());
         for (path, owners) in paths.into_iter().zip(owners) {
             if !owners.is_empty() {
-                focus.paths.push(path);
+                // A kustomization file decides about everything beside it.
+                let (directory, name) = path.rsplit_once('/').unwrap_or(("", &path));
+                focus.paths.push(match name.starts_with("kustomization.y") {
+                    true => directory.into(),
+                    false => path.clone(),
+                });
                 focus.entrypoints.extend(owners);
             } else if settings::directory(project.tree(), &path).is_some() {
                 whole.push(path);
@@ -62,6 +67,9 @@ impl Focus {
             (focus.entrypoints).retain(|one| !whole.iter().any(|outer| is_inside(one, outer)));
             let all = whole.iter().chain(&focus.entrypoints);
             options.entrypoints = all.map(ToString::to_string).collect();
+            options.unconfirmed = (focus.entrypoints.iter().cloned())
+                .filter(|one| !settings.entrypoints.contains(one))
+                .collect();
         }
         Ok(focus)
     }
@@ -114,6 +122,8 @@ struct Subjects<'a> {
     source_map: &'a SourceMap,
     components: HashSet<&'a ComponentKey>,
     objects: HashSet<&'a Identity>,
+    /// The components that apply `objects`. A missing namespace stops all of them.
+    appliers: HashSet<&'a ComponentKey>,
     /// The Kustomizations whose failure may have kept a path from being checked.
     failed: HashSet<&'a ComponentKey>,
 }
@@ -129,6 +139,7 @@ impl<'a> Subjects<'a> {
             source_map,
             components: HashSet::new(),
             objects: HashSet::new(),
+            appliers: HashSet::new(),
             failed: HashSet::new(),
         };
         let directory = |component: &Component| vfs::normalize(component.path()?).ok();
@@ -142,6 +153,7 @@ impl<'a> Subjects<'a> {
             for object in component.objects() {
                 if let Some(path) = subjects.path_at(object.node.span) {
                     subjects.objects.insert(&object.identity);
+                    subjects.appliers.insert(&component.key);
                     rendered_paths.extend(component.is_rendered().then_some(path));
                 }
             }
@@ -172,11 +184,15 @@ impl<'a> Subjects<'a> {
             .chain(finding.details.iter().filter_map(|detail| detail.span));
         let mut objects =
             (finding.object.iter()).chain(members.filter_map(|member| member.object.as_ref()));
-        spans.any(|span| self.path_at(span).is_some())
+        // What a change causes elsewhere, such as by a deletion, may come from the paths.
+        finding.status == Some(Status::New)
+            || spans.any(|span| self.path_at(span).is_some())
             || objects.any(|object| self.objects.contains(object))
             || finding.components.iter().any(|key| {
                 self.components.contains(key)
-                    || (finding.severity == Severity::Error && self.failed.contains(key))
+                    || finding.severity == Severity::Error
+                        && (self.failed.contains(key)
+                            || finding.rule == "FL-G004" && self.appliers.contains(key))
             })
     }
 }

@@ -84,11 +84,7 @@ impl Snapshot {
                 .copied()
                 .flatten()
                 .map(|(graph, transition): Base<'_>| {
-                    link::internal::Base::new(
-                        graph.linked(),
-                        graph.snapshot().source_map(),
-                        transition,
-                    )
+                    link::internal::Base::new(graph.linked(), transition)
                 });
             let inputs = Inputs {
                 snapshot: self.clone(),

@@ -48,6 +48,8 @@ pub struct RenderOptions<'a> {
     pub(crate) head_entrypoints: Vec<EcoString>,
     /// Also builds the components that are suspended or not applied.
     pub(crate) builds_inactive: bool,
+    /// Those of `entrypoints` that the user has not named, and that therefore remain guesses.
+    pub(crate) unconfirmed: Vec<EcoString>,
 }
 
 impl Project {
@@ -116,6 +118,12 @@ impl Project {
                 (repository, Packages::default())
             }),
         };
+        for rendered in &mut repository.worlds {
+            if options.unconfirmed.contains(&rendered.entrypoint) {
+                (rendered.bootstrap_facts)
+                    .retain(|fact| fact.provides != model::Provision::Entrypoint);
+            }
+        }
         let validation_cache = cache.validation.clone();
         let shard =
             plan.map(|plan| pool::install(|| plan.finish(self.tree(), &settings, &mut repository)));

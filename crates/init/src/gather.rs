@@ -112,7 +112,9 @@ pub(crate) fn missing(draft: &mut Draft, linked: &Linked<'_>, source_map: &Sourc
         let Some(missing) = internal::missing(linked, import) else {
             continue;
         };
-        if import.cause == Cause::HealthCheck || matches!(missing.gap, Gap::Unreadable(_)) {
+        // Other entries of its kind would turn an unmanaged resource into an error.
+        let is_checked_only = import.cause == Cause::HealthCheck && missing.gap != Gap::Unmanaged;
+        if is_checked_only || matches!(missing.gap, Gap::Unreadable(_)) {
             continue;
         }
         let Some(need) = add(draft, linked, import, source_map) else {

@@ -123,7 +123,9 @@ fn report(
     };
     let imports: Vec<_> = sites.iter().map(|site| site.import).collect();
     report = report.help(first.help(linked)).need(&imports);
-    if sites.iter().all(is_optional)
+    let missing = link::internal::missing(linked, first.import);
+    let is_removed = missing.is_some_and(|it| matches!(it.gap, link::internal::Gap::Removed(..)));
+    if sites.iter().all(is_optional) && !is_removed
         || first.broken.defect != Defect::Missing && !first.broken.is_certain
     {
         report = report.severity(Severity::Warning);

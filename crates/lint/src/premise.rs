@@ -68,7 +68,8 @@ impl FindingBuilder<'_, '_> {
                 false => Severity::Warning,
             });
         match &worst.gap {
-            Gap::Removed(owner) => self
+            Gap::Removed(owner, doubt) => self
+                .premise(doubt.clone().map(Premise::Unknown))
                 .detail(eco_format!("this change deletes it: `{owner}` provides it in the base"))
                 .external(None)
                 .help("keep it, or remove what needs it in the same change"),

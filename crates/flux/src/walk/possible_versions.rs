@@ -11,8 +11,10 @@ use kubeapi::Release;
 use model::{Identity, Versions};
 use schema::{Availability, FluxRelease};
 
-/// The number of objects of one kind that are evidence on their own.
+/// The number of objects of a kind that are evidence, if another kind confirms it.
 const QUORUM: usize = 3;
+/// The number of objects of one kind that are evidence on their own.
+const QUORUM_OF_ONE_KIND: usize = 10;
 
 /// A set of minor releases, with one bit for each.
 type Releases = u64;
@@ -68,7 +70,14 @@ fn narrow(
     let newest: Releases = 1 << all.end();
     let is_old = possible & newest == 0;
     let quorum = if is_old { 1 } else { QUORUM };
-    for votes in &kinds {
+    // A few objects of a single kind may all be stale, such as copies of one old example.
+    let is_stale = |votes: &&Vec<_>| rules_out(votes, *all.end(), quorum);
+    let stale = Vec::from_iter(kinds.iter().filter(is_stale).map(|votes| total(votes)));
+    let is_confirmed = is_old || stale.len() > 1 || stale.first() >= Some(&QUORUM_OF_ONE_KIND);
+    for votes in kinds
+        .iter()
+        .filter(|votes| is_confirmed || !is_stale(votes))
+    {
         let limited = limit(possible, select(&|minor| !rules_out(votes, minor, quorum)));
         // One kind cannot outvote an object that needs a newer release: either may be wrong.
         let is_contradicted = (everything.iter())

@@ -14,6 +14,9 @@ use crate::evidence::manifests;
 use crate::walk::component::Slot;
 use crate::walk::fixpoint::Walk;
 
+/// The number of namespaces beyond which the files are taken as they are written.
+const MAX_TARGETS: usize = 100;
+
 impl Walk<'_> {
     /// Returns one fact for each resource in the files that such a Kustomization would apply,
     /// directly or through further Kustomizations.
@@ -49,10 +52,11 @@ impl Walk<'_> {
                 .filter(|file| is_yaml(file) && !built.contains(*file))
                 .collect();
             files.sort();
-            let mut reader = Reader::default();
-            reader
-                .targets
-                .extend(component.namespace_override().cloned());
+            let mut reader = Reader {
+                targets: Vec::from_iter(component.namespace_override().cloned()),
+                is_overridden: component.namespace_override().is_some(),
+                ..Reader::default()
+            };
             for file in &files {
                 reader.file(documents, file);
             }
@@ -87,6 +91,8 @@ struct Reader {
     found: Vec<Provision>,
     /// The namespaces that kustomizations set. They also rename Namespace manifests.
     targets: Vec<EcoString>,
+    /// Whether one of `targets` replaces every namespace in the files.
+    is_overridden: bool,
 }
 
 impl Reader {
@@ -106,8 +112,9 @@ impl Reader {
             ("configMapGenerator", "ConfigMap"),
             ("secretGenerator", "Secret"),
         ] {
-            for name in items(key).iter().filter_map(|item| item.str_at(&["name"])) {
-                self.add(kind, "", name);
+            for item in items(key) {
+                let field = |key| item.str_at(&[key]).unwrap_or_default();
+                self.add(kind, field("namespace"), field("name"));
             }
         }
         let urls = items("resources").iter().filter_map(Node::as_str);
@@ -115,8 +122,11 @@ impl Reader {
         self.found
             .extend(urls.map(|url| Provision::Bundle(url.into())));
         let target = text(&["spec", "targetNamespace"]);
-        self.targets
-            .extend([text(&["namespace"]), target].map(EcoString::from));
+        if matches!(text(&["kind"]), "" | "Kustomization") {
+            let set = [text(&["namespace"]), target].into_iter();
+            (self.targets).extend(set.filter(|name| !name.is_empty()).map(EcoString::from));
+            self.is_overridden &= node.get("spec").is_none() || !target.is_empty();
+        }
         let Some(object) = model::Object::new(node.clone()) else {
             return;
         };
@@ -168,11 +178,26 @@ impl Reader {
     }
 
     fn finish(mut self) -> impl Iterator<Item = Provision> {
-        let is_namespace =
-            |p: &Provision| matches!(p, Provision::Object { kind, .. } if kind == "Namespace");
-        if self.found.iter().any(is_namespace) {
-            for target in std::mem::take(&mut self.targets) {
-                self.add("Namespace", "", &target);
+        self.targets.sort();
+        self.targets.dedup();
+        for provision in std::mem::take(&mut self.found) {
+            match &provision {
+                Provision::Object {
+                    kind,
+                    namespace,
+                    name,
+                } if (1..=MAX_TARGETS).contains(&self.targets.len()) => {
+                    for target in self.targets.clone() {
+                        match kind.as_str() {
+                            "Namespace" => self.add(kind, "", &target),
+                            _ => self.add(kind, &target, name),
+                        }
+                    }
+                    if kind == "Namespace" || !self.is_overridden && !namespace.is_empty() {
+                        self.found.push(provision);
+                    }
+                }
+                _ => self.found.push(provision),
             }
         }
         self.found.into_iter()

@@ -365,3 +365,81 @@ fn an_unrelated_component_removes_no_error() {
         }
     }
 }
+
+#[test]
+fn neither_a_parked_copy_nor_an_old_declaration_excuses_a_deletion() {
+    let (uses, token) = (
+        reader("default/web", "secretRef", "token"),
+        core("Secret", "default/token"),
+    );
+    let declaration = "externals: {secrets: [{namespace: default, name: token}]}";
+    for (path, text) in [
+        ("parked/token.yaml", &*token),
+        (".fluxlint.yaml", declaration),
+    ] {
+        let repo = cluster(&(uses.clone() + &token));
+        repo.write(path, text);
+        repo.commit();
+        repo.write("shop/all.yaml", &uses);
+        assert_finds(&repo, BASE, &["error FL-R001"]);
+    }
+}
+
+#[test]
+fn deleting_an_assumed_provider_is_named() {
+    let uses = object(
+        "volsync.backube/v1alpha1",
+        "ReplicationSource",
+        "default/a",
+        "",
+    );
+    let repo = cluster(&uses);
+    repo.write("cluster/operator.yaml", release("default/volsync"));
+    repo.commit();
+    repo.write("cluster/operator.yaml", "");
+    let all = Value::from(findings(&repo, BASE)).to_string();
+    assert!(
+        all.contains("this change deletes it: `HelmRelease/default/volsync`"),
+        "{all}"
+    );
+}
+
+#[test]
+fn a_suspended_kustomization_provides_only_in_its_target_namespace() {
+    for (target, expected) in [("default", &[][..]), ("kube-public", &["error FL-R001"])] {
+        let repo = cluster(
+            &(reader("default/web", "configMapRef", "settings")
+                + &core("ConfigMap", "default/other")),
+        );
+        let fields = format!("suspend: true, targetNamespace: {target}");
+        repo.write("cluster/paused.yaml", kustomization("paused", &fields));
+        repo.write("paused/all.yaml", core("ConfigMap", "flux-system/settings"));
+        let errors = findings(&repo, &[])
+            .into_iter()
+            .filter(|it| it["rule"] == "FL-R001");
+        let errors = Vec::from_iter(
+            errors.map(|it| format!("{} FL-R001", it["severity"].as_str().unwrap())),
+        );
+        assert_eq!(errors, expected);
+    }
+}
+
+#[test]
+fn a_misspelt_namespace_is_reported_for_a_kind_without_a_crd() {
+    let widget = |namespace: &str| object("a.io/v1", "Widget", &format!("{namespace}/a"), "");
+    let repo = cluster(&(core("Namespace", "monitoring") + &widget("monitorng")));
+    assert_finds(&repo, &[], &["error FL-G004", "warning FL-G005"]);
+    repo.write("shop/all.yaml", widget("anywhere"));
+    assert_finds(&repo, &[], &["warning FL-G005"]);
+}
+
+#[test]
+fn an_omitted_generator_of_a_secret_is_a_slip() {
+    let repo = cluster(&(reader("default/web", "secretRef", "token") + &release("default/cache")));
+    repo.write("shop/kustomization.yaml", "resources: [all.yaml]");
+    repo.write(
+        "shop/token.yaml",
+        object("onepassword.com/v1", "OnePasswordItem", "default/token", ""),
+    );
+    assert_finds(&repo, &[], &["error FL-R001"]);
+}

@@ -138,3 +138,12 @@ fn a_cluster_that_is_not_read_is_a_warning() {
     repo.write("clusters/eu/flux-system/gotk-sync.yaml", copied);
     assert_contains(&check(&repo, "").1, "`clusters/eu` looks like a cluster");
 }
+
+#[test]
+fn a_path_shows_what_its_change_causes_elsewhere() {
+    let repo = fleet();
+    repo.commit();
+    repo.write("clusters/us/ns.yaml", "");
+    let (status, text) = check(&repo, "clusters/us/ns.yaml --base HEAD");
+    assert!(status == 1 && text.contains("FL-G004"), "{text}");
+}

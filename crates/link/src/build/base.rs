@@ -1,10 +1,12 @@
 //! What the base revision shows about the running cluster.
 
+use std::collections::BTreeMap;
+
 use ecow::{EcoString, eco_format};
 use model::{ObjectId, State};
 use rustc_hash::FxHashSet;
-use transition::Transition;
-use yaml::{SourceMap, Span};
+use transition::{Doubt, Transition};
+use yaml::Span;
 
 use crate::build::linked::Linked;
 use crate::types::{ClusterResourceRef, Export, Missing, ProducedBy, ProviderEvidence, object_id};
@@ -15,8 +17,8 @@ const LEAVE_SECRETS: [&str; 3] = ["Certificate", "Gateway", "Ingress"];
 /// The revision that the cluster has applied.
 pub struct Base<'a> {
     linked: &'a Linked<'a>,
-    source_map: &'a SourceMap,
     deleted: FxHashSet<ObjectId>,
+    doubts: BTreeMap<ObjectId, Doubt>,
     changed: FxHashSet<ObjectId>,
 }
 
@@ -24,8 +26,8 @@ pub struct Base<'a> {
 pub(crate) enum InBase {
     /// It is neither needed nor provided.
     Absent,
-    /// A component provides it from a file, and Flux deletes it.
-    Deleted { owner: EcoString, file: EcoString },
+    /// The component of this name provides it, and Flux deletes it. Has the reason to doubt that.
+    Deleted(EcoString, Option<EcoString>),
     /// It is provided, and stays in the cluster.
     Kept,
     /// It is needed and not provided.
@@ -35,13 +37,13 @@ pub(crate) enum InBase {
 }
 
 impl<'a> Base<'a> {
-    /// Combines the graph and source map of the base with the transition to the head.
-    pub fn new(linked: &'a Linked<'a>, source_map: &'a SourceMap, transition: &Transition) -> Self {
+    /// Combines the graph of the base with the transition to the head.
+    pub fn new(linked: &'a Linked<'a>, transition: &Transition) -> Self {
         let changed = transition.paired.iter().filter(|pair| pair.is_changed);
         Base {
             linked,
-            source_map,
             deleted: transition.deleted().collect(),
+            doubts: transition.doubts.clone(),
             changed: changed.map(|pair| pair.base).collect(),
         }
     }
@@ -57,19 +59,25 @@ impl<'a> Base<'a> {
                     "the base revision relies on it too",
                     Span::NONE,
                 )),
+                (
+                    _,
+                    Some(ProviderEvidence {
+                        producer: Some(at), ..
+                    }),
+                ) if self.removes(*at) => {
+                    let doubt = "that provider is assumed, because it is not rendered";
+                    InBase::Deleted(self.linked.name(*at), Some(doubt.into()))
+                }
                 _ => InBase::Absent,
             };
         };
         let owner = &self.linked.world.components[first.component];
         if exports.iter().all(|export| self.deletes(export)) {
-            return InBase::Deleted {
-                owner: eco_format!("{}", owner.key),
-                file: self
-                    .source_map
-                    .location(first.span)
-                    .map(|at| at.file)
-                    .unwrap_or_default(),
-            };
+            let doubt = first
+                .object
+                .and_then(|at| self.doubts.get(&object_id(first.component, at)));
+            let doubt = doubt.map(|doubt| eco_format!("{doubt}"));
+            return InBase::Deleted(eco_format!("{}", owner.key), doubt);
         }
         let unrendered = head.find(&owner.home, &owner.key).filter(|at| {
             let now = &head.world.components[*at];
@@ -79,6 +87,22 @@ impl<'a> Base<'a> {
             Some(at) => InBase::Assumed(head.evidence_of(at, "provides it in the base")),
             None => InBase::Kept,
         }
+    }
+
+    /// Whether the change deletes a resource that both revisions declare under `externals`. Such an
+    /// entry is meant for another cluster.
+    pub(crate) fn belies(&self, resource: &ClusterResourceRef, head: &Linked<'_>) -> bool {
+        self.linked.given.has(resource)
+            && !head.given.has_bootstrap(resource)
+            && head.exports.producers(resource).is_empty()
+            && matches!(self.lookup(resource, head), InBase::Deleted(_, None))
+    }
+
+    /// Whether the change deletes the Flux object of a component.
+    fn removes(&self, at: usize) -> bool {
+        let own = self.linked.world.components[at].object.as_ref();
+        let mut deleted = (self.deleted.iter()).filter_map(|id| self.linked.world.object(*id));
+        own.is_some_and(|own| deleted.any(|object| object.identity == own.identity))
     }
 
     fn deletes(&self, export: &Export) -> bool {

@@ -315,6 +315,7 @@ impl Linked<'_> {
             let is_cluster_wide = namespace.is_empty() && item.kind() != "Namespace";
             return !item.is_flux()
                 && (component.default_namespace().is_some_and(is_target)
+                    || item.kind() == "Namespace" && component.key.name == name
                     || is_cluster_wide && self.is_related(component, item));
         }
         let target = component.namespace_override();

@@ -51,6 +51,8 @@ pub struct Exports {
     /// The ExternalSecrets that add keys to a Secret of each name.
     pub(crate) mergers: FxHashMap<NameKey, Vec<ObjectId>>,
     pub(crate) permissions: Permissions,
+    /// The namespaces in `by_resource`, collected on first use.
+    created_namespaces: std::sync::OnceLock<Vec<ClusterResourceRef>>,
 }
 
 impl Exports {
@@ -488,9 +490,12 @@ impl Exports {
 
     /// Returns the namespaces created in a cluster, sorted.
     pub fn namespaces(&self, cluster: &str) -> Vec<&EcoString> {
-        let mut names: Vec<&EcoString> = self
-            .by_resource
-            .keys()
+        let all = self.created_namespaces.get_or_init(|| {
+            let keys = self.by_resource.keys().cloned();
+            keys.filter(|key| matches!(key.item, ResourceRef::Namespace(_)))
+                .collect()
+        });
+        let mut names: Vec<&EcoString> = (all.iter())
             .filter(|resource_ref| resource_ref.cluster == cluster)
             .filter_map(|resource_ref| match &resource_ref.item {
                 ResourceRef::Namespace(name) => Some(name),

@@ -11,7 +11,7 @@ use crate::build::exports::Exports;
 use crate::build::prerequisites::prerequisites;
 use crate::types::{
     Cause, ClusterResourceRef, Import, Phase, ResourceRef, apply_policy, by_identity, core_object,
-    field_span, health_item, is_custom, is_late, object_span, resource, waits_for,
+    field_span, health_item, is_custom, is_late, is_typo, object_span, resource, waits_for,
 };
 
 /// Collects the imports of a component, starting with those of its Flux object.
@@ -254,10 +254,22 @@ impl Imports<'_> {
         let scope = self
             .exports
             .scope(&self.component.cluster, &identity.group, &identity.kind);
-        // The namespace of a cluster-scoped object is ignored, and an unknown scope is not
-        // guessed.
-        if !identity.namespace.is_empty() && scope == Some(Scope::Namespaced) {
-            let item = ResourceRef::Namespace(identity.namespace.clone());
+        // The namespace of a cluster-scoped object is ignored. With an unknown scope, only a typo
+        // is evident.
+        let item = ResourceRef::Namespace(identity.namespace.clone());
+        let is_misspelt = || {
+            let created = || self.exports.namespaces(&self.component.cluster);
+            (self
+                .exports
+                .producers(&self.in_target_cluster(item.clone())))
+            .is_empty()
+                && created()
+                    .iter()
+                    .any(|name| is_typo(name, &identity.namespace))
+        };
+        if !identity.namespace.is_empty()
+            && scope.map_or_else(is_misspelt, |it| it == Scope::Namespaced)
+        {
             let span = object_span(object, &["metadata", "namespace"]);
             self.require(position, Cause::Namespace, applied, item, span);
         }

@@ -55,6 +55,9 @@ impl Linked<'_> {
                 ImportState::Assumed(evidence)
             }
             (_, Providers::Nothing) => ImportState::Missing,
+            (_, Providers::Given) if self.missing.contains_key(&import.place) => {
+                ImportState::Missing
+            }
             _ => ImportState::Resolved,
         }
     }
@@ -130,9 +133,12 @@ impl Linked<'_> {
     pub(crate) fn decide_needs(&mut self, base: Option<&Base<'_>>) -> bool {
         let mut needs: BTreeMap<&ClusterResourceRef, Vec<&Import>> = BTreeMap::new();
         for import in &self.imports {
-            if (self.is_checked(import) || import.cause == Cause::Credentials)
-                && matches!(self.providers_of(import), Providers::Nothing)
-            {
+            let is_unresolved = || match self.providers_of(import) {
+                Providers::Nothing => true,
+                Providers::Given => base.is_some_and(|base| base.belies(&import.place, self)),
+                _ => false,
+            };
+            if (self.is_checked(import) || import.cause == Cause::Credentials) && is_unresolved() {
                 needs.entry(&import.place).or_default().push(import);
             }
         }
@@ -141,9 +147,10 @@ impl Linked<'_> {
         for (resource, imports) in &needs {
             let in_base = base.map_or(InBase::Absent, |base| base.lookup(resource, self));
             let decision = self.decide(resource, imports, &in_base);
-            if !decision.as_ref().is_ok_and(ProviderEvidence::is_in_git) {
-                *outside.entry(family(resource)).or_default() += 1;
-            }
+            *outside.entry(family(resource)).or_default() += usize::from(match &decision {
+                Ok(found) => !found.is_in_git() && found.basis != AssumptionBasis::Credentials,
+                Err(gap) => !matches!(gap, Gap::Slip(_) | Gap::Removed(..)),
+            });
             decided.push((in_base, decision));
         }
         let (mut assumed, mut missing) = (BTreeMap::new(), BTreeMap::new());
@@ -196,10 +203,18 @@ impl Linked<'_> {
         };
         let exact = assume(&|| self.exact_provider(resource, imports));
         match (in_base, exact) {
-            // The manifest that the change stops applying is no evidence of another provider.
-            (InBase::Deleted { owner, file }, exact) => {
-                let other = exact.filter(|evidence| !evidence.is_from(file));
-                return other.ok_or_else(|| Gap::Removed(owner.clone()));
+            // A manifest that nothing applies does not restore what Flux deletes.
+            (InBase::Deleted(owner, doubt), exact) => {
+                let is_unapplied = |evidence: &ProviderEvidence| {
+                    (self.facts_about(&resource.item)).any(|fact| {
+                        fact.origin == FactOrigin::Unreached && evidence.is_from(&fact.file)
+                    })
+                };
+                // Another unrendered provider may replace one that was only assumed.
+                let close = || assume(&|| self.close_provider(resource, imports));
+                return (exact.filter(|evidence| !is_unapplied(evidence)))
+                    .or_else(|| doubt.as_ref().and_then(|_| close()))
+                    .ok_or_else(|| Gap::Removed(owner.clone(), doubt.clone()));
             }
             (_, Some(evidence)) => return Ok(evidence),
             (InBase::Assumed(evidence), _) if !self.config.strict => return Ok(evidence.clone()),
@@ -213,7 +228,9 @@ impl Linked<'_> {
         if let Some(evidence) = close.as_ref().filter(|evidence| evidence.is_in_git()) {
             return Ok(evidence.clone());
         }
-        if let Some(slip) = self.slip_outside_git(resource) {
+        if self.is_known(&resource.cluster)
+            && let Some(slip) = self.slip_outside_git(resource)
+        {
             return Err(Gap::Slip(slip));
         }
         close.ok_or_else(|| {
@@ -226,8 +243,8 @@ impl Linked<'_> {
         let is_pod_secret =
             matches!(import.cause, Cause::Reference(_)) && import.place.item.kind() == "Secret";
         match gap {
-            Gap::Removed(_) | Gap::Slip(_) => true,
-            Gap::Unreadable(_) | Gap::Unmanaged => false,
+            Gap::Removed(_, None) | Gap::Slip(_) => true,
+            Gap::Removed(_, Some(_)) | Gap::Unreadable(_) | Gap::Unmanaged => false,
             Gap::Unexplained if is_pod_secret && !self.config.strict => {
                 self.is_known(&import.place.cluster) && !self.config.externals.is_empty()
             }
@@ -290,7 +307,7 @@ impl Linked<'_> {
                         .search_index()
                         .with_workloads
                         .contains(&NameKey::new(cluster, namespace))
-                || self.exports.producers(&home).is_empty() && !self.given.has_bootstrap(&home));
+                || self.exports.producers(&home).is_empty() && !self.given.has(&home));
         let crd = in_cluster(ResourceRef::Crd {
             group: group.clone(),
             kind: kind.clone(),

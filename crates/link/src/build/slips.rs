@@ -39,8 +39,15 @@ impl<'a> Linked<'a> {
         let mut known = siblings
             .map(EcoString::as_str)
             .chain(self.near_match(resource));
+        // Kinds such as `TCPRoute` and `HTTPRoute` are two edits apart.
+        let is_slip = |known: &str| match resource.item {
+            ResourceRef::Crd { .. } => {
+                strsim::damerau_levenshtein(&name.to_lowercase(), &known.to_lowercase()) < 2
+            }
+            _ => true,
+        };
         known
-            .find(|known| is_typo(name, known))
+            .find(|known| is_typo(name, known) && is_slip(known))
             .map(|known| Slip::Typo(known.into()))
     }
 
@@ -78,12 +85,21 @@ impl<'a> Linked<'a> {
         };
         let is_bootstrapped = self.world.guessed
             && matches!(&resource.item, ResourceRef::Namespace(name) if is_flux_namespace(name));
+        let (namespace, name) = resource.item.namespaced_name();
+        // These kinds create a Secret of their own name, unless they are told otherwise.
+        let generators = ["ExternalSecret", "OnePasswordItem", "SealedSecret"]
+            .map(|kind| core_object(kind, &namespace.into(), name.into()));
+        let generates = |fact: &BootstrapFact| {
+            resource.item.kind() == "Secret"
+                && fact.origin == FactOrigin::Omitted
+                && generators.iter().any(|item| provides(&fact.provides, item))
+        };
         self.facts_about(&resource.item).find(|fact| {
             matches!(fact.origin, FactOrigin::Omitted | FactOrigin::Unreached)
                 && !is_evidence(fact, &resource.item)
                 && (!is_bootstrapped || fact.file.starts_with(self.world.entrypoint.as_str()))
                 && matches!(fact.provides, Provision::Object { .. })
-                && provides(&fact.provides, &resource.item)
+                && (provides(&fact.provides, &resource.item) || generates(fact))
         })
     }
 

@@ -5,8 +5,8 @@ use ecow::EcoString;
 /// What Git shows about a resource that nothing provides.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Gap {
-    /// The change deletes it. This component provides it in the base.
-    Removed(EcoString),
+    /// The change deletes it. Has its provider in the base, and the reason to doubt the deletion.
+    Removed(EcoString, Option<EcoString>),
     /// The reference or its target has an evident mistake.
     Slip(Slip),
     /// Its consumers depend on this component, whose source is unavailable.

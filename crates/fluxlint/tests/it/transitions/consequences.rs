@@ -163,6 +163,12 @@ fn pruning_flux_is_a_warning() {
             "",
         ),
         remote("flux-operator"),
+        object(
+            "v1",
+            "Service",
+            "source-controller, namespace: flux-system, labels: {app.kubernetes.io/part-of: flux}",
+            "spec: {ports: [{port: 80}]}",
+        ),
         controller.replace("default", "flux-system"),
     ] {
         assert_reports(&[removed(&part)], &["warning FL-D001"], &["a part of Flux"]);
@@ -198,6 +204,7 @@ fn root_that_prunes_itself_endangers_everything() {
 fn databases_and_resources_that_request_storage_hold_data() {
     for (api_version, kind, spec, severity) in [
         ("acid.zalan.do/v1", "postgresql", "", "warning"),
+        ("postgresql.cnpg.io/v1", "Database", "", "warning"),
         (
             "a.io/v1",
             "Ledger",
@@ -218,4 +225,65 @@ fn databases_and_resources_that_request_storage_hold_data() {
             &[],
         );
     }
+}
+
+#[test]
+fn a_protected_claim_loses_its_volume() {
+    let volume = object("v1", "PersistentVolume", "disk", "");
+    let data =
+        claim(&format!("data, {NO_PRUNE}"), "1Gi").replace("fast,", "fast, volumeName: disk,");
+    assert_reports(
+        &[removed(&(volume + &data))],
+        &["warning FL-D001", "warning FL-D004"],
+        &["loses PersistentVolume `disk`"],
+    );
+}
+
+#[test]
+fn the_values_of_an_unrendered_release_tell_what_it_holds_and_needs() {
+    let remote = |values: &str| {
+        let spec = format!(
+            "interval: 5m, chartRef: {{kind: OCIRepository, name: logs}}, values: {{{values}}}"
+        );
+        let name = "logs, namespace: default";
+        object(
+            "helm.toolkit.fluxcd.io/v2",
+            "HelmRelease",
+            name,
+            &format!("spec: {{{spec}}}"),
+        )
+    };
+    let stateful = [removed(&remote("persistence: {size: 5Gi}"))];
+    assert_reports(&stateful, &["warning FL-D001"], &["request storage"]);
+    assert_eq!(
+        data_at_risk(&stateful),
+        ["HelmRelease/default/logs: deleted"]
+    );
+    assert_reports(&[removed(&remote("replicas: 2"))], &["info FL-D001"], &[]);
+    assert_reports(
+        &[
+            remote("existingConfig: rules"),
+            removed(&config_map("rules")),
+        ],
+        &["warning FL-D001"],
+        &["still name it"],
+    );
+}
+
+#[test]
+fn protection_is_not_enough_if_the_namespace_goes() {
+    let data = claim("data", "1Gi").replace("default", "shop");
+    assert_reports(
+        &[removed(&(namespace("shop") + &data))],
+        &["warning FL-D001", "warning FL-D001"],
+        &["earlier change, and keep Namespace `shop`"],
+    );
+}
+
+#[test]
+fn a_missing_patch_is_new_beside_a_missing_entry() {
+    let list = "resources: [all.yaml, root.yaml, gone.yaml]\n«|patches: [{path: patch.yaml}]»\n";
+    let repo = repository(&[config_map("a"), file("cluster/kustomization.yaml", list)]);
+    let (status, text) = run(&repo, &["--base", "HEAD"]);
+    assert!(status == 1 && text.contains("patch.yaml"), "{text}");
 }

@@ -259,3 +259,65 @@ fn old_flux_is_not_advised_to_use_a_deletion_policy() {
         &["set `prune: false`"],
     );
 }
+
+#[test]
+fn a_kustomization_that_is_never_updated_keeps_force() {
+    let name = marked("a", "annotations", &["ssa: IfNotPresent"]);
+    assert_reports(
+        &[
+            kustomization(&name, "path: «a|b», prune: true, force: «true|false»"),
+            file("«a|b»/all.yaml", &claim(&format!("data, {INVALID}"), "1Gi")),
+        ],
+        &["warning FL-D002"],
+        &["`force` may delete"],
+    );
+}
+
+#[test]
+fn a_mark_from_a_spec_that_is_never_applied_protects_nothing() {
+    let name = marked("a", "annotations", &["ssa: IfNotPresent"]);
+    let fields = format!("path: a, prune: true, commonMetadata: {{{NO_PRUNE}}}");
+    let parts = |name| {
+        [
+            kustomization(name, &fields),
+            file("a/all.yaml", &removed(&claim("data", "1Gi"))),
+        ]
+    };
+    assert_reports(&parts(&name), &["warning FL-D001"], &["may delete"]);
+    assert_reports(&parts("a"), &["info FL-D004"], &[]);
+}
+
+#[test]
+fn an_orphaned_kustomization_keeps_pruning() {
+    let parts = |data: String| {
+        let owner = kustomization(&format!("a, {NO_PRUNE}"), "path: a, prune: true");
+        [removed(&owner), file("a/all.yaml", &data)]
+    };
+    let data = claim("data", "1Gi");
+    assert_eq!(
+        data_at_risk(&parts(removed(&data))),
+        ["PersistentVolumeClaim/default/data: may be deleted"]
+    );
+    assert_reports(
+        &parts(data),
+        &["info FL-D004", "info FL-D004"],
+        &["removes an object from `a` deletes it"],
+    );
+}
+
+#[test]
+fn a_need_is_only_a_warning_if_its_deletion_is_not_certain() {
+    let severities = |name: &str| {
+        let secret = object("v1", "Secret", &format!("{name}, namespace: default"), "");
+        let user = "image: a:1, envFrom: [{secretRef: {name: login}}]";
+        let all = findings(&repository(&[
+            removed(&secret),
+            workload("Deployment", "web", "", user),
+        ]));
+        let needs = all.iter().filter(|finding| finding["rule"] == "FL-R001");
+        Vec::from_iter(needs.map(|finding| finding["severity"].clone()))
+    };
+    assert_eq!(severities("login"), ["error"]);
+    let unapplied = marked("login", "annotations", &["ssa: IfNotPresent"]);
+    assert_eq!(severities(&unapplied), ["warning"]);
+}
