@@ -193,11 +193,17 @@ fn drop_siblings_of_applied(graph: &FileGraph<'_>, clusters: &mut Vec<Cluster>) 
             (Rank::Bootstrapped | Rank::Named, _) => None,
             _ => Some(one.path().as_str()),
         };
-        one.is_omitted = location.is_some_and(|location| {
-            (parents.contains(parent(location)) && !homes.contains(parent(location)))
-                || (rank != Rank::Conventional
-                    && layout::ancestors(location).any(|outer| built.contains(outer)))
-        });
+        // The bootstrap applies its own directory, which has the root of a cluster that is a guess.
+        let is_bootstrap = |location: &&str| {
+            rank == Rank::Unapplied && location.split('/').any(|name| name == "bootstrap")
+        };
+        one.is_omitted = location
+            .filter(|it| !is_bootstrap(it))
+            .is_some_and(|location| {
+                (parents.contains(parent(location)) && !homes.contains(parent(location)))
+                    || (rank != Rank::Conventional
+                        && layout::ancestors(location).any(|outer| built.contains(outer)))
+            });
         if one.is_omitted && !one.candidate.is_declared() {
             return false;
         }
