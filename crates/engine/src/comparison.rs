@@ -87,7 +87,14 @@ impl Comparison {
                 .iter()
                 .position(|old| old.entrypoint == new.entrypoint);
             let old = index.map_or(&empty, |index| &base.entrypoints()[index]);
-            (index, transition::internal::compare(old, new, &is_edited))
+            let mut transition = transition::internal::compare(old, new, &is_edited);
+            let compared = Compared {
+                base: old,
+                head: new,
+                transition: &transition,
+            };
+            transition.values = crate::values::changes(compared, [&base, &head]);
+            (index, transition)
         };
         let transitions = pool::install(|| head.entrypoints().par_iter().map(compare).collect());
         Comparison {

@@ -5,6 +5,7 @@ use std::path::Path;
 use crate::checkout::Checkout;
 pub use crate::focus::Focus;
 pub use crate::manifests::skipped_files;
+pub use crate::why::{Affected, Effects, Origin, Role, Step, effects, origins};
 use crate::{Error, Project};
 
 /// Returns the file that the repository's configuration was read from, after following links.

@@ -55,6 +55,8 @@ mod settings;
 mod shard;
 mod snapshot;
 mod validation;
+mod values;
+mod why;
 
 pub use analysis::{Analysis, AnalysisOptions};
 pub use cache::RenderCache;

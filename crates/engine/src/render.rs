@@ -96,22 +96,24 @@ impl Project {
         let args = self.config().controllers.effective_args();
         let cache = options.cache.clone().unwrap_or_default();
         let mut config = self.config().clone();
+        let mut charts = flux::internal::Charts::default();
         let (mut repository, packages) = match &cluster_file {
             Some(file) => {
                 packages::render(self, file, &settings, source_map, &mut config, progress)
             }
             None => pool::install(|| {
-                let render = match options.builds_inactive {
-                    true => flux::internal::render_with_inactive,
-                    false => flux::render_cached,
+                let extras = flux::internal::Extras {
+                    cache: (cache.builds(), self.secret_values(options)),
+                    builds_inactive: options.builds_inactive,
                 };
-                let repository = render(
+                let repository;
+                (repository, charts) = flux::internal::render_with_charts(
                     tree,
                     source_map,
                     &settings,
                     args,
                     &selection.directories,
-                    (cache.builds(), self.secret_values(options)),
+                    extras,
                     progress,
                 );
                 packages::declare_awaited(&repository, &mut config.externals);
@@ -154,7 +156,8 @@ impl Project {
             validation_cache,
             packages,
         )
-        .with_shard(shard);
+        .with_shard(shard)
+        .with_charts(charts);
         let redactor = snapshot.redactor();
         pool::install(|| {
             cache

@@ -3,8 +3,9 @@
 use std::sync::Arc;
 
 use config::Config;
+use flux::internal::{Charts, Probe};
 use lint::{Notice, Redactor};
-use model::{RenderedEntrypoint, Repository};
+use model::{ComponentId, RenderedEntrypoint, Repository};
 use source::Statistics;
 use validation::ValidationCache;
 use yaml::{SourceMap, Span};
@@ -15,7 +16,7 @@ use crate::{Packages, ShardInfo};
 ///
 /// Each snapshot has its own source map, so a span is valid only in the snapshot it came from.
 #[derive(Clone)]
-pub struct Snapshot(Arc<Contents>, Option<Arc<ShardInfo>>);
+pub struct Snapshot(Arc<Contents>, Option<Arc<ShardInfo>>, Arc<Charts>);
 
 struct Contents {
     repository: Repository,
@@ -49,11 +50,24 @@ impl Snapshot {
             validation_cache,
             packages,
         };
-        Snapshot(Arc::new(contents), None)
+        Snapshot(Arc::new(contents), None, Arc::default())
     }
 
     pub(crate) fn with_shard(self, shard: Option<ShardInfo>) -> Self {
-        Snapshot(self.0, shard.map(Arc::new))
+        Snapshot(self.0, shard.map(Arc::new), self.2)
+    }
+
+    pub(crate) fn with_charts(self, charts: Charts) -> Self {
+        Snapshot(self.0, self.1, Arc::new(charts))
+    }
+
+    /// Returns a release that can be rendered again, unless its chart is unavailable.
+    pub(crate) fn probe(
+        &self,
+        entrypoint: &RenderedEntrypoint,
+        id: ComponentId,
+    ) -> Option<Probe<'_>> {
+        self.2.release(&entrypoint.entrypoint, id)
     }
 
     /// Returns the snapshot's place among the shards, if one was requested.

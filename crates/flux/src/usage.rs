@@ -22,6 +22,10 @@ pub(crate) struct Usage {
     pub dropped: Vec<Dropped>,
     /// The paths that a failed build looked for, and that its source leaves out of the artifact.
     pub exclusions: Vec<(EcoString, model::Exclusion)>,
+    /// The problems with the values of a release.
+    pub value_problems: Vec<model::internal::ValueProblem>,
+    /// The location of each of `value_problems`.
+    pub value_spans: Vec<Span>,
 }
 
 /// An object that is built, but not applied.

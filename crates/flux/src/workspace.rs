@@ -13,6 +13,7 @@ use yaml::SourceMap;
 
 use crate::cache::{BuildCache, CachedBuilder, SecretValues};
 use crate::chart::{self, ChartCache, ChartRequest, LazyChart, LoadError};
+use crate::compose::effects::ReleaseLog;
 use crate::memo::lock;
 use crate::mirror::url::canonical_url;
 use crate::mirror::{BucketAddress, Checkout, Mirror, SourceRequest, lookup_failure};
@@ -89,6 +90,7 @@ pub(crate) struct Workspace<'a> {
     charts: Mutex<Charts>,
     contracts: Mutex<Contracts>,
     usage_log: Mutex<UsageLog>,
+    release_log: Mutex<ReleaseLog>,
     overrides: Mutex<FxHashMap<usize, Arc<Documents>>>,
 }
 
@@ -107,6 +109,7 @@ impl<'a> Workspace<'a> {
             charts: Mutex::default(),
             contracts: Mutex::default(),
             usage_log: Mutex::default(),
+            release_log: Mutex::default(),
             overrides: Mutex::default(),
         }
     }
@@ -228,6 +231,11 @@ impl<'a> Workspace<'a> {
     /// Returns the inputs that the finished entrypoints used.
     pub fn usage_log(&self) -> MutexGuard<'_, UsageLog> {
         lock(&self.usage_log)
+    }
+
+    /// Returns the releases of the finished entrypoints.
+    pub fn release_log(&self) -> MutexGuard<'_, ReleaseLog> {
+        lock(&self.release_log)
     }
 
     /// Wraps a tree in a document cache.

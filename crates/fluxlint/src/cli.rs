@@ -26,6 +26,7 @@ mod reconcile;
 mod template;
 mod validate;
 mod verdict;
+mod why;
 
 pub use build::{BuildArgs, BuildFormat};
 pub use comment::CommentArgs;
@@ -44,6 +45,7 @@ pub use reconcile::{ReconcileArgs, ReconcileFormat};
 pub use template::TemplateArgs;
 pub use validate::ValidateArgs;
 pub use verdict::{Gate, VerdictArgs};
+pub use why::{WhyArgs, WhyFormat};
 
 /// Check whether a Flux repository converges, and how long that can take.
 ///
@@ -82,6 +84,8 @@ pub enum Command {
     Timing(TimingArgs),
     /// Print the objects that Flux would apply, including Secrets.
     Render(RenderArgs),
+    /// Show where a field of an object comes from, or what a line of a file affects.
+    Why(WhyArgs),
     /// Compare fluxlint's rendering with the upstream programs on PATH.
     Verify(VerifyArgs),
     /// Draw the dependency graph.

@@ -86,6 +86,7 @@ fn run(cli: &Cli) -> Result<Outcome, Error> {
         Command::Verdict(args) => commands::verdict::run(args, quiet),
         Command::Timing(args) => commands::timing::run(args, quiet),
         Command::Render(args) => commands::render::run(args, quiet),
+        Command::Why(args) => commands::why::run(args, quiet),
         Command::Verify(args) => commands::verify::run(args, quiet),
         Command::Graph(args) => commands::graph::run(args, quiet),
         Command::Netpol(args) => commands::netpol::run(args, quiet),

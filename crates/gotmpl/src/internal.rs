@@ -1,6 +1,7 @@
 //! Items for the other crates of fluxlint. They are not part of the supported API.
 
-use crate::value::{List, Value};
+pub use crate::record::{Execution, Keys, Label, Piece, Record, UNLABELLED, record};
+use crate::value::{List, Map, Str, Value};
 
 /// Whether anything has read the elements of a list, or their number.
 pub fn is_read(list: &List) -> bool {
@@ -10,4 +11,38 @@ pub fn is_read(list: &List) -> bool {
 /// Returns the elements of a list without affecting [`is_read`].
 pub fn peek(list: &List) -> &[Value] {
     list.peek()
+}
+
+/// Returns the entries of a map without recording a read.
+pub fn peek_entries(map: &Map) -> Vec<(Str, Value)> {
+    map.peek_entries()
+}
+
+/// Returns the value of a key without recording a read.
+pub fn peek_key(map: &Map, key: &[u8]) -> Option<Value> {
+    map.peek(key)
+}
+
+/// Returns the entries of a map, and records each key as read.
+pub fn iterate(map: &Map) -> Vec<(Str, Value)> {
+    map.iterate()
+}
+
+/// Returns the label of a map.
+pub fn label(map: &Map) -> Label {
+    map.label().get()
+}
+
+/// Makes [`record`] attribute the reads of a map to `label`.
+pub fn set_label(map: &Map, label: Label) {
+    map.label().set(label);
+}
+
+/// Records that `target` has received entries of `source`, so that reads of it count for both.
+pub fn inherit_label(target: &Map, source: &Map) {
+    match (label(source), label(target)) {
+        (UNLABELLED, _) => {}
+        (from, UNLABELLED) => set_label(target, from),
+        pair => _ = crate::record::update(|record| record.merges.insert(pair)),
+    }
 }

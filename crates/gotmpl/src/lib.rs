@@ -41,6 +41,7 @@ pub mod fmt;
 #[doc(hidden)]
 pub mod internal;
 mod parse;
+mod record;
 pub mod regexp;
 pub mod strconv;
 mod template;

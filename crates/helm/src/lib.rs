@@ -25,6 +25,7 @@ pub mod json;
 pub mod load;
 pub mod manifest;
 pub mod package;
+mod reads;
 pub mod release;
 pub mod save;
 pub mod schema;

@@ -10,10 +10,12 @@ use crate::data::Data;
 use crate::engine::{Compiled, Options, Rendered};
 use crate::error::Error;
 use crate::hook::Hook;
-use crate::internal::CapabilityReads;
+use crate::internal::{CapabilityReads, Reads};
 use crate::manifest::{self, Documents, Manifest};
+use crate::reads::{Labels, ValueReads, read_conditions};
 use crate::release::{Capabilities, Release, TrackedCapabilities};
 use crate::schema::Schemas;
+use crate::schema::leaves::ValueViolation;
 use crate::semver::{Constraint, Version};
 use crate::{dependencies, funcs, values};
 
@@ -141,13 +143,13 @@ impl Package {
     ///
     /// Returns Helm's error if it rejects the release.
     pub fn render(&self, request: &Request<'_>) -> Result<Output, Error> {
-        self.render_recording(request, &mut CapabilityReads::default())
+        self.render_recording(request, &mut Reads::default())
     }
 
     pub(crate) fn render_recording(
         &self,
         request: &Request<'_>,
-        reads: &mut CapabilityReads,
+        reads: &mut Reads,
     ) -> Result<Output, Error> {
         let EngineOutput {
             chart,
@@ -185,16 +187,35 @@ impl Package {
     ///
     /// Returns Helm's error if it fails before or while executing templates.
     pub fn texts(&self, request: &Request<'_>) -> Result<BTreeMap<String, Vec<u8>>, Error> {
-        let output = self.rendered(request, &mut CapabilityReads::default())?;
-        Ok(output.rendered.texts)
+        self.texts_recording(request, &mut Reads::default())
+    }
+
+    pub(crate) fn texts_recording(
+        &self,
+        request: &Request<'_>,
+        reads: &mut Reads,
+    ) -> Result<BTreeMap<String, Vec<u8>>, Error> {
+        Ok(self.rendered(request, reads)?.rendered.texts)
+    }
+
+    /// Returns the values with the defaults of the chart and its enabled subcharts.
+    pub(crate) fn coalesced(&self, values: &Data) -> Option<Data> {
+        let (slot, _) = self.enabled(values).ok()?;
+        let chart = &slot.get()?.as_ref().ok()?.chart;
+        let values = values::coalesce(chart, values, &mut Vec::new()).ok()?;
+        Some(Data::of(&values.into()))
+    }
+
+    /// See [`crate::internal::violations`].
+    pub(crate) fn violations(&self, values: &Data, is_open: bool) -> Option<Vec<ValueViolation>> {
+        let (slot, _) = self.enabled(values).ok()?;
+        let enabled = slot.get()?.as_ref().ok()?;
+        let schemas = enabled.schemas.get_or_init(|| Schemas::new(&enabled.chart));
+        schemas.violations(&self.coalesced(values)?, is_open)
     }
 
     /// Renders on this thread, retrying on a larger stack for the few charts that need it.
-    fn rendered(
-        &self,
-        request: &Request<'_>,
-        reads: &mut CapabilityReads,
-    ) -> Result<EngineOutput, Error> {
+    fn rendered(&self, request: &Request<'_>, reads: &mut Reads) -> Result<EngineOutput, Error> {
         let error = match self.rendered_here(request, reads) {
             Err(error) if error.is_stack_limit() => error,
             result => return result,
@@ -218,7 +239,7 @@ impl Package {
     fn rendered_here(
         &self,
         request: &Request<'_>,
-        reads: &mut CapabilityReads,
+        reads: &mut Reads,
     ) -> Result<EngineOutput, Error> {
         let (slot, mut warnings) = self.enabled(request.values)?;
         let enabled = match slot.get() {
@@ -240,7 +261,7 @@ impl Package {
         }
         let capabilities = TrackedCapabilities::new(request.capabilities);
         let top = request.release.top_with(&values, &capabilities);
-        fits_cluster(&chart, request.capabilities, reads)
+        fits_cluster(&chart, request.capabilities, &mut reads.capabilities)
             .map_err(|e| e.with_rendered(BTreeMap::new()))?;
         let compiled = enabled.compiled.get_or_init(|| {
             Ok(Compiled::new(chart.clone())?.with_system_entropy(self.system_entropy))
@@ -249,8 +270,26 @@ impl Package {
             .as_ref()
             .map_err(|e| e.clone().with_rendered(BTreeMap::new()))?;
         let host = compiled.host(request.options);
-        let rendered = compiled.render_with(&top, request.options, &host);
-        capabilities.record(&host, reads);
+        let render = || compiled.render_with(&top, request.options, &host);
+        let rendered = match &mut reads.values {
+            None => render(),
+            Some(value_reads) => {
+                let labels = Labels::assign(&values);
+                host.parsed_keys.replace(Some(Default::default()));
+                let (rendered, record) = gotmpl::internal::record(|| {
+                    read_conditions(&self.chart, &values, &values);
+                    render()
+                });
+                let parsed_keys = host.parsed_keys.take().unwrap_or_default();
+                *value_reads = ValueReads::new(labels, record, parsed_keys);
+                let texts = rendered.iter().flat_map(|rendered| &rendered.texts);
+                value_reads.texts = (texts.filter(|(path, _)| !path.ends_with(NOTES)))
+                    .map(|(path, text)| (path.clone(), text.clone()))
+                    .collect();
+                rendered
+            }
+        };
+        capabilities.record(&host, &mut reads.capabilities);
         let rendered = rendered.map_err(|e| e.with_rendered(BTreeMap::new()))?;
         Ok(EngineOutput {
             chart,

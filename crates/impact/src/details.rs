@@ -169,10 +169,11 @@ impl ObjectDiff {
 }
 
 pub(crate) fn chart(component: &Component) -> Option<&str> {
-    component
-        .objects()
-        .iter()
-        .find_map(|object| Some(object.template.as_ref()?.chart.as_str()))
+    component.objects().iter().find_map(|object| {
+        Some(model::internal::display_chart(
+            &object.template.as_ref()?.chart,
+        ))
+    })
 }
 
 /// Returns the images of containers, and those that custom resources set directly in `spec`.

@@ -141,7 +141,7 @@ impl<'a> Change<'a> {
             return Some(eco_format!(
                 "the base renders it from `{}` of chart `{}`",
                 file.path,
-                file.chart
+                model::internal::display_chart(&file.chart)
             ));
         }
         let at = self.base_sources.location(object.node.span)?;

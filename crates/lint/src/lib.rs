@@ -38,6 +38,7 @@ mod selection;
 mod sink;
 mod suggest;
 mod suppression;
+mod values;
 mod values_location;
 mod whitespace;
 

@@ -58,6 +58,8 @@ rules! {
         "FL-D007" resumed,
         "FL-D008" crd_not_upgraded,
         "FL-D009" ineffective_protection,
+        "FL-D010" lost_setting,
+        "FL-D011" chart_not_rolled_out,
     }
     graph {
         "FL-G001" dangling_reference,
@@ -145,6 +147,7 @@ rules! {
         "FL-V011" unread_value,
         "FL-V012" invalid_expression,
         "FL-V013" no_effect,
+        "FL-V014" mistyped_value,
     }
     sources {
         "FL-X001" source_unavailable,

@@ -3,6 +3,7 @@
 use config::{Config, Level};
 use ecow::{EcoString, eco_format};
 use link::{Event, Import, ImportState, Linked};
+use model::internal::{display_chart, without_placeholders};
 use model::{ComponentKey, Identity};
 use rustc_hash::FxHashSet;
 use yaml::Span;
@@ -353,6 +354,12 @@ impl<'a> FindingBuilder<'_, 'a> {
         let template_note = self.template_note();
         let mut finding = self.finding;
         finding.details.extend(template_note);
+        let notes = finding.details.iter_mut().map(|note| &mut note.message);
+        for text in notes.chain(&mut finding.help).chain([&mut finding.message]) {
+            if let std::borrow::Cow::Owned(plain) = without_placeholders(text) {
+                *text = plain.into();
+            }
+        }
         if finding.members.is_empty() {
             finding.members = finding.default_members();
         }
@@ -391,7 +398,7 @@ impl FindingBuilder<'_, '_> {
         let message = eco_format!(
             "rendered from `{}` of chart `{}`",
             template.path,
-            template.chart
+            display_chart(&template.chart)
         );
         (!self.finding.details.iter().any(mentions_template)).then_some(Detail {
             message,

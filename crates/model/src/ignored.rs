@@ -45,6 +45,9 @@ pub enum IgnoredReason {
     Excluded(Exclusion),
     /// The component is nested below more components than this, and is not rendered.
     TooDeep(usize),
+    /// The key of a release's values has no effect, or not the intended one.
+    #[doc(hidden)]
+    Value(crate::values::ValueProblem),
 }
 
 /// The setting that leaves a path out of an artifact.

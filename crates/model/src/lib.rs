@@ -24,6 +24,7 @@ mod object;
 mod problem;
 mod resource_set;
 mod spec;
+mod values;
 mod variables;
 mod versions;
 
@@ -60,5 +61,9 @@ pub use versions::Versions;
 pub mod internal {
     pub use crate::cluster_path::{
         are_peers, identifying_words, is_cluster_directory, is_cluster_name, is_shared, is_unused,
+    };
+    pub use crate::values::{
+        Lost, UNKNOWN_HASH, ValueChange, ValueFault, ValuePath, ValueProblem, display_chart,
+        display_path, without_placeholders,
     };
 }

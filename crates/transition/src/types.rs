@@ -30,6 +30,10 @@ pub struct Transition {
     /// Possible deletions among the objects that suspension keeps from being rendered.
     /// [`Transition::new`] leaves this empty, because it takes a further rendering.
     pub inactive: Vec<InactiveDeletion>,
+    /// The changes to the values and charts of the head's releases. [`Transition::new`] leaves this
+    /// empty too.
+    #[doc(hidden)]
+    pub values: Vec<(ComponentId, model::internal::ValueChange)>,
 }
 
 impl Transition {

@@ -1,6 +1,6 @@
 //! Loads a chart on demand, and applies `valuesFiles` and the version's build metadata.
 
-use std::sync::{Arc, Mutex, OnceLock};
+use std::sync::{Arc, Mutex};
 
 use ecow::{EcoString, eco_format};
 use helm::semver::Version;
@@ -12,7 +12,6 @@ use super::find::{Content, digest_prefix, find, unloadable};
 use super::{BuildMetadata, ChartRequest};
 use crate::Settings;
 use crate::chart::data;
-use crate::chart::used_values::UsedValues;
 use crate::memo::{Digest, Memo, lock};
 
 /// Charts by their content. Versions and tags are resolved again in each render.
@@ -56,19 +55,13 @@ pub(crate) struct LoadedChart {
     pub version: EcoString,
     /// The parsed files of `crds/`, by file name.
     crds: Mutex<FxHashMap<String, ParsedCrds>>,
-    /// The values that the chart uses, computed on demand.
-    used_values: OnceLock<UsedValues>,
+    /// The chart's own `values.yaml`, if `valuesFiles` replace it.
+    pub replaced_values: Option<Data>,
 }
 
 type ParsedCrds = Result<Arc<[Node]>, EcoString>;
 
 impl LoadedChart {
-    /// Returns the values that the chart uses.
-    pub fn used_values(&self) -> &UsedValues {
-        self.used_values
-            .get_or_init(|| UsedValues::from_chart(self.package.chart()))
-    }
-
     /// Parses and caches the CRDs in a file of `crds/`. Other kinds are ignored. All their nodes
     /// have the `span` of the first call, so that one release can share them without a copy.
     pub fn crds(&self, file: &helm::chart::File, span: Span) -> ParsedCrds {
@@ -166,6 +159,14 @@ impl LazyChart {
         }
     }
 
+    /// Returns the archive, unless the chart is a directory.
+    pub fn archive(&self) -> Option<&[u8]> {
+        match &self.content {
+            Content::Archive(bytes) => Some(bytes),
+            Content::Parsed(_) => None,
+        }
+    }
+
     /// Frees a chart that was used only once, so that the next one can have its memory.
     pub fn unload_if_used_once(&self) {
         let mut state = lock(&self.state);
@@ -179,12 +180,14 @@ impl LazyChart {
             Content::Parsed(chart) => Chart::clone(chart),
             Content::Archive(bytes) => helm::load::archive(bytes).map_err(unloadable)?,
         };
+        let has_files = !self.adjustments.values_files.is_empty();
+        let replaced_values = has_files.then(|| chart.values.clone());
         self.adjustments.apply(&mut chart)?;
         Ok(Arc::new(LoadedChart {
             name: chart.name().into(),
             version: chart.metadata.text_at("Version").into(),
             crds: Mutex::default(),
-            used_values: OnceLock::new(),
+            replaced_values,
             package: Package::new(chart),
         }))
     }

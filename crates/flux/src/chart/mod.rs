@@ -7,7 +7,6 @@ mod dependencies;
 mod digest;
 mod find;
 mod load;
-pub(crate) mod used_values;
 
 use std::hash::{Hash, Hasher};
 use std::sync::Arc;
@@ -18,13 +17,10 @@ use vfs::Tree;
 
 pub(crate) use contract::{contract_file, with_contracts};
 pub(crate) use load::{ChartCache, LazyChart, LoadError, LoadedChart, locate};
+pub(crate) use model::internal::UNKNOWN_HASH;
 
 use crate::mirror::{Mirror, SourceRequest, prefetch};
 use crate::version_range;
-
-/// Placeholder for an unknown digest or commit prefix in a chart version. It has the same
-/// length (12) and is valid in the same contexts.
-pub(crate) const UNKNOWN_HASH: &str = "unknown-hash";
 
 /// A request for a chart. Equal requests share one loaded chart.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]

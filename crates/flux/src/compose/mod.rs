@@ -5,18 +5,18 @@
 //! chart for a first install, and run the post-renderers (there is always at least one). The
 //! label and annotations that Helm adds at apply time are out of scope.
 
+pub(crate) mod effects;
 mod objects;
 mod post_render;
 mod unknown;
 mod unstable;
-pub(crate) mod unused_values;
 mod values;
 
 use std::cell::RefCell;
 use std::sync::Arc;
 
 use ecow::{EcoString, eco_format};
-use helm::internal::{CapabilityReads, is_schema_violation};
+use helm::internal::{Reads, ValueReads, is_schema_violation};
 use helm::{Capabilities, Data, Options, Output};
 use model::{ComponentKey, Fault, HelmReleaseSpec, Object, Problem};
 use sha2::{Digest, Sha256};
@@ -25,9 +25,10 @@ use yaml::{Node, SourceMap, Span};
 use crate::Settings;
 use crate::apis::ApiQueries;
 use crate::build::Outcome;
-use crate::chart::LoadedChart;
+use crate::chart::{ChartRequest, LoadedChart};
 use crate::engine::ChartRender;
 use crate::values::ValuesSource;
+use effects::Experiment;
 use values::MergedValues;
 
 /// The inputs for rendering a release.
@@ -38,6 +39,8 @@ pub(crate) struct Request<'a> {
     /// The parsed spec of `object`.
     pub spec: &'a HelmReleaseSpec,
     pub loaded: &'a LoadedChart,
+    /// The location of the chart and its values files.
+    pub chart: Option<&'a ChartRequest>,
     /// The lookup result for each entry of `valuesFrom`.
     pub provided: &'a [ValuesSource],
     pub capabilities: &'a Capabilities,
@@ -48,7 +51,7 @@ pub(crate) struct Request<'a> {
     /// Receives the inputs that the release uses.
     pub usage: &'a RefCell<crate::usage::Usage>,
     /// Receives the reads of all renders of the release.
-    pub reads: RefCell<CapabilityReads>,
+    pub reads: RefCell<Reads>,
 }
 
 /// The result of rendering a release.
@@ -88,7 +91,7 @@ pub(crate) fn compose(request: &Request<'_>) -> Release {
         crate::chart::with_contracts(request.loaded.package.chart(), &merged.values);
     let mut hook_events = Vec::new();
     let result = run(request, &merged, &mut problems, &mut hook_events);
-    let mut reads = request.reads.take();
+    let mut reads = request.reads.take().capabilities;
     // A render hook may execute templates that the native render did not reach.
     if request.settings.engine.is_some() {
         reads.api_list |= result.is_err();
@@ -155,20 +158,22 @@ fn run(
     problems: &mut Vec<Problem>,
     hook_events: &mut Vec<EcoString>,
 ) -> Result<Vec<Arc<Object>>, RenderError> {
-    let release = helm::Release {
-        name: shorten_name(&release_name(request.key, request.spec)).into(),
-        namespace: namespace(request.key, request.spec).into(),
-        revision: 1,
-        is_upgrade: false,
-    };
+    let release = release(request.key, request.spec);
     let values = &merged.values;
     let has_markers = unknown::contains_marker(values);
     let skip_schema = install_flag(request, "disableSchemaValidation");
+    request.reads.borrow_mut().values = Some(ValueReads::default());
     let mut first = render(request, &release, values, skip_schema);
-    // Markers are strings, but the schema may require another type.
-    if has_markers && first.as_ref().is_err_and(is_schema_violation) {
-        first = render(request, &release, values, true);
+    let mut violations = Vec::new();
+    if first.as_ref().is_err_and(is_schema_violation) {
+        let is_open = merged.incomplete.is_some();
+        violations = effects::violations(request, values, is_open);
+        // The values that are not known may be the ones that the schema requires.
+        if violations.is_empty() && (has_markers || is_open) {
+            first = render(request, &release, values, true);
+        }
     }
+    let value_reads = request.reads.borrow_mut().values.take().unwrap_or_default();
     let looked_up = first.as_ref().is_err_and(helm::Error::looked_up);
     let first = first.map_err(|error| eco_format!("{error}"));
     let mut calls = Vec::new();
@@ -187,14 +192,23 @@ fn run(
     match first {
         Ok(mut objects) => {
             let unstable = unstable::detect(request, &release, values, calls, &mut objects);
-            problems.extend(unused_values::detect(request).into_iter().chain(unstable));
+            problems.extend(unstable);
+            let experiment = Experiment::new(request, &release, values, Some(value_reads));
+            if let Some(experiment) = experiment {
+                let found = experiment.problems(problems);
+                request.usage.borrow_mut().value_problems = found;
+            }
             if has_markers {
                 objects.iter_mut().for_each(unknown::mark);
             }
             Ok(objects)
         }
         Err(message) => {
-            let message = match doubt(request, &release, merged, looked_up) {
+            let doubt = (violations.is_empty())
+                .then(|| doubt(request, &release, merged, looked_up))
+                .flatten();
+            request.usage.borrow_mut().value_problems = violations;
+            let message = match doubt {
                 None => message,
                 Some(doubt) => unconditional_error(request, &release)
                     .ok_or_else(|| RenderError::Unknown(eco_format!("{doubt}: {message}")))?,
@@ -263,10 +277,8 @@ fn unconditional_error(request: &Request<'_>, release: &helm::Release) -> Option
         options: &Options::default(),
         skip_schema: true,
     };
-    let (chart, reads) = (
-        request.loaded.package.chart(),
-        &mut request.reads.borrow_mut(),
-    );
+    let chart = request.loaded.package.chart();
+    let reads = &mut request.reads.borrow_mut().capabilities;
     let error = helm::internal::unconditional_error(chart, &helm_request, reads);
     (error.map(|error| eco_format!("{error}"))).or_else(|| objects::unconditional_error(request))
 }
@@ -376,6 +388,16 @@ pub(crate) fn version_span(object: &Node) -> Span {
     let span = version.map(|node| node.span);
     span.filter(|span| !span.is_none())
         .unwrap_or_else(|| chart_span(object))
+}
+
+/// Returns the first install of a release.
+fn release(key: &ComponentKey, spec: &HelmReleaseSpec) -> helm::Release {
+    helm::Release {
+        name: shorten_name(&release_name(key, spec)).into(),
+        namespace: namespace(key, spec).into(),
+        revision: 1,
+        is_upgrade: false,
+    }
 }
 
 /// Returns `spec.releaseName`, which defaults to `[<targetNamespace>-]<name>`.

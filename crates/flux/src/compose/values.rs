@@ -135,6 +135,19 @@ pub(super) fn merge(request: &Request<'_>) -> Result<MergedValues, Error> {
     Ok(merged)
 }
 
+/// Returns the text that an entry of `valuesFrom` reads from a rendered object, and its location.
+pub(super) fn provided_text(entry: &Node, object: &Node) -> Option<(EcoString, Span)> {
+    let entry = Entry::read(entry, "");
+    let mut fields = ["stringData", "data"].into_iter();
+    let span = fields
+        .find_map(|field| object.path(&[field, &entry.key]))?
+        .span;
+    match entry.read_key(object)? {
+        EntryValue::Text(text) => Some((text, span)),
+        _ => None,
+    }
+}
+
 impl<'a> Entry<'a> {
     fn read(node: &'a Node, namespace: &'a str) -> Self {
         let string = |field: &str| text(node.get(field));

@@ -41,6 +41,8 @@ pub(crate) struct Definitions {
     pub hook_events: Vec<EcoString>,
     /// Whether digests replace the values of the Secrets, because the build was stored.
     pub has_digests: bool,
+    /// The inputs of a release whose chart is available.
+    pub release: Option<Arc<crate::compose::effects::Inputs>>,
     /// Flux controllers.
     pub controllers: Vec<crate::controllers::Process>,
     /// Unsupported features.

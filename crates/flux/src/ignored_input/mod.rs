@@ -54,7 +54,13 @@ pub(crate) fn record(workspace: &Workspace<'_>, entrypoints: &mut [RenderedEntry
         found.extend(entries::unmatched(&builds, &files, source_map));
     }
 
-    let exclusions: Vec<_> = builds.iter().flat_map(exclusions).collect();
+    let unshared: Vec<_> = (builds.iter())
+        .flat_map(|build| {
+            exclusions(build)
+                .into_iter()
+                .chain(values(build, workspace))
+        })
+        .collect();
 
     let mut inputs = BTreeMap::new();
     for (build, Ignored { span, name, reason }) in found {
@@ -86,7 +92,7 @@ pub(crate) fn record(workspace: &Workspace<'_>, entrypoints: &mut [RenderedEntry
             entrypoint.ignored_inputs.push(input);
         }
     }
-    for (index, input) in exclusions {
+    for (index, input) in unshared {
         if let Some(entrypoint) = entrypoints.get_mut(index) {
             entrypoint.ignored_inputs.push(input);
         }
@@ -134,4 +140,20 @@ fn exclusions(build: &Build<'_>) -> Vec<(usize, IgnoredInput)> {
     exclusions
         .map(|exclusion| (build.entrypoint, input(exclusion)))
         .collect()
+}
+
+/// Returns the problems with the values of a release, each with the index of its entrypoint.
+fn values(build: &Build<'_>, workspace: &Workspace<'_>) -> Vec<(usize, IgnoredInput)> {
+    let problems = (build.usage.value_problems.iter()).zip(&build.usage.value_spans);
+    let inputs = problems.filter_map(|(problem, span)| {
+        let input = IgnoredInput {
+            components: vec![build.id],
+            file: workspace.source_map.location(*span)?.file,
+            span: *span,
+            name: model::internal::display_path(&problem.path),
+            reason: IgnoredReason::Value(problem.clone()),
+        };
+        Some((build.entrypoint, input))
+    });
+    inputs.collect()
 }

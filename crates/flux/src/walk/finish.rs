@@ -74,6 +74,11 @@ impl Walk<'_> {
         let slots = (0..)
             .map(model::ComponentId::new)
             .zip(order.iter().filter_map(|index| self.slots.get(*index)));
+        let releases = slots.clone().filter_map(|(id, slot)| {
+            let inputs = slot.definitions.release.clone()?;
+            Some(((self.entrypoint.path.clone(), id), inputs))
+        });
+        self.workspace.release_log().extend(releases);
         RenderedEntrypoint {
             entrypoint: self.entrypoint.path.clone(),
             bootstrap_facts: self.unbuilt_facts(slots.clone(), &components),

@@ -9,7 +9,8 @@ use yaml::{Node, SourceMap};
 use crate::apis::ApiQueries;
 use crate::build::Outcome;
 use crate::cache::{ReleaseRequest, Rendered};
-use crate::chart::{ChartLocation, ChartRequest, LoadError};
+use crate::chart::{ChartLocation, ChartRequest, LazyChart, LoadError};
+use crate::compose::effects::Inputs;
 use crate::compose::{self, Release, RenderError, Request, chart_span, version_span};
 use crate::engine::{ComposedRelease, Engine};
 use crate::extract::{Definitions, extract};
@@ -55,11 +56,15 @@ pub(crate) fn build(
     spec: &HelmReleaseSpec,
     inputs: &ReleaseInputs,
 ) -> JobResult {
+    let request = inputs.chart.clone().map_err(LoadError::Rejected);
+    let chart = request.and_then(|request| Ok((workspace.chart(&request)?, request)));
+    let rendered = (chart.clone())
+        .and_then(|(chart, _)| render(workspace, key, (object, spec), inputs, &chart));
     let Rendered {
-        release,
+        mut release,
         mut usage,
         has_digests,
-    } = render(workspace, key, object, spec, inputs).unwrap_or_else(|error| Rendered {
+    } = rendered.unwrap_or_else(|error| Rendered {
         release: compose::from_error(match error {
             LoadError::Unavailable(reason) => RenderError::Unknown(reason),
             LoadError::Failed(reason) => RenderError::Failed(reason, chart_span(object)),
@@ -69,6 +74,18 @@ pub(crate) fn build(
         usage: Usage::default(),
         has_digests: false,
     });
+    let own = chart.ok().map(|(chart, request)| Inputs {
+        key: key.clone(),
+        object: object.clone(),
+        spec: spec.clone(),
+        request,
+        chart,
+        provided: inputs.values.clone(),
+        capabilities: inputs.capabilities.clone(),
+    });
+    if let Some(own) = &own {
+        own.locate_problems(&mut usage, &mut release.problems, &workspace.source_map);
+    }
     if let (Some(chart), Ok(request)) = (usage.chart_with_contracts.take(), &inputs.chart) {
         usage.contracts = super::contracts::of_release(
             workspace,
@@ -102,6 +119,7 @@ pub(crate) fn build(
         definitions: Definitions {
             hook_events: release.hook_events,
             has_digests,
+            release: own.map(Arc::new),
             ..extract(&release.objects)
         },
         state: state(release.outcome, release.objects),
@@ -114,12 +132,10 @@ pub(crate) fn build(
 fn render(
     workspace: &Workspace<'_>,
     key: &ComponentKey,
-    object: &Node,
-    spec: &HelmReleaseSpec,
+    (object, spec): (&Node, &HelmReleaseSpec),
     inputs: &ReleaseInputs,
+    chart: &LazyChart,
 ) -> Result<Rendered, LoadError> {
-    let request = inputs.chart.clone().map_err(LoadError::Rejected)?;
-    let chart = workspace.chart(&request)?;
     let run = |source_map: &Arc<SourceMap>| {
         let usage = std::cell::RefCell::default();
         let loaded = chart.load()?;
@@ -128,6 +144,7 @@ fn render(
             object,
             spec,
             loaded: &loaded,
+            chart: inputs.chart.as_deref().ok(),
             provided: &inputs.values,
             capabilities: &inputs.capabilities,
             helm3: inputs.helm3,
@@ -156,7 +173,7 @@ fn render(
         key,
         object,
         values: &inputs.values,
-        chart: &chart,
+        chart,
         capabilities: &inputs.capabilities,
         helm3: inputs.helm3,
         needs_secret_values: inputs.needs_secret_values,

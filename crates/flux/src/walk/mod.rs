@@ -32,6 +32,7 @@ use vfs::Tree;
 use yaml::SourceMap;
 
 use crate::build_inputs::BuildInputs;
+use crate::compose::effects::Charts;
 use crate::entrypoint::discovery::Evidence;
 use crate::provisioning::Provisioning;
 use crate::walk::fixpoint::Walk;
@@ -74,7 +75,7 @@ pub fn render_with_args(
 ) -> Repository {
     let mut workspace = Workspace::new(tree.clone(), source_map, settings);
     workspace.controller_args = controller_args;
-    render_workspace(tree, workspace, directories, progress)
+    render_workspace(tree, workspace, directories, progress).0
 }
 
 /// Like [`render_with_args`], and reuses the builds in `cache` whose inputs are unchanged.
@@ -92,23 +93,31 @@ pub fn render_cached(
     let mut workspace = Workspace::new(tree.clone(), source_map, settings);
     workspace.controller_args = controller_args;
     workspace.use_cache(cache, secret_values);
-    render_workspace(tree, workspace, directories, progress)
+    render_workspace(tree, workspace, directories, progress).0
 }
 
-/// Like [`render_cached`], and also builds the components that are suspended or not applied.
-pub fn render_with_inactive(
+/// Further options of [`render_with_charts`].
+pub struct Extras<'a> {
+    /// The builds to reuse.
+    pub cache: (&'a BuildCache, SecretValues),
+    /// Whether to build the components that are suspended or not applied.
+    pub builds_inactive: bool,
+}
+
+/// Like [`render_cached`], and also returns the means to render each release again.
+pub fn render_with_charts(
     tree: Tree,
     source_map: Arc<SourceMap>,
     settings: &Settings,
     controller_args: config::ControllerArgs,
     directories: &[EcoString],
-    (cache, secret_values): (&BuildCache, SecretValues),
+    extras: Extras<'_>,
     progress: &(dyn Fn(Progress<'_>) + Sync),
-) -> Repository {
+) -> (Repository, Charts) {
     let mut workspace = Workspace::new(tree.clone(), source_map, settings);
     workspace.controller_args = controller_args;
-    workspace.builds_inactive = true;
-    workspace.use_cache(cache, secret_values);
+    workspace.builds_inactive = extras.builds_inactive;
+    workspace.use_cache(extras.cache.0, extras.cache.1);
     render_workspace(tree, workspace, directories, progress)
 }
 
@@ -117,14 +126,15 @@ fn render_workspace(
     workspace: Workspace<'_>,
     directories: &[EcoString],
     progress: &(dyn Fn(Progress<'_>) + Sync),
-) -> Repository {
+) -> (Repository, Charts) {
     let (settings, source_map) = (workspace.settings, workspace.source_map.clone());
     // An unreadable tree has no entrypoints.
     let Ok(artifact) = workspace.repository() else {
-        return Repository {
+        let repository = Repository {
             texts: source_map,
             worlds: Vec::new(),
         };
+        return (repository, Charts::default());
     };
     let provisioning = Provisioning::search(&tree, &artifact);
     let (entrypoints, requested) = Evidence::new(&workspace, artifact, &provisioning.roots)
@@ -155,10 +165,16 @@ fn render_workspace(
             entrypoint.helmfiles.clone_from(&releases);
         }
     }
+    let charts = Charts::new(
+        std::mem::take(&mut workspace.release_log()),
+        settings,
+        &source_map,
+    );
     crate::ignored_input::record(&workspace, &mut worlds);
     workspace.drop_in_background();
-    Repository {
+    let repository = Repository {
         texts: source_map,
         worlds,
-    }
+    };
+    (repository, charts)
 }

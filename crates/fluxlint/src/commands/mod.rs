@@ -29,3 +29,4 @@ pub mod vendor;
 pub mod verdict;
 pub mod verify;
 pub mod watch;
+pub mod why;

@@ -25,8 +25,6 @@ pub(crate) struct Run {
     /// The live bytes of this thread at the start of the execution.
     pub baseline: usize,
     pub out: Vec<u8>,
-    /// The depth of executions started by functions, whose output is captured.
-    pub inner: usize,
     pub trace: Option<Trace>,
     pub host: Rc<dyn Any>,
     /// A reusable buffer.
@@ -218,9 +216,11 @@ fn execute(set: &Templates, run: &mut Run, name: &str, dot: Value) -> Result<Str
     let buffer = std::mem::take(&mut run.spare);
     let outer = std::mem::replace(&mut run.out, buffer);
     let _allocation = Allocation::new(outer.len());
-    run.inner += 1;
+    let outer_trace = (run.trace.as_mut()).map(|trace| std::mem::replace(trace, Trace::new()));
     let result = Machine::new(set, run, template, dot).run();
-    run.inner -= 1;
+    if let Some(trace) = std::mem::replace(&mut run.trace, outer_trace) {
+        trace.finish(&run.out);
+    }
     let mut produced = std::mem::replace(&mut run.out, outer);
     let text = Str::from(produced.as_slice());
     produced.clear();

@@ -2,11 +2,10 @@
 
 use std::any::Any;
 use std::rc::Rc;
-use std::sync::Arc;
 
 use gostd::strconv::quote;
 
-use super::context::{Run, error_at, stack_pointer};
+use super::context::{Run, Site, error_at, stack_pointer};
 use super::limits::Limits;
 use super::operand::Operand;
 use super::range::Items;
@@ -14,6 +13,7 @@ use super::trace::{Output, Trace};
 use crate::error::{Error, Failure};
 use crate::fmt::print_value;
 use crate::parse::ast::{Ast, Branch, Id, Kind, ROOT, Span};
+use crate::record;
 use crate::template::{Template, Templates, no_template};
 use crate::value::{Value, memory};
 
@@ -36,17 +36,16 @@ pub(crate) fn run(
         stack: stack_pointer(),
         baseline: memory::live(),
         out: Vec::new(),
-        inner: 0,
-        trace: limits.trace.then(Trace::default),
+        trace: limits.trace.then(Trace::new),
         host,
         spare: Vec::new(),
     };
     Machine::new(set, &mut run, template, dot).run()?;
     Ok(Output {
+        segments: (run.trace.map(|trace| trace.finish(&run.out))).unwrap_or_default(),
         text: run.out,
         steps: run.steps,
         bytes: run.bytes,
-        segments: run.trace.map(|trace| trace.segments).unwrap_or_default(),
     })
 }
 
@@ -188,19 +187,22 @@ impl<'m> Machine<'m> {
         self.at = id;
         let ast = self.ast();
         let node = ast.node(id);
+        if self.run.trace.is_some() {
+            record::update(|record| record.enter(self.site(node.at)));
+        }
         match &node.kind {
             Kind::Text { end } => {
                 let text = ast.text(node.at, *end);
                 self.run.charge(text.len())?;
                 self.run.out.extend_from_slice(text);
-                self.wrote(node.at);
+                self.wrote(node.at, true);
             }
             Kind::Action(pipe) => {
                 let (value, declares) = self.pipeline_declaring(*pipe)?;
                 if !declares {
                     self.at = id;
                     self.print(&value)?;
-                    self.wrote(node.at);
+                    self.wrote(node.at, false);
                 }
             }
             Kind::If(branch) => {
@@ -390,13 +392,16 @@ impl<'m> Machine<'m> {
     }
 
     /// Records where the last piece of output came from.
-    fn wrote(&mut self, at: u32) {
-        if self.run.inner == 0
-            && let Some(trace) = &mut self.run.trace
-        {
-            let text: &Arc<str> = &self.template.ast.name;
-            trace.wrote(self.run.out.len(), text, at);
+    fn wrote(&mut self, at: u32, is_literal: bool) {
+        let site = self.run.trace.is_some().then(|| self.site(at));
+        if let (Some(trace), Some(site)) = (&mut self.run.trace, site) {
+            trace.wrote(self.run.out.len(), site, is_literal);
         }
+    }
+
+    fn site(&self, at: u32) -> Site {
+        let text = self.template.ast.name.clone();
+        Site { text, at }
     }
 
     // Variables.

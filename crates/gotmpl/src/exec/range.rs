@@ -56,7 +56,7 @@ impl Items {
             Value::Bytes(bytes) => Items::Bytes { bytes, next: 0 },
             Value::Map(map) => Items::Map {
                 boxed: map.is_boxed(),
-                entries: map.entries().into_iter(),
+                entries: map.iterate().into_iter(),
             },
             Value::Func(ref func) => match func.iterate() {
                 Some((false, _)) if pairs => {

@@ -2,6 +2,9 @@
 
 use std::sync::Arc;
 
+use super::context::Site;
+use crate::record::{self, Execution, Piece};
+
 /// The result of executing a template.
 #[derive(Clone, Debug, Default)]
 pub struct Output {
@@ -27,22 +30,53 @@ pub struct Segment {
     pub at: u32,
 }
 
-/// The segments recorded so far.
-#[derive(Debug, Default)]
+/// The sources of one execution's output so far.
+#[derive(Debug)]
 pub(crate) struct Trace {
-    pub segments: Vec<Segment>,
+    pieces: Vec<Piece>,
+    /// The number of executions that had ended when this one began.
+    first: usize,
+}
+
+fn executions() -> usize {
+    record::update(|record| record.executions.len()).unwrap_or_default()
 }
 
 impl Trace {
-    /// Records a segment that ends at `end`.
-    pub fn wrote(&mut self, end: usize, text: &Arc<str>, at: u32) {
-        let before = self.segments.last().map_or(0, |segment| segment.end);
-        if end > before {
-            self.segments.push(Segment {
+    pub fn new() -> Self {
+        Trace {
+            pieces: Vec::new(),
+            first: executions(),
+        }
+    }
+
+    /// Records a piece that ends at `end`.
+    pub fn wrote(&mut self, end: usize, site: Site, is_literal: bool) {
+        if end > self.pieces.last().map_or(0, |piece| piece.end) {
+            self.pieces.push(Piece {
                 end,
-                text: text.clone(),
-                at,
+                site,
+                is_literal,
+                after: executions(),
             });
         }
+    }
+
+    /// Adds the execution that printed `text` to the current record, and returns its segments.
+    pub fn finish(self, text: &[u8]) -> Vec<Segment> {
+        let segment = |piece: &Piece| Segment {
+            end: piece.end,
+            text: piece.site.text.clone(),
+            at: piece.site.at,
+        };
+        let segments = self.pieces.iter().map(segment).collect();
+        record::update(|record| {
+            record.executions.push(Execution {
+                text: text.to_vec(),
+                pieces: self.pieces,
+                inner: self.first..record.executions.len(),
+            });
+        });
+        segments
     }
 }

@@ -228,6 +228,7 @@ impl<'o> Printer<'o> {
         }
         self.write(if sharp { "{" } else { "map[" });
         let mut at = 0;
+        map.record_whole();
         map.each(|key, item| {
             if self.is_full() {
                 return;

@@ -1,6 +1,6 @@
 //! Shared mutable maps with sorted keys.
 
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 use std::fmt;
 use std::rc::Rc;
@@ -9,6 +9,7 @@ use super::drop::unlink;
 use super::memory::Allocation;
 use super::types::{ANY_MAP, MapType, Type};
 use super::{Str, Value};
+use crate::record::{self, Label, UNLABELLED};
 
 /// A map with string keys. Clones refer to the same map, as in Go.
 #[derive(Clone)]
@@ -19,6 +20,7 @@ pub struct Map {
 
 struct Data {
     nil: bool,
+    label: Cell<Label>,
     entries: RefCell<BTreeMap<Str, Value>>,
     allocation: Allocation,
 }
@@ -52,6 +54,7 @@ impl Map {
             ty,
             data: Rc::new(Data {
                 nil: false,
+                label: Cell::new(UNLABELLED),
                 allocation: Allocation::new(bytes_for(entries.len())),
                 entries: RefCell::new(entries),
             }),
@@ -64,6 +67,7 @@ impl Map {
             ty,
             data: Rc::new(Data {
                 nil: true,
+                label: Cell::new(UNLABELLED),
                 allocation: Allocation::new(bytes_for(0)),
                 entries: RefCell::new(BTreeMap::new()),
             }),
@@ -100,11 +104,37 @@ impl Map {
 
     /// The value of a key.
     pub fn get(&self, key: &[u8]) -> Option<Value> {
+        self.record_key(key);
+        self.peek(key)
+    }
+
+    /// Like [`Map::get`], without recording a read.
+    pub(crate) fn peek(&self, key: &[u8]) -> Option<Value> {
         self.data.entries.borrow().get(key).cloned()
+    }
+
+    pub(crate) fn label(&self) -> &Cell<Label> {
+        &self.data.label
+    }
+
+    fn record_key(&self, key: &[u8]) {
+        let label = self.data.label.get();
+        if label != UNLABELLED {
+            record::update(|record| record.key(label, key));
+        }
+    }
+
+    /// Records that the whole map is read.
+    pub(crate) fn record_whole(&self) {
+        let label = self.data.label.get();
+        if label != UNLABELLED {
+            record::update(|record| record.whole.insert(label));
+        }
     }
 
     /// Whether the map contains `key`.
     pub fn contains(&self, key: &[u8]) -> bool {
+        self.record_key(key);
         self.data.entries.borrow().contains_key(key)
     }
 
@@ -124,11 +154,23 @@ impl Map {
 
     /// The keys, sorted.
     pub fn keys(&self) -> Vec<Str> {
-        self.data.entries.borrow().keys().cloned().collect()
+        self.iterate().into_iter().map(|(key, _)| key).collect()
     }
 
     /// The entries as they are now, sorted by key.
     pub fn entries(&self) -> Vec<(Str, Value)> {
+        self.record_whole();
+        self.peek_entries()
+    }
+
+    /// Like [`Map::entries`], and records each key as read.
+    pub(crate) fn iterate(&self) -> Vec<(Str, Value)> {
+        self.each(|key, _| self.record_key(key));
+        self.peek_entries()
+    }
+
+    /// Like [`Map::entries`], without recording a read.
+    pub(crate) fn peek_entries(&self) -> Vec<(Str, Value)> {
         let entries = self.data.entries.borrow();
         let pair = |(key, value): (&Str, &Value)| (key.clone(), value.clone());
         entries.iter().map(pair).collect()

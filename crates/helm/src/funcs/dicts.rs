@@ -1,5 +1,6 @@
 //! Dictionary functions.
 
+use gotmpl::internal::{inherit_label, iterate, peek_entries};
 use gotmpl::value::types::{ANY_MAP, ANY_SLICE, STRING_SLICE};
 use gotmpl::value::{List, Map, Str, Type};
 use gotmpl::{Args, Failure, Functions, Value};
@@ -77,7 +78,7 @@ fn parts(all: &mut Functions) {
         list_of(cx, &STRING_SLICE, keys)
     });
     all.add("values", &[Type::DICT], |cx, args| {
-        let entries = map_at(&args, 0)?.entries();
+        let entries = iterate(map_at(&args, 0)?);
         list_of(
             cx,
             &ANY_SLICE,
@@ -94,10 +95,12 @@ fn parts(all: &mut Functions) {
         Ok(picked.into())
     });
     all.add_variadic("omit", &[Type::DICT, TEXT], |_, args| {
-        let entries = map_at(&args, 0)?.entries().into_iter();
+        let entries = peek_entries(map_at(&args, 0)?).into_iter();
         let kept =
             entries.filter(|(key, _)| (1..args.len()).all(|at| args.bytes(at) != key.bytes()));
-        Ok(kept.collect::<Map>().into())
+        let kept: Map = kept.collect();
+        inherit_label(&kept, map_at(&args, 0)?);
+        Ok(kept.into())
     });
 }
 
@@ -156,7 +159,8 @@ pub(super) fn copy(value: &Value, depth: usize, count: &mut u64) -> Result<Value
         }
         Value::Map(map) if !map.is_nil() => {
             let copied = Map::new(map.ty());
-            for (key, item) in map.entries() {
+            inherit_label(&copied, map);
+            for (key, item) in peek_entries(map) {
                 copied.insert(key, copy(&item, depth + 1, count)?);
             }
             Value::Map(copied)

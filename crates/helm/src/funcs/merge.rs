@@ -1,6 +1,7 @@
 //! `merge` fills missing or empty entries, and `mergeOverwrite` replaces them. Nested maps are
 //! merged recursively, and inserted values are shared with the source.
 
+use gotmpl::internal::{inherit_label, peek_entries, peek_key};
 use gotmpl::value::{Map, Type};
 use gotmpl::{Failure, Functions, Value};
 
@@ -44,7 +45,8 @@ pub(crate) fn merge(
     if depth > MAX_DEPTH {
         return Err("the maps nest too deeply to be merged".into());
     }
-    for (key, value) in source.entries() {
+    inherit_label(target, source);
+    for (key, value) in peek_entries(source) {
         *count += 1;
         limits::check_count(*count as usize)?;
         if matches!(value, Value::Nil) {
@@ -53,7 +55,7 @@ pub(crate) fn merge(
             }
             continue;
         }
-        let known = target.get(&key);
+        let known = peek_key(target, &key);
         if let (Some(Value::Map(inner)), Value::Map(value)) = (&known, &value) {
             merge(inner, value, overwrite, depth + 1, count)?;
             if !inner.is_empty() {

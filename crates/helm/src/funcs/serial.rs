@@ -37,24 +37,34 @@ pub(super) fn add(all: &mut Functions) {
             charged_string(cx, text)
         });
     }
-    all.add("mustFromJson", &[TEXT], |_, args| {
+    all.add("mustFromJson", &[TEXT], |cx, args| {
         limits::check_encoded(args.bytes(0))?;
-        Ok(json::read(&args.text(0))?)
+        Ok(parsed(cx, json::read(&args.text(0))?))
     });
-    all.add("fromJson", &[TEXT], |_, args| {
+    all.add("fromJson", &[TEXT], |cx, args| {
         limits::check_encoded(args.bytes(0))?;
-        Ok(object(json::read(&args.text(0)), ""))
+        Ok(parsed(cx, object(json::read(&args.text(0)), "")))
     });
-    all.add("fromJsonArray", &[TEXT], |_, args| {
+    all.add("fromJsonArray", &[TEXT], |cx, args| {
         limits::check_encoded(args.bytes(0))?;
-        Ok(array(json::read(&args.text(0)), ""))
+        Ok(parsed(cx, array(json::read(&args.text(0)), "")))
     });
     all.add("fromYaml", &[TEXT], |cx, args| {
-        Ok(object(from_yaml(cx, &args)?, DECODING))
+        Ok(parsed(cx, object(from_yaml(cx, &args)?, DECODING)))
     });
     all.add("fromYamlArray", &[TEXT], |cx, args| {
-        Ok(array(from_yaml(cx, &args)?, DECODING))
+        Ok(parsed(cx, array(from_yaml(cx, &args)?, DECODING)))
     });
+}
+
+/// Labels a parsed value, which may be a copy of the chart's values, if their reads are recorded.
+fn parsed(cx: &Context<'_>, value: Value) -> Value {
+    if let Some(host) = cx.host::<Rendering>()
+        && let Some(keys) = host.parsed_keys.borrow_mut().as_mut()
+    {
+        crate::reads::label_parsed(&value, keys);
+    }
+    value
 }
 
 /// Registers an encoder that returns an empty string on failure, and its `must` variant.

@@ -38,6 +38,8 @@ pub struct Rendering {
     pub again: bool,
     /// Whether to use the system's random source and clock instead of placeholders.
     pub(crate) system_entropy: bool,
+    /// The keys in the text that templates have parsed, if reads are recorded.
+    pub(crate) parsed_keys: RefCell<Option<crate::reads::Names>>,
     included: RefCell<HashMap<String, usize>>,
     /// The `fromYaml` cache.
     pub(super) read: YamlCache,

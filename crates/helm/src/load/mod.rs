@@ -74,6 +74,11 @@ pub fn archive_within(bytes: &[u8], limits: Limits) -> Result<Chart, String> {
     loader.chart(files, 0)
 }
 
+pub(crate) fn unpack(bytes: &[u8]) -> Vec<File> {
+    let files = Loader::new(Limits::default()).unpack(bytes);
+    files.unwrap_or_default()
+}
+
 /// Loads a chart from a directory, applying `.helmignore`.
 ///
 /// Symbolic links are followed if `tree` follows them.

@@ -7,6 +7,7 @@
 mod address;
 mod compile;
 mod format;
+pub(crate) mod leaves;
 mod metaschema;
 mod rule;
 mod validate;
@@ -16,6 +17,7 @@ use gotmpl::value::Map;
 
 use crate::chart::Chart;
 use crate::data::Data;
+use leaves::ValueViolation;
 use rule::Rules;
 
 /// The reason validation did not succeed.
@@ -73,6 +75,25 @@ impl Schemas {
                  chart(s):\n{rejected}"
             )),
         }
+    }
+
+    /// See [`crate::internal::violations`].
+    pub(crate) fn violations(&self, values: &Data, is_open: bool) -> Option<Vec<ValueViolation>> {
+        let mut found = match &self.own {
+            Some(Ok(rules)) => rules.certain_violation(values, is_open).map(leaves::leaves),
+            Some(Err(Problem::Rejected(_))) => return None,
+            None | Some(Err(Problem::Skipped(_))) => None,
+        }
+        .unwrap_or_default();
+        for one in &self.below {
+            if let Some(own @ Data::Map(_)) = values.get(&one.name) {
+                for mut violation in one.violations(own, is_open)? {
+                    violation.path.insert(0, one.name.clone());
+                    found.push(violation);
+                }
+            }
+        }
+        Some(found)
     }
 
     fn validate(&self, values: &Data, rejected: &mut String, warnings: &mut Vec<String>) {

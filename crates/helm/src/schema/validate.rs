@@ -23,20 +23,45 @@ struct LimitExceeded;
 
 type Limited<T> = Result<T, LimitExceeded>;
 
+/// The parts of a document that are not known. Every rule about them counts as met.
+#[derive(Clone, Copy, PartialEq)]
+enum Unknowns {
+    None,
+    Markers,
+    /// Also the keys that it does not have.
+    MarkersAndKeys,
+}
+
 impl Rules {
-    /// Validates a document.
-    pub fn validate(&self, values: &Data) -> Result<(), Problem> {
+    fn run(&self, values: &Data, unknowns: Unknowns) -> Limited<Option<Violation>> {
         let mut validator = Validator {
             rules: &self.0,
             at: Vec::new(),
             scope: Vec::new(),
             steps: MAX_STEPS,
+            unknowns,
+            excused: 0,
         };
         let mut pending = match self.0.first() {
             Some(rule) => Unevaluated::of(values, rule, false),
             None => Unevaluated::default(),
         };
-        match validator.run(0, values, 0, &mut pending) {
+        validator.run(0, values, 0, &mut pending)
+    }
+
+    /// Returns what a document violates whatever its markers stand for. With `is_open`, it may
+    /// have further keys.
+    pub fn certain_violation(&self, values: &Data, is_open: bool) -> Option<Violation> {
+        let unknowns = match is_open {
+            true => Unknowns::MarkersAndKeys,
+            false => Unknowns::Markers,
+        };
+        self.run(values, unknowns).ok()?
+    }
+
+    /// Validates a document.
+    pub fn validate(&self, values: &Data) -> Result<(), Problem> {
+        match self.run(values, Unknowns::None) {
             Ok(None) => Ok(()),
             Ok(Some(violation)) => Err(Problem::Rejected(format!("{}\n", text(violation)))),
             Err(LimitExceeded) => Err(Problem::Skipped(
@@ -98,9 +123,38 @@ struct Validator<'r> {
     /// The rules being evaluated, each with the depth of its value.
     scope: Vec<(Id, usize)>,
     steps: usize,
+    unknowns: Unknowns,
+    /// The number of rules that have counted as met only because of `unknowns`.
+    excused: usize,
+}
+
+fn has_marker(text: &[u8]) -> bool {
+    str::from_utf8(text).is_ok_and(yaml::unknown::contains)
 }
 
 impl<'r> Validator<'r> {
+    /// Counts an excuse if `is_unknown`, and returns whether it did.
+    fn excuses(&mut self, is_unknown: impl FnOnce() -> bool) -> bool {
+        let excuses = self.unknowns != Unknowns::None && is_unknown();
+        self.excused += usize::from(excuses);
+        excuses
+    }
+
+    /// Whether a value meets a rule, or `None` if that depends on something unknown.
+    fn meets(
+        &mut self,
+        id: Id,
+        value: &Data,
+        depth: usize,
+        pending: &mut Unevaluated,
+    ) -> Limited<Option<bool>> {
+        let before = self.excused;
+        Ok(match self.same(id, value, depth, pending)? {
+            None => (self.excused == before).then_some(true),
+            Some(_) => Some(false),
+        })
+    }
+
     /// Evaluates a rule against a value.
     fn run(
         &mut self,
@@ -120,6 +174,9 @@ impl<'r> Validator<'r> {
             Some(true) => return Ok(None),
             Some(false) => return Ok(Some(Violation::new(&self.at, "false schema"))),
             None => {}
+        }
+        if self.excuses(|| matches!(value, Data::String(text) if has_marker(text))) {
+            return Ok(None);
         }
         let same = self.scope.iter().rev().take_while(|(_, own)| *own == depth);
         if same.clone().any(|(own, _)| *own == id) {
@@ -242,16 +299,19 @@ impl<'r> Validator<'r> {
         let Data::Map(entries) = value else {
             return Ok(());
         };
+        let is_open = self.unknowns == Unknowns::MarkersAndKeys;
+        let is_open = self.excuses(|| is_open || entries.keys().any(|key| has_marker(key)));
         let size = i64::try_from(entries.len()).unwrap_or(i64::MAX);
         self.bounds(
             found,
             size,
-            ("minProperties", rule.min_properties),
+            ("minProperties", rule.min_properties.filter(|_| !is_open)),
             ("maxProperties", rule.max_properties),
         );
         let has = |name: &String| entries.contains_key(name.as_bytes());
         let missing = |names: &[String]| -> Vec<String> {
-            names.iter().filter(|name| !has(name)).cloned().collect()
+            let missing = names.iter().filter(|name| !is_open && !has(name));
+            missing.cloned().collect()
         };
         match missing(&rule.required).as_slice() {
             [] => {}
@@ -307,7 +367,7 @@ impl<'r> Validator<'r> {
         let mut rejected = Vec::new();
         for (key, item) in entries {
             let name = String::from_utf8_lossy(key).into_owned();
-            let mut known = false;
+            let mut known = self.excuses(|| has_marker(key));
             if let Some(id) = rule.properties.get(&name) {
                 known = true;
                 found.extend(self.inner(*id, item, name.clone(), depth)?);
@@ -330,7 +390,11 @@ impl<'r> Validator<'r> {
         }
         if !rejected.is_empty() {
             let names = singles(&rejected);
-            self.violation(found, format!("additional properties {names} not allowed"));
+            let message = format!("additional properties {names} not allowed");
+            found.push(Violation {
+                keys: (rejected, rule.properties.keys().cloned().collect()),
+                ..Violation::new(&self.at, message)
+            });
         }
         Ok(())
     }
@@ -498,7 +562,10 @@ impl<'r> Validator<'r> {
         if let Some(message) = too_few {
             found.push(Violation::new(&self.at, message).because(violations));
         }
-        if let Some(max) = rule.max_contains.filter(|max| matched > *max) {
+        if let Some(max) = rule
+            .max_contains
+            .filter(|max| matched > *max && self.excused == 0)
+        {
             let max = count(max);
             let message =
                 format!("max {max} items required to match contains schema, but {listed}");
@@ -556,7 +623,7 @@ impl<'r> Validator<'r> {
         found: &mut Violations,
     ) -> Limited<()> {
         if let Some(id) = rule.not
-            && self.same(id, value, depth, pending)?.is_none()
+            && self.meets(id, value, depth, pending)? == Some(true)
         {
             self.violation(found, "'not' failed");
         }
@@ -565,14 +632,16 @@ impl<'r> Validator<'r> {
             violations.extend(self.same(*id, value, depth, pending)?);
         }
         if !violations.is_empty() {
-            found.push(Violation::new(&self.at, "'allOf' failed").because(violations));
+            let whole = Violation::new(&self.at, "'allOf' failed").of_kind(Kind::All);
+            found.push(whole.because(violations));
         }
         self.any_of(rule, value, depth, pending, found)?;
         self.one_of(rule, value, depth, pending, found)?;
         if let Some(id) = rule.condition {
-            let next = match self.same(id, value, depth, pending)? {
-                None => rule.then,
-                Some(_) => rule.otherwise,
+            let next = match self.meets(id, value, depth, pending)? {
+                Some(true) => rule.then,
+                Some(false) => rule.otherwise,
+                None => None,
             };
             if let Some(id) = next {
                 found.extend(self.same(id, value, depth, pending)?);
@@ -602,7 +671,8 @@ impl<'r> Validator<'r> {
             }
         }
         if !fits {
-            found.push(Violation::new(&self.at, "'anyOf' failed").because(violations));
+            let whole = Violation::new(&self.at, "'anyOf' failed").of_kind(Kind::Choice);
+            found.push(whole.because(violations));
         }
         Ok(())
     }
@@ -615,12 +685,13 @@ impl<'r> Validator<'r> {
         pending: &mut Unevaluated,
         found: &mut Violations,
     ) -> Limited<()> {
-        let (mut violations, mut fits) = (Violations::new(), None);
+        let (mut violations, mut fits, before) = (Violations::new(), None, self.excused);
         for (at, id) in rule.one_of.iter().enumerate() {
             match (self.same(*id, value, depth, pending)?, fits) {
                 (Some(violation), None) => violations.push(violation),
                 (Some(_), Some(_)) => {}
                 (None, None) => fits = Some(at),
+                (None, Some(_)) if self.excused > before => {}
                 (None, Some(first)) => {
                     let (first, second) = (count(first), count(at));
                     let message = format!("'oneOf' failed, subschemas {first}, {second} matched");
@@ -630,7 +701,8 @@ impl<'r> Validator<'r> {
             }
         }
         if fits.is_none() && !rule.one_of.is_empty() {
-            let whole = Violation::new(&self.at, "'oneOf' failed, none matched");
+            let whole =
+                Violation::new(&self.at, "'oneOf' failed, none matched").of_kind(Kind::Choice);
             found.push(whole.because(violations));
         }
         Ok(())

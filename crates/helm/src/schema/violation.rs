@@ -10,6 +10,10 @@ pub(super) enum Kind {
     Group,
     /// Violations of a referenced schema. The wrapper is omitted if there is only one.
     Reference,
+    /// Violations of all schemas of `allOf`.
+    All,
+    /// One violation for each alternative of `anyOf` or `oneOf`.
+    Choice,
 }
 
 /// A schema violation.
@@ -20,6 +24,8 @@ pub(super) struct Violation {
     pub at: Vec<String>,
     pub message: String,
     pub causes: Vec<Violation>,
+    /// The keys that are not allowed, and those that the schema names.
+    pub keys: (Vec<String>, Vec<String>),
 }
 
 impl Violation {
@@ -29,6 +35,7 @@ impl Violation {
             at: at.to_vec(),
             message: message.into(),
             causes: Vec::new(),
+            keys: Default::default(),
         }
     }
 

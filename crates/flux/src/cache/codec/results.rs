@@ -2,6 +2,7 @@
 
 use helm::internal::CapabilityReads;
 use kustomize::{DirectoryUse, EntryTarget, EntryUse, Gvk, ResId, Selector, Trace};
+use model::internal::{ValueFault, ValueProblem};
 use model::{Fault, Identity, Object, Problem, Reference, Template, VariableScope};
 use vfs::{Kind, Memory, Trace as Accesses, Tree};
 use yaml::{Origin, Span};
@@ -72,6 +73,13 @@ codec_struct!(Gvk {
     kind
 });
 
+codec_struct!(ValueProblem {
+    path,
+    fault,
+    intended
+});
+
+codec_enum!(ValueFault { 0 => Unread, 1 => Rejected(message), 2 => Renumbered, 3 => Truthy });
 codec_enum!(Outcome { 0 => Rendered, 1 => Partial(reason), 2 => Opaque(reason), 3 => Failed });
 codec_enum!(EntryTarget { 0 => Patch(selector), 1 => Image(name) });
 codec_enum!(Kind { 0 => File, 1 => Directory });
@@ -124,7 +132,7 @@ impl Codec for Object {
     }
 }
 
-/// Omits contracts and exclusions, which are read after the build.
+/// Omits what is added after the build.
 impl Codec for Usage {
     fn encode(&self, encoder: &mut Encoder) {
         let Usage {
@@ -136,12 +144,15 @@ impl Codec for Usage {
             contracts: _,
             dropped,
             exclusions: _,
+            value_problems,
+            value_spans: _,
         } = self;
         encoder.put(trace);
         encoder.put(root_file);
         encoder.put(values);
         encoder.put(variables);
         encoder.put(dropped);
+        encoder.put(value_problems);
     }
 
     fn decode(decoder: &mut Decoder<'_>) -> Option<Self> {
@@ -151,6 +162,7 @@ impl Codec for Usage {
             values: decoder.take()?,
             variables: decoder.take()?,
             dropped: decoder.take()?,
+            value_problems: decoder.take()?,
             ..Usage::default()
         })
     }

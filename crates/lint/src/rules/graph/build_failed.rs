@@ -4,10 +4,12 @@ use std::collections::BTreeMap;
 
 use ecow::{EcoString, eco_format};
 use link::{Cause, Import, Linked, Providers};
+use model::internal::ValueFault;
 use model::{Component, Exclusion, Fault, Identity, IgnoredReason, Problem};
 use yaml::Span;
 
 use crate::sink::FindingBuilder;
+use crate::values::{self, Located};
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, legacy, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -36,9 +38,13 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
             unresolved.entry(at).or_default().push(import);
         }
     }
+    let rejected = values::problems(linked, |fault| matches!(fault, ValueFault::Rejected(_)));
     for (at, component) in linked.world.components.iter().enumerate() {
         let mut errors = component.problems.iter().filter(|p| fails_build(p));
-        if let Some(first) = errors.next() {
+        let first = errors.next();
+        if let (Some(Problem::Build { message, .. }), Some(values)) = (first, rejected.get(&at)) {
+            report_rejected_values(at, &linked.name(at), message, values, sink);
+        } else if let Some(first) = first {
             let (missing_entries, others): (Vec<_>, _) =
                 errors.partition(|error| missing_entry(error).is_some());
             let build = Build {
@@ -51,6 +57,36 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
                 report_further_entry(at, &build.name, message, span, sink);
             }
         }
+    }
+}
+
+/// Reports each value that a chart's schema rejects. `error` is Helm's message about all of them.
+fn report_rejected_values(
+    at: usize,
+    name: &EcoString,
+    error: &str,
+    rejected: &[Located<'_>],
+    sink: &mut Sink<'_>,
+) {
+    for (index, (input, problem)) in rejected.iter().enumerate() {
+        let ValueFault::Rejected(cause) = &problem.fault else {
+            continue;
+        };
+        let subject = match input.name.as_str() {
+            "" => "the values".into(),
+            key => eco_format!("`{key}`"),
+        };
+        let message = eco_format!("the chart of `{name}` rejects {subject}: {cause}");
+        let report = sink.report([at], message).key(name).at(input.span);
+        let report = match index {
+            0 => report
+                .key(legacy::quoted_in(error))
+                .detail("Helm fails with \"values don't meet the specifications of the schema(s)\"")
+                .blocks([link::Event::Component(at, link::Phase::Start)]),
+            _ => report.key(&input.name),
+        };
+        let help = "correct the value as the chart's values.schema.json requires";
+        report.intended_key((input, problem), help).done();
     }
 }
 

@@ -2,10 +2,10 @@
 
 use ecow::{EcoString, eco_format};
 use link::Linked;
-use model::Problem;
-use yaml::Span;
+use model::internal::{ValueChange, ValueFault};
+use rustc_hash::FxHashSet;
 
-use crate::suggest::nearest;
+use crate::values::{Located, problems, suggestion};
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, legacy, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -14,51 +14,70 @@ pub(crate) const RULE: Rule = Rule {
     severity: Severity::Info,
     evidence: Evidence::Authoritative,
     question: FindingSource::Render,
-    summary: "a HelmRelease sets a chart value that no template, subchart or schema reads",
+    summary: "a HelmRelease sets a value that has no effect on what its chart renders",
     check,
 };
 
+/// The number of keys of a release that get a finding or a note of their own.
+const MAX_LISTED: usize = 10;
+const HELP: &str = "remove the value, or look up the correct key in the chart's values.yaml";
+
 fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
-    for (at, component) in linked.world.components.iter().enumerate() {
-        for problem in &component.problems {
-            if let Problem::UnreadValues { keys, read } = problem {
-                report(linked, at, keys, read, sink);
-            }
+    let (mut added, mut lost) = (FxHashSet::default(), FxHashSet::default());
+    for (id, change) in sink.change().iter().flat_map(|it| &it.transition.values) {
+        match change {
+            ValueChange::Added(path) => added.insert((id.index(), path)),
+            ValueChange::Lost(setting) => lost.insert((id.index(), &setting.path)),
+            ValueChange::Stale(_) => false,
+        };
+    }
+    for (at, mut keys) in problems(linked, |fault| *fault == ValueFault::Unread) {
+        // FL-D010 reports these.
+        keys.retain(|(_, problem)| !lost.contains(&(at, &problem.path)));
+        keys.sort_by_key(|(input, _)| (&input.file, input.span.start));
+        let (mut mistakes, leftovers): (Vec<_>, Vec<_>) = (keys.into_iter())
+            .partition(|(_, it)| it.intended.is_some() || added.contains(&(at, &it.path)));
+        mistakes.sort_by_key(|(_, problem)| problem.intended.is_none());
+        let size = if mistakes.len() > MAX_LISTED {
+            mistakes.len()
+        } else {
+            1
+        };
+        for keys in mistakes.chunks(size) {
+            report(linked, at, keys, Severity::Warning, sink);
         }
+        report(linked, at, &leftovers, Severity::Info, sink);
     }
 }
 
 fn report(
     linked: &Linked<'_>,
     at: usize,
-    keys: &[(EcoString, Span)],
-    read: &[EcoString],
+    keys: &[Located<'_>],
+    severity: Severity,
     sink: &mut Sink<'_>,
 ) {
-    let Some((_, span)) = keys.first() else {
+    let Some((first, others)) = keys.split_first() else {
         return;
     };
-    let names: Vec<&EcoString> = keys.iter().map(|(key, _)| key).collect();
+    let names: Vec<&EcoString> = keys.iter().map(|(input, _)| &input.name).collect();
+    let message = eco_format!(
+        "`{}` sets {}, which its chart does not read",
+        linked.name(at),
+        phrases::list(&names)
+    );
     let mut report = sink
-        .report(
-            [at],
-            eco_format!(
-                "`{}` sets {}, which its chart does not read",
-                linked.name(at),
-                phrases::list(&names)
-            ),
-        )
+        .report([at], message)
         .key(linked.name(at))
         .key(legacy::names(&names))
-        .at(*span);
-    for (key, span) in keys.iter().skip(1) {
-        report = report.detail_at(eco_format!("`{key}` is set here"), *span);
+        .severity(severity)
+        .at(first.0.span);
+    for (input, problem) in others.iter().take(MAX_LISTED) {
+        let hint = suggestion(problem).map_or(EcoString::new(), |hint| eco_format!("; {hint}"));
+        report = report.detail_at(
+            eco_format!("`{}` is set here{hint}", input.name),
+            input.span,
+        );
     }
-    let known = read.iter().map(EcoString::as_str);
-    let near = names.iter().find_map(|key| nearest(key, known.clone()));
-    let help: EcoString = match near {
-        Some(near) => eco_format!("did you mean `{near}`?"),
-        None => "remove the value, or look up the correct key in the chart's values.yaml".into(),
-    };
-    report.help(help).done();
+    report.intended_key(*first, HELP).done();
 }

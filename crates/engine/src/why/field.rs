@@ -1,0 +1,493 @@
+//! Traces a field of a rendered object back to the lines that decide its value.
+
+use ecow::{EcoString, eco_format};
+use flux::internal::{Layer, Probe, TemplateLine, field_at};
+use kubeapi::internal::redact::{MASK, Matcher};
+use model::internal::{ValuePath, display_path, without_placeholders};
+use model::{Component, ComponentId, Object, RenderedEntrypoint};
+use yaml::{Limits, Location, Node, Span};
+
+use super::{edit, read, render_edited};
+use crate::{Error, Project, RenderOptions, Snapshot};
+
+/// The maximum number of patches that are peeled off a field.
+const MAX_OVERRIDDEN: usize = 8;
+
+/// The sources of a field in one cluster. All text is redacted.
+pub struct Origin {
+    /// The cluster.
+    pub entrypoint: String,
+    /// The component that applies the object.
+    pub component: String,
+    /// The field's value, unless it is secret.
+    pub value: Option<String>,
+    /// The chain, from the field to the weakest layer.
+    pub steps: Vec<Step>,
+}
+
+/// One link between a field and its sources.
+pub struct Step {
+    /// The part that it plays.
+    pub role: Role,
+    /// The template's text, the key in the values, or the kind of layer.
+    pub text: String,
+    /// The file and line.
+    pub location: Option<(String, u32)>,
+    /// Whether it may be wrong, or further layers may be missing.
+    pub is_approximate: bool,
+}
+
+/// The part that a [`Step`] plays.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Role {
+    /// The line of a chart that prints the field.
+    Template,
+    /// A key in the values that changes the field. The steps up to the next key are about it.
+    Key,
+    /// The layer that wins.
+    Set,
+    /// A variable in that layer.
+    Variable,
+    /// A layer that loses.
+    Overridden,
+}
+
+/// Returns the sources of a field of every object with this `Kind/namespace/name`.
+///
+/// # Errors
+///
+/// Fails if the repository cannot be rendered, or no such object has that field as a scalar.
+pub fn origins(
+    project: &Project,
+    options: &RenderOptions<'_>,
+    (name, field): (&str, &str),
+) -> Result<(Snapshot, Vec<Origin>), Error> {
+    let snapshot = project.render(options)?;
+    let (mut origins, mut failure) = (Vec::new(), None);
+    for entrypoint in snapshot.entrypoints() {
+        let tracer = Tracer {
+            project,
+            options,
+            snapshot: &snapshot,
+            entrypoint,
+        };
+        for (id, component) in entrypoint.iter() {
+            let objects = component.objects().iter();
+            for object in objects.filter(|it| it.identity.to_string().eq_ignore_ascii_case(name)) {
+                match resolve(&object.node, field, Vec::new()) {
+                    Ok(path) => origins.extend(tracer.origin((id, component), object, &path)),
+                    Err(help) => {
+                        let help = snapshot.redactor().message(&help).into_owned();
+                        failure = Some(
+                            Error::new(format!("{name} has no value at `{field}`")).help(help),
+                        );
+                    }
+                }
+            }
+        }
+    }
+    match origins.is_empty() {
+        true => Err(failure.unwrap_or_else(|| unknown_object(&snapshot, name))),
+        false => Ok((snapshot, origins)),
+    }
+}
+
+fn unknown_object(snapshot: &Snapshot, name: &str) -> Error {
+    let components = || snapshot.entrypoints().iter().flat_map(|it| &it.components);
+    let objects = components().flat_map(Component::objects);
+    let names = Vec::from_iter(objects.map(|object| object.identity.to_string()));
+    // The most common mistake is a missing or wrong namespace.
+    let ends = |name: &str| {
+        [name.split('/').next(), name.rsplit('/').next()].map(|it| it.map(str::to_lowercase))
+    };
+    let namesake = names.iter().find(|other| ends(other) == ends(name));
+    let near = namesake
+        .map(String::as_str)
+        .or_else(|| link::nearest(name, names.iter().map(String::as_str)));
+    let help = match (near, components().filter(|it| !it.is_rendered()).count()) {
+        (Some(near), _) => format!("did you mean {near}?"),
+        (None, 0) => {
+            "write an object as Kind/namespace/name, or Kind/name without a namespace".into()
+        }
+        (None, count) => format!(
+            "it may belong to one of the {count} components that are not rendered; `fluxlint check -v` lists them"
+        ),
+    };
+    Error::new(format!("no component renders {name}")).help(snapshot.redactor().message(&help))
+}
+
+/// Converts a field such as `spec.containers[name=app].image` to the path of a scalar. Keys may
+/// contain dots. Fails with a hint.
+fn resolve(node: &Node, rest: &str, mut path: ValuePath) -> Result<ValuePath, String> {
+    let rest = rest.strip_prefix('.').unwrap_or(rest);
+    if rest.is_empty() && node.is_scalar() {
+        return Ok(path);
+    }
+    let item = || {
+        let (selector, rest) = rest.strip_prefix('[')?.split_once(']')?;
+        let is_selected = |item: &Node| {
+            selector.split(',').all(|pair| {
+                let pair = pair.split_once('=');
+                pair.is_some_and(|(key, value)| {
+                    item.get(key)
+                        .and_then(Node::text)
+                        .is_some_and(|it| it == value)
+                })
+            })
+        };
+        let index =
+            (selector.parse().ok()).or_else(|| node.items().iter().position(is_selected))?;
+        Some((eco_format!("[{index}]"), node.items().get(index)?, rest))
+    };
+    let entries = node.entries().iter().filter_map(|entry| {
+        let key = entry.key.text()?;
+        let quoted = || rest.strip_prefix(&*eco_format!("[{key:?}]"));
+        let rest = rest.strip_prefix(key.as_str()).or_else(quoted)?;
+        (rest.is_empty() || rest.starts_with(['.', '['])).then(|| (key.clone(), &entry.value, rest))
+    });
+    let Some((step, child, rest)) = entries.min_by_key(|(.., rest)| rest.len()).or_else(item)
+    else {
+        let keys = Vec::from_iter(
+            node.entries()
+                .iter()
+                .filter_map(|it| it.key.as_str())
+                .take(20),
+        );
+        let own = if path.is_empty() {
+            "the object".into()
+        } else {
+            eco_format!("`{}`", display_path(&path))
+        };
+        return Err(match node.items().len() {
+            0 if keys.is_empty() => format!("{own} has nothing below it"),
+            0 => format!("{own} has the keys {}", keys.join(", ")),
+            count => format!("{own} is a list of {count}; select an item with [0] or [name=NAME]"),
+        });
+    };
+    path.push(step);
+    resolve(child, rest, path)
+}
+
+struct Tracer<'a> {
+    project: &'a Project,
+    options: &'a RenderOptions<'a>,
+    snapshot: &'a Snapshot,
+    entrypoint: &'a RenderedEntrypoint,
+}
+
+/// The steps so far, and whether one of them is in a Secret.
+#[derive(Default)]
+struct Chain {
+    steps: Vec<Step>,
+    is_secret: bool,
+}
+
+impl Chain {
+    fn push(&mut self, role: Role, text: impl Into<String>, at: Option<Location>) {
+        self.steps.push(Step {
+            role,
+            text: text.into(),
+            location: at.map(|at| (at.file.into(), at.line)),
+            is_approximate: false,
+        });
+    }
+
+    fn push_of_chart(&mut self, role: Role, text: &str, line: &TemplateLine) {
+        self.steps.push(Step {
+            role,
+            text: text.into(),
+            location: Some((line.file.to_string(), line.line)),
+            is_approximate: line.is_approximate,
+        });
+    }
+
+    fn doubt_last(&mut self) {
+        if let Some(step) = self.steps.last_mut() {
+            step.is_approximate = true;
+        }
+    }
+}
+
+impl Tracer<'_> {
+    fn locate(&self, span: Span) -> Option<Location> {
+        self.snapshot.source_map().location(span)
+    }
+
+    fn origin(
+        &self,
+        (id, component): (ComponentId, &Component),
+        object: &Object,
+        path: &[EcoString],
+    ) -> Option<Origin> {
+        let (_, node) = field_at(&object.node, path)?;
+        let mut chain = Chain::default();
+        let probe = self.snapshot.probe(self.entrypoint, id);
+        match (probe, &object.template) {
+            // All that a chart prints has the span of the chart's reference.
+            (Some(probe), Some(_)) if node.span == object.node.span => {
+                self.through_chart(probe, component, (object, path), &mut chain);
+            }
+            (_, Some(_)) => {
+                chain.push(
+                    Role::Set,
+                    "post-renderer or `commonMetadata`",
+                    self.locate(node.span),
+                );
+                self.variables(self.parent(component), node.span, &mut chain);
+            }
+            _ => self.through_manifests(component, (object, path), "manifest or patch", &mut chain),
+        }
+        let in_chart = Matcher::exact(validation::internal::chart_secrets(component), MASK);
+        let redact = |text: &str| {
+            let matchers = [lint::internal::matcher(self.snapshot.redactor()), &in_chart];
+            without_placeholders(&Matcher::message_of_all(&matchers, text)).into_owned()
+        };
+        for step in &mut chain.steps {
+            step.text = redact(&step.text);
+        }
+        let is_data =
+            object.identity.kind == "Secret" && path.first().is_none_or(|key| key != "metadata");
+        Some(Origin {
+            entrypoint: self.entrypoint.entrypoint.to_string(),
+            component: redact(&component.key.to_string()),
+            value: (node.text().filter(|_| !is_data && !chain.is_secret)).map(|text| redact(text)),
+            steps: chain.steps,
+        })
+    }
+
+    fn parent(&self, component: &Component) -> Option<&Component> {
+        self.entrypoint.components.get(*component.parents.first()?)
+    }
+
+    fn through_chart(
+        &self,
+        probe: Probe<'_>,
+        release: &Component,
+        (object, path): (&Object, &[EcoString]),
+        chain: &mut Chain,
+    ) {
+        let Some((line, keys)) = probe.trace(object, path) else {
+            let template = object.template.as_ref().map_or("", |it| it.path.as_str());
+            let is_flux_label = path
+                .last()
+                .is_some_and(|key| key.starts_with("helm.toolkit.fluxcd.io/"));
+            let (role, text) = match is_flux_label || display_path(path) == "metadata.namespace" {
+                true => (
+                    Role::Set,
+                    "Flux, from the HelmRelease's name or namespace".to_owned(),
+                ),
+                false => (Role::Template, template.to_owned()),
+            };
+            chain.push(
+                role,
+                text,
+                self.locate(release.span()).filter(|_| role == Role::Set),
+            );
+            if role == Role::Template {
+                chain.doubt_last();
+            }
+            return;
+        };
+        if let Some(line) = &line {
+            chain.push_of_chart(Role::Template, &line.text, line);
+        }
+        for key in keys {
+            chain.push(Role::Key, display_path(&key), None);
+            let mut role = Role::Set;
+            for setting in probe.settings(&key) {
+                let at = self.locate(setting.value);
+                match (&setting.layer, self.parent(release), &release.object) {
+                    (Layer::Inline, Some(parent), Some(own)) => {
+                        let path = Vec::from_iter(
+                            ["spec", "values"]
+                                .map(EcoString::from)
+                                .into_iter()
+                                .chain(key.clone()),
+                        );
+                        self.through_manifests(parent, (own, &path), "inline values", chain);
+                    }
+                    (Layer::Inline, ..) => chain.push(role, "inline values", at),
+                    (Layer::File, ..) => chain.push(role, "valuesFiles", at),
+                    (Layer::From(kind, name), parent, _) => {
+                        chain.is_secret |= kind == "Secret" && role == Role::Set;
+                        chain.push(role, format!("valuesFrom {kind} {name}"), at);
+                        if role == Role::Set {
+                            self.variables(parent, setting.value, chain);
+                        }
+                    }
+                }
+                role = Role::Overridden;
+            }
+            if let Some(line) = probe.default_of(&key) {
+                chain.push_of_chart(role, "chart default", &line);
+            }
+        }
+    }
+
+    /// Adds the line that sets a field of an object of `owner`, its variables, and the lines that
+    /// it overrides.
+    fn through_manifests(
+        &self,
+        owner: &Component,
+        (object, path): (&Object, &[EcoString]),
+        text: &str,
+        chain: &mut Chain,
+    ) {
+        let Some((_, node)) = field_at(&object.node, path) else {
+            return;
+        };
+        let Some(mut at) = self.locate(node.span) else {
+            chain.push(
+                Role::Set,
+                format!("kustomize or Flux, for `{}`", owner.key),
+                self.locate(owner.span()),
+            );
+            return chain.doubt_last();
+        };
+        chain.push(Role::Set, text, Some(at.clone()));
+        self.variables(Some(owner), node.span, chain);
+        let original = self.original(object, path);
+        let mut project = self.project.clone();
+        for _ in 0..MAX_OVERRIDDEN {
+            if original
+                .as_ref()
+                .is_some_and(|it| (&it.file, it.line) == (&at.file, at.line))
+            {
+                return;
+            }
+            match self.without(&mut project, owner, (object, path), &at) {
+                Some(Some(below)) if (&below.file, below.line) != (&at.file, at.line) => at = below,
+                Some(None) => return,
+                _ => break,
+            }
+            chain.push(Role::Overridden, text, Some(at.clone()));
+        }
+        // A JSON patch or a transformer cannot be taken out in this way.
+        if original.is_some() {
+            chain.push(Role::Overridden, text, original);
+            chain.doubt_last();
+        }
+    }
+
+    /// Disables the key at a location, and returns where the field is set then. Returns `None` if
+    /// the object no longer renders.
+    fn without(
+        &self,
+        project: &mut Project,
+        owner: &Component,
+        (object, path): (&Object, &[EcoString]),
+        at: &Location,
+    ) -> Option<Option<Location>> {
+        let rename = |line: &str| edit::rename_key(line, at.column as usize - 1);
+        let text = edit::with_line(&read(project, &at.file)?, at.line, rename)?;
+        let snapshot;
+        (*project, snapshot) = render_edited(project, self.options, (&at.file, text))?;
+        let mut entrypoints = snapshot.entrypoints().iter();
+        let entrypoint = entrypoints.find(|it| it.entrypoint == self.entrypoint.entrypoint)?;
+        let mut components = entrypoint.components.iter();
+        let owner = components
+            .find(|it| it.key == owner.key && it.home == owner.home && it.is_rendered())?;
+        let object = owner
+            .objects()
+            .iter()
+            .find(|it| it.identity == object.identity)?;
+        Some(
+            field_at(&object.node, path)
+                .and_then(|(_, node)| snapshot.source_map().location(node.span)),
+        )
+    }
+
+    /// Returns the location of a field in the manifest that an object starts from.
+    fn original(&self, object: &Object, path: &[EcoString]) -> Option<Location> {
+        let source_map = self.snapshot.source_map();
+        let span = source_map.resolve(object.node.get("kind")?.span)?;
+        let documents = yaml::parse(
+            &source_map.get(span.file)?.text,
+            span.file,
+            &Limits::MANIFEST,
+        )
+        .ok()?;
+        let document = documents.iter().rfind(|it| it.span.start <= span.start)?;
+        self.locate(field_at(document, path)?.1.span)
+    }
+
+    /// Adds the definitions of the variables that a Kustomization substitutes at a span.
+    fn variables(&self, owner: Option<&Component>, span: Span, chain: &mut Chain) {
+        let source_map = self.snapshot.source_map();
+        let text = source_map.resolve(span).and_then(|span| {
+            let file = source_map.get(span.file)?;
+            Some(
+                file.text
+                    .get(span.start as usize..span.end as usize)?
+                    .to_owned(),
+            )
+        });
+        let owner = owner.filter(|owner| owner.field(&["spec", "postBuild"]).is_some());
+        let (Some(owner), Some(text)) = (owner, text) else {
+            return;
+        };
+        let mut names = Vec::new();
+        for (at, _) in text
+            .match_indices("${")
+            .filter(|(at, _)| !text[..*at].ends_with('$'))
+        {
+            let name = text[at + 2..]
+                .split(|c: char| !c.is_ascii_alphanumeric() && c != '_')
+                .next();
+            names.extend(name.filter(|name| !name.is_empty() && !names.contains(name)));
+        }
+        for name in names {
+            let (text, span) = self.definition(owner, name, chain);
+            chain.push(
+                Role::Variable,
+                format!("{name}, {text}"),
+                span.and_then(|it| self.locate(it)),
+            );
+        }
+    }
+
+    fn definition(
+        &self,
+        owner: &Component,
+        name: &str,
+        chain: &mut Chain,
+    ) -> (String, Option<Span>) {
+        if let Some(node) = owner.field(&["spec", "postBuild", "substitute", name]) {
+            return (
+                format!("from `substitute` of `{}`", owner.key),
+                Some(node.span),
+            );
+        }
+        let mut unreadable = None;
+        for source in owner
+            .variable_sources()
+            .iter()
+            .rev()
+            .map(|it| &it.reference)
+        {
+            let mut objects = self
+                .entrypoint
+                .components
+                .iter()
+                .flat_map(Component::objects);
+            let text = format!("{} {}", source.kind, source.name);
+            let Some(object) = objects.find(|it| {
+                let own = &it.identity;
+                (&own.kind, &own.namespace, &own.name)
+                    == (&source.kind, &source.namespace, &source.name)
+            }) else {
+                unreadable.get_or_insert(text);
+                continue;
+            };
+            if let Some(node) = ["stringData", "data"]
+                .iter()
+                .find_map(|field| object.node.path(&[field, name]))
+            {
+                chain.is_secret |= source.kind == "Secret";
+                return (format!("from {text}"), Some(node.span));
+            }
+        }
+        let text = unreadable.map(|source| format!("possibly from {source}, which is not in Git"));
+        (text.unwrap_or_else(|| "which is not defined".into()), None)
+    }
+}

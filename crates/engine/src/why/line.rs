@@ -1,0 +1,152 @@
+//! Finds what one line of a file affects.
+
+use std::collections::BTreeMap;
+
+use model::{Object, RenderedEntrypoint};
+
+use super::{edit, read, render_edited};
+use crate::{Error, Project, RenderOptions, Snapshot};
+
+/// The effects of a line. All text is redacted.
+#[derive(Default)]
+pub struct Effects {
+    /// The objects that change with it, by cluster.
+    pub affected: Vec<Affected>,
+    /// The components that read it and are not rendered, or stop rendering if it changes.
+    pub unknown: Vec<String>,
+}
+
+/// An object that changes with a line.
+pub struct Affected {
+    /// The cluster.
+    pub entrypoint: String,
+    /// The component that applies the object.
+    pub component: String,
+    /// The object, as `Kind/namespace/name`.
+    pub object: String,
+    /// The fields that change. Empty if the line decides about the object's name or existence.
+    pub fields: Vec<String>,
+}
+
+/// Changes a line, and returns the objects that render differently.
+///
+/// # Errors
+///
+/// Fails if the repository cannot be rendered, or the line does not exist or sets nothing.
+pub fn effects(
+    project: &Project,
+    options: &RenderOptions<'_>,
+    (file, number): (&str, u32),
+) -> Result<(Snapshot, Effects), Error> {
+    let file = vfs::normalize(file).unwrap_or_default();
+    let text = read(project, &file).ok_or_else(|| {
+        Error::new(format!("no text file `{file}` in the repository"))
+            .help("write the path from the repository's root")
+    })?;
+    let count = text.lines().count();
+    if !(1..=count).contains(&(number as usize)) {
+        return Err(
+            Error::new(format!("`{file}` has no line {number}")).because(format!("it has {count}"))
+        );
+    }
+    let edits = [
+        edit::with_line(&text, number, edit::change_value),
+        edit::with_line(&text, number, |line| edit::rename_key(line, usize::MAX)),
+        edit::with_line(&text, number, |line| {
+            line.contains(['-', '{']).then(String::new)
+        }),
+    ];
+    if edits.iter().all(Option::is_none)
+        || text
+            .lines()
+            .nth(number as usize - 1)
+            .is_some_and(|it| it.trim_start().starts_with('#'))
+    {
+        return Err(Error::new(format!(
+            "line {number} of `{file}` sets nothing"
+        )));
+    }
+    let snapshot = project.render(options)?;
+    let mut results = Vec::new();
+    for text in edits.into_iter().flatten() {
+        let Some((_, edited)) = render_edited(project, options, (&file, text)) else {
+            continue;
+        };
+        let effects = compare(&snapshot, &edited);
+        let is_complete = effects.unknown.is_empty() && !effects.affected.is_empty();
+        results.push(effects);
+        if is_complete {
+            break;
+        }
+    }
+    // A schema may reject one edit and accept another.
+    let rank = |effects: &Effects| (effects.affected.is_empty(), effects.unknown.len());
+    let best = results.into_iter().min_by_key(rank).unwrap_or_default();
+    Ok((snapshot, best))
+}
+
+fn compare(snapshot: &Snapshot, edited: &Snapshot) -> Effects {
+    let redact = |text: String| {
+        let text = edited.redactor().message(&text);
+        let text = snapshot.redactor().message(&text);
+        model::internal::without_placeholders(&text).into_owned()
+    };
+    let mut effects = Effects::default();
+    for old in snapshot.entrypoints() {
+        let empty = RenderedEntrypoint::default();
+        let new = (edited.entrypoints().iter())
+            .find(|new| new.entrypoint == old.entrypoint)
+            .unwrap_or(&empty);
+        let counterparts =
+            BTreeMap::from_iter(new.components.iter().map(|it| ((&it.home, &it.key), it)));
+        for component in &old.components {
+            let other = counterparts.get(&(&component.home, &component.key));
+            let has_new_spec =
+                other.is_some_and(|other| other.field(&["spec"]) != component.field(&["spec"]));
+            if other.is_some_and(|other| !other.is_rendered())
+                && (component.is_rendered() || has_new_spec)
+            {
+                effects.unknown.push(redact(component.key.to_string()));
+                continue;
+            }
+            let objects = other.iter().flat_map(|other| other.objects());
+            let objects = BTreeMap::from_iter(objects.map(|it| ((&it.identity, it.hook()), it)));
+            let mut add = |object: &Object, fields: Vec<String>| {
+                effects.affected.push(Affected {
+                    entrypoint: old.entrypoint.to_string(),
+                    component: redact(component.key.to_string()),
+                    object: redact(object.identity.to_string()),
+                    fields: fields.into_iter().map(redact).collect(),
+                });
+            };
+            for object in component.objects() {
+                match objects.get(&(&object.identity, object.hook())) {
+                    None => add(object, Vec::new()),
+                    Some(now) if now.node == object.node => {}
+                    Some(now) => {
+                        let changes =
+                            diff::objects(Some(&object.node), Some(&now.node), &Default::default());
+                        // What exists only after the edit, such as a renamed key, is not the user's.
+                        let has_old = changes.iter().any(|change| change.old.is_some());
+                        let own = changes
+                            .into_iter()
+                            .filter(|change| change.old.is_some() || !has_old);
+                        add(object, own.map(|change| change.path).collect());
+                    }
+                }
+            }
+            let is_known = |object: &Object| {
+                component
+                    .objects()
+                    .iter()
+                    .any(|it| it.identity == object.identity)
+            };
+            if objects.len() > component.objects().len() {
+                (objects.values().filter(|it| !is_known(it))).for_each(|it| add(it, Vec::new()));
+            }
+        }
+    }
+    effects.unknown.sort();
+    effects.unknown.dedup();
+    effects
+}

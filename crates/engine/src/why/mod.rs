@@ -1,0 +1,39 @@
+//! Connects the fields of rendered objects with the lines of files, in both directions.
+//!
+//! Spans give the line that wins. Everything else is found by editing a file in memory and
+//! rendering again.
+
+mod edit;
+mod field;
+mod line;
+
+pub use field::{Origin, Role, Step, origins};
+pub use line::{Affected, Effects, effects};
+
+use vfs::{Memory, Overlay, Tree};
+
+use crate::{Project, RenderOptions, Snapshot};
+
+/// Renders a project with another text in one file.
+fn render_edited(
+    project: &Project,
+    options: &RenderOptions<'_>,
+    (file, text): (&str, String),
+) -> Option<(Project, Snapshot)> {
+    let upper = Memory::new([(file, text.into_bytes())]).ok()?;
+    let edited = project.with_tree(Tree::new(Overlay::new(upper, project.tree().clone())));
+    let mut options = options.clone();
+    // An edited version or URL is nothing to download.
+    if let Some(network) = &mut options.network {
+        network.offline = true;
+    }
+    options.progress = None;
+    let snapshot = edited.render(&options).ok()?;
+    Some((edited, snapshot))
+}
+
+/// Returns the text of a file in a project.
+fn read(project: &Project, file: &str) -> Option<String> {
+    let bytes = project.tree().read(file).ok()?;
+    Some(yaml::decode(&bytes, yaml::FileId::NONE).ok()?.into_owned())
+}

@@ -1,0 +1,221 @@
+//! The files in which a release's values are set.
+
+use ecow::{EcoString, eco_format};
+use helm::Data;
+use yaml::{FileId, Node, SourceMap, Span};
+
+use super::path::field_at;
+use crate::chart::{ChartLocation, ChartRequest, data};
+use crate::compose::values::provided_text;
+use crate::spec::items;
+use crate::values::ValuesSource;
+
+/// One source of values.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Layer {
+    /// `spec.values`.
+    Inline,
+    /// An entry of `valuesFrom`: the kind and name of its object.
+    From(EcoString, EcoString),
+    /// An entry of `valuesFiles`.
+    File,
+}
+
+/// The place where one layer sets a value.
+#[derive(Clone, Debug)]
+pub struct Setting {
+    /// The layer.
+    pub layer: Layer,
+    /// The key, or the nearest location that is known.
+    pub key: Span,
+    /// The value, in the same way.
+    pub value: Span,
+}
+
+/// The layers of a release, the strongest first.
+pub(super) struct Layers<'a> {
+    documents: Vec<Document>,
+    source_map: &'a SourceMap,
+}
+
+struct Document {
+    layer: Layer,
+    /// With `text`, its spans are offsets in that.
+    node: Node,
+    /// The text, and the scalar or file that contains it.
+    text: Option<(EcoString, Span)>,
+}
+
+/// Returns the name and text of each entry of `valuesFiles` in the chart's source, except for the
+/// chart's own defaults.
+fn files(chart: Option<&ChartRequest>) -> Vec<(EcoString, EcoString)> {
+    let Some(ChartRequest {
+        location: ChartLocation::Files { files, path },
+        values_files,
+        ..
+    }) = chart
+    else {
+        return Vec::new();
+    };
+    let own = vfs::join(path, "values.yaml").ok();
+    (values_files.iter())
+        .filter_map(|file| {
+            let file = vfs::normalize(file)
+                .ok()
+                .filter(|it| Some(it) != own.as_ref())?;
+            let bytes = files.tree().read(&file).ok()?;
+            let text = yaml::decode(&bytes, FileId::NONE).ok()?;
+            Some((files.tree().origin(&file), text.as_ref().into()))
+        })
+        .collect()
+}
+
+/// Returns the merged values of the files that [`Layer::File`] stands for.
+pub(super) fn file_values(chart: Option<&ChartRequest>) -> Option<Data> {
+    let parsed = files(chart).into_iter();
+    parsed
+        .filter_map(|(_, text)| data::from_yaml(&text).ok())
+        .reduce(|mut merged, values| {
+            data::merge(&mut merged, &values);
+            merged
+        })
+}
+
+impl<'a> Layers<'a> {
+    pub fn new(
+        object: &Node,
+        provided: &[ValuesSource],
+        chart: Option<&ChartRequest>,
+        source_map: &'a SourceMap,
+    ) -> Self {
+        let parsed = |layer, text: EcoString, span| {
+            Some(Document {
+                layer,
+                node: yaml::manifest_to_json(&text, FileId::NONE, false).ok()?,
+                text: Some((text, span)),
+            })
+        };
+        let mut documents = Vec::new();
+        for (name, text) in files(chart) {
+            let whole = Span::new(source_map.add(name, text.as_str()), 0, text.len());
+            documents.extend(parsed(Layer::File, text, whole));
+        }
+        for (entry, source) in items(object.path(&["spec", "valuesFrom"])).zip(provided) {
+            let field = |key| EcoString::from(entry.str_at(&[key]).unwrap_or_default());
+            let layer = Layer::From(field("kind"), field("name"));
+            if let Some(target) = entry.get("targetPath") {
+                let node = nested(&field("targetPath"), target.span);
+                documents.push(Document {
+                    layer,
+                    node,
+                    text: None,
+                });
+            } else if let ValuesSource::Object(source) = source
+                && let Some((text, span)) = provided_text(entry, &source.node)
+            {
+                documents.extend(parsed(layer, text, span));
+            }
+        }
+        documents.extend(object.path(&["spec", "values"]).map(|node| Document {
+            layer: Layer::Inline,
+            node: node.clone(),
+            text: None,
+        }));
+        documents.reverse();
+        Layers {
+            documents,
+            source_map,
+        }
+    }
+
+    pub fn documents(&self) -> impl Iterator<Item = &Node> {
+        self.documents.iter().map(|document| &document.node)
+    }
+
+    /// Returns the layers that set a value, the strongest first.
+    pub fn settings(&self, path: &[EcoString]) -> impl Iterator<Item = Setting> {
+        self.documents.iter().filter_map(move |document| {
+            let (key, value) = field_at(&document.node, path)?;
+            let [key, value] = [key.unwrap_or(value), value].map(|node| match &document.text {
+                None => node.span,
+                Some((text, outer)) => self.locate(text, node.span, *outer).unwrap_or(*outer),
+            });
+            let layer = document.layer.clone();
+            Some(Setting { layer, key, value })
+        })
+    }
+
+    /// Returns the strongest layer that sets a value, or else the nearest of its ancestors.
+    pub fn nearest(&self, path: &[EcoString]) -> Option<Setting> {
+        (1..=path.len())
+            .rev()
+            .find_map(|len| self.settings(&path[..len]).next())
+    }
+
+    /// Finds a part of a text in the file or block scalar that contains the text. Substitution and
+    /// decryption can move it, so the nearest line that has it is taken.
+    fn locate(&self, text: &str, part: Span, outer: Span) -> Option<Span> {
+        const MAX_DISTANCE: u32 = 50;
+        let wanted = text
+            .get(part.start as usize..part.end as usize)?
+            .lines()
+            .next()?;
+        let before = text.get(..part.start as usize)?;
+        let outer = self.source_map.resolve(outer)?;
+        let file = self.source_map.get(outer.file)?;
+        let header = u32::from(
+            file.text
+                .get(outer.start as usize..)?
+                .starts_with(['|', '>']),
+        );
+        let line = file.line_column(outer.start).0 + header + before.matches('\n').count() as u32;
+        let column = before.len() - before.rfind('\n').map_or(0, |at| at + 1);
+        let mut near = (0..MAX_DISTANCE).flat_map(|by| [line + by, line.saturating_sub(by)]);
+        near.find_map(|line| {
+            let (content, start) = (file.line(line)?, file.line_starts()[line as usize - 1]);
+            let from = column.min(content.len());
+            let after = content.get(from..).and_then(|rest| rest.find(wanted));
+            let at = start as usize + after.map(|at| from + at).or(content.find(wanted))?;
+            (outer.start as usize..outer.end as usize)
+                .contains(&at)
+                .then(|| Span::new(outer.file, at, at + wanted.len()))
+        })
+    }
+
+    /// Returns the text of the file from one span to the end of another.
+    pub fn source(&self, from: Span, to: Span) -> Option<EcoString> {
+        let (from, to) = (self.source_map.resolve(from)?, self.source_map.resolve(to)?);
+        let file = (self.source_map.get(from.file)).filter(|_| from.file == to.file)?;
+        Some(file.text.get(from.start as usize..to.end as usize)?.into())
+    }
+
+    /// Whether a key holds a YAML anchor that its file uses. That is then its purpose.
+    pub fn holds_anchor(&self, setting: &Setting) -> bool {
+        let Some(at) = self.source_map.location(setting.key) else {
+            return false;
+        };
+        let Some(file) = self.source_map.get(at.span.file) else {
+            return false;
+        };
+        let is_below = |line: &&str| {
+            line.trim().is_empty() || line.len() - line.trim_start().len() >= at.column as usize
+        };
+        let mut lines = file.text.lines().skip(at.line as usize - 1);
+        let first = lines.next();
+        (first.into_iter().chain(lines.take_while(is_below)))
+            .flat_map(|line| line.split([' ', ',', '[', '{']))
+            .filter_map(|word| word.strip_prefix('&').filter(|name| !name.is_empty()))
+            .any(|name| file.text.contains(&*eco_format!("*{name}")))
+    }
+}
+
+/// Returns the maps that a `targetPath` creates, up to its first list.
+fn nested(target: &str, span: Span) -> Node {
+    let target = target.replace("\\.", "\0");
+    let keys = target.split('[').next().unwrap_or_default().rsplit('.');
+    let mut node = keys.fold(Node::null(), |inner, key| {
+        Node::map([(key.replace('\0', "."), inner)])
+    });
+    node.each_span(&mut |own| *own = span);
+    node
+}

@@ -1,0 +1,22 @@
+//! Finds out what the values of a release do, from the record of reads and by rendering again.
+//!
+//! The record only selects candidates. A key has no effect if the chart renders the same without it.
+
+mod experiment;
+mod knowledge;
+mod layers;
+mod mistyped;
+mod path;
+mod probe;
+mod schema;
+mod trace;
+mod unread;
+mod upgrade;
+
+pub(crate) use experiment::Experiment;
+pub use layers::{Layer, Setting};
+pub use path::field_at;
+pub use probe::{Charts, Probe};
+pub(crate) use probe::{Inputs, ReleaseLog};
+pub(crate) use schema::violations;
+pub use trace::TemplateLine;

@@ -1,0 +1,209 @@
+//! Keeps the inputs of releases, so that they can be rendered again after the walk.
+
+use std::cell::RefCell;
+use std::sync::Arc;
+
+use ecow::EcoString;
+use model::internal::{UNKNOWN_HASH, ValueFault, display_path};
+use model::{ComponentId, ComponentKey, HelmReleaseSpec, Problem};
+use rustc_hash::FxHashMap;
+use yaml::{Node, SourceMap, Span};
+
+use super::layers::{Layers, Setting};
+use super::{Experiment, path};
+use crate::Settings;
+use crate::chart::{BuildMetadata, ChartLocation, ChartRequest, LazyChart, data};
+use crate::compose::{self, Request};
+use crate::usage::Usage;
+use crate::values::ValuesSource;
+
+/// Everything that one release is rendered from.
+pub(crate) struct Inputs {
+    pub key: ComponentKey,
+    pub object: Node,
+    pub spec: HelmReleaseSpec,
+    pub request: Arc<ChartRequest>,
+    pub chart: Arc<LazyChart>,
+    pub provided: Vec<ValuesSource>,
+    pub capabilities: Arc<helm::Capabilities>,
+}
+
+impl Inputs {
+    pub(super) fn layers<'a>(&self, source_map: &'a SourceMap) -> Layers<'a> {
+        Layers::new(
+            &self.object,
+            &self.provided,
+            Some(&self.request),
+            source_map,
+        )
+    }
+
+    /// Finds the keys of the problems with values. A stored build has only their paths.
+    pub fn locate_problems(
+        &self,
+        usage: &mut Usage,
+        problems: &mut Vec<Problem>,
+        source_map: &SourceMap,
+    ) {
+        if usage.value_problems.is_empty() {
+            return;
+        }
+        let (layers, mut top_level) = (self.layers(source_map), Vec::new());
+        usage.value_problems.retain(|problem| {
+            let setting = layers.nearest(&problem.path);
+            let span = match (&problem.fault, setting) {
+                (ValueFault::Unread, Some(setting)) if layers.holds_anchor(&setting) => {
+                    return false;
+                }
+                (ValueFault::Renumbered | ValueFault::Truthy, Some(setting)) => setting.value,
+                (_, Some(setting)) => setting.key,
+                (_, None) => Span::NONE,
+            };
+            let span = source_map
+                .resolve(span)
+                .map_or(compose::chart_span(&self.object), |_| span);
+            if problem.fault == ValueFault::Unread && problem.path.len() == 1 {
+                top_level.push((display_path(&problem.path), span));
+            }
+            usage.value_spans.push(span);
+            true
+        });
+        problems.retain_mut(|problem| match problem {
+            Problem::UnreadValues { keys, .. } => {
+                keys.clone_from(&top_level);
+                !keys.is_empty()
+            }
+            _ => true,
+        });
+    }
+}
+
+/// The inputs of releases, by the path of their entrypoint and their ID in it.
+pub(crate) type ReleaseLog = FxHashMap<(EcoString, ComponentId), Arc<Inputs>>;
+
+/// The releases of a rendered repository whose chart is available.
+#[derive(Default)]
+pub struct Charts {
+    releases: ReleaseLog,
+    settings: Settings,
+    source_map: Option<Arc<SourceMap>>,
+}
+
+impl Charts {
+    pub(crate) fn new(
+        releases: ReleaseLog,
+        settings: &Settings,
+        source_map: &Arc<SourceMap>,
+    ) -> Self {
+        Charts {
+            releases,
+            settings: Settings {
+                substitutions: settings.substitutions.clone(),
+                ..Settings::default()
+            },
+            source_map: Some(source_map.clone()),
+        }
+    }
+
+    /// Returns a release of an entrypoint.
+    pub fn release(&self, entrypoint: &EcoString, id: ComponentId) -> Option<Probe<'_>> {
+        Some(Probe {
+            inputs: self.releases.get(&(entrypoint.clone(), id))?,
+            settings: &self.settings,
+            source_map: self.source_map.as_ref()?,
+        })
+    }
+}
+
+/// A release that can be rendered again.
+#[derive(Clone, Copy)]
+pub struct Probe<'a> {
+    pub(super) inputs: &'a Inputs,
+    settings: &'a Settings,
+    pub(super) source_map: &'a Arc<SourceMap>,
+}
+
+impl Probe<'_> {
+    /// Renders the release and passes it to `work`. Returns `None` if it does not render.
+    pub(super) fn experiment<T>(
+        &self,
+        work: impl FnOnce(&Experiment<'_>) -> Option<T>,
+    ) -> Option<T> {
+        let inputs = self.inputs;
+        let (loaded, usage) = (inputs.chart.load().ok()?, RefCell::default());
+        let request = Request {
+            key: &inputs.key,
+            object: &inputs.object,
+            spec: &inputs.spec,
+            loaded: &loaded,
+            chart: Some(&inputs.request),
+            provided: &inputs.provided,
+            capabilities: &inputs.capabilities,
+            helm3: false,
+            settings: self.settings,
+            source_map: self.source_map,
+            usage: &usage,
+            reads: RefCell::default(),
+        };
+        let values = compose::values::merge(&request).ok()?.values;
+        let release = compose::release(&inputs.key, &inputs.spec);
+        work(&Experiment::new(&request, &release, &values, None)?)
+    }
+
+    /// Returns the layers that set a value, the strongest first.
+    pub fn settings(&self, key: &[EcoString]) -> Vec<Setting> {
+        self.inputs.layers(self.source_map).settings(key).collect()
+    }
+
+    /// Returns for each key whether a layer sets it, in any item of the lists on its path.
+    pub fn sets(&self, keys: &[&[EcoString]]) -> Vec<bool> {
+        let layers = self.inputs.layers(self.source_map);
+        let values = Vec::from_iter(layers.documents().map(data::from_node));
+        let is_set = |key: &&[EcoString]| values.iter().any(|it| !path::all(it, key).is_empty());
+        keys.iter().map(is_set).collect()
+    }
+
+    /// Whether another release has a chart with the same content.
+    pub fn has_chart_of(&self, other: &Probe<'_>) -> bool {
+        self.inputs.chart.digest == other.inputs.chart.digest
+    }
+
+    /// Returns the chart's version if its files have an edit since `base` that Flux ignores, because
+    /// it packages a chart from Git or a bucket again only for a new version.
+    pub fn stale_version(&self, base: &Probe<'_>) -> Option<EcoString> {
+        let (old, new) = (&base.inputs.request, &self.inputs.request);
+        let (ChartLocation::Files { path: from, .. }, ChartLocation::Files { path: to, .. }) =
+            (&old.location, &new.location)
+        else {
+            return None;
+        };
+        if matches!(&new.metadata, BuildMetadata::Packaged(text) if text.contains(UNKNOWN_HASH))
+            || (from, &old.values_files, &old.metadata) != (to, &new.values_files, &new.metadata)
+            || base.inputs.spec.source.as_ref().map(|it| &it.name)
+                != self.inputs.spec.source.as_ref().map(|it| &it.name)
+        {
+            return None;
+        }
+        // The cluster keeps the old chart, and gets the new values.
+        let deployed = Inputs {
+            request: old.clone(),
+            chart: base.inputs.chart.clone(),
+            key: self.inputs.key.clone(),
+            object: self.inputs.object.clone(),
+            spec: self.inputs.spec.clone(),
+            provided: self.inputs.provided.clone(),
+            capabilities: self.inputs.capabilities.clone(),
+        };
+        let deployed = Probe {
+            inputs: &deployed,
+            ..*self
+        };
+        self.experiment(|new| {
+            let version = &new.request.loaded.version;
+            let is_stale = deployed.experiment(|old| {
+                Some(old.request.loaded.version == *version && old.reads.texts != new.reads.texts)
+            });
+            is_stale?.then(|| version.split('+').next().unwrap_or_default().into())
+        })
+    }
+}

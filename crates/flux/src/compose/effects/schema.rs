@@ -1,0 +1,51 @@
+//! Turns the violations of a chart's schema into problems with keys.
+
+use ecow::EcoString;
+use helm::Data;
+use model::internal::{ValueFault, ValuePath, ValueProblem};
+
+use super::knowledge::misspelt;
+use super::path;
+use crate::compose::Request;
+
+/// The maximum number of violations of a release.
+const MAX_VIOLATIONS: usize = 20;
+
+/// Returns the violations that no unknown value can resolve. With `is_open`, a source of
+/// `valuesFrom` cannot be read, and may replace everything but the inline values.
+pub(crate) fn violations(request: &Request<'_>, values: &Data, is_open: bool) -> Vec<ValueProblem> {
+    let package = &request.loaded.package;
+    let all = helm::internal::coalesced(package, values).unwrap_or_default();
+    let inline = request.object.path(&["spec", "values"]);
+    let mut problems: Vec<ValueProblem> = Vec::new();
+    for violation in helm::internal::violations(package, values, is_open).unwrap_or_default() {
+        let mut path = ValuePath::new();
+        for step in &violation.path {
+            path.push(match (path::get(&all, &path), step.parse()) {
+                (Some(Data::List(_)), Ok(index)) => path::item(index),
+                _ => EcoString::from(step.as_str()),
+            });
+        }
+        let is_inline = inline.is_some_and(|inline| path::field_at(inline, &path).is_some());
+        if is_open && !is_inline || problems.iter().any(|known| known.path == path) {
+            continue;
+        }
+        let allowed = violation.allowed_keys.iter().flatten().map(String::as_str);
+        let intended = (path.split_last())
+            .and_then(|(key, parent)| Some(path::joined(parent, misspelt(key, allowed)?)));
+        problems.push(ValueProblem {
+            path,
+            fault: ValueFault::Rejected(violation.message.into()),
+            intended,
+        });
+        if problems.len() == MAX_VIOLATIONS {
+            break;
+        }
+    }
+    // A misspelt key is also the reason why the right one is missing.
+    let explained: Vec<ValuePath> = (problems.iter())
+        .filter_map(|problem| Some(problem.intended.as_ref()?.split_last()?.1.to_vec()))
+        .collect();
+    problems.retain(|problem| !explained.contains(&problem.path));
+    problems
+}

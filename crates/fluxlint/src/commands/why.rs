@@ -1,0 +1,199 @@
+//! `fluxlint why`: connects the fields of rendered objects with the lines of files.
+
+use std::fmt::Write;
+
+use engine::internal::{Affected, Effects, Origin, Role, Step, effects, origins};
+use engine::{Error, Project};
+use report::clean;
+use serde_json::{Value, json};
+
+use crate::cli::{WhyArgs, WhyFormat};
+use crate::{Outcome, output, project};
+
+/// The version of the JSON output.
+const VERSION: u32 = 1;
+/// The number of objects of a cluster, and of fields of an object, that text lists.
+const MAX_OBJECTS: usize = 20;
+const MAX_FIELDS: usize = 3;
+const MAX_TEXT_LEN: usize = 100;
+
+/// Explains a field or a line.
+pub fn run(args: &WhyArgs, quiet: bool) -> Result<Outcome, Error> {
+    let project = project::open(&args.repo)?;
+    let options = project::render_options(&args.repo.network, &args.entrypoints);
+    let line =
+        (args.subject.rsplit_once(':')).and_then(|(file, line)| Some((file, line.parse().ok()?)));
+    let (snapshot, text, json) = project::with_progress(options, quiet, |options| {
+        let mut options = options.clone();
+        options.cache.get_or_insert_default();
+        match (&args.field, line) {
+            (Some(field), _) => {
+                let (snapshot, all) = origins(&project, &options, (&args.subject, field))?;
+                let text = origins_text(&format!("{} {field}", args.subject), &all);
+                let all = Vec::from_iter(all.iter().map(origin_json));
+                let json = json!({"version": VERSION, "object": args.subject, "field": field, "origins": all});
+                Ok((snapshot, text, json))
+            }
+            (None, Some((file, line))) => {
+                let file = in_repository(&project, file);
+                let (snapshot, found) = effects(&project, &options, (&file, line))?;
+                let all = Vec::from_iter(found.affected.iter().map(affected_json));
+                let json = json!({"version": VERSION, "file": file, "line": line, "affects": all, "unknown": found.unknown});
+                Ok((
+                    snapshot,
+                    effects_text(&format!("{file}:{line}"), &found),
+                    json,
+                ))
+            }
+            (None, None) => Err(Error::new(format!(
+                "`{}` needs a field or a line number",
+                args.subject
+            ))
+            .help(
+                "write `why Deployment/shop/web spec.replicas` or `why apps/shop/values.yaml:12`",
+            )),
+        }
+    })?;
+    output::protect(&snapshot);
+    let text = match args.format {
+        WhyFormat::Text => text,
+        WhyFormat::Json => format!("{json:#}\n"),
+    };
+    output::write(&text, args.output.as_deref())?;
+    Ok(Outcome::Clean)
+}
+
+/// Returns the path of a file from the repository's root. It may be given from the current directory.
+fn in_repository(project: &Project, file: &str) -> String {
+    let relative = || {
+        let (root, path) = (
+            project.root()?.canonicalize().ok()?,
+            std::fs::canonicalize(file).ok()?,
+        );
+        Some(path.strip_prefix(root).ok()?.to_str()?.replace('\\', "/"))
+    };
+    relative().unwrap_or_else(|| file.to_owned())
+}
+
+fn role(role: Role) -> &'static str {
+    match role {
+        Role::Template => "template",
+        Role::Key => "key",
+        Role::Set => "set",
+        Role::Variable => "variable",
+        Role::Overridden => "overridden",
+    }
+}
+
+fn origin_json(origin: &Origin) -> Value {
+    let step = |step: &Step| {
+        let (file, line) = step.location.clone().unzip();
+        json!({"role": role(step.role), "text": step.text, "file": file, "line": line, "approximate": step.is_approximate})
+    };
+    let steps = Vec::from_iter(origin.steps.iter().map(step));
+    json!({"entrypoint": origin.entrypoint, "component": origin.component, "value": origin.value, "steps": steps})
+}
+
+fn affected_json(one: &Affected) -> Value {
+    json!({"entrypoint": one.entrypoint, "component": one.component, "object": one.object, "fields": one.fields})
+}
+
+fn shortened(text: &str) -> String {
+    let text = clean(text);
+    match text.char_indices().nth(MAX_TEXT_LEN) {
+        Some((end, _)) => format!("{}…", &text[..end]),
+        None => text.into_owned(),
+    }
+}
+
+fn cluster(entrypoint: &str) -> String {
+    clean(if entrypoint.is_empty() {
+        "."
+    } else {
+        entrypoint
+    })
+    .into_owned()
+}
+
+fn origins_text(subject: &str, origins: &[Origin]) -> String {
+    let mut text = String::new();
+    for origin in origins {
+        let value = origin.value.as_deref().map_or("(hidden)".into(), shortened);
+        let gap = if text.is_empty() { "" } else { "\n" };
+        let (owner, cluster) = (clean(&origin.component), cluster(&origin.entrypoint));
+        let _ = writeln!(
+            text,
+            "{gap}{}: {value}\n  applied by  {owner} in {cluster}",
+            clean(subject)
+        );
+        for step in &origin.steps {
+            let label = match step.role {
+                Role::Key => "values key",
+                Role::Set => "set at",
+                Role::Overridden => "overrides",
+                other => role(other),
+            };
+            let place = (step.location.as_ref()).map_or(String::new(), |(file, line)| {
+                format!("{}:{line}  ", clean(file))
+            });
+            let doubt = if step.is_approximate {
+                "  (approximate)"
+            } else {
+                ""
+            };
+            let _ = writeln!(
+                text,
+                "  {label:<10}  {place}{}{doubt}",
+                shortened(&step.text)
+            );
+        }
+    }
+    text
+}
+
+fn effects_text(subject: &str, effects: &Effects) -> String {
+    let mut text = String::new();
+    for group in effects
+        .affected
+        .chunk_by(|a, b| a.entrypoint == b.entrypoint)
+    {
+        let _ = writeln!(
+            text,
+            "{} affects, in {}:",
+            clean(subject),
+            cluster(&group[0].entrypoint)
+        );
+        for one in group.iter().take(MAX_OBJECTS) {
+            let mut fields = Vec::from_iter(
+                one.fields
+                    .iter()
+                    .take(MAX_FIELDS)
+                    .map(|it| clean(it).into_owned()),
+            );
+            match one.fields.len() {
+                0 => fields.push("its name or existence".into()),
+                ..=MAX_FIELDS => {}
+                count => fields.push(format!("and {} more", count - MAX_FIELDS)),
+            }
+            let _ = writeln!(text, "  {}  {}", clean(&one.object), fields.join(", "));
+        }
+        if group.len() > MAX_OBJECTS {
+            let _ = writeln!(
+                text,
+                "  and {} more objects (--format json lists them)",
+                group.len() - MAX_OBJECTS
+            );
+        }
+    }
+    if effects.affected.is_empty() {
+        let _ = writeln!(text, "{} affects no rendered object", clean(subject));
+    }
+    if !effects.unknown.is_empty() {
+        let names = shortened(&effects.unknown.join(", "));
+        let _ = writeln!(
+            text,
+            "not known, because they do not render once the line changes: {names}"
+        );
+    }
+    text
+}

@@ -1,0 +1,46 @@
+//! FL-V014: the YAML type of a release's value changes its meaning.
+
+use ecow::eco_format;
+use link::Linked;
+use model::internal::ValueFault;
+
+use crate::values::problems;
+use crate::{Evidence, FindingKey, FindingSource, Rule, Severity, Sink};
+
+pub(crate) const RULE: Rule = Rule {
+    id: "FL-V014",
+    name: "mistyped-value",
+    severity: Severity::Warning,
+    evidence: Evidence::Authoritative,
+    question: FindingSource::Render,
+    summary: "the YAML type of a HelmRelease's value changes its meaning",
+    check,
+};
+
+fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
+    let is_wanted =
+        |fault: &ValueFault| matches!(fault, ValueFault::Renumbered | ValueFault::Truthy);
+    for (at, found) in problems(linked, is_wanted) {
+        let release = linked.name(at);
+        for (input, problem) in found {
+            let (effect, help) = match problem.fault {
+                ValueFault::Truthy => (
+                    "a string, which its chart treats as true",
+                    "write `false` without quotes",
+                ),
+                _ => (
+                    "a number, which its chart prints with other digits",
+                    "put the value in quotes",
+                ),
+            };
+            sink.report(
+                [at],
+                eco_format!("`{release}` sets `{}` to {effect}", input.name),
+            )
+            .key(FindingKey::new([&release, &input.name]))
+            .at(input.span)
+            .help(help)
+            .done();
+        }
+    }
+}

@@ -1,0 +1,60 @@
+//! The problems with the values of releases, for the rules that report them.
+
+use std::collections::BTreeMap;
+
+use ecow::{EcoString, eco_format};
+use link::Linked;
+use model::internal::{ValueFault, ValueProblem, display_path};
+use model::{IgnoredInput, IgnoredReason};
+
+use crate::FindingBuilder;
+
+/// A problem with its location.
+pub(crate) type Located<'a> = (&'a IgnoredInput, &'a ValueProblem);
+
+/// Returns the problems of some kinds, by component.
+pub(crate) fn problems<'a>(
+    linked: &Linked<'a>,
+    is_wanted: impl Fn(&ValueFault) -> bool,
+) -> BTreeMap<usize, Vec<Located<'a>>> {
+    let mut found: BTreeMap<_, Vec<_>> = BTreeMap::new();
+    for input in &linked.world.ignored_inputs {
+        if let (IgnoredReason::Value(problem), [id]) = (&input.reason, input.components.as_slice())
+            && is_wanted(&problem.fault)
+        {
+            found.entry(id.index()).or_default().push((input, problem));
+        }
+    }
+    found
+}
+
+/// Asks whether another key was meant. One beside the key is named without its parents.
+pub(crate) fn suggestion(problem: &ValueProblem) -> Option<EcoString> {
+    let intended = problem.intended.as_ref()?;
+    let name = renamed(problem).cloned();
+    let name = name.unwrap_or_else(|| display_path(intended));
+    let is_dotted = problem.path.last()?.contains('.') && intended.len() > problem.path.len();
+    Some(match is_dotted {
+        true => eco_format!("Helm does not split keys at dots; write `{name}` as nested maps"),
+        false => eco_format!("did you mean `{name}`?"),
+    })
+}
+
+/// Returns the intended key, if it is in the same map.
+fn renamed(problem: &ValueProblem) -> Option<&EcoString> {
+    let (key, parent) = problem.intended.as_ref()?.split_last()?;
+    (parent == problem.path.split_last()?.1).then_some(key)
+}
+
+impl FindingBuilder<'_, '_> {
+    /// Adds the help and the fix for a key that was meant as another, or else `fallback`.
+    pub(crate) fn intended_key(self, (input, problem): Located<'_>, fallback: &str) -> Self {
+        let report = self.help(suggestion(problem).unwrap_or_else(|| fallback.into()));
+        // Only a span as long as the key is certainly the key itself.
+        let len = (input.span.end - input.span.start) as usize;
+        match renamed(problem).filter(|_| problem.path.last().is_some_and(|key| key.len() == len)) {
+            Some(key) => report.fix(input.span, key.clone()),
+            None => report,
+        }
+    }
+}
