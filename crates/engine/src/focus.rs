@@ -67,8 +67,9 @@ impl Focus {
             (focus.entrypoints).retain(|one| !whole.iter().any(|outer| is_inside(one, outer)));
             let all = whole.iter().chain(&focus.entrypoints);
             options.entrypoints = all.map(ToString::to_string).collect();
-            options.unconfirmed = (focus.entrypoints.iter().cloned())
+            options.unconfirmed = (focus.entrypoints.iter())
                 .filter(|one| !settings.entrypoints.contains(one))
+                .cloned()
                 .collect();
         }
         Ok(focus)

@@ -2,5 +2,5 @@
 
 pub use crate::grouping::group_all;
 pub use crate::key::{hashable, hashable_source};
-pub use crate::redact::{is_untyped_document, mask_of_values, matcher, with_names_of};
+pub use crate::redact::{is_untyped_document, matcher, with_names_of};
 pub use crate::runner::check_ungrouped;

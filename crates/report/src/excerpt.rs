@@ -6,7 +6,7 @@ use std::sync::Arc;
 use annotate_snippets::{Annotation, AnnotationKind, Group, Level, Renderer, Snippet};
 use lint::SecretMask;
 use lint::Severity;
-use lint::internal::{is_untyped_document, mask_of_values};
+use lint::internal::is_untyped_document;
 use yaml::{FileId, Location, SourceFile, SourceMap};
 
 use crate::format::clean;
@@ -39,8 +39,6 @@ impl<'a> Excerpts<'a> {
         let file = self.source_map.get(location.span.file)?;
         let mask = self.masks.entry(location.span.file);
         let mask = mask.or_insert_with(|| SecretMask::new(&file.name, &file.text));
-        let of_values = mask_of_values(&file, location.span);
-        let mask = of_values.as_ref().unwrap_or(mask);
         let text = excerpt(&file, location, mask, severity, &self.renderer);
         Some(text.trim_end_matches('\n').into())
     }
@@ -54,8 +52,6 @@ impl<'a> Excerpts<'a> {
         }
         let mask = self.masks.entry(location.span.file);
         let mask = mask.or_insert_with(|| SecretMask::new(&file.name, &file.text));
-        let of_values = mask_of_values(&file, location.span);
-        let mask = of_values.as_ref().unwrap_or(mask);
         let (line, hidden) = mask.apply((location.line as usize).saturating_sub(1), line);
         Some((line, hidden.is_some()))
     }

@@ -7,7 +7,7 @@ use model::internal::{ValuePath, display_path, without_placeholders};
 use model::{Component, ComponentId, Object, RenderedEntrypoint};
 use yaml::{Limits, Location, Node, Span};
 
-use super::{edit, read, render_edited};
+use super::{edit, input, read, render_edited};
 use crate::{Error, Project, RenderOptions, Snapshot};
 
 /// The maximum number of patches that are peeled off a field.
@@ -50,6 +50,8 @@ pub enum Role {
     Variable,
     /// A layer that loses.
     Overridden,
+    /// An input that cannot be read, and that may win.
+    Unknown,
 }
 
 /// Returns the sources of a field of every object with this `Kind/namespace/name`.
@@ -79,7 +81,8 @@ pub fn origins(
                     Err(help) => {
                         let help = snapshot.redactor().message(&help).into_owned();
                         failure = Some(
-                            Error::new(format!("{name} has no value at `{field}`")).help(help),
+                            Error::new(format!("{name} has no single value at `{field}`"))
+                                .help(help),
                         );
                     }
                 }
@@ -101,6 +104,21 @@ fn unknown_object(snapshot: &Snapshot, name: &str) -> Error {
         [name.split('/').next(), name.rsplit('/').next()].map(|it| it.map(str::to_lowercase))
     };
     let namesake = names.iter().find(|other| ends(other) == ends(name));
+    let is_owner = |it: &&Component| {
+        !it.is_rendered()
+            && name
+                .rsplit('/')
+                .next()
+                .is_some_and(|own| own.starts_with(it.key.name.as_str()))
+    };
+    if let Some(owner) = components().find(is_owner).filter(|_| namesake.is_none()) {
+        let help = format!(
+            "`{}` is not rendered; `fluxlint check -v` shows why",
+            owner.key
+        );
+        return Error::new(format!("no component renders {name}"))
+            .help(snapshot.redactor().message(&help));
+    }
     let near = namesake
         .map(String::as_str)
         .or_else(|| link::nearest(name, names.iter().map(String::as_str)));
@@ -237,6 +255,10 @@ impl Tracer<'_> {
             }
             _ => self.through_manifests(component, (object, path), "manifest or patch", &mut chain),
         }
+        if let model::State::Partial(_, reason) = &component.state {
+            chain.push(Role::Unknown, reason.as_str(), None);
+            chain.doubt_last();
+        }
         let in_chart = Matcher::exact(validation::internal::chart_secrets(component), MASK);
         let redact = |text: &str| {
             let matchers = [lint::internal::matcher(self.snapshot.redactor()), &in_chart];
@@ -267,26 +289,25 @@ impl Tracer<'_> {
         chain: &mut Chain,
     ) {
         let Some((line, keys)) = probe.trace(object, path) else {
-            let template = object.template.as_ref().map_or("", |it| it.path.as_str());
-            let is_flux_label = path
-                .last()
-                .is_some_and(|key| key.starts_with("helm.toolkit.fluxcd.io/"));
-            let (role, text) = match is_flux_label || display_path(path) == "metadata.namespace" {
-                true => (
-                    Role::Set,
-                    "Flux, from the HelmRelease's name or namespace".to_owned(),
-                ),
-                false => (Role::Template, template.to_owned()),
+            let field = |path: &[&str]| release.field(path);
+            let own = match (
+                path.last().map(EcoString::as_str),
+                display_path(path).as_str(),
+            ) {
+                (Some("helm.toolkit.fluxcd.io/name"), _) => field(&["metadata", "name"]),
+                (Some("helm.toolkit.fluxcd.io/namespace"), _) => field(&["metadata", "namespace"]),
+                (_, "metadata.namespace") => {
+                    field(&["spec", "targetNamespace"]).or(field(&["metadata", "namespace"]))
+                }
+                _ => None,
             };
-            chain.push(
-                role,
-                text,
-                self.locate(release.span()).filter(|_| role == Role::Set),
-            );
-            if role == Role::Template {
-                chain.doubt_last();
+            if let Some(node) = own {
+                chain.push(Role::Set, "added by Flux or Helm", self.locate(node.span));
+                return self.variables(self.parent(release), node.span, chain);
             }
-            return;
+            let template = object.template.as_ref().map_or("", |it| it.path.as_str());
+            chain.push(Role::Template, template, None);
+            return chain.doubt_last();
         };
         if let Some(line) = &line {
             chain.push_of_chart(Role::Template, &line.text, line);
@@ -309,12 +330,15 @@ impl Tracer<'_> {
                     (Layer::Inline, ..) => chain.push(role, "inline values", at),
                     (Layer::File, ..) => chain.push(role, "valuesFiles", at),
                     (Layer::From(kind, name), parent, _) => {
-                        chain.is_secret |= kind == "Secret" && role == Role::Set;
+                        chain.is_secret |= kind == "Secret";
                         chain.push(role, format!("valuesFrom {kind} {name}"), at);
                         if role == Role::Set {
                             self.variables(parent, setting.value, chain);
                         }
                     }
+                }
+                if setting.is_target && role == Role::Overridden {
+                    chain.doubt_last();
                 }
                 role = Role::Overridden;
             }
@@ -357,7 +381,7 @@ impl Tracer<'_> {
             }
             match self.without(&mut project, owner, (object, path), &at) {
                 Some(Some(below)) if (&below.file, below.line) != (&at.file, at.line) => at = below,
-                Some(None) => return,
+                Some(None) if original.is_none() => return,
                 _ => break,
             }
             chain.push(Role::Overridden, text, Some(at.clone()));
@@ -465,23 +489,14 @@ impl Tracer<'_> {
             .rev()
             .map(|it| &it.reference)
         {
-            let mut objects = self
-                .entrypoint
-                .components
-                .iter()
-                .flat_map(Component::objects);
             let text = format!("{} {}", source.kind, source.name);
-            let Some(object) = objects.find(|it| {
-                let own = &it.identity;
-                (&own.kind, &own.namespace, &own.name)
-                    == (&source.kind, &source.namespace, &source.name)
-            }) else {
+            let Some(object) = input(self.entrypoint, source) else {
                 unreadable.get_or_insert(text);
                 continue;
             };
             if let Some(node) = ["stringData", "data"]
                 .iter()
-                .find_map(|field| object.node.path(&[field, name]))
+                .find_map(|field| object.path(&[field, name]))
             {
                 chain.is_secret |= source.kind == "Secret";
                 return (format!("from {text}"), Some(node.span));

@@ -3,8 +3,9 @@
 use std::collections::BTreeMap;
 
 use model::{Object, RenderedEntrypoint};
+use yaml::{Entry, Node};
 
-use super::{edit, read, render_edited};
+use super::{edit, input, read, render_edited};
 use crate::{Error, Project, RenderOptions, Snapshot};
 
 /// The effects of a line. All text is redacted.
@@ -12,7 +13,8 @@ use crate::{Error, Project, RenderOptions, Snapshot};
 pub struct Effects {
     /// The objects that change with it, by cluster.
     pub affected: Vec<Affected>,
-    /// The components that read it and are not rendered, or stop rendering if it changes.
+    /// The components for which that is not known: they are not rendered, before or after the
+    /// change, or the file is encrypted.
     pub unknown: Vec<String>,
 }
 
@@ -68,11 +70,13 @@ pub fn effects(
     }
     let snapshot = project.render(options)?;
     let mut results = Vec::new();
-    for text in edits.into_iter().flatten() {
+    for (kind, text) in
+        (edits.into_iter().enumerate()).filter_map(|(kind, text)| Some((kind, text?)))
+    {
         let Some((_, edited)) = render_edited(project, options, (&file, text)) else {
             continue;
         };
-        let effects = compare(&snapshot, &edited);
+        let effects = compare(&snapshot, &edited, kind == 1);
         let is_complete = effects.unknown.is_empty() && !effects.affected.is_empty();
         results.push(effects);
         if is_complete {
@@ -81,11 +85,14 @@ pub fn effects(
     }
     // A schema may reject one edit and accept another.
     let rank = |effects: &Effects| (effects.affected.is_empty(), effects.unknown.len());
-    let best = results.into_iter().min_by_key(rank).unwrap_or_default();
+    let mut best = results.into_iter().min_by_key(rank).unwrap_or_default();
+    best.unknown.extend(readers_of_encrypted(&snapshot, &file));
+    best.unknown.sort();
+    best.unknown.dedup();
     Ok((snapshot, best))
 }
 
-fn compare(snapshot: &Snapshot, edited: &Snapshot) -> Effects {
+fn compare(snapshot: &Snapshot, edited: &Snapshot, is_renamed: bool) -> Effects {
     let redact = |text: String| {
         let text = edited.redactor().message(&text);
         let text = snapshot.redactor().message(&text);
@@ -101,8 +108,10 @@ fn compare(snapshot: &Snapshot, edited: &Snapshot) -> Effects {
             BTreeMap::from_iter(new.components.iter().map(|it| ((&it.home, &it.key), it)));
         for component in &old.components {
             let other = counterparts.get(&(&component.home, &component.key));
-            let has_new_spec =
-                other.is_some_and(|other| other.field(&["spec"]) != component.field(&["spec"]));
+            let has_new_spec = other
+                .is_some_and(|other| other.field(&["spec"]) != component.field(&["spec"]))
+                || (component.value_sources().iter())
+                    .any(|source| input(old, &source.reference) != input(new, &source.reference));
             if other.is_some_and(|other| !other.is_rendered())
                 && (component.is_rendered() || has_new_spec)
             {
@@ -126,12 +135,17 @@ fn compare(snapshot: &Snapshot, edited: &Snapshot) -> Effects {
                     Some(now) => {
                         let changes =
                             diff::objects(Some(&object.node), Some(&now.node), &Default::default());
-                        // What exists only after the edit, such as a renamed key, is not the user's.
-                        let has_old = changes.iter().any(|change| change.old.is_some());
-                        let own = changes
-                            .into_iter()
-                            .filter(|change| change.old.is_some() || !has_old);
-                        add(object, own.map(|change| change.path).collect());
+                        // A renamed key is not a field of the user's.
+                        let is_own = |change: &diff::Change| {
+                            !is_renamed
+                                || change.old.is_some()
+                                || !change.path.trim_end_matches(['"', ']']).ends_with('x')
+                        };
+                        let fields = changes.into_iter().filter(is_own).map(|change| change.path);
+                        let fields = Vec::from_iter(fields);
+                        if !fields.is_empty() {
+                            add(object, fields);
+                        }
                     }
                 }
             }
@@ -146,7 +160,32 @@ fn compare(snapshot: &Snapshot, edited: &Snapshot) -> Effects {
             }
         }
     }
-    effects.unknown.sort();
-    effects.unknown.dedup();
     effects
+}
+
+/// Returns the components that read an encrypted value of a file. No edit shows what it affects.
+fn readers_of_encrypted(snapshot: &Snapshot, file: &str) -> Vec<String> {
+    let is_encrypted_here = |entry: &Entry| {
+        let location = snapshot.source_map().location(entry.value.span);
+        entry.value.unknown && location.is_some_and(|at| at.file == file)
+    };
+    let mut readers = Vec::new();
+    for entrypoint in snapshot.entrypoints() {
+        for component in &entrypoint.components {
+            let sources = (component.value_sources().iter()).chain(component.variable_sources());
+            let mut entries = (sources.filter_map(|source| input(entrypoint, &source.reference)))
+                .flat_map(|object| [object.get("data"), object.get("stringData")])
+                .flatten()
+                .flat_map(Node::entries);
+            if entries.any(is_encrypted_here) {
+                readers.push(
+                    snapshot
+                        .redactor()
+                        .message(&component.key.to_string())
+                        .into_owned(),
+                );
+            }
+        }
+    }
+    readers
 }

@@ -10,7 +10,9 @@ mod line;
 pub use field::{Origin, Role, Step, origins};
 pub use line::{Affected, Effects, effects};
 
+use model::{Component, Reference, RenderedEntrypoint};
 use vfs::{Memory, Overlay, Tree};
+use yaml::Node;
 
 use crate::{Project, RenderOptions, Snapshot};
 
@@ -36,4 +38,14 @@ fn render_edited(
 fn read(project: &Project, file: &str) -> Option<String> {
     let bytes = project.tree().read(file).ok()?;
     Some(yaml::decode(&bytes, yaml::FileId::NONE).ok()?.into_owned())
+}
+
+/// Returns a rendered ConfigMap or Secret.
+fn input<'a>(entrypoint: &'a RenderedEntrypoint, to: &Reference) -> Option<&'a Node> {
+    let mut objects = entrypoint.components.iter().flat_map(Component::objects);
+    let found = objects.find(|object| {
+        let own = &object.identity;
+        (&own.kind, &own.namespace, &own.name) == (&to.kind, &to.namespace, &to.name)
+    });
+    Some(&found?.node)
 }

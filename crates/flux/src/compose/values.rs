@@ -5,7 +5,7 @@ use std::sync::Arc;
 use ecow::{EcoString, eco_format};
 use helm::Data;
 use model::Problem;
-use yaml::{Node, Span, Text};
+use yaml::{Node, SourceMap, Span, Text};
 
 use super::Request;
 use crate::Settings;
@@ -81,11 +81,15 @@ pub(super) fn merge(request: &Request<'_>) -> Result<MergedValues, Error> {
         {
             EntryValue::Skipped => {}
             EntryValue::Missing => {
-                let entry = request.spec.values_from.get(index);
-                let missing = entry.map(|entry| Problem::MissingSubstituteSource {
-                    reference: entry.reference.clone(),
+                let source = request.spec.values_from.get(index);
+                let missing = source.map(|source| Problem::MissingSubstituteSource {
+                    reference: source.reference.clone(),
                 });
                 merged.missing.extend(missing);
+                if !entry.target.is_empty() {
+                    (layers.set(&entry.target, &entry.marker(), true))
+                        .map_err(|error| to_error(entry.unresolved(&error)))?;
+                }
                 // Linking decides whether the source exists. Its values are unknown.
                 merged
                     .incomplete
@@ -116,15 +120,7 @@ pub(super) fn merge(request: &Request<'_>) -> Result<MergedValues, Error> {
                 .set(&entry.target, &text, entry.literal)
                 .map_err(|error| to_error(entry.unresolved(&error)))?,
             EntryValue::Unreadable(marker) => {
-                let marker = marker.unwrap_or_else(|| {
-                    yaml::unknown::marker(&eco_format!(
-                        "{}/{}/{}#{}",
-                        entry.kind,
-                        entry.namespace,
-                        entry.name,
-                        entry.key
-                    ))
-                });
+                let marker = marker.unwrap_or_else(|| entry.marker());
                 layers
                     .set(&entry.target, &marker, true)
                     .map_err(|error| to_error(entry.unresolved(&error)))?;
@@ -135,17 +131,23 @@ pub(super) fn merge(request: &Request<'_>) -> Result<MergedValues, Error> {
     Ok(merged)
 }
 
-/// Returns the text that an entry of `valuesFrom` reads from a rendered object, and its location.
-pub(super) fn provided_text(entry: &Node, object: &Node) -> Option<(EcoString, Span)> {
+/// Returns the text that an entry of `valuesFrom` reads from a rendered object, and its node. The
+/// text of an encrypted file has markers.
+pub(super) fn provided_text<'a>(
+    entry: &Node,
+    object: &'a Node,
+    source_map: &SourceMap,
+) -> Option<(EcoString, &'a Node)> {
     let entry = Entry::read(entry, "");
     let mut fields = ["stringData", "data"].into_iter();
-    let span = fields
-        .find_map(|field| object.path(&[field, &entry.key]))?
-        .span;
-    match entry.read_key(object)? {
-        EntryValue::Text(text) => Some((text, span)),
-        _ => None,
+    let node = fields.find_map(|field| object.path(&[field, &entry.key]))?;
+    if let EntryValue::Text(text) = entry.read_key(object)? {
+        return Some((text, node));
     }
+    // One marker stands for the file of a generator, but its span leads to the simulated decryption.
+    let span = source_map.resolve(node.span).filter(|it| it.start == 0)?;
+    let text = EcoString::from(&*source_map.get(span.file)?.text);
+    yaml::unknown::contains(&text).then_some((text, node))
 }
 
 impl<'a> Entry<'a> {
@@ -161,6 +163,12 @@ impl<'a> Entry<'a> {
             literal: flag("literal"),
             optional: flag("optional"),
         }
+    }
+
+    /// Returns the stand-in for the entry's value.
+    fn marker(&self) -> Text {
+        let (kind, namespace, name) = (&self.kind, self.namespace, &self.name);
+        yaml::unknown::marker(&eco_format!("{kind}/{namespace}/{name}#{}", self.key))
     }
 
     /// Formats the controller's error for an unresolvable entry.

@@ -82,6 +82,7 @@ fn role(role: Role) -> &'static str {
         Role::Set => "set",
         Role::Variable => "variable",
         Role::Overridden => "overridden",
+        Role::Unknown => "unknown",
     }
 }
 
@@ -172,7 +173,7 @@ fn effects_text(subject: &str, effects: &Effects) -> String {
             );
             match one.fields.len() {
                 0 => fields.push("its name or existence".into()),
-                ..=MAX_FIELDS => {}
+                1..=MAX_FIELDS => {}
                 count => fields.push(format!("and {} more", count - MAX_FIELDS)),
             }
             let _ = writeln!(text, "  {}  {}", clean(&one.object), fields.join(", "));
@@ -185,14 +186,14 @@ fn effects_text(subject: &str, effects: &Effects) -> String {
             );
         }
     }
-    if effects.affected.is_empty() {
+    if effects.affected.is_empty() && effects.unknown.is_empty() {
         let _ = writeln!(text, "{} affects no rendered object", clean(subject));
     }
     if !effects.unknown.is_empty() {
         let names = shortened(&effects.unknown.join(", "));
         let _ = writeln!(
             text,
-            "not known, because they do not render once the line changes: {names}"
+            "not known, because the value is encrypted or they do not render with it or without it: {names}"
         );
     }
     text

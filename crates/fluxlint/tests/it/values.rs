@@ -24,7 +24,9 @@ data:
   image: {{ .Values.image.repository }}:{{ .Values.image.tag }}
   port: {{ .Values.controller.service.port | quote }}
   size: {{ dig "storageSpec" "size" "none" .Values.controller | quote }}
+  {{- $annotations := .Values.ingress.annotations }}
   {{- if .Values.ingress.enabled }}
+  annotations: {{ toJson $annotations | quote }}
   host: {{ .Values.ingress.host | quote }}
   class: {{ .Values.ingress.className | quote }}
   {{- end }}
@@ -141,6 +143,7 @@ fn keys_that_the_chart_knows_or_copies_are_not_reported() {
         "logLevel: info, image: {repository: shop}",
         "banner: '{{ .Values.motto }}', motto: hello",
         "unknown: null",
+        "ingress: {annotations: {team: a}}",
         "shared: &level debug, logLevel: *level",
         "global: {}",
     ] {
@@ -219,7 +222,7 @@ fn subcharts_conditions_and_globals_count() {
 
 #[test]
 fn a_finding_points_into_the_layer_that_sets_the_key() {
-    let typo = "image:\n  repositroy: hunter2-secret\n";
+    let typo = "image:\n  repositroy: hunter2-secret\nlabels:\n  apiVersion: v1\n";
     let from = |kind: &str| repository(&format!("valuesFrom: [{{kind: {kind}, name: v}}]"));
     let generator = |kind: &str| {
         format!(
@@ -244,10 +247,7 @@ fn a_finding_points_into_the_layer_that_sets_the_key() {
             &[&["cluster/values.yaml:2", "`repository`?"]],
         );
         let (_, text, _) = run_in(&generated, &["check"]);
-        assert!(
-            text.contains("repositroy: *") && !text.contains("hunter2"),
-            "{text}"
-        );
+        assert_eq!(text.contains("hunter2"), kind == "ConfigMap", "{text}");
     }
 
     let files = repository("");
@@ -348,6 +348,10 @@ fn an_unknown_value_excuses_only_its_own_violations() {
     for target in [", targetPath: replicas", ", targetPath: logLevel", ""] {
         let check = |values, expected| check(target, values, expected);
         check("labels: {}", &[]);
+        if target.is_empty() {
+            check("lables: {}", &[&["error FL-G008", "`labels`?"]]);
+            continue;
+        }
         check(
             "lables: {}\n    volume: {type: pvc, szie: 1Gi}",
             &[
@@ -415,4 +419,54 @@ fn an_edit_without_a_new_version_is_reported() {
         repo.write(file, text);
         assert_finds(&repo, BASE, &vec![&["FL-D011", "still 1.0.0"][..]; count]);
     }
+}
+
+#[test]
+fn a_key_in_an_encrypted_file_is_checked_by_its_name() {
+    let repo = repository("valuesFrom: [{kind: Secret, name: v}]");
+    let decryption = "  decryption: {provider: sops}\n  interval: 10m\n  retryInterval";
+    repo.write(
+        "cluster/root.yaml",
+        ROOT.replacen("  interval: 10m\n  retryInterval", decryption, 1),
+    );
+    repo.write(
+        "cluster/kustomization.yaml",
+        "resources: [root.yaml, shop.yaml]\nsecretGenerator: [{name: v, namespace: flux-system, files: [values.yaml], options: {disableNameSuffixHash: true}}]",
+    );
+    let value = "ENC[AES256_GCM,data:c2hvcA==,iv:AA==,tag:AA==,type:str]";
+    repo.write(
+        "cluster/values.yaml",
+        format!("image:\n  tag: {value}\nloglevel: {value}\nsops:\n  mac: {value}\n"),
+    );
+    assert_finds(
+        &repo,
+        &[],
+        &[&["warning FL-V011 cluster/values.yaml:3", "`logLevel`?"]],
+    );
+    let (_, effects, _) = run_in(&repo, &["why", "cluster/values.yaml:2"]);
+    assert!(
+        effects.contains("not known") && !effects.contains("affects no"),
+        "{effects}"
+    );
+}
+
+#[test]
+fn switching_a_feature_off_during_an_upgrade_loses_nothing() {
+    let repo = repository("values: {ingress: {enabled: true, host: a}}");
+    repo.commit();
+    repo.write(
+        "chart/Chart.yaml",
+        "{apiVersion: v2, name: shop, version: 1.0.1}",
+    );
+    repo.write(
+        "cluster/shop.yaml",
+        release("values: {ingress: {enabled: false, host: a}}"),
+    );
+    assert_finds(&repo, BASE, &[]);
+}
+
+#[test]
+fn a_key_that_has_lost_its_indentation_is_a_slip() {
+    let repo = repository("values:\n    labels:\n    team: a");
+    assert_finds(&repo, &[], &[&["warning", "`labels.team`?"]]);
 }

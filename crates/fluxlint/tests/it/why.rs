@@ -50,6 +50,11 @@ fn a_field_of_a_chart_leads_through_every_layer() {
         chain(&repo, MAP, "data.level"),
         ("debug".into(), expected.map(String::from).into())
     );
+    let label = chain(&repo, MAP, "metadata.labels.helm.toolkit.fluxcd.io/name");
+    assert!(
+        label.1[0].starts_with("set cluster/") && label.1[0].ends_with(":3"),
+        "{label:?}"
+    );
     let (_, image) = chain(&repo, MAP, "data.image");
     assert!(
         ["key image.repository", "key image.tag"]

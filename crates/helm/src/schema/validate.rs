@@ -132,6 +132,15 @@ fn has_marker(text: &[u8]) -> bool {
     str::from_utf8(text).is_ok_and(yaml::unknown::contains)
 }
 
+fn contains_marker(value: &Data) -> bool {
+    match value {
+        Data::String(text) => has_marker(text),
+        Data::List(items) => items.iter().any(contains_marker),
+        Data::Map(entries) => entries.values().any(contains_marker),
+        _ => false,
+    }
+}
+
 impl<'r> Validator<'r> {
     /// Counts an excuse if `is_unknown`, and returns whether it did.
     fn excuses(&mut self, is_unknown: impl FnOnce() -> bool) -> bool {
@@ -175,7 +184,10 @@ impl<'r> Validator<'r> {
             Some(false) => return Ok(Some(Violation::new(&self.at, "false schema"))),
             None => {}
         }
-        if self.excuses(|| matches!(value, Data::String(text) if has_marker(text))) {
+        let is_compared = rule.constant.is_some() || rule.options.is_some();
+        if self
+            .excuses(|| (is_compared || matches!(value, Data::String(_))) && contains_marker(value))
+        {
             return Ok(None);
         }
         let same = self.scope.iter().rev().take_while(|(_, own)| *own == depth);
@@ -634,6 +646,14 @@ impl<'r> Validator<'r> {
         if !violations.is_empty() {
             let whole = Violation::new(&self.at, "'allOf' failed").of_kind(Kind::All);
             found.push(whole.because(violations));
+        }
+        // Any value that is not known may select another alternative, and evaluate further keys.
+        let has_choice =
+            !rule.any_of.is_empty() || !rule.one_of.is_empty() || rule.condition.is_some();
+        if has_choice && self.unknowns == Unknowns::MarkersAndKeys && matches!(value, Data::Map(_))
+        {
+            *pending = Unevaluated::default();
+            return Ok(());
         }
         self.any_of(rule, value, depth, pending, found)?;
         self.one_of(rule, value, depth, pending, found)?;

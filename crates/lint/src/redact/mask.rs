@@ -356,34 +356,6 @@ pub fn is_untyped_document(file: &SourceFile, span: Span) -> bool {
         })
 }
 
-/// Returns a mask of all values if a span is a key in a file of Helm values. Nothing in such a file
-/// tells whether a `secretGenerator` reads it.
-pub fn mask_of_values(file: &SourceFile, span: Span) -> Option<SecretMask> {
-    let name = file.name.rsplit('/').next()?.to_ascii_lowercase();
-    let is_key = file.text.get(span.end as usize..)?.starts_with(':');
-    let is_typed = ["kustomization", "fluxlint"]
-        .iter()
-        .any(|it| name.contains(it))
-        || file.text.lines().any(|line| {
-            line.trim_start_matches(['{', ' '])
-                .starts_with("apiVersion")
-        });
-    if !is_key || is_typed {
-        return None;
-    }
-    let mut mask = SecretMask::default();
-    for (number, line) in file.text.lines().enumerate() {
-        match line.find(": ") {
-            Some(at) if !line[at + 2..].trim().is_empty() => mask.mask_from(number, at + 2),
-            None if !line.trim_end().ends_with(':') && !line.trim().is_empty() => {
-                mask.mask_from(number, line.len() - line.trim_start().len())
-            }
-            _ => {}
-        }
-    }
-    Some(mask)
-}
-
 /// Whether the key on line `at` is a property in an OpenAPI schema.
 fn is_schema(lines: &[Line<'_>], at: usize) -> bool {
     block(lines, at).any(|(_, line)| line.key == "type" && line.plain_value() == "object")

@@ -15,7 +15,7 @@ use kubeapi::internal::redact::{MASK, MIN_LEN, Matcher, is_variable};
 use yaml::{FileId, SourceMap, Span};
 
 use crate::Finding;
-pub use mask::{SecretMask, is_untyped_document, mask_of_values};
+pub use mask::{SecretMask, is_untyped_document};
 pub use redactor::{Redactor, matcher, with_names_of};
 
 /// Replaces the Secret values that the findings point at with asterisks.

@@ -28,7 +28,8 @@ pub(crate) struct Experiment<'a> {
     /// The values of `valuesFiles`, which Flux turns into defaults of the chart.
     files: Option<Data>,
     pub(super) reads: ValueReads,
-    renders: Cell<usize>,
+    /// The number of further renders that are allowed.
+    pub(super) renders: Cell<usize>,
 }
 
 impl<'a> Experiment<'a> {
@@ -41,26 +42,44 @@ impl<'a> Experiment<'a> {
         reads: Option<ValueReads>,
     ) -> Option<Self> {
         let files = layers::file_values(request.chart);
-        let mut all = files.clone().unwrap_or_else(Data::map);
-        data::merge(&mut all, values);
+        let with = |encrypted: Option<&Data>| {
+            let mut all = files.clone().unwrap_or_else(Data::map);
+            for layer in encrypted.into_iter().chain([values]) {
+                data::merge(&mut all, layer);
+            }
+            all
+        };
+        let encrypted =
+            layers::encrypted_values(request.object, request.provided, request.source_map);
+        let complete = encrypted.as_ref().map(|encrypted| with(Some(encrypted)));
+        let known = with(None);
         let mut experiment = Experiment {
             request,
             release,
-            values: all,
+            values: Data::Null,
             reads: ValueReads::default(),
-            renders: Cell::new(0),
+            renders: Cell::new(MAX_RENDERS),
             files,
         };
-        experiment.reads = match reads.filter(|_| experiment.files.is_none()) {
+        let of_complete = complete.and_then(|complete| {
+            experiment.values = complete;
+            experiment.record(&Options::default())
+        });
+        experiment.reads = match of_complete {
             Some(reads) => reads,
-            None => experiment.record(&Options::default())?,
+            None => {
+                experiment.values = known;
+                (reads.filter(|_| experiment.files.is_none()))
+                    .or_else(|| experiment.record(&Options::default()))?
+            }
         };
         (!experiment.reads.texts.is_empty()).then_some(experiment)
     }
 
     /// Returns the problems with the values. Adds the released form of them to `problems`.
     pub fn problems(&self, problems: &mut Vec<Problem>) -> Vec<ValueProblem> {
-        let mut found = self.unread();
+        let mut found = self.mistyped();
+        found.extend(self.unread());
         if found.iter().any(|problem| problem.path.len() == 1) {
             let wanted = self.reads.of(&[""; 0]).wanted();
             problems.push(Problem::UnreadValues {
@@ -68,7 +87,6 @@ impl<'a> Experiment<'a> {
                 read: wanted.into_iter().map(EcoString::from).collect(),
             });
         }
-        found.extend(self.mistyped());
         found
     }
 
@@ -93,7 +111,7 @@ impl<'a> Experiment<'a> {
 
     /// Whether further renders are allowed.
     pub(super) fn can_render(&self) -> bool {
-        self.renders.get() < MAX_RENDERS
+        self.renders.get() > 0
     }
 
     /// Returns the output for other values, or `None` if they fail or the limit is reached.
@@ -101,7 +119,7 @@ impl<'a> Experiment<'a> {
         if !self.can_render() {
             return None;
         }
-        self.renders.set(self.renders.get() + 1);
+        self.renders.set(self.renders.get() - 1);
         let options = Options {
             uniform: self.request.settings.engine.is_some(),
             ..Options::default()

@@ -30,6 +30,8 @@ pub struct Setting {
     pub key: Span,
     /// The value, in the same way.
     pub value: Span,
+    /// Whether it is a `targetPath`, which can also override a stronger layer.
+    pub is_target: bool,
 }
 
 /// The layers of a release, the strongest first.
@@ -47,7 +49,7 @@ struct Document {
 }
 
 /// Returns the name and text of each entry of `valuesFiles` in the chart's source, except for the
-/// chart's own defaults.
+/// chart's own defaults if they come first.
 fn files(chart: Option<&ChartRequest>) -> Vec<(EcoString, EcoString)> {
     let Some(ChartRequest {
         location: ChartLocation::Files { files, path },
@@ -58,11 +60,11 @@ fn files(chart: Option<&ChartRequest>) -> Vec<(EcoString, EcoString)> {
         return Vec::new();
     };
     let own = vfs::join(path, "values.yaml").ok();
-    (values_files.iter())
-        .filter_map(|file| {
+    (values_files.iter().enumerate())
+        .filter_map(|(at, file)| {
             let file = vfs::normalize(file)
                 .ok()
-                .filter(|it| Some(it) != own.as_ref())?;
+                .filter(|it| at > 0 || Some(it) != own.as_ref())?;
             let bytes = files.tree().read(&file).ok()?;
             let text = yaml::decode(&bytes, FileId::NONE).ok()?;
             Some((files.tree().origin(&file), text.as_ref().into()))
@@ -73,12 +75,62 @@ fn files(chart: Option<&ChartRequest>) -> Vec<(EcoString, EcoString)> {
 /// Returns the merged values of the files that [`Layer::File`] stands for.
 pub(super) fn file_values(chart: Option<&ChartRequest>) -> Option<Data> {
     let parsed = files(chart).into_iter();
-    parsed
-        .filter_map(|(_, text)| data::from_yaml(&text).ok())
-        .reduce(|mut merged, values| {
-            data::merge(&mut merged, &values);
-            merged
-        })
+    merged(parsed.filter_map(|(_, text)| data::from_yaml(&text).ok()))
+}
+
+/// Returns the values of the encrypted files in `valuesFrom`, with markers for their scalars. The
+/// release is rendered without them, because their types are unknown.
+pub(super) fn encrypted_values(
+    object: &Node,
+    provided: &[ValuesSource],
+    source_map: &SourceMap,
+) -> Option<Data> {
+    let entries = items(object.path(&["spec", "valuesFrom"])).zip(provided);
+    let documents = entries.filter_map(|(entry, source)| match source {
+        ValuesSource::Object(source) if entry.get("targetPath").is_none() => {
+            let (text, node) = provided_text(entry, &source.node, source_map)?;
+            data::from_yaml(&text).ok().filter(|_| node.unknown)
+        }
+        _ => None,
+    });
+    merged(documents)
+}
+
+fn merged(documents: impl Iterator<Item = Data>) -> Option<Data> {
+    documents.reduce(|mut merged, values| {
+        data::merge(&mut merged, &values);
+        merged
+    })
+}
+
+/// Returns the span of a copy of a whole file that has asterisks for everything but its keys.
+/// Nothing in the input of a `secretGenerator` tells a report not to quote it.
+fn keys_only(span: Span, source_map: &SourceMap) -> Option<Span> {
+    fn reveal(node: &Node, text: &[u8], masked: &mut [u8]) {
+        for entry in node.entries() {
+            let (start, end) = (entry.key.span.start as usize, entry.key.span.end as usize);
+            let range = start..end + usize::from(text.get(end) == Some(&b':'));
+            if let Some((from, to)) = text.get(range.clone()).zip(masked.get_mut(range)) {
+                to.copy_from_slice(from);
+            }
+            reveal(&entry.value, text, masked);
+        }
+        (node.items().iter()).for_each(|item| reveal(item, text, masked));
+    }
+    let span = source_map.resolve(span).filter(|span| span.start == 0)?;
+    let file = source_map.get(span.file)?;
+    let mut masked = Vec::with_capacity(file.text.len());
+    for line in file.text.split_inclusive('\n') {
+        let hidden = line.find("# fluxlint").unwrap_or(line.len());
+        let is_kept = |at: usize, byte: u8| at >= hidden || byte.is_ascii_whitespace();
+        let mask = |(at, byte)| if is_kept(at, byte) { byte } else { b'*' };
+        masked.extend(line.bytes().enumerate().map(mask));
+    }
+    if let Ok(node) = yaml::manifest_to_json(&file.text, FileId::NONE, false) {
+        reveal(&node, file.text.as_bytes(), &mut masked);
+    }
+    let file = source_map.add(file.name.clone(), String::from_utf8_lossy(&masked).as_ref());
+    Some(Span { file, ..span })
 }
 
 impl<'a> Layers<'a> {
@@ -111,9 +163,11 @@ impl<'a> Layers<'a> {
                     text: None,
                 });
             } else if let ValuesSource::Object(source) = source
-                && let Some((text, span)) = provided_text(entry, &source.node)
+                && let Some((text, node)) = provided_text(entry, &source.node, source_map)
             {
-                documents.extend(parsed(layer, text, span));
+                let is_secret = field("kind") == "Secret";
+                let masked = is_secret.then(|| keys_only(node.span, source_map));
+                documents.extend(parsed(layer, text, masked.flatten().unwrap_or(node.span)));
             }
         }
         documents.extend(object.path(&["spec", "values"]).map(|node| Document {
@@ -136,12 +190,22 @@ impl<'a> Layers<'a> {
     pub fn settings(&self, path: &[EcoString]) -> impl Iterator<Item = Setting> {
         self.documents.iter().filter_map(move |document| {
             let (key, value) = field_at(&document.node, path)?;
-            let [key, value] = [key.unwrap_or(value), value].map(|node| match &document.text {
+            let locate = |node: &Node, otherwise: Option<Span>| match &document.text {
                 None => node.span,
-                Some((text, outer)) => self.locate(text, node.span, *outer).unwrap_or(*outer),
-            });
+                Some((text, outer)) => {
+                    (self.locate(text, node.span, *outer).or(otherwise)).unwrap_or(*outer)
+                }
+            };
+            let key = locate(key.unwrap_or(value), None);
+            let value = locate(value, Some(key));
             let layer = document.layer.clone();
-            Some(Setting { layer, key, value })
+            let is_target = document.text.is_none() && layer != Layer::Inline;
+            Some(Setting {
+                layer,
+                key,
+                value,
+                is_target,
+            })
         })
     }
 
@@ -200,7 +264,7 @@ impl<'a> Layers<'a> {
         let is_below = |line: &&str| {
             line.trim().is_empty() || line.len() - line.trim_start().len() >= at.column as usize
         };
-        let mut lines = file.text.lines().skip(at.line as usize - 1);
+        let mut lines = (at.line..).map_while(|number| file.line(number));
         let first = lines.next();
         (first.into_iter().chain(lines.take_while(is_below)))
             .flat_map(|line| line.split([' ', ',', '[', '{']))

@@ -17,7 +17,11 @@ use crate::compose::{self, Request};
 use crate::usage::Usage;
 use crate::values::ValuesSource;
 
+/// The number of a release's problems that get a location of their own.
+const MAX_LOCATED: usize = 200;
+
 /// Everything that one release is rendered from.
+#[derive(Clone)]
 pub(crate) struct Inputs {
     pub key: ComponentKey,
     pub object: Node,
@@ -50,6 +54,10 @@ impl Inputs {
         }
         let (layers, mut top_level) = (self.layers(source_map), Vec::new());
         usage.value_problems.retain(|problem| {
+            if let Some(&last) = usage.value_spans.get(MAX_LOCATED) {
+                usage.value_spans.push(last);
+                return true;
+            }
             let setting = layers.nearest(&problem.path);
             let span = match (&problem.fault, setting) {
                 (ValueFault::Unread, Some(setting)) if layers.holds_anchor(&setting) => {
@@ -150,6 +158,20 @@ impl Probe<'_> {
         work(&Experiment::new(&request, &release, &values, None)?)
     }
 
+    /// Like [`Probe::experiment`], with the chart of another release and the values of this one.
+    pub(super) fn experiment_with_chart_of<T>(
+        &self,
+        other: &Probe<'_>,
+        work: impl FnOnce(&Experiment<'_>) -> Option<T>,
+    ) -> Option<T> {
+        let inputs = &Inputs {
+            request: other.inputs.request.clone(),
+            chart: other.inputs.chart.clone(),
+            ..self.inputs.clone()
+        };
+        Probe { inputs, ..*self }.experiment(work)
+    }
+
     /// Returns the layers that set a value, the strongest first.
     pub fn settings(&self, key: &[EcoString]) -> Vec<Setting> {
         self.inputs.layers(self.source_map).settings(key).collect()
@@ -184,23 +206,9 @@ impl Probe<'_> {
         {
             return None;
         }
-        // The cluster keeps the old chart, and gets the new values.
-        let deployed = Inputs {
-            request: old.clone(),
-            chart: base.inputs.chart.clone(),
-            key: self.inputs.key.clone(),
-            object: self.inputs.object.clone(),
-            spec: self.inputs.spec.clone(),
-            provided: self.inputs.provided.clone(),
-            capabilities: self.inputs.capabilities.clone(),
-        };
-        let deployed = Probe {
-            inputs: &deployed,
-            ..*self
-        };
         self.experiment(|new| {
             let version = &new.request.loaded.version;
-            let is_stale = deployed.experiment(|old| {
+            let is_stale = self.experiment_with_chart_of(base, |old| {
                 Some(old.request.loaded.version == *version && old.reads.texts != new.reads.texts)
             });
             is_stale?.then(|| version.split('+').next().unwrap_or_default().into())

@@ -6,7 +6,7 @@ use model::internal::{ValueFault, ValuePath, ValueProblem};
 
 use super::knowledge::misspelt;
 use super::path;
-use crate::compose::Request;
+use crate::compose::{Request, unknown};
 
 /// The maximum number of violations of a release.
 const MAX_VIOLATIONS: usize = 20;
@@ -27,7 +27,11 @@ pub(crate) fn violations(request: &Request<'_>, values: &Data, is_open: bool) ->
             });
         }
         let is_inline = inline.is_some_and(|inline| path::field_at(inline, &path).is_some());
-        if is_open && !is_inline || problems.iter().any(|known| known.path == path) {
+        let is_undecided = path
+            .first()
+            .is_some_and(|key| may_be_disabled(request, &all, key));
+        if is_open && !is_inline || is_undecided || problems.iter().any(|known| known.path == path)
+        {
             continue;
         }
         let allowed = violation.allowed_keys.iter().flatten().map(String::as_str);
@@ -48,4 +52,26 @@ pub(crate) fn violations(request: &Request<'_>, values: &Data, is_open: bool) ->
         .collect();
     problems.retain(|problem| !explained.contains(&problem.path));
     problems
+}
+
+/// Whether a key has the values of a subchart whose condition or tag is unknown.
+fn may_be_disabled(request: &Request<'_>, values: &Data, key: &str) -> bool {
+    let is_unknown = |path: &str| {
+        let path = Vec::from_iter(path.trim().split('.').map(EcoString::from));
+        path::get(values, &path).is_some_and(unknown::contains_marker)
+    };
+    let mut listed = request
+        .loaded
+        .package
+        .chart()
+        .metadata
+        .items_at("Dependencies")
+        .iter();
+    listed.any(|one| {
+        [one.text_at("Name"), one.text_at("Alias")]
+            .iter()
+            .any(|name| name == key)
+            && (one.text_at("Condition").split(',').any(is_unknown)
+                || !one.items_at("Tags").is_empty() && is_unknown("tags"))
+    })
 }

@@ -57,8 +57,17 @@ impl Probe<'_> {
             let document = all.iter().position(is_own)?;
             let (_, node) = field_at(&all[document], field)?;
             let current = |texts: &Texts| {
-                let all = documents(texts, template);
-                field_at(all.get(document)?, field)?.1.text().cloned()
+                let changed = documents(texts, template);
+                // Another item at the same position is not the same field.
+                let lengths = |all: &[Node]| {
+                    let node = |len| field_at(all.get(document)?, &field[..len]);
+                    let lists = (0..field.len()).map(|len| node(len).map(|it| it.1.items().len()));
+                    (all.len(), Vec::from_iter(lists))
+                };
+                let node = field_at(changed.get(document)?, field)?.1;
+                node.text()
+                    .filter(|_| lengths(&changed) == lengths(&all))
+                    .cloned()
             };
             let keys = experiment.deciding_keys(field.last()?, node.text()?, current);
             Some((
@@ -176,7 +185,7 @@ impl Experiment<'_> {
         let decoded = kubeapi::internal::redact::decode(text).unwrap_or_default();
         let mut ranked = Vec::from_iter(candidates.into_iter().filter_map(|(path, value)| {
             let (own, (key, parent)) = (path::printed(value)?, path.split_last()?);
-            let is_whole = own == text.as_str() || own == decoded;
+            let is_whole = own == text.as_str() || own == decoded && !own.is_empty();
             let is_part = own.len() > 1 && (text.contains(&own) || decoded.contains(&own));
             // A template in a value prints other text than it has.
             let is_template = own.contains("{{") && key == name;
@@ -274,8 +283,9 @@ fn producer<'a>(
         }
         let line = |at: Option<usize>| Some(&execution.text[own.get(at?)?.clone()]);
         let mut matches = Vec::new();
-        for index in execution.inner.start..piece.after {
-            let (inner, text) = (&executions[index], &executions[index].text);
+        let earlier = executions.iter().enumerate().take(piece.after);
+        for (index, inner) in earlier.skip(execution.inner.start) {
+            let text = &inner.text;
             // The text of `tpl` is in no file.
             if inner
                 .pieces

@@ -43,7 +43,14 @@ impl Experiment<'_> {
             let intended = (mention < Mention::Qualified && candidates.len() < MAX_SUGGESTIONS)
                 .then(|| self.intended(&path, value, mention))
                 .flatten();
-            if mention == Mention::None || intended.is_some() {
+            // A map in which nothing is looked up is for a feature that is off.
+            let is_in_use = || {
+                let reads = self.reads.of(parent);
+                parent.is_empty()
+                    || !reads.wanted().is_empty()
+                    || !reads.wanted_in_copies().is_empty()
+            };
+            if intended.is_some() || mention == Mention::None && is_in_use() {
                 candidates.push(ValueProblem {
                     path,
                     fault: ValueFault::Unread,
@@ -54,7 +61,6 @@ impl Experiment<'_> {
         candidates.sort_by_key(|problem| problem.intended.is_none());
         let mut confirmed = Vec::new();
         self.confirm(&candidates, &mut confirmed);
-        confirmed.sort_by(|a, b| a.path.cmp(&b.path));
         confirmed
     }
 
@@ -99,19 +105,26 @@ impl Experiment<'_> {
         let (key, parent) = path.split_last()?;
         let (reads, known) = (self.reads.of(parent), self.known_keys(parent));
         // The chart may know a key that it mentions, and need it for a feature that is off.
-        let is_off = |(key, value): &(EcoString, &Data)| {
-            **value == Data::Bool(false) && reads.wanted().contains(key.as_str())
-        };
-        let siblings = path::get(&self.values, parent).into_iter();
-        let mut siblings = siblings
-            .chain(self.defaults(parent))
-            .flat_map(path::children);
+        let siblings = path::get(&self.values, parent)
+            .into_iter()
+            .chain(self.defaults(parent));
+        let siblings = Vec::from_iter(siblings.flat_map(path::children));
+        let wanted = reads.wanted();
+        let switches = Vec::from_iter(
+            (siblings
+                .iter()
+                .filter(|(_, value)| **value == Data::Bool(false)))
+            .filter_map(|(key, _)| wanted.get(key.as_str()).copied()),
+        );
         let is_free = |path: &ValuePath| path::get(&self.values, path).is_none();
         let near = match mention {
             Mention::None => misspelt(key, known.iter().map(EcoString::as_str))
                 .or_else(|| misspelt(key, reads.wanted_in_copies())),
-            _ if siblings.any(|entry| is_off(&entry)) => return None,
-            _ => misspelt(key, reads.wanted()).filter(|near| is_free(&joined(parent, *near))),
+            _ if !switches.is_empty() => {
+                let switch = joined(parent, misspelt(key, switches)?);
+                return is_free(&switch).then_some(switch);
+            }
+            _ => misspelt(key, wanted).filter(|near| is_free(&joined(parent, *near))),
         };
         if let Some(near) = near {
             return Some(joined(parent, near));
@@ -119,6 +132,20 @@ impl Experiment<'_> {
         let nested = Vec::from_iter(parent.iter().cloned().chain(key.split('.').map(Into::into)));
         if key.contains('.') && !self.defaults(&nested).is_empty() {
             return Some(nested);
+        }
+        // A key that has lost its indentation leaves its parent empty.
+        let own = path::get(&self.values, parent)
+            .into_iter()
+            .flat_map(path::children);
+        let mut emptied = own.filter(|(sibling, value)| {
+            **value == Data::Null
+                && matches!(
+                    self.defaults(&joined(parent, sibling))[..],
+                    [Data::Map(_), ..]
+                )
+        });
+        if let (Some((sibling, _)), None) = (emptied.next(), emptied.next()) {
+            return Some(joined(&joined(parent, sibling), key));
         }
         let above = parent.split_last().map(|(_, outer)| outer.to_vec());
         let below = known.iter().map(|sibling| joined(parent, sibling));

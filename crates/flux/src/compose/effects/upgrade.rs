@@ -3,12 +3,15 @@
 use ecow::EcoString;
 use helm::Data;
 use model::internal::{Lost, ValuePath};
+use rustc_hash::FxHashSet;
 use yaml::Span;
 
 use super::knowledge::{Mention, misspelt};
 use super::path::{self, joined};
 use super::{Experiment, Probe};
 
+/// The number of renders of each version.
+const MAX_RENDERS: usize = 200;
 /// The number of new names that are tried for a setting.
 const MAX_TRIED: usize = 3;
 /// The number of a chart's keys that are searched for new names.
@@ -17,34 +20,43 @@ const MAX_SEARCHED: usize = 20_000;
 impl Probe<'_> {
     /// Returns the settings that are lost since `base`.
     pub fn lost_since(&self, base: &Probe<'_>) -> Vec<Lost> {
+        // The same change may switch a feature off, so both charts get the new values.
         let found = self.experiment(|new| {
-            let candidates = new.idle_settings();
-            if candidates.is_empty() {
-                return None;
-            }
-            base.experiment(|old| Some(self.lost(old, new, candidates)))
+            self.experiment_with_chart_of(base, |old| {
+                let mut candidates = new.idle_settings(old);
+                let keys = Vec::from_iter(candidates.iter().map(|idle| idle.key.as_slice()));
+                let mut was_set = base.sets(&keys).into_iter();
+                candidates.retain(|_| was_set.next() == Some(true));
+                Some(self.lost(old, new, candidates))
+            })
         });
         found.unwrap_or_default()
     }
 
-    fn lost(&self, old: &Experiment<'_>, new: &Experiment<'_>, candidates: Vec<Idle>) -> Vec<Lost> {
-        let idle_before: Vec<ValuePath> = (old.unread_keys().into_iter()).map(|it| it.0).collect();
-        let was_read = |leaf: &ValuePath| {
-            path::get(&old.values, leaf).is_some()
-                && !idle_before.iter().any(|it| leaf.starts_with(it))
-        };
-        let mut lost = Vec::new();
-        for Idle { key, mut leaves } in candidates {
+    fn lost(
+        &self,
+        old: &Experiment<'_>,
+        new: &Experiment<'_>,
+        mut candidates: Vec<Idle>,
+    ) -> Vec<Lost> {
+        [old, new]
+            .iter()
+            .for_each(|side| side.renders.set(MAX_RENDERS));
+        let idle_before: FxHashSet<ValuePath> =
+            (old.unread_keys().into_iter()).map(|it| it.0).collect();
+        let was_read =
+            |leaf: &ValuePath| (1..=leaf.len()).all(|len| !idle_before.contains(&leaf[..len]));
+        // Beyond the limit of renders, the record alone decides.
+        candidates.retain_mut(|Idle { leaves, .. }| {
             leaves.retain(was_read);
-            // A render that is beyond the limit is no evidence of an effect.
-            if !leaves.is_empty()
-                && old.can_render()
-                && !old.is_same_without(&leaves)
-                && new.is_same_without(&leaves)
-            {
-                lost.push(key);
-            }
+            !leaves.is_empty() && !old.is_same_without(&*leaves)
+        });
+        if !candidates.is_empty()
+            && !new.is_same_without(candidates.iter().flat_map(|it| &it.leaves))
+        {
+            candidates.retain(|idle| !new.can_render() || new.is_same_without(&idle.leaves));
         }
+        let lost = Vec::from_iter(candidates.into_iter().map(|idle| idle.key));
         let layers = self.inputs.layers(self.source_map);
         let charts = [old, new].map(|side| {
             let loaded = side.request.loaded;
@@ -67,14 +79,15 @@ impl Probe<'_> {
     }
 }
 
-/// A key that is not read, with its values that differ from the chart's defaults.
+/// A key that may have no effect, with its values that differ from the chart's defaults.
 struct Idle {
     key: ValuePath,
     leaves: Vec<ValuePath>,
 }
 
 impl Experiment<'_> {
-    fn idle_settings(&self) -> Vec<Idle> {
+    /// Returns the keys that are not read, and the strings that only an older chart prints.
+    fn idle_settings(&self, old: &Experiment<'_>) -> Vec<Idle> {
         let idle = |(key, value): (ValuePath, &Data)| {
             let mut all = Vec::new();
             path::leaves(value, key.clone(), false, &mut all);
@@ -82,7 +95,18 @@ impl Experiment<'_> {
             let leaves = Vec::from_iter(all.into_iter().map(|(leaf, _)| leaf));
             (!leaves.is_empty()).then_some(Idle { key, leaves })
         };
-        self.unread_keys().into_iter().filter_map(idle).collect()
+        let mut keys = self.unread_keys();
+        let unread: FxHashSet<ValuePath> = keys.iter().map(|(key, _)| key.clone()).collect();
+        let mut all = Vec::new();
+        path::leaves(&self.values, ValuePath::new(), false, &mut all);
+        let prints = |side: &Experiment<'_>, word: &[u8]| {
+            (side.reads.texts.values()).any(|text| memchr::memmem::find(text, word).is_some())
+        };
+        keys.extend(all.into_iter().take(MAX_RENDERS).filter(|(key, value)| {
+            (1..=key.len()).all(|len| !unread.contains(&key[..len]))
+                && matches!(value, Data::String(text) if !prints(self, text) && prints(old, text))
+        }));
+        keys.into_iter().filter_map(idle).collect()
     }
 
     /// Returns the keys that this chart knows and an older one does not.
@@ -107,7 +131,13 @@ impl Experiment<'_> {
     /// Returns the most similar of the new keys under which a value has an effect.
     fn successor(&self, lost: &ValuePath, added: &[ValuePath]) -> Option<ValuePath> {
         let value = path::get(&self.values, lost)?;
-        let mut ranked: Vec<_> = (added.iter())
+        // A map without known keys, such as `annotations`, takes anything.
+        let is_free_form = |path: &&ValuePath| {
+            matches!(value, Data::Map(_))
+                && path.last() != lost.last()
+                && self.known_keys(path).is_empty()
+        };
+        let mut ranked: Vec<_> = (added.iter().filter(|path| !is_free_form(path)))
             .filter(|path| self.fits(value, path) && path::get(&self.values, path) != Some(value))
             .map(|path| (similarity(lost, path), path))
             .filter(|(score, _)| *score >= 0.5)
