@@ -1,5 +1,6 @@
 //! A rendered project.
 
+use std::panic::AssertUnwindSafe;
 use std::sync::Arc;
 
 use config::Config;
@@ -16,7 +17,11 @@ use crate::{Packages, ShardInfo};
 ///
 /// Each snapshot has its own source map, so a span is valid only in the snapshot it came from.
 #[derive(Clone)]
-pub struct Snapshot(Arc<Contents>, Option<Arc<ShardInfo>>, Arc<Charts>);
+pub struct Snapshot(
+    Arc<Contents>,
+    Option<Arc<ShardInfo>>,
+    Arc<AssertUnwindSafe<Charts>>,
+);
 
 struct Contents {
     repository: Repository,
@@ -58,7 +63,7 @@ impl Snapshot {
     }
 
     pub(crate) fn with_charts(self, charts: Charts) -> Self {
-        Snapshot(self.0, self.1, Arc::new(charts))
+        Snapshot(self.0, self.1, Arc::new(AssertUnwindSafe(charts)))
     }
 
     /// Returns a release that can be rendered again, unless its chart is unavailable.
