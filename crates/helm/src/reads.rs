@@ -22,7 +22,7 @@ const GLOBAL: &[u8] = b"global";
 
 pub(crate) type Names = FxHashSet<Box<[u8]>>;
 
-/// What one render has read. A path consists of keys, and of `[0]`, `[1]` and so on for list items.
+/// The reads of one render. A path consists of keys, and of `[0]`, `[1]` and so on for list items.
 #[derive(Debug, Default)]
 pub struct ValueReads {
     labels: Labels,

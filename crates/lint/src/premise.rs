@@ -1,4 +1,4 @@
-//! What findings rest on, and the severity that follows from it.
+//! The premises of findings, and the severity that follows from them.
 
 use ecow::{EcoString, eco_format};
 use link::internal::{self, Gap, Slip};

@@ -5,7 +5,7 @@ use std::borrow::Cow;
 use ecow::EcoString;
 use yaml::Span;
 
-/// Stands for an unknown digest or commit prefix in a chart version. It has the same length (12)
+/// A placeholder for an unknown digest or commit prefix in a chart version. It has the same length (12)
 /// and is valid in the same contexts.
 pub const UNKNOWN_HASH: &str = "unknown-hash";
 
@@ -72,7 +72,7 @@ pub fn display_path(path: &[EcoString]) -> EcoString {
     text
 }
 
-/// Removes the build metadata that stands for a revision from a chart's name and version.
+/// Removes the placeholder for a revision from a chart's name and version.
 pub fn display_chart(chart: &str) -> &str {
     match chart.split_once('+') {
         Some((known, metadata)) if metadata.contains(UNKNOWN_HASH) => known,

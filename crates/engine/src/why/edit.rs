@@ -29,9 +29,11 @@ fn content(line: &str) -> &str {
 /// Changes the last value of a line to another of the same type.
 pub(super) fn change_value(line: &str) -> Option<String> {
     let content = content(line);
-    let is_variable = content.rsplit(['{', ' ']).next()?.ends_with('}') && content.contains("${");
+    let unquoted = content.trim_end_matches(['"', '\'']);
+    let is_variable = (unquoted.rsplit_once("${"))
+        .is_some_and(|(_, rest)| rest.find('}').is_some_and(|at| at + 1 == rest.len()));
     let end = match is_variable {
-        true => content.trim_end_matches(['"', '\'']),
+        true => unquoted,
         false => content.trim_end_matches(['"', '\'', '}', ']', ' ', ',']),
     };
     let word = end.rsplit([' ', '"', '\'', '=', '[', '{']).next()?;

@@ -144,7 +144,7 @@ pub(super) fn provided_text<'a>(
     if let EntryValue::Text(text) = entry.read_key(object)? {
         return Some((text, node));
     }
-    // One marker stands for the file of a generator, but its span leads to the simulated decryption.
+    // One marker replaces the file of a generator, but its span leads to the simulated decryption.
     let span = source_map.resolve(node.span).filter(|it| it.start == 0)?;
     let text = EcoString::from(&*source_map.get(span.file)?.text);
     yaml::unknown::contains(&text).then_some((text, node))

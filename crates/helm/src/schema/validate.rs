@@ -49,7 +49,7 @@ impl Rules {
         validator.run(0, values, 0, &mut pending)
     }
 
-    /// Returns what a document violates whatever its markers stand for. With `is_open`, it may
+    /// Returns the violations that hold for any values of the markers. With `is_open`, it may
     /// have further keys.
     pub fn certain_violation(&self, values: &Data, is_open: bool) -> Option<Violation> {
         let unknowns = match is_open {

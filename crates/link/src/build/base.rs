@@ -1,4 +1,4 @@
-//! What the base revision shows about the running cluster.
+//! The state of the running cluster, according to the base revision.
 
 use std::collections::BTreeMap;
 

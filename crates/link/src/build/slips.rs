@@ -86,7 +86,7 @@ impl<'a> Linked<'a> {
         let is_bootstrapped = self.world.guessed
             && matches!(&resource.item, ResourceRef::Namespace(name) if is_flux_namespace(name));
         let (namespace, name) = resource.item.namespaced_name();
-        // These kinds create a Secret of their own name, unless they are told otherwise.
+        // These kinds create a Secret of their own name by default.
         let generators = ["ExternalSecret", "OnePasswordItem", "SealedSecret"]
             .map(|kind| core_object(kind, &namespace.into(), name.into()));
         let generates = |fact: &BootstrapFact| {

@@ -2,7 +2,7 @@
 
 use ecow::EcoString;
 
-/// What Git shows about a resource that nothing provides.
+/// The evidence in Git about a resource that nothing provides.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Gap {
     /// The change deletes it. Has its provider in the base, and the reason to doubt the deletion.

@@ -77,7 +77,7 @@ fn record(directory: &Path, count: u64, seed: u64) -> Result<()> {
     Ok(())
 }
 
-/// What a user reads about the deletions of one commit.
+/// The deletions that the reports of one commit announce.
 #[derive(Default)]
 struct Announcement {
     /// The names of the objects that are or may be deleted.

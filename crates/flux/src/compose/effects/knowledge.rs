@@ -1,5 +1,5 @@
-//! What a chart says about keys that one render has not read, such as those of a feature that is
-//! switched off.
+//! A chart's defaults and mentions of the keys that a render has not read, such as those of a feature
+//! that is switched off.
 
 use ecow::EcoString;
 use helm::{Chart, Data};

@@ -72,7 +72,7 @@ fn files(chart: Option<&ChartRequest>) -> Vec<(EcoString, EcoString)> {
         .collect()
 }
 
-/// Returns the merged values of the files that [`Layer::File`] stands for.
+/// Returns the merged values of the [`Layer::File`] layers.
 pub(super) fn file_values(chart: Option<&ChartRequest>) -> Option<Data> {
     let parsed = files(chart).into_iter();
     merged(parsed.filter_map(|(_, text)| data::from_yaml(&text).ok()))
