@@ -186,7 +186,7 @@ impl<'a> Subjects<'a> {
         let mut objects =
             (finding.object.iter()).chain(members.filter_map(|member| member.object.as_ref()));
         // What a change causes elsewhere, such as by a deletion, may come from the paths.
-        finding.status == Some(Status::New)
+        matches!(finding.status, Some(Status::New | Status::Transition))
             || spans.any(|span| self.path_at(span).is_some())
             || objects.any(|object| self.objects.contains(object))
             || finding.components.iter().any(|key| {

@@ -146,4 +146,5 @@ fn a_path_shows_what_its_change_causes_elsewhere() {
     repo.write("clusters/us/ns.yaml", "");
     let (status, text) = check(&repo, "clusters/us/ns.yaml --base HEAD");
     assert!(status == 1 && text.contains("FL-G004"), "{text}");
+    assert!(text.contains("FL-D001"), "{text}");
 }

@@ -1,4 +1,4 @@
-//! What a run remembers about one object.
+//! The state of one object during a run.
 
 use std::time::Duration;
 

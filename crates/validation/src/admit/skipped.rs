@@ -50,7 +50,7 @@ impl<'a> Gap<'a> {
         diagnostic
     }
 
-    /// Returns the diagnostic for a policy that was evaluated without a result. It is no finding.
+    /// Returns the diagnostic for a policy that was evaluated without a result. It is not reported.
     pub fn undecided(policy: &'a Applied<'a>, components: BTreeSet<ComponentId>) -> Diagnostic {
         let gap = Gap {
             policy,

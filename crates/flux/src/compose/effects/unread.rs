@@ -70,7 +70,6 @@ impl Experiment<'_> {
             return;
         }
         if self.is_same_without(candidates.iter().map(|problem| &problem.path)) {
-            // Two keys can each fill a map that must not be empty, but they were not read.
             confirmed.extend_from_slice(candidates);
         } else if candidates.len() > 1 {
             let (first, second) = candidates.split_at(candidates.len() / 2);
