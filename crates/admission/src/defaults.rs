@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 
 use yaml::{Node, Text};
 
-use crate::fields::{empty_map, is_unknown, pod_template_path, string, unknown, words};
+use crate::fields::{empty_map, is_unknown, string, unknown, words};
 
 pub(crate) const NAME_LABEL: &str = "kubernetes.io/metadata.name";
 
@@ -122,7 +122,8 @@ impl Defaulted {
         if kind != "CustomResourceDefinition" {
             round_trip(&mut self.object, &mut self.uncertain);
         }
-        if let Some(template) = pod_template_path(sent) {
+        if let Some(template) = kubeapi::internal::pods::template_path_of(sent) {
+            let template = &template.join(".");
             let containers = format!("{template}.spec.containers|initContainers");
             self.apply(template, POD_TEMPLATE);
             self.apply(&containers, CONTAINER);

@@ -1,19 +1,22 @@
 //! Field access by dotted path.
 
+use kubeapi::internal::pods::template_path_of;
 use yaml::Node;
 
 /// Returns the non-null value at `path`, or the unknown value that hides it.
 pub(crate) fn get<'a>(node: &'a Node, path: &str) -> Option<&'a Node> {
-    path.split('.')
-        .filter(|key| !key.is_empty())
-        .try_fold(node, |node, key| {
-            if is_unknown(node) {
-                Some(node)
-            } else {
-                node.get(key)
-            }
-        })
-        .filter(|node| !node.is_null())
+    descend(node, path.split('.').filter(|key| !key.is_empty()))
+}
+
+fn descend<'a, 'k>(node: &'a Node, mut keys: impl Iterator<Item = &'k str>) -> Option<&'a Node> {
+    keys.try_fold(node, |node, key| {
+        if is_unknown(node) {
+            Some(node)
+        } else {
+            node.get(key)
+        }
+    })
+    .filter(|node| !node.is_null())
 }
 
 pub(crate) fn items<'a>(node: &'a Node, path: &str) -> &'a [Node] {
@@ -60,18 +63,7 @@ pub(crate) fn words(text: &str) -> impl Iterator<Item = &str> {
         .filter(|word| !word.is_empty())
 }
 
-pub(crate) fn pod_template_path(object: &Node) -> Option<&'static str> {
-    match (string(object, "apiVersion"), string(object, "kind")) {
-        ("v1", "Pod") => Some(""),
-        ("v1", "ReplicationController")
-        | ("apps/v1", "Deployment" | "StatefulSet" | "DaemonSet" | "ReplicaSet")
-        | ("batch/v1", "Job") => Some("spec.template"),
-        ("batch/v1", "CronJob") => Some("spec.jobTemplate.spec.template"),
-        _ => None,
-    }
-}
-
 /// Returns the pod template of a built-in workload, or the object itself if it is a Pod.
 pub fn pod_template(object: &Node) -> Option<&Node> {
-    get(object, pod_template_path(object)?)
+    descend(object, template_path_of(object)?.iter().copied())
 }

@@ -1,41 +1,14 @@
 //! Resource quantities. The schema checks their syntax.
 
+use kubeapi::internal::quantity::Quantity;
+
 use crate::field::Field;
 use crate::names::{self, Checked};
 
 /// Parses a quantity into thousandths, rounded away from zero as by the server's defaulting.
 /// Returns `None` if it is malformed or so large that the server may cap it.
 pub(crate) fn parse_milli(text: &str) -> Option<i128> {
-    let text = text.trim();
-    let (number, suffix) = text.split_at(text.find(char::is_alphabetic).unwrap_or(text.len()));
-    let (whole, fraction) = number.split_once('.').unwrap_or((number, ""));
-    let digits: i128 = format!("{whole}{fraction}").parse().ok()?;
-    let position = |suffixes: &[&str]| {
-        (0_i32..)
-            .zip(suffixes)
-            .find(|(_, other)| **other == suffix)
-            .map(|(index, _)| index)
-    };
-    let (shift, exponent) = if let Some(index) = position(&["Ki", "Mi", "Gi", "Ti", "Pi", "Ei"]) {
-        (10 * (index + 1), 0)
-    } else if let Some(index) = position(&["n", "u", "m", "", "k", "M", "G", "T", "P", "E"]) {
-        (0, 3 * (index - 3))
-    } else {
-        (
-            0,
-            i32::from(suffix.strip_prefix(['e', 'E'])?.parse::<i8>().ok()?),
-        )
-    };
-    let exponent = exponent + 3 - i32::from(u8::try_from(fraction.len()).ok()?);
-    let scale = 10_u128.checked_pow(exponent.unsigned_abs())?;
-    let magnitude = digits.unsigned_abs().checked_mul(1 << shift)?;
-    let milli = if exponent < 0 {
-        magnitude.div_ceil(scale)
-    } else {
-        magnitude.checked_mul(scale)?
-    };
-    i64::try_from(milli / 1000).ok()?;
-    Some(i128::try_from(milli).ok()? * digits.signum())
+    Quantity::decode(text).ok()?.milli()
 }
 
 /// Whether both quantities are known and the first is greater.

@@ -1,5 +1,6 @@
 //! Label selectors and node selectors.
 
+use kubeapi::internal::selector::{self, Label};
 use rustc_hash::FxHashMap;
 use schema::Violation;
 
@@ -58,36 +59,11 @@ fn first_mismatch<'a>(selector: Field<'a>, labels: Field<'a>) -> Option<&'a str>
         .entries()
         .map(|(key, value)| Some((key.text()?, value)))
         .collect::<Option<_>>()?;
-    let equalities = selector
-        .get("matchLabels")
-        .entries()
-        .filter_map(|(key, value)| {
-            let (key, value) = (key.text()?, value.text()?);
-            labels
-                .get(key)
-                .is_none_or(|label| label.is_not(value))
-                .then_some(key)
-        });
-    let expressions = selector.each("matchExpressions").filter_map(|requirement| {
-        let key = requirement.get("key").text()?;
-        let label = match labels.get(key) {
-            Some(label) => Some(label.text()?),
-            None => None,
-        };
-        let values = requirement.get("values");
-        let fails = match requirement.get("operator").text()? {
-            "In" => {
-                values.items().next().is_some()
-                    && label.is_none_or(|label| values.items().all(|value| value.is_not(label)))
-            }
-            "NotIn" => label.is_some_and(|label| values.items().any(|value| value.is(label))),
-            "Exists" => label.is_none(),
-            "DoesNotExist" => label.is_some(),
-            _ => false,
-        };
-        fails.then_some(key)
-    });
-    equalities.chain(expressions).next()
+    selector::first_mismatch(selector.node()?, |key| match labels.get(key) {
+        Some(value) if value.node().is_none() => Label::Possible,
+        Some(value) => value.text().map_or(Label::Present, Label::Value),
+        None => Label::Absent,
+    })
 }
 
 pub(crate) fn check_node_selector(selector: Field) {

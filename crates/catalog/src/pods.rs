@@ -1,6 +1,7 @@
 //! Resources that pods require to start.
 
 use ecow::EcoString;
+use kubeapi::internal::pods;
 use rustc_hash::FxHashSet;
 use yaml::{Node, Span};
 
@@ -111,7 +112,7 @@ pub(crate) fn references(object: Resource<'_>) -> Vec<Reference> {
 fn scheduled_spec(object: Resource<'_>) -> Option<&Node> {
     let is_active = (object.group, object.kind) == ("batch", "CronJob")
         && get(object.node, "spec.suspend").and_then(Node::as_bool) != Some(true);
-    is_active.then(|| get(object.node, "spec.jobTemplate.spec.template.spec"))?
+    is_active.then(|| pods::spec(object.group, object.kind, object.node))?
 }
 
 /// Adds a reference for each Secret and ConfigMap in `needs`, or one for each of its keys.
@@ -168,15 +169,12 @@ pub fn template(object: Resource<'_>) -> Option<PodTemplate<'_>> {
     let spec = object.node.get("spec")?;
     let is = |field: &str, value: i64| spec.get(field).and_then(Node::as_i64) == Some(value);
     let suspended = || spec.get("suspend").and_then(Node::as_bool) == Some(true);
-    let pod = match (object.group, object.kind) {
-        ("", "Pod") => spec,
-        ("apps", "Deployment" | "StatefulSet" | "ReplicaSet") if !is("replicas", 0) => {
-            spec.path(&["template", "spec"])?
-        }
-        ("apps", "DaemonSet") => spec.path(&["template", "spec"])?,
-        ("batch", "Job") if !suspended() => spec.path(&["template", "spec"])?,
-        _ => return None,
+    let is_idle = match object.kind {
+        "CronJob" => true,
+        "Job" => suspended(),
+        _ => is("replicas", 0),
     };
+    let pod = pods::spec(object.group, object.kind, object.node).filter(|_| !is_idle)?;
     Some(PodTemplate {
         spec: pod,
         claims: list(spec, "volumeClaimTemplates"),

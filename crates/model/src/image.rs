@@ -21,19 +21,8 @@ pub struct Container<'a> {
 impl<'a> Container<'a> {
     /// Iterates over the containers of an object.
     pub fn all(object: &'a Object) -> impl Iterator<Item = Container<'a>> {
-        let path: Option<&[&str]> = match (
-            object.identity.group.as_str(),
-            object.identity.kind.as_str(),
-        ) {
-            ("", "Pod") => Some(&["spec"]),
-            ("apps", _) | ("batch", "Job") | ("", "ReplicationController") => {
-                Some(&["spec", "template", "spec"])
-            }
-            ("batch", "CronJob") => Some(&["spec", "jobTemplate", "spec", "template", "spec"]),
-            _ => None,
-        };
-        let pod = path
-            .and_then(|path| object.node.path(path))
+        let identity = &object.identity;
+        let pod = kubeapi::internal::pods::spec(&identity.group, &identity.kind, &object.node)
             .filter(|_| !object.is_skipped());
         pod.into_iter().flat_map(|pod| {
             [("initContainers", true), ("containers", false)]

@@ -3,13 +3,12 @@
 use std::collections::BTreeMap;
 
 use ecow::EcoString;
+use kubeapi::internal::selector::{Label, matches_with};
+pub(crate) use kubeapi::internal::selector::{NAMESPACE_NAME, is_known};
 use yaml::Node;
 
 /// Labels, or the `matchLabels` of a selector.
 pub type Labels = BTreeMap<EcoString, EcoString>;
-
-/// The label that the API server sets on every namespace.
-pub(crate) const NAMESPACE_NAME: &str = "kubernetes.io/metadata.name";
 
 /// Whether Kubernetes adds a label when it creates a pod.
 pub(crate) fn is_runtime_label(key: &str) -> bool {
@@ -24,10 +23,6 @@ pub(crate) fn is_runtime_label(key: &str) -> bool {
             | "apps.kubernetes.io"
             | "topology.kubernetes.io"
     )
-}
-
-pub(crate) fn is_known(text: &str) -> bool {
-    !yaml::unknown::contains_part(text) && !text.contains("${")
 }
 
 pub(crate) fn items<'a>(node: &'a Node, path: &[&str]) -> &'a [Node] {
@@ -48,38 +43,9 @@ pub(crate) fn matches(
     labels: &Labels,
     may_be_added: impl Fn(&str) -> bool,
 ) -> Option<bool> {
-    let has = |key: &Node, values: &[Node]| {
-        let key = key.text().filter(|key| is_known(key))?;
-        let Some(label) = labels.get(key) else {
-            return (!may_be_added(key)).then_some(false);
-        };
-        let mut values = values.iter().filter_map(Node::text).peekable();
-        if values.peek().is_none() || values.clone().any(|value| value == label) {
-            return Some(true);
-        }
-        (is_known(label) && values.all(|value| is_known(value))).then_some(false)
-    };
-    let pairs = selector
-        .get("matchLabels")
-        .into_iter()
-        .flat_map(Node::entries);
-    let pairs = pairs.map(|pair| has(&pair.key, std::slice::from_ref(&pair.value)));
-    let expressions = items(selector, &["matchExpressions"])
-        .iter()
-        .map(|expression| {
-            let found = has(expression.get("key")?, items(expression, &["values"]))?;
-            match expression.str_at(&["operator"])? {
-                "In" | "Exists" => Some(found),
-                "NotIn" | "DoesNotExist" => Some(!found),
-                _ => None,
-            }
-        });
-    let mut is_certain = !selector.unknown;
-    for result in pairs.chain(expressions) {
-        if result == Some(false) {
-            return result;
-        }
-        is_certain &= result.is_some();
-    }
-    is_certain.then_some(true)
+    matches_with(selector, |key| match labels.get(key) {
+        Some(value) => Label::Value(value),
+        None if may_be_added(key) => Label::Possible,
+        None => Label::Absent,
+    })
 }

@@ -33,14 +33,7 @@ pub struct Workload {
 impl Workload {
     /// Reads a built-in workload. Returns `None` for other kinds.
     pub fn from_object(object: &Node) -> Option<Self> {
-        let pod = match (object.str_at(&["apiVersion"])?, object.str_at(&["kind"])?) {
-            ("v1", "Pod") => object,
-            ("batch/v1", "CronJob") => object.path(&["spec", "jobTemplate", "spec", "template"])?,
-            ("apps/v1" | "batch/v1", _) | ("v1", "ReplicationController") => {
-                object.path(&["spec", "template"])?
-            }
-            _ => return None,
-        };
+        let pod = object.path(kubeapi::internal::pods::template_path_of(object)?)?;
         let mut workload = Workload::custom(
             object,
             pod.path(&["metadata", "labels"]).unwrap_or(&Node::null()),

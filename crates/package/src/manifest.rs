@@ -83,47 +83,26 @@ pub(crate) fn set_namespace(manifest: &mut Node, namespace: &str) {
 
 /// The fields of a built-in workload.
 pub(crate) struct WorkloadPaths {
-    pub(crate) pod_labels: &'static [&'static str],
+    pub(crate) pod_labels: Vec<&'static str>,
     /// `None` if the author does not write a selector.
     pub(crate) selector: Option<&'static [&'static str]>,
 }
 
 pub(crate) fn workload(manifest: &Node) -> Option<WorkloadPaths> {
-    const LABELS: &[&str] = &["spec", "template", "metadata", "labels"];
-    let paths = |pod_labels, selector| {
-        Some(WorkloadPaths {
-            pod_labels,
-            selector,
-        })
-    };
-    match (
-        manifest.str_at(&["apiVersion"])?,
-        manifest.str_at(&["kind"])?,
-    ) {
-        ("apps/v1", "Deployment" | "StatefulSet" | "DaemonSet" | "ReplicaSet") => {
-            paths(LABELS, Some(&["spec", "selector", "matchLabels"]))
-        }
-        ("v1", "ReplicationController") => paths(LABELS, Some(&["spec", "selector"])),
-        ("batch/v1", "Job") => paths(LABELS, None),
-        ("batch/v1", "CronJob") => paths(
-            &[
-                "spec",
-                "jobTemplate",
-                "spec",
-                "template",
-                "metadata",
-                "labels",
-            ],
-            None,
-        ),
-        ("v1", "Pod") => paths(&["metadata", "labels"], None),
-        _ => None,
-    }
+    let template = kubeapi::internal::pods::template_path_of(manifest)?;
+    Some(WorkloadPaths {
+        pod_labels: [template, &["metadata", "labels"]].concat(),
+        selector: match manifest.str_at(&["kind"])? {
+            "Pod" | "Job" | "CronJob" => None,
+            "ReplicationController" => Some(&["spec", "selector"]),
+            _ => Some(&["spec", "selector", "matchLabels"]),
+        },
+    })
 }
 
 pub(crate) fn pod_labels(manifest: &Node) -> Option<&Node> {
     manifest
-        .path(workload(manifest)?.pod_labels)
+        .path(&workload(manifest)?.pod_labels)
         .filter(|labels| !labels.entries().is_empty())
 }
 
@@ -147,7 +126,11 @@ pub(crate) fn set_labels(manifest: &mut Node, labels: &[(&str, &str)]) {
         selector = manifest.path(path).cloned().unwrap_or_else(Node::null);
     }
     for entry in selector.entries() {
-        let path = [paths.pod_labels, &[entry.key.as_str().unwrap_or_default()]].concat();
+        let path = [
+            &paths.pod_labels[..],
+            &[entry.key.as_str().unwrap_or_default()],
+        ]
+        .concat();
         set_default(manifest, &path, entry.value.clone());
     }
 }

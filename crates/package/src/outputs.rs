@@ -367,7 +367,7 @@ fn builtin(object: &Object, name: &str) -> Option<Value> {
         "namespace" => object.namespace().into(),
         "selector" => {
             let paths = manifest::workload(manifest)?;
-            Value::from_node(manifest.path(paths.selector.unwrap_or(paths.pod_labels))?)
+            Value::from_node(manifest.path(paths.selector.unwrap_or(&paths.pod_labels))?)
         }
         _ if !object.is("Service") => return None,
         "fqdn" => fqdn().into(),

@@ -254,30 +254,3 @@ pub(crate) fn base64_error(text: &str) -> Option<usize> {
     }
     (position != 0).then(|| text.len() - if padded { 0 } else { position })
 }
-
-/// Returns the error of decoding a `resource.Quantity`.
-pub(crate) fn quantity_error(text: &str) -> Option<&'static str> {
-    const SUFFIXES: [&str; 16] = [
-        "", "n", "u", "m", "k", "M", "G", "T", "P", "E", "Ki", "Mi", "Gi", "Ti", "Pi", "Ei",
-    ];
-    fn skip_digits<'a>(text: &'a str, prefix: &[char]) -> &'a str {
-        text.strip_prefix(prefix)
-            .unwrap_or(text)
-            .trim_start_matches(|c: char| c.is_ascii_digit())
-    }
-    let text = text.trim_matches(|c: char| c.is_whitespace() && !c.is_ascii_control());
-    let suffix = skip_digits(skip_digits(text, &['+', '-']), &['.']);
-    let rest = skip_digits(
-        suffix.trim_start_matches(|c| "eEinumkKMGTP".contains(c)),
-        &['+', '-'],
-    );
-    if text.is_empty() || !rest.is_empty() {
-        return Some(
-            "quantities must match the regular expression '^([+-]?[0-9.]+)([eEinumkKMGTP]*[-+]?[0-9]*)$'",
-        );
-    }
-    let is_exponent = suffix
-        .strip_prefix(['e', 'E'])
-        .is_some_and(|exponent| exponent.parse::<i64>().is_ok());
-    (!is_exponent && !SUFFIXES.contains(&suffix)).then_some("unable to parse quantity's suffix")
-}

@@ -1,6 +1,7 @@
 //! The checks that precede validation: server-side apply's conversion to a typed value, and the
 //! decoding of built-in kinds into Go types.
 
+use kubeapi::internal::quantity::Quantity;
 use yaml::{Entry, Node, Text};
 
 use crate::context::{Apply, Context, is_unknown, key_of};
@@ -259,7 +260,7 @@ fn decode_error(value: &Node, shape: &Shape, apply: Apply) -> Option<(ViolationK
         ("int-or-string", actual) if !matches!(actual, "string" | "integer") || overflows() => {
             (Type, cannot_unmarshal(actual, "int32"))
         }
-        ("quantity", _) => (Invalid, formats::quantity_error(text)?.to_owned()),
+        ("quantity", _) => (Invalid, Quantity::decode(text).err()?.to_owned()),
         ("byte", "string") => (
             Invalid,
             format!(

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use helm::Data;
+use kubeapi::internal::selector::matches;
 use model::Object;
 use yaml::Node;
 
@@ -33,9 +34,8 @@ pub(crate) fn select(resource_set: &Node, available: &[&Arc<Node>]) -> Option<Ve
     for entry in items(resource_set.path(&["spec", "inputsFrom"])) {
         let mut available = available.iter().copied().cloned();
         match entry.get("selector") {
-            Some(selector) => {
-                selected.extend(available.filter(|provider| matches(selector, provider)))
-            }
+            Some(selector) => selected
+                .extend(available.filter(|provider| matches(selector, provider) == Some(true))),
             None => selected
                 .push(available.find(|provider| entry.str_at(&["name"]) == Some(name(provider)))?),
         }
@@ -47,26 +47,6 @@ pub(crate) fn select(resource_set: &Node, available: &[&Arc<Node>]) -> Option<Ve
 
 fn name(object: &Node) -> &str {
     object.str_at(&["metadata", "name"]).unwrap_or_default()
-}
-
-fn matches(selector: &Node, object: &Node) -> bool {
-    let label = |key: Option<&str>| object.str_at(&["metadata", "labels", key?]);
-    let mut pairs = selector
-        .get("matchLabels")
-        .into_iter()
-        .flat_map(Node::entries);
-    pairs.all(|pair| label(pair.key.as_str()) == pair.value.as_str())
-        && items(selector.get("matchExpressions")).all(|expression| {
-            let value = label(expression.str_at(&["key"]));
-            let is_listed = items(expression.get("values")).any(|listed| listed.as_str() == value);
-            match expression.str_at(&["operator"]) {
-                Some("In") => is_listed,
-                Some("NotIn") => !is_listed,
-                Some("Exists") => value.is_some(),
-                Some("DoesNotExist") => value.is_none(),
-                _ => false,
-            }
-        })
 }
 
 /// Returns the input sets that are known from the manifests.

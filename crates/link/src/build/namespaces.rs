@@ -1,6 +1,7 @@
 //! Selects rendered namespaces by label.
 
 use ecow::EcoString;
+use kubeapi::internal::selector::matches_namespace;
 use model::RenderedEntrypoint;
 use rustc_hash::{FxHashMap, FxHashSet};
 use yaml::Node;
@@ -50,7 +51,7 @@ impl NamespaceLabels {
         NamespaceLabels(found)
     }
 
-    /// Returns the namespaces of a cluster that are listed or selected.
+    /// Returns the namespaces of a cluster that are listed or may be selected.
     pub(crate) fn selected(
         &self,
         cluster: &str,
@@ -62,7 +63,7 @@ impl NamespaceLabels {
             .filter(|(name, labels)| {
                 selectors
                     .iter()
-                    .any(|selector| matches(selector, name, labels))
+                    .any(|selector| matches_namespace(selector, name, Some(labels)) != Some(false))
             })
             .map(|(name, _)| name.clone())
             .chain(listed.iter().cloned())
@@ -71,40 +72,4 @@ impl NamespaceLabels {
         names.dedup();
         names
     }
-}
-
-/// Whether a label selector accepts a namespace. An empty one accepts all.
-pub(crate) fn matches(selector: &Node, name: &str, labels: &Node) -> bool {
-    let label = |key: &str| match key {
-        "kubernetes.io/metadata.name" => Some(name),
-        _ => labels.get(key).and_then(Node::text).map(EcoString::as_str),
-    };
-    let equal = selector
-        .get("matchLabels")
-        .map_or(&[][..], Node::entries)
-        .iter()
-        .all(|entry| match (entry.key.text(), entry.value.text()) {
-            (Some(key), Some(value)) => label(key) == Some(value.as_str()),
-            _ => false,
-        });
-    let expressions = selector
-        .get("matchExpressions")
-        .map_or(&[][..], Node::items)
-        .iter()
-        .all(|expression| {
-            let found = expression.str_at(&["key"]).and_then(label);
-            let listed = expression
-                .get("values")
-                .map_or(&[][..], Node::items)
-                .iter()
-                .any(|value| value.text().map(EcoString::as_str) == found && found.is_some());
-            match expression.str_at(&["operator"]) {
-                Some("In") => listed,
-                Some("NotIn") => !listed,
-                Some("Exists") => found.is_some(),
-                Some("DoesNotExist") => found.is_none(),
-                _ => false,
-            }
-        });
-    equal && expressions
 }

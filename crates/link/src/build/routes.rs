@@ -2,11 +2,11 @@
 
 use catalog::{GATEWAY_GROUP, named};
 use ecow::EcoString;
+use kubeapi::internal::selector::matches_namespace;
 use model::{Identity, Object};
 use yaml::Node;
 
 use crate::build::linked::Linked;
-use crate::build::namespaces;
 use crate::types::{ClusterResourceRef, Defect, Import, ProducedBy, ResourceRef, is_undecided};
 
 impl Linked<'_> {
@@ -96,7 +96,7 @@ impl Linked<'_> {
                 self.defining_objects(&target).is_none_or(|manifests| {
                     manifests.iter().any(|manifest| {
                         let labels = manifest.node.path(&["metadata", "labels"]);
-                        namespaces::matches(selector, namespace, labels.unwrap_or(&Node::null()))
+                        matches_namespace(selector, namespace, labels) != Some(false)
                     })
                 })
             }

@@ -1,6 +1,7 @@
 //! The delay until Flux notices a commit or a changed ConfigMap or Secret.
 
 use catalog::SOURCE_GROUP;
+use kubeapi::internal::selector;
 use model::{Component, Object, RenderedEntrypoint, SourceKey};
 use rustc_hash::FxHashMap;
 use schedule::Delay;
@@ -121,11 +122,7 @@ impl Linked<'_> {
 
 /// Whether a Receiver's wildcard entry selects a source. It is invalid without `matchLabels`.
 fn matches_labels(entry: &Node, source: Option<&Object>) -> bool {
-    let labels = entry.get("matchLabels").filter(|labels| labels.is_map());
-    labels.is_some_and(|labels| {
-        labels.entries().iter().all(|label| {
-            let value = source.and_then(|source| source.label(label.key.as_str()?));
-            value.is_some() && value == label.value.as_str()
-        })
-    })
+    entry.get("matchLabels").is_some_and(Node::is_map)
+        && selector::matches(entry, source.map_or(&Node::null(), |source| &source.node))
+            == Some(true)
 }

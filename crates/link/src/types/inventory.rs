@@ -148,7 +148,7 @@ impl LabelIndex {
 
 fn known(node: &Node) -> Option<&str> {
     node.as_str()
-        .filter(|text| !node.unknown && !yaml::unknown::contains_part(text))
+        .filter(|text| !node.unknown && kubeapi::internal::selector::is_known(text))
 }
 
 /// The contents of one namespace.
