@@ -105,8 +105,8 @@ impl<'a> Evaluator<'a> {
         let denial = |direction: Direction| {
             let (own, other) = direction.ends(connection);
             let workload = self.network.workload(own)?;
-            // A pod can always reach itself, and plugins differ for the host network.
-            let is_exempt = own == other
+            // A pod can always reach itself, but not its replicas. Plugins differ for the host network.
+            let is_exempt = (own == other && !workload.is_replicated)
                 || workload.host_network
                 || self
                     .network

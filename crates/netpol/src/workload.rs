@@ -26,6 +26,8 @@ pub struct Workload {
     pub host_network: bool,
     /// The location of the object.
     pub span: Span,
+    /// Whether it certainly runs several pods.
+    pub(crate) is_replicated: bool,
     /// The named container ports, or `None` if there is no pod template.
     named_ports: Option<Vec<(EcoString, Port)>>,
 }
@@ -48,6 +50,8 @@ impl Workload {
                 .insert("job-name".into(), workload.name.clone());
             workload.selector = workload.labels.clone();
         }
+        let replicas = object.path(&["spec", "replicas"]).and_then(Node::as_i64);
+        workload.is_replicated = workload.kind == "DaemonSet" || replicas > Some(1);
         workload.host_network =
             pod.path(&["spec", "hostNetwork"]).and_then(Node::as_bool) == Some(true);
         let ports = ["containers", "initContainers"]
@@ -76,6 +80,7 @@ impl Workload {
             labels,
             host_network: false,
             span: object.span,
+            is_replicated: false,
             named_ports: None,
         }
     }

@@ -168,3 +168,17 @@ fn an_invalid_declaration_allows_nothing() {
     assert_eq!(network.connections().len(), 3);
     assert_eq!(network.gaps().next().unwrap().kind, GapKind::BroadRule);
 }
+
+#[test]
+fn policies_apply_between_the_replicas_of_a_workload() {
+    let policy = parse("{metadata: {name: deny, namespace: n}, spec: {podSelector: {}}}");
+    for (replicas, denials) in [(1, 0), (3, 1)] {
+        let workload = Workload::from_object(&parse(&format!(
+            "{{apiVersion: apps/v1, kind: StatefulSet, metadata: {{name: db, namespace: n}},
+              spec: {{replicas: {replicas}, template: {{metadata: {{labels: {{app: db}}}}}}}}}}"
+        )));
+        let (network, policies) = (Network::new(Vec::from_iter(workload)), [&policy]);
+        let evaluator = Evaluator::new(&network, &policies, []);
+        assert_eq!(evaluator.denials(&probe(0, 0, 80)).len(), denials);
+    }
+}
