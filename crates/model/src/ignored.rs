@@ -48,6 +48,37 @@ pub enum IgnoredReason {
     /// The key of a release's values has no effect, or not the intended one.
     #[doc(hidden)]
     Value(crate::values::ValueProblem),
+    /// No image automation updates the value next to the marker.
+    #[doc(hidden)]
+    Marker(MarkerFault),
+}
+
+/// The reason why an image policy marker has no effect.
+#[derive(Clone, Debug)]
+pub enum MarkerFault {
+    /// The comment is not a JSON object with `$imagepolicy` and a well-formed reference.
+    Malformed,
+    /// The comment does not follow a scalar.
+    Detached,
+    /// The marker is part of a multi-line string.
+    InString,
+    /// The controller does not read files with this extension.
+    NotYaml,
+    /// The policy does not exist.
+    NoPolicy {
+        /// The policies that do, as `namespace:name`.
+        known: std::sync::Arc<[EcoString]>,
+        /// Whether all Kustomizations are rendered.
+        is_complete: bool,
+    },
+    /// The marker asks for a digest that the policy does not reflect.
+    NoDigest,
+    /// The policy's namespace has no automation.
+    NoAutomation,
+    /// The `policySelector` of this automation does not select the policy.
+    NotSelected(EcoString, Span),
+    /// The `update.path` of this automation does not contain the file.
+    OutsidePath(EcoString, Span),
 }
 
 /// The setting that leaves a path out of an artifact.

@@ -62,6 +62,7 @@ pub mod internal {
     pub use crate::cluster_path::{
         are_peers, identifying_words, is_cluster_directory, is_cluster_name, is_shared, is_unused,
     };
+    pub use crate::ignored::MarkerFault;
     pub use crate::values::{
         Lost, UNKNOWN_HASH, ValueChange, ValueFault, ValuePath, ValueProblem, display_chart,
         display_path, without_placeholders,
