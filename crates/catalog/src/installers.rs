@@ -1,77 +1,7 @@
 //! The API groups and namespaces that well-known charts and manifest bundles provide.
 
-/// API groups, including their subdomains, and the projects that install them. Groups that are
-/// named after their project need no entry.
-const GROUPS: &[(&str, &[&str])] = &[
-    ("acid.zalan.do", &["postgres-operator"]),
-    (
-        "actions.github.com",
-        &[
-            "gha-runner-scale-set-controller",
-            "actions-runner-controller",
-        ],
-    ),
-    ("argoproj.io", &["argo", "argocd"]),
-    (
-        "autoscaling.k8s.io",
-        &["vpa", "vertical-pod-autoscaler", "goldilocks"],
-    ),
-    ("bitnami.com", &["sealed-secrets"]),
-    ("cluster.x-k8s.io", &["cluster-api", "capi"]),
-    ("cnpg.io", &["cloudnative-pg"]),
-    ("crunchydata.com", &["pgo", "crunchy"]),
-    ("dragonflydb.io", &["dragonfly"]),
-    ("elastic.co", &["eck"]),
-    ("elbv2.k8s.aws", &["aws-load-balancer-controller"]),
-    ("externaldns.k8s.io", &["external-dns"]),
-    ("fluxcd.controlplane.io", &["flux-operator"]),
-    (
-        "gateway.envoyproxy.io",
-        &["envoy-gateway", "gateway-helm", "gateway-crds-helm"],
-    ),
-    (
-        "gateway.networking.k8s.io",
-        &[
-            "gateway-api",
-            "envoy-gateway",
-            "gateway-helm",
-            "gateway-crds-helm",
-            "envoyproxy",
-            "traefik",
-        ],
-    ),
-    (
-        "infra.contrib.fluxcd.io",
-        &["tf-controller", "tofu-controller"],
-    ),
-    ("jaegertracing.io", &["jaeger"]),
-    (
-        "k8s.cni.cncf.io",
-        &["multus", "network-attachment-definition-client"],
-    ),
-    (
-        "monitoring.coreos.com",
-        &["kube-prometheus", "prometheus-operator"],
-    ),
-    (
-        "nfd.k8s-sigs.io",
-        &["node-feature-discovery", "gpu-operator"],
-    ),
-    ("objectbucket.io", &["rook-ceph", "noobaa"]),
-    ("onepassword.com", &["connect", "1password"]),
-    ("projectcalico.org", &["calico", "tigera-operator"]),
-    ("projectcontour.io", &["contour"]),
-    ("secrets.hashicorp.com", &["vault-secrets-operator"]),
-    (
-        "snapshot.storage.k8s.io",
-        &["snapshot-controller", "external-snapshotter"],
-    ),
-    ("summerwind.dev", &["actions-runner-controller"]),
-    ("trust.cert-manager.io", &["trust-manager"]),
-    ("upbound.io", &["crossplane"]),
-    ("upgrade.cattle.io", &["system-upgrade-controller"]),
-    ("victoriametrics.com", &["victoria-metrics"]),
-];
+use crate::catalog::Catalog;
+use crate::format::Installation;
 
 /// Labels of API groups that do not identify a project.
 const GENERIC_LABELS: &[&str] = &[
@@ -96,46 +26,39 @@ const GENERIC_LABELS: &[&str] = &[
     "storage",
 ];
 
-/// Namespaces that an operator creates at run time, with the operator.
-const NAMESPACES: &[(&str, &str)] = &[
-    ("calico-apiserver", "tigera-operator"),
-    ("calico-system", "tigera-operator"),
-    ("tekton-pipelines", "tekton-operator"),
-];
-
-/// Whether a chart name, component name or URL suggests a project that installs CRDs of `group`.
-pub fn installs_group(name: &str, group: &str) -> bool {
-    let listed = GROUPS
-        .iter()
-        .filter(|(domain, _)| {
-            group
-                .strip_suffix(domain)
-                .is_some_and(|rest| rest.is_empty() || rest.ends_with('.'))
+impl Catalog {
+    /// Iterates over the installations of a group or of a domain above it.
+    fn installations(&self, group: &str) -> impl Iterator<Item = &Installation> {
+        let all = self.layers().flat_map(|layer| &layer.installs);
+        all.filter(move |installation| {
+            let mut rests = (installation.groups.iter()).filter_map(|it| group.strip_suffix(&it.0));
+            rests.any(|rest| rest.is_empty() || rest.ends_with('.'))
         })
-        .flat_map(|(_, projects)| projects.iter().copied());
-    let labels = group
-        .rsplit('.')
-        .skip(1)
-        .filter(|label| label.len() >= 4 && !GENERIC_LABELS.contains(label));
-    listed
-        .chain(labels)
-        .any(|project| contains_words(name, project))
-}
+    }
 
-/// Whether any known operator creates a namespace at run time.
-pub fn is_operator_namespace(namespace: &str) -> bool {
-    NAMESPACES.iter().any(|(created, _)| *created == namespace)
-}
+    /// Whether a chart name, component name or URL suggests a project that installs CRDs of `group`.
+    pub fn installs_group(&self, name: &str, group: &str) -> bool {
+        let listed = self.installations(group).flat_map(|it| it.projects.iter());
+        let labels = (group.rsplit('.').skip(1))
+            .filter(|label| label.len() >= 4 && !GENERIC_LABELS.contains(label));
+        (listed.map(String::as_str).chain(labels)).any(|project| contains_words(name, project))
+    }
 
-/// Whether the operator of this name creates a namespace at run time.
-pub fn creates_namespace(name: &str, namespace: &str) -> bool {
-    NAMESPACES
-        .iter()
-        .any(|(created, operator)| *created == namespace && contains_words(name, operator))
+    /// Whether a group belongs to a network plugin or distribution, which a cluster has before Flux.
+    pub fn is_platform_group(&self, group: &str) -> bool {
+        self.installations(group).any(|it| it.platform)
+    }
+
+    /// Iterates over the projects whose operators create a namespace at run time.
+    pub fn namespace_creators(&self, namespace: &str) -> impl Iterator<Item = &str> {
+        (self.layers().flat_map(|layer| &layer.installs))
+            .filter(move |it| it.namespaces.iter().any(|own| own == namespace))
+            .flat_map(|it| it.projects.iter().map(String::as_str))
+    }
 }
 
 /// Whether `words` occurs in `text` between word boundaries.
-fn contains_words(text: &str, words: &str) -> bool {
+pub fn contains_words(text: &str, words: &str) -> bool {
     text.match_indices(words).any(|(at, _)| {
         !text[..at].ends_with(char::is_alphanumeric)
             && !text[at + words.len()..].starts_with(char::is_alphanumeric)

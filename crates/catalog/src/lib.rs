@@ -4,28 +4,21 @@
 //! Wrap an object in a [`Resource`] and call [`creates`], [`requires`] or [`keys`]. Every answer
 //! depends on that one object only. Kinds without an entry create and require nothing.
 //!
-//! # Adding an operator
-//!
-//! 1. Describe its kinds in `src/operators/NAME.rs`. This is all of `bitwarden.rs`:
-//!
-//! ```text
-#![doc = include_str!("operators/bitwarden.rs")]
-//! ```
-//!
-//! 2. Add `NAME` to the list in `src/operators/mod.rs`.
-//! 3. Add a test to `tests/it/operators.rs`.
-//!
-//! `src/entry.rs` documents everything that an entry can declare, and `cert_manager.rs` uses most
-//! of it. Declare a requirement only if the controller cannot reconcile the object without it: a
-//! wrong one can produce a false deadlock. Declare any other reference as a `Reference`.
+//! The facts are in the YAML files of `data/`, whose format `docs/catalog.md` describes.
 
+mod catalog;
 mod compat;
-mod entry;
+mod conventions;
+mod copies;
+mod creation;
+mod expression;
 mod fields;
+mod format;
 mod installers;
 pub mod lifecycle;
+mod links;
 mod lookup;
-mod operators;
+mod path;
 mod persistence;
 mod platform;
 pub mod pods;
@@ -34,22 +27,35 @@ pub mod runtime;
 mod types;
 
 pub use fields::{expand_name, named};
-pub use installers::{creates_namespace, installs_group, is_operator_namespace};
 pub use lookup::{
-    creates, creates_unknown_objects, is_unhealthy_until_reconciled, keys, keys_of_created,
-    kind_in_list_field, kind_in_name_field, kind_in_object_field, requires, value_source,
+    creates, creates_namespace, creates_unknown_objects, installs_group, is_fetched,
+    is_operator_namespace, is_unhealthy_until_reconciled, keys, keys_of_created,
+    kind_in_list_field, kind_in_name_field, kind_in_object_field, may_create_undescribed,
+    merged_secret, owns_secret, requires, value_source,
 };
-pub use operators::external_secrets::{merged_secret, owns_secret};
-pub use operators::flux::{SOURCE_GROUP, is_fetched};
-pub use operators::networking::GATEWAY_GROUP;
-pub use platform::{is_built_in, may_create_undescribed};
+pub use platform::is_built_in;
 pub use references::{Part, Reference, Usage, references};
 pub use types::{
     Created, GroupKind, Keys, Namespaces, Purpose, Requirement, Resource, ValueSource,
 };
 
+/// The API group of Flux sources.
+pub const SOURCE_GROUP: &str = "source.toolkit.fluxcd.io";
+
+/// The API group of the Gateway API.
+pub const GATEWAY_GROUP: &str = "gateway.networking.k8s.io";
+
 /// Items for fluxlint's own crates. They are not part of the public API.
 #[doc(hidden)]
 pub mod internal {
-    pub use crate::persistence::{Persistence, deletes_created, persistence, requests_storage};
+    pub use crate::catalog::Catalog;
+    pub use crate::installers::contains_words;
+    pub use crate::links::{Link, Strength, Target};
+    pub use crate::persistence::{Persistence, requests_storage};
+    pub use crate::platform::matches_pattern;
+
+    /// Returns the references of a workload's pods to Secrets, ConfigMaps and ServiceAccounts.
+    pub fn pod_references(object: crate::Resource<'_>) -> Vec<crate::Reference> {
+        crate::pods::references(object)
+    }
 }

@@ -3,65 +3,49 @@
 #[allow(deprecated)]
 pub use crate::compat::holds_data;
 
-/// API groups with some of their kinds.
-pub(crate) type Kinds = &'static [(&'static str, &'static [&'static str])];
+use std::collections::BTreeMap;
+use std::sync::{Mutex, PoisonError};
 
-const FINALIZED: Kinds = &[
-    (
-        "ceph.rook.io",
-        &[
-            "CephBlockPool",
-            "CephCluster",
-            "CephFilesystem",
-            "CephObjectStore",
-        ],
-    ),
-    ("cluster.x-k8s.io", &["Cluster"]),
-    ("elbv2.k8s.aws", &["TargetGroupBinding"]),
-    ("fluxcd.controlplane.io", &["FluxInstance", "ResourceSet"]),
-    ("helm.toolkit.fluxcd.io", &["HelmRelease"]),
-    ("infra.contrib.fluxcd.io", &["Terraform"]),
-    ("k8s.mariadb.com", &["Database", "Grant", "User"]),
-    ("kafka.strimzi.io", &["KafkaTopic"]),
-    ("karpenter.k8s.aws", &["EC2NodeClass"]),
-    ("keda.sh", &["ScaledJob", "ScaledObject"]),
-    ("kustomize.toolkit.fluxcd.io", &["Kustomization"]),
-    ("objectbucket.io", &["ObjectBucketClaim"]),
-    ("postgres-operator.crunchydata.com", &["PostgresCluster"]),
-    ("postgresql.cnpg.io", &["Database"]),
-    (
-        "rabbitmq.com",
-        &["Exchange", "Queue", "RabbitmqCluster", "User", "Vhost"],
-    ),
-];
+use crate::catalog::Catalog;
 
-pub(crate) fn lists(table: Kinds, group: &str, kind: &str) -> bool {
-    table
-        .iter()
-        .any(|(listed, kinds)| *listed == group && kinds.contains(&kind))
+impl Catalog {
+    /// Whether the controller of this kind is known to add a finalizer.
+    pub fn has_finalizer(&self, group: &str, kind: &str) -> bool {
+        self.entries_of(group, kind).any(|entry| entry.finalizer)
+    }
+
+    /// Returns the dotted paths of the fields that an operator does not allow to change.
+    pub fn immutable_fields(&self, group: &str, kind: &str) -> Vec<&str> {
+        let paths = (self.entries_of(group, kind)).flat_map(|entry| entry.immutable.iter());
+        paths.map(String::as_str).collect()
+    }
+
+    /// Returns the dotted paths of the quantities that an operator does not allow to decrease.
+    pub fn growing_fields(&self, group: &str, kind: &str) -> Vec<&str> {
+        let paths = (self.entries_of(group, kind)).flat_map(|entry| entry.growing.iter());
+        paths.map(String::as_str).collect()
+    }
 }
 
 /// Whether the controller of this kind is known to add a finalizer.
 pub fn has_finalizer(group: &str, kind: &str) -> bool {
-    lists(FINALIZED, group, kind)
+    Catalog::built_in().has_finalizer(group, kind)
 }
 
 /// Returns the dotted paths of the fields that an operator's webhook does not allow to change.
 pub fn immutable_fields(group: &str, kind: &str) -> &'static [&'static str] {
-    match (group, kind) {
-        ("elbv2.k8s.aws", "TargetGroupBinding") => &["spec.targetGroupARN", "spec.targetType"],
-        ("opentelemetry.io", "OpenTelemetryCollector") => &["spec.mode"],
-        ("postgresql.cnpg.io", "Cluster") => &["spec.postgresGID", "spec.postgresUID"],
-        ("rabbitmq.com", "Exchange" | "Queue") => &["spec.name", "spec.type", "spec.vhost"],
-        _ => &[],
-    }
+    permanent(Catalog::built_in().immutable_fields(group, kind))
 }
 
 /// Returns the dotted paths of the quantities that an operator does not allow to decrease.
 pub fn growing_fields(group: &str, kind: &str) -> &'static [&'static str] {
-    match (group, kind) {
-        ("postgresql.cnpg.io", "Cluster") => &["spec.storage.size", "spec.walStorage.size"],
-        ("rabbitmq.com", "RabbitmqCluster") => &["spec.persistence.storage"],
-        _ => &[],
-    }
+    permanent(Catalog::built_in().growing_fields(group, kind))
+}
+
+/// Keeps each distinct list for the rest of the process.
+fn permanent(paths: Vec<&'static str>) -> &'static [&'static str] {
+    static ALL: Mutex<BTreeMap<Vec<&str>, &[&str]>> = Mutex::new(BTreeMap::new());
+    let mut all = ALL.lock().unwrap_or_else(PoisonError::into_inner);
+    all.entry(paths)
+        .or_insert_with_key(|paths| paths.clone().leak())
 }

@@ -2,8 +2,8 @@
 
 use yaml::Node;
 
-use crate::lifecycle::{Kinds, lists};
-use crate::{Resource, creates};
+use crate::Resource;
+use crate::catalog::Catalog;
 
 /// The state that an object can have beyond its manifest.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -18,163 +18,31 @@ pub enum Persistence {
     Stateless,
 }
 
-pub(crate) const DATA: Kinds = &[
-    (
-        "",
-        &["Namespace", "PersistentVolume", "PersistentVolumeClaim"],
-    ),
-    ("acid.zalan.do", &["postgresql"]),
-    ("apiextensions.k8s.io", &["CustomResourceDefinition"]),
-    ("apps", &["StatefulSet"]),
-    ("apps.kubeblocks.io", &["Cluster"]),
-    ("cassandra.datastax.com", &["CassandraDatacenter"]),
-    ("cdi.kubevirt.io", &["DataVolume"]),
-    (
-        "ceph.rook.io",
-        &[
-            "CephBlockPool",
-            "CephCluster",
-            "CephFilesystem",
-            "CephObjectStore",
-        ],
-    ),
-    ("clickhouse.altinity.com", &["ClickHouseInstallation"]),
-    ("cluster.x-k8s.io", &["Cluster"]),
-    ("couchbase.com", &["CouchbaseBucket", "CouchbaseCluster"]),
-    ("crdb.cockroachlabs.com", &["CrdbCluster"]),
-    ("databases.spotahome.com", &["RedisFailover"]),
-    ("db.movetokube.com", &["Postgres"]),
-    ("dragonflydb.io", &["Dragonfly"]),
-    ("elasticsearch.k8s.elastic.co", &["Elasticsearch"]),
-    ("jetstream.nats.io", &["KeyValue", "ObjectStore", "Stream"]),
-    ("k8s.mariadb.com", &["Database", "MariaDB"]),
-    ("k8ssandra.io", &["K8ssandraCluster"]),
-    (
-        "kafka.strimzi.io",
-        &["Kafka", "KafkaNodePool", "KafkaTopic"],
-    ),
-    ("kubegres.reactive-tech.io", &["Kubegres"]),
-    ("longhorn.io", &["Volume"]),
-    ("mariadb.mmontes.io", &["Database", "MariaDB"]),
-    ("minio.min.io", &["Tenant"]),
-    ("moco.cybozu.com", &["MySQLCluster"]),
-    ("mongodb.com", &["MongoDB"]),
-    ("mongodbcommunity.mongodb.com", &["MongoDBCommunity"]),
-    ("mysql.oracle.com", &["InnoDBCluster"]),
-    ("objectbucket.io", &["ObjectBucketClaim"]),
-    ("opensearch.opster.io", &["OpenSearchCluster"]),
-    ("opensearch.org", &["OpenSearchCluster"]),
-    (
-        "operator.victoriametrics.com",
-        &["VLCluster", "VLSingle", "VLogs", "VMCluster", "VMSingle"],
-    ),
-    ("pgv2.percona.com", &["PerconaPGCluster"]),
-    ("pingcap.com", &["TidbCluster"]),
-    ("postgres-operator.crunchydata.com", &["PostgresCluster"]),
-    ("postgresql.cnpg.io", &["Cluster", "Database"]),
-    ("ps.percona.com", &["PerconaServerMySQL"]),
-    ("psmdb.percona.com", &["PerconaServerMongoDB"]),
-    ("pxc.percona.com", &["PerconaXtraDBCluster"]),
-    ("rabbitmq.com", &["Queue", "RabbitmqCluster", "Vhost"]),
-    (
-        "rds.aws.upbound.io",
-        &["Cluster", "ClusterInstance", "Instance"],
-    ),
-    ("rds.services.k8s.aws", &["DBCluster", "DBInstance"]),
-    (
-        "redis.redis.opstreelabs.in",
-        &["Redis", "RedisCluster", "RedisReplication"],
-    ),
-    ("s3.aws.upbound.io", &["Bucket"]),
-    ("s3.services.k8s.aws", &["Bucket"]),
-    ("scylla.scylladb.com", &["ScyllaCluster"]),
-    (
-        "snapshot.storage.k8s.io",
-        &["VolumeSnapshot", "VolumeSnapshotContent"],
-    ),
-    ("sql.cnrm.cloud.google.com", &["SQLDatabase", "SQLInstance"]),
-    ("stackgres.io", &["SGCluster", "SGShardedCluster"]),
-    ("storage.cnrm.cloud.google.com", &["StorageBucket"]),
-    ("zfs.openebs.io", &["ZFSVolume"]),
-];
-
-/// Custom resources that only configure a controller.
-const STATELESS: Kinds = &[
-    (
-        "cilium.io",
-        &["CiliumClusterwideNetworkPolicy", "CiliumNetworkPolicy"],
-    ),
-    (
-        "gateway.networking.k8s.io",
-        &["GRPCRoute", "HTTPRoute", "TCPRoute", "TLSRoute", "UDPRoute"],
-    ),
-    (
-        "monitoring.coreos.com",
-        &[
-            "PodMonitor",
-            "Probe",
-            "PrometheusRule",
-            "ScrapeConfig",
-            "ServiceMonitor",
-        ],
-    ),
-];
-
-/// Kinds that mention the storage of other objects: templates, policies and backup jobs.
-const INDIRECT: Kinds = &[
-    (
-        "apiextensions.crossplane.io",
-        &["CompositeResourceDefinition", "Composition"],
-    ),
-    ("fluxcd.controlplane.io", &["FluxInstance", "ResourceSet"]),
-    ("helm.toolkit.fluxcd.io", &["HelmRelease"]),
-    ("kustomize.toolkit.fluxcd.io", &["Kustomization"]),
-    ("kyverno.io", &["ClusterPolicy", "Policy"]),
-    ("volsync.backube", &["ReplicationSource"]),
-];
-
-/// The groups whose controllers delete the objects that they create for a resource together with it.
-const OWNING_GROUPS: &[&str] = &[
-    "bitnami.com",
-    "ceph.rook.io",
-    "dragonflydb.io",
-    "elasticsearch.k8s.elastic.co",
-    "isindir.github.com",
-    "kafka.strimzi.io",
-    "objectbucket.io",
-    "onepassword.com",
-    "postgres-operator.crunchydata.com",
-    "postgresql.cnpg.io",
-    "rabbitmq.com",
-    "source.extensions.fluxcd.io",
-];
-
-/// Classifies an object. `is_builtin` tells whether Kubernetes itself serves its group.
-pub fn persistence(object: Resource<'_>, is_builtin: bool) -> Persistence {
-    let is_in = |table| lists(table, object.group, object.kind);
-    if is_in(DATA) {
-        Persistence::Data
-    } else if (object.group, object.kind) == ("", "Secret") {
-        Persistence::Secret
-    } else if is_builtin || is_in(STATELESS) {
-        Persistence::Stateless
-    } else if creates_namespace(object)
-        || !is_in(INDIRECT) && object.node.get("spec").is_some_and(requests_storage)
-    {
-        Persistence::Data
-    } else {
-        Persistence::Unknown
+impl Catalog {
+    /// Classifies an object.
+    pub fn persistence(&self, object: Resource<'_>) -> Persistence {
+        let declared = self.entries(object, true, |it| it.data.is_some() || it.describes_storage);
+        let declared = declared.map(|entry| entry.data).next();
+        match declared {
+            Some(Some(true)) => Persistence::Data,
+            Some(Some(false)) => Persistence::Stateless,
+            _ if (object.group, object.kind) == ("", "Secret") => Persistence::Secret,
+            _ if kubeapi::is_builtin(object.group) => Persistence::Stateless,
+            _ if self.creates_namespace(object) => Persistence::Data,
+            None if object.node.get("spec").is_some_and(requests_storage) => Persistence::Data,
+            _ => Persistence::Unknown,
+        }
     }
-}
 
-/// Whether the controller of an object deletes the results of [`creates`] together with it.
-pub fn deletes_created(object: Resource<'_>) -> bool {
-    OWNING_GROUPS.contains(&object.group) || crate::owns_secret(object) || creates_namespace(object)
-}
+    /// Whether the controller of an object deletes what it has created together with it.
+    pub fn deletes_created(&self, object: Resource<'_>) -> bool {
+        self.has(object, |entry| entry.deletes_created) || self.creates_namespace(object)
+    }
 
-fn creates_namespace(object: Resource<'_>) -> bool {
-    let created = creates(object);
-    created.iter().any(|one| one.kind.kind == "Namespace")
+    fn creates_namespace(&self, object: Resource<'_>) -> bool {
+        let created = self.creates(object);
+        created.iter().any(|one| one.kind.kind == "Namespace")
+    }
 }
 
 /// Whether any field describes a volume to provision, by the names that operators commonly use.

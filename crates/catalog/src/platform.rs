@@ -1,46 +1,6 @@
-//! Objects that exist without a manifest or a catalog entry.
+//! Objects that exist without a manifest.
 
-use crate::entry::Fact;
-use crate::lookup::facts;
-use crate::types::Resource;
-
-/// Parts of the API groups whose resources configure something else, and create no Secret,
-/// ConfigMap, Service or ServiceAccount for other workloads.
-const PASSIVE_GROUPS: &[&str] = &[
-    "autoscaling.k8s.io",
-    "cert-manager.io",
-    "cilium.io",
-    "cnpg.io",
-    "external-secrets.io",
-    "externaldns.k8s.io",
-    "fluxcd.",
-    "gateway.envoyproxy.io",
-    "grafana.integreatly.org",
-    "k8s.cni.cncf.io",
-    "keda.sh",
-    "kyverno.io",
-    "metallb.io",
-    "monitoring.coreos.com",
-    "networking.istio.io",
-    "nfd.k8s-sigs.io",
-    "snapshot.storage.k8s.io",
-    "traefik.",
-    "volsync.backube",
-];
-
-/// Suffixes of kinds that are passive in any group.
-const PASSIVE_KINDS: &[&str] = &[
-    "Backup",
-    "Dashboard",
-    "Grant",
-    "Policy",
-    "Probe",
-    "Restore",
-    "Route",
-    "Rule",
-    "Schedule",
-    "Scrape",
-];
+use crate::catalog::Catalog;
 
 /// Whether Kubernetes itself creates an object of the core group, or it is a CA bundle that a
 /// platform publishes in every namespace.
@@ -63,13 +23,26 @@ pub fn is_built_in(kind: &str, namespace: &str, name: &str) -> bool {
     )
 }
 
-/// Whether the operator of a custom resource may create objects that the catalog does not list.
-pub fn may_create_undescribed(object: Resource<'_>) -> bool {
-    !PASSIVE_GROUPS
-        .iter()
-        .any(|part| object.group.contains(part))
-        && !PASSIVE_KINDS
-            .iter()
-            .any(|suffix| object.kind.ends_with(suffix))
-        && !facts(object).any(|fact| matches!(fact, Fact::Keys(_)))
+impl Catalog {
+    /// Iterates over the names of a kind that platforms or controllers create without a manifest.
+    pub fn preexisting(&self, kind: &str) -> impl Iterator<Item = &str> {
+        (self.layers().flat_map(|layer| &layer.preexisting))
+            .filter(move |it| it.kind.0.kind == kind)
+            .flat_map(|it| it.names.iter().map(String::as_str))
+    }
+
+    /// Whether a platform or controller may create an object without a manifest.
+    pub fn is_preexisting(&self, kind: &str, name: &str) -> bool {
+        self.preexisting(kind).any(|it| matches_pattern(it, name))
+    }
+}
+
+/// Whether a name matches a pattern in which `*` is any text. Only the ends are compared.
+pub fn matches_pattern(pattern: &str, name: &str) -> bool {
+    match pattern.split_once('*').zip(pattern.rsplit_once('*')) {
+        Some(((start, _), (_, end))) => {
+            (name.strip_prefix(start)).is_some_and(|it| it.ends_with(end))
+        }
+        None => pattern == name,
+    }
 }

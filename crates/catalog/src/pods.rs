@@ -5,7 +5,6 @@ use kubeapi::internal::pods;
 use rustc_hash::FxHashSet;
 use yaml::{Node, Span};
 
-use crate::entry::{SECRET, SERVICE_ACCOUNT};
 use crate::fields::{get, list, named};
 use crate::references::{Part, Reference, Usage};
 use crate::types::{GroupKind, Resource};
@@ -67,20 +66,23 @@ pub fn needs(object: Resource<'_>) -> Vec<PodReference> {
 
 /// Returns the references of the pods that a workload starts at once or on a schedule.
 pub(crate) fn references(object: Resource<'_>) -> Vec<Reference> {
-    let Some(spec) = template(object)
-        .map(|pods| pods.spec)
-        .or_else(|| scheduled_spec(object))
-    else {
+    let Some(spec) = active_spec(object) else {
         return Vec::new();
     };
     let namespace = object.namespace;
-    let account = service_account(spec)
-        .map(|name| Reference::new(Usage::ServiceAccount, SERVICE_ACCOUNT, namespace, name));
+    let account = service_account(spec).map(|name| {
+        Reference::new(
+            Usage::ServiceAccount,
+            GroupKind::new("", "ServiceAccount"),
+            namespace,
+            name,
+        )
+    });
     let mut found = Vec::from_iter(account);
     for secret in list(spec, "imagePullSecrets") {
         found.extend(
             named(secret, "name")
-                .map(|name| Reference::new(Usage::PullSecret, SECRET, namespace, name)),
+                .map(|name| Reference::new(Usage::PullSecret, GroupKind::SECRET, namespace, name)),
         );
     }
     let (mut needs, mut mounted) = (Vec::new(), FxHashSet::default());
@@ -106,6 +108,11 @@ pub(crate) fn references(object: Resource<'_>) -> Vec<Reference> {
         add_config_references(&mut found, needs, usage, namespace);
     }
     found
+}
+
+/// Returns the spec of the pods that a workload starts at once or on a schedule.
+pub(crate) fn active_spec(object: Resource<'_>) -> Option<&Node> {
+    (template(object).map(|pods| pods.spec)).or_else(|| scheduled_spec(object))
 }
 
 /// Returns the pod spec of a CronJob that is not suspended.
@@ -182,7 +189,7 @@ pub fn template(object: Resource<'_>) -> Option<PodTemplate<'_>> {
 }
 
 /// Adds the StorageClass of a claim, unless the class is empty or the claim sets `volumeName`.
-pub(crate) fn class_of(claim: &Node, needs: &mut Vec<PodReference>) {
+fn class_of(claim: &Node, needs: &mut Vec<PodReference>) {
     let Some(spec) = claim.get("spec") else {
         return;
     };

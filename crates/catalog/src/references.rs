@@ -3,9 +3,8 @@
 use ecow::EcoString;
 use yaml::{Node, Span};
 
-use crate::entry::Fact;
 use crate::fields::named;
-use crate::lookup::facts;
+use crate::links::Strength;
 use crate::types::{GroupKind, Resource};
 
 /// The purpose of a [`Reference`].
@@ -25,7 +24,7 @@ pub enum Usage {
     Issuer,
     /// The Service behind an Ingress or route.
     Backend,
-    /// The Gateway to which a route attaches.
+    /// The Gateway to which a route attaches, or the target of a reference that has no other usage.
     Parent,
 }
 
@@ -91,9 +90,17 @@ impl Reference {
 /// Returns the required references of a workload, certificate, Ingress or route.
 pub fn references(object: Resource<'_>) -> Vec<Reference> {
     let mut found = crate::pods::references(object);
-    for fact in facts(object) {
-        if let Fact::References(function) = fact {
-            found.extend(function(object));
+    for link in crate::lookup::links(object) {
+        if let Some(usage) = link.usage.filter(|_| link.strength != Strength::Mention) {
+            found.push(Reference {
+                usage,
+                group: link.target.group,
+                kind: link.target.kind,
+                namespace: link.target.namespace.unwrap_or_default(),
+                name: link.target.name,
+                span: link.target.span,
+                part: link.parts.into_iter().next(),
+            });
         }
     }
     found

@@ -28,6 +28,9 @@ pub struct GroupKind {
 }
 
 impl GroupKind {
+    pub(crate) const SECRET: Self = Self::new("", "Secret");
+    pub(crate) const CONFIG_MAP: Self = Self::new("", "ConfigMap");
+
     pub(crate) const fn new(group: &'static str, kind: &'static str) -> Self {
         GroupKind { group, kind }
     }
@@ -58,18 +61,8 @@ impl Created {
         }
     }
 
-    /// Describes an object in the namespace of its creator.
-    pub(crate) fn beside(
-        creator: Resource<'_>,
-        kind: GroupKind,
-        (name, span): (EcoString, Span),
-    ) -> Self {
-        Created {
-            kind,
-            name,
-            namespaces: Namespaces::One(creator.namespace.into()),
-            span,
-        }
+    pub(crate) fn has_keys(&self) -> bool {
+        [GroupKind::SECRET, GroupKind::CONFIG_MAP].contains(&self.kind)
     }
 }
 
@@ -97,10 +90,15 @@ impl Namespaces {
         }
     }
 
+    pub(crate) fn is_literal(pattern: &str) -> bool {
+        pattern
+            .chars()
+            .all(|c| c.is_ascii_alphanumeric() || c == '-')
+    }
+
     /// Whether the set includes a namespace by name, ignoring label selectors. A pattern that may
     /// be a regular expression is assumed to match.
     pub fn includes(&self, namespace: &str) -> bool {
-        let is_literal = |c: char| c.is_ascii_alphanumeric() || c == '-';
         match self {
             Namespaces::One(name) => name == namespace,
             Namespaces::Selected { names, .. } => names.iter().any(|name| name == namespace),
@@ -108,7 +106,7 @@ impl Namespaces {
                 patterns.is_empty()
                     || patterns
                         .iter()
-                        .any(|p| p == namespace || !p.chars().all(is_literal))
+                        .any(|p| p == namespace || !Self::is_literal(p))
             }
         }
     }
@@ -145,35 +143,6 @@ pub struct Requirement {
     pub name: EcoString,
     /// The location of the reference.
     pub span: Span,
-}
-
-impl Requirement {
-    /// Creates a requirement. Kinds that start with `Cluster` are treated as cluster-scoped.
-    pub(crate) fn new(
-        purpose: Purpose,
-        group: &str,
-        kind: &str,
-        namespace: &str,
-        (name, span): (EcoString, Span),
-    ) -> Self {
-        let namespace = if kind.starts_with("Cluster") {
-            ""
-        } else {
-            namespace
-        };
-        Requirement {
-            purpose,
-            group: group.into(),
-            kind: kind.into(),
-            namespace: Some(namespace.into()),
-            name,
-            span,
-        }
-    }
-
-    pub(crate) fn secret(namespace: &str, name: (EcoString, Span)) -> Self {
-        Self::new(Purpose::Credentials, "", "Secret", namespace, name)
-    }
 }
 
 /// The keys of a Secret or ConfigMap.

@@ -16,6 +16,8 @@ mod error;
 mod externals;
 mod file;
 mod images;
+#[doc(hidden)]
+pub mod internal;
 mod policy;
 mod producers;
 mod reference;

@@ -6,10 +6,10 @@ use std::str::FromStr;
 
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::Deserialize;
-use serde::de::{Deserializer, SeqAccess, Visitor};
+use serde::de::Deserializer;
 
 use crate::Spanned;
-use crate::decode::ONE_OR_MANY;
+use crate::internal::Many;
 use crate::values::from_text;
 
 /// A reference to a Flux source that points at this repository.
@@ -110,29 +110,7 @@ pub(crate) fn one_or_many<'de, D>(deserializer: D) -> Result<Vec<Spanned<RepoSou
 where
     D: Deserializer<'de>,
 {
-    struct Either;
-
-    impl<'de> Visitor<'de> for Either {
-        type Value = Vec<Spanned<RepoSource>>;
-
-        fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-            f.write_str("a source, or a list of sources")
-        }
-
-        fn visit_seq<A: SeqAccess<'de>>(self, mut items: A) -> Result<Self::Value, A::Error> {
-            let mut sources = Vec::new();
-            while let Some(source) = items.next_element()? {
-                sources.push(source);
-            }
-            Ok(sources)
-        }
-
-        fn visit_some<D: Deserializer<'de>>(self, one: D) -> Result<Self::Value, D::Error> {
-            Ok(vec![Spanned::deserialize(one)?])
-        }
-    }
-
-    deserializer.deserialize_tuple_struct(ONE_OR_MANY, 0, Either)
+    Many::deserialize(deserializer).map(|many| many.0)
 }
 
 /// The schema of [`one_or_many`].

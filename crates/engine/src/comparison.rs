@@ -88,6 +88,7 @@ impl Comparison {
                 .position(|old| old.entrypoint == new.entrypoint);
             let old = index.map_or(&empty, |index| &base.entrypoints()[index]);
             let mut transition = transition::internal::compare(old, new, &is_edited);
+            transition.catalog = base.catalog().union(head.catalog());
             let compared = Compared {
                 base: old,
                 head: new,

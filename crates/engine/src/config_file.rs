@@ -96,18 +96,19 @@ impl ConfigFile {
             .collect();
         Config::parse(&self.name, &self.text, source_map)
             .and_then(|config| config.check_rules(&rules).map(|()| config))
-            .map_err(|error| self.invalid(&error, source_map))
+            .map_err(|error| invalid(&self.name, &error, source_map))
     }
+}
 
-    fn invalid(&self, error: &config::Error, source_map: &SourceMap) -> Error {
-        let location = match error.location(source_map) {
-            Some(at) => format!("{}:{}:{}", at.file, at.line, at.column),
-            None => self.name.clone(),
-        };
-        Error {
-            help: error.help.as_ref().map(ToString::to_string),
-            ..Error::new(format!("{location}: {error}"))
-        }
+/// Describes an error in one of fluxlint's own files, in `name` if it has no location.
+pub(crate) fn invalid(name: &str, error: &config::Error, source_map: &SourceMap) -> Error {
+    let location = match error.location(source_map) {
+        Some(at) => format!("{}:{}:{}", at.file, at.line, at.column),
+        None => name.into(),
+    };
+    Error {
+        help: error.help.as_ref().map(ToString::to_string),
+        ..Error::new(format!("{location}: {error}"))
     }
 }
 

@@ -95,7 +95,11 @@ impl Snapshot {
                 let options = Options {
                     durations: Some(&inputs.durations),
                 };
-                let rendered = (entrypoint, inputs.snapshot.config());
+                let rendered = (
+                    entrypoint,
+                    inputs.snapshot.config(),
+                    inputs.snapshot.catalog(),
+                );
                 link::internal::link(rendered, options, validation, base.as_ref())
             })))
         };

@@ -28,6 +28,7 @@
 mod analysis;
 mod build_store;
 mod cache;
+mod catalog;
 mod changes;
 mod checkout;
 mod comparison;

@@ -60,6 +60,8 @@ impl Project {
     /// Fails if there is no entrypoint, or a requested or configured directory is missing. A
     /// component that fails to build is part of the snapshot, not an error.
     pub fn render(&self, options: &RenderOptions<'_>) -> Result<Snapshot, Error> {
+        // Parses the built-in catalog while the entrypoints are discovered.
+        pool::install(|| rayon::spawn(|| drop(link::internal::Catalog::default())));
         let fetcher = self.fetcher(options);
         let mirrors = self.mirrors(options, fetcher.clone())?;
         let repo_urls = self.repository_urls(options);
@@ -126,6 +128,11 @@ impl Project {
                     .retain(|fact| fact.provides != model::Provision::Entrypoint);
             }
         }
+        let catalog = match crate::catalog::read(self.tree()) {
+            // A change must be able to repair the catalog.
+            Err(_) if self.is_base => Default::default(),
+            catalog => catalog?,
+        };
         let validation_cache = cache.validation.clone();
         let shard =
             plan.map(|plan| pool::install(|| plan.finish(self.tree(), &settings, &mut repository)));
@@ -157,7 +164,8 @@ impl Project {
             packages,
         )
         .with_shard(shard)
-        .with_charts(charts);
+        .with_charts(charts)
+        .with_catalog(catalog);
         let redactor = snapshot.redactor();
         pool::install(|| {
             cache

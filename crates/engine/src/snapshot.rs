@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use config::Config;
 use flux::internal::{Charts, Probe};
+use link::internal::Catalog;
 use lint::{Notice, Redactor};
 use model::{ComponentId, RenderedEntrypoint, Repository};
 use source::Statistics;
@@ -21,6 +22,7 @@ pub struct Snapshot(
     Arc<Contents>,
     Option<Arc<ShardInfo>>,
     Arc<AssertUnwindSafe<Charts>>,
+    Catalog,
 );
 
 struct Contents {
@@ -55,15 +57,24 @@ impl Snapshot {
             validation_cache,
             packages,
         };
-        Snapshot(Arc::new(contents), None, Arc::default())
+        Snapshot(Arc::new(contents), None, Arc::default(), Catalog::default())
     }
 
     pub(crate) fn with_shard(self, shard: Option<ShardInfo>) -> Self {
-        Snapshot(self.0, shard.map(Arc::new), self.2)
+        Snapshot(self.0, shard.map(Arc::new), self.2, self.3)
     }
 
     pub(crate) fn with_charts(self, charts: Charts) -> Self {
-        Snapshot(self.0, self.1, Arc::new(AssertUnwindSafe(charts)))
+        Snapshot(self.0, self.1, Arc::new(AssertUnwindSafe(charts)), self.3)
+    }
+
+    pub(crate) fn with_catalog(self, catalog: Catalog) -> Self {
+        Snapshot(self.0, self.1, self.2, catalog)
+    }
+
+    /// Returns the catalog, with the entries of the repository.
+    pub(crate) fn catalog(&self) -> &Catalog {
+        &self.3
     }
 
     /// Returns a release that can be rendered again, unless its chart is unavailable.

@@ -50,7 +50,8 @@ impl Changes<'_> {
         let reason = "`force` may delete it to apply a rejected update";
         reasons.extend(forced.into_iter().map(|id| (id, reason.into())));
         reasons.retain(|id, _| {
-            (base.object(*id)).is_some_and(|it| may_hold_data(it) || hides_data(base, it))
+            (base.object(*id))
+                .is_some_and(|it| may_hold_data(&transition.catalog, it) || hides_data(base, it))
         });
         reasons.extend(scaled_down);
         // A shortened list must show volumes and databases.

@@ -83,6 +83,8 @@ pub(crate) fn name_stem(object: &Object) -> Option<&str> {
     let is_hash = suffix.len() == 10 && suffix.chars().all(|c| KUSTOMIZE_HASH.contains(c))
         || suffix.len() >= 6 && suffix.chars().all(|c| c.is_ascii_hexdigit());
     // Replacing a volume must not look like a rename.
-    (is_hash && (object.identity.kind == "Secret" || !transition::internal::may_hold_data(object)))
-        .then_some(stem)
+    (is_hash
+        && (object.identity.kind == "Secret"
+            || !transition::internal::may_hold_data(&Default::default(), object)))
+    .then_some(stem)
 }

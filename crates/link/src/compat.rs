@@ -153,3 +153,14 @@ impl Linked<'_> {
         self.possible_crd_creators(import)
     }
 }
+
+impl Linked<'_> {
+    #[doc(hidden)]
+    #[deprecated(note = "any kind can have a sibling; findings name it")]
+    pub fn other_issuer_kind(&self, import: &Import) -> Option<&'static str> {
+        let sibling = self.sibling_kind(import)?;
+        ["Issuer", "ClusterIssuer"]
+            .into_iter()
+            .find(|kind| sibling == *kind)
+    }
+}

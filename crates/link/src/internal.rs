@@ -1,23 +1,28 @@
 //! Items for the other crates of fluxlint. They can change in any release.
 
+pub use catalog::internal::Catalog;
 use config::Config;
+use ecow::EcoString;
 use model::RenderedEntrypoint;
 use validation::Validation;
 
 pub use crate::build::base::Base;
 use crate::types::KindKey;
+pub use crate::types::broken_reference::Declared;
 pub use crate::types::fields::has_value;
-pub use crate::types::missing::{Gap, Missing, Slip};
-use crate::{ClusterResourceRef, Export, Import, Linked, Options, ProviderEvidence};
+pub use crate::types::missing::{Gap, Missing, Slip, Suspect, Suspicion};
+use crate::{
+    BrokenReference, ClusterResourceRef, Export, Import, Linked, Options, ProviderEvidence,
+};
 
 /// Like [`Linked::validated`], for a cluster that has applied `base`.
 pub fn link<'a>(
-    (entrypoint, config): (&'a RenderedEntrypoint, &'a Config),
+    inputs: (&'a RenderedEntrypoint, &'a Config, &Catalog),
     options: Options<'a>,
     validation: Validation,
     base: Option<&Base<'_>>,
 ) -> Linked<'a> {
-    Linked::after(entrypoint, config, options, validation, base)
+    Linked::after(inputs, options, validation, base)
 }
 
 /// Returns the decision on an import for which [`Linked::is_missing`] holds.
@@ -43,4 +48,27 @@ pub fn is_in_git(evidence: &ProviderEvidence) -> bool {
 /// Like [`crate::Exports::controllers`], for any kind.
 pub fn controllers(linked: &Linked<'_>, cluster: &str, group: &str, kind: &str) -> Vec<Export> {
     (linked.exports).controllers_of(&KindKey::new(cluster, group, kind))
+}
+
+/// Returns the catalog, with the entries of the repository.
+pub fn catalog<'a>(linked: &'a Linked<'_>) -> &'a Catalog {
+    &linked.exports.catalog
+}
+
+/// Like [`Linked::broken_references`], including those that only the catalog describes.
+pub fn broken_references<'a>(
+    linked: &'a Linked<'_>,
+) -> impl Iterator<Item = (&'a BrokenReference, &'a Import, Option<&'a Declared>)> {
+    (linked.all_broken_references())
+        .map(|(it, import)| (it, import, linked.declared.get(&it.import)))
+}
+
+/// Returns the kind, with or without `Cluster` in front, under which a missing object exists.
+pub fn sibling_kind(linked: &Linked<'_>, import: &Import) -> Option<EcoString> {
+    linked.sibling_kind(import)
+}
+
+/// Returns the names that are probably wrong, although nothing proves it.
+pub fn suspects<'a>(linked: &'a Linked<'_>) -> &'a [Suspect] {
+    &linked.suspects
 }

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, HashSet};
 
 use ecow::{EcoString, eco_format};
+use link::internal::{self, Declared};
 use link::{BrokenReference, ClusterResourceRef, Defect, Import, Linked, Part, Usage};
 use model::Identity;
 use yaml::Span;
@@ -16,6 +17,8 @@ pub(crate) struct Site<'a> {
     pub import: &'a Import,
     /// The referring object.
     pub object: &'a Identity,
+    /// The facts about a reference that only the catalog describes, instead of its usage.
+    declared: Option<&'a Declared>,
     /// The key, port or listener, if that is what is missing.
     part: Option<&'a Part>,
     span: Span,
@@ -30,20 +33,42 @@ pub(crate) fn check(
     usages: &[Usage],
     effect: fn(&Site<'_>) -> &'static str,
 ) {
+    let is_wanted = |usage: Option<Usage>| usage.is_some_and(|usage| usages.contains(&usage));
+    check_matching(linked, sink, &is_wanted, effect);
+}
+
+/// Reports the broken references that only the catalog describes.
+pub(crate) fn check_declared(linked: &Linked<'_>, sink: &mut Sink<'_>) {
+    check_matching(linked, sink, &|usage| usage.is_none(), |site| {
+        match site.declared.is_some_and(|declared| declared.is_need) {
+            true => "its controller cannot reconcile it",
+            false => "it is applied successfully, but does not work as intended",
+        }
+    });
+}
+
+fn check_matching(
+    linked: &Linked<'_>,
+    sink: &mut Sink<'_>,
+    is_wanted: &dyn Fn(Option<Usage>) -> bool,
+    effect: fn(&Site<'_>) -> &'static str,
+) {
     let mut causes: BTreeMap<_, Vec<Site<'_>>> = BTreeMap::new();
-    for (broken, import) in linked.broken_references() {
-        if usages.contains(&broken.usage)
+    for (broken, import, declared) in internal::broken_references(linked) {
+        let usage = declared.is_none().then_some(broken.usage);
+        if is_wanted(usage)
             && let Some(object) = linked.objects(import).next()
         {
             let part = import
                 .part
                 .as_ref()
                 .filter(|_| matches!(broken.defect, Defect::MissingPart(_)));
-            let mut spans = locate(linked, import, broken.usage, part).into_iter();
+            let mut spans = locate(linked, import, usage, part).into_iter();
             let site = Site {
                 broken,
                 import,
                 object: &object.identity,
+                declared,
                 part,
                 span: spans.next().unwrap_or(import.span),
                 repeats: spans.collect(),
@@ -65,7 +90,14 @@ pub(crate) fn check(
             is_same
         });
         if let Some(first) = sites.first() {
-            report(linked, sink, first, &sites, effect(first));
+            let declared = first.declared.and_then(|it| it.effect.as_deref());
+            report(
+                linked,
+                sink,
+                first,
+                &sites,
+                declared.unwrap_or(effect(first)),
+            );
         }
     }
 }
@@ -119,12 +151,12 @@ fn report(
         matches!(
             site.broken.usage,
             Usage::PullSecret | Usage::UnmountedVolume
-        )
+        ) || site.declared.is_some_and(|declared| declared.is_tolerated)
     };
     let imports: Vec<_> = sites.iter().map(|site| site.import).collect();
     report = report.help(first.help(linked)).need(&imports);
-    let missing = link::internal::missing(linked, first.import);
-    let is_removed = missing.is_some_and(|it| matches!(it.gap, link::internal::Gap::Removed(..)));
+    let missing = internal::missing(linked, first.import);
+    let is_removed = missing.is_some_and(|it| matches!(it.gap, internal::Gap::Removed(..)));
     if sites.iter().all(is_optional) && !is_removed
         || first.broken.defect != Defect::Missing && !first.broken.is_certain
     {
@@ -182,8 +214,13 @@ impl<'a> Site<'a> {
         }
     }
 
+    fn failure(&self) -> Option<&'a EcoString> {
+        self.declared?.failure.as_ref()
+    }
+
     fn part_noun(&self) -> &'static str {
         match self.broken.usage {
+            _ if self.declared.is_some() => "key",
             Usage::Backend => "port",
             Usage::Parent => "listener",
             _ => "key",
@@ -192,6 +229,7 @@ impl<'a> Site<'a> {
 
     fn message(&self) -> EcoString {
         let verb = match self.broken.usage {
+            _ if self.declared.is_some() => "refers to",
             Usage::Env => "reads",
             Usage::Volume => "mounts",
             Usage::UnmountedVolume => "has a volume for",
@@ -205,6 +243,8 @@ impl<'a> Site<'a> {
         let problem = match self.broken.defect {
             Defect::Missing => "nothing creates".into(),
             Defect::MissingPart(_) => eco_format!("has no {} `{name}`", self.part_noun()),
+            Defect::NotAllowed if self.declared.is_some() => (self.failure().cloned())
+                .unwrap_or_else(|| eco_format!("does not allow namespace `{name}`")),
             Defect::NotAllowed => eco_format!("allows no routes from namespace `{name}`"),
             Defect::NotGranted => eco_format!("has no ReferenceGrant for namespace `{name}`"),
         };
@@ -232,12 +272,17 @@ impl<'a> Site<'a> {
                     ),
                 }
             }
+            Defect::NotAllowed if self.declared.is_some() => match self.failure() {
+                Some(_) => "change one of the two objects so that they agree".into(),
+                None => eco_format!("add `{name}` to the namespaces that it allows"),
+            },
             Defect::NotAllowed => eco_format!(
                 "set `allowedRoutes.namespaces` of the listener to `from: All`, or to a selector that matches `{name}`"
             ),
             Defect::NotGranted => eco_format!(
-                "add a ReferenceGrant in the Service's namespace, from {}s in `{name}` to Services",
-                self.object.kind
+                "add a ReferenceGrant in the {kind}'s namespace, from {}s in `{name}` to {kind}s",
+                self.object.kind,
+                kind = self.import.place.item.kind()
             ),
         }
     }
@@ -245,14 +290,15 @@ impl<'a> Site<'a> {
     /// Suggests the kind or namespace under which the name exists, if the reference can set it.
     fn redirection(&self, linked: &Linked<'_>) -> Option<EcoString> {
         let target = &self.import.place;
-        if self.broken.usage == Usage::Parent {
+        if self.broken.usage == Usage::Parent && self.declared.is_none() {
             return Some(eco_format!(
                 "set `namespace: {}` in the `parentRefs` entry",
                 linked.other_namespace(target)?
             ));
         }
-        let kind = linked.other_issuer_kind(self.import)?;
-        let edit = match (self.object.kind.as_str(), kind) {
+        let kind = internal::sibling_kind(linked, self.import)?;
+        let edit = match (self.object.kind.as_str(), kind.as_str()) {
+            _ if self.declared.is_some() => eco_format!("set `kind: {kind}` in the reference"),
             ("Certificate", _) => eco_format!("set `kind: {kind}` in `issuerRef`"),
             (_, "Issuer") => "use the annotation `cert-manager.io/issuer`".into(),
             _ => "use the annotation `cert-manager.io/cluster-issuer`".into(),

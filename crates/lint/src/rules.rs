@@ -109,6 +109,8 @@ rules! {
         "FL-R022" contested_address,
         "FL-R023" hook_order,
         "FL-R024" insufficient_rights,
+        "FL-R030" unresolved_reference { grouping: Some(&GROUPING) },
+        "FL-R031" suspicious_name,
     }
     substitution {
         "FL-S001" undefined_variable,

@@ -6,6 +6,7 @@
 use std::cmp::Reverse;
 
 use link::{Import, Linked, Part, Usage};
+use model::Component;
 use yaml::{Node, Span};
 
 /// The maximum number of locations that are reported for one object.
@@ -16,7 +17,7 @@ pub(crate) const MAX_LOCATIONS: usize = 8;
 pub(crate) fn locate(
     linked: &Linked<'_>,
     import: &Import,
-    usage: Usage,
+    usage: Option<Usage>,
     part: Option<&Part>,
 ) -> Vec<Span> {
     let (text, span) = part.map_or(
@@ -32,24 +33,33 @@ pub(crate) fn locate(
     else {
         return vec![span];
     };
+    let kind = import.place.item.kind();
+    let found = match usage {
+        Some(usage) => search(release, text, key_words(usage, kind, part.is_some())),
+        None => Vec::from_iter(in_values(release, text, kind)),
+    };
+    if found.is_empty() { vec![span] } else { found }
+}
+
+/// Returns the likeliest value of a release that names an object of a kind.
+pub(crate) fn in_values(release: &Component, name: &str, kind: &str) -> Option<Span> {
+    let noun = kind[kind.rfind(|c: char| c.is_ascii_uppercase())?..].to_lowercase();
+    search(release, name, &[&noun, "ref"]).into_iter().next()
+}
+
+fn search(release: &Component, text: &str, words: &[&str]) -> Vec<Span> {
     let search = Search {
         text,
         release: &release.key.name,
-        words: key_words(usage, import.place.item.kind(), part.is_some()),
+        words,
     };
     let mut found = Vec::new();
     if let Some(values) = release.field(&["spec", "values"]) {
         search.collect(values, 0, &mut found);
     }
-    if found.is_empty() {
-        return vec![span];
-    }
     found.sort_by_key(|(score, _)| Reverse(*score));
-    found
-        .into_iter()
-        .take(MAX_LOCATIONS)
-        .map(|(_, span)| span)
-        .collect()
+    let best = found.into_iter().take(MAX_LOCATIONS);
+    best.map(|(_, span)| span).collect()
 }
 
 /// Returns lowercase parts of the keys under which charts accept such a reference.

@@ -1,6 +1,6 @@
 //! The changes to an object that both formats share.
 
-use catalog::internal::{Persistence, persistence};
+use catalog::internal::{Catalog, Persistence};
 use package::{Compiled, EdgeKind, Object, Target};
 use yaml::Node;
 
@@ -60,7 +60,7 @@ pub(crate) fn is_stateful(object: &Object) -> bool {
         node: &object.manifest,
     };
     matches!(
-        persistence(resource, kubeapi::is_builtin(object.group())),
+        Catalog::built_in().persistence(resource),
         Persistence::Data | Persistence::Unknown
     )
 }

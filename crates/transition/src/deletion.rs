@@ -185,7 +185,9 @@ impl<'a> Deletions<'a> {
         } else if let Some(component) = self.components.get(&item.key) {
             Container::Inventory(*component)
         } else {
-            let mut created = policy::removed_by_operator(object).into_iter();
+            let mut created =
+                policy::removed_by_operator(catalog::internal::Catalog::built_in(), object)
+                    .into_iter();
             let name = created.find(|one| one.kind.kind == "Namespace")?.name;
             Container::Namespace { cluster, name }
         })

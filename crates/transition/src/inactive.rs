@@ -38,7 +38,7 @@ pub fn inactive_deletions(
                 object: item.object.identity.clone(),
                 owner: item.owner.key.clone(),
                 cause: new.key.clone(),
-                holds_data: may_hold_data(item.object),
+                holds_data: may_hold_data(&ordinary.0.transition.catalog, item.object),
                 // Only a Kustomization sees a commit before its own `spec` changes.
                 is_postponed: new.suspended
                     && !base.is_stale(old)

@@ -1,6 +1,6 @@
 //! The conditions under which Flux's controllers delete an object.
 
-use catalog::internal::{Persistence, deletes_created, persistence, requests_storage};
+use catalog::internal::{Catalog, Persistence, requests_storage};
 use catalog::{Created, Resource};
 use model::{Component, Identity, Object, RenderedEntrypoint, Spec};
 
@@ -62,10 +62,9 @@ fn resource(object: &Object) -> Resource<'_> {
 }
 
 /// Whether deleting an object can destroy state that reverting the commit does not restore.
-pub fn may_hold_data(object: &Object) -> bool {
-    let is_builtin = kubeapi::is_builtin(&object.identity.group);
+pub fn may_hold_data(catalog: &Catalog, object: &Object) -> bool {
     matches!(
-        persistence(resource(object), is_builtin),
+        catalog.persistence(resource(object)),
         Persistence::Data | Persistence::Secret
     )
 }
@@ -83,9 +82,9 @@ pub fn hides_data(entrypoint: &RenderedEntrypoint, object: &Object) -> bool {
 }
 
 /// Returns the objects that an operator has created for an object and deletes with it.
-pub fn removed_by_operator(object: &Object) -> Vec<Created> {
-    match deletes_created(resource(object)) {
-        true => catalog::creates(resource(object)),
+pub fn removed_by_operator(catalog: &Catalog, object: &Object) -> Vec<Created> {
+    match catalog.deletes_created(resource(object)) {
+        true => catalog.creates(resource(object)),
         false => Vec::new(),
     }
 }

@@ -34,6 +34,9 @@ pub struct Transition {
     /// empty too.
     #[doc(hidden)]
     pub values: Vec<(ComponentId, model::internal::ValueChange)>,
+    /// The catalog of both revisions. [`Transition::new`] uses the built-in one.
+    #[doc(hidden)]
+    pub catalog: catalog::internal::Catalog,
 }
 
 impl Transition {

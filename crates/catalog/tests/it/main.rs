@@ -1,5 +1,6 @@
 //! Integration tests of the catalog.
 #![cfg(test)]
 
+mod format;
 mod operators;
 mod persistence;

@@ -198,12 +198,34 @@ fn sealed_secrets() {
 }
 
 #[test]
-fn reflector() {
-    creates(
-        "Secret",
-        "metadata: {annotations: {reflector.v1.k8s.emberstack.com/reflection-auto-enabled: 'true'}}",
-        &["Secret */app"],
-    );
+fn reflector_copies_where_it_is_both_allowed_and_automatic() {
+    let on = "allowed: 'true', auto-enabled: 'True'";
+    for (settings, expected) in [
+        ("auto-enabled: 'true'".to_owned(), None),
+        (on.to_owned(), Some("*")),
+        (
+            format!("{on}, allowed-namespaces: 'a,b', auto-namespaces: 'b,c'"),
+            Some("b"),
+        ),
+        (
+            format!("{on}, allowed-namespaces: a, auto-namespaces: c"),
+            None,
+        ),
+        (
+            format!("{on}, auto-namespaces: c, auto-namespaces-selector: x=y"),
+            Some("*"),
+        ),
+    ] {
+        let keys = settings
+            .split(", ")
+            .map(|it| format!("reflector.v1.k8s.emberstack.com/reflection-{it}"));
+        let fields = format!(
+            "metadata: {{annotations: {{{}}}}}",
+            Vec::from_iter(keys).join(", ")
+        );
+        let expected = expected.map(|namespaces| format!("Secret {namespaces}/app"));
+        creates("Secret", &fields, expected.as_deref().as_slice());
+    }
 }
 
 #[test]

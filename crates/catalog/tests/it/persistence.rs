@@ -1,7 +1,7 @@
 //! Which objects may hold data.
 
 use catalog::Resource;
-use catalog::internal::{Persistence, persistence};
+use catalog::internal::{Catalog, Persistence};
 
 fn classify(group: &str, kind: &str, spec: &str) -> Persistence {
     let text = format!("spec: {{{spec}}}");
@@ -13,7 +13,7 @@ fn classify(group: &str, kind: &str, spec: &str) -> Persistence {
         name: "one",
         node: &nodes[0],
     };
-    persistence(resource, !group.contains('.'))
+    Catalog::built_in().persistence(resource)
 }
 
 #[test]

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::OnceLock;
 
+use catalog::internal::Catalog;
 use config::Config;
 use model::{Durations, RenderedEntrypoint};
 use rayon::prelude::*;
@@ -19,6 +20,7 @@ use crate::build::events::{self, GraphOptions};
 use crate::build::exports::Exports;
 use crate::build::imports;
 use crate::build::linked::{Linked, rank};
+use crate::build::links::Links;
 use crate::build::preexisting::Preexisting;
 use crate::build::unrendered::has_unknown_objects;
 use crate::build::waits::suspended_sources;
@@ -49,13 +51,17 @@ impl<'a> Linked<'a> {
         options: Options<'a>,
         validation: Validation,
     ) -> Self {
-        Self::after(world, config, options, validation, None)
+        Self::after(
+            (world, config, Catalog::built_in()),
+            options,
+            validation,
+            None,
+        )
     }
 
     /// Builds the dependency graph for a cluster that has applied `base`, or for an empty one.
     pub(crate) fn after(
-        world: &'a RenderedEntrypoint,
-        config: &'a Config,
+        (world, config, catalog): (&'a RenderedEntrypoint, &'a Config, &Catalog),
         options: Options<'a>,
         validation: Validation,
         base: Option<&Base<'_>>,
@@ -68,7 +74,7 @@ impl<'a> Linked<'a> {
         };
         let contracts = Contracts::bind(world);
         let (mut exports, (is_incomplete, inventory, stages, given)) = rayon::join(
-            || Exports::of(world, &ranked, &config.producers),
+            || Exports::of(world, &ranked, catalog.with_producers(&config.producers)),
             || {
                 let is_incomplete: Vec<bool> =
                     world.components.iter().map(has_unknown_objects).collect();
@@ -87,15 +93,32 @@ impl<'a> Linked<'a> {
             },
         );
         contracts.export(world, &mut exports);
-        let imports: Vec<Import> = ranked
+        let found: Vec<imports::Found> = ranked
             .par_iter()
             .filter_map(|at| Some((*at, world.components.get(*at)?)))
-            .flat_map_iter(|(at, component)| {
-                imports::of(at, component, &exports)
-                    .into_iter()
-                    .chain(contracts.imports(at, component, &exports))
+            .map(|(at, component)| {
+                let exports = &exports;
+                let mut found = imports::of(
+                    at,
+                    Links {
+                        world,
+                        exports,
+                        component,
+                    },
+                );
+                found
+                    .imports
+                    .extend(contracts.imports(at, component, exports));
+                found
             })
             .collect();
+        let (mut imports, mut declared, mut mentions) =
+            (Vec::new(), FxHashMap::default(), Vec::new());
+        for found in found {
+            declared.extend((found.declared.into_iter()).map(|(at, it)| (imports.len() + at, it)));
+            imports.extend(found.imports);
+            mentions.extend(found.mentions);
+        }
         let ranges = ranges(&imports, world.components.len());
         let needing = imports.iter();
         let reconciled_objects = needing
@@ -139,6 +162,9 @@ impl<'a> Linked<'a> {
             assumed_variables: BTreeMap::new(),
             assumptions: Vec::new(),
             broken_references: Vec::new(),
+            declared,
+            suspects: Vec::new(),
+            spellings: Default::default(),
             search_index: OnceLock::new(),
             component_index: OnceLock::new(),
             precedence: OnceLock::new(),
@@ -152,30 +178,31 @@ impl<'a> Linked<'a> {
         }
         (linked.graph, ()) = rayon::join(
             || events::graph(&linked, GraphOptions::NECESSARY),
-            || linked.prepare_search(),
+            || {
+                linked.search_index();
+            },
         );
         // The decisions depend on the declared order of components, which they do not change.
         let is_stale =
             linked.decide_needs(base) | linked.assume_in_deadlocks() | linked.check_references();
-        let (graph, (assumptions, runtime)) = rayon::join(
-            || is_stale.then(|| events::graph(&linked, GraphOptions::NECESSARY)),
+        let ((graph, suspects), (assumptions, runtime)) = rayon::join(
+            || {
+                (
+                    is_stale.then(|| events::graph(&linked, GraphOptions::NECESSARY)),
+                    linked.find_suspects(mentions, base),
+                )
+            },
             || (linked.list_assumptions(), linked.analyse_runtime()),
         );
         if let Some(graph) = graph {
             linked.graph = graph;
         }
         (linked.assumptions, linked.runtime) = (assumptions, runtime);
+        (linked.suspects, linked.spellings) = suspects;
         linked.add_runtime_edges();
         linked.firing = linked.graph.fire();
         linked.deadlocks = linked.find_deadlocks();
         linked
-    }
-
-    /// Builds the index for unresolved imports ahead of its use, if there are any.
-    fn prepare_search(&self) {
-        if self.imports.iter().any(|import| self.is_missing(import)) {
-            self.search_index();
-        }
     }
 }
 

@@ -16,7 +16,7 @@ const LEAVE_SECRETS: [&str; 3] = ["Certificate", "Gateway", "Ingress"];
 
 /// The revision that the cluster has applied.
 pub struct Base<'a> {
-    linked: &'a Linked<'a>,
+    pub(crate) linked: &'a Linked<'a>,
     deleted: FxHashSet<ObjectId>,
     doubts: BTreeMap<ObjectId, Doubt>,
     changed: FxHashSet<ObjectId>,

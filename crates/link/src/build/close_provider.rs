@@ -1,6 +1,7 @@
 //! Finds a provider that cannot be read and is close to a resource.
 
 use catalog::SOURCE_GROUP;
+use catalog::internal::contains_words;
 use ecow::{EcoString, eco_format};
 use model::{Component, Problem, Provision, State};
 use rustc_hash::FxHashSet;
@@ -50,7 +51,13 @@ impl Linked<'_> {
             let what = match import.cause {
                 Cause::Decryption => "decryption keys",
                 Cause::KubeConfig => "kubeconfigs",
-                Cause::Credentials => "credentials",
+                Cause::Credentials
+                    if self
+                        .objects(import)
+                        .all(|it| kubeapi::is_flux(&it.identity.group)) =>
+                {
+                    "credentials"
+                }
                 _ => return None,
             };
             let reason = eco_format!("{what} are normally created outside Git");
@@ -63,6 +70,7 @@ impl Linked<'_> {
         (imports.iter().find_map(by_person))
             .or_else(|| imports.iter().find_map(|at| self.guessed_root_evidence(at)))
             .or_else(|| self.workload_evidence(resource, imports))
+            .or_else(|| self.search_index().possible_creator(resource, true))
             .or_else(|| self.custom_resource_evidence(resource))
             .or_else(|| {
                 let at = self.unrendered_provider(resource, imports)?;
@@ -148,15 +156,15 @@ impl Linked<'_> {
             false => plural_of(kind),
         };
         let home = if kind == "Namespace" { name } else { namespace };
+        let catalog = &self.exports.catalog;
+        let projects: Vec<&str> = catalog.namespace_creators(home).collect();
         let operator = match &resource.item {
-            _ if !resource.item.is_flux() && catalog::is_operator_namespace(home) => {
-                (self.ranked.iter().copied())
-                    .find(|at| is_named(at, &|own| catalog::creates_namespace(own, home)))
-            }
+            _ if !resource.item.is_flux() && !projects.is_empty() => (self.ranked.iter().copied())
+                .find(|at| is_named(at, &|own| projects.iter().any(|it| contains_words(own, it)))),
             ResourceRef::Crd { group, .. } => permissions
                 .possible_crd_creators(cluster, &eco_format!("{plural}.{group}"))
                 .into_iter()
-                .find(|at| is_named(at, &|own| catalog::installs_group(own, group))),
+                .find(|at| is_named(at, &|own| catalog.installs_group(own, group))),
             item if item.defined_group().is_some() => {
                 permissions.possible_crd_creators(cluster, name).pop()
             }
@@ -237,7 +245,7 @@ impl Linked<'_> {
             (candidate.suspended, !self.is_related(candidate, item))
         });
         best.or_else(|| {
-            self.unbuilt_provider(resource, imports, |provision, item| {
+            self.unbuilt_provider(resource, imports, |provision| {
                 matches!((provision, item), (Provision::Chart(release), ResourceRef::Object { name, .. })
                     if !item.is_flux() && contains_words(name, release))
             })
@@ -324,8 +332,6 @@ impl Linked<'_> {
         }
         let has_missing_base = missing_bases(component).next().is_some();
         match component.state {
-            // Only an ArtifactGenerator creates objects that cannot be listed.
-            State::Rendered(_) => item.kind() == "ExternalArtifact",
             // Installation manifests rarely contain Flux objects.
             _ if has_missing_base && item.is_flux() => {
                 let suggests = |url: &str| {
@@ -352,7 +358,7 @@ impl Linked<'_> {
         if let Some(group) = item.defined_group() {
             return self
                 .names(component)
-                .any(|name| catalog::installs_group(name, group));
+                .any(|name| self.exports.catalog.installs_group(name, group));
         }
         let (namespace, name) = item.namespaced_name();
         let namespace = if item.is_flux() { "" } else { namespace };
@@ -449,17 +455,6 @@ fn is_distinctive(word: &&str) -> bool {
 
 fn words(text: &str) -> impl Iterator<Item = &str> {
     text.split(|c: char| !c.is_alphanumeric())
-}
-
-/// Whether `words` occurs in a name, delimited by its ends or by punctuation.
-fn contains_words(name: &str, words: &str) -> bool {
-    name.match_indices(words).any(|(at, _)| {
-        let (before, after) = (
-            name.get(..at).unwrap_or_default(),
-            name.get(at + words.len()..).unwrap_or_default(),
-        );
-        !before.ends_with(char::is_alphanumeric) && !after.starts_with(char::is_alphanumeric)
-    })
 }
 
 /// Returns the URLs of the remote bases that could not be fetched.

@@ -6,7 +6,6 @@ use model::Object;
 use yaml::{Node, Span};
 
 use crate::build::linked::Linked;
-use crate::build::producers::declared_keys;
 use crate::types::{
     ClusterResourceRef, Export, NameKey, ProducedBy, ResourceRef, apply_policy, is_undecided,
     object_id, resource,
@@ -29,8 +28,9 @@ impl Linked<'_> {
         if let ProducedBy::Contract(keys) = &export.how {
             return keys.clone();
         }
-        self.exported(export)
-            .map_or(Keys::Open, |object| catalog::keys(resource(object)))
+        self.exported(export).map_or(Keys::Open, |object| {
+            self.exports.catalog.keys(resource(object))
+        })
     }
 
     /// Returns the keys that all producers and `externals` together give a Secret or ConfigMap.
@@ -71,7 +71,7 @@ impl Linked<'_> {
                 object.identity.namespace == namespace
                     || object.identity.kind.starts_with("Cluster")
             })
-            .map(|object| catalog::keys(resource(object)));
+            .map(|object| self.exports.catalog.keys(resource(object)));
         match merged.fold(created, Keys::union) {
             Keys::Known(keys) if keys.is_empty() && self.is_placeholder(target) => Keys::Open,
             Keys::Known(keys) if keys.iter().any(|key| is_undecided(key)) => Keys::Open,
@@ -93,9 +93,7 @@ impl Linked<'_> {
     fn keys_from(&self, export: &Export, item: &ResourceRef) -> Keys {
         match (&export.how, self.exported(export)) {
             (ProducedBy::Derived(_), Some(object)) => {
-                declared_keys(&self.config.producers, object, item).unwrap_or_else(|| {
-                    catalog::keys_of_created(resource(object), item.namespaced_name().1)
-                })
+                (self.exports.catalog).keys_of_created(resource(object), item.namespaced_name().1)
             }
             (_, Some(object)) if apply_policy(object).shared => Keys::Open,
             _ => self.keys(export),

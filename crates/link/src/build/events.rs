@@ -169,7 +169,7 @@ impl Builder<'_, '_> {
     /// Blocks the events that wait for an object with a broken reference.
     fn add_broken_references(&mut self) {
         let linked = self.linked;
-        for (broken, import) in linked.broken_references() {
+        for (broken, import) in linked.all_broken_references() {
             for event in linked.events_blocked_by(broken) {
                 let event = self.graph.event(event);
                 self.graph

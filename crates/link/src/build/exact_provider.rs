@@ -1,14 +1,14 @@
 //! Finds something other than a rendered manifest that provides exactly a kind and name.
 
+use catalog::internal::{Catalog, matches_pattern};
 use ecow::{EcoString, eco_format};
-use model::{BootstrapFact, FactOrigin, Object, Provision};
-use yaml::Node;
+use model::{BootstrapFact, FactOrigin, Provision};
 
 use crate::build::linked::Linked;
 use crate::build::resolve::Providers;
 use crate::types::{
     AssumptionBasis, Cause, ClusterResourceRef, EvidenceLocation, Import, Phase, ProducedBy,
-    ProviderEvidence, ResourceRef, items_at,
+    ProviderEvidence, ResourceRef,
 };
 
 impl<'a> Linked<'a> {
@@ -38,12 +38,14 @@ impl<'a> Linked<'a> {
             import.cause == Cause::ServiceAccount && (is_operator || self.is_root(import.component))
         };
         self.bootstrap_evidence(resource)
-            .or_else(|| self.generator_evidence(resource))
+            .or_else(|| self.search_index().possible_creator(resource, false))
             .or_else(|| {
                 let lost = imports
                     .iter()
                     .find_map(|import| self.failed_producer(import));
-                let at = lost.or_else(|| self.unbuilt_provider(resource, imports, provides))?;
+                let defines =
+                    |found: &Provision| provides(&self.exports.catalog, found, &resource.item);
+                let at = lost.or_else(|| self.unbuilt_provider(resource, imports, defines))?;
                 Some(self.evidence_of(at, "defines it"))
             })
             .or_else(|| Some(self.evidence_of(*release()?, "has that name")))
@@ -63,12 +65,12 @@ impl<'a> Linked<'a> {
         &self,
         resource: &ClusterResourceRef,
         imports: &[&Import],
-        test: impl Fn(&Provision, &ResourceRef) -> bool,
+        test: impl Fn(&Provision) -> bool,
     ) -> Option<usize> {
         let mut unbuilt = self.component_index().unbuilt.iter();
         let (at, _) = unbuilt.find(|(at, provisions)| {
             self.world.components[**at].cluster == resource.cluster
-                && provisions.iter().any(|found| test(found, &resource.item))
+                && provisions.iter().any(&test)
                 && self.is_in_time(**at, imports)
         })?;
         Some(*at)
@@ -100,7 +102,7 @@ impl<'a> Linked<'a> {
             .filter(|_| self.is_known(&resource.cluster));
         facts
             .find(|fact| {
-                provides(&fact.provides, &resource.item)
+                provides(&self.exports.catalog, &fact.provides, &resource.item)
                     && is_evidence(fact, &resource.item)
                     && !is_ambiguous(fact)
             })
@@ -138,34 +140,6 @@ impl<'a> Linked<'a> {
                 })
             })
     }
-
-    /// Looks for a rendered object whose name is partly unknown, or one that names the resource
-    /// as its output.
-    fn generator_evidence(&self, resource: &ClusterResourceRef) -> Option<ProviderEvidence> {
-        let (kind, (namespace, name)) = (resource.item.kind(), resource.item.namespaced_name());
-        let may_expand = |pattern: &EcoString| {
-            let pattern = yaml::unknown::replace(pattern, "*");
-            pattern != "*"
-                && pattern
-                    .split_once('*')
-                    .is_some_and(|(start, end)| name.starts_with(start) && name.ends_with(end))
-        };
-        let index = self.search_index();
-        if !resource.item.is_flux()
-            && let Some((_, span)) = (index.patterns(resource).iter()).find(|(p, _)| may_expand(p))
-        {
-            let reason = "a name with an unknown variable may expand to it";
-            return Some(ProviderEvidence::new(
-                AssumptionBasis::Unrendered,
-                reason,
-                *span,
-            ));
-        }
-        let generators = index.generators.get(&resource.cluster)?.iter();
-        let mut objects = generators.filter_map(|id| self.world.object(*id));
-        let generator = objects.find(|object| generates(object, kind, namespace, name))?;
-        Some(ProviderEvidence::of_object(generator))
-    }
 }
 
 /// Whether a fact indicates that the resource reaches the cluster. A Flux object that nothing
@@ -181,11 +155,11 @@ pub(crate) fn is_evidence(fact: &BootstrapFact, item: &ResourceRef) -> bool {
     }
 }
 
-pub(crate) fn provides(provision: &Provision, item: &ResourceRef) -> bool {
+pub(crate) fn provides(catalog: &Catalog, provision: &Provision, item: &ResourceRef) -> bool {
     match (provision, item) {
         (Provision::Chart(name) | Provision::Bundle(name), _) => item
             .defined_group()
-            .is_some_and(|group| catalog::installs_group(name, group)),
+            .is_some_and(|group| catalog.installs_group(name, group)),
         (Provision::Object { kind, name, .. }, ResourceRef::Namespace(wanted)) => {
             kind == "Namespace" && name == wanted
         }
@@ -212,10 +186,7 @@ pub(crate) fn provides(provision: &Provision, item: &ResourceRef) -> bool {
         ) => {
             let (wanted_namespace, wanted_name) = item.namespaced_name();
             kind == wanted
-                && (name == wanted_name
-                    || name
-                        .strip_prefix('*')
-                        .is_some_and(|suffix| wanted_name.ends_with(suffix)))
+                && matches_pattern(name, wanted_name)
                 && (namespace.is_empty()
                     || wanted_namespace.is_empty()
                     || namespace == wanted_namespace)
@@ -239,42 +210,4 @@ fn from_fact(fact: &BootstrapFact) -> ProviderEvidence {
         is_stopped: false,
         producer: None,
     }
-}
-
-/// Whether a Kyverno policy generates an object, or a custom resource writes a Secret.
-fn generates(object: &Object, kind: &str, namespace: &str, name: &str) -> bool {
-    let (identity, Some(spec)) = (&object.identity, object.node.get("spec")) else {
-        return false;
-    };
-    if identity.group == "kyverno.io" {
-        return items_at(spec, &["rules"])
-            .iter()
-            .filter_map(|rule| rule.get("generate"))
-            .any(|rule| match rule.get("cloneList") {
-                Some(clones) => items_at(clones, &["kinds"])
-                    .iter()
-                    .filter_map(Node::as_str)
-                    .any(|cloned| cloned.ends_with(kind)),
-                None => {
-                    rule.str_at(&["kind"]) == Some(kind) && rule.str_at(&["name"]) == Some(name)
-                }
-            });
-    }
-    // With the Kubernetes provider, a PushSecret copies a Secret to another namespace.
-    if identity.kind == "PushSecret" {
-        return kind == "Secret"
-            && identity.namespace != namespace
-            && items_at(spec, &["data"])
-                .iter()
-                .any(|entry| entry.str_at(&["match", "remoteRef", "remoteKey"]) == Some(name));
-    }
-    let outputs = ["writeConnectionSecretToRef", "writeOutputsToSecret"];
-    kind == "Secret"
-        && outputs
-            .iter()
-            .filter_map(|field| spec.get(field))
-            .any(|output| {
-                output.str_at(&["name"]) == Some(name)
-                    && output.str_at(&["namespace"]).unwrap_or(&identity.namespace) == namespace
-            })
 }

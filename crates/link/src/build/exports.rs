@@ -1,7 +1,7 @@
 //! Collects and indexes the resources that components create.
 
 use catalog::Namespaces;
-use config::Producer;
+use catalog::internal::Catalog;
 use ecow::EcoString;
 use kubeapi::{Crd, Scope};
 use model::{Component, Object, ObjectId, RenderedEntrypoint};
@@ -26,6 +26,7 @@ struct Copies {
 /// The index of all resources that the components of an entrypoint create.
 #[derive(Clone, Debug, Default)]
 pub struct Exports {
+    pub(crate) catalog: Catalog,
     by_resource: FxHashMap<ClusterResourceRef, Vec<Export>>,
     crds: FxHashMap<KindKey, Vec<CrdExport>>,
     /// The keys of `crds`, by cluster and group.
@@ -57,17 +58,15 @@ pub struct Exports {
 
 impl Exports {
     /// Collects the exports of all components in `ranked` order.
-    pub(crate) fn of(
-        world: &RenderedEntrypoint,
-        ranked: &[usize],
-        producers: &[Producer],
-    ) -> Exports {
-        let mut exports = Exports::default();
+    pub(crate) fn of(world: &RenderedEntrypoint, ranked: &[usize], catalog: Catalog) -> Exports {
+        let mut exports = Exports {
+            catalog,
+            ..Exports::default()
+        };
         let namespaces = NamespaceLabels::of(world);
         for at in ranked {
             if let Some(component) = world.components.get(*at) {
                 exports.add_component(*at, component, &namespaces);
-                exports.add_declared(*at, component, producers, &namespaces);
             }
         }
         exports.permissions = Permissions::of(world, ranked);
@@ -96,7 +95,7 @@ impl Exports {
             for object in component.objects() {
                 let identity = &object.identity;
                 let key = KindKey::new(&component.cluster, &identity.group, &identity.kind);
-                if !self.controllers.contains_key(&key) && creates_objects(object) {
+                if !self.controllers.contains_key(&key) && self.creates_objects(object) {
                     let found = self.controllers_of(&key);
                     let at = found
                         .iter()
@@ -239,13 +238,13 @@ impl Exports {
                 export: own.clone(),
             });
         }
-        if let Some(secret) = catalog::merged_secret(resource(object)) {
+        for secret in self.catalog.merges(resource(object)) {
             self.mergers
                 .entry(NameKey::new(cluster, secret.name))
                 .or_default()
                 .push(object_id(at, position));
         }
-        for created in catalog::creates(resource(object)) {
+        for created in self.catalog.creates(resource(object)) {
             let derived = export(
                 ProducedBy::Derived(identity.kind.clone()),
                 Phase::Applied,
@@ -308,7 +307,7 @@ impl Exports {
             })
     }
 
-    pub(crate) fn add_created(
+    fn add_created(
         &mut self,
         cluster: &EcoString,
         created: catalog::Created,
@@ -505,13 +504,13 @@ impl Exports {
         names.sort();
         names
     }
-}
 
-/// Whether the controller of an object's kind creates other objects for it.
-pub(crate) fn creates_objects(object: &Object) -> bool {
-    // cert-manager creates the Secrets of an Ingress or Gateway.
-    !matches!(
-        object.identity.group.as_str(),
-        "" | "networking.k8s.io" | catalog::GATEWAY_GROUP
-    ) && !catalog::creates(resource(object)).is_empty()
+    /// Whether the controller of an object's kind creates other objects for it.
+    pub(crate) fn creates_objects(&self, object: &Object) -> bool {
+        // cert-manager creates the Secrets of an Ingress or Gateway.
+        !matches!(
+            object.identity.group.as_str(),
+            "" | "networking.k8s.io" | catalog::GATEWAY_GROUP
+        ) && !self.catalog.creates(resource(object)).is_empty()
+    }
 }

@@ -1,5 +1,6 @@
 //! Reads the imports of a component.
 
+use catalog::internal::{Link, Target, pod_references};
 use catalog::{SOURCE_GROUP, Usage, named, pods};
 use ecow::EcoString;
 use kubeapi::Scope;
@@ -8,39 +9,66 @@ use rustc_hash::FxHashMap;
 use yaml::Span;
 
 use crate::build::exports::Exports;
-use crate::build::prerequisites::prerequisites;
+use crate::build::links::{self, Links, Mention};
 use crate::types::{
-    Cause, ClusterResourceRef, Import, Phase, ResourceRef, apply_policy, by_identity, core_object,
-    field_span, health_item, is_custom, is_late, is_typo, object_span, resource, waits_for,
+    Cause, ClusterResourceRef, Declared, Import, Phase, ResourceRef, apply_policy, by_identity,
+    core_object, field_span, health_item, is_custom, is_late, is_typo, object_span, resource,
+    waits_for,
 };
 
+/// The references of a component.
+#[derive(Default)]
+pub(crate) struct Found {
+    pub imports: Vec<Import>,
+    /// The imports that only the catalog describes, by index.
+    pub declared: Vec<(usize, Declared)>,
+    pub mentions: Vec<Mention>,
+}
+
 /// Collects the imports of a component, starting with those of its Flux object.
-pub(crate) fn of(at: usize, component: &Component, exports: &Exports) -> Vec<Import> {
+pub(crate) fn of(at: usize, links: Links<'_>) -> Found {
+    let component = links.component;
     let mut imports = Imports {
         at,
         component,
-        exports,
+        exports: links.exports,
+        links,
         list: Vec::new(),
+        declared: Vec::new(),
+        mentions: Vec::new(),
         seen: FxHashMap::default(),
     };
     imports.depends_on();
     imports.resource_set();
     imports.flux_object();
+    imports.unrendered_values();
     for (position, object) in by_identity(component) {
         if apply_policy(object).applied {
-            imports.object(position, object);
-            imports.object_prerequisites(position, object);
-            imports.references(position, object);
+            let declared = links.of(object);
+            let prerequisites = links.prerequisites(object, &declared);
+            imports.object(position, object, &prerequisites);
+            imports.object_prerequisites(position, object, prerequisites);
+            imports.references(position, object, &declared);
         }
     }
-    imports.list
+    Found {
+        imports: imports.list,
+        declared: imports.declared,
+        mentions: imports.mentions,
+    }
 }
+
+/// A resource without which an object cannot be reconciled.
+type Prerequisite = (Cause, ResourceRef, Span);
 
 struct Imports<'a> {
     at: usize,
     component: &'a Component,
     exports: &'a Exports,
+    links: Links<'a>,
     list: Vec<Import>,
+    declared: Vec<(usize, Declared)>,
+    mentions: Vec<Mention>,
     /// Indices into `list`, so that objects with the same requirement share one import.
     seen: FxHashMap<(Cause, Phase, ResourceRef), usize>,
 }
@@ -240,7 +268,7 @@ impl Imports<'_> {
         self.push(import);
     }
 
-    fn object(&mut self, position: usize, object: &Object) {
+    fn object(&mut self, position: usize, object: &Object, prerequisites: &[Prerequisite]) {
         let identity = &object.identity;
         // An earlier step may install what a later one requires.
         let has_steps = self
@@ -298,9 +326,9 @@ impl Imports<'_> {
             }
         }
         if waits_for(self.component, object) {
-            if catalog::is_unhealthy_until_reconciled(resource(object)) {
-                for need in prerequisites(object, &self.component.cluster, self.exports) {
-                    self.require(position, need.cause, Phase::Ready, need.item, need.span);
+            if (self.exports.catalog).is_unhealthy_until_reconciled(resource(object)) {
+                for (cause, item, span) in prerequisites.iter().cloned() {
+                    self.require(position, cause, Phase::Ready, item, span);
                 }
             }
             for (cause, item, span) in self.pod_needs(object) {
@@ -309,7 +337,7 @@ impl Imports<'_> {
         }
     }
 
-    fn pod_needs(&self, object: &Object) -> Vec<(Cause, ResourceRef, Span)> {
+    fn pod_needs(&self, object: &Object) -> Vec<Prerequisite> {
         let mut needs = Vec::new();
         for need in pods::needs(resource(object)) {
             let cause = match need.is_class() {
@@ -334,9 +362,9 @@ impl Imports<'_> {
     }
 
     /// Imports the resources that the object's controller requires to reconcile it.
-    fn object_prerequisites(&mut self, position: usize, object: &Object) {
-        for need in prerequisites(object, &self.component.cluster, self.exports) {
-            self.acting(position, need.cause, need.item, need.span);
+    fn object_prerequisites(&mut self, position: usize, object: &Object, all: Vec<Prerequisite>) {
+        for (cause, item, span) in all {
+            self.acting(position, cause, item, span);
         }
         let exports = self.exports;
         if exports.runs_controller(self.at, position) || exports.is_checked(self.at, position) {
@@ -347,14 +375,18 @@ impl Imports<'_> {
     }
 
     /// Imports each run-time reference separately, so that it can be reported at its own line.
-    fn references(&mut self, position: usize, object: &Object) {
+    fn references(&mut self, position: usize, object: &Object, declared: &[Link<'_>]) {
+        let identity = &object.identity;
         // FL-G013 reports objects without a namespace.
-        if object.identity.namespace.is_empty()
+        if identity.namespace.is_empty()
+            && !self
+                .links
+                .is_cluster_scoped(&identity.group, &identity.kind)
             || object.hook().is_some_and(|hook| hook.starts_with("test"))
         {
             return;
         }
-        for found in catalog::references(resource(object)) {
+        for found in pod_references(resource(object)) {
             // Charts often declare volumes for disabled features.
             if found.usage == Usage::UnmountedVolume && object.template.is_some() {
                 continue;
@@ -374,6 +406,88 @@ impl Imports<'_> {
             import.objects.push(position);
             import.part = found.part;
             self.push(import);
+        }
+        for link in declared {
+            // FL-R014 reports the credentials of a source.
+            if identity.group != SOURCE_GROUP || links::cause(link) != Cause::Credentials {
+                self.link(position, object, link);
+            }
+        }
+        if is_custom(&identity.group)
+            && let Some(spec) = object.node.get("spec")
+        {
+            let is_declared = |found: &Target| {
+                let mut all = declared.iter().map(|link| &link.target);
+                all.any(|it| (it.span, &it.name) == (found.span, &found.name))
+            };
+            for target in self.links.suggested(object, spec, &identity.namespace) {
+                if !is_declared(&target) {
+                    self.mention(Some(position), &target);
+                }
+            }
+        }
+    }
+
+    /// Imports a reference from the catalog, once for each of its parts.
+    fn link(&mut self, position: usize, object: &Object, link: &Link<'_>) {
+        let target = &link.target;
+        if self.links.is_mention(object, link) {
+            return self.mention(Some(position), target);
+        } else if self.links.is_preexisting(target) {
+            return;
+        }
+        let cause = Cause::Reference(link.usage.unwrap_or(Usage::Parent));
+        let mut import = self.import(
+            cause,
+            self.links.resource(target),
+            Phase::Ready,
+            target.span,
+        );
+        import.objects.push(position);
+        let declared = link.usage.is_none().then(|| self.links.describe(link));
+        import.reference = declared.as_ref().map(|_| Reference {
+            api_version: None,
+            kind: target.kind.clone(),
+            namespace: target.namespace.clone().unwrap_or_default(),
+            name: target.name.clone(),
+            span: target.span,
+        });
+        let parts = link.parts.iter().cloned().map(Some);
+        for part in parts.chain(link.parts.is_empty().then_some(None)) {
+            (self.declared).extend(declared.clone().map(|it| (self.list.len(), it)));
+            self.push(Import {
+                part,
+                ..import.clone()
+            });
+        }
+    }
+
+    /// Reads the names in the values of a release whose chart cannot show how it uses them.
+    fn unrendered_values(&mut self) {
+        let component = self.component;
+        if let (Some(object), Some(values), Some(namespace)) = (
+            component
+                .object
+                .as_ref()
+                .filter(|_| !component.is_rendered()),
+            component.field(&["spec", "values"]),
+            component.default_namespace(),
+        ) {
+            for target in self.links.suggested(object, values, namespace) {
+                self.mention(None, &target);
+            }
+        }
+    }
+
+    fn mention(&mut self, object: Option<usize>, target: &Target) {
+        let resource = self.links.resource(target);
+        if self.exports.producers(&resource).is_empty() && !self.links.is_preexisting(target) {
+            self.mentions.push(Mention {
+                component: self.at,
+                object,
+                resource,
+                span: target.span,
+            });
         }
     }
 

@@ -18,9 +18,9 @@ use crate::build::preexisting::Preexisting;
 use crate::build::search_index::SearchIndex;
 use crate::types::contract::BoundContract;
 use crate::types::{
-    Assumption, BrokenReference, ClusterResourceRef, Deadlock, Event, Hint, Import, Inventory,
-    Missing, Phase, ProviderEvidence, Reason, RuntimeAnalysis, Stages, Timing, apply_policy,
-    object_id,
+    Assumption, BrokenReference, ClusterResourceRef, Deadlock, Declared, Event, Hint, Import,
+    Inventory, Missing, Phase, ProviderEvidence, Reason, RuntimeAnalysis, Spellings, Stages,
+    Suspect, Timing, apply_policy, object_id,
 };
 
 /// The dependency graph of a rendered entrypoint, with every import resolved.
@@ -78,6 +78,10 @@ pub struct Linked<'a> {
     pub(crate) assumed_variables: BTreeMap<usize, ProviderEvidence>,
     pub(crate) assumptions: Vec<Assumption>,
     pub(crate) broken_references: Vec<BrokenReference>,
+    /// The imports that only the catalog describes, by index.
+    pub(crate) declared: FxHashMap<usize, Declared>,
+    pub(crate) suspects: Vec<Suspect>,
+    pub(crate) spellings: Spellings,
     pub(crate) search_index: OnceLock<SearchIndex>,
     pub(crate) component_index: OnceLock<ComponentIndex>,
     /// The order of the events in the finished graph.
@@ -99,7 +103,6 @@ impl<'a> Linked<'a> {
                 &self.ranked,
                 &self.exports,
                 &self.imports,
-                &self.config.producers,
                 &self.given,
             )
         })

@@ -22,21 +22,6 @@ use crate::types::{
 /// evidently leaves the kind to something else.
 const MIN_UNMANAGED: usize = 3;
 
-/// The API groups of network plugins and distributions, which a cluster has before Flux can run.
-const PLATFORM_GROUPS: &[&str] = &[
-    "antrea.io",
-    "cilium.io",
-    "cloud.google.com",
-    "eks.amazonaws.com",
-    "gke.io",
-    "helm.cattle.io",
-    "k8s.amazonaws.com",
-    "openshift.io",
-    "ovn.org",
-    "projectcalico.org",
-    "talos.dev",
-];
-
 /// The result of the table: the evidence for an assumption, or why there is none.
 type Decision = Result<ProviderEvidence, Gap>;
 
@@ -179,7 +164,7 @@ impl Linked<'_> {
                 assumed.insert((*resource).clone(), evidence);
             }
             let decision = Missing {
-                is_error: imports.iter().any(|import| self.is_error(&gap, import))
+                is_error: (imports.iter()).any(|it| self.is_checked(it) && self.is_error(&gap, it))
                     && !matches!(&in_base, InBase::Missing(old) if !old.is_error),
                 is_existing: matches!(in_base, InBase::Missing(_)),
                 is_live: matches!(in_base, InBase::Kept),
@@ -240,11 +225,15 @@ impl Linked<'_> {
     }
 
     fn is_error(&self, gap: &Gap, import: &Import) -> bool {
-        let is_pod_secret =
-            matches!(import.cause, Cause::Reference(_)) && import.place.item.kind() == "Secret";
+        let item = &import.place.item;
+        let is_pod_secret = matches!(import.cause, Cause::Reference(_)) && item.kind() == "Secret";
+        // Platforms, controllers and people all create claims, classes and roles.
+        let is_often_external = import.is_declared()
+            && matches!(item, ResourceRef::Object { group, kind, .. } if kubeapi::is_builtin(group) || kind.ends_with("Class"));
         match gap {
             Gap::Removed(_, None) | Gap::Slip(_) => true,
             Gap::Removed(_, Some(_)) | Gap::Unreadable(_) | Gap::Unmanaged => false,
+            Gap::Unexplained if is_often_external && !self.config.strict => false,
             Gap::Unexplained if is_pod_secret && !self.config.strict => {
                 self.is_known(&import.place.cluster) && !self.config.externals.is_empty()
             }
@@ -277,9 +266,7 @@ impl Linked<'_> {
         );
         let provides_none = !self.search_index().manages(&import.place);
         let (group, kind, namespace) = match item {
-            ResourceRef::Crd { group, .. }
-                if PLATFORM_GROUPS.iter().any(|g| group.ends_with(g)) =>
-            {
+            ResourceRef::Crd { group, .. } if self.exports.catalog.is_platform_group(group) => {
                 return true;
             }
             ResourceRef::Crd { .. } | ResourceRef::Namespace(_) => {

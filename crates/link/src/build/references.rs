@@ -1,4 +1,4 @@
-//! Checks the references of workloads, certificates and routes.
+//! Checks the references of objects.
 
 use catalog::{Keys, Usage, pods};
 use rustc_hash::FxHashMap;
@@ -9,8 +9,15 @@ use crate::types::{
 };
 
 impl Linked<'_> {
-    /// Returns the references that do not resolve, with their imports.
+    /// Returns the references of workloads, certificates and routes that do not resolve, with their
+    /// imports.
     pub fn broken_references(&self) -> impl Iterator<Item = (&BrokenReference, &Import)> {
+        (self.all_broken_references()).filter(|(_, import)| !import.is_declared())
+    }
+
+    pub(crate) fn all_broken_references(
+        &self,
+    ) -> impl Iterator<Item = (&BrokenReference, &Import)> {
         self.broken_references
             .iter()
             .filter_map(|broken| Some((broken, self.imports.get(broken.import)?)))
@@ -24,15 +31,18 @@ impl Linked<'_> {
             let Cause::Reference(usage) = import.cause else {
                 continue;
             };
+            let declared = self.declared.get(&at);
+            let refusal = declared.and_then(|declared| self.refusal(import, declared));
             let defect = match (usage, &import.part) {
                 // FL-G013 reports a producer that lacks its namespace.
                 _ if self.is_missing(import) => self
                     .other_namespace(&import.place)
                     .is_none_or(|other| !other.is_empty())
                     .then_some(Defect::Missing),
+                _ if refusal.is_some() => refusal,
                 (_, Some(part)) if is_undecided(&part.name) => None,
                 (Usage::Backend, _) => self.backend_defect(import),
-                (Usage::Parent, _) => self.parent_defect(import),
+                (Usage::Parent, _) if declared.is_none() => self.parent_defect(import),
                 (_, Some(key)) => match keys
                     .entry(&import.place)
                     .or_insert_with(|| self.keys_of(&import.place))
@@ -47,7 +57,11 @@ impl Linked<'_> {
             found.extend(defect.map(|defect| BrokenReference {
                 import: at,
                 usage,
-                is_certain: self.is_certain(import, usage, &defect),
+                is_certain: match declared {
+                    Some(declared) if declared.is_tolerated => false,
+                    Some(declared) if declared.failure.is_some() => true,
+                    _ => self.is_certain(import, usage, &defect),
+                },
                 defect,
             }));
         }
@@ -80,7 +94,12 @@ impl Linked<'_> {
             && let Some((position, object)) = import.objects.iter().zip(self.objects(import)).next()
         {
             let starts_pods = pods::template(resource(object)).is_some();
-            if (starts_pods || broken.usage == Usage::Issuer)
+            if (starts_pods
+                || broken.usage == Usage::Issuer
+                || self
+                    .declared
+                    .get(&broken.import)
+                    .is_some_and(|it| it.is_need))
                 && self.has_reconcile_event(import.component, *position)
             {
                 events.push(Event::Working(import.component, *position));

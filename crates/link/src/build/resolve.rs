@@ -1,6 +1,5 @@
 //! Resolves imports to their providers.
 
-use catalog::Usage;
 use ecow::EcoString;
 use model::ComponentKind;
 
@@ -70,10 +69,7 @@ impl Linked<'_> {
             return Providers::Made(created);
         }
         // kustomize sets a namespace on cluster-scoped custom resources too.
-        if import.cause == Cause::HealthCheck
-            || (import.cause == Cause::Reference(Usage::Issuer)
-                && import.place.item.namespaced_name().0.is_empty())
-        {
+        if import.cause == Cause::HealthCheck || import.place.item.namespaced_name().0.is_empty() {
             let created = self.exports.producers_ignoring_namespace(&import.place);
             if !created.is_empty() {
                 return Providers::Made(created);

@@ -1,4 +1,4 @@
-//! Checks the ports, listeners and grants that Ingresses and routes rely on.
+//! Checks whether the target of a reference accepts it: ports, listeners, namespaces and grants.
 
 use catalog::{GATEWAY_GROUP, named};
 use ecow::EcoString;
@@ -7,7 +7,11 @@ use model::{Identity, Object};
 use yaml::Node;
 
 use crate::build::linked::Linked;
-use crate::types::{ClusterResourceRef, Defect, Import, ProducedBy, ResourceRef, is_undecided};
+use crate::build::resolve::Providers;
+use crate::types::{
+    ClusterResourceRef, Declared, Defect, Export, Import, ProducedBy, ResourceRef, is_undecided,
+    resource,
+};
 
 impl Linked<'_> {
     /// Checks a reference to a Service that exists.
@@ -27,6 +31,39 @@ impl Linked<'_> {
             return None;
         }
         select(spec_entries(&services, "ports"), import).err()
+    }
+
+    /// Checks the conditions in the catalog, for a target that exists.
+    pub(crate) fn refusal(&self, import: &Import, declared: &Declared) -> Option<Defect> {
+        if declared.failure.is_some() {
+            return Some(Defect::NotAllowed);
+        }
+        let (from, cluster) = (
+            &self.objects(import).next()?.identity,
+            &import.place.cluster,
+        );
+        let catalog = &self.exports.catalog;
+        if from.namespace == import.place.item.namespaced_name().0
+            || from.namespace.is_empty()
+            || is_undecided(&from.namespace)
+            || catalog.is_cluster_scoped(&from.group, &from.kind)
+        {
+            return None;
+        }
+        let Providers::Made(exports) = self.providers_of(import) else {
+            return None;
+        };
+        if declared.needs_grant && !self.is_granted(from, &import.place) {
+            return Some(Defect::NotGranted);
+        }
+        let is_selected = |selector: &Node| self.may_select(selector, cluster, &from.namespace);
+        let refuses = |export: &&Export| {
+            let manifest = self
+                .exported(export)
+                .filter(|_| export.how == ProducedBy::Manifest);
+            manifest.is_some_and(|it| !catalog.allows(resource(it), &from.namespace, &is_selected))
+        };
+        exports.iter().all(refuses).then_some(Defect::NotAllowed)
     }
 
     /// Checks a reference to a Gateway that exists.
@@ -89,27 +126,32 @@ impl Linked<'_> {
             _ if is_undecided(namespace) => true,
             (None | Some("Same"), _) => namespace == gateway.item.namespaced_name().0,
             (Some("Selector"), Some(selector)) => {
-                let target = ClusterResourceRef {
-                    cluster: gateway.cluster.clone(),
-                    item: ResourceRef::Namespace(namespace.clone()),
-                };
-                self.defining_objects(&target).is_none_or(|manifests| {
-                    manifests.iter().any(|manifest| {
-                        let labels = manifest.node.path(&["metadata", "labels"]);
-                        matches_namespace(selector, namespace, labels) != Some(false)
-                    })
-                })
+                self.may_select(selector, &gateway.cluster, namespace)
             }
             _ => true,
         }
     }
 
-    /// Whether a ReferenceGrant permits a route to refer to a Service.
-    fn is_granted(&self, route: &Identity, service: &ClusterResourceRef) -> bool {
-        let (namespace, name) = service.item.namespaced_name();
+    /// Whether a label selector may match a namespace.
+    fn may_select(&self, selector: &Node, cluster: &EcoString, namespace: &EcoString) -> bool {
+        let target = ClusterResourceRef {
+            cluster: cluster.clone(),
+            item: ResourceRef::Namespace(namespace.clone()),
+        };
+        self.defining_objects(&target).is_none_or(|manifests| {
+            manifests.iter().any(|manifest| {
+                let labels = manifest.node.path(&["metadata", "labels"]);
+                matches_namespace(selector, namespace, labels) != Some(false)
+            })
+        })
+    }
+
+    /// Whether a ReferenceGrant permits an object to refer to one in another namespace.
+    fn is_granted(&self, referrer: &Identity, target: &ClusterResourceRef) -> bool {
+        let (namespace, name) = target.item.namespaced_name();
         let grants = self
             .exports
-            .names(&service.cluster, GATEWAY_GROUP, "ReferenceGrant");
+            .names(&target.cluster, GATEWAY_GROUP, "ReferenceGrant");
         grants
             .iter()
             .filter(|(other, _)| other == namespace)
@@ -122,15 +164,15 @@ impl Linked<'_> {
                 };
                 let grant = self
                     .defining_objects(&ClusterResourceRef {
-                        cluster: service.cluster.clone(),
+                        cluster: target.cluster.clone(),
                         item,
                     })
                     .unwrap_or_default();
                 spec_entries(&grant, "from").iter().any(|from| {
-                    may_equal(from, "kind", &route.kind)
-                        && may_equal(from, "namespace", &route.namespace)
+                    may_equal(from, "kind", &referrer.kind)
+                        && may_equal(from, "namespace", &referrer.namespace)
                 }) && spec_entries(&grant, "to").iter().any(|to| {
-                    may_equal(to, "kind", "Service")
+                    may_equal(to, "kind", target.item.kind())
                         && (named(to, "name").is_none() || may_equal(to, "name", name))
                 })
             })

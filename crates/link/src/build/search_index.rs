@@ -1,17 +1,18 @@
 //! Indexes for explaining unresolved imports without scanning all objects for each.
 
-use config::Producer;
+use catalog::Namespaces;
+use catalog::internal::{Catalog, matches_pattern};
 use ecow::EcoString;
 use model::{Object, ObjectId, RenderedEntrypoint};
 use rustc_hash::{FxHashMap, FxHashSet};
 use yaml::Span;
 
 use crate::build::exports::Exports;
+use crate::build::links::ANY_NAMESPACE;
 use crate::build::preexisting::Preexisting;
-use crate::build::producers;
 use crate::types::{
-    ClusterResourceRef, Export, Import, NameKey, Names, ProducedBy, ResourceRef, is_custom,
-    object_id, resource,
+    AssumptionBasis, ClusterResourceRef, Export, Import, NameKey, Names, ProducedBy,
+    ProviderEvidence, ResourceRef, is_custom, object_id, resource,
 };
 
 /// The number of names on either side of a name, in sorted order, that are compared with it.
@@ -20,21 +21,22 @@ const MAX_NEIGHBOURS: usize = 128;
 /// A kind, and a name or namespace in a cluster.
 type Key = (EcoString, NameKey);
 
-/// Exports and custom resources by name and namespace. Built on first use.
+/// A name in which `*` is any text, a namespace that it does not cover, and what creates it.
+type Pattern = (EcoString, EcoString, ProviderEvidence);
+
+/// Exports and custom resources by name and namespace.
 #[derive(Default)]
 pub(crate) struct SearchIndex {
     /// The sorted names of the exports in each namespace.
     names: FxHashMap<Key, Vec<EcoString>>,
-    /// Those of `names` that contain an unknown value.
-    patterns: FxHashMap<Key, Vec<(EcoString, Span)>>,
+    /// The patterns for the names of objects that may be created in each namespace.
+    patterns: FxHashMap<Key, Vec<Pattern>>,
     /// The sorted namespaces of the exports of each name.
     namespaces: FxHashMap<Key, Vec<EcoString>>,
     /// The created namespaces, by cluster.
     pub created_namespaces: FxHashMap<EcoString, Names<()>>,
     /// The custom resources that may create undescribed objects, by namespace.
     pub undescribed: FxHashMap<NameKey, Vec<ObjectId>>,
-    /// The objects that may generate others anywhere, by cluster.
-    pub generators: FxHashMap<EcoString, Vec<ObjectId>>,
     /// The resources that anything imports.
     pub imported: FxHashSet<ClusterResourceRef>,
     /// The namespaces in which Git has pods or Services.
@@ -56,7 +58,6 @@ impl SearchIndex {
         ranked: &[usize],
         exports: &Exports,
         imports: &[Import],
-        declared: &[Producer],
         given: &Preexisting<'_>,
     ) -> Self {
         let mut index = SearchIndex::default();
@@ -65,6 +66,7 @@ impl SearchIndex {
             .extend(imports.iter().map(|import| import.place.clone()));
         for (target, producers) in exports.iter() {
             index.add_export(
+                &exports.catalog,
                 target,
                 producers.first().map_or(Span::NONE, |first| first.span),
             );
@@ -97,17 +99,18 @@ impl SearchIndex {
                     let namespace = NameKey::new(&component.cluster, &object.identity.namespace);
                     index.with_workloads.insert(namespace);
                 }
-                if is_custom(&object.identity.group)
-                    && producers::matching(declared, object).next().is_none()
-                {
-                    index.add_custom(&component.cluster, object_id(at, position), object);
-                }
+                index.add_creator(
+                    &exports.catalog,
+                    &component.cluster,
+                    object_id(at, position),
+                    object,
+                );
             }
         }
         index
     }
 
-    fn add_export(&mut self, target: &ClusterResourceRef, span: Span) {
+    fn add_export(&mut self, catalog: &Catalog, target: &ClusterResourceRef, span: Span) {
         if let ResourceRef::Namespace(name) = &target.item {
             self.created_namespaces
                 .entry(target.cluster.clone())
@@ -115,47 +118,59 @@ impl SearchIndex {
                 .insert(name.clone(), ());
         }
         let ResourceRef::Object {
-            namespace, name, ..
+            group,
+            kind,
+            namespace,
+            name,
         } = &target.item
         else {
             return;
         };
         // kustomize sets a namespace on cluster-scoped custom resources too.
-        let namespace = if target.item.kind().ends_with("ClusterIssuer") {
-            ""
-        } else {
-            namespace
+        let namespace = match is_custom(group) && catalog.is_cluster_scoped(group, kind) {
+            true => "",
+            false => namespace,
         };
-        self.names
-            .entry(key(target, namespace))
-            .or_default()
-            .push(name.clone());
-        self.namespaces
-            .entry(key(target, name))
-            .or_default()
-            .push(namespace.into());
-        if yaml::unknown::contains(name) {
-            self.patterns
-                .entry(key(target, namespace))
-                .or_default()
-                .push((name.clone(), span));
+        for namespace in [namespace, ANY_NAMESPACE] {
+            let names = self.names.entry(key(target, namespace)).or_default();
+            names.push(name.clone());
+        }
+        let namespaces = self.namespaces.entry(key(target, name)).or_default();
+        namespaces.push(namespace.into());
+        if yaml::unknown::contains(name)
+            && !yaml::unknown::is_marker(name)
+            && !target.item.is_flux()
+        {
+            let reason = "a name with an unknown variable may expand to it";
+            let evidence = ProviderEvidence::new(AssumptionBasis::Unrendered, reason, span);
+            let pattern = (
+                yaml::unknown::replace(name, "*").into(),
+                ANY_NAMESPACE.into(),
+                evidence,
+            );
+            (self.patterns.entry(key(target, namespace)).or_default()).push(pattern);
         }
     }
 
-    fn add_custom(&mut self, cluster: &EcoString, id: ObjectId, object: &Object) {
-        if object.identity.group.ends_with("kyverno.io")
-            || object.identity.kind == "PushSecret"
-            || object
-                .node
-                .path(&["spec", "writeOutputsToSecret"])
-                .is_some()
-        {
-            self.generators.entry(cluster.clone()).or_default().push(id);
-        } else if catalog::may_create_undescribed(resource(object)) {
-            self.undescribed
-                .entry(NameKey::new(cluster, &object.identity.namespace))
-                .or_default()
-                .push(id);
+    fn add_creator(&mut self, catalog: &Catalog, cluster: &str, id: ObjectId, object: &Object) {
+        let identity = &object.identity;
+        for created in catalog.may_create(resource(object)) {
+            let (namespace, except) = match &created.namespaces {
+                Namespaces::One(namespace) => (namespace.as_str(), ANY_NAMESPACE),
+                _ if identity.namespace.is_empty() => (ANY_NAMESPACE, ANY_NAMESPACE),
+                _ => (ANY_NAMESPACE, identity.namespace.as_str()),
+            };
+            let key = (created.kind.kind.into(), NameKey::new(cluster, namespace));
+            let pattern = (
+                created.name,
+                except.into(),
+                ProviderEvidence::of_object(object),
+            );
+            self.patterns.entry(key).or_default().push(pattern);
+        }
+        if is_custom(&identity.group) && catalog.may_create_undescribed(resource(object)) {
+            let key = NameKey::new(cluster, &identity.namespace);
+            self.undescribed.entry(key).or_default().push(id);
         }
     }
 
@@ -176,11 +191,20 @@ impl SearchIndex {
         self.managed.contains(&key(target, ""))
     }
 
-    /// Returns the partly unknown names of the exports with the kind and namespace of `target`.
-    pub fn patterns(&self, target: &ClusterResourceRef) -> &[(EcoString, Span)] {
-        self.patterns
-            .get(&key(target, target.item.namespaced_name().0))
-            .map_or(&[], Vec::as_slice)
+    /// Returns what may create `target` according to a pattern. A pattern that matches any name is
+    /// weaker evidence, and counts only with `is_any`.
+    pub fn possible_creator(
+        &self,
+        target: &ClusterResourceRef,
+        is_any: bool,
+    ) -> Option<ProviderEvidence> {
+        let (namespace, name) = target.item.namespaced_name();
+        let lists = [namespace, ANY_NAMESPACE].map(|it| self.patterns.get(&key(target, it)));
+        let (.., evidence) =
+            (lists.into_iter().flatten().flatten()).find(|(pattern, except, _)| {
+                (pattern == "*") == is_any && except != namespace && matches_pattern(pattern, name)
+            })?;
+        Some(evidence.clone())
     }
 
     /// Returns the namespaces of the exports with the kind and name of `target`.

@@ -1,6 +1,6 @@
 //! Finds the mistakes that explain why a resource is missing.
 
-use ecow::EcoString;
+use ecow::{EcoString, eco_format};
 use model::{BootstrapFact, FactOrigin, Provision};
 
 use crate::build::exact_provider::{is_evidence, provides};
@@ -28,7 +28,7 @@ impl<'a> Linked<'a> {
         {
             return Some(Slip::Omitted(fact.file.clone()));
         }
-        if let Some(kind) = imports.iter().find_map(|at| self.other_issuer_kind(at)) {
+        if let Some(kind) = imports.iter().find_map(|at| self.sibling_kind(at)) {
             return Some(Slip::Kind(kind));
         }
         let namespaces = self.search_index().namespaces(resource).iter();
@@ -72,6 +72,7 @@ impl<'a> Linked<'a> {
         });
         provided
             .chain(self.given.names_beside(item))
+            .chain(self.exports.catalog.preexisting(item.kind()))
             .find(|known| is_typo(name, known))
             .map(|known| Slip::Typo(known.into()))
     }
@@ -86,20 +87,23 @@ impl<'a> Linked<'a> {
         let is_bootstrapped = self.world.guessed
             && matches!(&resource.item, ResourceRef::Namespace(name) if is_flux_namespace(name));
         let (namespace, name) = resource.item.namespaced_name();
+        let catalog = &self.exports.catalog;
         // These kinds create a Secret of their own name by default.
         let generators = ["ExternalSecret", "OnePasswordItem", "SealedSecret"]
             .map(|kind| core_object(kind, &namespace.into(), name.into()));
         let generates = |fact: &BootstrapFact| {
             resource.item.kind() == "Secret"
                 && fact.origin == FactOrigin::Omitted
-                && generators.iter().any(|item| provides(&fact.provides, item))
+                && generators
+                    .iter()
+                    .any(|item| provides(catalog, &fact.provides, item))
         };
         self.facts_about(&resource.item).find(|fact| {
             matches!(fact.origin, FactOrigin::Omitted | FactOrigin::Unreached)
                 && !is_evidence(fact, &resource.item)
                 && (!is_bootstrapped || fact.file.starts_with(self.world.entrypoint.as_str()))
                 && matches!(fact.provides, Provision::Object { .. })
-                && (provides(&fact.provides, &resource.item) || generates(fact))
+                && (provides(catalog, &fact.provides, &resource.item) || generates(fact))
         })
     }
 
@@ -166,23 +170,23 @@ impl<'a> Linked<'a> {
         })
     }
 
-    /// Returns `ClusterIssuer` if one has the name of a missing Issuer, and vice versa.
-    pub fn other_issuer_kind(&self, import: &Import) -> Option<&'static str> {
-        let other = match import.place.item.kind() {
-            "Issuer" => "ClusterIssuer",
-            "ClusterIssuer" => "Issuer",
-            _ => return None,
+    /// Returns `ClusterIssuer` if one has the name of a missing Issuer, and so on for any kind.
+    pub(crate) fn sibling_kind(&self, import: &Import) -> Option<EcoString> {
+        let ResourceRef::Object {
+            group, kind, name, ..
+        } = &import.place.item
+        else {
+            return None;
         };
+        let local = kind.strip_prefix("Cluster");
+        let other = local.map_or_else(|| eco_format!("Cluster{kind}"), Into::into);
         let own = &self.objects(import).next()?.identity.namespace;
-        let known = self
+        let mut known = self
             .exports
-            .names(&import.place.cluster, "cert-manager.io", other);
+            .names(&import.place.cluster, group, &other)
+            .iter();
         known
-            .iter()
-            .any(|(namespace, name)| {
-                name == import.place.item.namespaced_name().1
-                    && (other == "ClusterIssuer" || namespace == own)
-            })
+            .any(|it| it.1 == *name && (local.is_none() || it.0 == *own))
             .then_some(other)
     }
 }

@@ -3,7 +3,7 @@
 use model::{Component, Identity, Problem, State};
 
 use crate::build::linked::Linked;
-use crate::types::{ClusterResourceRef, Import, Phase, ResourceRef, UnrenderedKind, resource};
+use crate::types::{ClusterResourceRef, Import, Phase, ResourceRef, UnrenderedKind};
 
 impl Linked<'_> {
     /// Returns the component that would provide an import if its build did not fail.
@@ -99,13 +99,9 @@ impl Linked<'_> {
 pub(crate) fn has_unknown_objects(component: &Component) -> bool {
     match &component.state {
         State::Opaque(_) | State::Partial(..) => true,
-        State::Failed(would) if would.objects.is_empty() => true,
         // The objects of the failing entries are missing.
-        State::Failed(_) if component.problems.iter().any(is_build) => true,
-        State::Rendered(_) | State::Failed(_) => component
-            .objects()
-            .iter()
-            .any(|object| catalog::creates_unknown_objects(resource(object))),
+        State::Failed(would) => would.objects.is_empty() || component.problems.iter().any(is_build),
+        State::Rendered(_) => false,
     }
 }
 

@@ -17,6 +17,21 @@ pub struct BrokenReference {
     pub is_certain: bool,
 }
 
+/// The facts about a reference that has no rule of its own.
+#[derive(Clone, Debug)]
+pub struct Declared {
+    /// The symptom in a cluster.
+    pub effect: Option<EcoString>,
+    /// Why the reference fails although its target exists, as a predicate of the target.
+    pub failure: Option<EcoString>,
+    /// Whether the object is not reconciled without the target.
+    pub is_need: bool,
+    /// Whether the object works in part without the target.
+    pub is_tolerated: bool,
+    /// Whether a target in another namespace needs a ReferenceGrant.
+    pub needs_grant: bool,
+}
+
 /// The reason that a reference does not resolve.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Defect {

@@ -54,7 +54,7 @@ pub enum Cause {
     /// A contract requires the resource. The import is optional if the component becomes ready
     /// without it.
     Contract,
-    /// One reference of a workload, certificate or route. It adds no order to that of
+    /// One reference of an object. It adds no order to that of
     /// [`Cause::Pod`] and [`Cause::Issuer`], but can block if it is a [`crate::BrokenReference`].
     Reference(Usage),
 }
@@ -112,6 +112,11 @@ impl Import {
             Phase::Start | Phase::Applied => Strength::Hard,
             Phase::Ready => Strength::Runtime,
         }
+    }
+
+    /// Whether this is a reference that only the catalog describes, and whose usage means nothing.
+    pub(crate) fn is_declared(&self) -> bool {
+        matches!(self.cause, Cause::Reference(_)) && self.reference.is_some()
     }
 
     /// Whether the imported object must be reconciled, rather than merely exist.

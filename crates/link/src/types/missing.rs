@@ -1,6 +1,12 @@
 //! Resources that components need and nothing provides.
 
+use std::collections::BTreeMap;
+
 use ecow::EcoString;
+use rustc_hash::FxHashMap;
+use yaml::Span;
+
+use crate::types::ClusterResourceRef;
 
 /// The evidence in Git about a resource that nothing provides.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -25,7 +31,7 @@ pub enum Slip {
     /// It exists in this namespace.
     Namespace(EcoString),
     /// It exists with this kind.
-    Kind(&'static str),
+    Kind(EcoString),
     /// This name exists.
     Typo(EcoString),
 }
@@ -42,3 +48,34 @@ pub struct Missing {
     /// Whether the base revision leaves it in the running cluster.
     pub is_live: bool,
 }
+
+/// A name that is probably wrong, although nothing proves that its object is missing.
+#[derive(Clone, Debug)]
+pub struct Suspect {
+    /// The component, by index.
+    pub component: usize,
+    /// The index of the object with the name, or `None` for the Flux object.
+    pub object: Option<usize>,
+    /// The object that it names. The namespace `*` is any.
+    pub resource: ClusterResourceRef,
+    /// The location of the name.
+    pub span: Span,
+    /// The reason to doubt it.
+    pub suspicion: Suspicion,
+}
+
+/// The reason to doubt a name.
+#[derive(Clone, Debug)]
+pub enum Suspicion {
+    /// The change deletes the object, which this component provides in the base.
+    Removed(EcoString),
+    /// Git has a manifest that it nearly matches.
+    Slip(Slip),
+    /// It is used once, and this number of objects use a name that is one edit away.
+    Rare(EcoString, usize),
+    /// The base has a name that is one edit away in its place.
+    Replaces(EcoString),
+}
+
+/// The number of objects that refer to each name, by cluster and kind.
+pub(crate) type Spellings = FxHashMap<(EcoString, EcoString), BTreeMap<EcoString, usize>>;

@@ -125,7 +125,9 @@ fn lost(
         let name = phrases::object(&producer.identity);
         match export.how {
             ProducedBy::Manifest => Some((id, name)),
-            ProducedBy::Derived(_) if !removed_by_operator(producer).is_empty() => {
+            ProducedBy::Derived(_)
+                if !removed_by_operator(&change.transition.catalog, producer).is_empty() =>
+            {
                 let (kind, (_, created)) = (resource.item.kind(), resource.item.namespaced_name());
                 Some((id, eco_format!("{kind} `{created}` of {name}")))
             }

@@ -20,7 +20,7 @@ pub(crate) fn removed(
             .flatten();
         component.cluster == cluster
             && component.release().is_some()
-            && names.any(|name| catalog::installs_group(name, group))
+            && names.any(|name| change.transition.catalog.installs_group(name, group))
     };
     let mut providers: Vec<_> = (controllers(change.base).iter())
         .filter_map(|export| Some(ComponentId::new(export.component).object(export.object?)))

@@ -98,7 +98,7 @@ fn deleted(
         .note(format!("{} ({})", cause.message, cause.rule.id))
         .note("Flux deletes the object to recreate it, and then fails to create it")
         .help("fix the manifest before you merge");
-    match (is_certain, loses_data(new.object)) {
+    match (is_certain, loses_data(changes, new.object)) {
         (true, true) => diagnostic.note("its data can be lost"),
         _ => diagnostic.level(Level::Warning),
     }
@@ -114,7 +114,7 @@ fn applied_again(changes: &Changes<'_>, pair: &Pair, new: &Applied<'_>) -> Optio
             "the base has `{key}: {value}`, so an immutable field may differ in the cluster"
         ))
         .help("compare the object with `flux diff kustomization` before you merge");
-    Some(diagnostic.level(match loses_data(new.object) {
+    Some(diagnostic.level(match loses_data(changes, new.object) {
         true => Level::Warning,
         false => Level::Info,
     }))
@@ -144,7 +144,7 @@ pub(super) fn follow(
     for diagnostic in diagnostics {
         let objects = pair_of(diagnostic).and_then(|pair| contents.remove(&pair.base));
         for object in objects.into_iter().flatten() {
-            let data = if may_hold_data(object) {
+            let data = if may_hold_data(&changes.compared.transition.catalog, object) {
                 ", whose data can be lost"
             } else {
                 ""
@@ -157,7 +157,7 @@ pub(super) fn follow(
 }
 
 /// Whether recreating an object from its manifest can lose data.
-pub(super) fn loses_data(object: &Object) -> bool {
+pub(super) fn loses_data(changes: &Changes<'_>, object: &Object) -> bool {
     let when_deleted = [
         "spec",
         "persistentVolumeClaimRetentionPolicy",
@@ -169,6 +169,6 @@ pub(super) fn loses_data(object: &Object) -> bool {
     ) {
         ("", "Secret") => false,
         ("apps", "StatefulSet") => object.node.str_at(&when_deleted) == Some("Delete"),
-        _ => may_hold_data(object),
+        _ => may_hold_data(&changes.compared.transition.catalog, object),
     }
 }

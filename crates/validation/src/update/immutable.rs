@@ -3,7 +3,7 @@
 use std::cmp::Ordering;
 
 use apiserver::{ForbiddenChange, compare_quantities};
-use catalog::{lifecycle, named};
+use catalog::named;
 use config::Level;
 use model::HelmReleaseSpec;
 use schema::Options;
@@ -106,7 +106,7 @@ fn rejected(changes: &Changes<'_>, update: &Update<'_>, change: &ForbiddenChange
     }
     diagnostic.help(match new.object.identity.kind.as_str() {
         "StatefulSet" => "keep the old value, or run `kubectl delete statefulset --cascade=orphan` on it when you merge",
-        _ if loses_data(update.old.object) => "keep the old value, or migrate the data to an object with another name",
+        _ if loses_data(changes, update.old.object) => "keep the old value, or migrate the data to an object with another name",
         _ if new.object.template.is_some() => "keep the old value, or delete the object when you merge",
         _ if new.component.resource_set().is_some() => "keep the old value, or recreate the object with the annotation `fluxcd.controlplane.io/force: enabled`",
         _ => "keep the old value, or recreate the object with the annotation `kustomize.toolkit.fluxcd.io/force: enabled`",
@@ -137,7 +137,7 @@ fn recreated(changes: &Changes<'_>, update: &Update<'_>, change: &ForbiddenChang
         "`force` is enabled, and the API server rejects the update: {}",
         change.message
     ));
-    match loses_data(update.old.object) {
+    match loses_data(changes, update.old.object) {
         true => diagnostic
             .note("its data can be lost")
             .help("keep the old value, or migrate the data to an object with another name"),
@@ -189,11 +189,11 @@ fn doubt(
 /// Checks the fields that an operator restricts outside its CRD.
 fn operator_fields(changes: &Changes<'_>, update: &Update<'_>) -> Option<Diagnostic> {
     let identity = &update.new.object.identity;
-    let growing = lifecycle::growing_fields(&identity.group, &identity.kind);
-    let mut paths = lifecycle::immutable_fields(&identity.group, &identity.kind)
-        .iter()
-        .chain(growing);
-    paths.find_map(|path| {
+    let catalog = &changes.compared.transition.catalog;
+    let growing = catalog.growing_fields(&identity.group, &identity.kind);
+    let mut paths = catalog.immutable_fields(&identity.group, &identity.kind);
+    paths.extend(&growing);
+    paths.iter().find_map(|path| {
         let ((old, _), (new, span)) = (
             named(&update.old.node, path)?,
             named(&update.new.node, path)?,

@@ -73,7 +73,7 @@ fn report(
     let data = change.names(at_risk.filter(|id| {
         change
             .old(*id)
-            .is_some_and(|(_, object)| may_hold_data(object))
+            .is_some_and(|(_, object)| may_hold_data(&change.transition.catalog, object))
     }));
     let (message, consequence) = describe(linked, old, new, &summarise(&names));
     let unadopted = pairs.iter().filter_map(|pair| {

@@ -57,7 +57,8 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
         let container = containers.get(&id).copied();
         let of_flux = flux::consequence(change.base.world, owner, object);
         let reader = unrendered_reader(linked, change, object).filter(|_| !is_replaced);
-        let holds_data = may_hold_data(object) || hides_data(change.base.world, object);
+        let holds_data = may_hold_data(&change.transition.catalog, object)
+            || hides_data(change.base.world, object);
         if of_flux.is_some() || reader.is_some() || holds_data && !is_replaced {
             let namespace = namespaces.get(&(&owner.cluster, &object.identity.namespace));
             report_harmful(
@@ -88,7 +89,7 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
         finding
             .details(ids.first().and_then(|id| uncertainty(change, *id)))
             .details(omitted(&names))
-            .details(objects.filter_map(|(_, object)| operator_deletions(object)))
+            .details(objects.filter_map(|(_, object)| operator_deletions(change, object)))
             .done();
     }
     report_inactive(linked, change, sink);
@@ -123,8 +124,8 @@ fn uncertainty(change: &Change<'_>, id: ObjectId) -> Option<EcoString> {
 }
 
 /// Lists the objects that an operator deletes with a resource.
-fn operator_deletions(object: &Object) -> Option<EcoString> {
-    let created = removed_by_operator(object).into_iter();
+fn operator_deletions(change: &Change<'_>, object: &Object) -> Option<EcoString> {
+    let created = removed_by_operator(&change.transition.catalog, object).into_iter();
     let names = Vec::from_iter(created.map(|one| eco_format!("{} `{}`", one.kind.kind, one.name)));
     (!names.is_empty()).then(|| {
         let resource = phrases::object(&object.identity);
@@ -273,7 +274,7 @@ fn report_harmful(
                 phrases::join(&endangered)
             )
         }))
-        .details(operator_deletions(object))
+        .details(operator_deletions(change, object))
         .details(uncertainty(change, id))
         .details(pitfall(owner, object))
         .details(change.origin(object))

@@ -90,7 +90,7 @@ fn check_kind(
         || eco_format!("{}s", kind.to_lowercase()),
         |crd| crd.crd.plural.clone(),
     );
-    if !catalog::lifecycle::has_finalizer(group, kind) && !grants.contains(plural.as_str()) {
+    if !change.transition.catalog.has_finalizer(group, kind) && !grants.contains(plural.as_str()) {
         ids.retain(|id| {
             let finalizers = change
                 .old(*id)

@@ -1,0 +1,23 @@
+//! Lists the built-in catalog files, so that adding one needs no Rust.
+
+use std::io::Result;
+use std::path::PathBuf;
+use std::{env, fs};
+
+fn main() -> Result<()> {
+    println!("cargo::rerun-if-changed=data");
+    let mut names = Vec::new();
+    for entry in fs::read_dir("data")? {
+        names.push(entry?.file_name().to_string_lossy().into_owned());
+    }
+    names.retain(|name| name.ends_with(".yaml"));
+    names.sort();
+    let items = names.iter().map(|name| {
+        format!(
+            "({name:?}, include_str!(concat!(env!(\"CARGO_MANIFEST_DIR\"), \"/data/\", {name:?}))),"
+        )
+    });
+    let list = format!("&[{}]", items.collect::<String>());
+    let directory = PathBuf::from(env::var_os("OUT_DIR").unwrap_or_default());
+    fs::write(directory.join("files.rs"), list)
+}

@@ -1,0 +1,7 @@
+# Doppler secrets operator
+version: 1
+kinds:
+  - group: secrets.doppler.com
+    kind: DopplerSecret
+    creates:
+      - {kind: Secret, field: spec.managedSecret}

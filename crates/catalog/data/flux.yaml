@@ -1,0 +1,112 @@
+# Flux and the Flux Operator. Kustomizations, HelmReleases and ResourceSets are components, whose references are in the `link` crate.
+version: 1
+kinds:
+  - {group: kustomize.toolkit.fluxcd.io, kind: Kustomization, finalizer: true, describesStorage: true}
+  - {group: helm.toolkit.fluxcd.io, kind: HelmRelease, finalizer: true, describesStorage: true}
+  - {group: fluxcd.controlplane.io, kind: [FluxInstance, ResourceSet], finalizer: true, describesStorage: true}
+  - {group: fluxcd.controlplane.io, kind: "*", complete: true}
+  - group: fluxcd.controlplane.io
+    kind: ResourceSetInputProvider
+    refers:
+      - {kind: Secret, field: spec.secretRef|certSecretRef, effect: the provider exports no inputs}
+      - {kind: ServiceAccount, field: spec.serviceAccountName, effect: the provider exports no inputs}
+
+  - group: source.toolkit.fluxcd.io
+    kind: "*"
+    needs: &credentials
+      - kind: Secret
+        field:
+          - spec.secretRef|certSecretRef|proxySecretRef
+          - spec.verify.secretRef|trustedRootSecretRef
+          - spec.sts.secretRef|certSecretRef
+      - {kind: ServiceAccount, field: spec.serviceAccountName}
+  - {group: source.toolkit.fluxcd.io, kind: "*", unless: "kind == 'HelmRepository' && object.spec.type == 'oci'", unhealthyUntilReconciled: true}
+  - group: source.toolkit.fluxcd.io
+    kind: HelmChart
+    needs:
+      - kind: &sources
+          - source.toolkit.fluxcd.io/GitRepository
+          - source.toolkit.fluxcd.io/Bucket
+          - source.toolkit.fluxcd.io/ExternalArtifact
+          - source.toolkit.fluxcd.io/HelmChart
+          - source.toolkit.fluxcd.io/HelmRepository
+          - source.toolkit.fluxcd.io/OCIRepository
+        field: spec.sourceRef
+        effect: the chart is never built ("failed to get source")
+  - group: source.toolkit.fluxcd.io
+    kind: GitRepository
+    needs:
+      - {kind: *sources, field: spec.include.repository, effect: the source has no artifact ("could not get resource for include")}
+  - group: source.extensions.fluxcd.io
+    kind: ArtifactGenerator
+    complete: true
+    deletesCreated: true
+    creates:
+      - {kind: source.toolkit.fluxcd.io/ExternalArtifact, field: spec.artifacts}
+    # A pattern yields one artifact per matching directory.
+    mayCreate:
+      - {kind: source.toolkit.fluxcd.io/ExternalArtifact, field: spec.pathPattern, name: "*"}
+    needs:
+      - {kind: *sources, field: spec.sources, effect: it generates no artifacts}
+
+  - group: notification.toolkit.fluxcd.io
+    kind: Alert
+    unless: object.spec.suspend
+    refers:
+      - kind: notification.toolkit.fluxcd.io/Provider
+        field: spec.providerRef
+        effect: no notification is sent ("failed to read provider")
+    mentions:
+      - kind: &subjects
+          - kustomize.toolkit.fluxcd.io/Kustomization
+          - helm.toolkit.fluxcd.io/HelmRelease
+          - image.toolkit.fluxcd.io/ImagePolicy
+          - image.toolkit.fluxcd.io/ImageRepository
+          - image.toolkit.fluxcd.io/ImageUpdateAutomation
+          - source.toolkit.fluxcd.io/Bucket
+          - source.toolkit.fluxcd.io/GitRepository
+          - source.toolkit.fluxcd.io/HelmRepository
+          - source.toolkit.fluxcd.io/OCIRepository
+        field: spec.eventSources
+  - group: notification.toolkit.fluxcd.io
+    kind: Provider
+    unless: object.spec.suspend
+    refers:
+      - {kind: Secret, field: spec.secretRef|certSecretRef|proxySecretRef, effect: no notification is sent ("failed to read secret")}
+      - {kind: ServiceAccount, field: spec.serviceAccountName, effect: no notification is sent}
+  - group: notification.toolkit.fluxcd.io
+    kind: Receiver
+    unhealthyUntilReconciled: true
+    needs:
+      - {kind: Secret, field: spec.secretRef, keys: token, effect: the webhook is not served ("unable to read token")}
+    refers:
+      - kind: *subjects
+        field: spec.resources
+        # helm-controller creates HelmCharts.
+        unless: kind == 'HelmChart'
+        severity: warning
+        effect: the webhook fails ("unable to read")
+
+  - group: image.toolkit.fluxcd.io
+    kind: ImageRepository
+    unhealthyUntilReconciled: true
+    needs: *credentials
+    allows: {selectors: spec.accessFrom.namespaceSelectors}
+  - group: image.toolkit.fluxcd.io
+    kind: ImagePolicy
+    refers:
+      - {kind: image.toolkit.fluxcd.io/ImageRepository, field: spec.imageRepositoryRef, effect: the policy selects no image}
+  - group: image.toolkit.fluxcd.io
+    kind: ImageUpdateAutomation
+    unless: object.spec.suspend
+    refers:
+      - {kind: *sources, field: spec.sourceRef, effect: no image is updated}
+      - {kind: Secret, field: spec.git.commit.signingKey.secretRef, effect: no commit can be signed}
+
+# `flux bootstrap` creates these, also for a repository that lacks their manifests.
+preexisting:
+  - {kind: kustomize.toolkit.fluxcd.io/Kustomization, names: flux-system}
+  - {kind: source.toolkit.fluxcd.io/GitRepository, names: flux-system}
+installs:
+  - {projects: flux-operator, groups: fluxcd.controlplane.io}
+addsKeys: [fluxcd.controlplane.io/copyFrom, fluxcd.controlplane.io/convertKubeConfigFrom]

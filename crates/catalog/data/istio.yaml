@@ -1,0 +1,4 @@
+# Istio
+version: 1
+kinds:
+  - {group: networking.istio.io, kind: "*", complete: true}

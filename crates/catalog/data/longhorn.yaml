@@ -1,0 +1,4 @@
+# Longhorn
+version: 1
+kinds:
+  - {group: longhorn.io, kind: Volume, data: true}

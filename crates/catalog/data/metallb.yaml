@@ -1,0 +1,4 @@
+# MetalLB
+version: 1
+kinds:
+  - {group: metallb.io, kind: "*", complete: true}

@@ -1,0 +1,4 @@
+# OpenTelemetry operator
+version: 1
+kinds:
+  - {group: opentelemetry.io, kind: OpenTelemetryCollector, immutable: spec.mode}

@@ -1,0 +1,8 @@
+# sops-secrets-operator
+version: 1
+kinds:
+  - group: isindir.github.com
+    kind: SopsSecret
+    deletesCreated: true
+    creates:
+      - {kind: Secret, field: spec.secretTemplates.name}

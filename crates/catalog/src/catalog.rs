@@ -1,0 +1,233 @@
+//! The built-in entries together with those of a repository.
+
+use std::fmt;
+use std::panic::AssertUnwindSafe;
+use std::sync::{Arc, LazyLock};
+
+use config::internal::{Many, parse};
+use config::{Error, Producer};
+use kubeapi::Scope as ObjectScope;
+use rustc_hash::FxHashMap;
+use yaml::SourceMap;
+
+use crate::expression::{Scope, applies};
+use crate::format::{
+    ANY, Convention, Creation, Destination, Entry, File, Group, Installation, Kind, KindName,
+    Preexisting,
+};
+use crate::path::Template;
+use crate::types::{GroupKind, Resource};
+
+/// The name and text of each file in `data`.
+pub(crate) const FILES: &[(&str, &str)] = include!(concat!(env!("OUT_DIR"), "/files.rs"));
+
+/// A test checks these files, so their expressions are compiled only when they are needed.
+static BUILT_IN: LazyLock<Catalog> = LazyLock::new(|| {
+    let sources = SourceMap::new();
+    let files = FILES.iter().map(|(name, text)| parse(name, text, &sources));
+    Catalog(vec![Arc::new(AssertUnwindSafe(
+        files.flatten().flatten().collect(),
+    ))])
+});
+
+/// The behaviour of kinds. Cheap to clone. The default has the built-in entries.
+#[derive(Clone)]
+pub struct Catalog(Vec<Arc<AssertUnwindSafe<Layer>>>);
+
+/// The contents of several files.
+#[derive(Default)]
+pub(crate) struct Layer {
+    by_group: FxHashMap<String, Vec<Entry>>,
+    pub installs: Vec<Installation>,
+    pub preexisting: Vec<Preexisting>,
+    pub conventions: Vec<Convention>,
+    pub adds_keys: Vec<String>,
+}
+
+impl Layer {
+    fn add(&mut self, entries: impl IntoIterator<Item = Entry>) {
+        for entry in entries {
+            let of_group = self.by_group.entry(entry.group.0.clone()).or_default();
+            of_group.push(entry);
+        }
+    }
+}
+
+impl FromIterator<File> for Layer {
+    fn from_iter<I: IntoIterator<Item = File>>(files: I) -> Self {
+        let mut layer = Layer::default();
+        for file in files {
+            layer.add(file.kinds);
+            layer.installs.extend(file.installs);
+            layer.preexisting.extend(file.preexisting);
+            layer.conventions.extend(file.conventions);
+            layer.adds_keys.extend(file.adds_keys.0);
+        }
+        layer
+    }
+}
+
+impl Default for Catalog {
+    fn default() -> Self {
+        BUILT_IN.clone()
+    }
+}
+
+impl fmt::Debug for Catalog {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Catalog").finish_non_exhaustive()
+    }
+}
+
+impl Catalog {
+    /// Returns the built-in entries.
+    pub fn built_in() -> &'static Catalog {
+        &BUILT_IN
+    }
+
+    /// Adds files, given by name and text, to the built-in entries and to `sources`.
+    ///
+    /// # Errors
+    ///
+    /// Returns the first malformed entry.
+    pub fn parse<'a>(
+        files: impl IntoIterator<Item = (&'a str, &'a str)>,
+        sources: &SourceMap,
+    ) -> Result<Catalog, Error> {
+        let mut parsed = Vec::new();
+        for (name, text) in files {
+            if let Some(file) = parse::<File>(name, text, sources)? {
+                file.check()?;
+                parsed.push(file);
+            }
+        }
+        Ok(BUILT_IN.with(parsed.into_iter().collect()))
+    }
+
+    /// Adds the `producers` of a configuration.
+    pub fn with_producers(&self, producers: &[Producer]) -> Catalog {
+        if producers.is_empty() {
+            return self.clone();
+        }
+        let creation = |object: &config::ProducedObject| Creation {
+            kind: Many(vec![Kind(GroupKind::new("", object.kind.as_str()))]),
+            name: Many(Vec::from_iter(Template::parse(&object.name))),
+            namespace: (object.namespace.as_ref())
+                .and_then(|template| Template::parse(template).map(Destination::One)),
+            keys: object.keys.as_ref().map(|keys| Many(keys.value.clone())),
+            ..Creation::default()
+        };
+        let mut layer = Layer::default();
+        layer.add(producers.iter().map(|producer| Entry {
+            group: Group(producer.group.value.clone()),
+            kind: Many(vec![KindName(producer.kind.value.clone())]),
+            creates: producer.creates.iter().map(creation).collect(),
+            complete: true,
+            ..Entry::default()
+        }));
+        self.with(layer)
+    }
+
+    /// Adds the entries of another revision, for objects that only that revision has.
+    pub fn union(&self, other: &Catalog) -> Catalog {
+        let is_own = |layer: &&Arc<_>| !self.0.iter().any(|known| Arc::ptr_eq(known, layer));
+        Catalog(
+            other
+                .0
+                .iter()
+                .filter(is_own)
+                .chain(&self.0)
+                .cloned()
+                .collect(),
+        )
+    }
+
+    /// Adds a layer that takes precedence.
+    fn with(&self, layer: Layer) -> Catalog {
+        let mut layers = vec![Arc::new(AssertUnwindSafe(layer))];
+        layers.extend_from_slice(&self.0);
+        Catalog(layers)
+    }
+
+    pub(crate) fn layers(&self) -> impl Iterator<Item = &Layer> {
+        self.0.iter().map(|layer| &layer.0)
+    }
+
+    /// Iterates over the entries of a kind, regardless of their conditions.
+    pub(crate) fn entries_of(&self, group: &str, kind: &str) -> impl Iterator<Item = &Entry> {
+        let groups = [Some(group), (!group.is_empty()).then_some(ANY)];
+        let is_named = move |own: &KindName| own.0 == ANY || own.0.eq_ignore_ascii_case(kind);
+        self.layers()
+            .flat_map(move |layer| groups.map(|group| layer.by_group.get(group?)))
+            .flatten()
+            .flatten()
+            .filter(move |entry| entry.kind.iter().any(is_named))
+    }
+
+    /// Iterates over the entries that have a `fact` and apply to an object. `if_unknown` decides
+    /// where that depends on an unknown value.
+    pub(crate) fn entries(
+        &self,
+        object: Resource<'_>,
+        if_unknown: bool,
+        fact: impl Fn(&Entry) -> bool,
+    ) -> impl Iterator<Item = &Entry> {
+        self.entries_of(object.group, object.kind)
+            .filter(move |entry| {
+                fact(entry)
+                    && applies(&entry.when, &entry.unless, Scope::of(object)).unwrap_or(if_unknown)
+            })
+    }
+
+    /// Whether an entry with a `fact` certainly applies to an object.
+    pub(crate) fn has(&self, object: Resource<'_>, fact: impl Fn(&Entry) -> bool) -> bool {
+        self.entries(object, false, fact).next().is_some()
+    }
+
+    /// Whether the objects of a kind have no namespace. A custom kind without an entry is classified
+    /// by its name.
+    pub fn is_cluster_scoped(&self, group: &str, kind: &str) -> bool {
+        let is_named_so = || {
+            kind.strip_prefix("Cluster")
+                .is_some_and(|rest| !rest.is_empty())
+                || kind.ends_with("ClusterIssuer")
+                || kind.ends_with("Class")
+        };
+        (kubeapi::scope(group, kind).map(|scope| scope == ObjectScope::Cluster))
+            .or_else(|| {
+                self.entries_of(group, kind)
+                    .find_map(|it| it.cluster_scoped)
+            })
+            .unwrap_or_else(is_named_so)
+    }
+
+    /// Whether an object fails health checks until it is reconciled.
+    pub fn is_unhealthy_until_reconciled(&self, object: Resource<'_>) -> bool {
+        self.has(object, |entry| entry.unhealthy_until_reconciled)
+    }
+
+    /// Returns the expressions that were given up because they took too long, sorted.
+    pub fn exhausted(&self) -> Vec<&str> {
+        let entries = self.layers().flat_map(|layer| layer.by_group.values());
+        let mut sources: Vec<&str> = (entries.flatten().flat_map(Entry::expressions))
+            .filter_map(|(expression, _)| expression.exhausted())
+            .collect();
+        sources.sort_unstable();
+        sources
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn built_in_files_are_valid() {
+        let sources = SourceMap::new();
+        let errors: Vec<String> = (FILES.iter())
+            .filter_map(|file| Catalog::parse([*file], &sources).err())
+            .map(|error| format!("{:?}: {error}", error.location(&sources)))
+            .collect();
+        assert_eq!(errors, [""; 0]);
+    }
+}

@@ -1,0 +1,153 @@
+//! The CEL expressions of catalog files.
+
+use std::sync::OnceLock;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use cel::{Decl, Env, EvalError, Program, Type};
+use config::{Error, Spanned};
+use ecow::EcoString;
+use serde::Deserialize;
+use yaml::Node;
+
+/// The work after which an expression is given up. It runs for every object of its kind.
+const MAX_STEPS: usize = 100_000;
+
+/// An expression, compiled on first use.
+#[derive(Debug, Deserialize)]
+#[serde(from = "Spanned<String>")]
+pub(crate) struct Expression {
+    source: Spanned<String>,
+    program: OnceLock<Option<Program>>,
+    is_exhausted: AtomicBool,
+}
+
+/// The variables of an expression.
+#[derive(Clone, Copy)]
+pub(crate) struct Scope<'a> {
+    pub object: &'a Node,
+    pub current: &'a Node,
+    pub key: &'a str,
+    pub kind: &'a str,
+    pub target: Option<&'a Node>,
+}
+
+impl From<Spanned<String>> for Expression {
+    fn from(source: Spanned<String>) -> Self {
+        Expression {
+            source,
+            program: OnceLock::new(),
+            is_exhausted: AtomicBool::new(false),
+        }
+    }
+}
+
+/// The place of an expression in the format, which determines its variables and its type.
+#[derive(Clone, Copy, PartialEq)]
+pub(crate) enum Use {
+    Condition,
+    Failure,
+    Keys,
+}
+
+impl Expression {
+    fn compile(&self, has_target: bool) -> Result<Program, cel::CompileError> {
+        let env = Env::kubernetes(34)
+            .variable("object", Decl::dynamic())
+            .variable("self", Decl::dynamic())
+            .variable("key", Decl::string())
+            .variable("kind", Decl::string());
+        match has_target {
+            true => env.variable("target", Decl::dynamic()),
+            false => env,
+        }
+        .compile(&self.source)
+    }
+
+    /// Rejects an expression that does not compile, or a condition that is not boolean.
+    pub fn check(&self, usage: Use) -> Result<(), Error> {
+        let problem = match self.compile(usage == Use::Failure) {
+            Err(error) => format!("invalid CEL expression: {}", error.message()),
+            Ok(program) => match (usage, program.result_type()) {
+                (_, Type::Dyn) | (Use::Keys, Type::List(_)) => return Ok(()),
+                (Use::Condition | Use::Failure, Type::Bool) => return Ok(()),
+                (Use::Keys, _) => "the expression must give a list of strings".into(),
+                _ => "a condition must give true or false".into(),
+            },
+        };
+        Err(Error {
+            span: Some(self.source.span),
+            ..Error::new(problem)
+        })
+    }
+
+    /// Returns the source, if an evaluation has exceeded the limit.
+    pub fn exhausted(&self) -> Option<&str> {
+        (self.is_exhausted.load(Ordering::Relaxed)).then_some(&self.source)
+    }
+
+    fn eval(&self, scope: Scope<'_>) -> Result<cel::Value, EvalError> {
+        let program = self.program.get_or_init(|| self.compile(true).ok());
+        let (Some(program), None) = (program, self.exhausted()) else {
+            return Err(EvalError::Undecided);
+        };
+        let target = scope.target.map(cel::Value::from_node);
+        let evaluation = program.eval(&[
+            ("object", cel::Value::from_node(scope.object)),
+            ("self", cel::Value::from_node(scope.current)),
+            ("key", cel::Value::String(scope.key.into())),
+            ("kind", cel::Value::String(scope.kind.into())),
+            ("target", target.unwrap_or(cel::Value::Unknown)),
+        ]);
+        if evaluation.steps > MAX_STEPS || matches!(evaluation.result, Err(EvalError::CostLimit)) {
+            self.is_exhausted.store(true, Ordering::Relaxed);
+            return Err(EvalError::Undecided);
+        }
+        evaluation.result
+    }
+
+    /// Evaluates a condition. Returns `None` if it depends on an unknown value.
+    pub fn holds(&self, scope: Scope<'_>) -> Option<bool> {
+        match self.eval(scope) {
+            Ok(cel::Value::Unknown) | Err(EvalError::Undecided | EvalError::CostLimit) => None,
+            Ok(value) => Some(value.as_bool() == Some(true)),
+            Err(EvalError::Failed(_)) => Some(false),
+        }
+    }
+
+    /// Evaluates a list of strings. Returns `None` for any other result.
+    pub fn strings(&self, scope: Scope<'_>) -> Option<Vec<EcoString>> {
+        let cel::Value::List(list) = self.eval(scope).ok()? else {
+            return None;
+        };
+        let items = list.items().iter();
+        items.map(|item| item.as_str().map(Into::into)).collect()
+    }
+}
+
+/// Evaluates a pair of `when` and `unless`. Returns `None` if that depends on an unknown value.
+pub(crate) fn applies(
+    when: &Option<Expression>,
+    unless: &Option<Expression>,
+    scope: Scope<'_>,
+) -> Option<bool> {
+    let holds =
+        |it: &Option<Expression>, default| it.as_ref().map_or(Some(default), |it| it.holds(scope));
+    let is_wanted = holds(when, true);
+    if is_wanted == Some(false) || holds(unless, false)? {
+        return Some(false);
+    }
+    is_wanted
+}
+
+impl<'a> Scope<'a> {
+    /// Returns the variables for an object as a whole.
+    pub fn of(object: crate::Resource<'a>) -> Self {
+        Scope {
+            object: object.node,
+            current: object.node,
+            key: "",
+            kind: object.kind,
+            target: None,
+        }
+    }
+}

@@ -1,0 +1,343 @@
+//! The format of catalog files. `docs/catalog.md` describes each key.
+
+use std::fmt;
+use std::sync::{Mutex, PoisonError};
+
+use config::internal::Many;
+use config::{Error, Spanned};
+use rustc_hash::FxHashSet;
+use serde::Deserialize;
+use serde::de::value::MapAccessDeserializer;
+use serde::de::{self, Deserializer, MapAccess, Visitor};
+
+use crate::expression::{Expression, Use};
+use crate::path::{Path, Template};
+use crate::types::GroupKind;
+
+/// The only version of the format.
+const VERSION: u32 = 1;
+
+/// Matches any kind, any namespace, or any group except the core group.
+pub(crate) const ANY: &str = "*";
+
+#[derive(Debug, Deserialize)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub(crate) struct File {
+    version: Spanned<u32>,
+    #[serde(default)]
+    pub kinds: Vec<Entry>,
+    #[serde(default)]
+    pub installs: Vec<Installation>,
+    #[serde(default)]
+    pub preexisting: Vec<Preexisting>,
+    #[serde(default)]
+    pub conventions: Vec<Convention>,
+    #[serde(default)]
+    pub adds_keys: Many<String>,
+}
+
+/// The facts about some kinds of one API group.
+#[derive(Debug, Default, Deserialize)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub(crate) struct Entry {
+    pub group: Group,
+    pub kind: Many<KindName>,
+    pub when: Option<Expression>,
+    pub unless: Option<Expression>,
+    #[serde(default)]
+    pub creates: Vec<Creation>,
+    #[serde(default)]
+    pub may_create: Vec<Creation>,
+    #[serde(default)]
+    pub merges: Vec<Creation>,
+    #[serde(default)]
+    pub complete: bool,
+    #[serde(default)]
+    pub needs: Vec<Spanned<LinkRule>>,
+    #[serde(default)]
+    pub refers: Vec<Spanned<LinkRule>>,
+    #[serde(default)]
+    pub mentions: Vec<Spanned<LinkRule>>,
+    pub allows: Option<Selection>,
+    pub cluster_scoped: Option<bool>,
+    pub data: Option<bool>,
+    #[serde(default)]
+    pub describes_storage: bool,
+    #[serde(default)]
+    pub deletes_created: bool,
+    #[serde(default)]
+    pub finalizer: bool,
+    #[serde(default)]
+    pub immutable: Many<String>,
+    #[serde(default)]
+    pub growing: Many<String>,
+    #[serde(default)]
+    pub unhealthy_until_reconciled: bool,
+}
+
+/// Objects that a controller creates.
+#[derive(Debug, Default, Deserialize)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub(crate) struct Creation {
+    pub kind: Many<Kind>,
+    #[serde(default)]
+    pub field: Many<Path>,
+    #[serde(default)]
+    pub name: Many<Template>,
+    pub namespace: Option<Destination>,
+    pub when: Option<Expression>,
+    pub unless: Option<Expression>,
+    pub keys: Option<Many<String>>,
+    pub keys_from: Option<Expression>,
+    #[serde(default)]
+    pub annotations_from: Many<Path>,
+}
+
+/// The namespaces in which an object is created.
+#[derive(Debug)]
+pub(crate) enum Destination {
+    All,
+    One(Template),
+    Selected(Selection),
+}
+
+/// The fields that select namespaces.
+#[derive(Debug, Default, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub(crate) struct Selection {
+    pub names: Many<Path>,
+    pub patterns: Many<Path>,
+    pub selectors: Many<Path>,
+}
+
+/// Fields that refer to another object.
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct LinkRule {
+    pub field: Many<Path>,
+    #[serde(default)]
+    pub kind: Many<Kind>,
+    pub name: Option<Template>,
+    pub namespace: Option<Template>,
+    pub key: Option<Template>,
+    pub when: Option<Expression>,
+    pub unless: Option<Expression>,
+    #[serde(default)]
+    pub keys: Many<String>,
+    #[serde(default)]
+    pub grant: bool,
+    #[serde(default)]
+    pub fails: Vec<Failure>,
+    pub effect: Option<String>,
+    pub severity: Option<Severity>,
+    pub role: Option<Role>,
+}
+
+/// A condition under which a reference fails although its target exists.
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct Failure {
+    pub when: Expression,
+    pub because: String,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub(crate) enum Severity {
+    Error,
+    Warning,
+}
+
+#[derive(Clone, Copy, Debug, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub(crate) enum Role {
+    Issuer,
+    Backend,
+    Parent,
+}
+
+/// The API groups and namespaces that some projects create.
+#[derive(Debug, Default, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub(crate) struct Installation {
+    pub projects: Many<String>,
+    pub groups: Many<Group>,
+    pub namespaces: Many<String>,
+    pub platform: bool,
+}
+
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct Preexisting {
+    pub kind: Kind,
+    pub names: Many<String>,
+}
+
+/// The keys that refer to a kind wherever they are.
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct Convention {
+    pub kind: Kind,
+    #[serde(default)]
+    pub names: Many<String>,
+    #[serde(default)]
+    pub lists: Many<String>,
+    #[serde(default)]
+    pub mappings: Many<String>,
+}
+
+/// An API group, or [`ANY`].
+#[derive(Debug, Default, Deserialize)]
+#[serde(try_from = "String")]
+pub(crate) struct Group(pub String);
+
+/// A kind without its group, or [`ANY`].
+#[derive(Debug, Deserialize)]
+#[serde(try_from = "String")]
+pub(crate) struct KindName(pub String);
+
+/// A kind, written as `group/Kind`.
+#[derive(Clone, Copy, Debug, Deserialize)]
+#[serde(try_from = "String")]
+pub(crate) struct Kind(pub GroupKind);
+
+impl TryFrom<String> for Group {
+    type Error = String;
+
+    fn try_from(text: String) -> Result<Self, String> {
+        let is_allowed = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || "-.".contains(c);
+        match text == ANY || text.chars().all(is_allowed) {
+            true => Ok(Group(text)),
+            false => Err(format!(
+                "invalid API group `{text}`: write it without a version, as in `cert-manager.io`"
+            )),
+        }
+    }
+}
+
+impl TryFrom<String> for KindName {
+    type Error = String;
+
+    fn try_from(text: String) -> Result<Self, String> {
+        match text == ANY || is_kind(&text) {
+            true => Ok(KindName(text)),
+            false => Err(format!(
+                "invalid kind `{text}`: copy the `kind` of the custom resource"
+            )),
+        }
+    }
+}
+
+impl TryFrom<String> for Kind {
+    type Error = String;
+
+    fn try_from(text: String) -> Result<Self, String> {
+        let (group, kind) = text.split_once('/').unwrap_or(("", &text));
+        let is_known = kubeapi::scope(group, kind).is_some();
+        if !is_kind(kind) || group == ANY || Group::try_from(group.to_owned()).is_err() {
+            Err(format!(
+                "invalid kind `{text}`: write `group/Kind`, without a version"
+            ))
+        } else if !is_known && !group.contains('.') {
+            Err(format!(
+                "unknown built-in kind `{text}`: write `group/Kind`, as in `storage.k8s.io/StorageClass`"
+            ))
+        } else {
+            Ok(Kind(GroupKind::new(intern(group), intern(kind))))
+        }
+    }
+}
+
+fn is_kind(text: &str) -> bool {
+    !text.is_empty() && text.chars().all(|c| c.is_ascii_alphanumeric() || c == '-')
+}
+
+/// Returns a copy that lives as long as the process. Reading a file again adds nothing.
+fn intern(text: &str) -> &'static str {
+    static ALL: Mutex<Option<FxHashSet<&'static str>>> = Mutex::new(None);
+    let mut all = ALL.lock().unwrap_or_else(PoisonError::into_inner);
+    let all = all.get_or_insert_default();
+    all.get(text).copied().unwrap_or_else(|| {
+        let copy: &'static str = String::from(text).leak();
+        all.insert(copy);
+        copy
+    })
+}
+
+impl<'de> Deserialize<'de> for Destination {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        struct Either;
+
+        impl<'de> Visitor<'de> for Either {
+            type Value = Destination;
+
+            fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+                f.write_str(
+                    "a template, \"*\", or a mapping with `names`, `patterns` or `selectors`",
+                )
+            }
+
+            fn visit_str<E: de::Error>(self, text: &str) -> Result<Destination, E> {
+                match text {
+                    ANY => Ok(Destination::All),
+                    _ => (Template::try_from(text.to_owned()).map(Destination::One))
+                        .map_err(E::custom),
+                }
+            }
+
+            fn visit_map<A: MapAccess<'de>>(self, map: A) -> Result<Destination, A::Error> {
+                Selection::deserialize(MapAccessDeserializer::new(map)).map(Destination::Selected)
+            }
+        }
+
+        deserializer.deserialize_any(Either)
+    }
+}
+
+impl Entry {
+    fn rules(&self) -> impl Iterator<Item = &Spanned<LinkRule>> {
+        self.needs.iter().chain(&self.refers).chain(&self.mentions)
+    }
+
+    /// Returns all expressions of the entry.
+    pub fn expressions(&self) -> Vec<(&Expression, Use)> {
+        let mut conditions = vec![&self.when, &self.unless];
+        let mut all = Vec::new();
+        for creation in (self.creates.iter().chain(&self.may_create)).chain(&self.merges) {
+            conditions.extend([&creation.when, &creation.unless]);
+            all.extend(creation.keys_from.iter().map(|it| (it, Use::Keys)));
+        }
+        for rule in self.rules() {
+            conditions.extend([&rule.when, &rule.unless]);
+            all.extend(rule.fails.iter().map(|it| (&it.when, Use::Failure)));
+        }
+        all.extend((conditions.into_iter().flatten()).map(|it| (it, Use::Condition)));
+        all
+    }
+}
+
+impl File {
+    /// Rejects what the types cannot.
+    pub fn check(&self) -> Result<(), Error> {
+        let error = |message: String, span| Error {
+            span: Some(span),
+            ..Error::new(message)
+        };
+        if self.version.value != VERSION {
+            let message = format!("unsupported catalog version {}", self.version.value);
+            return Err(error(message, self.version.span).with_help(format!(
+                "this release reads version {VERSION}; upgrade fluxlint"
+            )));
+        }
+        for entry in &self.kinds {
+            (entry.expressions().into_iter()).try_for_each(|(it, usage)| it.check(usage))?;
+            let has_keys = |kind: &Kind| matches!(kind.0.kind, "Secret" | "ConfigMap");
+            let mut keyed = entry.rules().filter(|rule| !rule.keys.is_empty());
+            if let Some(rule) = keyed.find(|rule| !rule.kind.iter().any(has_keys)) {
+                let message = "only a Secret or ConfigMap has keys".into();
+                return Err(error(message, rule.span).with_help("remove `keys`"));
+            }
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,252 @@
+//! The references that the entries of a kind declare.
+
+use ecow::EcoString;
+use gostd::regexp::Regexp;
+use yaml::{Node, Span};
+
+use crate::catalog::Catalog;
+use crate::expression::{Scope, applies};
+use crate::fields::{name_of, named};
+use crate::format::{Entry, Kind, LinkRule, Role, Severity};
+use crate::path::{Value, select};
+use crate::references::{Part, Usage};
+use crate::types::{Namespaces, Purpose, Resource};
+
+/// The consequence of a reference that does not resolve.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Strength {
+    /// The object is not reconciled, and creates nothing.
+    Need,
+    /// The object does not do its job.
+    Reference,
+    /// Possibly none.
+    Mention,
+}
+
+/// The object that a field names.
+#[derive(Clone, Debug)]
+pub struct Target {
+    /// API group; empty for the core group.
+    pub group: EcoString,
+    /// Kind.
+    pub kind: EcoString,
+    /// Namespace. Empty if cluster-scoped, and `None` for that of the controller.
+    pub namespace: Option<EcoString>,
+    /// Name.
+    pub name: EcoString,
+    /// The location of the name.
+    pub span: Span,
+}
+
+/// A reference from one object to another.
+#[derive(Clone)]
+pub struct Link<'a> {
+    /// The object that it names.
+    pub target: Target,
+    /// The consequence if it does not resolve.
+    pub strength: Strength,
+    /// Its purpose, if that has a rule of its own.
+    pub usage: Option<Usage>,
+    /// The keys, port or listener that the target must have.
+    pub parts: Vec<Part>,
+    rule: &'a LinkRule,
+    scope: Scope<'a>,
+}
+
+/// Tells whether a kind of an API group is cluster-scoped.
+pub type Scopes<'a> = &'a dyn Fn(&str, &str) -> bool;
+
+impl<'a> Link<'a> {
+    /// Whether a target in another namespace needs a ReferenceGrant.
+    pub fn needs_grant(&self) -> bool {
+        self.rule.grant
+    }
+
+    /// Whether the object works in part without the target.
+    pub fn is_tolerated(&self) -> bool {
+        self.rule.severity == Some(Severity::Warning)
+    }
+
+    /// Returns the symptom in a cluster.
+    pub fn effect(&self) -> Option<&'a str> {
+        self.rule.effect.as_deref()
+    }
+
+    /// Returns why the reference fails with this manifest of its target, as a predicate.
+    pub fn failure(&self, target: &Node) -> Option<&'a str> {
+        let scope = Scope {
+            target: Some(target),
+            ..self.scope
+        };
+        let mut failures = self.rule.fails.iter();
+        let failure = failures.find(|failure| failure.when.holds(scope) == Some(true))?;
+        Some(&failure.because)
+    }
+
+    /// Returns the reason for a need, which follows from the kind of its target.
+    pub fn purpose(&self) -> Purpose {
+        let Target { group, kind, .. } = &self.target;
+        match group.as_str() {
+            "" if kind != "PersistentVolumeClaim" => Purpose::Credentials,
+            crate::SOURCE_GROUP => Purpose::Upstream,
+            _ if self.usage == Some(Usage::Issuer) => Purpose::Issuer,
+            _ if kind.ends_with("Class") => Purpose::Class,
+            _ => Purpose::Store,
+        }
+    }
+}
+
+impl Catalog {
+    /// Returns the declared references of an object. Those of pods to Secrets, ConfigMaps and
+    /// ServiceAccounts are in [`crate::references`].
+    pub fn links<'a>(&'a self, object: Resource<'a>, scopes: Scopes<'_>) -> Vec<Link<'a>> {
+        let lists = |entry: &'a Entry| {
+            [
+                (Strength::Need, &entry.needs),
+                (Strength::Reference, &entry.refers),
+                (Strength::Mention, &entry.mentions),
+            ]
+        };
+        let has_rules = |it: &Entry| it.needs.len() + it.refers.len() + it.mentions.len() > 0;
+        let mut links: Vec<Link<'a>> = Vec::new();
+        for (strength, rules) in self.entries(object, false, has_rules).flat_map(lists) {
+            for rule in rules {
+                let values = select(&rule.field, object).into_iter();
+                links.extend(values.filter_map(|it| link(object, rule, it, strength, scopes)));
+            }
+        }
+        links
+    }
+
+    /// Whether objects in a namespace may refer to an object in another, or to a cluster-scoped
+    /// one. `is_selected` tells whether a label selector may match that namespace.
+    pub fn allows(
+        &self,
+        object: Resource<'_>,
+        namespace: &str,
+        is_selected: &dyn Fn(&Node) -> bool,
+    ) -> bool {
+        let is_match = |pattern: &EcoString| {
+            yaml::unknown::contains(pattern)
+                || Regexp::new(pattern).map_or(true, |it| it.is_match(namespace.as_bytes()))
+        };
+        let entries = self.entries(object, false, |entry| entry.allows.is_some());
+        entries.flat_map(|entry| &entry.allows).all(|selection| {
+            let sets = selection.namespaces(object);
+            sets.iter().any(|set| match set {
+                Namespaces::Matching(patterns) => patterns.iter().any(is_match),
+                Namespaces::Selected { selectors, names } => {
+                    let is_unset = sets.len() == 1 && selectors.is_empty() && names.is_empty();
+                    is_unset && self.is_cluster_scoped(object.group, object.kind)
+                        || (names.iter()).any(|it| it == namespace || yaml::unknown::contains(it))
+                        || selectors.iter().any(is_selected)
+                }
+                Namespaces::One(name) => name == namespace,
+            })
+        })
+    }
+}
+
+fn link<'a>(
+    object: Resource<'a>,
+    rule: &'a LinkRule,
+    Value { key, node }: Value<'a>,
+    strength: Strength,
+    scopes: Scopes<'_>,
+) -> Option<Link<'a>> {
+    let name = match &rule.name {
+        Some(template) => template.expand(object, node)?,
+        None => name_of(node)?,
+    };
+    let namespace = match &rule.namespace {
+        Some(template) => template.expand(object, node),
+        None => named(node, "namespace"),
+    };
+    let namespace = namespace.map(|(namespace, _)| namespace);
+    let target = target(object, node, &rule.kind, (namespace, name), scopes)?;
+    let scope = Scope {
+        current: node,
+        key,
+        kind: &target.kind,
+        ..Scope::of(object)
+    };
+    if applies(&rule.when, &rule.unless, scope) != Some(true) {
+        return None;
+    }
+    let usage = match (rule.role, target.group.as_str(), target.kind.as_str()) {
+        (Some(Role::Issuer), ..) => Some(Usage::Issuer),
+        (Some(Role::Backend), "", "Service") => Some(Usage::Backend),
+        (Some(Role::Parent), crate::GATEWAY_GROUP, "Gateway") => Some(Usage::Parent),
+        _ => None,
+    };
+    let has_keys = target.group.is_empty() && matches!(&*target.kind, "Secret" | "ConfigMap");
+    let part = match &rule.key {
+        Some(template) => template.expand(object, node),
+        None => named(node, "key").filter(|_| has_keys),
+    };
+    let keys = (rule.keys.iter().filter(|_| has_keys)).map(|key| (key.into(), target.span));
+    let part = part.filter(|_| has_keys || usage.is_some());
+    let is_optional = node.get("optional").and_then(Node::as_bool) == Some(true);
+    Some(Link {
+        parts: (part
+            .into_iter()
+            .chain(keys)
+            .map(|(name, span)| Part { name, span }))
+        .collect(),
+        target,
+        strength: if is_optional {
+            Strength::Mention
+        } else {
+            strength
+        },
+        usage,
+        rule,
+        scope: Scope {
+            current: node,
+            key,
+            ..Scope::of(object)
+        },
+    })
+}
+
+/// Completes a name with the kind and group in `node`, or the default among `kinds`.
+pub(crate) fn target(
+    object: Resource<'_>,
+    node: &Node,
+    kinds: &[Kind],
+    (namespace, (name, span)): (Option<EcoString>, (EcoString, Span)),
+    scopes: Scopes<'_>,
+) -> Option<Target> {
+    // Wildcards, and the templates of other programs.
+    if name.contains(['*', ' ', '{', '(', '<', '@']) {
+        return None;
+    }
+    let default = kinds.first().map(|kind| kind.0);
+    let kind = (named(node, "kind").map(|(kind, _)| kind)).or(default.map(|it| it.kind.into()))?;
+    let listed = kinds.iter().find(|listed| listed.0.kind == kind);
+    let version = node.str_at(&["apiVersion"]);
+    let stated = (node.str_at(&["group"]).or(node.str_at(&["apiGroup"])))
+        .or(version.map(|version| kubeapi::split_api_version(version).0));
+    let group = match (stated, listed) {
+        (None | Some(""), Some(listed)) => listed.0.group,
+        (Some("core"), _) => "",
+        (Some(group), _) => group,
+        (None, None) => default.map_or("", |default| default.group),
+    };
+    let (namespace, name) = match name.split_once('/') {
+        Some((namespace, name)) => (Some(namespace.into()), name.into()),
+        None => (namespace, name),
+    };
+    let has_namespace = || !object.namespace.is_empty() && !scopes(object.group, object.kind);
+    let namespace = match scopes(group, &kind) {
+        true => Some(EcoString::new()),
+        false => namespace.or_else(|| has_namespace().then(|| object.namespace.into())),
+    };
+    Some(Target {
+        group: group.into(),
+        kind,
+        namespace,
+        name,
+        span,
+    })
+}

@@ -1,0 +1,53 @@
+//! Malformed catalog files.
+
+use catalog::internal::Catalog;
+
+/// Returns the line and message of the error in a file with one entry.
+fn error(version: u32, facts: &str) -> String {
+    let text =
+        format!("version: {version}\nkinds:\n  - group: example.org\n    kind: One\n    {facts}\n");
+    let sources = yaml::SourceMap::new();
+    let error = Catalog::parse([("one.yaml", &*text)], &sources).unwrap_err();
+    format!(
+        "{}: {}",
+        error.location(&sources).unwrap().line,
+        error.message
+    )
+}
+
+#[test]
+fn a_malformed_entry_is_an_error_with_its_line() {
+    assert_eq!(error(2, ""), "1: unsupported catalog version 2");
+    for (facts, expected) in [
+        ("refer: []", "unknown key `refer`"),
+        ("refers: [{kind: Secret}]", "missing required key `field`"),
+        ("refers: [{field: a..b}]", "invalid path `a..b`"),
+        ("refers: [{field: a.**.b.**}]", "invalid path"),
+        (
+            "refers: [{field: a, kind: StorageClass}]",
+            "unknown built-in kind",
+        ),
+        (
+            "refers: [{field: a, kind: apps/v1/Deployment}]",
+            "invalid kind",
+        ),
+        (
+            "refers: [{field: a, kind: Service, keys: b}]",
+            "only a Secret or ConfigMap",
+        ),
+        ("creates: [{kind: Secret, name: '{a'}]", "invalid template"),
+        (
+            "creates: [{kind: Secret, namespace: {name: a}}]",
+            "unknown key `name`",
+        ),
+        ("when: spec.enabled", "invalid CEL expression"),
+        ("when: target.spec.enabled", "invalid CEL expression"),
+        (
+            "when: size(object.spec)",
+            "a condition must give true or false",
+        ),
+    ] {
+        let found = error(1, facts);
+        assert!(found.starts_with(&format!("5: {expected}")), "{found}");
+    }
+}

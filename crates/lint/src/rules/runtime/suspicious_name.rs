@@ -1,0 +1,85 @@
+//! FL-R031: a name is probably misspelt, although nothing proves that its object is missing.
+
+use std::collections::BTreeMap;
+
+use ecow::eco_format;
+use link::Linked;
+use link::internal::{Slip, Suspect, Suspicion};
+
+use crate::broken_reference::target_key;
+use crate::values_location::in_values;
+use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases};
+
+pub(crate) const RULE: Rule = Rule {
+    id: "FL-R031",
+    name: "suspicious-name",
+    severity: Severity::Warning,
+    evidence: Evidence::Heuristic,
+    question: FindingSource::Graph,
+    summary: "a name is one typo away from the name that the repository defines or uses elsewhere",
+    check,
+};
+
+fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
+    let mut by_target: BTreeMap<_, Vec<&Suspect>> = BTreeMap::new();
+    for suspect in link::internal::suspects(linked) {
+        by_target
+            .entry(&suspect.resource)
+            .or_default()
+            .push(suspect);
+    }
+    for (target, suspects) in by_target {
+        let object = |suspect: &Suspect| {
+            let component = linked.component(suspect.component)?;
+            match suspect.object {
+                Some(at) => component.objects().get(at),
+                None => component.object.as_ref(),
+            }
+        };
+        let Some((first, user)) = suspects.iter().find_map(|it| Some((it, object(it)?))) else {
+            continue;
+        };
+        let (kind, (_, name)) = (target.item.kind(), target.item.namespaced_name());
+        let intended = |other| eco_format!("did you mean `{other}`?");
+        let (problem, help) = match &first.suspicion {
+            Suspicion::Removed(owner) => (
+                eco_format!("this change deletes from `{owner}`"),
+                "keep it, or remove the reference in the same change".into(),
+            ),
+            Suspicion::Slip(Slip::Omitted(file)) => (
+                eco_format!("only `{file}` defines, and Flux does not apply that file"),
+                "list the file under `resources` of a kustomization.yaml, or remove the reference"
+                    .into(),
+            ),
+            Suspicion::Slip(Slip::Typo(other)) => {
+                ("nothing in Git creates".into(), intended(other))
+            }
+            Suspicion::Slip(_) => continue,
+            Suspicion::Rare(other, count) => (
+                eco_format!("nothing else uses, while {count} objects use `{other}`"),
+                intended(other),
+            ),
+            Suspicion::Replaces(other) => (
+                eco_format!("nothing in Git creates, instead of `{other}`"),
+                eco_format!("check that it exists in the cluster, or restore `{other}`"),
+            ),
+        };
+        let message = eco_format!(
+            "{} names {kind} `{name}`, which {problem}",
+            phrases::object(&user.identity)
+        );
+        let span = (linked.component(first.component))
+            .filter(|_| user.template.is_some())
+            .and_then(|release| in_values(release, name, kind));
+        let mut report = sink
+            .report(suspects.iter().map(|it| it.component), message)
+            .key(target_key(target))
+            .object(&user.identity)
+            .at(span.unwrap_or(first.span));
+        for suspect in &suspects {
+            let identity = object(suspect).map(|object| &object.identity);
+            report = report.member(suspect.component, identity, &target_key(target));
+        }
+        report.help(help).done();
+    }
+}
