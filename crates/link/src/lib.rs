@@ -60,8 +60,8 @@ pub use types::runtime::{
     AdmissionWindow, ApiRequest, Backend, BackendFault, Denial, HookConflict, Interception,
     QuotaViolation, RuntimeAnalysis, Webhook, WindowOrder,
 };
-pub use types::suggest::{Names, is_typo, nearest};
 pub use types::timing::{
     Contribution, FetchTrigger, Scenario, SourceLatency, TimeRange, Timeline, Timing, TimingQuery,
     Window, Workers,
 };
+pub use validation::internal::{Names, is_typo, nearest};

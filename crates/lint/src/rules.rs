@@ -119,6 +119,7 @@ rules! {
         "FL-S004" unexpanded_variable,
         "FL-S005" unsupported_expression,
         "FL-S006" invalid_variable_name,
+        "FL-S007" misspelled_variable,
     }
     timing {
         "FL-T001" critical_path,

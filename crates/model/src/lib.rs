@@ -67,4 +67,5 @@ pub mod internal {
         Lost, UNKNOWN_HASH, ValueChange, ValueFault, ValuePath, ValueProblem, display_chart,
         display_path, without_placeholders,
     };
+    pub use crate::variables::VariableUse;
 }

@@ -1,8 +1,11 @@
 //! The substitution variables of a Kustomization.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use ecow::EcoString;
+use yaml::Span;
+
+use crate::Identity;
 
 /// The variables of `postBuild`. They may contain the values of Secrets.
 #[derive(Clone, Debug, Default)]
@@ -12,4 +15,21 @@ pub struct VariableScope {
     pub values: BTreeMap<EcoString, Option<EcoString>>,
     /// Whether further variables may be defined outside Git.
     pub is_open: bool,
+    /// The variables of `values` that the objects use.
+    #[doc(hidden)]
+    pub resolved: BTreeSet<EcoString>,
+    /// The uses of other variables, with or without a default.
+    #[doc(hidden)]
+    pub undefined: Vec<VariableUse>,
+}
+
+/// An expression that names a variable.
+#[derive(Clone, Debug)]
+pub struct VariableUse {
+    /// The variable.
+    pub name: EcoString,
+    /// The object, before substitution.
+    pub object: Identity,
+    /// The location of the expression.
+    pub span: Span,
 }

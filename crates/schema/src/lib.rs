@@ -13,6 +13,7 @@ mod formats;
 #[doc(hidden)]
 pub mod internal;
 mod lists;
+mod names;
 mod normalize;
 mod path;
 mod pattern;

@@ -233,6 +233,10 @@ impl Schema {
         self.prepare(&self.root, object, true, context)
     }
 
+    pub(crate) fn root(&self) -> &LazyShape {
+        &self.root
+    }
+
     fn prepare(&self, root: &LazyShape, object: &Node, prune: bool, context: &mut Context) -> Node {
         let mut object = object.clone();
         if prune && !matches!(self.origin, Origin::Builtin | Origin::Community) {

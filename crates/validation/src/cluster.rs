@@ -9,10 +9,10 @@ use model::{Component, ComponentId, Object, RenderedEntrypoint};
 use rayon::prelude::*;
 use rustc_hash::FxHashMap;
 use schema::{FluxRelease, Schema};
-use yaml::Text;
+use yaml::{Node, Text};
 
 use crate::definitions::Definitions;
-use crate::{Applied, ValidationCache, applier};
+use crate::{Applied, ValidationCache, applier, instance};
 
 /// A target cluster with its objects and schemas.
 pub struct Cluster<'a> {
@@ -30,6 +30,8 @@ pub struct Cluster<'a> {
     pub objects: Vec<Applied<'a>>,
     pub(crate) definitions: Definitions<'a>,
     pub(crate) cache: Option<&'a ValidationCache>,
+    /// The patches that the Flux Operator applies to Flux's manifests.
+    pub(crate) instance_patches: Vec<&'a Node>,
     schemas: FxHashMap<[Text; 3], Vec<Schema>>,
     mutators: Vec<&'a Object>,
 }
@@ -91,6 +93,7 @@ impl<'a> Cluster<'a> {
             name,
             kubernetes: entrypoint.versions.kubernetes,
             flux: FluxRelease(entrypoint.versions.flux),
+            instance_patches: objects.iter().flat_map(instance::patches).collect(),
             objects,
             definitions,
             cache: None,

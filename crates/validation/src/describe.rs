@@ -69,6 +69,9 @@ fn help(applied: &Applied<'_>, violation: &Violation) -> Option<String> {
             owner.kind
         ));
     }
+    if let Some(help) = source_help(applied, violation) {
+        return Some(help.to_owned());
+    }
     if applied.object.template.is_some()
         && violation.needs_quotes
         && let Some(help) = &violation.suggestion
@@ -85,6 +88,35 @@ fn help(applied: &Applied<'_>, violation: &Violation) -> Option<String> {
         Kind::Required => "set the field",
         _ => return None,
     }.to_owned()))
+}
+
+/// Explains how to use a kind of source that a reference does not support. Its name is no typo of
+/// a supported one.
+fn source_help(applied: &Applied<'_>, violation: &Violation) -> Option<&'static str> {
+    let identity = &applied.object.identity;
+    if violation.kind != Kind::NotSupported || !kubeapi::is_flux(&identity.group) {
+        return None;
+    }
+    let path: Vec<_> = violation.path.split('.').collect();
+    let source = applied.node.str_at(&path)?;
+    schema::flux_controller("source.toolkit.fluxcd.io", source)?;
+    Some(
+        match (identity.kind.as_str(), path.get(1).copied()?, source) {
+            ("HelmRelease", "chart", "OCIRepository" | "HelmChart" | "ExternalArtifact") => {
+                "replace `spec.chart` with `spec.chartRef`, which takes the `kind` and `name` of this source"
+            }
+            ("HelmRelease", "chartRef", "HelmRepository" | "GitRepository" | "Bucket") => {
+                "replace `spec.chartRef` with `spec.chart.spec`, which takes the `chart` and this source as `sourceRef`"
+            }
+            ("HelmChart", "sourceRef", "OCIRepository") => {
+                "name the OCIRepository in `spec.chartRef` of the HelmRelease, or use a HelmRepository with `type: oci`"
+            }
+            ("Kustomization", "sourceRef", "HelmRepository" | "HelmChart") => {
+                "install the chart with a HelmRelease: a Kustomization cannot read this kind of source"
+            }
+            _ => "use a kind of source that this field supports",
+        },
+    )
 }
 
 /// Adds the API server's error and its effect on the component.
@@ -107,7 +139,7 @@ pub(crate) fn rejected(
 }
 
 /// Removes list indices, so that a fingerprint survives the insertion of an item.
-fn without_indices(text: &str) -> String {
+pub(crate) fn without_indices(text: &str) -> String {
     let parts = text.split('[').map(|part| {
         let rest = part.trim_start_matches(|c: char| c.is_ascii_digit());
         if rest.starts_with(']') { rest } else { part }

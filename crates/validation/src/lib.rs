@@ -9,12 +9,14 @@ mod applier;
 mod cache;
 mod cluster;
 mod community;
+mod composite;
 mod conflicts;
 mod definitions;
 mod describe;
 mod diagnostic;
 mod expressions;
 mod inputs;
+mod instance;
 #[doc(hidden)]
 pub mod internal;
 mod locate;
@@ -23,6 +25,7 @@ mod pass;
 mod premise;
 mod secrets;
 mod served;
+mod spelling;
 mod update;
 
 pub use admission::kyverno::Invocation as KyvernoInvocation;

@@ -8,6 +8,7 @@ use schema::internal::{Possible, with_possible};
 use schema::{Apply, CrdChecks, Options, Schema, Violation, ViolationKind as Kind};
 use yaml::{Node, Span};
 
+use crate::instance::{self, Effect};
 use crate::locate::{self, Field};
 use crate::premise::{Product, VersionPremise};
 use crate::{Applied, Cluster, Diagnostic, RuleId, applier, describe, inputs, secrets};
@@ -84,6 +85,13 @@ pub(crate) fn check_object(cluster: &Cluster<'_>, applied: &Applied<'_>) -> Vec<
     let diagnose = |fault: &Fault| {
         let traced = trace(cluster, applied, &node, &fault.violation)?;
         let diagnostic = describe::fault(cluster, applied, fault, &traced);
+        match instance::effect(cluster, applied, &node, &fault.violation) {
+            Effect::None => {}
+            Effect::Unknown => {
+                return Some(diagnostic.uncertain("the FluxInstance patches this part of the CRD"));
+            }
+            Effect::Accepted => return None,
+        }
         let premise = premise(cluster, applied, fault);
         if !fault.is_rejection {
             return Some(diagnostic.assuming(premise));

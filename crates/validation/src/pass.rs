@@ -14,6 +14,8 @@ const PASSES: &[fn(&Cluster<'_>) -> Vec<Diagnostic>] = &[
     crate::admit::check,
     crate::expressions::check,
     crate::community::check,
+    crate::composite::check,
+    crate::spelling::check,
 ];
 
 /// The diagnostics of one entrypoint.

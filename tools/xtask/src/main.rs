@@ -3,6 +3,7 @@
 mod compat;
 mod helm_data;
 mod kubeapi;
+mod operators;
 mod schemas;
 mod tables;
 mod unicode;

@@ -25,8 +25,14 @@ struct Table(BTreeMap<(String, String, String), BTreeSet<u16>>);
 
 pub fn run(mut args: Args) -> Result<(), String> {
     let product = args
-        .word(&["kubernetes", "flux"])
-        .ok_or("expected `kubernetes` or `flux`")?;
+        .word(&["kubernetes", "flux", "operators"])
+        .ok_or("expected `kubernetes`, `flux` or `operators`")?;
+    if product == "operators" {
+        return match &args.rest()?[..] {
+            [charts, words] => crate::operators::run(Path::new(charts), Path::new(words)),
+            _ => Err("expected a directory of charts and a word list".to_owned()),
+        };
+    }
     let path = paths::root().join(format!("crates/schema/data/{product}.tsv"));
     let mut table = Table::parse(&text(&path)?).ok_or("the existing table is malformed")?;
     let keeps_rows = product == "flux" && args.flag("--missing");

@@ -72,8 +72,15 @@ pub fn download(path: &str) -> Result<PathBuf, String> {
         serde_json::from_slice(&output.stdout).map_err(|e| format!("go mod download: {e}"))?;
     match answer.get("Dir").and_then(|dir| dir.as_str()) {
         Some(dir) => Ok(dir.into()),
-        None => Err(format!("go mod download has no directory for {path}")),
+        None => unpacked(path).ok_or(format!("go mod download has no directory for {path}")),
     }
+}
+
+/// Finds a module in Go's cache. Go unpacks one that requires a newer toolchain, but omits its path.
+fn unpacked(path: &str) -> Option<PathBuf> {
+    let output = Command::new("go").args(["env", "GOMODCACHE"]).output();
+    let cache = String::from_utf8(output.ok()?.stdout).ok()?;
+    Some(Path::new(cache.trim()).join(path)).filter(|directory| directory.is_dir())
 }
 
 fn read(path: &Path) -> Result<Vec<u8>, String> {

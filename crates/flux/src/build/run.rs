@@ -434,7 +434,7 @@ impl Builder<'_> {
             strict: request.strict,
             sources: request.documents.sources(),
         };
-        let mut size = 0;
+        let (mut size, mut scope) = (0, variables.scope());
         self.check_ids(nodes, |run, node| {
             if size > MAX_SUBSTITUTED_MIB << 20 {
                 return;
@@ -444,8 +444,11 @@ impl Builder<'_> {
             run.problems.extend(result.problems);
             run.failed |= result.failed;
             size += result.node.size();
+            scope.resolved.extend(result.uses.resolved);
+            scope.undefined.extend(result.uses.undefined);
             *node = result.node;
         })?;
+        self.usage.variables = Some(scope.into());
         if size <= MAX_SUBSTITUTED_MIB << 20 {
             return Ok(());
         }

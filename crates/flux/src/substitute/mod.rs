@@ -8,6 +8,7 @@ mod object;
 mod respan;
 mod retyped;
 mod span_map;
+mod uses;
 mod variables;
 
 pub(crate) use object::Substitution;

@@ -9,6 +9,7 @@ use yaml::{FileId, Limits, Node, SourceMap, Tag, Value};
 use super::respan::respan;
 use super::retyped::TypeChanges;
 use super::span_map::SpanMap;
+use super::uses::Uses;
 use super::variables::Variables;
 use crate::envsubst::{self, Expansion, Failure};
 
@@ -34,6 +35,7 @@ pub(crate) struct Substituted {
     pub(crate) problems: Vec<Problem>,
     /// Whether the build fails.
     pub(crate) failed: bool,
+    pub(crate) uses: Uses,
 }
 
 impl Substitution<'_> {
@@ -53,6 +55,7 @@ impl Substitution<'_> {
             node: round_to_float64(node),
             problems: Vec::new(),
             failed: false,
+            uses: Uses::default(),
         }
     }
 
@@ -68,6 +71,7 @@ impl Substitution<'_> {
                     problems: vec![expansion_problem(&failure, &spans, &text, identity)],
                     node: node.clone(),
                     failed: true,
+                    uses: Uses::default(),
                 };
             }
         };
@@ -98,6 +102,7 @@ impl Substitution<'_> {
             node: parsed,
             problems,
             failed,
+            uses: self.uses(&expansion, node, &text, identity),
         }
     }
 

@@ -191,6 +191,11 @@ impl Variables {
         })
     }
 
+    /// Whether a provider lists a variable, with or without its value.
+    pub(crate) fn defines(&self, name: &str) -> bool {
+        self.bindings.contains_key(name)
+    }
+
     /// Whether a variable comes from a Secret.
     pub(crate) fn is_secret(&self, name: &str) -> bool {
         let binding = self.bindings.get(name);

@@ -18,7 +18,6 @@ pub(crate) mod keys;
 pub(crate) mod missing;
 pub(crate) mod resource;
 pub(crate) mod runtime;
-pub(crate) mod suggest;
 pub(crate) mod timing;
 
 pub(crate) use address::*;
@@ -37,5 +36,5 @@ pub(crate) use keys::*;
 pub(crate) use missing::*;
 pub(crate) use resource::*;
 pub(crate) use runtime::*;
-pub(crate) use suggest::*;
 pub(crate) use timing::*;
+pub(crate) use validation::internal::{Names, is_typo, nearest};

@@ -2,7 +2,7 @@
 
 use helm::internal::CapabilityReads;
 use kustomize::{DirectoryUse, EntryTarget, EntryUse, Gvk, ResId, Selector, Trace};
-use model::internal::{ValueFault, ValueProblem};
+use model::internal::{ValueFault, ValueProblem, VariableUse};
 use model::{Fault, Identity, Object, Problem, Reference, Template, VariableScope};
 use vfs::{Kind, Memory, Trace as Accesses, Tree};
 use yaml::{Origin, Span};
@@ -190,7 +190,13 @@ codec_default!(CapabilityReads {
     api_list,
     kube_version
 });
-codec_default!(VariableScope { values, is_open });
+codec_struct!(VariableUse { name, object, span });
+codec_default!(VariableScope {
+    values,
+    is_open,
+    resolved,
+    undefined
+});
 codec_default!(Trace {
     kustomizations,
     json_patches,

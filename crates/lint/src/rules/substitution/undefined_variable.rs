@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use ecow::{EcoString, eco_format};
 use link::{Linked, Providers, ResourceRef};
-use model::{Component, Identity, Problem};
+use model::{Component, ComponentId, Identity, Problem};
 use yaml::{Node, Span};
 
 use crate::premise::Premise;
@@ -118,10 +118,12 @@ fn report(
     for reason in missing_sources(linked, at) {
         report = report.detail_at(reason.0, reason.1);
     }
-    let defined = defined(component);
-    let near = nearest(variable, defined.iter().map(EcoString::as_str));
+    let scope = linked.world.variables.get(&ComponentId::new(at));
+    let defined = scope.into_iter().flat_map(|scope| scope.values.keys());
+    let near = nearest(variable, defined.map(EcoString::as_str));
+    // Declaring the variable would hide a typo, but a merely similar name may be another variable.
     let external = near
-        .is_none()
+        .is_none_or(|near| !validation::internal::is_slip(variable, near))
         .then(|| external_source(linked, at, variable));
     let help = match near {
         Some(near) => eco_format!("did you mean `${{{near}}}`?"),
@@ -261,18 +263,6 @@ fn is_name(text: &str) -> bool {
             && part.chars().all(inner)
     };
     text.len() <= 253 && text.split('.').all(part)
-}
-
-/// Names that `substitute` defines.
-fn defined(component: &Component) -> Vec<EcoString> {
-    component
-        .object
-        .as_ref()
-        .and_then(|object| object.node.path(&["spec", "postBuild", "substitute"]))
-        .map_or(&[][..], Node::entries)
-        .iter()
-        .filter_map(|entry| entry.key.text().cloned())
-        .collect()
 }
 
 /// Returns a note for each missing optional source, which might have defined the variable.

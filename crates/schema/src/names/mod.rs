@@ -1,0 +1,6 @@
+//! Recognition of misspelled names where no schema or definition decides.
+
+pub(crate) mod dictionary;
+pub(crate) mod outline;
+pub(crate) mod suggest;
+pub(crate) mod survey;
