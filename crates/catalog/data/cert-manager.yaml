@@ -95,3 +95,21 @@ conventions:
   - {kind: cert-manager.io/ClusterIssuer, names: cert-manager.io/cluster-issuer}
 installs:
   - {projects: trust-manager, groups: trust.cert-manager.io}
+controllers:
+  - name: cert-manager
+    images: cert-manager-controller
+    charts: cert-manager
+    configMap: cert-manager
+    group: gateway.networking.k8s.io
+    when: >-
+      self.args.exists(arg, arg in ['--enable-gateway-api', '--enable-gateway-api=true'])
+      || self.config['config.yaml'].matches('(?m)^enableGatewayAPI: true|^gatewayAPI:\\n( .*\\n)*  enabled: true')
+      || self.values.config.enableGatewayAPI || self.values.config.gatewayAPI.enabled
+    releases:
+      - {versions: ">=1.18", requires: {v1: [Gateway, HTTPRoute]}, effect: "its Gateway controllers cannot start, and certificates are not issued"}
+      - versions: ">=1.21"
+        when: >-
+          (self.config['config.yaml'].matches('enable(GatewayAPI)?ListenerSet: true') && self.config['config.yaml'].contains('ListenerSets: true'))
+          || (self.values.config.enableGatewayAPIListenerSet || self.values.config.gatewayAPI.enableListenerSet) && self.values.config.featureGates.ListenerSets
+        requires: {v1: ListenerSet}
+        effect: it exits at startup ("the Gateway API ListenerSet CRD do not seem to be present")

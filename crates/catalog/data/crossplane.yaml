@@ -6,8 +6,22 @@ kinds:
     kind: "*"
     creates:
       - {kind: Secret, field: spec.writeConnectionSecretToRef}
+  - {group: pkg.crossplane.io, kind: "*", clusterScoped: true}
+  - group: pkg.crossplane.io
+    kind: [Configuration, Function, Provider]
+    refers:
+      - {kind: pkg.crossplane.io/DeploymentRuntimeConfig, field: spec.runtimeConfigRef, effect: the package does not become healthy}
+      - {kind: pkg.crossplane.io/ControllerConfig, field: spec.controllerConfigRef, effect: the package does not become healthy}
+      - {kind: Secret, field: spec.packagePullSecrets, effect: the package is not pulled}
+  - group: pkg.crossplane.io
+    kind: DeploymentRuntimeConfig
+    mayCreate:
+      - {kind: ServiceAccount, field: spec.serviceAccountTemplate.metadata.name, namespace: "*"}
   - {group: apiextensions.crossplane.io, kind: [CompositeResourceDefinition, Composition], describesStorage: true}
   - {group: rds.aws.upbound.io, kind: [Cluster, ClusterInstance, Instance], data: true}
   - {group: s3.aws.upbound.io, kind: Bucket, data: true}
+preexisting:
+  - {kind: pkg.crossplane.io/DeploymentRuntimeConfig, names: default}
+  - {kind: rbac.authorization.k8s.io/ClusterRole, names: "crossplane:*"}
 installs:
   - {projects: crossplane, groups: upbound.io}

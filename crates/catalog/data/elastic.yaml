@@ -13,5 +13,7 @@ kinds:
     kind: Kibana
     creates:
       - {kind: Service, name: "{metadata.name}-kb-http"}
+    refers:
+      - {kind: elasticsearch.k8s.elastic.co/Elasticsearch, field: spec.elasticsearchRef, effect: Kibana is not deployed}
 installs:
   - {projects: eck, groups: elastic.co}

@@ -7,3 +7,5 @@ kinds:
     creates:
       # A flag of the operator selects one of the two names.
       - {kind: Secret, name: ["{spec.secretName}-{metadata.name}", "{spec.secretName}"]}
+    refers:
+      - {kind: db.movetokube.com/Postgres, field: spec.database, effect: the role and its Secret are not created}

@@ -8,5 +8,9 @@ kinds:
     finalizer: true
     creates:
       - {kind: [Secret, ConfigMap]}
+    refers:
+      - {kind: storage.k8s.io/StorageClass, field: spec.storageClassName, effect: no bucket is provisioned}
+preexisting:
+  - {kind: storage.k8s.io/StorageClass, names: [noobaa.noobaa.io, openshift-storage.noobaa.io]}
 installs:
   - {projects: [rook-ceph, noobaa], groups: objectbucket.io}

@@ -9,11 +9,41 @@ kinds:
       - {kind: Service, name: [rook-ceph-mgr, rook-ceph-mgr-dashboard]}
       - {kind: Secret, name: [rook-ceph-mon, rook-ceph-config, rook-ceph-dashboard-password]}
       - {kind: ConfigMap, name: rook-ceph-mon-endpoints}
+    # An external cluster imports these instead.
+    mayCreate:
+      - {kind: Secret, name: [rook-ceph-admin-keyring, "rook-csi-cephfs-*", "rook-csi-rbd-*"]}
+      - {kind: Service, name: [rook-ceph-exporter, rook-ceph-mgr-external]}
+    refers:
+      - {kind: Secret, field: [spec.security.kms.tokenSecretName, spec.cephConfigFromSecret.*.*], effect: the cluster is not reconciled}
+      - {kind: storage.k8s.io/StorageClass, field: spec.**.volumeClaimTemplate|volumeClaimTemplates.spec.storageClassName, effect: its claims stay Pending}
   - group: ceph.rook.io
     kind: CephObjectStore
     creates:
       - {kind: Service, name: "rook-ceph-rgw-{metadata.name}"}
+    refers:
+      - kind: Secret
+        field: [spec.gateway.caBundleRef|sslCertificateRef, spec.gateway.rgwConfigFromSecret.*, spec.auth.keystone.serviceUserSecretName, spec.security.*.tokenSecretName]
+        effect: the gateway does not start
+      - {kind: ceph.rook.io/CephObjectZone, field: spec.zone, effect: the gateway does not start}
   - group: ceph.rook.io
     kind: CephObjectStoreUser
     creates:
       - {kind: Secret, name: "rook-ceph-object-user-{spec.store}-{metadata.name}"}
+    refers:
+      - {kind: ceph.rook.io/CephObjectStore, field: spec.store, namespace: "{spec.clusterNamespace}", effect: the user and its Secret are not created}
+      - {kind: Secret, field: spec.keys.accessKeyRef|secretKeyRef, effect: the user and its Secret are not created}
+  - group: ceph.rook.io
+    kind: CephClient
+    creates:
+      - {kind: Secret, name: "rook-ceph-client-{metadata.name}", unless: has(object.spec.secretName)}
+      - {kind: Secret, field: spec.secretName}
+  - {group: ceph.rook.io, kind: CephNFS, mayCreate: [{kind: Service, name: "rook-ceph-nfs-{metadata.name}-*"}]}
+  # An external cluster has pools and file systems without a manifest.
+  - group: ceph.rook.io
+    kind: [CephBlockPoolRadosNamespace, CephBucketTopic, CephFilesystemSubVolumeGroup, CephObjectZone, CephObjectZoneGroup]
+    mentions:
+      - {kind: ceph.rook.io/CephBlockPool, field: spec.blockPoolName}
+      - {kind: ceph.rook.io/CephFilesystem, field: spec.filesystemName}
+      - {kind: ceph.rook.io/CephObjectStore, field: spec.objectStoreName, namespace: "{spec.objectStoreNamespace}"}
+      - {kind: ceph.rook.io/CephObjectZoneGroup, field: spec.zoneGroup}
+      - {kind: ceph.rook.io/CephObjectRealm, field: spec.realm}

@@ -10,6 +10,7 @@ use kubeapi::Scope as ObjectScope;
 use rustc_hash::FxHashMap;
 use yaml::SourceMap;
 
+use crate::controllers::Controller;
 use crate::expression::{Scope, applies};
 use crate::format::{
     ANY, Convention, Creation, Destination, Entry, File, Group, Installation, Kind, KindName,
@@ -42,6 +43,7 @@ pub(crate) struct Layer {
     pub preexisting: Vec<Preexisting>,
     pub conventions: Vec<Convention>,
     pub adds_keys: Vec<String>,
+    pub controllers: Vec<Controller>,
 }
 
 impl Layer {
@@ -58,6 +60,7 @@ impl FromIterator<File> for Layer {
         let mut layer = Layer::default();
         for file in files {
             layer.add(file.kinds);
+            layer.controllers.extend(file.controllers);
             layer.installs.extend(file.installs);
             layer.preexisting.extend(file.preexisting);
             layer.conventions.extend(file.conventions);
@@ -210,7 +213,9 @@ impl Catalog {
     pub fn exhausted(&self) -> Vec<&str> {
         let entries = self.layers().flat_map(|layer| layer.by_group.values());
         let mut sources: Vec<&str> = (entries.flatten().flat_map(Entry::expressions))
-            .filter_map(|(expression, _)| expression.exhausted())
+            .map(|(expression, _)| expression)
+            .chain(self.controllers().flat_map(Controller::conditions))
+            .filter_map(|expression| expression.exhausted())
             .collect();
         sources.sort_unstable();
         sources

@@ -10,6 +10,7 @@ use serde::Deserialize;
 use serde::de::value::MapAccessDeserializer;
 use serde::de::{self, Deserializer, MapAccess, Visitor};
 
+use crate::controllers::Controller;
 use crate::expression::{Expression, Use};
 use crate::path::{Path, Template};
 use crate::types::GroupKind;
@@ -34,6 +35,8 @@ pub(crate) struct File {
     pub conventions: Vec<Convention>,
     #[serde(default)]
     pub adds_keys: Many<String>,
+    #[serde(default)]
+    pub controllers: Vec<Controller>,
 }
 
 /// The facts about some kinds of one API group.
@@ -329,6 +332,8 @@ impl File {
                 "this release reads version {VERSION}; upgrade fluxlint"
             )));
         }
+        let mut conditions = self.controllers.iter().flat_map(Controller::conditions);
+        conditions.try_for_each(|it| it.check(Use::Condition))?;
         for entry in &self.kinds {
             (entry.expressions().into_iter()).try_for_each(|(it, usage)| it.check(usage))?;
             let has_keys = |kind: &Kind| matches!(kind.0.kind, "Secret" | "ConfigMap");

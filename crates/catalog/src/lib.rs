@@ -8,6 +8,7 @@
 
 mod catalog;
 mod compat;
+mod controllers;
 mod conventions;
 mod copies;
 mod creation;
@@ -49,6 +50,7 @@ pub const GATEWAY_GROUP: &str = "gateway.networking.k8s.io";
 #[doc(hidden)]
 pub mod internal {
     pub use crate::catalog::Catalog;
+    pub use crate::controllers::{Controller, Demand, Release, RequiredApi};
     pub use crate::installers::contains_words;
     pub use crate::links::{Link, Strength, Target};
     pub use crate::persistence::{Persistence, requests_storage};

@@ -19,6 +19,7 @@ mod failures;
 mod field_type;
 mod finding;
 mod grouping;
+mod installed;
 #[doc(hidden)]
 pub mod internal;
 mod key;

@@ -111,6 +111,7 @@ rules! {
         "FL-R024" insufficient_rights,
         "FL-R030" unresolved_reference { grouping: Some(&GROUPING) },
         "FL-R031" suspicious_name,
+        "FL-R032" controller_api_skew,
     }
     substitution {
         "FL-S001" undefined_variable,

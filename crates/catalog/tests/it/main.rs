@@ -4,3 +4,4 @@
 mod format;
 mod operators;
 mod persistence;
+mod references;

@@ -316,7 +316,6 @@ fn cloudnative_pg() {
         "spec: {}",
         &[
             "Secret ns/app-app",
-            "Secret ns/app-superuser",
             "Secret ns/app-ca",
             "Secret ns/app-server",
             "Secret ns/app-replication",
@@ -338,7 +337,11 @@ fn rabbitmq() {
     creates(
         "rabbitmq.com/RabbitmqCluster",
         "spec: {}",
-        &["Secret ns/app-default-user", "Service ns/app"],
+        &[
+            "Secret ns/app-default-user",
+            "Service ns/app",
+            "Service ns/app-nodes",
+        ],
     );
 }
 
