@@ -107,6 +107,7 @@ impl Project {
                 let extras = flux::internal::Extras {
                     cache: (cache.builds(), self.secret_values(options)),
                     builds_inactive: options.builds_inactive,
+                    is_shard: plan.as_ref().and_then(Plan::entrypoints).is_some(),
                 };
                 let repository;
                 (repository, charts) = flux::internal::render_with_charts(

@@ -80,6 +80,8 @@ pub(crate) struct Workspace<'a> {
     pub controller_args: config::ControllerArgs,
     /// Whether components are built even if they are suspended or not applied.
     pub builds_inactive: bool,
+    /// Whether other jobs render the remaining entrypoints.
+    pub is_shard: bool,
     /// Set if builds are reused.
     pub cached: Option<CachedBuilder<'a>>,
     chart_cache: Arc<ChartCache>,
@@ -101,6 +103,7 @@ impl<'a> Workspace<'a> {
             source_map,
             controller_args: config::ControllerArgs::default(),
             builds_inactive: false,
+            is_shard: false,
             cached: None,
             chart_cache: Arc::default(),
             repository,

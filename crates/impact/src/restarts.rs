@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::{Object, Problem};
-use rustc_hash::FxHashSet;
+use rustc_hash::FxHashMap;
 use transition::Fate;
 use yaml::{Node, Step};
 
@@ -13,8 +13,9 @@ use crate::{Changes, Consequence};
 
 const TEMPLATE: &[&str] = &["spec", "template"];
 
-/// ConfigMaps and Secrets by cluster, namespace, kind and name.
-type Configs<'a> = FxHashSet<[&'a str; 4]>;
+/// ConfigMaps and Secrets by cluster, namespace, kind and name, each with whether it has Reloader's
+/// `match` annotation.
+type Configs<'a> = FxHashMap<[&'a str; 4], bool>;
 
 impl Changes<'_> {
     pub(crate) fn restarts(&self, changed: &BTreeSet<usize>) -> Vec<Consequence> {
@@ -56,12 +57,14 @@ impl Changes<'_> {
                 && new.object.annotation("reloader.stakater.com/ignore") != Some("true")
             {
                 let identity = &new.object.identity;
-                configs.insert([
+                let key = [
                     &new.owner.cluster,
                     &identity.namespace,
                     &identity.kind,
                     &identity.name,
-                ]);
+                ];
+                let is_match = new.object.annotation("reloader.stakater.com/match") == Some("true");
+                configs.insert(key.map(|part| part.as_str()), is_match);
             }
         }
         configs
@@ -138,9 +141,12 @@ fn reload_reason(workload: &Version<'_>, configs: &Configs<'_>) -> Option<String
             workload.owner.cluster.as_str(),
             workload.object.identity.namespace.as_str(),
         );
-        let name = names
-            .into_iter()
-            .find(|name| configs.contains(&[cluster, namespace, kind, *name]))?;
+        let changed = |name: &str| configs.get(&[cluster, namespace, kind, name]).copied();
+        if annotation("reloader.stakater.com/search") == Some("true") {
+            let used = references(template, kind).into_iter();
+            names.extend(used.filter(|name| changed(name) == Some(true)));
+        }
+        let name = names.into_iter().find(|name| changed(name).is_some())?;
         Some(format!("Reloader reacts to {kind} `{name}`"))
     })
 }

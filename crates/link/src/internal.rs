@@ -7,12 +7,16 @@ use model::RenderedEntrypoint;
 use validation::Validation;
 
 pub use crate::build::base::Base;
+pub use crate::build::readiness::Waiters;
+pub use crate::query::retry_budget::fails_installation;
 use crate::types::KindKey;
 pub use crate::types::broken_reference::Declared;
 pub use crate::types::fields::has_value;
 pub use crate::types::missing::{Gap, Missing, Slip, Suspect, Suspicion};
+pub use crate::types::runtime::{Escalation, MissingKey, Stall, Unhealthy};
 use crate::{
-    BrokenReference, ClusterResourceRef, Export, Import, Linked, Options, ProviderEvidence,
+    ApiRequest, BrokenReference, ClusterResourceRef, Export, Import, Linked, Options,
+    ProviderEvidence,
 };
 
 /// Like [`Linked::validated`], for a cluster that has applied `base`.
@@ -28,6 +32,21 @@ pub fn link<'a>(
 /// Returns the decision on an import for which [`Linked::is_missing`] holds.
 pub fn missing(linked: &Linked<'_>, import: &Import) -> Option<Missing> {
     linked.missing(import)
+}
+
+/// Returns the awaited objects that do not become healthy.
+pub fn unhealthy<'a>(linked: &'a Linked<'_>) -> &'a [Unhealthy] {
+    &linked.runtime.unhealthy
+}
+
+/// Returns the entries of `valuesFrom` whose source is created at run time without their key.
+pub fn missing_keys<'a>(linked: &'a Linked<'_>) -> &'a [MissingKey] {
+    &linked.runtime.missing_keys
+}
+
+/// Returns the reason why a request for `escalate` or `bind` is necessary.
+pub fn escalation(request: &ApiRequest) -> Option<&Escalation> {
+    request.escalation.as_ref()
 }
 
 /// Whether the entrypoint has no bootstrap manifest, and the user has not named it either.

@@ -60,6 +60,7 @@ rules! {
         "FL-D009" ineffective_protection,
         "FL-D010" lost_setting,
         "FL-D011" chart_not_rolled_out,
+        "FL-D012" stalled_rollout,
     }
     graph {
         "FL-G001" dangling_reference,
@@ -77,6 +78,7 @@ rules! {
         "FL-G013" namespace_unset,
         "FL-G014" package_warning,
         "FL-G015" empty_entrypoint,
+        "FL-G016" never_healthy,
     }
     network {
         "FL-N001" policy_gap,
@@ -109,6 +111,7 @@ rules! {
         "FL-R022" contested_address,
         "FL-R023" hook_order,
         "FL-R024" insufficient_rights,
+        "FL-R025" image_marker,
         "FL-R030" unresolved_reference { grouping: Some(&GROUPING) },
         "FL-R031" suspicious_name,
         "FL-R032" controller_api_skew,

@@ -322,12 +322,28 @@ impl Builder<'_> {
     }
 
     /// Returns the artifact with markers in place of encrypted build inputs, if there are any.
-    fn decrypted_inputs(&self, dir: &str, kustomization: &Node) -> Option<Documents> {
+    fn decrypted_inputs(&mut self, dir: &str, kustomization: &Node) -> Option<Documents> {
         if !self.decrypts() {
             return None;
         }
         let kustomization = Kustomization::decode(kustomization).ok()?;
-        sops::decrypt_inputs(self.request.documents, dir, &kustomization)
+        let (documents, mut damaged) = (self.request.documents, Vec::new());
+        let decrypted = sops::decrypt_inputs(documents, dir, &kustomization, &mut damaged);
+        for damage in damaged {
+            self.fail_decryption(damage.message, damage.span);
+        }
+        decrypted
+    }
+
+    /// Records that Flux fails. The objects are still known, apart from their values.
+    fn fail_decryption(&mut self, message: EcoString, span: Span) {
+        self.failed = true;
+        self.problems.push(Problem::Build {
+            message,
+            span: Some(span).filter(|span| !span.is_none()),
+            fault: Fault::Other,
+            lost: Vec::new(),
+        });
     }
 
     fn report_error(&mut self, error: &kustomize::Error) -> Outcome {
@@ -387,7 +403,17 @@ impl Builder<'_> {
         }
         if self.decrypts() {
             let name = self.marker_seed(&node);
+            let inspection = sops::inspect(&node, self.request.documents.sources());
             sops::decrypt(&mut node, &name);
+            if let Some(sops::Damage { message, span }) = inspection.damage {
+                self.fail_decryption(eco_format!("failed to decrypt {identity}: {message}"), span);
+                node.remove("sops");
+            } else if let Some(span) = inspection.ciphertext {
+                self.problems.push(Problem::EncryptedWithoutDecryption {
+                    object: identity,
+                    span,
+                });
+            }
         } else if let Some(encrypted) = sops::encrypted(&node)
             && !sops::is_disabled(&node)
         {

@@ -73,7 +73,7 @@ impl Files {
     }
 }
 
-fn file_ids(usage: &Usage) -> impl Iterator<Item = FileId> {
+pub(super) fn file_ids(usage: &Usage) -> impl Iterator<Item = FileId> {
     usage
         .root_file
         .iter()

@@ -3,6 +3,7 @@
 
 mod entries;
 mod keys;
+mod markers;
 
 use std::collections::BTreeMap;
 
@@ -50,6 +51,8 @@ pub(crate) fn record(workspace: &Workspace<'_>, entrypoints: &mut [RenderedEntry
     let mut found = files.ignored(&builds, source_map);
     found.extend(builds.iter().flat_map(ignored_documents));
     found.extend(builds.iter().flat_map(dropped_objects));
+    let is_whole = !workspace.settings.partial && !workspace.is_shard;
+    found.extend(markers::ineffective(&builds, source_map, is_whole));
     if !workspace.settings.partial {
         found.extend(entries::unmatched(&builds, &files, source_map));
     }

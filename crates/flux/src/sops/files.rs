@@ -1,11 +1,13 @@
 //! Encrypted files that a build reads: inputs of secret generators and patches.
 
-use ecow::EcoString;
+use ecow::{EcoString, eco_format};
 use kustomize::Documents;
 use kustomize::kustomization::{Item, Kustomization};
 use rustc_hash::{FxHashMap, FxHashSet};
 use vfs::{Kind, Memory, Overlay, Tree};
+use yaml::Span;
 
+use super::Damage;
 use super::format::Format;
 use crate::generate::FILE_NAMES;
 
@@ -18,14 +20,16 @@ const MAX_DIRECTORIES: usize = 10_000;
 /// This covers the files of `secretGenerator` and `patches`, but not `configMapGenerator`, in
 /// `dir` and its local bases and components.
 ///
-/// `root` is the kustomization of `dir`.
+/// `root` is the kustomization of `dir`. Files that cannot be decrypted are added to `damaged`.
 pub(crate) fn decrypt_inputs(
     documents: &Documents,
     dir: &str,
     root: &Kustomization,
+    damaged: &mut Vec<Damage>,
 ) -> Option<Documents> {
     let mut decryptor = Decryptor {
         documents,
+        damaged,
         seen: FxHashSet::default(),
         decrypted: FxHashMap::default(),
     };
@@ -44,6 +48,7 @@ pub(crate) fn decrypt_inputs(
 
 struct Decryptor<'a> {
     documents: &'a Documents,
+    damaged: &'a mut Vec<Damage>,
     seen: FxHashSet<EcoString>,
     decrypted: FxHashMap<EcoString, String>,
 }
@@ -79,19 +84,19 @@ impl Decryptor<'_> {
                     Some((key, path)) => (key, path),
                     None => (file.text.as_str(), file.text.as_str()),
                 };
-                self.file(dir, path, Format::from_path(key));
+                self.file(dir, path, Format::from_path(key), file.span);
             }
             for file in &generator.envs {
                 let format = match Format::from_path(&file.text) {
                     Format::Binary => Format::Dotenv,
                     format => format,
                 };
-                self.file(dir, &file.text, format);
+                self.file(dir, &file.text, format, file.span);
             }
         }
         for patch in &kustomization.patches {
             if let Some(path) = &patch.path {
-                self.file(dir, &path.text, Format::from_path(&path.text));
+                self.file(dir, &path.text, Format::from_path(&path.text), path.span);
             }
         }
         let children = kustomization
@@ -107,7 +112,7 @@ impl Decryptor<'_> {
         (self.documents.tree().probe(&path) == Some(Kind::Directory)).then_some(path)
     }
 
-    fn file(&mut self, dir: &str, path: &str, format: Format) {
+    fn file(&mut self, dir: &str, path: &str, format: Format, span: Span) {
         let Ok(path) = vfs::join(dir, path) else {
             return;
         };
@@ -121,6 +126,10 @@ impl Decryptor<'_> {
             return;
         }
         let text = String::from_utf8_lossy(&bytes);
+        self.damaged.extend(format.damage(&text).map(|it| Damage {
+            message: eco_format!("failed to decrypt `{path}`: {}", it.message),
+            span,
+        }));
         let decrypted = format.decrypt(&text, &path);
         self.decrypted.insert(path, decrypted);
     }

@@ -2,6 +2,8 @@
 
 use yaml::{FileId, Limits, Node, Value};
 
+use super::integrity::{self, Damage};
+
 /// A file format.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Format {
@@ -48,6 +50,20 @@ impl Format {
             Format::Ini => b"[sops]",
         };
         memchr::memmem::find(bytes, marker).is_some()
+    }
+
+    /// Returns an evident reason why an encrypted file cannot be decrypted. It has no span.
+    pub(super) fn damage(self, text: &str) -> Option<Damage> {
+        let document = match self {
+            Format::Yaml => {
+                let documents = yaml::parse(text, FileId::NONE, &Limits::MANIFEST);
+                documents.ok()?.into_iter().next()?
+            }
+            Format::Json | Format::Binary => yaml::from_json(text, FileId::NONE).ok()?,
+            Format::Dotenv => dotenv_document(text),
+            Format::Ini => return None,
+        };
+        integrity::inspect(&document).damage
     }
 
     /// Simulates decryption by replacing encrypted values with markers. If the structure is
@@ -120,6 +136,24 @@ fn dotenv(text: &str, name: &str) -> String {
         }
     }
     result
+}
+
+/// Converts a dotenv file to a mapping with a `sops` block, whose lists are flattened in the file.
+fn dotenv_document(text: &str) -> Node {
+    let (mut values, mut block) = (Vec::new(), Vec::new());
+    let lines = text.lines().filter(|line| !line.starts_with('#'));
+    for (key, value) in lines.filter_map(|line| line.split_once('=')) {
+        let value = Node::string(value);
+        match key
+            .strip_prefix("sops_")
+            .map(|it| (it, it.split_once("__")))
+        {
+            Some((_, Some((list, _)))) => block.push((list, Node::seq([value]))),
+            Some((field, None)) => block.push((field, value)),
+            None => values.push((key, value)),
+        }
+    }
+    Node::map([("sops", Node::map(block))].into_iter().chain(values))
 }
 
 fn json(text: &str, name: &str) -> Option<String> {

@@ -6,10 +6,12 @@
 
 mod files;
 mod format;
+mod integrity;
 mod object;
 
 pub(crate) use files::decrypt_inputs;
-pub(crate) use object::{Encrypted, decrypt, encrypted, is_disabled, mark_generated};
+pub(crate) use integrity::Damage;
+pub(crate) use object::{Encrypted, decrypt, encrypted, inspect, is_disabled, mark_generated};
 
 #[cfg(test)]
 mod tests;

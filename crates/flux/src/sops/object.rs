@@ -2,9 +2,11 @@
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use yaml::{Node, Span};
+use ecow::eco_format;
+use yaml::{Node, SourceMap, Span};
 
 use super::format::{Format, mark_values};
+use super::integrity::{self, Damage, Inspection, is_ciphertext};
 
 /// The annotation that disables decryption of an object.
 const DECRYPT_ANNOTATION: &str = "kustomize.toolkit.fluxcd.io/decrypt";
@@ -39,6 +41,48 @@ pub(crate) fn encrypted(object: &Node) -> Option<Encrypted> {
             .map(|value| Encrypted::Text(value.span)),
         _ => None,
     }
+}
+
+/// Finds what keeps a controller with the right key from decrypting an object.
+pub(crate) fn inspect(object: &Node, sources: &SourceMap) -> Inspection {
+    let kind = object.str_at(&["kind"]);
+    let values = ["data", "stringData"].into_iter();
+    let mut values = values
+        .filter_map(|it| object.get(it))
+        .flat_map(Node::entries);
+    let mut found = Inspection::default();
+    match (encrypted(object), object.entry("sops")) {
+        _ if is_disabled(object) => {}
+        (Some(Encrypted::Object(_)), _) => {
+            found = integrity::inspect(object);
+            found.damage = (found.damage).or_else(|| integrity::merged_value(object, sources));
+        }
+        (_, Some(block)) if kind == Some("Secret") => {
+            found.damage = Some(Damage {
+                message: "the `sops` block has no `mac`, so it is not decrypted (\"is SOPS \
+                          encrypted, configuring decryption is required\"); restore the file from \
+                          Git history, or encrypt it again"
+                    .into(),
+                span: block.key.span,
+            });
+        }
+        (Some(Encrypted::Value(_)), _) => {
+            found.damage = values.find_map(|entry| {
+                let bytes = decoded(&entry.value)?;
+                let damage = Format::detect(&bytes)?.damage(&String::from_utf8_lossy(&bytes))?;
+                Some(Damage {
+                    message: eco_format!("in the file `{}`, {}", entry.key.text()?, damage.message),
+                    span: entry.value.span,
+                })
+            });
+        }
+        _ if matches!(kind, Some("Secret" | "ConfigMap")) => {
+            let entry = values.find(|entry| entry.value.as_str().is_some_and(is_ciphertext));
+            found.ciphertext = entry.map(|entry| entry.value.span);
+        }
+        _ => {}
+    }
+    found
 }
 
 fn is_encrypted_text(text: &str) -> bool {

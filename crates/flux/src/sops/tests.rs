@@ -131,12 +131,12 @@ fn inputs_of_secret_generators_and_patches_are_decrypted() {
     let documents = Documents::new(Tree::new(tree), SourceMap::new());
     let root = documents.kustomization("app/kustomization.yaml").unwrap();
     let root: &Kustomization = &root;
-    let decrypted = decrypt_inputs(&documents, "app", root).unwrap();
+    let decrypted = decrypt_inputs(&documents, "app", root, &mut Vec::new()).unwrap();
     let text = |path: &str| String::from_utf8(decrypted.bytes(path).unwrap().to_vec()).unwrap();
     assert!(text("base/s.env").starts_with("A=unknown-value-"));
     assert!(!text("base/s.env").contains("sops_mac"));
     assert!(yaml::unknown::contains(&text("app/p.yaml")));
     assert_eq!(text("base/c.env"), secret);
     let plain = documents.kustomization("base/kustomization.yaml").unwrap();
-    assert!(decrypt_inputs(&documents, "elsewhere", &plain).is_none());
+    assert!(decrypt_inputs(&documents, "elsewhere", &plain, &mut Vec::new()).is_none());
 }

@@ -102,6 +102,8 @@ pub struct Extras<'a> {
     pub cache: (&'a BuildCache, SecretValues),
     /// Whether to build the components that are suspended or not applied.
     pub builds_inactive: bool,
+    /// Whether other jobs render the remaining entrypoints.
+    pub is_shard: bool,
 }
 
 /// Like [`render_cached`], and also returns the means to render each release again.
@@ -117,6 +119,7 @@ pub fn render_with_charts(
     let mut workspace = Workspace::new(tree.clone(), source_map, settings);
     workspace.controller_args = controller_args;
     workspace.builds_inactive = extras.builds_inactive;
+    workspace.is_shard = extras.is_shard;
     workspace.use_cache(extras.cache.0, extras.cache.1);
     render_workspace(tree, workspace, directories, progress)
 }

@@ -8,9 +8,9 @@ use model::{ObjectId, Provision, RenderedEntrypoint};
 use rustc_hash::FxHashSet;
 use schedule::{Delay, Event as Node, Graph};
 
-use crate::build::delay;
 use crate::build::linked::Linked;
 use crate::build::order::Order;
+use crate::build::{delay, registered_webhooks};
 use crate::types::{
     AdmissionWindow, Backend, Cause, Deployed, EdgeKind, Event, Phase, Reason, ResourceRef,
     Webhook, WindowOrder, object_span, waits_for,
@@ -26,6 +26,21 @@ pub(crate) fn find(linked: &Linked<'_>, order: &mut Order) -> Vec<AdmissionWindo
         .filter(|webhook| !webhook.intercepts.is_empty())
     {
         windows.extend(windows_of(linked, webhook, order).into_iter().flatten());
+    }
+    for webhook in registered_webhooks::collect(linked) {
+        let found = windows_of(linked, &webhook, order).into_iter().flatten();
+        // Kyverno registers the webhook of a policy only once it runs and has read the policy,
+        // which is later than the start of the components that are applied with the policy.
+        windows.extend(found.filter(|window| match window.order {
+            WindowOrder::After if window.configuration != window.server => {
+                let parents = &linked.world.components
+                    [window.interception.object.component().index()]
+                .parents;
+                !parents.contains(&window.configuration.component().index())
+            }
+            WindowOrder::After | WindowOrder::Unordered => window.configuration == window.server,
+            _ => false,
+        }));
     }
     windows.sort_by_key(|window| (!window.interception.is_certain, window.order));
     let mut seen = FxHashSet::default();

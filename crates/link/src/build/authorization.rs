@@ -12,8 +12,8 @@ use yaml::Node;
 use crate::build::hook_order::is_installed;
 use crate::build::linked::Linked;
 use crate::types::{
-    ApiRequest, ClusterResourceRef, Denial, Deployed, ResourceRef, apply_policy, by_identity,
-    is_literal, items_at, object_id,
+    ApiRequest, ClusterResourceRef, Denial, Deployed, Escalation, ResourceRef, apply_policy,
+    by_identity, is_literal, items_at, object_id,
 };
 
 const RBAC_GROUP: &str = "rbac.authorization.k8s.io";
@@ -33,6 +33,24 @@ const RESERVED: [&str; 6] = [
     "podtemplates",
     "resourcequotas",
 ];
+
+/// The verbs of a role that are compared with the permissions of the account that creates it.
+const VERBS: [&str; 11] = [
+    "*",
+    "get",
+    "list",
+    "watch",
+    "create",
+    "update",
+    "patch",
+    "delete",
+    "deletecollection",
+    "bind",
+    "escalate",
+];
+
+/// The maximum number of permissions of one role that are compared.
+const MAX_PERMISSIONS: usize = 500;
 
 /// Returns the components that RBAC keeps from applying their objects.
 pub(crate) fn denials(linked: &Linked<'_>) -> Vec<Denial> {
@@ -147,11 +165,17 @@ impl<'a, 'b> Authorizer<'a, 'b> {
             .flatten()
             .collect();
         let mut seen = FxHashSet::default();
+        let is_allowed = |request: &ApiRequest| {
+            (bindings.iter()).any(|binding| self.may_allow(**binding, request))
+        };
         let mut requests = requests(linked, at, component);
+        let grants: Vec<_> = (requests.iter())
+            .filter(|it| it.group == RBAC_GROUP && matches!(it.verb, "get" | "patch"))
+            .filter_map(|it| self.escalation(linked.deployed(it.object?)?, &is_allowed))
+            .collect();
+        requests.extend(grants);
         requests.retain(|request| {
-            !bindings
-                .iter()
-                .any(|binding| self.may_allow(**binding, request))
+            !is_allowed(request)
                 && seen.insert((
                     request.group.clone(),
                     request.resource.clone(),
@@ -174,6 +198,78 @@ impl<'a, 'b> Authorizer<'a, 'b> {
             requests,
             doubt,
         })
+    }
+
+    /// Returns the request for `escalate` or `bind` that the creation of a role or binding needs.
+    /// Without that verb, an account can only grant permissions that it holds.
+    fn escalation(
+        &self,
+        object: Deployed<'a>,
+        is_allowed: &impl Fn(&ApiRequest) -> bool,
+    ) -> Option<ApiRequest> {
+        let own_kind = object.identity().kind.as_str();
+        let namespace = if own_kind.starts_with("Cluster") {
+            ""
+        } else {
+            object.namespace()
+        };
+        let (verb, kind, name) = match own_kind.ends_with("Binding") {
+            true => (
+                "bind",
+                object.string(&["roleRef", "kind"])?,
+                object.string(&["roleRef", "name"])?,
+            ),
+            false => ("escalate", own_kind, object.identity().name.as_str()),
+        };
+        let home = if kind == "Role" { namespace } else { "" };
+        let role = self.linked.find_object("", RBAC_GROUP, kind, home, name);
+        let request = |verb, group: &str, resource: &str| ApiRequest {
+            verb,
+            group: group.into(),
+            resource: resource.into(),
+            namespace: namespace.into(),
+            object: None,
+            escalation: None,
+        };
+        let mut needed = request(verb, RBAC_GROUP, &admission::pluralize(kind));
+        if is_allowed(&needed) {
+            return None;
+        }
+        let not_held = |request| Escalation::NotHeld(Box::new(request));
+        needed.escalation = match role {
+            Some(role) if verb == "bind" && self.is_in_same_stage(role, object) => {
+                Some(Escalation::SameStage(role.id))
+            }
+            Some(role) => permissions(role)
+                .map(|(verb, group, resource)| request(verb, group, resource))
+                .find(|request| !is_allowed(request))
+                .map(not_held),
+            None if name == "cluster-admin" && kind == "ClusterRole" => {
+                Some(request("*", "*", "*"))
+                    .filter(|it| !is_allowed(it))
+                    .map(not_held)
+            }
+            None => None,
+        };
+        // The name of the binding is not what `resourceNames` restricts, so it was left out above.
+        needed.object = Some(object.id);
+        needed.escalation.is_some().then_some(needed)
+    }
+
+    /// Whether kustomize-controller dry-runs a binding before its role exists.
+    fn is_in_same_stage(&self, role: Deployed<'_>, binding: Deployed<'_>) -> bool {
+        let (linked, kind) = (self.linked, &role.identity().kind);
+        let flags = linked.world.flags.of(binding.component);
+        let custom = flags.value("custom-apply-stage-kinds").unwrap_or_default();
+        let is_custom = |kind: &str| {
+            (custom.split(',')).any(|it| it.trim().split_once('/') == Some((RBAC_GROUP, kind)))
+        };
+        let is_earlier = (kind == "ClusterRole" && linked.is_flux_since(2, 7))
+            || (is_custom(kind) && !is_custom(&binding.identity().kind));
+        role.owner() == binding.owner()
+            && binding.component.key.kind.applies_in_stages()
+            && !is_earlier
+            && is_new(linked, role)
     }
 
     /// Whether a binding allows a request. A role that is not rendered allows all in its scope.
@@ -207,10 +303,15 @@ impl<'a, 'b> Authorizer<'a, 'b> {
         request: &ApiRequest,
         object: Option<Deployed<'_>>,
     ) -> bool {
-        if !USER_ROLES.contains(&role) {
+        let is_wildcard = request.resource == "*" || request.verb == "*";
+        if !USER_ROLES.contains(&role)
+            || matches!(request.verb, "bind" | "escalate")
+            || request.group == "*"
+            || (is_wildcard && kubeapi::is_builtin(&request.group))
+        {
             return false;
         }
-        let reads = matches!(request.verb, "get" | "list");
+        let reads = matches!(request.verb, "get" | "list" | "watch");
         if let Some(object) = object
             && !kubeapi::is_builtin(&request.group)
         {
@@ -230,6 +331,22 @@ impl<'a, 'b> Authorizer<'a, 'b> {
             resource => reads || (role != "view" && !RESERVED.contains(&resource)),
         }
     }
+}
+
+/// Iterates over the verb, group and resource of the permissions in a role, without subresources.
+fn permissions(role: Deployed<'_>) -> impl Iterator<Item = (&'static str, &str, &str)> {
+    fn list<'a>(rule: &'a Node, field: &str) -> impl Iterator<Item = &'a str> + use<'a> {
+        let items = items_at(rule, &[field]).iter().filter_map(Node::as_str);
+        items.filter(|item| is_literal(item) && !item.contains('/'))
+    }
+    let all = role.items(&["rules"]).iter().flat_map(|rule| {
+        let verbs = (VERBS.into_iter()).filter(|verb| list(rule, "verbs").any(|it| it == *verb));
+        verbs.flat_map(move |verb| {
+            list(rule, "apiGroups")
+                .flat_map(move |group| list(rule, "resources").map(move |it| (verb, group, it)))
+        })
+    });
+    all.take(MAX_PERMISSIONS)
 }
 
 fn subject_name(binding: Deployed<'_>, subject: &Node) -> EcoString {
@@ -299,6 +416,7 @@ fn requests(linked: &Linked<'_>, at: usize, component: &Component) -> Vec<ApiReq
             resource: "secrets".into(),
             namespace: namespace.into(),
             object: None,
+            escalation: None,
         }));
     }
     let objects = by_identity(component)
@@ -322,21 +440,26 @@ fn requests(linked: &Linked<'_>, at: usize, component: &Component) -> Vec<ApiReq
             resource: resource.clone(),
             namespace: namespace.into(),
             object: Some(object.id),
+            escalation: None,
         }));
     }
     requests
 }
 
-fn verbs(linked: &Linked<'_>, object: Deployed<'_>) -> impl Iterator<Item = &'static str> {
+/// Whether nothing else creates an object.
+fn is_new(linked: &Linked<'_>, object: Deployed<'_>) -> bool {
     let resource = ClusterResourceRef {
         cluster: EcoString::new(),
         item: ResourceRef::of(object.identity()),
     };
-    let is_new = linked.exports.producers(&resource).len() <= 1 && !linked.given.has(&resource);
+    linked.exports.producers(&resource).len() <= 1 && !linked.given.has(&resource)
+}
+
+fn verbs(linked: &Linked<'_>, object: Deployed<'_>) -> impl Iterator<Item = &'static str> {
     let first = if object.component.key.kind.installs_chart() {
         "get"
     } else {
         "patch"
     };
-    std::iter::once(first).chain(is_new.then_some("create"))
+    std::iter::once(first).chain(is_new(linked, object).then_some("create"))
 }

@@ -1,12 +1,15 @@
 //! Runs the runtime analyses and adds their consequences to the event graph.
 
 use config::Level;
-use model::ObjectId;
+use model::{Artifact, ObjectId};
+use rustc_hash::FxHashSet;
 use yaml::Span;
 
 use crate::build::linked::Linked;
 use crate::build::order::Order;
-use crate::build::{admission_window, authorization, hook_order, quota, webhooks};
+use crate::build::{
+    admission_window, authorization, hook_order, quota, readiness, value_keys, webhooks,
+};
 use crate::types::{
     Backend, EdgeKind, Event, Phase, Reason, RuntimeAnalysis, WindowOrder, waits_for,
 };
@@ -20,6 +23,8 @@ impl Linked<'_> {
             quota_violations: quota::violations(self),
             hook_conflicts: hook_order::conflicts(self),
             denials: authorization::denials(self),
+            unhealthy: Vec::new(),
+            missing_keys: value_keys::missing(self),
         }
     }
 
@@ -27,6 +32,7 @@ impl Linked<'_> {
     /// finds the admission windows.
     pub(crate) fn add_runtime_edges(&mut self) {
         let mut order = Order::of(&self.graph);
+        self.runtime.unhealthy = readiness::unhealthy(self, &mut order);
         for (event, span) in self.blocked_at_runtime(&mut order) {
             let event = self.graph.event(event);
             self.graph
@@ -101,7 +107,32 @@ impl Linked<'_> {
                 ));
             }
         }
+        if is_error("FL-G016", "never-healthy") {
+            let certain = (self.runtime.unhealthy.iter()).filter(|it| it.stall.is_certain());
+            blocked.extend(certain.map(|it| (Event::Component(it.waiter, Phase::Ready), it.span)));
+        }
+        if is_error("FL-R015", "values-reference") {
+            let keys = self.runtime.missing_keys.iter();
+            blocked.extend(keys.map(|it| (Event::Component(it.release, Phase::Start), it.span)));
+        }
+        if is_error("FL-X001", "source-unavailable") {
+            blocked.extend(self.without_artifact());
+        }
         blocked
+    }
+
+    /// Returns the start of each component whose source is known to produce no artifact.
+    fn without_artifact(&self) -> impl Iterator<Item = (Event, Span)> {
+        let absent: FxHashSet<_> = (self.world.sources.iter())
+            .filter(|(_, artifact, ..)| matches!(artifact, Artifact::Absent(_)))
+            .map(|(key, ..)| key)
+            .collect();
+        let components = self.world.components.iter().enumerate();
+        components
+            .filter(move |(_, it)| {
+                !it.is_rendered() && it.source.as_ref().is_some_and(|key| absent.contains(key))
+            })
+            .map(|(at, it)| (Event::Component(at, Phase::Start), it.span()))
     }
 
     /// Whether `first` equals `then` or is declared to precede it.

@@ -167,7 +167,12 @@ impl<'a, 'b> Matcher<'a, 'b> {
         })
     }
 
-    fn intercepted(&mut self, configuration: Deployed<'a>, entries: &[Node]) -> Vec<Interception> {
+    /// Returns one object per component that the entries of a configuration match.
+    pub fn intercepted(
+        &mut self,
+        configuration: Deployed<'a>,
+        entries: &[Node],
+    ) -> Vec<Interception> {
         let linked = self.linked;
         let mut by_component: BTreeMap<_, Interception> = BTreeMap::new();
         // Match conditions usually test the requesting user, which is unknown.

@@ -1,11 +1,12 @@
 //! Finds releases that may exhaust their retries before a required resource exists.
 //!
 //! Once Helm has stored a release, every failed attempt uses one retry. After the last one the
-//! release stalls permanently, so its pods' requirements must be created before then.
+//! release stalls permanently, so what its objects and pods require must be created before then.
+//! A failure before that, such as a template's unknown kind, is retried indefinitely.
 
 use catalog::pods;
 use catalog::pods::PodReference;
-use model::Component;
+use model::{Component, Object};
 use rustc_hash::FxHashSet;
 use schedule::{End, Event as Node, RelativeTimes};
 use yaml::Span;
@@ -13,7 +14,10 @@ use yaml::Span;
 use crate::build::fail_fast::{PROGRESS_DEADLINE, progress_deadline};
 use crate::build::linked::Linked;
 use crate::build::resolve::Providers;
-use crate::types::{Cause, ClusterResourceRef, Event, Phase, Reason, ResourceRef};
+use crate::types::{
+    Cause, ClusterResourceRef, Event, Import, Phase, Reason, ResourceRef, is_early, is_hook,
+    is_late,
+};
 
 /// A resource that may be created only after a release has exhausted its retries.
 #[derive(Clone, Debug)]
@@ -41,8 +45,12 @@ pub struct RetriesExhausted {
 /// Maximum depth of the search in values.
 const MAX_DEPTH: usize = 32;
 
-/// A resource that the pods of a release require.
-struct PodRequirement {
+const SECOND: u64 = 1_000_000_000;
+
+/// A resource that the objects or pods of a release require.
+struct Requirement {
+    /// Whether an attempt fails at once without it, instead of waiting for it.
+    is_immediate: bool,
     item: ResourceRef,
     span: Span,
     events: Vec<(usize, Node)>,
@@ -55,7 +63,7 @@ struct PodRequirement {
 struct PendingRelease {
     release: usize,
     start: Node,
-    required: Vec<PodRequirement>,
+    required: Vec<Requirement>,
 }
 
 impl Linked<'_> {
@@ -63,7 +71,7 @@ impl Linked<'_> {
     pub fn exhausted_retries(&self) -> Vec<RetriesExhausted> {
         let components = self.world.components.iter().enumerate();
         let pending: Vec<_> = components
-            .filter(|(_, component)| retry_budget(component, None).is_some())
+            .filter(|(_, component)| !component.suspended && component.retry_limit().is_some())
             .filter_map(|(at, _)| self.pending_release(at))
             .collect();
         if pending.is_empty() {
@@ -130,8 +138,16 @@ impl Linked<'_> {
             let deadline = required
                 .deadline
                 .filter(|_| self.world.fails_fast(component));
-            let budget = retry_budget(component, deadline).unwrap_or(u64::MAX);
-            if worst.is_none_or(|worst| worst > budget) {
+            let budget = match required.is_immediate {
+                true => immediate_budget(component),
+                false => retry_budget(component, deadline),
+            };
+            let Some(budget) = budget else { continue };
+            if worst.is_none_or(|worst| worst > budget || budget == 0) {
+                // Fetching the chart takes an unknown time, so only a wide margin is certain.
+                let is_clear = |best: &u64| {
+                    !required.is_immediate || *best > budget.saturating_add(60 * SECOND)
+                };
                 let mut producers: Vec<usize> = required.events.iter().map(|(at, _)| *at).collect();
                 producers.dedup();
                 found.push(RetriesExhausted {
@@ -140,7 +156,7 @@ impl Linked<'_> {
                     span: required.span,
                     makers: producers,
                     patience: budget,
-                    best: soon.as_deref_mut().and_then(after),
+                    best: soon.as_deref_mut().and_then(after).filter(is_clear),
                     worst,
                     by_values: required.by_values,
                     deadline: deadline.filter(|deadline| *deadline < component.timeout()),
@@ -150,13 +166,15 @@ impl Linked<'_> {
         found
     }
 
-    /// Returns the requirements of a release's pods with the events that satisfy them.
-    fn required(&self, release: usize) -> Vec<PodRequirement> {
+    /// Returns the requirements of a release with the events that satisfy them.
+    fn required(&self, release: usize) -> Vec<Requirement> {
         let mut required = Vec::new();
         for (_, import) in self.imports_of(release) {
+            let is_immediate = fails_installation(self, import);
             if import.acting.is_none()
                 && !import.optional
-                && matches!(import.cause, Cause::Pod | Cause::Class | Cause::Contract)
+                && (is_immediate
+                    || matches!(import.cause, Cause::Pod | Cause::Class | Cause::Contract))
                 && let Providers::Made(exports) = self.providers_of(import)
                 && !exports.iter().any(|e| self.is_met_by_itself(import, e))
             {
@@ -164,21 +182,34 @@ impl Linked<'_> {
                     let event = self.graph.find(&self.event_of(import, export))?;
                     Some((export.component, event))
                 });
-                required.push(PodRequirement {
+                required.push(Requirement {
+                    is_immediate,
                     item: import.place.item.clone(),
                     span: import.span,
                     events: events.collect(),
                     by_values: false,
-                    deadline: self.objects(import).filter_map(progress_deadline).min(),
+                    deadline: self
+                        .objects(import)
+                        .filter_map(progress_deadline)
+                        .min()
+                        .filter(|_| !is_immediate),
                 });
             }
         }
+        required.sort_by_key(|required| !required.is_immediate);
         required.extend(self.required_by_values(release));
-        required.retain(|required: &PodRequirement| !required.events.is_empty());
+        let mut immediate = FxHashSet::default();
+        required.retain(|it| {
+            let is_first = match it.is_immediate {
+                true => immediate.insert(it.item.clone()),
+                false => !immediate.contains(&it.item),
+            };
+            is_first && !it.events.is_empty()
+        });
         required
     }
 
-    fn required_by_values(&self, release: usize) -> Vec<PodRequirement> {
+    fn required_by_values(&self, release: usize) -> Vec<Requirement> {
         let Some(component) = self.component(release).filter(|c| !c.is_rendered()) else {
             return Vec::new();
         };
@@ -209,7 +240,8 @@ impl Linked<'_> {
                     let event = self.graph.find(&self.creation_event(export))?;
                     Some((export.component, event))
                 });
-                PodRequirement {
+                Requirement {
+                    is_immediate: false,
                     events: events.collect(),
                     item: resource_ref.item,
                     span,
@@ -238,6 +270,47 @@ impl Linked<'_> {
         }
         seen
     }
+}
+
+/// Whether the API server rejects an object for lack of an import after Helm has stored the release.
+pub fn fails_installation(linked: &Linked<'_>, import: &Import) -> bool {
+    let Some(release) = linked.component(import.component) else {
+        return false;
+    };
+    let is_installed = |object: &Object| !is_hook(object) || is_early(object) || is_late(object);
+    if release.release().is_none()
+        || import.acting.is_some()
+        || !(import.objects.is_empty() || linked.objects(import).any(is_installed))
+    {
+        return false;
+    }
+    match (import.cause, &import.place.item) {
+        (Cause::Namespace | Cause::TargetNamespace, ResourceRef::Namespace(name)) => {
+            let storage = release.field(&["spec", "storageNamespace"]);
+            let storage = storage.and_then(yaml::Node::as_str);
+            name != storage.unwrap_or(&release.key.namespace)
+                && (import.cause == Cause::Namespace || !release.is_rendered())
+        }
+        // Helm looks up the kinds of templates before it stores the release, but not those of hooks.
+        (Cause::CustomResource, _) => linked.objects(import).all(is_hook),
+        (Cause::PodAccount | Cause::Class, _) => import.phase == Phase::Applied,
+        _ => false,
+    }
+}
+
+/// Returns the time until a release stalls if every attempt fails at once.
+fn immediate_budget(component: &Component) -> Option<u64> {
+    let (spec, retries) = (component.release()?, component.retry_limit()?);
+    if spec.retry_on_failure {
+        return Some((spec.effective_retry_interval()).saturating_mul(retries.div_ceil(2)));
+    }
+    // Each retry uninstalls the release, which takes about ten seconds, and then backs off.
+    let (doubling, longest) = (retries.min(10), retries.saturating_sub(10));
+    let backoff = SECOND * 3 / 4 * ((1 << doubling) - 1);
+    let rest = longest
+        .saturating_mul(900)
+        .saturating_add(retries.saturating_mul(10));
+    Some(rest.saturating_mul(SECOND).saturating_add(backoff))
 }
 
 /// Returns the total duration of all attempts. `None` if the component is suspended, does not

@@ -22,6 +22,56 @@ pub struct RuntimeAnalysis {
     pub hook_conflicts: Vec<HookConflict>,
     /// Components whose ServiceAccount lacks permissions.
     pub denials: Vec<Denial>,
+    pub(crate) unhealthy: Vec<Unhealthy>,
+    pub(crate) missing_keys: Vec<MissingKey>,
+}
+
+/// An awaited object that does not become healthy.
+#[derive(Debug)]
+pub struct Unhealthy {
+    /// The object.
+    pub object: ObjectId,
+    /// The component that waits for it.
+    pub waiter: usize,
+    /// The cause.
+    pub stall: Stall,
+    /// The location of the cause.
+    pub span: Span,
+}
+
+/// The reason why an object does not become healthy.
+#[derive(Clone, Copy, Debug)]
+pub enum Stall {
+    /// A Deployment is paused.
+    Paused,
+    /// A Job has `parallelism: 0`.
+    NoParallelism,
+    /// A probe starts only after this many nanoseconds, when the release has timed out.
+    SlowStart(u64),
+    /// A claim waits for its first consumer. Has a workload that mounts it after the wait.
+    NoConsumer(Option<ObjectId>),
+}
+
+impl Stall {
+    /// Whether nothing outside the rendered objects can end it.
+    pub fn is_certain(self) -> bool {
+        !matches!(self, Stall::NoConsumer(_))
+    }
+}
+
+/// An entry of `valuesFrom` whose source lacks the key.
+#[derive(Debug)]
+pub struct MissingKey {
+    /// The release.
+    pub release: usize,
+    /// The Secret or ConfigMap.
+    pub source: ResourceRef,
+    /// The key.
+    pub key: EcoString,
+    /// The keys that the source has.
+    pub known: Vec<EcoString>,
+    /// The location of `valuesKey`, or else of the entry.
+    pub span: Span,
 }
 
 /// An APIService, or the entries of a webhook configuration with one Service and failure policy.
@@ -175,4 +225,14 @@ pub struct ApiRequest {
     pub namespace: EcoString,
     /// The applied object, or `None` for Helm's release storage.
     pub object: Option<ObjectId>,
+    pub(crate) escalation: Option<Escalation>,
+}
+
+/// The reason why an account may not create a role or binding without `escalate` or `bind`.
+#[derive(Clone, Debug)]
+pub enum Escalation {
+    /// The account lacks this permission of the role.
+    NotHeld(Box<ApiRequest>),
+    /// The role of the binding is in the same stage, so it does not exist during the dry run.
+    SameStage(ObjectId),
 }

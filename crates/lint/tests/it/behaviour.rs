@@ -569,6 +569,14 @@ fn includes_and_sparse_checkouts_need_valid_directories() {
     second_source("master", "sparseCheckout: [apps]").passes("FL-X001");
     let sparse = "sparseCheckout: [clusters/main, apps, nosuch]";
     second_source("master", sparse).reports("FL-X001", "'nosuch' does not exist");
+    for repo in [
+        second_source("master", sparse),
+        include("fromPath: more, toPath: apps"),
+    ] {
+        let snapshot = repo.render();
+        let linked = Linked::new(&snapshot.entrypoints()[0], snapshot.config());
+        assert!((linked.ranked.iter()).any(|at| !linked.reaches(*at, link::Phase::Ready)));
+    }
     let root = Repo::default()
         .root(&git("flux-system", sparse))
         .app("apps", "", &config_map("a"));

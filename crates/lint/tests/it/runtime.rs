@@ -102,6 +102,7 @@ fn certain_errors_block_unless_the_rule_is_off() {
         ("FL-R019", quota),
         ("FL-R023", example("FL-R023", "Failing example")),
         ("FL-R024", example("FL-R024", "Failing example")),
+        ("FL-G016", example("FL-G016", "Failing example")),
     ] {
         assert!(!converges(&files), "{rule}");
         files.insert(

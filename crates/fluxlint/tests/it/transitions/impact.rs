@@ -71,6 +71,26 @@ fn only_replaced_pods_are_restarts() {
 }
 
 #[test]
+fn reloader_searches_only_for_matching_objects() {
+    let searcher = |name: &str| {
+        workload(
+            "Deployment",
+            &format!("{name}, annotations: {{reloader.stakater.com/search: 'true'}}"),
+            "",
+            &format!("image: a, envFrom: [{{configMapRef: {{name: {name}}}}}]"),
+        )
+    };
+    let data = "data: {a: «a|b»}\n";
+    let impact = impact(&[
+        searcher("marked"),
+        searcher("plain"),
+        config_map("marked, annotations: {reloader.stakater.com/match: 'true'}") + data,
+        config_map("plain") + data,
+    ]);
+    assert_eq!(names(&impact["restarts"]), ["marked"]);
+}
+
+#[test]
 fn data_at_risk_follows_deletions() {
     let impact = impact(&[
         removed(&claim("pruned", "1Gi")),

@@ -43,10 +43,13 @@ fn check_reference<'a>(
     sink: &mut Sink<'_>,
 ) {
     if let Some(found) = reference_hints::wrong_api_version(linked, import) {
+        let version = match found.written.as_str() {
+            "" => "`apiVersion` defaults to `apps/v1`, which".into(),
+            written => eco_format!("`{written}`"),
+        };
         let message = eco_format!(
-            "{}, but `{}` has no such kind",
-            linked.describe_import(import),
-            found.written
+            "{}, but {version} has no such kind",
+            linked.describe_import(import)
         );
         return sink
             .report([import.component], message)

@@ -1,4 +1,4 @@
-//! FL-G012: encrypted documents in a component that does not decrypt.
+//! FL-G012: encrypted content that Flux does not decrypt.
 
 use ecow::{EcoString, eco_format};
 use link::Linked;
@@ -14,7 +14,7 @@ pub(crate) const RULE: Rule = Rule {
     severity: Severity::Error,
     evidence: Evidence::Authoritative,
     question: FindingSource::Render,
-    summary: "a Kustomization applies a SOPS-encrypted manifest but has no `spec.decryption`",
+    summary: "a Kustomization applies a SOPS-encrypted manifest without decrypting it",
     check,
 };
 
@@ -31,10 +31,30 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
                 _ => None,
             })
             .collect();
-        if let Some((first, rest)) = encrypted.split_first() {
+        if component.decrypts() {
+            for (identity, span) in encrypted {
+                report_ciphertext(at, identity, span, sink);
+            }
+        } else if let Some((first, rest)) = encrypted.split_first() {
             report(linked, at, *first, rest, sink);
         }
     }
+}
+
+/// Reports an encrypted value that decryption passes over.
+fn report_ciphertext(at: usize, identity: &Identity, span: Span, sink: &mut Sink<'_>) {
+    let message = eco_format!(
+        "{} has an encrypted value that no `sops` block selects",
+        phrases::object(identity)
+    );
+    sink.report([at], message)
+        .key(identity)
+        .key("sops")
+        .object(identity)
+        .at(span)
+        .detail("Flux does not decrypt it, so the API server receives the ciphertext")
+        .help("restore the document's `sops` block from Git history, or encrypt the file again")
+        .done();
 }
 
 fn report(

@@ -1,6 +1,7 @@
 //! FL-G011: a HelmRelease exhausts its retries before a dependency exists.
 
 use ecow::{EcoString, eco_format};
+use link::internal::fails_installation;
 use link::{Linked, RetriesExhausted};
 use model::Component;
 
@@ -13,7 +14,7 @@ pub(crate) const RULE: Rule = Rule {
     severity: Severity::Error,
     evidence: Evidence::Authoritative,
     question: FindingSource::Timing,
-    summary: "a HelmRelease exhausts its retries before an object that its pods need exists",
+    summary: "a HelmRelease exhausts its retries before an object that it needs exists",
     check,
 };
 
@@ -23,8 +24,8 @@ pub(crate) const GROUPING: Grouping = Grouping {
     key: |_| legacy::g011_group(),
     message: |number, _| {
         eco_format!(
-            "HelmReleases may exhaust their install retries before an object that their pods \
-             need exists ({number} cases)"
+            "HelmReleases may exhaust their install retries before an object that they need \
+             exists ({number} cases)"
         )
     },
     help: Some(|_| {
@@ -79,15 +80,35 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
 fn message(linked: &Linked<'_>, overrun: &RetriesExhausted, certain: bool) -> EcoString {
     let release = linked.name(overrun.release);
     let exhausts = if certain { "exhausts" } else { "may exhaust" };
+    let user = match is_immediate(linked, overrun) {
+        true => "objects",
+        false => "pods",
+    };
     eco_format!(
-        "`{release}` {exhausts} its install retries before {} exists, which its pods need",
+        "`{release}` {exhausts} its install retries before {} exists, which its {user} need",
         overrun.item
     )
+}
+
+/// Whether the API server rejects an object of the release without the resource.
+fn is_immediate(linked: &Linked<'_>, overrun: &RetriesExhausted) -> bool {
+    let mut imports = linked.imports_of(overrun.release);
+    imports.any(|(_, it)| it.place.item == overrun.item && fails_installation(linked, it))
 }
 
 fn arrival(linked: &Linked<'_>, overrun: &RetriesExhausted) -> EcoString {
     let patience = phrases::duration(overrun.patience);
     let release = linked.name(overrun.release);
+    if is_immediate(linked, overrun) {
+        let when = match overrun.patience {
+            0 => "at once".into(),
+            _ => eco_format!("after about {patience}"),
+        };
+        return eco_format!(
+            "until it exists the installation fails, and the release stalls {when} \
+             (\"RetriesExceeded\")"
+        );
+    }
     let after = match (overrun.best, overrun.worst) {
         (Some(best), _) if best > overrun.patience => {
             eco_format!("at least {} after", phrases::duration(best))

@@ -86,11 +86,20 @@ fn report(
         "`{name}` applies {} without waiting for the admission webhook of `{other}`",
         phrases::object(object.identity())
     );
-    let configuration = linked
-        .world
-        .object(window.configuration)
-        .map(|found| phrases::object(&found.identity))
-        .unwrap_or_default();
+    let configuration = match linked.deployed(window.configuration) {
+        Some(found) if found.id == server.id => {
+            eco_format!(
+                "{} registers a webhook at run time that",
+                phrases::object(found.identity())
+            )
+        }
+        Some(found) if found.identity().kind == "ClusterPolicy" => {
+            eco_format!("the webhook for the policies of `{}`", found.component.key)
+        }
+        found => found
+            .map(|it| phrases::object(it.identity()))
+            .unwrap_or_default(),
+    };
     sink.report([object.owner(), server.owner()], message)
         .key(name)
         .key(server.identity())

@@ -1,7 +1,9 @@
-//! FL-R011: several ExternalSecrets own one Secret.
+//! FL-R011: several objects write one Secret.
 
 use ecow::eco_format;
-use link::{ClusterResourceRef, Export, Linked};
+use link::{ClusterResourceRef, Export, Linked, ProducedBy};
+use model::Object;
+use yaml::Node;
 
 use crate::broken_reference::target_key;
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases};
@@ -12,9 +14,27 @@ pub(crate) const RULE: Rule = Rule {
     severity: Severity::Error,
     evidence: Evidence::Authoritative,
     question: FindingSource::Graph,
-    summary: "several ExternalSecrets own the same Secret",
+    summary: "several controllers, or a controller and a manifest, write the same Secret",
     check,
 };
+
+/// The kinds other than ExternalSecret whose controller keeps the data of a Secret up to date.
+const SYNCED_KINDS: [&str; 8] = [
+    "BitwardenSecret",
+    "Certificate",
+    "DopplerSecret",
+    "OnePasswordItem",
+    "SealedSecret",
+    "SopsSecret",
+    "VaultDynamicSecret",
+    "VaultStaticSecret",
+];
+
+/// The annotations by which a Secret is handed over to Sealed Secrets.
+const SEALED_HANDOVER: [&str; 2] = [
+    "sealedsecrets.bitnami.com/managed",
+    "sealedsecrets.bitnami.com/patch",
+];
 
 fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
     let mut shared: Vec<_> = linked
@@ -24,51 +44,129 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
         .collect();
     shared.sort_by_key(|(target, _)| *target);
     for (target, exports) in shared {
-        check_owners(linked, target, exports, sink);
+        let owners = writers(exports, |export| linked.exclusive_owner(export));
+        if owners.len() > 1 {
+            report(target, &owners, true, sink);
+        } else if target.item.kind() == "Secret" {
+            let all = writers(exports, |export| writer(linked, export));
+            if is_contested(&all) {
+                report(target, &all, false, sink);
+            }
+        }
     }
 }
 
-fn check_owners(
-    linked: &Linked<'_>,
+/// Returns the distinct objects that `select` finds. FL-G003 reports one that is applied twice.
+fn writers<'a>(
+    exports: &'a [Export],
+    select: impl Fn(&Export) -> Option<&'a Object>,
+) -> Vec<(&'a Object, &'a Export)> {
+    let mut found: Vec<_> = (exports.iter())
+        .filter_map(|export| Some((select(export)?, export)))
+        .collect();
+    found.sort_by_key(|&(object, _)| (&object.identity.kind, &object.identity.name));
+    found.dedup_by_key(|&mut (object, _)| (&object.identity.kind, &object.identity.name));
+    found
+}
+
+/// Returns the object behind an export, if it keeps writing the data of the Secret.
+fn writer<'a>(linked: &'a Linked<'_>, export: &Export) -> Option<&'a Object> {
+    let object = linked
+        .component(export.component)?
+        .objects()
+        .get(export.object?)?;
+    let writes = match &export.how {
+        ProducedBy::Manifest => {
+            keys(object).next().is_some()
+                && !link::apply_policy(object).shared
+                && !link::is_hook(object)
+                && !(SEALED_HANDOVER.iter()).any(|it| object.annotation(it) == Some("true"))
+        }
+        ProducedBy::Derived(_) if linked.exclusive_owner(export).is_some() => {
+            object.node.str_at(&["spec", "refreshPolicy"]) != Some("CreatedOnce")
+        }
+        ProducedBy::Derived(_) => {
+            let patch = [
+                "spec",
+                "template",
+                "metadata",
+                "annotations",
+                SEALED_HANDOVER[1],
+            ];
+            SYNCED_KINDS.contains(&object.identity.kind.as_str())
+                && object.node.str_at(&patch) != Some("true")
+        }
+        _ => false,
+    };
+    writes.then_some(object)
+}
+
+/// Iterates over the keys of a Secret that have a value.
+fn keys(secret: &Object) -> impl Iterator<Item = &str> {
+    let fields = ["data", "stringData"].into_iter();
+    let entries = fields
+        .filter_map(|it| secret.node.get(it))
+        .flat_map(Node::entries);
+    entries
+        .filter(|entry| entry.value.as_str().is_some_and(|value| !value.is_empty()))
+        .filter_map(|entry| entry.key.as_str())
+}
+
+/// Whether the writers overwrite each other. cert-manager preserves the keys that are not its own.
+fn is_contested(writers: &[(&Object, &Export)]) -> bool {
+    match writers {
+        [(first, _), (second, export)]
+            if first.identity.kind == "Certificate" && export.how == ProducedBy::Manifest =>
+        {
+            keys(second).any(|key| matches!(key, "tls.crt" | "tls.key"))
+        }
+        _ => writers.len() > 1,
+    }
+}
+
+/// `are_owners` is set if all writers are ExternalSecrets, which detect the conflict.
+fn report(
     target: &ClusterResourceRef,
-    exports: &[Export],
+    writers: &[(&Object, &Export)],
+    are_owners: bool,
     sink: &mut Sink<'_>,
 ) {
-    let mut owners: Vec<_> = exports
-        .iter()
-        .filter_map(|export| Some((&linked.exclusive_owner(export)?.identity, export)))
-        .collect();
-    // FL-G003 reports one ExternalSecret that several components apply.
-    owners.sort_by_key(|&(owner, _)| (&owner.kind, &owner.name));
-    owners.dedup_by_key(|&mut (owner, _)| (&owner.kind, &owner.name));
-    let [others @ .., (last, export)] = owners.as_slice() else {
+    let [others @ .., (last, export)] = writers else {
         return;
     };
-    if others.is_empty() {
-        return;
-    }
-    let names: Vec<_> = owners
-        .iter()
-        .map(|(owner, _)| phrases::object(owner))
-        .collect();
-    let message = eco_format!("{} is owned by {}", target.item, phrases::join(&names));
+    let describe = |object: &Object| match object.identity.kind.as_str() {
+        "Secret" => "a manifest".into(),
+        _ => phrases::object(&object.identity),
+    };
+    let names: Vec<_> = writers.iter().map(|(it, _)| describe(it)).collect();
+    let (verb, consequence, help) = match are_owners {
+        true => (
+            "owned",
+            "only the first to reconcile writes it; the others fail (\"SecretSyncedError\")",
+            "give each its own `target.name`, or combine their data in one ExternalSecret",
+        ),
+        false => (
+            "written",
+            "they overwrite each other's data, or the later one refuses a Secret that it does not own",
+            "give each its own Secret, or remove all but one",
+        ),
+    };
+    let message = eco_format!("{} is {verb} by {}", target.item, phrases::join(&names));
     let mut report = sink
         .report(
-            owners.iter().rev().map(|(_, export)| export.component),
+            writers.iter().rev().map(|(_, export)| export.component),
             message,
         )
         .key(target_key(target))
-        .object(last)
+        .object(&last.identity)
         .at(export.span)
-        .detail("only the first to reconcile writes it; the others fail (\"SecretSyncedError\")");
-    for (owner, export) in others {
+        .detail(consequence);
+    for (object, export) in others {
         report = report.detail_of(
-            eco_format!("{} targets it here", phrases::object(owner)),
+            eco_format!("{} targets it here", describe(object)),
             export.span,
             export.component,
         );
     }
-    report
-        .help("give each its own `target.name`, or combine their data in one ExternalSecret")
-        .done();
+    report.help(help).done();
 }

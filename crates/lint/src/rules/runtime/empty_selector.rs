@@ -1,7 +1,8 @@
 //! FL-R016: a selector matches nothing that is rendered.
 
 use ecow::{EcoString, eco_format};
-use link::{Deployed, Linked, items_at, service_selector};
+use kubeapi::internal::pods::template_path_of;
+use link::{Deployed, Linked, is_typo, items_at, service_selector};
 use rustc_hash::FxHashSet;
 use yaml::Node;
 
@@ -32,6 +33,10 @@ const SELECTORS: [(&str, &str, &str, &str); 4] = [
 
 /// The labels of the built-in Service `default/kubernetes`.
 const API_SERVER_LABELS: [&str; 2] = ["component=apiserver", "provider=kubernetes"];
+
+/// The maximum numbers of labels and of objects per label that are searched for a typo.
+const MAX_LABELS: usize = 16;
+const MAX_CANDIDATES: usize = 200;
 
 fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
     // FL-R004 reports the Services of fail-closed webhooks.
@@ -80,10 +85,12 @@ fn check_selector(
             || linked.has_pod_manager(cluster, namespace)
             || linked.may_have_unrendered_workloads(cluster, namespace)
     };
-    if namespaces.iter().any(matches)
-        || !object.component.is_rendered()
-        || namespaces.iter().any(is_open)
-    {
+    if namespaces.iter().any(matches) || !object.component.is_rendered() {
+        return;
+    }
+    let intended = (namespaces.iter())
+        .find_map(|namespace| intended_label(linked, (cluster, namespace), selector, target));
+    if intended.is_none() && namespaces.iter().any(is_open) {
         return;
     }
     let labels = describe(selector);
@@ -103,6 +110,7 @@ fn check_selector(
     );
     // Policies and monitors often anticipate pods that an operator in another namespace creates.
     let anticipates = object.identity().kind != "Service"
+        && intended.is_none()
         && (labels
             .iter()
             .any(|label| label.contains("created-by") || label.contains("managed-by"))
@@ -116,8 +124,49 @@ fn check_selector(
             RULE.severity
         })
         .at(selector.span)
-        .help("correct the selector or the namespace, or remove the object")
+        .help(intended.unwrap_or_else(|| {
+            "correct the selector or the namespace, or remove the object".into()
+        }))
         .done();
+}
+
+/// Suggests a label of a rendered object that the selector would match but for a typo in it.
+fn intended_label(
+    linked: &Linked<'_>,
+    (cluster, namespace): (&str, &str),
+    selector: &Node,
+    target: &str,
+) -> Option<EcoString> {
+    let pairs = selector.get("matchLabels")?.entries();
+    pairs.iter().take(MAX_LABELS).find_map(|pair| {
+        let (key, value) = (pair.key.as_str()?, pair.value.as_str()?);
+        let mut rest = selector.clone();
+        rest.remove_path(&["matchLabels", key]);
+        let suggest = |candidate: Deployed<'_>| {
+            let object = &candidate.object.node;
+            let labelled = object.path(template_path_of(object).unwrap_or_default())?;
+            let labels = labelled.path(&["metadata", "labels"])?;
+            labels.entries().iter().find_map(|label| {
+                let (own_key, own_value) = (label.key.as_str()?, label.value.as_str()?);
+                let is_slip = (own_key == key && is_typo(own_value, value))
+                    || (own_value == value && labels.get(key).is_none() && is_typo(own_key, key));
+                is_slip.then(|| {
+                    let name = phrases::object(candidate.identity());
+                    eco_format!("did you mean `{own_key}: {own_value}`, as in {name}?")
+                })
+            })
+        };
+        match target {
+            "Pod" => (linked
+                .matching_pods(cluster, namespace, &rest)
+                .take(MAX_CANDIDATES))
+            .find_map(suggest),
+            _ => (linked
+                .matching_services(cluster, namespace, &rest)
+                .take(MAX_CANDIDATES))
+            .find_map(suggest),
+        }
+    })
 }
 
 fn namespaces<'a>(linked: &'a Linked<'_>, object: Deployed<'a>) -> Vec<&'a str> {

@@ -1,6 +1,7 @@
 //! FL-R024: a component's ServiceAccount may not apply its objects.
 
 use ecow::{EcoString, eco_format};
+use link::internal::{Escalation, escalation};
 use link::{ApiRequest, Event, Linked, Phase, field_span};
 
 use crate::premise::Premise;
@@ -20,6 +21,7 @@ pub(crate) const RULE: Rule = Rule {
 const MAX_NOTES: usize = 5;
 
 fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
+    let base = sink.change().map(|change| change.base);
     for denial in &linked.runtime.denials {
         let at = denial.component.index();
         let Some(component) = linked.component(at) else {
@@ -48,7 +50,7 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
             report = report.member(at, None, resource);
         }
         for request in denial.requests.iter().take(MAX_NOTES) {
-            let error = forbidden(request);
+            let error = explain(linked, request);
             report = match request.object.and_then(|id| linked.world.object(id)) {
                 Some(object) => report.detail_at(
                     eco_format!("{}: {error}", phrases::object(&object.identity)),
@@ -56,6 +58,21 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
                 ),
                 None => report.detail(eco_format!("Helm's release storage: {error}")),
             };
+        }
+        let staged: Option<Vec<_>> = (denial.requests.iter())
+            .map(|request| match escalation(request)? {
+                Escalation::SameStage(role) => linked.deployed(*role),
+                Escalation::NotHeld(_) => None,
+            })
+            .collect();
+        let mut help =
+            "bind a role with these permissions, or move the objects to another component";
+        if let Some(roles) = staged {
+            help = "apply the role in an earlier Kustomization, allow the account to `bind` roles, or \
+                    run the controller with `--custom-apply-stage-kinds=rbac.authorization.k8s.io/Role`";
+            if base.is_some_and(|base| roles.iter().all(|role| exists_in(base, *role))) {
+                report = report.severity(Severity::Warning).rebuild_only(true);
+            }
         }
         report
             .blocks(
@@ -66,8 +83,31 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
             )
             .premise(denial.doubt.clone().map(Premise::Unknown))
             .premise(Premise::Entrypoint)
-            .help("bind a role with these permissions, or move the objects to another component")
+            .help(help)
             .done();
+    }
+}
+
+/// Whether the base revision has applied a role.
+fn exists_in(base: &Linked<'_>, role: link::Deployed<'_>) -> bool {
+    let it = role.identity();
+    base.find_object("", &it.group, &it.kind, &it.namespace, &it.name)
+        .is_some_and(|old| base.reaches(old.owner(), Phase::Applied))
+}
+
+fn explain(linked: &Linked<'_>, request: &ApiRequest) -> EcoString {
+    match escalation(request) {
+        None => forbidden(request),
+        Some(Escalation::NotHeld(lacked)) => eco_format!(
+            "\"attempting to grant RBAC permissions not currently held\": the account {}",
+            forbidden(lacked)
+        ),
+        Some(Escalation::SameStage(role)) => eco_format!(
+            "the account may not `bind`, so the dry run looks up {}, which does not exist yet \
+             (\"not found\")",
+            (linked.world.object(*role))
+                .map_or_else(EcoString::new, |it| phrases::object(&it.identity))
+        ),
     }
 }
 

@@ -1,8 +1,9 @@
-//! FL-R015: a `valuesFrom` source is never created.
+//! FL-R015: a `valuesFrom` source is never created, or lacks the key.
 
-use link::Cause;
+use ecow::eco_format;
+use link::{Cause, Event, Linked, Phase};
 
-use crate::{Evidence, FindingSource, Rule, Severity, missing_input};
+use crate::{Evidence, FindingSource, Rule, Severity, Sink, missing_input, nearest, phrases};
 
 pub(crate) const RULE: Rule = Rule {
     id: "FL-R015",
@@ -10,6 +11,32 @@ pub(crate) const RULE: Rule = Rule {
     severity: Severity::Error,
     evidence: Evidence::Authoritative,
     question: FindingSource::Graph,
-    summary: "a ConfigMap or Secret required by `valuesFrom` is never created",
-    check: |linked, sink| missing_input::check(linked, Cause::Values, sink),
+    summary: "a ConfigMap or Secret required by `valuesFrom` is never created, or lacks the key",
+    check,
 };
+
+fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
+    missing_input::check(linked, Cause::Values, sink);
+    for found in link::internal::missing_keys(linked) {
+        let (name, source, key) = (linked.name(found.release), &found.source, &found.key);
+        let near = nearest(key, found.known.iter().map(|key| key.as_str()));
+        let help = match near {
+            Some(near) => eco_format!("did you mean `valuesKey: {near}`?"),
+            None if found.known.is_empty() => "add the key to the source".into(),
+            None => eco_format!(
+                "add the key to the source, or set `valuesKey` to one that it has: {}",
+                phrases::list(&found.known)
+            ),
+        };
+        let message = eco_format!("{source} has no key `{key}`, but `{name}` reads values from it");
+        sink.report([found.release], message)
+            .key(name)
+            .key(eco_format!("{source}"))
+            .key(key)
+            .at(found.span)
+            .detail("a release without its values is never installed (\"key not found\")")
+            .blocks([Event::Component(found.release, Phase::Start)])
+            .help(help)
+            .done();
+    }
+}

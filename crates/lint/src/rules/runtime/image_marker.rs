@@ -1,0 +1,105 @@
+//! FL-R025: no image automation acts on a marker.
+
+use ecow::{EcoString, eco_format};
+use link::Linked;
+use model::internal::MarkerFault;
+use model::{IgnoredInput, IgnoredReason};
+
+use crate::{Evidence, FindingKey, FindingSource, Rule, Severity, Sink};
+
+pub(crate) const RULE: Rule = Rule {
+    id: "FL-R025",
+    name: "image-marker",
+    severity: Severity::Warning,
+    evidence: Evidence::Authoritative,
+    question: FindingSource::Render,
+    summary: "no ImageUpdateAutomation acts on an image policy marker",
+    check,
+};
+
+fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
+    for input in &linked.world.ignored_inputs {
+        let IgnoredReason::Marker(fault) = &input.reason else {
+            continue;
+        };
+        let Some((problem, help)) = describe(input, fault) else {
+            continue;
+        };
+        let subject = match fault {
+            MarkerFault::Malformed => "this image policy marker".into(),
+            _ => eco_format!("marker `{}`", input.name),
+        };
+        let components = input.components.iter().map(|id| id.index());
+        let mut report = sink
+            .report(components, eco_format!("{subject} {problem}"))
+            .key(FindingKey::new([&input.file, &input.name]))
+            .at(input.span)
+            .detail(match fault {
+                MarkerFault::NoDigest => "the automation replaces the value with an empty string",
+                _ => "the value is never updated, and everything stays Ready",
+            });
+        if let MarkerFault::NotSelected(_, span) | MarkerFault::OutsidePath(_, span) = fault {
+            report = report.detail_at("the automation is restricted here", *span);
+        }
+        report.help(help).done();
+    }
+}
+
+/// Returns the problem and the help, or `None` if the policy may exist elsewhere.
+fn describe(input: &IgnoredInput, fault: &MarkerFault) -> Option<(EcoString, EcoString)> {
+    let mut parts = input.name.split(':');
+    let (namespace, name) = (parts.next()?, parts.next().unwrap_or_default());
+    Some(match fault {
+        MarkerFault::Malformed => (
+            "is malformed".into(),
+            "make `{\"$imagepolicy\": \"namespace:name\"}` the whole comment; `:tag`, `:name` or \
+             `:digest` may follow the name"
+                .into(),
+        ),
+        MarkerFault::Detached => (
+            "does not follow a value".into(),
+            "move the comment to the end of the line that has the value".into(),
+        ),
+        MarkerFault::InString => (
+            "is part of a multi-line string, not a comment".into(),
+            "move the text to a YAML file of its own, such as a patch or a generator's input".into(),
+        ),
+        MarkerFault::NotYaml => (
+            "is in a file that the automation does not read".into(),
+            "move the value to a `.yaml` or `.yml` file".into(),
+        ),
+        MarkerFault::NoPolicy { known, is_complete } => {
+            let is_near = |other: &&EcoString| {
+                other.split_once(':').is_some_and(|(home, other)| {
+                    other == name || (home == namespace && link::is_typo(other, name))
+                })
+            };
+            let help = match known.iter().find(is_near) {
+                _ if !link::is_literal(&input.name) => {
+                    "write the name in full: the automation reads the file before substitution".into()
+                }
+                Some(near) => eco_format!("did you mean `{near}`?"),
+                None if *is_complete => "add the ImagePolicy, or remove the marker".into(),
+                None => return None,
+            };
+            ("names no ImagePolicy".into(), help)
+        }
+        MarkerFault::NoDigest => (
+            "asks for a digest that the ImagePolicy does not reflect".into(),
+            "set `digestReflectionPolicy: IfNotPresent` on the ImagePolicy".into(),
+        ),
+        MarkerFault::NoAutomation => (
+            eco_format!("is not read, because namespace `{namespace}` has no ImageUpdateAutomation"),
+            "an automation reads only the policies of its own namespace: add one, or move the policy"
+                .into(),
+        ),
+        MarkerFault::NotSelected(automation, _) => (
+            eco_format!("names a policy that ImageUpdateAutomation `{automation}` does not select"),
+            "label the ImagePolicy as `policySelector` requires".into(),
+        ),
+        MarkerFault::OutsidePath(automation, _) => (
+            eco_format!("is outside the path of ImageUpdateAutomation `{automation}`"),
+            eco_format!("set `update.path` to a directory that contains `{}`", input.file),
+        ),
+    })
+}
