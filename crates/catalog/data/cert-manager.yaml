@@ -69,6 +69,12 @@ kinds:
         role: issuer
   - {group: gateway.networking.k8s.io, kind: [Gateway, ListenerSet], when: *annotated, creates: *certificates, refers: *issuers}
   - {group: gateway.networking.x-k8s.io, kind: XListenerSet, when: *annotated, creates: *certificates, refers: *issuers}
+  - group: admissionregistration.k8s.io
+    kind: [MutatingWebhookConfiguration, ValidatingWebhookConfiguration]
+    mentions: &injected
+      - {kind: cert-manager.io/Certificate, field: "metadata.annotations[cert-manager.io/inject-ca-from]"}
+  - {group: apiregistration.k8s.io, kind: APIService, mentions: *injected}
+  - {group: apiextensions.k8s.io, kind: CustomResourceDefinition, mentions: *injected}
   # Gardener's certificate controller does the same.
   - {group: networking.k8s.io, kind: Ingress, when: &gardener "'cert.gardener.cloud/purpose' in object.metadata.annotations", mayCreate: *certificates}
   - {group: gateway.networking.k8s.io, kind: Gateway, when: *gardener, mayCreate: *certificates}

@@ -1,7 +1,12 @@
 # Flux and the Flux Operator. Kustomizations, HelmReleases and ResourceSets are components, whose references are in the `link` crate.
 version: 1
 kinds:
-  - {group: kustomize.toolkit.fluxcd.io, kind: Kustomization, finalizer: true, describesStorage: true}
+  - group: kustomize.toolkit.fluxcd.io
+    kind: Kustomization
+    finalizer: true
+    describesStorage: true
+    mentions:
+      - {kind: ServiceAccount, field: spec.decryption.serviceAccountName}
   - {group: helm.toolkit.fluxcd.io, kind: HelmRelease, finalizer: true, describesStorage: true}
   - {group: fluxcd.controlplane.io, kind: [FluxInstance, ResourceSet], finalizer: true, describesStorage: true}
   - {group: fluxcd.controlplane.io, kind: "*", complete: true}
@@ -37,6 +42,12 @@ kinds:
     kind: GitRepository
     needs:
       - {kind: *sources, field: spec.include.repository, effect: the source has no artifact ("could not get resource for include")}
+    refers:
+      - kind: Secret
+        field: spec.secretRef
+        when: object.spec.url.startsWith('ssh://')
+        keys: [identity, known_hosts]
+        effect: the repository cannot be cloned ("invalid 'ssh' auth option")
   - group: source.extensions.fluxcd.io
     kind: ArtifactGenerator
     complete: true

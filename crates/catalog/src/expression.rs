@@ -18,7 +18,8 @@ const MAX_STEPS: usize = 100_000;
 pub(crate) struct Expression {
     source: Spanned<String>,
     program: OnceLock<Option<Program>>,
-    is_exhausted: AtomicBool,
+    /// Whether it has exceeded the limit. Set for the expressions of a repository, by the check.
+    is_exhausted: OnceLock<AtomicBool>,
 }
 
 /// The variables of an expression.
@@ -36,7 +37,7 @@ impl From<Spanned<String>> for Expression {
         Expression {
             source,
             program: OnceLock::new(),
-            is_exhausted: AtomicBool::new(false),
+            is_exhausted: OnceLock::new(),
         }
     }
 }
@@ -65,6 +66,7 @@ impl Expression {
 
     /// Rejects an expression that does not compile, or a condition that is not boolean.
     pub fn check(&self, usage: Use) -> Result<(), Error> {
+        self.is_exhausted.get_or_init(AtomicBool::default);
         let problem = match self.compile(usage == Use::Failure) {
             Err(error) => format!("invalid CEL expression: {}", error.message()),
             Ok(program) => match (usage, program.result_type()) {
@@ -82,7 +84,7 @@ impl Expression {
 
     /// Returns the source, if an evaluation has exceeded the limit.
     pub fn exhausted(&self) -> Option<&str> {
-        (self.is_exhausted.load(Ordering::Relaxed)).then_some(&self.source)
+        (self.is_exhausted.get()?.load(Ordering::Relaxed)).then_some(&self.source)
     }
 
     fn eval(&self, scope: Scope<'_>) -> Result<cel::Value, EvalError> {
@@ -98,8 +100,11 @@ impl Expression {
             ("kind", cel::Value::String(scope.kind.into())),
             ("target", target.unwrap_or(cel::Value::Unknown)),
         ]);
-        if evaluation.steps > MAX_STEPS || matches!(evaluation.result, Err(EvalError::CostLimit)) {
-            self.is_exhausted.store(true, Ordering::Relaxed);
+        if let Some(is_exhausted) = self.is_exhausted.get()
+            && (evaluation.steps > MAX_STEPS
+                || matches!(evaluation.result, Err(EvalError::CostLimit)))
+        {
+            is_exhausted.store(true, Ordering::Relaxed);
             return Err(EvalError::Undecided);
         }
         evaluation.result

@@ -25,7 +25,7 @@ pub struct Externals {
     #[serde(default)]
     pub secrets: Vec<Spanned<ExternalSecret>>,
     /// Other objects created outside Git, such as ConfigMaps, ServiceAccounts, Services, issuers
-    /// and Gateways. Flux's own kinds cannot be declared.
+    /// and Gateways. Kustomizations, HelmReleases and sources cannot be declared.
     #[serde(default)]
     pub objects: Vec<Spanned<ExternalObject>>,
     /// ConfigMaps and Secrets that are created outside Git and referenced by

@@ -143,6 +143,7 @@ fn add<'d>(
 ) -> Option<&'d mut Need> {
     let item = &import.place.item;
     let need = match item {
+        _ if !internal::is_declarable(item) => return None,
         ResourceRef::Object {
             kind,
             namespace,

@@ -322,6 +322,9 @@ fn help_for_missing(linked: &Linked<'_>, target: &ClusterResourceRef) -> EcoStri
     } else {
         "add a manifest for it.".into()
     };
+    if !internal::is_declarable(&target.item) {
+        return remedy.trim_end_matches('.').into();
+    }
     let section = if target.item.kind() == "Secret" {
         "secrets"
     } else {

@@ -5,7 +5,7 @@ use catalog::{SOURCE_GROUP, Usage, named, pods};
 use ecow::EcoString;
 use kubeapi::Scope;
 use model::{Component, ComponentKey, Object, Reference, SubstituteSource};
-use rustc_hash::FxHashMap;
+use rustc_hash::{FxHashMap, FxHashSet};
 use yaml::Span;
 
 use crate::build::exports::Exports;
@@ -408,20 +408,27 @@ impl Imports<'_> {
             self.push(import);
         }
         for link in declared {
-            // FL-R014 reports the credentials of a source.
-            if identity.group != SOURCE_GROUP || links::cause(link) != Cause::Credentials {
+            // FL-R014 reports the missing credentials of a source.
+            let is_credential =
+                identity.group == SOURCE_GROUP && links::cause(link) == Cause::Credentials;
+            if !is_credential
+                || !self
+                    .exports
+                    .producers(&self.links.resource(&link.target))
+                    .is_empty()
+            {
                 self.link(position, object, link);
             }
         }
         if is_custom(&identity.group)
             && let Some(spec) = object.node.get("spec")
         {
-            let is_declared = |found: &Target| {
-                let mut all = declared.iter().map(|link| &link.target);
-                all.any(|it| (it.span, &it.name) == (found.span, &found.name))
-            };
+            let known: FxHashSet<_> = declared
+                .iter()
+                .map(|it| (it.target.span, &it.target.name))
+                .collect();
             for target in self.links.suggested(object, spec, &identity.namespace) {
-                if !is_declared(&target) {
+                if !known.contains(&(target.span, &target.name)) {
                     self.mention(Some(position), &target);
                 }
             }

@@ -6,7 +6,7 @@ use ecow::EcoString;
 use model::{Artifact, Component, RenderedEntrypoint};
 use rustc_hash::FxHashSet;
 
-use crate::types::{ClusterResourceRef, ResourceRef, core_object, is_custom};
+use crate::types::{ClusterResourceRef, ResourceRef, component_key, core_object, is_custom};
 
 /// The controllers that a bootstrap installs. Each has a ServiceAccount of the same name.
 const CONTROLLERS: [&str; 7] = [
@@ -194,7 +194,13 @@ fn controller_accounts(world: &RenderedEntrypoint, namespace: &EcoString) -> Vec
 /// Whether an entry of `externals.objects` declares a resource.
 pub(crate) fn declares(entry: &config::ExternalObject, item: &ResourceRef) -> bool {
     let (namespace, name) = item.namespaced_name();
-    entry.matches(item.kind(), namespace, name) && !item.is_flux()
+    entry.matches(item.kind(), namespace, name) && is_declarable(item)
+}
+
+/// Whether `externals` can declare a resource. Components and sources must be readable instead.
+pub fn is_declarable(item: &ResourceRef) -> bool {
+    component_key(item).is_none()
+        && !matches!(item, ResourceRef::Object { group, .. } if group == SOURCE_GROUP)
 }
 
 /// Returns the Secrets of the root source. They must exist before the repository can be
