@@ -9,6 +9,7 @@ mod browser;
 mod build_cache;
 mod build_output;
 mod capabilities;
+mod catalog;
 mod check;
 mod comment;
 mod common;
