@@ -28,6 +28,7 @@ kinds:
   - {group: source.toolkit.fluxcd.io, kind: "*", unless: "kind == 'HelmRepository' && object.spec.type == 'oci'", unhealthyUntilReconciled: true}
   - group: source.toolkit.fluxcd.io
     kind: HelmChart
+    unless: object.spec.suspend
     needs:
       - kind: &sources
           - source.toolkit.fluxcd.io/GitRepository
@@ -87,6 +88,7 @@ kinds:
       - {kind: ServiceAccount, field: spec.serviceAccountName, effect: no notification is sent}
   - group: notification.toolkit.fluxcd.io
     kind: Receiver
+    unless: object.spec.suspend
     unhealthyUntilReconciled: true
     needs:
       - {kind: Secret, field: spec.secretRef, keys: token, effect: the webhook is not served ("unable to read token")}
@@ -105,6 +107,7 @@ kinds:
     allows: {selectors: spec.accessFrom.namespaceSelectors}
   - group: image.toolkit.fluxcd.io
     kind: ImagePolicy
+    unless: object.spec.suspend
     refers:
       - {kind: image.toolkit.fluxcd.io/ImageRepository, field: spec.imageRepositoryRef, effect: the policy selects no image}
   - group: image.toolkit.fluxcd.io

@@ -13,7 +13,7 @@ kinds:
       - kind: Service
         field: spec.rules.backendRefs
         key: "{self.port}"
-        unless: self.weight == 0 || kind == 'TraefikService'
+        unless: self.weight == 0 || kind in ['ServiceImport', 'TraefikService']
         role: backend
         effect: requests for this backend fail
       - kind: Service
@@ -30,6 +30,7 @@ kinds:
         effect: no controller accepts the Gateway
       - kind: Secret
         field: [spec.listeners.tls.certificateRefs, spec.tls.backend.clientCertificateRef, spec.backendTLS.clientCertificateRef]
+        unless: object.spec.listeners.exists(it, it.tls.mode == 'Passthrough' && self in it.tls.certificateRefs)
         grant: true
         effect: the listener is not programmed ("InvalidCertificateRef")
       - kind: [ConfigMap, Secret]

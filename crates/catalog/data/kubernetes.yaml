@@ -59,14 +59,15 @@ kinds:
         # Volumes that were provisioned dynamically have no manifest.
         unless: self.startsWith('pvc-')
         effect: the claim stays Pending
+        # A volume that is reserved for the claim is bound without further checks.
         fails:
-          - when: object.spec.storageClassName != target.spec.?storageClassName.orValue('')
+          - when: (!has(target.spec.claimRef)) && object.spec.storageClassName != target.spec.?storageClassName.orValue('')
             because: has another `storageClassName`
           - when: target.spec.claimRef.name != object.metadata.name
             because: is reserved for another claim
-          - when: object.spec.accessModes.exists(mode, !(mode in target.spec.accessModes))
+          - when: (!has(target.spec.claimRef)) && object.spec.accessModes.exists(mode, !(mode in target.spec.accessModes))
             because: lacks an access mode of the claim
-          - when: quantity(target.spec.capacity.storage).isLessThan(quantity(object.spec.resources.requests.storage))
+          - when: (!has(target.spec.claimRef)) && quantity(target.spec.capacity.storage).isLessThan(quantity(object.spec.resources.requests.storage))
             because: is smaller than the claim
     # The source is read only once, and is often deleted afterwards.
     mentions:
@@ -169,7 +170,7 @@ preexisting:
   # Distributions and cloud providers.
   - kind: storage.k8s.io/StorageClass
     names: [azurefile, "azurefile-*", default, do-block-storage, gp2, gp3, hcloud-volumes, hostpath, "linode-block-storage*", local-path,
-      managed, "managed-*", microk8s-hostpath, oci-bv, premium-rwo, standard, standard-rwo, standard-rwx]
+      managed, "managed-*", microk8s-hostpath, oci-bv, standard, "standard-rw*", "premium-rw*", "enterprise-rw*", zonal-rwx]
   - {kind: networking.k8s.io/IngressClass, names: [alb, azure-application-gateway, gce, gce-internal, openshift-default, public, traefik]}
   - {kind: node.k8s.io/RuntimeClass, names: [crun, gvisor, nvidia]}
 

@@ -21,7 +21,7 @@ kinds:
   - {group: k8s.mariadb.com, kind: [MariaDB, MaxScale], refers: *fields, mentions: *volumes}
   - {group: keda.sh, kind: ScaledJob, refers: *fields, mentions: *volumes}
   - {group: monitoring.coreos.com, kind: [Alertmanager, Prometheus, PrometheusAgent, ThanosRuler], refers: *fields, mentions: *volumes}
-  - {group: opentelemetry.io, kind: OpenTelemetryCollector, refers: *fields, mentions: *volumes}
+  - {group: opentelemetry.io, kind: OpenTelemetryCollector, unless: object.spec.mode == 'sidecar', refers: *fields, mentions: *volumes}
   - {group: postgres-operator.crunchydata.com, kind: [PGAdmin, PostgresCluster], refers: *fields}
   - {group: rabbitmq.com, kind: RabbitmqCluster, refers: *fields, mentions: *volumes}
   - {group: upgrade.cattle.io, kind: Plan, refers: *fields}

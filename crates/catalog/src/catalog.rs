@@ -10,6 +10,7 @@ use kubeapi::Scope as ObjectScope;
 use rustc_hash::FxHashMap;
 use yaml::SourceMap;
 
+use crate::budget::Budget;
 use crate::controllers::Controller;
 use crate::expression::{Scope, applies};
 use crate::format::{
@@ -44,6 +45,7 @@ pub(crate) struct Layer {
     pub conventions: Vec<Convention>,
     pub adds_keys: Vec<String>,
     pub controllers: Vec<Controller>,
+    budget: Arc<Budget>,
 }
 
 impl Layer {
@@ -97,18 +99,22 @@ impl Catalog {
         files: impl IntoIterator<Item = (&'a str, &'a str)>,
         sources: &SourceMap,
     ) -> Result<Catalog, Error> {
-        let mut parsed = Vec::new();
+        let (mut parsed, budget) = (Vec::new(), Arc::default());
         for (name, text) in files {
-            if let Some(file) = parse::<File>(name, text, sources)? {
-                file.check()?;
+            if let Some(mut file) = parse::<File>(name, text, sources)? {
+                file.check(&budget)?;
                 parsed.push(file);
             }
         }
-        Ok(BUILT_IN.with(parsed.into_iter().collect()))
+        Ok(BUILT_IN.with(Layer {
+            budget,
+            ..parsed.into_iter().collect()
+        }))
     }
 
-    /// Adds the `producers` of a configuration.
+    /// Returns the catalog for one entrypoint, with the `producers` of a configuration.
     pub fn with_producers(&self, producers: &[Producer]) -> Catalog {
+        self.layers().for_each(|layer| layer.budget.refill());
         if producers.is_empty() {
             return self.clone();
         }
@@ -178,6 +184,9 @@ impl Catalog {
         self.entries_of(object.group, object.kind)
             .filter(move |entry| {
                 fact(entry)
+                    && (entry.meter.iter()).all(|(budget, weight)| {
+                        budget.spend(weight.saturating_mul(size(object.node)))
+                    })
                     && applies(&entry.when, &entry.unless, Scope::of(object)).unwrap_or(if_unknown)
             })
     }
@@ -209,17 +218,15 @@ impl Catalog {
         self.has(object, |entry| entry.unhealthy_until_reconciled)
     }
 
-    /// Returns the expressions that were given up because they took too long, sorted.
-    pub fn exhausted(&self) -> Vec<&str> {
-        let entries = self.layers().flat_map(|layer| layer.by_group.values());
-        let mut sources: Vec<&str> = (entries.flatten().flat_map(Entry::expressions))
-            .map(|(expression, _)| expression)
-            .chain(self.controllers().flat_map(Controller::conditions))
-            .filter_map(|expression| expression.exhausted())
-            .collect();
-        sources.sort_unstable();
-        sources
+    /// Whether the entries of the repository were given up, because they take too much work.
+    pub fn is_exhausted(&self) -> bool {
+        self.layers().any(|layer| layer.budget.is_exhausted())
     }
+}
+
+fn size(node: &yaml::Node) -> usize {
+    let children = node.entries().iter().map(|entry| &entry.value);
+    1 + children.chain(node.items()).map(size).sum::<usize>()
 }
 
 #[cfg(test)]

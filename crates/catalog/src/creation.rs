@@ -3,6 +3,7 @@
 use ecow::EcoString;
 use yaml::Node;
 
+use crate::budget::RESULT;
 use crate::catalog::Catalog;
 use crate::copies::{self, copies};
 use crate::expression::{Scope, applies};
@@ -50,7 +51,8 @@ impl Catalog {
     ) -> Vec<Product<'a>> {
         let mut products = Vec::new();
         let entries = self.entries(object, true, |entry| !list(entry).is_empty());
-        for rule in entries.flat_map(list) {
+        for (entry, rule) in entries.flat_map(|entry| list(entry).iter().map(move |it| (entry, it)))
+        {
             let values = match rule.field.is_empty() {
                 true => vec![Value {
                     key: "",
@@ -67,7 +69,9 @@ impl Catalog {
                     kind: kind.kind,
                     ..Scope::of(object)
                 };
-                if applies(&rule.when, &rule.unless, scope) != Some(false) {
+                if applies(&rule.when, &rule.unless, scope) != Some(false)
+                    && entry.spend(RESULT * rule.name.len().max(1))
+                {
                     let all = self.create(object, rule, value.node, kind).into_iter();
                     products.extend(all.map(|created| Product {
                         created,

@@ -1,7 +1,6 @@
 //! The CEL expressions of catalog files.
 
-use std::sync::OnceLock;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, OnceLock};
 
 use cel::{Decl, Env, EvalError, Program, Type};
 use config::{Error, Spanned};
@@ -9,8 +8,7 @@ use ecow::EcoString;
 use serde::Deserialize;
 use yaml::Node;
 
-/// The work after which an expression is given up. It runs for every object of its kind.
-const MAX_STEPS: usize = 100_000;
+use crate::budget::{Budget, STEP};
 
 /// An expression, compiled on first use.
 #[derive(Debug, Deserialize)]
@@ -18,8 +16,8 @@ const MAX_STEPS: usize = 100_000;
 pub(crate) struct Expression {
     source: Spanned<String>,
     program: OnceLock<Option<Program>>,
-    /// Whether it has exceeded the limit. Set for the expressions of a repository, by the check.
-    is_exhausted: OnceLock<AtomicBool>,
+    /// Set by the check, which the built-in expressions skip.
+    budget: OnceLock<Arc<Budget>>,
 }
 
 /// The variables of an expression.
@@ -37,7 +35,7 @@ impl From<Spanned<String>> for Expression {
         Expression {
             source,
             program: OnceLock::new(),
-            is_exhausted: OnceLock::new(),
+            budget: OnceLock::new(),
         }
     }
 }
@@ -65,8 +63,8 @@ impl Expression {
     }
 
     /// Rejects an expression that does not compile, or a condition that is not boolean.
-    pub fn check(&self, usage: Use) -> Result<(), Error> {
-        self.is_exhausted.get_or_init(AtomicBool::default);
+    pub fn check(&self, usage: Use, budget: &Arc<Budget>) -> Result<(), Error> {
+        self.budget.get_or_init(|| budget.clone());
         let problem = match self.compile(usage == Use::Failure) {
             Err(error) => format!("invalid CEL expression: {}", error.message()),
             Ok(program) => match (usage, program.result_type()) {
@@ -82,14 +80,10 @@ impl Expression {
         })
     }
 
-    /// Returns the source, if an evaluation has exceeded the limit.
-    pub fn exhausted(&self) -> Option<&str> {
-        (self.is_exhausted.get()?.load(Ordering::Relaxed)).then_some(&self.source)
-    }
-
     fn eval(&self, scope: Scope<'_>) -> Result<cel::Value, EvalError> {
         let program = self.program.get_or_init(|| self.compile(true).ok());
-        let (Some(program), None) = (program, self.exhausted()) else {
+        let spend = |steps| self.budget.get().is_none_or(|it| it.spend(steps * STEP));
+        let Some(program) = program.as_ref().filter(|_| spend(STEP)) else {
             return Err(EvalError::Undecided);
         };
         let target = scope.target.map(cel::Value::from_node);
@@ -100,11 +94,7 @@ impl Expression {
             ("kind", cel::Value::String(scope.kind.into())),
             ("target", target.unwrap_or(cel::Value::Unknown)),
         ]);
-        if let Some(is_exhausted) = self.is_exhausted.get()
-            && (evaluation.steps > MAX_STEPS
-                || matches!(evaluation.result, Err(EvalError::CostLimit)))
-        {
-            is_exhausted.store(true, Ordering::Relaxed);
+        if !spend(evaluation.steps) {
             return Err(EvalError::Undecided);
         }
         evaluation.result

@@ -1,7 +1,7 @@
 //! The format of catalog files. `docs/catalog.md` describes each key.
 
 use std::fmt;
-use std::sync::{Mutex, PoisonError};
+use std::sync::{Arc, Mutex, PoisonError};
 
 use config::internal::Many;
 use config::{Error, Spanned};
@@ -10,6 +10,7 @@ use serde::Deserialize;
 use serde::de::value::MapAccessDeserializer;
 use serde::de::{self, Deserializer, MapAccess, Visitor};
 
+use crate::budget::Budget;
 use crate::controllers::Controller;
 use crate::expression::{Expression, Use};
 use crate::path::{Path, Template};
@@ -76,6 +77,9 @@ pub(crate) struct Entry {
     pub growing: Many<String>,
     #[serde(default)]
     pub unhealthy_until_reconciled: bool,
+    /// The limit for an entry of a repository, and the work for each node of an object.
+    #[serde(skip)]
+    pub meter: Option<(Arc<Budget>, usize)>,
 }
 
 /// Objects that a controller creates.
@@ -302,8 +306,34 @@ impl Entry {
         self.needs.iter().chain(&self.refers).chain(&self.mentions)
     }
 
+    /// Records work. Returns whether the entry still applies.
+    pub fn spend(&self, work: usize) -> bool {
+        self.meter.iter().all(|(budget, _)| budget.spend(work))
+    }
+
+    /// Returns how often applying the entry can visit each node of an object.
+    fn weight(&self) -> usize {
+        let selection = |it: &Selection| it.names.len() + it.patterns.len() + it.selectors.len();
+        let creations = (self.creates.iter().chain(&self.may_create)).chain(&self.merges);
+        let creations = creations.map(|it| {
+            let namespaces = match &it.namespace {
+                Some(Destination::Selected(selected)) => selection(selected),
+                _ => 0,
+            };
+            let each = it.name.len() + it.annotations_from.len() + namespaces + 1;
+            (it.field.len().max(1) * it.kind.len()).saturating_mul(each)
+        });
+        let rules = self
+            .rules()
+            .map(|it| it.field.len() * (it.kind.len() + it.keys.len() + 1));
+        (creations
+            .chain(rules)
+            .chain(self.allows.iter().map(selection)))
+        .fold(1, usize::saturating_add)
+    }
+
     /// Returns all expressions of the entry.
-    pub fn expressions(&self) -> Vec<(&Expression, Use)> {
+    fn expressions(&self) -> Vec<(&Expression, Use)> {
         let mut conditions = vec![&self.when, &self.unless];
         let mut all = Vec::new();
         for creation in (self.creates.iter().chain(&self.may_create)).chain(&self.merges) {
@@ -320,8 +350,8 @@ impl Entry {
 }
 
 impl File {
-    /// Rejects what the types cannot.
-    pub fn check(&self) -> Result<(), Error> {
+    /// Rejects what the types cannot, and limits the work of the rest.
+    pub fn check(&mut self, budget: &Arc<Budget>) -> Result<(), Error> {
         let error = |message: String, span| Error {
             span: Some(span),
             ..Error::new(message)
@@ -333,9 +363,11 @@ impl File {
             )));
         }
         let mut conditions = self.controllers.iter().flat_map(Controller::conditions);
-        conditions.try_for_each(|it| it.check(Use::Condition))?;
-        for entry in &self.kinds {
-            (entry.expressions().into_iter()).try_for_each(|(it, usage)| it.check(usage))?;
+        conditions.try_for_each(|it| it.check(Use::Condition, budget))?;
+        for entry in &mut self.kinds {
+            entry.meter = Some((budget.clone(), entry.weight()));
+            (entry.expressions().into_iter())
+                .try_for_each(|(it, usage)| it.check(usage, budget))?;
             let has_keys = |kind: &Kind| matches!(kind.0.kind, "Secret" | "ConfigMap");
             let mut keyed = entry.rules().filter(|rule| !rule.keys.is_empty());
             if let Some(rule) = keyed.find(|rule| !rule.kind.iter().any(has_keys)) {

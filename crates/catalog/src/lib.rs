@@ -6,6 +6,7 @@
 //!
 //! The facts are in the YAML files of `data/`, whose format `docs/catalog.md` describes.
 
+mod budget;
 mod catalog;
 mod compat;
 mod controllers;

@@ -4,6 +4,7 @@ use ecow::EcoString;
 use gostd::regexp::Regexp;
 use yaml::{Node, Span};
 
+use crate::budget::RESULT;
 use crate::catalog::Catalog;
 use crate::expression::{Scope, applies};
 use crate::fields::{name_of, named};
@@ -109,10 +110,13 @@ impl Catalog {
         };
         let has_rules = |it: &Entry| it.needs.len() + it.refers.len() + it.mentions.len() > 0;
         let mut links: Vec<Link<'a>> = Vec::new();
-        for (strength, rules) in self.entries(object, false, has_rules).flat_map(lists) {
-            for rule in rules {
-                let values = select(&rule.field, object).into_iter();
-                links.extend(values.filter_map(|it| link(object, rule, it, strength, scopes)));
+        for entry in self.entries(object, false, has_rules) {
+            for (strength, rules) in lists(entry) {
+                for rule in rules {
+                    let values = select(&rule.field, object).into_iter();
+                    let found = values.filter_map(|it| link(object, rule, it, strength, scopes));
+                    links.extend(found.take_while(|it| entry.spend(RESULT * (it.parts.len() + 1))));
+                }
             }
         }
         links

@@ -7,9 +7,9 @@ use model::RenderedEntrypoint;
 use validation::Validation;
 
 pub use crate::build::base::Base;
+pub use crate::build::preexisting::is_declarable;
 pub use crate::build::readiness::Waiters;
 pub use crate::query::retry_budget::fails_installation;
-pub use crate::build::preexisting::is_declarable;
 use crate::types::KindKey;
 pub use crate::types::broken_reference::Declared;
 pub use crate::types::fields::has_value;

@@ -162,7 +162,9 @@ impl<'a> Usage<'a> {
         }
         let common = (siblings.into_iter().flatten().take(MAX_SIBLINGS))
             .filter(|(other, spans)| {
-                self.dictionary.is_misspelling(name, other)
+                // Two names in one mapping are two fields, as are `mqtt` and `mqtts`.
+                field.parent.get(other).is_none()
+                    && self.dictionary.is_misspelling(name, other)
                     && (spans.len() > 1 || !self.dictionary.is_misspelling(other, name))
             })
             .max_by_key(|(_, spans)| spans.len());

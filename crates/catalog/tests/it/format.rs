@@ -51,3 +51,32 @@ fn a_malformed_entry_is_an_error_with_its_line() {
         assert!(found.starts_with(&format!("5: {expected}")), "{found}");
     }
 }
+
+#[test]
+fn entries_that_take_too_much_work_are_given_up() {
+    let many = |item| vec![item; 300].join(", ");
+    let creation = format!(
+        "kind: [{}], field: [{}], name: [{}]",
+        many("Secret"),
+        many("'**'"),
+        many("a")
+    );
+    let text = format!(
+        "version: 1\nkinds: [{{group: example.org, kind: One, creates: [{{{creation}}}]}}]"
+    );
+    let catalog = Catalog::parse([("one.yaml", &*text)], &yaml::SourceMap::new()).unwrap();
+    let nodes = yaml::parse(
+        "spec: {a: [1, 2, 3]}",
+        yaml::FileId(0),
+        &yaml::Limits::default(),
+    );
+    let object = catalog::Resource {
+        group: "example.org",
+        kind: "One",
+        namespace: "default",
+        name: "one",
+        node: &nodes.unwrap()[0],
+    };
+    assert!(!catalog.is_exhausted());
+    assert!(catalog.creates(object).is_empty() && catalog.is_exhausted());
+}

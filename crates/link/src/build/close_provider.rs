@@ -9,7 +9,7 @@ use rustc_hash::FxHashSet;
 use crate::build::linked::Linked;
 use crate::types::{
     AssumptionBasis, Cause, ClusterResourceRef, Event, Import, NameKey, Phase, ProviderEvidence,
-    ResourceRef, component_key, has_value,
+    ResourceRef, component_key, has_value, is_custom,
 };
 
 /// Words that do not relate one name to another.
@@ -168,7 +168,7 @@ impl Linked<'_> {
             item if item.defined_group().is_some() => {
                 permissions.possible_crd_creators(cluster, name).pop()
             }
-            ResourceRef::Object { group, .. } if group.is_empty() => {
+            ResourceRef::Object { group, .. } if group.is_empty() || is_custom(group) => {
                 let consumers = || imports.iter().map(|import| import.component);
                 // A name in the values refers to an object that the user provides.
                 let is_input = consumers().any(|at| {
@@ -176,7 +176,9 @@ impl Linked<'_> {
                     let values = consumer.field(&["spec", "values"]);
                     consumer.key.name != name && values.is_some_and(|all| has_value(all, name))
                 });
-                let mut creators = permissions.creators(cluster, &plural).filter(|_| !is_input);
+                let mut creators = permissions
+                    .creators(cluster, group, &plural)
+                    .filter(|_| !is_input);
                 let creator = creators.find(|(at, grant)| {
                     (grant.namespace.as_deref()).map_or_else(
                         || consumers().any(|consumer| consumer == *at),

@@ -440,8 +440,6 @@ impl Imports<'_> {
         let target = &link.target;
         if self.links.is_mention(object, link) {
             return self.mention(Some(position), target);
-        } else if self.links.is_preexisting(target) {
-            return;
         }
         let cause = Cause::Reference(link.usage.unwrap_or(Usage::Parent));
         let mut import = self.import(
@@ -488,7 +486,7 @@ impl Imports<'_> {
 
     fn mention(&mut self, object: Option<usize>, target: &Target) {
         let resource = self.links.resource(target);
-        if self.exports.producers(&resource).is_empty() && !self.links.is_preexisting(target) {
+        if self.exports.producers(&resource).is_empty() {
             self.mentions.push(Mention {
                 component: self.at,
                 object,

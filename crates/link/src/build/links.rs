@@ -125,12 +125,13 @@ impl<'a> Links<'a> {
                 .is_empty()
         };
         link.strength == Strength::Mention
+            || self.is_preexisting(&link.target)
             || link.is_tolerated() && is_left_in_chart()
             || kind.ends_with("Class") && is_left_to_platform()
     }
 
     /// Whether no manifest has to define a target, because platforms or controllers create it.
-    pub fn is_preexisting(&self, target: &Target) -> bool {
+    fn is_preexisting(&self, target: &Target) -> bool {
         (self.exports.catalog).is_preexisting(&target.kind, &target.name)
             && self.exports.producers(&self.resource(target)).is_empty()
     }

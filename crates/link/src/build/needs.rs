@@ -13,9 +13,10 @@ use rustc_hash::FxHashMap;
 use crate::build::base::{Base, InBase};
 use crate::build::linked::Linked;
 use crate::build::resolve::Providers;
+use crate::build::suspects::is_one_edit;
 use crate::types::{
     Assumption, AssumptionBasis, Cause, ClusterResourceRef, EdgeKind, Gap, Import, ImportState,
-    Missing, NameKey, ProviderEvidence, ResourceRef,
+    Missing, NameKey, ProviderEvidence, ResourceRef, Slip,
 };
 
 /// The number of needed resources of a kind from which a repository that provides none of them
@@ -205,10 +206,20 @@ impl Linked<'_> {
             (InBase::Assumed(evidence), _) if !self.config.strict => return Ok(evidence.clone()),
             _ => {}
         }
-        if let Some(slip) = self.slip_in_git(resource, imports) {
+        let slip = self.slip_in_git(resource, imports);
+        // Applications have claims and routes with equal or similar names.
+        let is_coincidence = match &slip {
+            Some(Slip::Typo(known)) => !is_one_edit(resource.item.namespaced_name().1, known),
+            slip => matches!(slip, Some(Slip::Namespace(_))),
+        } && imports
+            .iter()
+            .all(|it| it.is_declared() || !self.is_checked(it));
+        let close = assume(&|| self.close_provider(resource, imports));
+        if let Some(slip) =
+            slip.filter(|_| !(is_coincidence && close.as_ref().is_some_and(|it| it.is_in_git())))
+        {
             return Err(Gap::Slip(slip));
         }
-        let close = assume(&|| self.close_provider(resource, imports));
         // Declaring one resource must not turn the provider of another into a mistake.
         if let Some(evidence) = close.as_ref().filter(|evidence| evidence.is_in_git()) {
             return Ok(evidence.clone());

@@ -42,10 +42,10 @@ impl Grant {
             })
     }
 
-    /// Whether the rule allows creating objects of a resource in the core group.
-    fn creates_core(&self, plural: &str) -> bool {
+    /// Whether the rule allows creating objects of a resource.
+    fn may_create(&self, group: &str, plural: &str) -> bool {
         self.creates
-            && self.group.is_empty()
+            && self.group == group
             && self
                 .resources
                 .iter()
@@ -205,10 +205,11 @@ impl Permissions {
         found
     }
 
-    /// Iterates over the permissions to create a core resource, each with the workload's component.
+    /// Iterates over the permissions to create a resource, each with the workload's component.
     pub(crate) fn creators(
         &self,
         cluster: &str,
+        group: &str,
         plural: &str,
     ) -> impl Iterator<Item = (usize, &Grant)> {
         let workloads = self.by_cluster.get(cluster).into_iter().flatten();
@@ -219,7 +220,7 @@ impl Permissions {
                     .iter()
                     .map(|grant| (workload.component, grant))
             })
-            .filter(move |(_, grant)| grant.creates_core(plural))
+            .filter(move |(_, grant)| grant.may_create(group, plural))
     }
 
     /// Returns the workloads that can create or relabel pods.

@@ -6,7 +6,7 @@ use model::{BootstrapFact, FactOrigin, Provision};
 use crate::build::exact_provider::{is_evidence, provides};
 use crate::build::linked::Linked;
 use crate::types::{
-    Cause, ClusterResourceRef, Import, ResourceRef, Slip, core_object, is_typo, nearest,
+    Cause, ClusterResourceRef, Import, ResourceRef, Slip, core_object, is_custom, is_typo, nearest,
 };
 
 impl<'a> Linked<'a> {
@@ -31,8 +31,17 @@ impl<'a> Linked<'a> {
         if let Some(kind) = imports.iter().find_map(|at| self.sibling_kind(at)) {
             return Some(Slip::Kind(kind));
         }
+        // Istio and the Gateway API both have a Gateway.
+        let is_same_group = || match &resource.item {
+            ResourceRef::Object { group, kind, .. } if is_custom(group) => {
+                (self.exports.names(&resource.cluster, group, kind).iter()).any(|it| it.1 == name)
+            }
+            _ => true,
+        };
         let namespaces = self.search_index().namespaces(resource).iter();
-        if let Some(other) = namespaces.into_iter().find(|other| *other != namespace) {
+        if let Some(other) = namespaces.into_iter().find(|other| *other != namespace)
+            && is_same_group()
+        {
             return Some(Slip::Namespace(other.clone()));
         }
         let siblings = self.search_index().siblings(resource).iter();
@@ -72,7 +81,6 @@ impl<'a> Linked<'a> {
         });
         provided
             .chain(self.given.names_beside(item))
-            .chain(self.exports.catalog.preexisting(item.kind()))
             .find(|known| is_typo(name, known))
             .map(|known| Slip::Typo(known.into()))
     }

@@ -26,7 +26,7 @@ fn family(resource: &ClusterResourceRef) -> (EcoString, EcoString) {
 }
 
 /// Nothing proves that these names are wrong, so two edits are too many: `radarr`, `sonarr`.
-fn is_one_edit(a: &str, b: &str) -> bool {
+pub(crate) fn is_one_edit(a: &str, b: &str) -> bool {
     is_typo(a, b) && (a.eq_ignore_ascii_case(b) || strsim::damerau_levenshtein(a, b) == 1)
 }
 
@@ -93,18 +93,24 @@ impl Linked<'_> {
         base: Option<&Base<'_>>,
     ) -> Option<Suspicion> {
         let (kind, (_, name)) = (resource.item.kind(), resource.item.namespaced_name());
+        let is_preexisting = || self.exports.catalog.is_preexisting(kind, name);
         let in_git = || {
             if let Some(InBase::Deleted(owner, None)) = base.map(|it| it.lookup(resource, self)) {
                 return Some(Suspicion::Removed(owner));
             }
             // The field may refer to another namespace.
-            if !self.search_index().namespaces(resource).is_empty() {
+            if is_preexisting() || !self.search_index().namespaces(resource).is_empty() {
                 return None;
             }
             let defined = self.search_index().siblings(resource).iter();
             let mut known = (defined.map(EcoString::as_str))
                 .chain(self.given.names_beside(&resource.item))
-                .chain(self.exports.catalog.preexisting(kind));
+                .chain(
+                    self.exports
+                        .catalog
+                        .preexisting(kind)
+                        .filter(|it| !it.contains('*')),
+                );
             let omitted = self.omitted_manifest(resource);
             (omitted.map(|fact| Slip::Omitted(fact.file.clone())))
                 .or_else(|| Some(Slip::Typo(known.find(|it| is_one_edit(name, it))?.into())))
@@ -125,7 +131,9 @@ impl Linked<'_> {
             };
             (common.map(|(other, count)| Suspicion::Rare(other.clone(), *count)))
                 .or_else(|| Some(Suspicion::Replaces(replaced()?.0.clone())))
-                .filter(|_| self.search_index().namespaces(resource).is_empty())
+                .filter(|_| {
+                    !is_preexisting() && self.search_index().namespaces(resource).is_empty()
+                })
         };
         // The table of needs has decided on the others.
         let is_open = is_assumed || !self.missing.contains_key(resource);

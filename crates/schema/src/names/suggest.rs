@@ -2,6 +2,9 @@
 
 use ecow::EcoString;
 
+/// The length from which a string is no name. Comparing two takes quadratic time.
+const TOO_LONG: usize = 254;
+
 /// The distance that ranks an extra word below any typo.
 const EXTRA_WORD: usize = 1000;
 
@@ -70,7 +73,7 @@ fn search<'a, T>(
     entries: impl Iterator<Item = (Letters, &'a str, T)>,
     keep: impl Fn(T) -> bool,
 ) -> Option<&'a str> {
-    let wanted = Letters::of(misspelled);
+    let wanted = Letters::of(Some(misspelled).filter(|it| it.len() < TOO_LONG)?);
     let mut best = (usize::MAX, "");
     for (letters, name, value) in entries {
         let least = match wanted.edits_to(letters).max(1) {
@@ -101,7 +104,7 @@ pub fn is_typo(a: &str, b: &str) -> bool {
         return a != b;
     }
     let allowed = match a.len().max(b.len()) {
-        ..3 => return false,
+        ..3 | TOO_LONG.. => return false,
         3..8 => 1,
         _ => 2,
     };

@@ -84,6 +84,8 @@ fn writer<'a>(linked: &'a Linked<'_>, export: &Export) -> Option<&'a Object> {
         }
         ProducedBy::Derived(_) if linked.exclusive_owner(export).is_some() => {
             object.node.str_at(&["spec", "refreshPolicy"]) != Some("CreatedOnce")
+                && !catalog::named(&object.node, "spec.refreshInterval")
+                    .is_some_and(|(it, _)| it.chars().all(|c| "0hms".contains(c)))
         }
         ProducedBy::Derived(_) => {
             let patch = [

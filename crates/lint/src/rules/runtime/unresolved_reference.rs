@@ -28,12 +28,11 @@ pub(crate) const GROUPING: Grouping = Grouping {
 
 fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
     broken_reference::check_declared(linked, sink);
-    for source in link::internal::catalog(linked).exhausted() {
-        sink.report([], "an expression in the catalog takes too long, so references that depend on it are not checked")
-            .key(source)
-            .detail(eco_format!("the expression is `{source}`"))
-            .help("simplify it: avoid nested comprehensions")
-            .severity(Severity::Warning)
+    if link::internal::catalog(linked).is_exhausted() {
+        let message = "the files in `.fluxlint/catalog` take too much work, so they were not applied to all objects";
+        sink.report([], message)
+            .key("catalog")
+            .help("use fewer `**` paths, and no nested comprehensions in conditions")
             .done();
     }
 }
