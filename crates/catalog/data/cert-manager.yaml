@@ -34,6 +34,12 @@ kinds:
       - {kind: Secret, field: spec.acme.solvers.**, when: has(self.key) && size(object.spec.acme.solvers) > 1, effect: *unsolved}
       - {kind: Secret, field: spec.acme.privateKeySecretRef, when: object.spec.acme.disableAccountKeyGeneration, effect: *unready}
       - {kind: ServiceAccount, field: spec.vault|acme.**.serviceAccountRef, effect: the issuer cannot authenticate}
+      - kind: gateway.networking.k8s.io/Gateway
+        field: spec.acme.solvers.http01.gatewayHTTPRoute.parentRefs
+        # Without a namespace, it is that of each Certificate.
+        when: has(self.namespace) || object.kind == 'Issuer'
+        severity: warning
+        effect: *unsolved
     mayCreate:
       - {kind: Secret, field: spec.acme.privateKeySecretRef, unless: object.spec.acme.disableAccountKeyGeneration}
 

@@ -39,7 +39,8 @@ kinds:
         effect: the listener is not programmed ("InvalidCACertificateRef")
       - {field: spec.infrastructure.parametersRef, effect: the Gateway is not accepted ("InvalidParameters")}
       - {kind: gateway.networking.k8s.io/Gateway, field: spec.parentRef, effect: its listeners are not programmed}
-  - {group: gateway.networking.x-k8s.io, kind: XListenerSet, refers: *listeners}
+  - {group: gateway.networking.k8s.io, kind: ListenerSet, complete: true}
+  - {group: gateway.networking.x-k8s.io, kind: XListenerSet, complete: true, refers: *listeners}
   - group: gateway.networking.k8s.io
     kind: GatewayClass
     refers:

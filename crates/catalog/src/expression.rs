@@ -66,7 +66,10 @@ impl Expression {
     pub fn check(&self, usage: Use, budget: &Arc<Budget>) -> Result<(), Error> {
         self.budget.get_or_init(|| budget.clone());
         let problem = match self.compile(usage == Use::Failure) {
-            Err(error) => format!("invalid CEL expression: {}", error.message()),
+            Err(error) => format!(
+                "invalid CEL expression: {}; fields start with `object.` or `self.`",
+                error.message()
+            ),
             Ok(program) => match (usage, program.result_type()) {
                 (_, Type::Dyn) | (Use::Keys, Type::List(_)) => return Ok(()),
                 (Use::Condition | Use::Failure, Type::Bool) => return Ok(()),

@@ -247,7 +247,7 @@ impl TryFrom<String> for Kind {
             ))
         } else if !is_known && !group.contains('.') {
             Err(format!(
-                "unknown built-in kind `{text}`: write `group/Kind`, as in `storage.k8s.io/StorageClass`"
+                "unknown built-in kind `{text}`: write it as in `Secret` or `storage.k8s.io/StorageClass`"
             ))
         } else {
             Ok(Kind(GroupKind::new(intern(group), intern(kind))))

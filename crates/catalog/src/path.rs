@@ -31,7 +31,7 @@ impl TryFrom<String> for Path {
 
     fn try_from(text: String) -> Result<Self, String> {
         Path::parse(&text).ok_or_else(|| {
-            format!("invalid path `{text}`: write keys with dots between them, as in `spec.rules.secretRef`, and `**` at most once")
+            format!("invalid path `{text}`: write keys with dots between them, as in `spec.rules.secretRef`, without list indices, and `**` at most once")
         })
     }
 }
@@ -44,7 +44,9 @@ impl Path {
         let (mut steps, mut rest) = (Vec::new(), text);
         loop {
             if let Some(quoted) = rest.strip_prefix('[') {
-                let (key, after) = quoted.split_once(']').filter(|(key, _)| !key.is_empty())?;
+                let (key, after) = quoted
+                    .split_once(']')
+                    .filter(|(key, _)| key.contains(char::is_alphabetic))?;
                 steps.push(Step::Keys(key.split('|').map(Into::into).collect()));
                 rest = after;
             } else {

@@ -92,3 +92,8 @@ pub fn sibling_kind(linked: &Linked<'_>, import: &Import) -> Option<EcoString> {
 pub fn suspects<'a>(linked: &'a Linked<'_>) -> &'a [Suspect] {
     &linked.suspects
 }
+
+/// Returns the names of the rendered objects with the kind and namespace of a resource.
+pub fn siblings<'a>(linked: &'a Linked<'_>, resource: &ClusterResourceRef) -> &'a [EcoString] {
+    linked.search_index().siblings(resource)
+}

@@ -192,7 +192,7 @@ pub(crate) fn report_flux_imports<'a>(
         }
         report
             .cause(target_key(target))
-            .help(help_for_missing(linked, target))
+            .help(help_for_missing(linked, target, false))
             .need(&imports)
             .blocks(imports.iter().map(|import| import.event()))
             .done();
@@ -258,9 +258,9 @@ impl<'a> Site<'a> {
     fn help(&self, linked: &Linked<'_>) -> EcoString {
         let name = self.qualifier();
         match &self.broken.defect {
-            Defect::Missing => self
-                .redirection(linked)
-                .unwrap_or_else(|| help_for_missing(linked, &self.import.place)),
+            Defect::Missing => self.redirection(linked).unwrap_or_else(|| {
+                help_for_missing(linked, &self.import.place, self.declared.is_some())
+            }),
             Defect::MissingPart(known) => {
                 match nearest(name, known.iter().map(EcoString::as_str)) {
                     Some(near) => eco_format!("did you mean `{near}`?"),
@@ -311,13 +311,23 @@ impl<'a> Site<'a> {
 }
 
 /// Suggests the likeliest remedy for an object that nothing creates.
-fn help_for_missing(linked: &Linked<'_>, target: &ClusterResourceRef) -> EcoString {
+fn help_for_missing(
+    linked: &Linked<'_>,
+    target: &ClusterResourceRef,
+    lists_others: bool,
+) -> EcoString {
+    let others = internal::siblings(linked, target);
     let remedy = if let Some(near) = linked.intended_name(target) {
         eco_format!("did you mean `{near}`?")
     } else if let Some(other) = linked.other_namespace(target) {
         eco_format!(
             "it exists in namespace `{other}`, but must be in `{}`.",
             target.item.namespaced_name().0
+        )
+    } else if lists_others && (1..=3).contains(&others.len()) {
+        eco_format!(
+            "add a manifest for it, or use {}.",
+            phrases::list(others).replace(" and ", " or ")
         )
     } else {
         "add a manifest for it.".into()

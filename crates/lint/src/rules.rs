@@ -112,7 +112,7 @@ rules! {
         "FL-R023" hook_order,
         "FL-R024" insufficient_rights,
         "FL-R025" image_marker,
-        "FL-R030" unresolved_reference { grouping: Some(&GROUPING) },
+        "FL-R030" unresolved_reference,
         "FL-R031" suspicious_name,
         "FL-R032" controller_api_skew,
     }

@@ -174,7 +174,7 @@ impl<'a> Usage<'a> {
         let intended = self.dictionary.correct(name)?;
         suggest(
             &intended,
-            format!("`{name}` is not spelled like the fields of other APIs"),
+            format!("`{name}` contains a word that no known API uses"),
         )
     }
 }

@@ -22,6 +22,7 @@ fn a_malformed_entry_is_an_error_with_its_line() {
         ("refer: []", "unknown key `refer`"),
         ("refers: [{kind: Secret}]", "missing required key `field`"),
         ("refers: [{field: a..b}]", "invalid path `a..b`"),
+        ("refers: [{field: 'a[*].b'}]", "invalid path"),
         ("refers: [{field: a.**.b.**}]", "invalid path"),
         (
             "refers: [{field: a, kind: StorageClass}]",

@@ -41,6 +41,7 @@ fn without_test_markup(page: &str) -> String {
                 in_block = !in_block;
                 continue;
             }
+            (true, ["", ..]) => continue,
             (true, [severity, rule, _component, _location, message]) => {
                 writeln!(text, "Result: {severity}[{rule}]: {message}")
             }

@@ -8,8 +8,8 @@ use rustc_hash::FxHashSet;
 
 use crate::build::linked::Linked;
 use crate::types::{
-    AssumptionBasis, Cause, ClusterResourceRef, Event, Import, NameKey, Phase, ProviderEvidence,
-    ResourceRef, component_key, has_value, is_custom,
+    AssumptionBasis, Cause, ClusterResourceRef, Event, Import, KindKey, NameKey, Phase,
+    ProviderEvidence, ResourceRef, component_key, has_value, is_custom, object_id,
 };
 
 /// Words that do not relate one name to another.
@@ -71,7 +71,7 @@ impl Linked<'_> {
             .or_else(|| imports.iter().find_map(|at| self.guessed_root_evidence(at)))
             .or_else(|| self.workload_evidence(resource, imports))
             .or_else(|| self.search_index().possible_creator(resource, true))
-            .or_else(|| self.custom_resource_evidence(resource))
+            .or_else(|| self.custom_resource_evidence(resource, imports))
             .or_else(|| {
                 let at = self.unrendered_provider(resource, imports)?;
                 Some(self.evidence_of(at, "is a likely provider"))
@@ -176,6 +176,13 @@ impl Linked<'_> {
                     let values = consumer.field(&["spec", "values"]);
                     consumer.key.name != name && values.is_some_and(|all| has_value(all, name))
                 });
+                // An operator does not create what its resources give it as input.
+                let readers = (imports.iter().filter(|import| import.is_declared()))
+                    .flat_map(|import| self.objects(import).map(|it| &it.identity))
+                    .map(|it| KindKey::new(cluster, &it.group, &it.kind));
+                let operators: Vec<_> = (readers.collect::<FxHashSet<_>>().iter())
+                    .flat_map(|kind| self.exports.controllers_of(kind))
+                    .collect();
                 let mut creators = permissions
                     .creators(cluster, group, &plural)
                     .filter(|_| !is_input);
@@ -183,7 +190,8 @@ impl Linked<'_> {
                     (grant.namespace.as_deref()).map_or_else(
                         || consumers().any(|consumer| consumer == *at),
                         |own| own == namespace,
-                    ) && self.is_in_time(*at, imports)
+                    ) && operators.iter().all(|it| it.component != *at)
+                        && self.is_in_time(*at, imports)
                 });
                 creator.map(|(at, _)| at)
             }
@@ -199,23 +207,37 @@ impl Linked<'_> {
     }
 
     /// Operators name the objects that they create after the custom resource, or as it specifies.
-    fn custom_resource_evidence(&self, resource: &ClusterResourceRef) -> Option<ProviderEvidence> {
+    fn custom_resource_evidence(
+        &self,
+        resource: &ClusterResourceRef,
+        imports: &[&Import],
+    ) -> Option<ProviderEvidence> {
         let (item, (namespace, name)) = (&resource.item, resource.item.namespaced_name());
         let key = NameKey::new(&resource.cluster, namespace);
         let candidates = self.search_index().undescribed.get(&key)?;
-        let creator = (candidates.iter().filter_map(|id| self.world.object(*id)))
-            .filter(|object| {
-                let identity = &object.identity;
-                matches!(item, ResourceRef::Object { .. })
-                    && !item.is_flux()
-                    && identity.kind != item.kind()
-                    && (identity.kind != "Gateway"
-                        || item.kind() == "Service" && identity.name != name)
+        let readers: FxHashSet<_> = (imports.iter().filter(|import| import.is_declared()))
+            .flat_map(|import| {
+                import
+                    .objects
+                    .iter()
+                    .map(|at| object_id(import.component, *at))
             })
-            .find(|object| {
-                contains_words(name, &object.identity.name)
-                    || (object.node.get("spec")).is_some_and(|spec| has_value(spec, name))
-            })?;
+            .collect();
+        let creator = (candidates
+            .iter()
+            .filter(|id| !readers.contains(id))
+            .filter_map(|id| self.world.object(*id)))
+        .filter(|object| {
+            let identity = &object.identity;
+            matches!(item, ResourceRef::Object { .. })
+                && !item.is_flux()
+                && identity.kind != item.kind()
+                && (identity.kind != "Gateway" || item.kind() == "Service" && identity.name != name)
+        })
+        .find(|object| {
+            contains_words(name, &object.identity.name)
+                || (object.node.get("spec")).is_some_and(|spec| has_value(spec, name))
+        })?;
         Some(ProviderEvidence::of_object(creator))
     }
 

@@ -215,8 +215,8 @@ impl Linked<'_> {
             .iter()
             .all(|it| it.is_declared() || !self.is_checked(it));
         let close = assume(&|| self.close_provider(resource, imports));
-        if let Some(slip) =
-            slip.filter(|_| !(is_coincidence && close.as_ref().is_some_and(|it| it.is_in_git())))
+        if let Some(slip) = slip
+            .filter(|_| !(is_coincidence && close.as_ref().is_some_and(|it| it.producer.is_some())))
         {
             return Err(Gap::Slip(slip));
         }

@@ -87,6 +87,7 @@ impl SearchIndex {
             .chain(index.namespaces.values_mut())
         {
             list.sort();
+            list.dedup();
         }
         for (at, component) in ranked
             .iter()

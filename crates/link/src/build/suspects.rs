@@ -38,19 +38,23 @@ impl Linked<'_> {
     ) -> (Vec<Suspect>, Spellings) {
         // The other imports repeat a reference, or do not come from a name.
         let written = self.imports.iter().filter(|import| {
-            self.is_checked(import)
+            (self.is_checked(import) || matches!(import.cause, Cause::Substitute | Cause::Values))
                 && import.cause != Cause::CustomResource
                 && matches!(import.place.item, ResourceRef::Object { .. })
         });
         let written = written.map(|import| {
-            let is_assumed = matches!(self.state(import), ImportState::Assumed(_));
+            let is_assumed = match self.state(import) {
+                ImportState::Assumed(_) => Some(true),
+                ImportState::Missing if import.optional => Some(false),
+                _ => None,
+            };
             let mention = Mention {
                 component: import.component,
                 object: import.objects.first().copied(),
                 resource: import.place.clone(),
                 span: import.span,
             };
-            (mention, is_assumed.then_some(true))
+            (mention, is_assumed)
         });
         let all: Vec<_> =
             (written.chain(mentions.into_iter().map(|it| (it, Some(false))))).collect();
@@ -111,10 +115,11 @@ impl Linked<'_> {
                         .preexisting(kind)
                         .filter(|it| !it.contains('*')),
                 );
-            let omitted = self.omitted_manifest(resource);
-            (omitted.map(|fact| Slip::Omitted(fact.file.clone())))
-                .or_else(|| Some(Slip::Typo(known.find(|it| is_one_edit(name, it))?.into())))
-                .map(Suspicion::Slip)
+            (known
+                .find(|it| is_one_edit(name, it))
+                .map(|it| Slip::Typo(it.into())))
+            .or_else(|| Some(Slip::Omitted(self.omitted_manifest(resource)?.file.clone())))
+            .map(Suspicion::Slip)
         };
         let in_references = || {
             let names = spellings.get(&family(resource))?;

@@ -78,7 +78,7 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
             .at(span.unwrap_or(first.span));
         for suspect in &suspects {
             let identity = object(suspect).map(|object| &object.identity);
-            report = report.member(suspect.component, identity, &target_key(target));
+            report = report.member(suspect.component, identity, target_key(target));
         }
         report.help(help).done();
     }

@@ -1,9 +1,7 @@
 //! FL-R030: a reference that has no rule of its own does not resolve.
 
-use ecow::eco_format;
 use link::Linked;
 
-use crate::grouping::Grouping;
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, broken_reference};
 
 pub(crate) const RULE: Rule = Rule {
@@ -14,16 +12,6 @@ pub(crate) const RULE: Rule = Rule {
     question: FindingSource::Graph,
     summary: "an object refers to a store, claim, class or other object that is missing or refuses it",
     check,
-};
-
-pub(crate) const GROUPING: Grouping = Grouping {
-    group_by: broken_reference::group_warnings,
-    message: |count, _| eco_format!("{count} references do not resolve"),
-    key: |_| "unresolved".into(),
-    help: Some(|_| {
-        "add their manifests, or run `fluxlint init` to declare those created outside Git".into()
-    }),
-    keeps_member_help: false,
 };
 
 fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
