@@ -1,10 +1,13 @@
 //! Collects and indexes the resources that components create.
 
-use catalog::Namespaces;
+use std::sync::Arc;
+
 use catalog::internal::Catalog;
+use catalog::{Created, Namespaces};
 use ecow::EcoString;
 use kubeapi::{Crd, Scope};
 use model::{Component, Object, ObjectId, RenderedEntrypoint};
+use rayon::prelude::*;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::build::namespaces::NamespaceLabels;
@@ -14,6 +17,9 @@ use crate::types::{
     apply_policy, by_identity, core_object, field_span, health_targets, is_early, object_id,
     object_span, resource,
 };
+
+/// The objects that an object creates, and those to which it adds keys.
+type Effects = (Vec<Created>, Vec<Created>);
 
 /// A copy in every namespace that a pattern allows.
 #[derive(Clone, Debug)]
@@ -41,6 +47,8 @@ pub struct Exports {
     volumes: FxHashSet<NameKey>,
     /// The workloads that run the controller of each kind.
     controllers: FxHashMap<KindKey, Vec<Export>>,
+    /// The objects for which the controller of their kind creates others.
+    pub(crate) creators: FxHashSet<ObjectId>,
     /// All workloads in `controllers`.
     controlling: FxHashSet<ObjectId>,
     /// The objects in the `healthChecks` of another component.
@@ -64,9 +72,16 @@ impl Exports {
             ..Exports::default()
         };
         let namespaces = NamespaceLabels::of(world);
+        let effects = |object: &Arc<Object>| {
+            let (catalog, object) = (&exports.catalog, resource(object));
+            (catalog.creates(object), catalog.merges(object))
+        };
+        let effects: Vec<Vec<Effects>> = (world.components.par_iter())
+            .map(|component| component.objects().iter().map(effects).collect())
+            .collect();
         for at in ranked {
             if let Some(component) = world.components.get(*at) {
-                exports.add_component(*at, component, &namespaces);
+                exports.add_component(*at, component, &effects[*at], &namespaces);
             }
         }
         exports.permissions = Permissions::of(world, ranked);
@@ -91,11 +106,13 @@ impl Exports {
 
     /// Records the controller workloads of the kinds that create other resources.
     fn find_controllers(&mut self, world: &RenderedEntrypoint) {
-        for component in &world.components {
-            for object in component.objects() {
+        for (at, component) in world.components.iter().enumerate() {
+            for (position, object) in component.objects().iter().enumerate() {
                 let identity = &object.identity;
                 let key = KindKey::new(&component.cluster, &identity.group, &identity.kind);
-                if !self.controllers.contains_key(&key) && self.creates_objects(object) {
+                if self.creators.contains(&object_id(at, position))
+                    && !self.controllers.contains_key(&key)
+                {
                     let found = self.controllers_of(&key);
                     let at = found
                         .iter()
@@ -160,10 +177,22 @@ impl Exports {
         found.all(|other| other == first).then(|| first.clone())
     }
 
-    fn add_component(&mut self, at: usize, component: &Component, namespaces: &NamespaceLabels) {
+    fn add_component(
+        &mut self,
+        at: usize,
+        component: &Component,
+        effects: &[Effects],
+        namespaces: &NamespaceLabels,
+    ) {
         for (position, object) in by_identity(component) {
             if apply_policy(object).applied {
-                self.add_object(at, component, position, object, namespaces);
+                self.add_effects(
+                    object_id(at, position),
+                    component,
+                    &effects[position],
+                    namespaces,
+                );
+                self.add_object(at, component, position, object);
             }
         }
         if component.creates_namespace()
@@ -185,14 +214,7 @@ impl Exports {
         }
     }
 
-    fn add_object(
-        &mut self,
-        at: usize,
-        component: &Component,
-        position: usize,
-        object: &Object,
-        namespaces: &NamespaceLabels,
-    ) {
+    fn add_object(&mut self, at: usize, component: &Component, position: usize, object: &Object) {
         let cluster = &component.cluster;
         let identity = &object.identity;
         let item = ResourceRef::of(identity);
@@ -238,24 +260,44 @@ impl Exports {
                 export: own.clone(),
             });
         }
-        for secret in self.catalog.merges(resource(object)) {
-            self.mergers
-                .entry(NameKey::new(cluster, secret.name))
-                .or_default()
-                .push(object_id(at, position));
-        }
-        for created in self.catalog.creates(resource(object)) {
-            let derived = export(
-                ProducedBy::Derived(identity.kind.clone()),
-                Phase::Applied,
-                created.span,
-            );
-            self.add_created(cluster, created, namespaces, derived);
-        }
         let key = KindKey::new(cluster, &identity.group, &identity.kind);
         let name = (identity.namespace.clone(), identity.name.clone());
         self.names.entry(key).or_default().push(name);
         self.add(cluster, item, own);
+    }
+
+    fn add_effects(
+        &mut self,
+        id: ObjectId,
+        component: &Component,
+        (created, merged): &Effects,
+        namespaces: &NamespaceLabels,
+    ) {
+        let (cluster, identity) = (
+            &component.cluster,
+            &component.objects()[id.index()].identity,
+        );
+        for secret in merged {
+            let key = NameKey::new(cluster, &secret.name);
+            self.mergers.entry(key).or_default().push(id);
+        }
+        // cert-manager creates the Secrets of an Ingress or Gateway.
+        let is_own = !matches!(
+            identity.group.as_str(),
+            "" | "networking.k8s.io" | catalog::GATEWAY_GROUP
+        );
+        self.creators
+            .extend((is_own && !created.is_empty()).then_some(id));
+        for created in created {
+            let export = Export {
+                component: id.component().index(),
+                phase: Phase::Applied,
+                how: ProducedBy::Derived(identity.kind.clone()),
+                object: Some(id.index()),
+                span: created.span,
+            };
+            self.add_created(cluster, created.clone(), namespaces, export);
+        }
     }
 
     fn add_binding(&mut self, cluster: &EcoString, binding: &Object, export: &Export) {
@@ -310,7 +352,7 @@ impl Exports {
     fn add_created(
         &mut self,
         cluster: &EcoString,
-        created: catalog::Created,
+        created: Created,
         namespaces: &NamespaceLabels,
         export: Export,
     ) {
@@ -503,14 +545,5 @@ impl Exports {
             .collect();
         names.sort();
         names
-    }
-
-    /// Whether the controller of an object's kind creates other objects for it.
-    pub(crate) fn creates_objects(&self, object: &Object) -> bool {
-        // cert-manager creates the Secrets of an Ingress or Gateway.
-        !matches!(
-            object.identity.group.as_str(),
-            "" | "networking.k8s.io" | catalog::GATEWAY_GROUP
-        ) && !self.catalog.creates(resource(object)).is_empty()
     }
 }

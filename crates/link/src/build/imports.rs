@@ -12,8 +12,8 @@ use crate::build::exports::Exports;
 use crate::build::links::{self, Links, Mention};
 use crate::types::{
     Cause, ClusterResourceRef, Declared, Import, Phase, ResourceRef, apply_policy, by_identity,
-    core_object, field_span, health_item, is_custom, is_late, is_typo, object_span, resource,
-    waits_for,
+    core_object, field_span, health_item, is_custom, is_late, is_typo, object_id, object_span,
+    resource, waits_for,
 };
 
 /// The references of a component.
@@ -45,7 +45,7 @@ pub(crate) fn of(at: usize, links: Links<'_>) -> Found {
     for (position, object) in by_identity(component) {
         if apply_policy(object).applied {
             let declared = links.of(object);
-            let prerequisites = links.prerequisites(object, &declared);
+            let prerequisites = links.prerequisites((object_id(at, position), object), &declared);
             imports.object(position, object, &prerequisites);
             imports.object_prerequisites(position, object, prerequisites);
             imports.references(position, object, &declared);

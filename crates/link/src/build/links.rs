@@ -4,7 +4,7 @@ use catalog::internal::{Link, Strength, Target};
 use catalog::{Purpose, pods};
 use ecow::EcoString;
 use kubeapi::Scope;
-use model::{Component, Object, RenderedEntrypoint};
+use model::{Component, Object, ObjectId, RenderedEntrypoint};
 use yaml::{Node, Span};
 
 use crate::build::exports::Exports;
@@ -162,7 +162,7 @@ impl<'a> Links<'a> {
     /// and the operator must exist too.
     pub fn prerequisites(
         &self,
-        object: &Object,
+        (id, object): (ObjectId, &Object),
         links: &[Link<'_>],
     ) -> Vec<(Cause, ResourceRef, Span)> {
         let needs = links.iter().filter(|link| link.strength == Strength::Need);
@@ -176,7 +176,7 @@ impl<'a> Links<'a> {
             })
             .collect();
         let identity = &object.identity;
-        if is_custom(&identity.group) && self.exports.creates_objects(object) {
+        if is_custom(&identity.group) && self.exports.creators.contains(&id) {
             let crd = ResourceRef::Crd {
                 group: identity.group.clone(),
                 kind: identity.kind.clone(),
