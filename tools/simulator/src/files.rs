@@ -200,7 +200,12 @@ fn release(unit: &Unit) -> Value {
     spec["install"] = json!({"strategy": {"name": "RetryOnFailure"}});
     spec["upgrade"] = spec["install"].clone();
     if !unit.reads.is_empty() {
-        spec["valuesFrom"] = unit.reads.iter().map(read).collect();
+        // The sources have no key `values.yaml`.
+        let with_key = |mut source: Value| {
+            (source["valuesKey"], source["targetPath"]) = (json!("value"), json!("value"));
+            source
+        };
+        spec["valuesFrom"] = unit.reads.iter().map(read).map(with_key).collect();
     }
     if let Some((namespace, create)) = &unit.target {
         spec["targetNamespace"] = json!(namespace);
