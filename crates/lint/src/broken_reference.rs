@@ -324,7 +324,7 @@ fn help_for_missing(
             "it exists in namespace `{other}`, but must be in `{}`.",
             target.item.namespaced_name().0
         )
-    } else if lists_others && (1..=3).contains(&others.len()) {
+    } else if lists_others && target.item.kind() != "Secret" && (1..=3).contains(&others.len()) {
         eco_format!(
             "add a manifest for it, or use {}.",
             phrases::list(others).replace(" and ", " or ")

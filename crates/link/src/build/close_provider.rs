@@ -182,18 +182,20 @@ impl Linked<'_> {
                     .map(|it| KindKey::new(cluster, &it.group, &it.kind));
                 let operators: Vec<_> = (readers.collect::<FxHashSet<_>>().iter())
                     .flat_map(|kind| self.exports.controllers_of(kind))
+                    .map(|export| (export.component, export.object))
                     .collect();
                 let mut creators = permissions
                     .creators(cluster, group, &plural)
                     .filter(|_| !is_input);
-                let creator = creators.find(|(at, grant)| {
+                let creator = creators.find(|(workload, grant)| {
+                    let at = workload.component;
                     (grant.namespace.as_deref()).map_or_else(
-                        || consumers().any(|consumer| consumer == *at),
+                        || consumers().any(|consumer| consumer == at),
                         |own| own == namespace,
-                    ) && operators.iter().all(|it| it.component != *at)
-                        && self.is_in_time(*at, imports)
+                    ) && !operators.contains(&(at, Some(workload.object)))
+                        && self.is_in_time(at, imports)
                 });
-                creator.map(|(at, _)| at)
+                creator.map(|(workload, _)| workload.component)
             }
             ResourceRef::Object { .. } | ResourceRef::Namespace(_) => None,
         };

@@ -205,21 +205,16 @@ impl Permissions {
         found
     }
 
-    /// Iterates over the permissions to create a resource, each with the workload's component.
+    /// Iterates over the permissions to create a resource, each with its workload.
     pub(crate) fn creators(
         &self,
         cluster: &str,
         group: &str,
         plural: &str,
-    ) -> impl Iterator<Item = (usize, &Grant)> {
+    ) -> impl Iterator<Item = (&Workload, &Grant)> {
         let workloads = self.by_cluster.get(cluster).into_iter().flatten();
         workloads
-            .flat_map(|workload| {
-                workload
-                    .grants
-                    .iter()
-                    .map(|grant| (workload.component, grant))
-            })
+            .flat_map(|workload| workload.grants.iter().map(move |grant| (workload, grant)))
             .filter(move |(_, grant)| grant.may_create(group, plural))
     }
 
