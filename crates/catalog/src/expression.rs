@@ -5,6 +5,7 @@ use std::sync::{Arc, OnceLock};
 use cel::{Decl, Env, EvalError, Program, Type};
 use config::{Error, Spanned};
 use ecow::EcoString;
+use rustc_hash::FxHashSet;
 use serde::Deserialize;
 use yaml::Node;
 
@@ -117,9 +118,27 @@ impl Expression {
         let cel::Value::List(list) = self.eval(scope).ok()? else {
             return None;
         };
+        // Findings print the strings, and a secret that an expression has changed is not redacted.
+        let mut written = FxHashSet::default();
+        if self.budget.get().is_some() {
+            collect_strings(scope.object, &mut written);
+        }
+        let is_safe = |text: &&str| {
+            written.is_empty() || written.contains(text) || self.source.contains(text)
+        };
         let items = list.items().iter();
-        items.map(|item| item.as_str().map(Into::into)).collect()
+        items
+            .map(|item| item.as_str().filter(is_safe).map(Into::into))
+            .collect()
     }
+}
+
+fn collect_strings<'a>(node: &'a Node, found: &mut FxHashSet<&'a str>) {
+    found.extend(node.as_str());
+    let entries = node.entries().iter().flat_map(|it| [&it.key, &it.value]);
+    entries
+        .chain(node.items())
+        .for_each(|child| collect_strings(child, found));
 }
 
 /// Evaluates a pair of `when` and `unless`. Returns `None` if that depends on an unknown value.

@@ -114,7 +114,8 @@ impl Catalog {
             for (strength, rules) in lists(entry) {
                 for rule in rules {
                     let values = select(&rule.field, object).into_iter();
-                    let found = values.filter_map(|it| link(object, rule, it, strength, scopes));
+                    let found =
+                        values.filter_map(|it| link(object, (entry, rule), it, strength, scopes));
                     links.extend(found.take_while(|it| entry.spend(RESULT * (it.parts.len() + 1))));
                 }
             }
@@ -153,7 +154,7 @@ impl Catalog {
 
 fn link<'a>(
     object: Resource<'a>,
-    rule: &'a LinkRule,
+    (entry, rule): (&Entry, &'a LinkRule),
     Value { key, node }: Value<'a>,
     strength: Strength,
     scopes: Scopes<'_>,
@@ -162,6 +163,10 @@ fn link<'a>(
         Some(template) => template.expand(object, node)?,
         None => name_of(node)?,
     };
+    // A repository's entry could read a secret, and half of one is not redacted.
+    if entry.meter.is_some() && name.0.contains('/') {
+        return None;
+    }
     let namespace = match &rule.namespace {
         Some(template) => template.expand(object, node),
         None => named(node, "namespace"),

@@ -1,5 +1,6 @@
 //! Malformed catalog files.
 
+use catalog::Keys;
 use catalog::internal::Catalog;
 
 /// Returns the line and message of the error in a file with one entry.
@@ -80,4 +81,35 @@ fn entries_that_take_too_much_work_are_given_up() {
     };
     assert!(!catalog.is_exhausted());
     assert!(catalog.creates(object).is_empty() && catalog.is_exhausted());
+}
+
+#[test]
+fn entries_of_a_repository_cannot_print_altered_values() {
+    let text = r#"
+version: 1
+kinds:
+  - group: example.org
+    kind: One
+    creates:
+      - {kind: Secret, name: altered, keysFrom: "[object.spec.token.upperAscii()]"}
+      - {kind: Secret, name: copied, keysFrom: "[string(object.spec.token), 'user']"}
+    refers: [{kind: Secret, field: spec.token}]
+"#;
+    let catalog = Catalog::parse([("one.yaml", text)], &yaml::SourceMap::new()).unwrap();
+    let nodes = yaml::parse(
+        "spec: {token: left/right}",
+        yaml::FileId(0),
+        &yaml::Limits::default(),
+    );
+    let object = catalog::Resource {
+        group: "example.org",
+        kind: "One",
+        namespace: "default",
+        name: "one",
+        node: &nodes.unwrap()[0],
+    };
+    assert_eq!(catalog.keys_of_created(object, "altered"), Keys::Open);
+    let copied = Keys::Known(vec!["left/right".into(), "user".into()]);
+    assert_eq!(catalog.keys_of_created(object, "copied"), copied);
+    assert!(catalog.links(object, &|_, _| false).is_empty());
 }
