@@ -66,7 +66,7 @@ const SERVERS: [(&str, &[&str], &[&str]); 7] = [
     ),
 ];
 
-/// Returns a webhook for each server. Its workload, or a policy, stands for the configuration.
+/// Returns a webhook for each server. Its workload, or a policy, replaces the configuration.
 pub(crate) fn collect<'a>(linked: &Linked<'a>) -> Vec<Webhook> {
     let servers: Vec<_> = (SERVERS.iter())
         .filter(|(_, groups, _)| {

@@ -88,14 +88,14 @@ pub struct Webhook {
     pub span: Span,
     /// Whether requests fail if the Service does not answer.
     pub fails_closed: bool,
-    /// What is behind the Service.
+    /// The backend of the Service.
     pub backend: Backend,
     /// One intercepted object per component. Empty unless the webhook fails closed.
     pub intercepts: Vec<Interception>,
     pub(crate) entries: Vec<Node>,
 }
 
-/// What answers the calls to a webhook.
+/// The server of a webhook.
 #[derive(Debug)]
 pub enum Backend {
     /// These workloads, at least one.
@@ -177,7 +177,7 @@ pub struct QuotaViolation {
     pub span: Span,
     /// The omitted values, such as `requests.cpu`.
     pub missing: Vec<EcoString>,
-    /// What might fill in the values.
+    /// A possible source of the values.
     pub doubt: Option<EcoString>,
 }
 
@@ -207,7 +207,7 @@ pub struct Denial {
     pub account: EcoString,
     /// One request per resource and namespace; never empty.
     pub requests: Vec<ApiRequest>,
-    /// What might grant further permissions.
+    /// A possible source of further permissions.
     pub doubt: Option<EcoString>,
 }
 

@@ -15,7 +15,7 @@ const MAX_NAME_LEN: usize = 100;
 /// The number of uses that make a word part of a repository's vocabulary.
 const ESTABLISHED: usize = 2;
 
-/// How widely a word is used, from most to least.
+/// The prevalence of a word, from highest to lowest.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Class {
     Common,

@@ -63,7 +63,7 @@ pub struct Survey {
     pub mistyped: Vec<Violation>,
 }
 
-/// What is known about a value.
+/// The schema or outline of a value.
 #[derive(Clone, Copy)]
 enum Guide<'a> {
     Enforced(&'a Shape),
