@@ -22,6 +22,9 @@ pub struct AnalysisOptions {
     pub observations: Observations,
     /// The date that `until` of an `ignore` entry is compared with. Defaults to today.
     pub today: Option<Date>,
+    /// Do not start `kyverno`. Its policies count as not evaluated, unless the cache has the
+    /// result for the same input.
+    pub skips_programs: bool,
 }
 
 /// The findings of a snapshot after suppressions, with Secret values redacted.

@@ -7,6 +7,9 @@ use config::{Spanned, Version};
 pub use crate::changes::rows;
 use crate::checkout::Checkout;
 pub use crate::focus::Focus;
+pub use crate::ide::{
+    Completion, Cursor, Hover, Target, complete, definitions, hover, references, rendered,
+};
 pub use crate::manifests::skipped_files;
 pub use crate::review::{Gap, default_base, gaps, messages};
 pub use crate::why::{Affected, Effects, Origin, Role, Step, effects, origins};

@@ -10,6 +10,7 @@
 //! | [`DependencyGraph`] | the exports, imports and events of one entrypoint |
 //! | [`Analysis`] | findings after suppressions and baseline, and notices |
 //! | [`Comparison`] | the snapshots before and after a change, with their objects paired |
+//! | [`Host`] | a project with unsaved buffers, and the caches that make the next analysis fast |
 //!
 //! All are `'static + Send + Sync`.
 //!
@@ -36,6 +37,8 @@ mod config_file;
 mod error;
 mod focus;
 mod graph;
+mod host;
+mod ide;
 mod images;
 mod inactive;
 #[doc(hidden)]
@@ -65,6 +68,7 @@ pub use cache::RenderCache;
 pub use comparison::Comparison;
 pub use error::Error;
 pub use graph::DependencyGraph;
+pub use host::Host;
 pub use images::CONTRACT_ATTACHMENT;
 pub use manifests::Manifest;
 pub use network::{FetchObserver, NetworkOptions};
