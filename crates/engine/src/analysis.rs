@@ -7,6 +7,7 @@ use config::Date;
 use impact::Impact;
 use lint::{Change, EntrypointResult, Finding, Notice, Selection, Severity};
 use rayon::prelude::*;
+use source::Cancellation;
 use transition::Transition;
 
 use crate::notices::{self, UsedSuppressions};
@@ -25,6 +26,23 @@ pub struct AnalysisOptions {
     /// Do not start `kyverno`. Its policies count as not evaluated, unless the cache has the
     /// result for the same input.
     pub skips_programs: bool,
+}
+
+impl AnalysisOptions {
+    pub(crate) fn control(&self) -> Control {
+        Control {
+            today: self.today.unwrap_or_else(today),
+            skips_programs: self.skips_programs,
+            cancellation: Cancellation::default(),
+        }
+    }
+}
+
+/// The circumstances of one analysis.
+pub(crate) struct Control {
+    pub today: Date,
+    pub skips_programs: bool,
+    pub cancellation: Cancellation,
 }
 
 /// The findings of a snapshot after suppressions, with Secret values redacted.
@@ -48,14 +66,34 @@ impl Snapshot {
     ///
     /// Every component that fails to build has an error, unless the user has suppressed it.
     pub fn analyse(&self, options: &AnalysisOptions) -> Analysis {
-        let mut analysis = self.analyse_after(self.graphs_for(options), &[], options);
+        let mut analysis =
+            self.analyse_after(self.graphs_for(options), &[], options, &options.control());
         analysis.group();
         analysis
     }
 
+    /// Like [`Snapshot::analyse`]. Returns `None` if it is cancelled before it has finished.
+    pub(crate) fn analyse_until(
+        &self,
+        options: &AnalysisOptions,
+        cancellation: &Cancellation,
+    ) -> Option<Analysis> {
+        let control = Control {
+            cancellation: cancellation.clone(),
+            ..options.control()
+        };
+        let proceed = || (!cancellation.is_stopped()).then_some(());
+        let validations = self.validate_all(&control);
+        proceed()?;
+        let graphs = self.link(validations, options.observations.durations(), &[]);
+        let mut analysis = self.analyse_after(graphs, &[], options, &control);
+        analysis.group();
+        proceed().map(|()| analysis)
+    }
+
     pub(crate) fn graphs_for(&self, options: &AnalysisOptions) -> Vec<DependencyGraph> {
-        let today = options.today.unwrap_or_else(today);
-        self.graphs_on(options.observations.durations(), today)
+        let validations = self.validate_all(&options.control());
+        self.link(validations, options.observations.durations(), &[])
     }
 
     /// Also runs the transition rules on each entrypoint that has an entry in `bases`. Similar
@@ -65,18 +103,18 @@ impl Snapshot {
         graphs: Vec<DependencyGraph>,
         bases: &[Option<Base<'_>>],
         options: &AnalysisOptions,
+        control: &Control,
     ) -> Analysis {
-        let today = options.today.unwrap_or_else(today);
         let (results, used): (Vec<_>, Vec<_>) = pool::install(|| {
             graphs
                 .par_iter()
                 .enumerate()
                 .map(|(index, graph)| {
-                    run_rules(graph, bases.get(index).copied().flatten(), options, today)
+                    run_rules(graph, bases.get(index).copied().flatten(), options, control)
                 })
                 .unzip()
         });
-        let mut notices = notices::collect(self, &options.rules, &used, today);
+        let mut notices = notices::collect(self, &options.rules, &used, control.today);
         notices.extend_from_slice(self.notices());
         notices.extend_from_slice(options.observations.notices());
         for notice in &mut notices {
@@ -196,7 +234,7 @@ fn run_rules(
     graph: &DependencyGraph,
     base: Option<Base<'_>>,
     options: &AnalysisOptions,
-    today: Date,
+    control: &Control,
 ) -> (EntrypointResult, UsedSuppressions) {
     let (linked, source_map) = (graph.linked(), graph.snapshot().source_map());
     let state = options.observations.cluster_state();
@@ -214,13 +252,16 @@ fn run_rules(
         change.as_ref(),
         state,
         source_map,
-        Some(today),
+        Some(control.today),
         &problems,
+        lint::internal::Scope {
+            rules: &options.rules,
+            is_cancelled: &|| control.cancellation.is_stopped(),
+        },
     );
     if graph.snapshot().packages().file.is_some() {
         crate::packages::adapt_findings(&mut outcome.findings, source_map);
     }
-    options.rules.retain(&mut outcome.findings);
     let snapshot = graph.snapshot();
     let compared =
         base.map(|(base, _)| snapshot.redactor_beside(base.snapshot(), base.linked().world));

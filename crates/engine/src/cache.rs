@@ -2,11 +2,17 @@
 
 use std::path::Path;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use flux::BuildCache;
+use model::internal::Lease;
 use validation::ValidationCache;
 
 use crate::build_store::DiskStore;
+use crate::kyverno;
+
+/// The further renders that an entry survives for each render that uses it.
+const EXTENSION: u8 = 3;
 
 /// A handle to builds, charts and validation results. Clones share their contents.
 ///
@@ -14,7 +20,17 @@ use crate::build_store::DiskStore;
 #[derive(Clone, Default)]
 pub struct RenderCache {
     builds: Arc<BuildCache>,
-    pub(crate) validation: Arc<ValidationCache>,
+    pub(crate) results: Arc<Results>,
+}
+
+/// The part of a cache that snapshots use after they are rendered.
+#[derive(Default)]
+pub(crate) struct Results {
+    pub validation: ValidationCache,
+    pub kyverno: kyverno::Reports,
+    /// Whether a render has finished since the cache last aged.
+    has_rendered: AtomicBool,
+    has_aged: AtomicBool,
 }
 
 impl RenderCache {
@@ -25,17 +41,41 @@ impl RenderCache {
         let builds = store.map(|store| BuildCache::with_store(Arc::new(store)));
         RenderCache {
             builds: Arc::new(builds.unwrap_or_default()),
-            validation: Arc::default(),
+            results: Arc::default(),
         }
     }
 
-    /// Frees the memory of everything that was not used since the previous call. Snapshots from
-    /// before that call may lose their locations.
+    /// Frees the memory of everything that was not used since the previous call.
     pub fn evict_unused(&self) {
+        self.evict(0);
+    }
+
+    pub(crate) fn record_render(&self) {
+        self.results.has_rendered.store(true, Ordering::Relaxed);
+    }
+
+    /// Frees what recent renders have not used. Does nothing without a render since the last call.
+    pub(crate) fn age(&self) {
+        if self.results.has_rendered.swap(false, Ordering::Relaxed) {
+            // The first render shows the saved files, which later edits keep returning to.
+            let has_aged = self.results.has_aged.swap(true, Ordering::Relaxed);
+            self.evict(if has_aged { EXTENSION } else { Lease::MAX });
+        }
+    }
+
+    fn evict(&self, extension: u8) {
+        // Dropping deep nodes needs the stack of the pool.
         crate::pool::install(|| {
-            self.builds.evict_unused();
-            self.validation.evict_unused();
+            validation::internal::evict(&self.results.validation, extension);
+            self.results.kyverno.evict(extension);
+            flux::internal::evict(&self.builds, extension);
         });
+    }
+
+    pub(crate) fn retained(&self) -> usize {
+        flux::internal::retained(&self.builds)
+            + validation::internal::retained(&self.results.validation)
+            + self.results.kyverno.retained()
     }
 
     /// Returns the cached builds.

@@ -6,7 +6,9 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use ecow::EcoString;
-use vfs::{Disk, Kind, Tree};
+use vfs::{Disk, Kind, MAX_FILE, Memory, Overlay, Tree};
+
+use crate::host::Buffers;
 
 /// The maximum number of links in a path, as on Linux.
 const MAX_LINKS: usize = 40;
@@ -21,6 +23,8 @@ pub(crate) struct Checkout {
     top: Option<PathBuf>,
     /// The project's directory.
     prefix: EcoString,
+    /// The unsaved files that `tree` contains, by their path in the repository.
+    buffers: Buffers,
 }
 
 /// The reason why a path is not read. It never quotes a link, whose target could be anything.
@@ -54,7 +58,29 @@ impl Checkout {
             links: None,
             prefix: slashed(root.strip_prefix(top).unwrap_or(Path::new(""))),
             top: Some(top.into()),
+            buffers: Buffers::new(),
         })
+    }
+
+    /// Adds the unsaved files of the project. Saving a link would write to its target.
+    pub fn with_buffers(mut self, buffers: &Buffers) -> Result<Self, vfs::Error> {
+        for (name, bytes) in buffers {
+            let path = match self.find(name) {
+                Ok(Some(path)) => path,
+                Ok(None) => vfs::join(&self.prefix, name)?,
+                Err(_) => continue,
+            };
+            self.buffers.insert(path, bytes.clone());
+        }
+        self.tree = Tree::new(Overlay::new(Memory::new(self.buffers.clone())?, self.tree));
+        Ok(self)
+    }
+
+    /// Returns the unsaved contents of a file on disk.
+    pub fn buffer(&self, path: &Path) -> Option<&[u8]> {
+        let path = path.canonicalize().ok()?;
+        let path = slashed(path.strip_prefix(self.top.as_ref()?).ok()?);
+        self.buffers.get(&path).map(AsRef::as_ref)
     }
 
     /// Wraps a commit of the repository in which `root` has the path `prefix`.
@@ -66,6 +92,7 @@ impl Checkout {
             tree: Tree::new(commit),
             top: root.and_then(|root| Some(root.ancestors().nth(depth)?.into())),
             prefix: prefix.into(),
+            buffers: Buffers::new(),
         })
     }
 
@@ -76,6 +103,7 @@ impl Checkout {
             links: Some(BTreeMap::new()),
             top: None,
             prefix: EcoString::new(),
+            buffers: Buffers::new(),
         }
     }
 
@@ -173,6 +201,9 @@ impl Checkout {
     /// contains only its target. Such a file is followed once.
     pub fn read(&self, path: EcoString) -> Result<(EcoString, Arc<[u8]>), vfs::Error> {
         let bytes = self.tree.read(&path)?;
+        if bytes.len() as u64 > MAX_FILE {
+            return Err(vfs::Error::TooLarge(path, bytes.len() as u64));
+        }
         let directory = path.rsplit_once('/').map_or("", |(directory, _)| directory);
         let target = str::from_utf8(&bytes)
             .ok()

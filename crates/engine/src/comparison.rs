@@ -157,11 +157,11 @@ impl Comparison {
     /// Existing findings do not fail the analysis.
     pub fn analyse(&self, options: &AnalysisOptions) -> Analysis {
         // The head is linked against the graph of the base; the other steps overlap.
-        let today = options.today.unwrap_or_else(crate::analysis::today);
+        let control = &options.control();
         let (old_graphs, validations) = pool::install(|| {
             rayon::join(
                 || self.base.graphs_for(options),
-                || self.head.validate_all(today),
+                || self.head.validate_all(control),
             )
         });
         let bases: Vec<_> = (self.transitions.iter())
@@ -169,11 +169,14 @@ impl Comparison {
             .collect();
         let (before, mut analysis) = pool::install(|| {
             rayon::join(
-                || self.base.analyse_after(old_graphs.clone(), &[], options),
+                || {
+                    self.base
+                        .analyse_after(old_graphs.clone(), &[], options, control)
+                },
                 || {
                     let durations = options.observations.durations();
                     let graphs = self.head.link(validations, durations, &bases);
-                    self.head.analyse_after(graphs, &bases, options)
+                    self.head.analyse_after(graphs, &bases, options, control)
                 },
             )
         });

@@ -34,6 +34,9 @@ impl ConfigFile {
     pub fn from_path(path: &Path, working_tree: &Checkout) -> Result<Self, Error> {
         let name = path.display().to_string();
         (working_tree.confine(path)).map_err(|error| unfollowed(&name, error))?;
+        if let Some(bytes) = working_tree.buffer(path) {
+            return Self::decode(&name, bytes);
+        }
         let bytes = std::fs::read(path).map_err(|error| unreadable(&name, error))?;
         Self::decode(&name, &bytes)
     }

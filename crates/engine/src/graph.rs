@@ -2,15 +2,14 @@
 
 use std::sync::Arc;
 
-use config::Date;
 use link::{Linked, Options};
 use model::{Durations, RenderedEntrypoint};
 use rayon::prelude::*;
 
 use ::validation::Validation;
 
-use crate::analysis::Base;
-use crate::{Snapshot, analysis, pool, validation};
+use crate::analysis::{Base, Control};
+use crate::{AnalysisOptions, Snapshot, pool, validation};
 
 struct Inputs {
     snapshot: Snapshot,
@@ -57,17 +56,13 @@ impl Snapshot {
 
     /// Builds the graphs with durations that were measured in a cluster.
     pub fn graphs_with(&self, durations: &Durations) -> Vec<DependencyGraph> {
-        self.graphs_on(durations, analysis::today())
-    }
-
-    /// Builds the graphs with the suppressions that apply on a date.
-    pub(crate) fn graphs_on(&self, durations: &Durations, today: Date) -> Vec<DependencyGraph> {
-        self.link(self.validate_all(today), durations, &[])
+        let validations = self.validate_all(&AnalysisOptions::default().control());
+        self.link(validations, durations, &[])
     }
 
     /// Validates the objects of each entrypoint.
-    pub(crate) fn validate_all(&self, today: Date) -> Vec<Validation> {
-        let validate = |entrypoint| validation::run(self, entrypoint, today);
+    pub(crate) fn validate_all(&self, control: &Control) -> Vec<Validation> {
+        let validate = |entrypoint| validation::run(self, entrypoint, control);
         pool::install(|| self.entrypoints().par_iter().map(validate).collect())
     }
 

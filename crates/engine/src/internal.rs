@@ -13,7 +13,21 @@ pub use crate::ide::{
 pub use crate::manifests::skipped_files;
 pub use crate::review::{Gap, default_base, gaps, messages};
 pub use crate::why::{Affected, Effects, Origin, Role, Step, effects, origins};
-use crate::{Analysis, Error, Project};
+use crate::{Analysis, ConfigSource, Error, Host, Project};
+
+/// Returns the files of a host with the default configuration, for when its own is invalid.
+///
+/// # Errors
+///
+/// Fails if the repository is unreadable.
+pub fn unconfigured(host: &mut Host) -> Result<Project, Error> {
+    host.project_with(&ConfigSource::Defaults)
+}
+
+/// Returns the number of files and results that a host keeps in memory.
+pub fn retained(host: &Host) -> usize {
+    host.retained()
+}
 
 /// Returns the assumptions that a change adds; none without a base revision.
 pub fn new_assumptions(analysis: &Analysis) -> &[link::Assumption] {

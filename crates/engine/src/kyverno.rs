@@ -1,21 +1,59 @@
 //! Runs the `kyverno` program without credentials, and with time and size limits.
 
+use std::collections::HashMap;
 use std::io::{self, Read, Write};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
+use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 use std::{env, fs, thread};
 
+use model::internal::Lease;
+use source::Cancellation;
 use validation::KyvernoInvocation;
+
+use crate::analysis::Control;
 
 const TIMEOUT: Duration = Duration::from_secs(60);
 const MAX_OUTPUT_BYTES: u64 = 256 << 20;
 
-/// Returns the program's standard output, or the reason why there is no report.
-pub(crate) fn run(invocation: &KyvernoInvocation) -> Result<String, String> {
-    let program = find().ok_or("the `kyverno` program is not on PATH")?;
-    execute(&program, invocation, TIMEOUT)
-        .map_err(|error| format!("`kyverno apply` failed: {error}"))
+/// The standard output of earlier runs, by their files and standard input.
+#[derive(Default)]
+pub(crate) struct Reports(Mutex<HashMap<Input, (String, Lease)>>);
+
+type Input = (Vec<(&'static str, String)>, String);
+
+impl Reports {
+    /// Returns the program's standard output, or the reason why there is no report.
+    pub fn get(&self, invocation: &KyvernoInvocation, control: &Control) -> Result<String, String> {
+        let input = (invocation.files.clone(), invocation.stdin.clone());
+        if let Some((report, lease)) = self.lock().get_mut(&input) {
+            lease.renew();
+            return Ok(report.clone());
+        }
+        let program = find().ok_or("the `kyverno` program is not on PATH")?;
+        if control.skips_programs {
+            return Err("the `kyverno` program was not run for this edit".into());
+        }
+        let report = execute(&program, invocation, TIMEOUT, &control.cancellation)
+            .map_err(|error| format!("`kyverno apply` failed: {error}"))?;
+        self.lock()
+            .insert(input, (report.clone(), Lease::default()));
+        Ok(report)
+    }
+
+    pub fn evict(&self, extension: u8) {
+        self.lock()
+            .retain(|_, (_, lease)| lease.survives(extension));
+    }
+
+    pub fn retained(&self) -> usize {
+        self.lock().len()
+    }
+
+    fn lock(&self) -> MutexGuard<'_, HashMap<Input, (String, Lease)>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
 }
 
 fn find() -> Option<PathBuf> {
@@ -30,6 +68,7 @@ fn execute(
     program: &Path,
     invocation: &KyvernoInvocation,
     timeout: Duration,
+    cancellation: &Cancellation,
 ) -> io::Result<String> {
     let directory = tempfile::tempdir()?;
     for (name, contents) in &invocation.files {
@@ -58,7 +97,8 @@ fn execute(
 
     let deadline = Instant::now() + timeout;
     while child.try_wait()?.is_none() || !reader.is_finished() {
-        if Instant::now() >= deadline {
+        // Nobody reads the error of a cancelled run.
+        if Instant::now() >= deadline || cancellation.is_stopped() {
             child.kill()?;
             child.wait()?;
             return Err(io::Error::other(format!(
@@ -90,7 +130,12 @@ mod tests {
         let mut invocation = KyvernoInvocation::new(&[], &[], &[]);
         invocation.arguments = vec!["-c", script];
         invocation.stdin = "objects".to_owned();
-        execute(Path::new("/bin/sh"), &invocation, timeout)
+        execute(
+            Path::new("/bin/sh"),
+            &invocation,
+            timeout,
+            &Cancellation::default(),
+        )
     }
 
     #[test]

@@ -10,6 +10,7 @@ use yaml::{SourceMap, Span};
 
 use crate::checkout::Checkout;
 use crate::config_file::ConfigFile;
+use crate::host::Buffers;
 use crate::snapshot::format_location;
 use crate::{Error, revision, settings};
 
@@ -77,17 +78,40 @@ impl Project {
     /// Fails if the repository or the revision is unreadable, or the configuration is invalid.
     pub fn open(options: &OpenOptions) -> Result<Self, Error> {
         let root = options.root.clone().map_or_else(find_root, Ok)?;
-        let on_disk = || Checkout::on_disk(&root).map_err(|error| unreadable(&root, error));
-        let (tree, checkout) = match &options.revision {
-            None => (working_tree(&root)?, on_disk()?),
-            Some(revision) => revision::tree(&root, revision)?,
+        let Some(revision) = &options.revision else {
+            let tree = WorkTree::new(&root).map_err(|error| unreadable(&root, error))?;
+            return Self::of_working_tree(root, options, Tree::new(tree), &Buffers::new());
         };
+        let (tree, checkout) = revision::tree(&root, revision)?;
+        Self::of_checkout(root, options, tree, &checkout)
+    }
+
+    /// Opens the scanned working tree in `root`. Its configuration may be among the `buffers`.
+    pub(crate) fn of_working_tree(
+        root: PathBuf,
+        options: &OpenOptions,
+        tree: Tree,
+        buffers: &Buffers,
+    ) -> Result<Self, Error> {
+        let checkout = Checkout::on_disk(&root).and_then(|disk| disk.with_buffers(buffers));
+        let checkout = checkout.map_err(|error| unreadable(&root, error))?;
+        Self::of_checkout(root, options, tree, &checkout)
+    }
+
+    fn of_checkout(
+        root: PathBuf,
+        options: &OpenOptions,
+        tree: Tree,
+        checkout: &Checkout,
+    ) -> Result<Self, Error> {
         let (config_file, notices) = match &options.config {
             ConfigSource::Defaults => (None, Vec::new()),
-            ConfigSource::File(path) => {
-                (Some(ConfigFile::from_path(path, &on_disk()?)?), Vec::new())
+            ConfigSource::File(path) if options.revision.is_some() => {
+                let disk = Checkout::on_disk(&root).map_err(|error| unreadable(&root, error))?;
+                (Some(ConfigFile::from_path(path, &disk)?), Vec::new())
             }
-            ConfigSource::Repository => ConfigFile::find(&checkout)?,
+            ConfigSource::File(path) => (Some(ConfigFile::from_path(path, checkout)?), Vec::new()),
+            ConfigSource::Repository => ConfigFile::find(checkout)?,
         };
         Self {
             root: Some(root),
@@ -297,7 +321,7 @@ impl Project {
 }
 
 /// Returns the nearest ancestor with `.git` or a configuration, or else the current directory.
-fn find_root() -> Result<PathBuf, Error> {
+pub(crate) fn find_root() -> Result<PathBuf, Error> {
     let current = std::env::current_dir()
         .map_err(|error| Error::new("cannot determine the current directory").because(error))?;
     let root = current.ancestors().find(|dir| {
@@ -309,13 +333,7 @@ fn find_root() -> Result<PathBuf, Error> {
     Ok(root.unwrap_or(&current).to_path_buf())
 }
 
-fn working_tree(root: &Path) -> Result<Tree, Error> {
-    WorkTree::new(root)
-        .map(Tree::new)
-        .map_err(|error| unreadable(root, error))
-}
-
-fn unreadable(root: &Path, error: vfs::Error) -> Error {
+pub(crate) fn unreadable(root: &Path, error: vfs::Error) -> Error {
     Error::new(format!("cannot read the repository {}", root.display()))
         .because(error)
         .help("pass the root directory of a repository with --repo")

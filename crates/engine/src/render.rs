@@ -50,6 +50,8 @@ pub struct RenderOptions<'a> {
     pub(crate) builds_inactive: bool,
     /// Those of `entrypoints` that the user has not named, and that therefore remain guesses.
     pub(crate) unconfirmed: Vec<EcoString>,
+    /// Makes the render fail before its next build.
+    pub(crate) cancellation: source::Cancellation,
 }
 
 impl Project {
@@ -99,16 +101,25 @@ impl Project {
         let cache = options.cache.clone().unwrap_or_default();
         let mut config = self.config().clone();
         let mut charts = flux::internal::Charts::default();
+        let unstored = flux::internal::Unstored::default();
+        let extras = flux::internal::Extras {
+            cache: (cache.builds(), self.secret_values(options)),
+            unstored: &unstored,
+            is_cancelled: &|| options.cancellation.is_stopped(),
+            builds_inactive: options.builds_inactive,
+            is_shard: plan.as_ref().and_then(Plan::entrypoints).is_some(),
+        };
         let (mut repository, packages) = match &cluster_file {
-            Some(file) => {
-                packages::render(self, file, &settings, source_map, &mut config, progress)
-            }
+            Some(file) => packages::render(
+                self,
+                file,
+                &settings,
+                source_map,
+                &mut config,
+                extras,
+                progress,
+            ),
             None => pool::install(|| {
-                let extras = flux::internal::Extras {
-                    cache: (cache.builds(), self.secret_values(options)),
-                    builds_inactive: options.builds_inactive,
-                    is_shard: plan.as_ref().and_then(Plan::entrypoints).is_some(),
-                };
                 let repository;
                 (repository, charts) = flux::internal::render_with_charts(
                     tree,
@@ -123,6 +134,10 @@ impl Project {
                 (repository, Packages::default())
             }),
         };
+        if options.cancellation.is_stopped() {
+            return Err(Error::new("the render was cancelled"));
+        }
+        cache.record_render();
         for rendered in &mut repository.worlds {
             rendered.versions.replaces_flux_crds = self.upgrades_flux;
             if options.unconfirmed.contains(&rendered.entrypoint) {
@@ -135,7 +150,6 @@ impl Project {
             Err(_) if self.is_base => Default::default(),
             catalog => catalog?,
         };
-        let validation_cache = cache.validation.clone();
         let shard =
             plan.map(|plan| pool::install(|| plan.finish(self.tree(), &settings, &mut repository)));
         let is_empty = match &shard {
@@ -162,18 +176,17 @@ impl Project {
             settings.partial,
             statistics,
             notices,
-            validation_cache,
+            cache.results.clone(),
             packages,
         )
         .with_shard(shard)
         .with_charts(charts)
         .with_catalog(catalog);
         let redactor = snapshot.redactor();
-        pool::install(|| {
-            cache
-                .builds()
-                .persist(&|text| redactor.contains_secret(text))
-        });
+        if cluster_file.is_none() {
+            let is_secret = |text: &str| redactor.contains_secret(text);
+            pool::install(|| unstored.persist(cache.builds(), &is_secret));
+        }
         cache.drop_in_background();
         Ok(snapshot)
     }

@@ -9,9 +9,9 @@ use link::internal::Catalog;
 use lint::{Notice, Redactor};
 use model::{ComponentId, RenderedEntrypoint, Repository};
 use source::Statistics;
-use validation::ValidationCache;
 use yaml::{SourceMap, Span};
 
+use crate::cache::Results;
 use crate::{Packages, ShardInfo};
 
 /// A rendered project with its configuration and source map. Immutable and cheap to clone.
@@ -32,7 +32,7 @@ struct Contents {
     fetch_statistics: Option<Statistics>,
     notices: Vec<Notice>,
     redactor: Arc<Redactor>,
-    validation_cache: Arc<ValidationCache>,
+    cache: Arc<Results>,
     packages: Packages,
 }
 
@@ -43,7 +43,7 @@ impl Snapshot {
         is_partial: bool,
         fetch_statistics: Option<Statistics>,
         notices: Vec<Notice>,
-        validation_cache: Arc<ValidationCache>,
+        cache: Arc<Results>,
         packages: Packages,
     ) -> Self {
         let redactor = Arc::new(crate::pool::install(|| Redactor::new(&repository, &config)));
@@ -54,7 +54,7 @@ impl Snapshot {
             fetch_statistics,
             notices,
             redactor,
-            validation_cache,
+            cache,
             packages,
         };
         Snapshot(Arc::new(contents), None, Arc::default(), Catalog::default())
@@ -136,8 +136,8 @@ impl Snapshot {
         &self.0.notices
     }
 
-    pub(crate) fn validation_cache(&self) -> &ValidationCache {
-        &self.0.validation_cache
+    pub(crate) fn cache(&self) -> &Results {
+        &self.0.cache
     }
 
     /// Formats a span as `file:line:column`.

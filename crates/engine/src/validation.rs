@@ -1,25 +1,30 @@
 //! Runs the validation pass for the graph of an entrypoint.
 
-use config::Date;
 use model::RenderedEntrypoint;
 use validation::Validation;
 
 use crate::Snapshot;
+use crate::analysis::Control;
 
-pub(crate) fn run(snapshot: &Snapshot, entrypoint: &RenderedEntrypoint, today: Date) -> Validation {
-    let config = snapshot.config();
-    let mut validation = Validation::run_cached(
+pub(crate) fn run(
+    snapshot: &Snapshot,
+    entrypoint: &RenderedEntrypoint,
+    control: &Control,
+) -> Validation {
+    let (config, cache) = (snapshot.config(), snapshot.cache());
+    let mut validation = validation::internal::run_cancellable(
         entrypoint,
         config,
-        &crate::kyverno::run,
-        snapshot.validation_cache(),
+        &|invocation| cache.kyverno.get(invocation, control),
+        &cache.validation,
+        &|| control.cancellation.is_stopped(),
     );
     lint::unblock_suppressed(
         &mut validation,
         entrypoint,
         config,
         snapshot.source_map(),
-        Some(today),
+        Some(control.today),
     );
     validation
 }

@@ -70,6 +70,7 @@ pub use walk::{render, render_cached, render_with_args};
 /// Items that only the other crates of fluxlint use.
 #[doc(hidden)]
 pub mod internal {
+    pub use crate::cache::{Unstored, evict, retained};
     pub use crate::compose::effects::{Charts, Layer, Probe, Setting, TemplateLine, field_at};
     pub use crate::entrypoint::owners::owners;
     pub use crate::walk::{Extras, render_with_charts};

@@ -3,6 +3,7 @@
 use std::hash::{Hash, Hasher};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
+use model::internal::Lease;
 use rustc_hash::FxHashMap;
 use sha2::{Digest as _, Sha256};
 
@@ -53,7 +54,7 @@ pub(crate) struct Memo<T>(Mutex<FxHashMap<Digest, Slot<T>>>);
 #[derive(Default)]
 struct Slot<T> {
     value: Arc<Mutex<T>>,
-    is_used: bool,
+    lease: Lease,
 }
 
 impl<T: Default> Memo<T> {
@@ -63,18 +64,26 @@ impl<T: Default> Memo<T> {
         let entry = {
             let mut slots = lock(&self.0);
             let slot = slots.entry(key).or_default();
-            slot.is_used = true;
+            slot.lease.renew();
             slot.value.clone()
         };
         work(&mut lock(&entry))
     }
 
-    /// Removes the entries that were not used since the previous call, and calls `trim` with the
-    /// others.
-    pub fn evict_unused(&self, trim: impl Fn(&mut T)) {
+    /// Removes the entries whose [`Lease`] ends, and calls `trim` with the others, unless they are
+    /// in use.
+    pub fn evict(&self, extension: u8, trim: impl Fn(&mut T)) {
         let mut slots = lock(&self.0);
-        slots.retain(|_, slot| std::mem::take(&mut slot.is_used));
-        slots.values().for_each(|slot| trim(&mut lock(&slot.value)));
+        slots.retain(|_, slot| slot.lease.survives(extension));
+        for mut value in slots.values().filter_map(|slot| slot.value.try_lock().ok()) {
+            trim(&mut value);
+        }
+    }
+
+    /// Returns the sum of `size` over all entries.
+    pub fn total(&self, size: impl Fn(&T) -> usize) -> usize {
+        let values = Vec::from_iter(lock(&self.0).values().map(|slot| slot.value.clone()));
+        values.iter().map(|value| size(&lock(value))).sum()
     }
 }
 

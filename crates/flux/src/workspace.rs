@@ -11,7 +11,7 @@ use rustc_hash::FxHashMap;
 use vfs::{Backend, DirEntry, Error, Filtered, Kind, Subtree, Tree};
 use yaml::SourceMap;
 
-use crate::cache::{BuildCache, CachedBuilder, SecretValues};
+use crate::cache::{BuildCache, CachedBuilder, SecretValues, Unstored};
 use crate::chart::{self, ChartCache, ChartRequest, LazyChart, LoadError};
 use crate::compose::effects::ReleaseLog;
 use crate::memo::lock;
@@ -82,6 +82,8 @@ pub(crate) struct Workspace<'a> {
     pub builds_inactive: bool,
     /// Whether other jobs render the remaining entrypoints.
     pub is_shard: bool,
+    /// Whether the result is no longer needed.
+    pub is_cancelled: &'a (dyn Fn() -> bool + Sync),
     /// Set if builds are reused.
     pub cached: Option<CachedBuilder<'a>>,
     chart_cache: Arc<ChartCache>,
@@ -104,6 +106,7 @@ impl<'a> Workspace<'a> {
             controller_args: config::ControllerArgs::default(),
             builds_inactive: false,
             is_shard: false,
+            is_cancelled: &|| false,
             cached: None,
             chart_cache: Arc::default(),
             repository,
@@ -119,8 +122,19 @@ impl<'a> Workspace<'a> {
 
     /// Reuses the builds and charts of `cache`. This replaces the source map, so it must precede
     /// all other use.
-    pub fn use_cache(&mut self, cache: &'a BuildCache, secret_values: SecretValues) {
-        let builder = CachedBuilder::new(cache, self.settings, secret_values, &self.source_map);
+    pub fn use_cache(
+        &mut self,
+        cache: &'a BuildCache,
+        unstored: &'a Unstored,
+        secret_values: SecretValues,
+    ) {
+        let builder = CachedBuilder::new(
+            cache,
+            unstored,
+            self.settings,
+            secret_values,
+            &self.source_map,
+        );
         self.source_map = builder.source_map.clone();
         self.chart_cache = cache.charts.clone();
         // A render hook must see every build.

@@ -13,9 +13,9 @@ use crate::{Finding, FindingKey, Severity, Sink, Status, phrases, suppression};
 const MAX_LISTED: usize = 5;
 
 /// The rules that report a violation of a schema or of the API server's own checks.
-const SYMPTOMS: [&str; 4] = ["FL-V001", "FL-V003", "FL-V004", "FL-V008"];
+pub(crate) const SYMPTOMS: [&str; 4] = ["FL-V001", "FL-V003", "FL-V004", "FL-V008"];
 /// The rules that explain how a value became invalid.
-const CAUSES: [&str; 3] = ["FL-S001", "FL-S003", "FL-S004"];
+pub(crate) const CAUSES: [&str; 3] = ["FL-S001", "FL-S003", "FL-S004"];
 
 /// Reports the diagnostics of the sink's rule, grouped by cause.
 pub(crate) fn report(linked: &Linked<'_>, sink: &mut Sink<'_>) {

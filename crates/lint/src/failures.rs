@@ -9,7 +9,7 @@ use model::Problem;
 use crate::{Finding, Sink, find};
 
 /// The rules that report why a build fails.
-const EXPLANATIONS: [&str; 8] = [
+pub(crate) const EXPLANATIONS: [&str; 8] = [
     "FL-G008", "FL-G012", "FL-R015", "FL-S001", "FL-S002", "FL-S005", "FL-S006", "FL-X001",
 ];
 

@@ -12,7 +12,9 @@ use crate::cluster::Observed;
 use crate::grouping::group_all;
 use crate::package_problem::{self, PackageProblem};
 use crate::rules::REGISTRY;
-use crate::{Change, Finding, Rule, Sink, diagnostics, failures, suppression, whitespace};
+use crate::{
+    Change, Finding, Rule, Selection, Sink, diagnostics, failures, suppression, whitespace,
+};
 
 /// The result of checking one entrypoint.
 #[derive(Clone, Debug)]
@@ -79,9 +81,35 @@ pub fn check_packages(
     today: Option<Date>,
     problems: &[PackageProblem],
 ) -> CheckResult {
-    let mut result = check_ungrouped(linked, change, state, source_map, today, problems);
+    let scope = Scope {
+        rules: &Selection::default(),
+        is_cancelled: &|| false,
+    };
+    let mut result = check_ungrouped(linked, change, state, source_map, today, problems, scope);
     group_all(&mut result.findings);
     result
+}
+
+/// The part of a check that its caller needs.
+#[derive(Clone, Copy)]
+pub struct Scope<'a> {
+    /// The rules to report.
+    pub rules: &'a Selection,
+    /// Whether the result is no longer needed. It is incomplete once this returns `true`.
+    pub is_cancelled: &'a (dyn Fn() -> bool + Sync),
+}
+
+impl Scope<'_> {
+    /// Whether a rule is selected, or its findings can change those of a selected one.
+    fn needs(&self, rule: &Rule, has_state: bool) -> bool {
+        let selects = |id: &&str| self.rules.contains(id);
+        let mut merged = diagnostics::SYMPTOMS.iter().chain(&diagnostics::CAUSES);
+        let mut readers = REGISTRY.iter().filter(|entry| entry.compares_cluster);
+        selects(&rule.id)
+            || failures::EXPLANATIONS.contains(&rule.id) && selects(&"FL-G008")
+            || merged.clone().any(|id| *id == rule.id) && merged.any(selects)
+            || has_state && readers.any(|entry| selects(&entry.rule.id))
+    }
 }
 
 /// Like [`check_packages`], but leaves the grouping of similar findings to the caller.
@@ -92,6 +120,7 @@ pub fn check_ungrouped(
     source_map: &SourceMap,
     today: Option<Date>,
     problems: &[PackageProblem],
+    scope: Scope<'_>,
 ) -> CheckResult {
     let config = linked.config;
     let mut used_ignores = vec![false; config.ignore.len()];
@@ -103,7 +132,8 @@ pub fn check_ungrouped(
     let entries = REGISTRY
         .par_iter()
         .with_max_len(1)
-        .filter(|entry| !entry.compares_cluster);
+        .filter(|entry| !entry.compares_cluster && scope.needs(entry.rule, state.is_some()))
+        .filter(|_| !(scope.is_cancelled)());
     let found: Vec<Vec<Finding>> = entries
         .map(|entry| run_rule(entry.rule, linked, change, None))
         .collect();
@@ -125,6 +155,7 @@ pub fn check_ungrouped(
         suppress(&mut compared);
         findings.append(&mut compared);
     }
+    scope.rules.retain(&mut findings);
     CheckResult {
         findings,
         timing: if linked.world.standalone {

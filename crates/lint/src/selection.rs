@@ -83,8 +83,8 @@ impl Selection {
         }
     }
 
-    /// Removes the findings of unselected rules. Those rules still run, because some rules read
-    /// the findings of others.
+    /// Removes the findings of unselected rules. Some of those still run, because selected rules
+    /// read their findings.
     pub fn retain(&self, findings: &mut Vec<Finding>) {
         findings.retain(|finding| self.contains(finding.rule));
     }

@@ -20,6 +20,7 @@ mod image;
 mod json_patch;
 mod key;
 mod kind;
+mod lease;
 mod object;
 mod problem;
 mod resource_set;
@@ -63,6 +64,7 @@ pub mod internal {
         are_peers, identifying_words, is_cluster_directory, is_cluster_name, is_shared, is_unused,
     };
     pub use crate::ignored::MarkerFault;
+    pub use crate::lease::Lease;
     pub use crate::values::{
         Lost, UNKNOWN_HASH, ValueChange, ValueFault, ValuePath, ValueProblem, display_chart,
         display_path, without_placeholders,

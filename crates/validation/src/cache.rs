@@ -6,6 +6,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use kubeapi::Release;
 use model::ComponentKey;
+use model::internal::Lease;
 use rustc_hash::FxHashMap;
 use schema::Apply;
 use yaml::Node;
@@ -15,30 +16,37 @@ use crate::{Applied, Cluster};
 /// The valid objects of earlier runs. Invalid objects are always validated again, because their
 /// diagnostics depend on the rest of the cluster.
 #[derive(Default)]
-pub struct ValidationCache(Mutex<FxHashMap<Key, bool>>);
+pub struct ValidationCache(Mutex<FxHashMap<Key, Lease>>);
 
 impl ValidationCache {
     /// Forgets the objects that were not validated since the previous call.
     pub fn evict_unused(&self) {
-        self.lock().retain(|_, is_used| std::mem::take(is_used));
+        evict(self, 0);
     }
 
     pub(crate) fn is_valid(&self, cluster: &Cluster<'_>, applied: &Applied<'_>) -> bool {
         let key = Key::new(cluster, applied);
-        self.lock()
-            .get_mut(&key)
-            .map(|is_used| *is_used = true)
-            .is_some()
+        self.lock().get_mut(&key).map(Lease::renew).is_some()
     }
 
     pub(crate) fn record_valid(&self, cluster: &Cluster<'_>, applied: &Applied<'_>) {
         let key = Key::new(cluster, applied);
-        self.lock().insert(key, true);
+        self.lock().insert(key, Lease::default());
     }
 
-    fn lock(&self) -> MutexGuard<'_, FxHashMap<Key, bool>> {
+    fn lock(&self) -> MutexGuard<'_, FxHashMap<Key, Lease>> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
+}
+
+/// Forgets the objects whose [`Lease`] ends.
+pub fn evict(cache: &ValidationCache, extension: u8) {
+    cache.lock().retain(|_, lease| lease.survives(extension));
+}
+
+/// Returns the number of entries.
+pub fn retained(cache: &ValidationCache) -> usize {
+    cache.lock().len()
 }
 
 /// Everything that determines the request and its schemas.

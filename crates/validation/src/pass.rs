@@ -51,22 +51,36 @@ impl Validation {
         kyverno: KyvernoRunner<'_>,
         cache: &ValidationCache,
     ) -> Self {
-        let mut validation = Validation::default();
-        for mut cluster in clusters(entrypoint, config) {
-            cluster.cache = Some(cache);
-            let mut found: Vec<_> = PASSES
-                .par_iter()
-                .flat_map_iter(|pass| pass(&cluster))
-                .collect();
-            found.extend(crate::admit::kyverno::check(&cluster, kyverno));
-            secrets::redact(&cluster, &mut found);
-            validation.extend(crate::premise::apply(found));
-        }
-        validation
+        run_cancellable(entrypoint, config, kyverno, cache, &|| false)
     }
 
     /// Adds the results of an external check. They must not contain Secret values.
     pub fn extend(&mut self, diagnostics: impl IntoIterator<Item = Diagnostic>) {
         self.diagnostics.extend(diagnostics);
     }
+}
+
+/// Like [`Validation::run_cached`]. The result is incomplete once `is_cancelled` returns `true`.
+pub fn run_cancellable(
+    entrypoint: &RenderedEntrypoint,
+    config: &Config,
+    kyverno: KyvernoRunner<'_>,
+    cache: &ValidationCache,
+    is_cancelled: &(dyn Fn() -> bool + Sync),
+) -> Validation {
+    let mut validation = Validation::default();
+    for mut cluster in clusters(entrypoint, config) {
+        cluster.cache = Some(cache);
+        let mut found: Vec<_> = (PASSES.par_iter())
+            .filter(|_| !is_cancelled())
+            .flat_map_iter(|pass| pass(&cluster))
+            .collect();
+        if is_cancelled() {
+            break;
+        }
+        found.extend(crate::admit::kyverno::check(&cluster, kyverno));
+        secrets::redact(&cluster, &mut found);
+        validation.extend(crate::premise::apply(found));
+    }
+    validation
 }

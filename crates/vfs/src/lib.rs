@@ -44,6 +44,7 @@ pub use worktree::WorkTree;
 #[doc(hidden)]
 pub mod internal {
     pub use crate::repository::{default_branch, messages};
+    pub use crate::worktree::scan_with_unsaved;
 }
 
 /// The type of an entry.

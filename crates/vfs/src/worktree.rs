@@ -35,25 +35,7 @@ pub struct WorkTree {
 impl WorkTree {
     /// Scans `root`. Fails if it is not a readable directory or its `.git` is corrupt.
     pub fn new(root: &Path) -> Result<Self, Error> {
-        let root = open_root(root)?;
-        let git = Git::open(&root)?;
-        let mut walk = Walk {
-            root: &root,
-            git: git.as_ref(),
-            listing: Listing::default(),
-            rules: git.iter().flat_map(|git| git.exclude.clone()).collect(),
-            names: 0,
-        };
-        walk.listing.add_dir("");
-        walk.directory("", false, 0)?;
-        let mut listing = walk.listing;
-        listing.finish();
-        Ok(WorkTree {
-            root,
-            listing,
-            git: git.is_some(),
-            max_file: MAX_FILE,
-        })
+        scan_with_unsaved(root, [])
     }
 
     /// Sets the maximum readable file size in bytes.
@@ -66,6 +48,33 @@ impl WorkTree {
     pub fn is_git(&self) -> bool {
         self.git
     }
+}
+
+/// Like [`WorkTree::new`], and lists the files in `unsaved` as if they had been saved.
+pub fn scan_with_unsaved<'a>(
+    root: &Path,
+    unsaved: impl IntoIterator<Item = &'a str>,
+) -> Result<WorkTree, Error> {
+    let root = open_root(root)?;
+    let git = Git::open(&root)?;
+    let mut walk = Walk {
+        root: &root,
+        git: git.as_ref(),
+        unsaved: Listing::from_files(unsaved),
+        listing: Listing::default(),
+        rules: git.iter().flat_map(|git| git.exclude.clone()).collect(),
+        names: 0,
+    };
+    walk.listing.add_dir("");
+    walk.directory("", false, 0)?;
+    let mut listing = walk.listing;
+    listing.finish();
+    Ok(WorkTree {
+        root,
+        listing,
+        git: git.is_some(),
+        max_file: MAX_FILE,
+    })
 }
 
 impl Backend for WorkTree {
@@ -188,6 +197,7 @@ fn rooted(path: &str) -> String {
 struct Walk<'a> {
     root: &'a Path,
     git: Option<&'a Git>,
+    unsaved: Listing,
     listing: Listing,
     /// The rules that apply to the current directory, innermost last.
     rules: Vec<Gitignore>,
@@ -237,8 +247,26 @@ impl Walk<'_> {
     /// Lists the regular files and directories in `dir`.
     fn names_in(&mut self, dir: &str) -> Result<Vec<(EcoString, Kind)>, Error> {
         let fail = |error: std::io::Error| io_error(dir, &error);
+        let path = self.root.join(dir);
+        let unsaved = self.unsaved.list(dir).unwrap_or_default();
+        let entries = match fs::read_dir(&path) {
+            Err(_) if !unsaved.is_empty() && !dir.is_empty() && !path.exists() => None,
+            entries => Some(entries.map_err(fail)?),
+        };
         let mut names = Vec::new();
-        for entry in fs::read_dir(self.root.join(dir)).map_err(fail)? {
+        for DirEntry { name, directory } in unsaved {
+            if path.join(name.as_str()).symlink_metadata().is_err() {
+                names.push((
+                    name,
+                    if directory {
+                        Kind::Directory
+                    } else {
+                        Kind::File
+                    },
+                ));
+            }
+        }
+        for entry in entries.into_iter().flatten() {
             let entry = entry.map_err(fail)?;
             let kind = match entry.file_type().map_err(fail)? {
                 kind if kind.is_dir() => Kind::Directory,

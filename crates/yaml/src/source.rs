@@ -1,6 +1,6 @@
 //! Source files, spans and locations.
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError, RwLock};
 
 use ecow::EcoString;
@@ -84,6 +84,15 @@ pub struct SourceFile {
 }
 
 impl SourceFile {
+    fn new(name: EcoString, text: Arc<str>, origin: Option<Origin>) -> Arc<Self> {
+        Arc::new(SourceFile {
+            name,
+            text,
+            origin,
+            lines: OnceLock::new(),
+        })
+    }
+
     /// Offsets at which lines start; the first is 0.
     pub fn line_starts(&self) -> &[u32] {
         self.lines.get_or_init(|| {
@@ -141,7 +150,7 @@ pub struct SourceMap {
     files: RwLock<Vec<Arc<SourceFile>>>,
     pool: Option<Arc<FilePool>>,
     /// The files of the pool that were added to this map.
-    pooled: Mutex<BTreeSet<FileId>>,
+    pooled: Mutex<BTreeMap<FileId, Arc<SourceFile>>>,
 }
 
 impl SourceMap {
@@ -151,7 +160,8 @@ impl SourceMap {
     }
 
     /// Creates a map that starts with the unpooled files of this one, and adds further files to
-    /// `pool`. A span in a pooled file is valid in every map of that pool.
+    /// `pool`. A span in a pooled file is valid in every map of that pool, for as long as one
+    /// of them has the file.
     pub fn with_pool(&self, pool: &Arc<FilePool>) -> Arc<Self> {
         Arc::new(SourceMap {
             files: RwLock::new(self.unpooled()),
@@ -162,26 +172,40 @@ impl SourceMap {
 
     /// Adds the pooled files of another map of the same pool.
     pub fn include(&self, other: &SourceMap) {
-        let ids = other.pooled().clone();
-        self.pooled().extend(ids);
+        let files = Vec::from_iter(other.pooled().iter().map(|(id, file)| (*id, file.clone())));
+        self.pooled().extend(files);
+    }
+
+    pub(crate) fn with_origins(&self, origin: impl Fn(&SourceFile) -> Option<Origin>) -> Arc<Self> {
+        let convert = |file: &Arc<SourceFile>| match origin(file) {
+            Some(origin) => SourceFile::new(file.name.clone(), file.text.clone(), Some(origin)),
+            None => file.clone(),
+        };
+        let pooled = self.pooled();
+        let pooled = pooled.iter().map(|(id, file)| (*id, convert(file)));
+        Arc::new(SourceMap {
+            files: RwLock::new(self.unpooled().iter().map(convert).collect()),
+            pool: None,
+            pooled: Mutex::new(pooled.collect()),
+        })
     }
 
     /// Returns the files that were added to this map, in the order of their IDs.
     pub fn files(&self) -> Vec<Arc<SourceFile>> {
         let mut files = self.unpooled();
-        files.extend(self.pooled().iter().filter_map(|id| self.get(*id)));
+        files.extend(self.pooled().values().cloned());
         files
     }
 
     /// Returns the IDs of the files that were added to this map. They are not consecutive.
     pub fn ids(&self) -> Vec<FileId> {
         let unpooled = (0..).map(FileId).take(self.unpooled().len());
-        unpooled.chain(self.pooled().iter().copied()).collect()
+        unpooled.chain(self.pooled().keys().copied()).collect()
     }
 
     /// Returns the IDs of the pooled files that were added to this map, in ascending order.
     pub fn pooled_ids(&self) -> Vec<FileId> {
-        self.pooled().iter().copied().collect()
+        self.pooled().keys().copied().collect()
     }
 
     fn unpooled(&self) -> Vec<Arc<SourceFile>> {
@@ -191,7 +215,7 @@ impl SourceMap {
             .clone()
     }
 
-    fn pooled(&self) -> MutexGuard<'_, BTreeSet<FileId>> {
+    fn pooled(&self) -> MutexGuard<'_, BTreeMap<FileId, Arc<SourceFile>>> {
         self.pooled.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -211,15 +235,12 @@ impl SourceMap {
     }
 
     fn push(&self, name: EcoString, text: Arc<str>, origin: Option<Origin>) -> FileId {
-        let file = Arc::new(SourceFile {
-            name,
-            text,
-            origin,
-            lines: OnceLock::new(),
-        });
+        let file = SourceFile::new(name, text, origin);
         if let Some(pool) = &self.pool {
-            let id = pool.intern(file);
-            self.pooled().insert(id);
+            let (id, file) = pool.intern(file);
+            if id != FileId::NONE {
+                self.pooled().insert(id, file);
+            }
             return id;
         }
         let mut files = match self.files.write() {
@@ -236,11 +257,8 @@ impl SourceMap {
         if let Some(file) = self.pool.as_ref().and_then(|pool| pool.get(id)) {
             return Some(file);
         }
-        let files = match self.files.read() {
-            Ok(files) => files,
-            Err(poisoned) => poisoned.into_inner(),
-        };
-        files.get(id.0 as usize).cloned()
+        let files = self.files.read().unwrap_or_else(PoisonError::into_inner);
+        (files.get(id.0 as usize).cloned()).or_else(|| self.pooled().get(&id).cloned())
     }
 
     /// Maps a span through virtual files to a real file. Returns `None` if it has no source.

@@ -1,22 +1,34 @@
 //! A long-lived project that follows edits.
 
-use std::collections::BTreeMap;
+mod files;
+
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use ecow::EcoString;
 use source::Cancellation;
-use vfs::{Memory, Overlay, Tree};
 
+use crate::project::{find_root, unreadable};
 use crate::{Analysis, AnalysisOptions, ConfigSource, Error, OpenOptions, Project, RenderOptions};
+pub(crate) use files::Buffers;
+use files::Files;
 
 /// The owner of a project's unsaved buffers, file contents and caches.
 ///
-/// After any sequence of changes, its analysis equals that of a newly opened project. Paths are
-/// relative to the root of the project, with `/` as the separator.
+/// After any sequence of changes, its analysis equals that of a newly opened project in which
+/// the buffers are saved. Paths are relative to the root of the project, with `/` as the
+/// separator; those that leave it are ignored. With [`OpenOptions::revision`], changes have no
+/// effect.
+///
+/// It frees the cache entries that recent renders have not used. Snapshots stay valid, and other
+/// threads may render with its [options](Host::options) at any time.
 pub struct Host {
     open: OpenOptions,
     render: RenderOptions<'static>,
-    buffers: BTreeMap<EcoString, Arc<[u8]>>,
+    buffers: Buffers,
+    files: Option<Files>,
+    /// The paths that `files` may be wrong about.
+    changed: BTreeSet<EcoString>,
 }
 
 impl Host {
@@ -26,7 +38,9 @@ impl Host {
         Host {
             open,
             render,
-            buffers: BTreeMap::new(),
+            buffers: Buffers::new(),
+            files: None,
+            changed: BTreeSet::new(),
         }
     }
 
@@ -36,16 +50,27 @@ impl Host {
     }
 
     /// Replaces a file with the contents of a buffer, or with `None` reads it from disk again.
+    ///
+    /// A buffer has no effect where a saved file would have none: if Git ignores its path, or
+    /// that is a link. A `.gitignore` counts only once it is saved.
     pub fn set_buffer(&mut self, path: &str, contents: Option<Arc<[u8]>>) {
-        match contents {
-            Some(contents) => self.buffers.insert(path.into(), contents),
-            None => self.buffers.remove(path),
+        let Some(path) = vfs::normalize(path).ok().filter(|path| !path.is_empty()) else {
+            return;
         };
+        match contents {
+            Some(contents) => self.buffers.insert(path.clone(), contents),
+            None => self.buffers.remove(&path),
+        };
+        self.changed.insert(path);
     }
 
     /// Records that a file or directory was created, modified or removed on disk. The empty path
-    /// is the whole repository.
-    pub fn invalidate(&mut self, _path: &str) {}
+    /// is the whole repository, and `.git` is the set of tracked files.
+    ///
+    /// The configuration and the directories that it names need not be reported.
+    pub fn invalidate(&mut self, path: &str) {
+        self.changed.extend(vfs::normalize(path));
+    }
 
     /// Returns the current files and configuration.
     ///
@@ -53,18 +78,38 @@ impl Host {
     ///
     /// Fails if the repository is unreadable, or the configuration is invalid.
     pub fn project(&mut self) -> Result<Project, Error> {
-        let mut project = Project::open(&self.open)?;
-        let config = (self.buffers.get(config::FILE_NAME))
-            .filter(|_| matches!(self.open.config, ConfigSource::Repository));
-        if let Some(config) = config {
-            project = project.with_config(&String::from_utf8_lossy(config))?;
+        self.project_with(&self.open.config.clone())
+    }
+
+    pub(crate) fn project_with(&mut self, config: &ConfigSource) -> Result<Project, Error> {
+        if let Some(cache) = &self.render.cache {
+            cache.age();
         }
-        let buffers = Memory::new(self.buffers.iter().map(|(path, text)| (path, text.clone())))
-            .map_err(|error| Error::new("cannot use the unsaved files").because(error))?;
-        Ok(project.with_tree(Tree::new(Overlay::new(buffers, project.tree().clone()))))
+        let changed = std::mem::take(&mut self.changed);
+        let root = self.open.root.take().map_or_else(find_root, Ok)?;
+        let root = self.open.root.insert(root).clone();
+        let options = OpenOptions {
+            config: config.clone(),
+            ..self.open.clone()
+        };
+        if options.revision.is_some() {
+            return Project::open(&options);
+        }
+        let files = match self.files.take().filter(|_| root.is_dir()) {
+            Some(files) if changed.is_empty() => Ok(files),
+            Some(files) => files.update(&root, &self.buffers, &changed),
+            None => Files::scan(&root, &self.buffers),
+        };
+        let files = files.map_err(|error| unreadable(&root, error))?;
+        let tree = self.files.insert(files).tree();
+        // The configuration is read every time, because it can be anywhere behind a link.
+        Project::of_working_tree(root, &options, tree, &self.buffers)
     }
 
     /// Renders and analyses the current project. Returns `None` if it was cancelled.
+    ///
+    /// `cancellation` stops the work between components, validation passes and rules. Downloads
+    /// have their own, in [`crate::NetworkOptions`].
     ///
     /// # Errors
     ///
@@ -74,7 +119,16 @@ impl Host {
         options: &AnalysisOptions,
         cancellation: &Cancellation,
     ) -> Result<Option<Analysis>, Error> {
-        let snapshot = self.project()?.render(&self.render)?;
-        Ok((!cancellation.is_stopped()).then(|| snapshot.analyse(options)))
+        let mut render = self.render.clone();
+        render.cancellation = cancellation.clone();
+        match self.project()?.render(&render) {
+            _ if cancellation.is_stopped() => Ok(None),
+            snapshot => Ok(snapshot?.analyse_until(options, cancellation)),
+        }
+    }
+
+    pub(crate) fn retained(&self) -> usize {
+        let cache = self.render.cache.as_ref();
+        cache.map_or(0, |cache| cache.retained()) + self.files.as_ref().map_or(0, Files::retained)
     }
 }

@@ -5,7 +5,8 @@ use std::sync::Arc;
 
 use config::Config;
 use ecow::EcoString;
-use flux::Settings;
+use flux::internal::Extras;
+use flux::{SecretValues, Settings};
 use lint::PackageProblem;
 use model::{Fault, Problem, Rendered, Repository, State};
 use packageout::{FluxDependency, FluxOptions};
@@ -68,6 +69,7 @@ pub(crate) fn render(
     settings: &Settings,
     source_map: Arc<SourceMap>,
     config: &mut Config,
+    extras: Extras<'_>,
     progress: RenderObserver<'_>,
 ) -> (Repository, Packages) {
     let compilation = compile(project, file, &settings.mirrors, source_map);
@@ -99,17 +101,26 @@ pub(crate) fn render(
         ..settings.clone()
     };
     let args = config.controllers.effective_args();
-    let mut repository = pool::install(|| {
-        flux::render_with_args(
+    let extras = Extras {
+        cache: (extras.cache.0, SecretValues::Required),
+        builds_inactive: false,
+        ..extras
+    };
+    let (mut repository, _) = pool::install(|| {
+        flux::internal::render_with_charts(
             Tree::new(memory.unwrap_or_default()),
             compilation.source_map,
             &settings,
             args,
             &[],
+            extras,
             progress,
         )
     });
-    repository.texts = with_origins(&repository.texts, &files);
+    repository.texts = yaml::internal::with_origins(&repository.texts, |file| {
+        let (text, origin) = files.get(file.name.as_str())?;
+        (file.origin.is_none() && **text == *file.text).then(|| origin.clone())
+    });
     let error = compilation
         .diagnostics
         .iter()
@@ -142,21 +153,3 @@ pub(crate) fn render(
 
 /// The content and origin of each path.
 type GeneratedFiles = HashMap<String, (String, Origin)>;
-
-/// Copies an unpooled source map, keeping its IDs, and makes the generated files virtual.
-fn with_origins(source_map: &SourceMap, generated: &GeneratedFiles) -> Arc<SourceMap> {
-    let result = SourceMap::new();
-    for file in source_map.files() {
-        let origin = generated
-            .get(file.name.as_str())
-            .filter(|(text, _)| **text == *file.text)
-            .map(|(_, origin)| origin);
-        match file.origin.as_ref().or(origin) {
-            Some(origin) => {
-                result.add_virtual(file.name.clone(), file.text.clone(), origin.clone())
-            }
-            None => result.add(file.name.clone(), file.text.clone()),
-        };
-    }
-    result
-}

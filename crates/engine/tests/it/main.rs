@@ -3,6 +3,7 @@
 #![cfg(test)]
 
 mod cache;
+mod host;
 mod resource_sets;
 
 use engine::{Analysis, AnalysisOptions, OpenOptions, Project, RenderOptions, Snapshot};

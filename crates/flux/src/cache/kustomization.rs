@@ -6,13 +6,13 @@ use std::sync::{Arc, Mutex};
 use ecow::EcoString;
 use kustomize::{Documents, Remote};
 use vfs::{Backend, DirEntry, Error, Kind, Memory, Recorder, Trace, Tree};
-use yaml::SourceMap;
+use yaml::FileId;
 
-use super::CachedBuilder;
 use super::codec::{Encoder, Tables, codec_struct};
 use super::files::Sources;
 use super::secrets::has_values;
 use super::store::Pending;
+use super::{CachedBuilder, HeldFiles};
 use crate::build::{Built, Env, Outcome, Request, build_with_usage};
 use crate::memo::{Digest, Digester, lock};
 use crate::usage::Usage;
@@ -21,7 +21,7 @@ use crate::values::ValuesSource;
 pub(super) struct Entry {
     conditions: Conditions,
     result: (Built, Usage),
-    files: Arc<SourceMap>,
+    files: HeldFiles,
 }
 
 /// The reads of a build, which must have the same results for it to be valid.
@@ -63,7 +63,7 @@ impl Entry {
         let mut encoder = Encoder::default();
         sources.declare(
             &mut encoder,
-            &self.files,
+            &self.files.added,
             self.conditions.accesses.read.iter(),
         )?;
         encoder.put(&self.result);
@@ -100,7 +100,7 @@ impl CachedBuilder<'_> {
             Some(Entry {
                 conditions,
                 result: tables.body(|file| sources.locate(file, &files))?,
-                files,
+                files: self.hold(files, &input_files),
             })
         };
         let (built, mut usage) = self.cache.kustomizations.with(key, |entries| {
@@ -108,10 +108,10 @@ impl CachedBuilder<'_> {
             let found = entries.find(|entry| entry.conditions.hold(request), load);
             self.cache.count(found.is_some());
             if let Some(entry) = found {
-                self.source_map.include(&entry.files);
+                self.source_map.include(&entry.files.added);
                 return entry.result.clone();
             }
-            let (result, entry) = self.build(request, env, documents);
+            let (result, entry) = self.build(request, env, documents, &input_files);
             if let Some(entry) = entry {
                 if let Some(persistence) = persistence
                     && let Some(pending) = entry.encode(key, sources)
@@ -133,6 +133,7 @@ impl CachedBuilder<'_> {
         request: &Request<'_>,
         env: &dyn Env,
         documents: &Arc<Documents>,
+        input_files: &[FileId],
     ) -> ((Built, Usage), Option<Entry>) {
         let files = self.source_map.with_pool(&self.cache.files);
         let recorder = Recorder::new(Tree::new(CachedFiles(documents.clone())));
@@ -161,7 +162,7 @@ impl CachedBuilder<'_> {
                 remote_files: lock(&remote.files).clone(),
             },
             result: result.clone(),
-            files,
+            files: self.hold(files, input_files),
         };
         (result, Some(entry))
     }

@@ -11,19 +11,19 @@ mod release;
 pub(crate) mod secrets;
 mod store;
 
-use std::collections::BTreeSet;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::{Arc, Mutex};
 
 use model::Object;
-use yaml::{FilePool, Node, SourceMap};
+use model::internal::Lease;
+use yaml::{FileId, FilePool, Node, SourceFile, SourceMap};
 
 use crate::chart::ChartCache;
-use crate::memo::{Memo, lock};
+use crate::memo::Memo;
 use crate::values::ValuesSource;
 pub(crate) use release::{ReleaseRequest, Rendered};
-pub use store::BuildStore;
 use store::Persistence;
+pub use store::{BuildStore, Unstored};
 
 /// Kustomization builds, Helm renders and loaded charts, by the digests of their inputs.
 ///
@@ -35,9 +35,9 @@ pub struct BuildCache {
     pub(crate) charts: Arc<ChartCache>,
     kustomizations: Memo<Results<kustomization::Entry>>,
     releases: Memo<Results<release::Entry>>,
-    /// The source maps of the renders since the last eviction.
-    source_maps: Mutex<Vec<Arc<SourceMap>>>,
-    persistence: Option<Persistence>,
+    store: Option<Arc<dyn BuildStore>>,
+    /// The new builds of the renders that do not collect their own.
+    pub(crate) unstored: Unstored,
     built: AtomicUsize,
     reused: AtomicUsize,
 }
@@ -46,27 +46,19 @@ impl BuildCache {
     /// Creates a cache that also looks for builds in `store`. See [`BuildCache::persist`].
     pub fn with_store(store: Arc<dyn BuildStore>) -> Self {
         BuildCache {
-            persistence: Some(Persistence::new(store)),
+            store: Some(store),
             ..Self::default()
         }
     }
 
     /// Writes the new builds to the store, except those with a string that `is_secret` accepts.
     pub fn persist(&self, is_secret: &(dyn Fn(&str) -> bool + Sync)) {
-        if let Some(persistence) = &self.persistence {
-            persistence.flush(is_secret);
-        }
+        self.unstored.persist(self, is_secret);
     }
 
-    /// Frees everything that no render has used since the previous call. Spans in the results of
-    /// earlier renders may lose their files. It must not be called during a render.
+    /// Frees everything that no render has used since the previous call.
     pub fn evict_unused(&self) {
-        self.kustomizations.evict_unused(Results::evict_unused);
-        self.releases.evict_unused(Results::evict_unused);
-        self.charts.evict_unused(|_| {});
-        let source_maps = std::mem::take(&mut *lock(&self.source_maps));
-        let used: BTreeSet<_> = source_maps.iter().flat_map(|map| map.ids()).collect();
-        self.files.retain(|id| used.contains(&id));
+        evict(self, 0);
     }
 
     /// Returns the number of builds and renders that were run.
@@ -90,8 +82,8 @@ impl BuildCache {
     }
 }
 
-/// The results for one key, oldest first, each with whether it was used since the last eviction.
-struct Results<T>(Vec<(T, bool)>);
+/// The results for one key, oldest first, each with its lease.
+struct Results<T>(Vec<(T, Lease)>);
 
 impl<T> Default for Results<T> {
     fn default() -> Self {
@@ -109,18 +101,41 @@ impl<T> Results<T> {
         let Some(index) = self.0.iter().rposition(|(result, _)| is_current(result)) else {
             return Some(self.add(load()?));
         };
-        let (result, is_used) = &mut self.0[index];
-        *is_used = true;
+        let (result, lease) = &mut self.0[index];
+        lease.renew();
         Some(result)
     }
 
     fn add(&mut self, result: T) -> &T {
-        &self.0.push_mut((result, true)).0
+        &self.0.push_mut((result, Lease::default())).0
     }
 
-    fn evict_unused(&mut self) {
-        self.0.retain_mut(|(_, is_used)| std::mem::take(is_used));
+    fn evict(&mut self, extension: u8) {
+        self.0.retain_mut(|(_, lease)| lease.survives(extension));
     }
+}
+
+/// The files that the spans of a result refer to. Holding them keeps their IDs valid.
+struct HeldFiles {
+    /// The files that the build read or generated.
+    added: Arc<SourceMap>,
+    _inputs: Vec<Arc<SourceFile>>,
+}
+
+/// Frees the builds and charts whose [`Lease`] ends. Other threads may be rendering.
+pub fn evict(cache: &BuildCache, extension: u8) {
+    (cache.kustomizations).evict(extension, |results| results.evict(extension));
+    (cache.releases).evict(extension, |results| results.evict(extension));
+    cache.charts.evict(extension, |_| {});
+    cache.files.retain(|_| true);
+}
+
+/// Returns the number of builds, charts and files in memory.
+pub fn retained(cache: &BuildCache) -> usize {
+    cache.kustomizations.total(|results| results.0.len())
+        + cache.releases.total(|results| results.0.len())
+        + cache.charts.total(|_| 1)
+        + yaml::internal::pooled_files(&cache.files)
 }
 
 /// Whether the caller of a render reads the values of the Secrets that charts render.
@@ -136,6 +151,7 @@ pub enum SecretValues {
 /// The access of one render to a [`BuildCache`].
 pub(crate) struct CachedBuilder<'a> {
     cache: &'a BuildCache,
+    persistence: Option<Persistence<'a>>,
     settings: &'a crate::Settings,
     secret_values: SecretValues,
     pub source_map: Arc<SourceMap>,
@@ -147,14 +163,15 @@ impl<'a> CachedBuilder<'a> {
     /// Creates the render's source map, starting with the unpooled files of `initial`.
     pub fn new(
         cache: &'a BuildCache,
+        unstored: &'a Unstored,
         settings: &'a crate::Settings,
         secret_values: SecretValues,
         initial: &SourceMap,
     ) -> Self {
         let source_map = initial.with_pool(&cache.files);
-        lock(&cache.source_maps).push(source_map.clone());
         CachedBuilder {
             cache,
+            persistence: (cache.store.as_deref()).map(|store| Persistence { store, unstored }),
             settings,
             secret_values,
             file_digests: key::FileDigests::new(source_map.clone()),
@@ -171,14 +188,22 @@ impl<'a> CachedBuilder<'a> {
         objects: impl Iterator<Item = &'o Arc<Object>>,
     ) {
         let reads_secret = |node: &&Node| self.derived.reach(node, values, self.settings);
-        if self.cache.persistence.is_some() && inputs.iter().any(reads_secret) {
+        if self.persistence.is_some() && inputs.iter().any(reads_secret) {
             self.derived.extend(objects);
         }
     }
 
+    fn hold(&self, added: Arc<SourceMap>, inputs: &[FileId]) -> HeldFiles {
+        let inputs = inputs.iter().filter_map(|id| self.source_map.get(*id));
+        HeldFiles {
+            added,
+            _inputs: inputs.collect(),
+        }
+    }
+
     /// Returns the store, unless a build with these inputs can see a Secret's value.
-    fn persistence(&self, object: &Node, values: &[ValuesSource]) -> Option<&'a Persistence> {
-        (self.cache.persistence.as_ref())
+    fn persistence(&self, object: &Node, values: &[ValuesSource]) -> Option<Persistence<'a>> {
+        self.persistence
             .filter(|_| !self.derived.reach(object, values, self.settings))
     }
 }

@@ -11,7 +11,7 @@ use super::codec::{Encoder, Tables, codec_struct};
 use super::files::Sources;
 use super::secrets::{Digested, collect_scalars, has_values, values_written_in};
 use super::store::Pending;
-use super::{CachedBuilder, SecretValues};
+use super::{CachedBuilder, HeldFiles, SecretValues};
 use crate::apis::ApiQueries;
 use crate::build::Outcome;
 use crate::chart::LazyChart;
@@ -72,7 +72,7 @@ codec_struct!(Rendered {
 pub(super) struct Entry {
     conditions: Conditions,
     rendered: Rendered,
-    files: Arc<SourceMap>,
+    files: HeldFiles,
 }
 
 /// The circumstances under which a result is valid.
@@ -116,15 +116,15 @@ impl CachedBuilder<'_> {
             Some(Entry {
                 conditions,
                 rendered: tables.body(|file| sources.locate(file, &files))?,
-                files,
+                files: self.hold(files, &input_files),
             })
         };
         let reuse = |entry: &Entry| {
             // The Kustomization that applies the release contains these values too.
-            if let Some(persistence) = &self.cache.persistence {
+            if let Some(persistence) = self.persistence {
                 persistence.forbid(&request.inline_secrets(&entry.rendered.release));
             }
-            self.source_map.include(&entry.files);
+            self.source_map.include(&entry.files.added);
             entry.rendered.clone()
         };
         self.cache.releases.with(key, |entries| {
@@ -134,7 +134,12 @@ impl CachedBuilder<'_> {
                 return Ok(reuse(entry));
             }
             let files = self.source_map.with_pool(&self.cache.files);
-            let entry = Entry::new(render(&files)?, files, request.capabilities);
+            let rendered = render(&files)?;
+            let entry = Entry::new(
+                rendered,
+                self.hold(files, &input_files),
+                request.capabilities,
+            );
             self.cache.count(false);
             if let Some(persistence) = persistence
                 && let Some(pending) = entry.encode(key, request, sources)
@@ -147,7 +152,7 @@ impl CachedBuilder<'_> {
 }
 
 impl Entry {
-    fn new(rendered: Rendered, files: Arc<SourceMap>, capabilities: &Capabilities) -> Self {
+    fn new(rendered: Rendered, files: HeldFiles, capabilities: &Capabilities) -> Self {
         let queries = rendered.release.api_queries.clone();
         Entry {
             conditions: Conditions {
@@ -183,7 +188,7 @@ impl Entry {
         objects.clone_from(&digested.objects);
 
         let mut encoder = Encoder::default();
-        sources.declare(&mut encoder, &self.files, std::iter::empty())?;
+        sources.declare(&mut encoder, &self.files.added, std::iter::empty())?;
         encoder.put(&rendered);
         let (record, mut strings) = encoder.finish(&Conditions {
             has_digests: rendered.has_digests,

@@ -1,12 +1,13 @@
 //! Exchanges encoded builds with storage that outlives the process.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex};
+use std::sync::Mutex;
 
 use aho_corasick::AhoCorasick;
 use ecow::EcoString;
 use rayon::prelude::*;
 
+use super::BuildCache;
 use crate::memo::{Digest, lock};
 
 /// The number of results that are kept for one key, such as for the branches of a repository.
@@ -31,39 +32,43 @@ pub(super) struct Pending {
     pub strings: Vec<EcoString>,
 }
 
-/// A store, and the builds that wait to be written to it.
-pub(super) struct Persistence {
-    store: Arc<dyn BuildStore>,
+/// The new builds of a render. They wait until its secrets are known, and are lost if it fails.
+#[derive(Default)]
+pub struct Unstored {
     pending: Mutex<Vec<Pending>>,
     /// Values that no pending build may contain.
     forbidden: Mutex<Vec<String>>,
 }
 
-impl Persistence {
-    pub fn new(store: Arc<dyn BuildStore>) -> Self {
-        Persistence {
-            store,
-            pending: Mutex::default(),
-            forbidden: Mutex::default(),
-        }
-    }
+/// The access of one render to a store.
+#[derive(Clone, Copy)]
+pub(super) struct Persistence<'a> {
+    pub store: &'a dyn BuildStore,
+    pub unstored: &'a Unstored,
+}
 
+impl Persistence<'_> {
     /// Returns the first result that `decode` accepts among the records of a key, newest first.
-    pub fn find<T>(&self, key: Digest, decode: impl FnMut(&[u8]) -> Option<T>) -> Option<T> {
+    pub fn find<T>(self, key: Digest, decode: impl FnMut(&[u8]) -> Option<T>) -> Option<T> {
         records(&self.store.read(&key.0)?).find_map(decode)
     }
 
-    pub fn add(&self, pending: Pending) {
-        lock(&self.pending).push(pending);
+    pub fn add(self, pending: Pending) {
+        lock(&self.unstored.pending).push(pending);
     }
 
     /// Discards the builds of this render that contain one of the values.
-    pub fn forbid(&self, values: &[String]) {
-        lock(&self.forbidden).extend_from_slice(values);
+    pub fn forbid(self, values: &[String]) {
+        lock(&self.unstored.forbidden).extend_from_slice(values);
     }
+}
 
-    /// Writes the pending builds that contain no secret, and discards the others.
-    pub fn flush(&self, is_secret: &(dyn Fn(&str) -> bool + Sync)) {
+impl Unstored {
+    /// Writes the builds that contain no secret to the store of `cache`, and discards the others.
+    pub fn persist(&self, cache: &BuildCache, is_secret: &(dyn Fn(&str) -> bool + Sync)) {
+        let Some(store) = cache.store.as_deref() else {
+            return;
+        };
         let pending = std::mem::take(&mut *lock(&self.pending));
         let Ok(forbidden) = AhoCorasick::new(std::mem::take(&mut *lock(&self.forbidden))) else {
             return;
@@ -77,26 +82,26 @@ impl Persistence {
             by_key.entry(key.0).or_default().push(record);
         }
         let entries: Vec<_> = (by_key.into_par_iter())
-            .map(|(key, new)| (key, self.join(&key, &new)))
+            .map(|(key, new)| (key, join(store, &key, &new)))
             .collect();
         if !entries.is_empty() {
-            self.store.write(&entries);
+            store.write(&entries);
         }
     }
+}
 
-    /// Joins new records and the stored ones, each after its length.
-    fn join(&self, key: &[u8; 32], new: &[Vec<u8>]) -> Vec<u8> {
-        let stored = self.store.read(key).unwrap_or_default();
-        let old = records(&stored).filter(|old| !new.iter().any(|new| new == old));
-        let mut entry = Vec::new();
-        // A run needs all its own records again, such as one for each cluster's APIs.
-        let count = new.len().max(MAX_RECORDS);
-        for record in new.iter().map(Vec::as_slice).chain(old).take(count) {
-            entry.extend((record.len() as u64).to_le_bytes());
-            entry.extend_from_slice(record);
-        }
-        entry
+/// Joins new records and the stored ones, each after its length.
+fn join(store: &dyn BuildStore, key: &[u8; 32], new: &[Vec<u8>]) -> Vec<u8> {
+    let stored = store.read(key).unwrap_or_default();
+    let old = records(&stored).filter(|old| !new.iter().any(|new| new == old));
+    let mut entry = Vec::new();
+    // A run needs all its own records again, such as one for each cluster's APIs.
+    let count = new.len().max(MAX_RECORDS);
+    for record in new.iter().map(Vec::as_slice).chain(old).take(count) {
+        entry.extend((record.len() as u64).to_le_bytes());
+        entry.extend_from_slice(record);
     }
+    entry
 }
 
 fn records(mut entry: &[u8]) -> impl Iterator<Item = &[u8]> {

@@ -76,6 +76,10 @@ pub(crate) fn build(workspace: &Workspace<'_>, job: &Job) -> JobResult {
 }
 
 fn run(workspace: &Workspace<'_>, job: &Job) -> JobResult {
+    // Without definitions, the walk ends after this round.
+    if (workspace.is_cancelled)() {
+        return unbuilt("cancelled");
+    }
     match (&job.spec, &job.inputs) {
         (Spec::Kustomization(spec), ComponentInputs::Kustomization(inputs)) => kustomization(
             workspace,
@@ -92,13 +96,17 @@ fn run(workspace: &Workspace<'_>, job: &Job) -> JobResult {
         (Spec::ResourceSet(_), ComponentInputs::ResourceSet(providers)) => {
             super::resource_set::build(&job.node, providers, &workspace.source_map)
         }
-        _ => JobResult {
-            state: State::Opaque("internal error: inputs do not match the kind".into()),
-            problems: Vec::new(),
-            definitions: Definitions::default(),
-            usage: Usage::default(),
-            api_queries: apis::ApiQueries::default(),
-        },
+        _ => unbuilt("internal error: inputs do not match the kind"),
+    }
+}
+
+fn unbuilt(reason: &str) -> JobResult {
+    JobResult {
+        state: State::Opaque(reason.into()),
+        problems: Vec::new(),
+        definitions: Definitions::default(),
+        usage: Usage::default(),
+        api_queries: apis::ApiQueries::default(),
     }
 }
 

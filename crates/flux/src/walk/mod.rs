@@ -32,6 +32,7 @@ use vfs::Tree;
 use yaml::SourceMap;
 
 use crate::build_inputs::BuildInputs;
+use crate::cache::Unstored;
 use crate::compose::effects::Charts;
 use crate::entrypoint::discovery::Evidence;
 use crate::provisioning::Provisioning;
@@ -92,7 +93,7 @@ pub fn render_cached(
 ) -> Repository {
     let mut workspace = Workspace::new(tree.clone(), source_map, settings);
     workspace.controller_args = controller_args;
-    workspace.use_cache(cache, secret_values);
+    workspace.use_cache(cache, &cache.unstored, secret_values);
     render_workspace(tree, workspace, directories, progress).0
 }
 
@@ -100,6 +101,10 @@ pub fn render_cached(
 pub struct Extras<'a> {
     /// The builds to reuse.
     pub cache: (&'a BuildCache, SecretValues),
+    /// Receives the builds that the cache's store lacks.
+    pub unstored: &'a Unstored,
+    /// Whether the result is no longer needed. It is incomplete once this returns `true`.
+    pub is_cancelled: &'a (dyn Fn() -> bool + Sync),
     /// Whether to build the components that are suspended or not applied.
     pub builds_inactive: bool,
     /// Whether other jobs render the remaining entrypoints.
@@ -120,7 +125,8 @@ pub fn render_with_charts(
     workspace.controller_args = controller_args;
     workspace.builds_inactive = extras.builds_inactive;
     workspace.is_shard = extras.is_shard;
-    workspace.use_cache(extras.cache.0, extras.cache.1);
+    workspace.is_cancelled = extras.is_cancelled;
+    workspace.use_cache(extras.cache.0, extras.unstored, extras.cache.1);
     render_workspace(tree, workspace, directories, progress)
 }
 

@@ -203,7 +203,8 @@ fn dump(repository: &Repository) -> String {
 
 /// Renders with `cache` and without one, and requires the same result.
 fn assert_equals_fresh_render(revision: &Revision, cache: &BuildCache, seed: u64) {
-    let reused = dump(&revision.render(cache));
+    let repository = revision.render(cache);
+    let reused = dump(&repository);
     // In the same pool, spans are equal only if their files have the same name and text.
     let source_map = SourceMap::new().with_pool(cache.files());
     let (tree, settings) = revision.inputs();

@@ -47,22 +47,23 @@ impl Events {
         })
     }
 
-    /// Replaces the watched directories. Returns whether any was added.
-    pub fn watch(&mut self, directories: HashSet<PathBuf>) -> Result<bool, Error> {
+    /// Replaces the watched directories. Returns those that were added.
+    pub fn watch(&mut self, directories: HashSet<PathBuf>) -> Result<Vec<PathBuf>, Error> {
         self.unwatch(|directory| !directories.contains(directory));
-        let mut is_extended = false;
+        let mut added = Vec::new();
         for directory in directories {
             if self.directories.contains(&directory) {
                 continue;
             }
             match self.watcher.watch(&directory, RecursiveMode::NonRecursive) {
-                Ok(()) => is_extended |= self.directories.insert(directory),
+                Ok(()) => added.push(directory),
                 // The parent has an event for a directory that has just been removed.
                 Err(_) if !directory.is_dir() => {}
                 Err(error) => return Err(cannot_watch(error)),
             }
         }
-        Ok(is_extended)
+        self.directories.extend(added.iter().cloned());
+        Ok(added)
     }
 
     /// Returns the watched directories.

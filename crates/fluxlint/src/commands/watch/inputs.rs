@@ -4,7 +4,8 @@ use std::collections::HashSet;
 use std::path::{Path, PathBuf};
 use std::time::Instant;
 
-use engine::{ConfigSource, Error, OpenOptions, Project};
+use engine::internal::unconfigured;
+use engine::{Error, Host, Project, RenderOptions};
 use vfs::{Kind, Recorder, Tree, WorkTree};
 
 use super::Task;
@@ -18,8 +19,7 @@ const MAX_SCANS: usize = 8;
 
 /// The watched inputs of a task.
 pub struct Inputs {
-    /// The options with the root of the first scan, which must not move.
-    options: OpenOptions,
+    host: Host,
     /// The canonical root.
     root: PathBuf,
     events: Events,
@@ -44,14 +44,12 @@ struct Scan {
 
 impl Inputs {
     /// Opens the project and starts watching it. Fails if the repository is unreadable.
-    pub fn new(task: &impl Task) -> Result<Self, Error> {
-        let mut options = project::open_options(task.flags().repo);
-        let root = open_unconfigured(&options)?.resolve("");
-        let root = paths::resolve(&root.join("."));
-        options.root.get_or_insert_with(|| root.clone());
+    pub fn new(task: &impl Task, options: RenderOptions<'static>) -> Result<Self, Error> {
+        let mut host = Host::new(project::open_options(task.flags().repo), options);
+        let root = paths::resolve(&unconfigured(&mut host)?.resolve("."));
         let mut inputs = Inputs {
-            scan: Scan::new(task, &options, &root),
-            options,
+            scan: Scan::new(task, &mut host, &root),
+            host,
             root,
             events: Events::new()?,
             recorder: None,
@@ -63,13 +61,24 @@ impl Inputs {
     /// Returns the revisions for an answer, and starts recording the files that it reads.
     pub fn revisions(&mut self) -> Result<Revisions, Error> {
         self.recorder = None;
-        let revisions = self.scan.revisions.as_ref().map_err(Error::clone)?;
-        let head = &revisions.head;
-        let recorder = self.recorder.insert(Recorder::new(head.tree().clone()));
-        Ok(Revisions {
-            head: head.with_tree(recorder.tree()),
-            ..revisions.clone()
-        })
+        let mut revisions = self.scan.revisions.clone()?;
+        let files = unconfigured(&mut self.host)?;
+        let recorder = self.recorder.insert(Recorder::new(files.tree().clone()));
+        // The base of an upgrade is the working tree too.
+        let projects = revisions.base.iter_mut().chain([&mut revisions.head]);
+        for project in projects.filter(|project| project.revision().is_none()) {
+            *project = project.with_tree(recorder.tree());
+        }
+        Ok(revisions)
+    }
+
+    /// Reports a change on disk to the host.
+    fn invalidate(&mut self, path: &Path) {
+        if self.scan.git.contains(path) {
+            self.host.invalidate(".git");
+        } else if let Some(path) = path.strip_prefix(&self.root).ok().and_then(Path::to_str) {
+            (self.host).invalidate(&path.replace(std::path::MAIN_SEPARATOR, "/"));
+        }
     }
 
     /// Waits until the last answer may be out of date. Returns the time of the change.
@@ -89,8 +98,12 @@ impl Inputs {
             let mut is_stale = batch.is_incomplete
                 || batch.paths().any(|path| is_input(path))
                 || !batch.replaced.is_disjoint(&self.scan.directories);
+            batch.paths().for_each(|path| self.invalidate(path));
+            if batch.is_incomplete {
+                self.host.invalidate("");
+            }
             if self.scan.may_be_outdated(&batch) {
-                let next = Scan::new(task, &self.options, &self.root);
+                let next = Scan::new(task, &mut self.host, &self.root);
                 let previous = std::mem::replace(&mut self.scan, next);
                 self.follow_scan(task)?;
                 is_stale |= self.scan.differs(&previous);
@@ -116,21 +129,23 @@ impl Inputs {
                         .cloned(),
                 );
             }
-            if !self.events.watch(directories)? && !is_unreadable {
+            let added = self.events.watch(directories)?;
+            if added.is_empty() && !is_unreadable {
                 break;
             }
-            self.scan = Scan::new(task, &self.options, &self.root);
+            added.iter().for_each(|path| self.invalidate(path));
+            self.scan = Scan::new(task, &mut self.host, &self.root);
         }
         Ok(())
     }
 }
 
 impl Scan {
-    fn new(task: &impl Task, options: &OpenOptions, root: &Path) -> Self {
+    fn new(task: &impl Task, host: &mut Host, root: &Path) -> Self {
         let args = task.flags();
-        let opened = Project::open(options);
+        let opened = host.project();
         // The files stay watched while the configuration is invalid.
-        let project = opened.clone().or_else(|_| open_unconfigured(options)).ok();
+        let project = opened.clone().or_else(|_| unconfigured(host)).ok();
         let flags = args.repo.config.iter().chain(args.inputs.iter().copied());
         let mut named_files: Vec<_> = flags.flat_map(|file| paths::with_target(file)).collect();
         if args.repo.config.is_none() {
@@ -252,10 +267,4 @@ impl Scan {
         let base = revisions.base.as_ref().and_then(Project::revision);
         Ok(([revisions.head.config_text(), base], &revisions.messages))
     }
-}
-
-fn open_unconfigured(options: &OpenOptions) -> Result<Project, Error> {
-    let mut options = options.clone();
-    options.config = ConfigSource::Defaults;
-    Project::open(&options)
 }

@@ -71,7 +71,8 @@ fn watch(mut task: impl Task) -> Result<Outcome, Error> {
     }
     let cache = task.render_options().cache.get_or_insert_default().clone();
     let mut started = Instant::now();
-    let mut inputs = Inputs::new(&task)?;
+    let render_options = task.render_options().clone();
+    let mut inputs = Inputs::new(&task, render_options)?;
     loop {
         answer(&task, &mut inputs, &cache, started);
         if output::is_stdout_closed() {
@@ -113,11 +114,6 @@ fn answer(task: &impl Task, inputs: &mut Inputs, cache: &RenderCache, started: I
         builds.built() - built,
         builds.reused() - reused,
     ));
-    // An invalid configuration must not cost the builds of the previous answer.
-    if result.is_ok() {
-        drop(result);
-        cache.evict_unused();
-    }
 }
 
 /// Clears the screen, if it shows both the report and the status line.
