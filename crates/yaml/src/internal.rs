@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+pub use crate::edit::{Edit, Editor, Hop, Operation, Refusal, Replacement};
 pub use crate::json_read::from_json_within;
 use crate::{FilePool, Origin, SourceFile, SourceMap};
 

@@ -22,6 +22,7 @@ mod compat;
 mod decode;
 mod deep_stack;
 mod documents;
+mod edit;
 mod error;
 mod events;
 mod expand;

@@ -4,6 +4,7 @@
 mod basics;
 mod comments;
 mod depth;
+mod edit;
 mod errors;
 mod numbers;
 mod spans;

@@ -1,0 +1,216 @@
+//! Edits that change one node and keep the rest of a file byte for byte.
+//!
+//! Each operation is performed on both the text and a tree of the document. The new text must
+//! parse to the new tree, or the edit is refused.
+
+mod document;
+mod print;
+mod splice;
+mod tree;
+
+use std::collections::BTreeMap;
+use std::fmt;
+use std::ops::Range;
+use std::sync::Arc;
+
+use crate::{Node, Span, Text};
+use document::Document;
+
+/// A step from one node of a document to another.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Hop {
+    /// To the enclosing collection.
+    Parent,
+    /// To the root of the document.
+    Root,
+    /// To the value of a key. Operations that add a value create the missing keys.
+    Key(Text),
+    /// To an item of a sequence.
+    Index(usize),
+}
+
+impl From<&str> for Hop {
+    fn from(key: &str) -> Self {
+        Hop::Key(key.into())
+    }
+}
+
+/// A change to a node.
+#[derive(Clone, Debug, PartialEq)]
+pub enum Operation {
+    /// Sets the value. A string keeps the quotes of the old one, unless it has a quoted style.
+    Set(Node),
+    /// Adds a key that does not exist yet.
+    Insert(Node),
+    /// Adds an item to the end of a sequence, which may be missing or null.
+    Append(Node),
+    /// Renames the key of the value, from the first name to the second.
+    Rename(Text, Text),
+    /// Replaces the first word with the second inside a scalar. In a collection, exactly one
+    /// value must equal the word, or else exactly one must contain it.
+    Replace(Text, Text),
+    /// Removes the entry or item. A collection that becomes empty remains as `{}` or `[]`.
+    Remove,
+    /// Removes the entry or item, and the collections that become empty.
+    Prune,
+    /// Moves the value with its comments to a new key, and prunes the old one. The path starts at
+    /// the anchor.
+    Move(Vec<Hop>),
+}
+
+// A node is compared by its text, so the relation is reflexive.
+impl Eq for Operation {}
+
+/// An operation on a node of a source file.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Edit {
+    /// The span of a node, or of its key. A new key follows the entry that contains the anchor,
+    /// or else the last one.
+    pub anchor: Span,
+    /// The path from the anchor to the node that changes.
+    pub path: Vec<Hop>,
+    /// The change.
+    pub operation: Operation,
+}
+
+impl Edit {
+    /// Creates an edit of the node with this span, or of the value of the key with it.
+    pub fn new(anchor: Span, operation: Operation) -> Self {
+        Edit {
+            anchor,
+            path: Vec::new(),
+            operation,
+        }
+    }
+
+    /// Extends the path by a key or another hop.
+    #[must_use]
+    pub fn to(mut self, hop: impl Into<Hop>) -> Self {
+        self.path.push(hop.into());
+        self
+    }
+}
+
+/// The reason why an edit is not made.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Refusal {
+    /// The document cannot be parsed.
+    Invalid,
+    /// The document has SOPS metadata.
+    Encrypted,
+    /// The node is absent, or is not what the operation requires.
+    Missing,
+    /// Several values contain the word to replace.
+    Ambiguous,
+    /// The key to add exists.
+    Exists,
+    /// The path leads through an alias or a merge key.
+    Alias,
+    /// An earlier edit has changed the same text.
+    Conflict,
+    /// The new text does not parse to the intended tree.
+    Layout,
+}
+
+impl fmt::Display for Refusal {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Refusal::Invalid => "the document is not valid YAML, or is nested too deeply",
+            Refusal::Encrypted => "the document is encrypted",
+            Refusal::Missing => "the file does not contain the value as it is rendered",
+            Refusal::Ambiguous => "the value occurs more than once",
+            Refusal::Exists => "the key exists already",
+            Refusal::Alias => "the value comes from an alias",
+            Refusal::Conflict => "another fix changes the same lines",
+            Refusal::Layout => "the edit would also change other parts of the document",
+        })
+    }
+}
+
+/// A range of bytes and its new text.
+pub type Replacement = (Range<usize>, String);
+
+/// Collects edits to one file. It parses only the documents that they concern, and is cheap to
+/// clone.
+#[derive(Clone)]
+pub struct Editor {
+    text: Arc<str>,
+    /// The edited documents by their start in `text`, each with its end.
+    documents: BTreeMap<usize, (usize, Arc<Document>)>,
+}
+
+impl Editor {
+    /// Starts editing a file.
+    pub fn new(text: Arc<str>) -> Self {
+        Editor {
+            text,
+            documents: BTreeMap::new(),
+        }
+    }
+
+    /// Adds an edit, whose anchor refers to the original text. An anchor inside a literal block
+    /// scalar edits the YAML in that scalar.
+    ///
+    /// # Errors
+    ///
+    /// Fails without any effect if the edit is impossible.
+    pub fn apply(&mut self, edit: &Edit) -> Result<(), Refusal> {
+        let (start, end) = (edit.anchor.start as usize, edit.anchor.end as usize);
+        let mut range = document_around(&self.text, start).ok_or(Refusal::Missing)?;
+        let mut document = self.document(&range)?;
+        while let Some(inner) = document.embedded(start - range.start) {
+            range = range.start + inner.start..range.start + inner.end;
+            document = self.document(&range)?;
+        }
+        let mut others = self.documents.range(..range.end);
+        if (others.next_back())
+            .is_some_and(|(start, (end, _))| *end > range.start && (*start..*end) != range)
+        {
+            return Err(Refusal::Conflict);
+        }
+        let anchor = start - range.start..end.max(start) - range.start;
+        let edited = document.edited(anchor, edit)?;
+        self.documents
+            .insert(range.start, (range.end, edited.into()));
+        Ok(())
+    }
+
+    fn document(&self, range: &Range<usize>) -> Result<Arc<Document>, Refusal> {
+        if let Some((_, edited)) = (self.documents.get(&range.start)).filter(|it| it.0 == range.end)
+        {
+            return Ok(edited.clone());
+        }
+        let text = self.text.get(range.clone()).ok_or(Refusal::Missing)?;
+        let is_crlf = |text: &str| Some(text.get(..text.find('\n')?)?.ends_with('\r'));
+        let is_crlf = is_crlf(text).or_else(|| is_crlf(&self.text)) == Some(true);
+        Document::new(text, if is_crlf { "\r\n" } else { "\n" }).map(Arc::new)
+    }
+
+    /// Returns the changes to the original text, in order and without overlaps.
+    pub fn replacements(&self) -> Vec<Replacement> {
+        let documents = self.documents.iter();
+        documents
+            .flat_map(|(offset, (_, document))| {
+                (document.replacements.iter()).map(move |(range, new)| {
+                    (range.start + offset..range.end + offset, new.clone())
+                })
+            })
+            .collect()
+    }
+
+    /// Returns the edited text.
+    pub fn text(&self) -> String {
+        splice::apply(&self.text, &self.replacements())
+    }
+}
+
+/// Returns the text between the separator lines around an offset, without a byte order mark.
+fn document_around(text: &str, offset: usize) -> Option<Range<usize>> {
+    let (before, after) = text.split_at_checked(offset)?;
+    let start = match before.rfind("\n---") {
+        Some(separator) => separator + 1,
+        None => text.len() - text.trim_start_matches('\u{feff}').len(),
+    };
+    let end = after.find("\n---").map_or(text.len(), |at| offset + at + 1);
+    (start <= offset).then_some(start..end)
+}
