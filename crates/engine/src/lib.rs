@@ -35,6 +35,7 @@ mod checkout;
 mod comparison;
 mod config_file;
 mod error;
+mod fix;
 mod focus;
 mod graph;
 mod host;

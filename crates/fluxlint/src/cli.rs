@@ -189,6 +189,20 @@ pub struct CheckArgs {
     #[arg(long, conflicts_with_all = ["rev", "write_baseline", "update_baseline"])]
     pub watch: bool,
 
+    /// Apply the fixes that keep the meaning of the rendered objects, then report what remains.
+    /// Each is checked in all clusters before it is written.
+    #[arg(long, conflicts_with_all = ["rev", "watch", "shard", "write_baseline", "update_baseline", "cluster_state"])]
+    pub fix: bool,
+
+    /// With --fix, also apply guesses, such as a corrected name. Review them.
+    #[arg(long, requires = "fix")]
+    pub unsafe_fixes: bool,
+
+    /// With --fix, print a patch instead of writing files and reports. Exits with 1 if there is a
+    /// patch, or if the check would still fail.
+    #[arg(long, requires = "fix", conflicts_with_all = ["format", "output", "reports"])]
+    pub dry_run: bool,
+
     /// Report assumed resources as missing. Only Git and `externals` then provide resources.
     #[arg(long)]
     pub strict: bool,

@@ -5,7 +5,10 @@ use link::{Event, Linked, Phase};
 use model::Component;
 use rustc_hash::FxHashSet;
 use schedule::Closure;
+use yaml::internal::{Edit, Hop, Operation};
 use yaml::{Node, Span};
+
+use crate::fix::Proposal;
 
 /// A dependency that makes one component come after another.
 pub(crate) struct Edge {
@@ -112,42 +115,39 @@ fn entry(linked: &Linked<'_>, dependant: usize, dependency: usize) -> EcoString 
     }
 }
 
-/// Builds the edit that adds a dependency, if the Flux object is in block style in one file.
-pub(crate) fn add(
-    linked: &Linked<'_>,
-    dependant: usize,
-    dependency: usize,
-) -> Option<(Span, EcoString)> {
+/// Proposes to add a dependency, unless a ResourceSet is involved.
+pub(crate) fn add(linked: &Linked<'_>, dependant: usize, dependency: usize) -> Option<Proposal> {
     let (one, other) = (linked.component(dependant)?, linked.component(dependency)?);
     if one.resource_set().is_some() || is_generated(linked, one) {
         return None;
     }
-    let mut lines = vec![eco_format!("name: {}", other.key.name)];
-    if one.key.namespace != other.key.namespace {
-        lines.push(eco_format!("namespace: {}", other.key.namespace));
-    }
-    let spec = one.object.as_ref()?.node.path(&["spec"])?;
-    let Some(present) = spec.entry("dependsOn") else {
-        let first = spec.entries().first()?.key.text()?.clone();
-        let mut text = EcoString::from("dependsOn:\n");
-        let indent = indent(one.object.as_deref().map(|o| &*o.node)?, spec)?;
-        let pad = " ".repeat(indent);
-        for (at, line) in lines.iter().enumerate() {
-            let mark = if at == 0 { "- " } else { "  " };
-            text.push_str(&eco_format!("{pad}  {mark}{line}\n"));
-        }
-        let text = text.trim_end_matches('\n');
-        return insert_before(one, &first, text);
+    let namespace = Some(("namespace", &other.key.namespace));
+    let namespace = namespace.filter(|(_, namespace)| one.key.namespace != **namespace);
+    let fields = [("name", &other.key.name)].into_iter().chain(namespace);
+    let entry = Node::map(fields.map(|(key, value)| (key, Node::string(value.clone()))));
+    let append = Operation::Append(entry);
+    let object = &one.object.as_ref()?.node;
+    // The list may come from a patch, and then replaces that of the object.
+    let edit = match object
+        .get("spec")?
+        .get("dependsOn")
+        .and_then(|list| list.items().first())
+    {
+        Some(first) => Edit::new(first.span, append).to(Hop::Parent),
+        None => Edit::new(own_key(object)?, append)
+            .to(Hop::Parent)
+            .to("dependsOn"),
     };
-    let first = present.value.items().first()?;
-    let pad = gap(present.key.span, first.span)?.checked_sub(2)?;
-    let pad = " ".repeat(pad);
-    let mut text = EcoString::new();
-    for (at, line) in lines.iter().enumerate() {
-        let next = if at + 1 == lines.len() { "- " } else { "  " };
-        text.push_str(&eco_format!("{line}\n{pad}{next}"));
-    }
-    Some((point(first.span), text))
+    let title = eco_format!("add `{}` to `dependsOn`", other.key.name);
+    Some(Proposal::safe(title, [edit]))
+}
+
+/// Returns a key of `spec` that the object's own document sets, preferably `interval`.
+fn own_key(object: &Node) -> Option<Span> {
+    let (file, spec) = (object.entry("kind")?.key.span.file, object.get("spec")?);
+    let entries = spec.entry("interval").into_iter().chain(spec.entries());
+    let mut own = entries.filter(|entry| entry.key.span.file == file);
+    own.next().map(|entry| entry.key.span)
 }
 
 /// Whether a ResourceSet generates a component. All inputs share the template, so it cannot be
@@ -158,42 +158,4 @@ pub(crate) fn is_generated(linked: &Linked<'_>, component: &Component) -> bool {
         .iter()
         .filter_map(|parent| linked.component(*parent));
     parents.any(|parent| parent.resource_set().is_some())
-}
-
-/// Builds an edit that inserts lines before a key of `spec`.
-pub(crate) fn insert_before(
-    component: &Component,
-    key: &str,
-    text: &str,
-) -> Option<(Span, EcoString)> {
-    let node = &component.object.as_ref()?.node;
-    let spec = node.path(&["spec"])?;
-    let location = spec.entry(key)?.key.span;
-    let pad = " ".repeat(indent(node, spec)?);
-    Some((point(location), eco_format!("{text}\n{pad}")))
-}
-
-/// Returns the indentation of the keys of `spec`. Assumes that `spec:` starts its line and that
-/// the first key is on the next.
-fn indent(object: &Node, spec: &Node) -> Option<usize> {
-    let key = object.entry("spec")?.key.span;
-    let indent = gap(key, spec.entries().first()?.key.span)?;
-    (1..=8).contains(&indent).then_some(indent)
-}
-
-/// Returns the indentation of `next`, assuming that it is on the line after `key`.
-fn gap(key: Span, next: Span) -> Option<usize> {
-    if key.is_none() || next.is_none() || key.file != next.file {
-        return None;
-    }
-    // A colon and a line break.
-    let gap = next.start.checked_sub(key.end)?.checked_sub(2)?;
-    usize::try_from(gap).ok().filter(|gap| *gap <= 16)
-}
-
-fn point(span: Span) -> Span {
-    Span {
-        end: span.start,
-        ..span
-    }
 }

@@ -165,6 +165,8 @@ pub struct Member {
     pub(crate) is_uncertain: bool,
     /// The record of its finding's move to a changed line.
     pub(crate) placement: Option<crate::placement::Placement>,
+    /// The fixes of its finding, if it is the first member.
+    pub(crate) proposals: Vec<crate::fix::Proposal>,
 }
 
 impl Finding {

@@ -5,7 +5,7 @@ use ecow::EcoString;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::rules::REGISTRY;
-use crate::{Detail, Finding, FindingKey};
+use crate::{Detail, Finding, FindingKey, Fix};
 
 /// A strategy for merging the findings of a rule.
 pub(crate) struct Grouping {
@@ -95,7 +95,13 @@ fn merge(mut all: Vec<Finding>, grouping: &Grouping) -> Option<Finding> {
                 merged.components.push(component);
             }
         }
-        merged.fix.extend(member.fix);
+        // Edits that meet were derived without each other, as for a patch that members share.
+        let meets = |a: &Fix, b: &Fix| {
+            a.span.file == b.span.file && a.span.start <= b.span.end && b.span.start <= a.span.end
+        };
+        if !(member.fix.iter()).any(|new| merged.fix.iter().any(|old| meets(old, new))) {
+            merged.fix.extend(member.fix);
+        }
     }
     Some(merged)
 }

@@ -18,6 +18,7 @@ mod diagnostics;
 mod failures;
 mod field_type;
 mod finding;
+mod fix;
 mod grouping;
 mod installed;
 #[doc(hidden)]

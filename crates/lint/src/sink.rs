@@ -150,7 +150,7 @@ fn severity(config: &Config, rule: &Rule) -> Option<Severity> {
 pub struct FindingBuilder<'s, 'a> {
     sink: &'s mut Sink<'a>,
     finding: Finding,
-    /// The status and premises of all members.
+    /// The status and premises of all members, and the fixes of the first.
     pub(crate) shared: Member,
 }
 
@@ -248,7 +248,7 @@ impl<'a> FindingBuilder<'_, 'a> {
         self
     }
 
-    /// Adds a source edit that implements the remedy.
+    /// Adds a replacement that reports show. `check --fix` does not apply it.
     pub fn fix(mut self, span: Span, text: impl Into<EcoString>) -> Self {
         if !span.is_none() {
             self.finding.fix.push(Fix {
@@ -367,6 +367,9 @@ impl<'a> FindingBuilder<'_, 'a> {
             member.status = self.shared.status;
             member.is_external = self.shared.is_external;
             member.is_uncertain = self.shared.is_uncertain;
+        }
+        if let Some(first) = finding.members.first_mut() {
+            first.proposals = self.shared.proposals;
         }
         if self.shared.is_uncertain {
             finding.severity = finding.severity.min(Severity::Warning);

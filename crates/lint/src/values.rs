@@ -50,11 +50,7 @@ impl FindingBuilder<'_, '_> {
     /// Adds the help and the fix for a key that was meant as another, or else `fallback`.
     pub(crate) fn intended_key(self, (input, problem): Located<'_>, fallback: &str) -> Self {
         let report = self.help(suggestion(problem).unwrap_or_else(|| fallback.into()));
-        // Only a span as long as the key is certainly the key itself.
-        let len = (input.span.end - input.span.start) as usize;
-        match renamed(problem).filter(|_| problem.path.last().is_some_and(|key| key.len() == len)) {
-            Some(key) => report.fix(input.span, key.clone()),
-            None => report,
-        }
+        let keys = problem.path.last().zip(renamed(problem));
+        report.propose(keys.map(|(old, new)| crate::fix::Proposal::key(input.span, old, new)))
     }
 }

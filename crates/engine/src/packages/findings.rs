@@ -35,7 +35,6 @@ pub(crate) fn adapt_findings(findings: &mut Vec<Finding>, source_map: &SourceMap
             package_help(finding).or_else(|| conversion_help(finding, source_map))
         {
             finding.help = Some(help);
-            finding.fix.clear();
         } else if let Some(help) = &mut finding.help {
             for (flux, package) in EQUIVALENTS {
                 *help = help.replace(flux, package);

@@ -10,6 +10,7 @@ use model::{Component, ComponentKey, Identity, ObjectId, RenderedEntrypoint};
 use transition::Compared;
 use vfs::Tree;
 use yaml::Span;
+use yaml::internal::Operation;
 
 use super::edits::{BASE, Edits, HEAD, Hunk, Line};
 use super::inputs::{files_of, files_of_component, is_kustomization, paths_in};
@@ -40,9 +41,14 @@ pub(crate) fn place_findings(comparison: &Comparison, results: &mut [EntrypointR
             manifests: Default::default(),
         };
         for finding in result.findings.iter_mut().filter(|it| is_new(it)) {
-            // An edit that fixes the finding is more useful than the edit that causes it.
+            // An edit that fixes the finding is more useful than the edit that causes it, unless it
+            // corrects a name, which the change may have renamed elsewhere.
             let is_placed = finding.span.is_some_and(|at| edits.at(HEAD, at).is_some());
-            if is_placed || !finding.fix.is_empty() {
+            let mut fixes = finding.members.iter().flat_map(lint::internal::proposals);
+            let corrects_name = fixes.any(|fix| {
+                (fix.edits.iter()).any(|edit| matches!(edit.operation, Operation::Replace(..)))
+            });
+            if is_placed || !finding.fix.is_empty() && !corrects_name {
                 continue;
             }
             let deleted = causes.gone.subject(finding);

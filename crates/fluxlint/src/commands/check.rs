@@ -3,8 +3,8 @@
 use std::sync::Arc;
 use std::time::Instant;
 
-use engine::internal::Focus;
-use engine::{Analysis, AnalysisOptions, Comparison, Error, Project, RenderOptions};
+use engine::internal::{Analyses, FixOptions, Fixed, Focus};
+use engine::{Analysis, AnalysisOptions, Comparison, Error, Host, Project, RenderOptions};
 use init::internal::Benefit;
 use lint::{Finding, Notice, Selection, Severity};
 use report::internal::{self as formats, InitOffer, View};
@@ -15,7 +15,7 @@ use crate::cli::{CheckArgs, EngineChoice, ReportArgs, ReportFormat};
 use crate::commands::content::Content;
 use crate::commands::verdict::gate::Gates;
 use crate::commands::watch::{self, Flags, Task};
-use crate::commands::{baseline, rules, shard, verify};
+use crate::commands::{baseline, fix, rules, shard, verify};
 use crate::project::Revisions;
 use crate::{Outcome, coverage, observations, output, project};
 
@@ -24,7 +24,11 @@ pub fn run(args: &CheckArgs, quiet: bool) -> Result<Outcome, Error> {
     if args.shard.is_some() {
         shard::remove_old_reports(&args.report);
     }
-    watch::run(Check::new(args, quiet)?)
+    let mut check = Check::new(args, quiet)?;
+    match args.fix {
+        true => check.fix().and_then(|fixed| check.report_fixed(fixed)),
+        false => watch::run(check),
+    }
 }
 
 /// The settings of a check, which `--watch` runs many times.
@@ -59,6 +63,81 @@ impl<'a> Check<'a> {
             rules,
             quiet,
         })
+    }
+}
+
+impl Check<'_> {
+    /// Applies the fixes in memory. Returns them with the original project and what remains.
+    fn fix(&mut self) -> Result<(Project, Fixed, Analysis), Error> {
+        // The proof compares the rendered objects.
+        self.render_options.allow_secret_digests = false;
+        let options = project::open_options(&self.args.repo);
+        let mut host = Host::new(options, self.render_options.clone());
+        self.render_options = host.options().clone();
+        let original = self.revisions(host.project()?)?;
+        let options = FixOptions {
+            allows_unsafe: self.args.unsafe_fixes,
+            analyse: &|project| {
+                let head = original.head.with_tree(project.tree().clone());
+                self.analyse_for_fixes(&head, original.base.as_ref())
+            },
+        };
+        let (fixed, remaining) = engine::internal::fix(&mut host, &options)?;
+        if let Some(network) = &mut self.render_options.network {
+            network.refresh = false;
+        }
+        Ok((original.head, fixed, remaining))
+    }
+
+    /// Analyses all clusters with all rules, and selects the findings that `check` would report.
+    fn analyse_for_fixes(&self, head: &Project, base: Option<&Project>) -> Result<Analyses, Error> {
+        let analyse = |options: RenderOptions<'_>| {
+            let all = AnalysisOptions::default();
+            Ok::<_, Error>(match base {
+                Some(base) => project::compare_with(head, base, options, true)?.analyse(&all),
+                None => project::render(head, options, true)?.analyse(&all),
+            })
+        };
+        let mut options = self.render_options.clone();
+        let focus = Focus::select(head, &mut options)?;
+        let mut selected = analyse(options)?;
+        let mut complete = vec![selected.clone()];
+        if !self.args.entrypoints.is_empty() {
+            let mut options = self.render_options.clone();
+            options.entrypoints.clear();
+            // This fails if the named entrypoints are the only ones, and none can be discovered.
+            complete.extend(analyse(options).ok());
+        }
+        baseline::apply(&self.args.baseline, head, &mut selected, &self.rules)?;
+        engine::internal::retain_rules(&mut selected, &self.rules);
+        focus.narrow(&mut selected);
+        Ok(Analyses { selected, complete })
+    }
+
+    /// Writes the fixes and checks the result, or prints the patch.
+    fn report_fixed(
+        self,
+        (project, mut fixed, remaining): (Project, Fixed, Analysis),
+    ) -> Result<Outcome, Error> {
+        let summary = fix::Summary {
+            is_dry_run: self.args.dry_run,
+            verbose: self.args.verbose,
+            quiet: self.quiet,
+        };
+        let outcome = if self.args.dry_run {
+            let passes =
+                fixed.files.is_empty() && !remaining.fails(self.args.report.fail_on.severity());
+            let outcome = if passes {
+                Outcome::Clean
+            } else {
+                Outcome::Findings
+            };
+            fix::print_patch(&project, &fixed.files).map(|()| outcome)
+        } else {
+            fix::write(&project, &mut fixed).and_then(|()| watch::run(self))
+        };
+        summary.print(&fixed);
+        outcome
     }
 }
 
@@ -146,6 +225,7 @@ impl Task for Check<'_> {
         let stale = baseline::apply(&args.baseline, head, analysis, &self.rules)?;
         let deferred = analysis.defer(&checked.options);
         let omitted = checked.focus.narrow(analysis);
+        engine::internal::align_fixes(head, analysis);
         let info = analysis.snapshot().shard();
         let fails = fails(analysis, gates.as_ref(), args.report.fail_on.severity());
         // `init` reads neither revisions nor cluster files, and would also declare the resources

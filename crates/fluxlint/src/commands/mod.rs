@@ -11,6 +11,7 @@ pub mod contract;
 #[cfg(feature = "cluster")]
 pub mod deploy;
 pub mod diff;
+mod fix;
 pub mod graph;
 pub mod init;
 pub mod kustomize;

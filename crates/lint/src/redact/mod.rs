@@ -77,8 +77,7 @@ fn redact(finding: &mut Finding, secrets: &Matcher) {
             *text = EcoString::from(redacted);
         }
     }
-    // A redacted edit would write asterisks to the file, so drop it.
-    finding.fix.retain(|fix| !secrets.is_match(&fix.text));
+    crate::fix::drop_secret(finding, |text| secrets.is_match(text));
 }
 
 /// A span inside a Secret's value.

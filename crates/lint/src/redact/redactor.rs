@@ -101,7 +101,7 @@ impl Redactor {
                     *text = redacted.into();
                 }
             }
-            finding.fix.retain(|fix| !self.contains_secret(&fix.text));
+            crate::fix::drop_secret(finding, |text| self.contains_secret(text));
             // The base of a comparison affects only the fingerprints of the transition's findings.
             if matches!(finding.status, Some(Status::New | Status::Existing)) {
                 continue;

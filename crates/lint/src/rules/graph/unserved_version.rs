@@ -6,7 +6,9 @@ use ecow::{EcoString, eco_format};
 use link::{CrdExport, Linked, apply_policy};
 use model::Object;
 use yaml::Node;
+use yaml::internal::{Edit, Operation};
 
+use crate::fix::Proposal;
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -107,9 +109,14 @@ fn report(
     match served.as_slice() {
         [one] => {
             let right = phrases::api_version(group, one);
+            let help = eco_format!("set `apiVersion: {right}`");
+            let edits = objects.iter().filter_map(|object| {
+                let set = Operation::Set(Node::string(right.clone()));
+                Some(Edit::new(object.node.get("apiVersion")?.span, set))
+            });
             report
-                .help(eco_format!("set `apiVersion: {right}`"))
-                .fix(written, right)
+                .propose(Proposal::guess(help.clone(), edits))
+                .help(help)
         }
         [] => report.help("set `served: true` on a version in the CRD"),
         _ => report.help(eco_format!(

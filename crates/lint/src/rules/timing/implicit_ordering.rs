@@ -118,13 +118,9 @@ fn report(
     match dependency::between(linked, consumer, producer) {
         Some(edge) => {
             let help = dependency::help(linked, &edge);
-            let report = match dependency::add(linked, edge.dependant, edge.dependency) {
-                Some((span, text)) if !dependency::is_declared(linked, &edge) => {
-                    report.fix(span, text)
-                }
-                _ => report,
-            };
-            report.help(help).done();
+            let fix = dependency::add(linked, edge.dependant, edge.dependency);
+            let fix = fix.filter(|_| !dependency::is_declared(linked, &edge));
+            report.propose(fix).help(help).done();
         }
         None => report
             .help(eco_format!(

@@ -3,8 +3,11 @@
 use ecow::{EcoString, eco_format};
 use link::{Linked, field_span};
 use model::Retry;
+use yaml::Node;
+use yaml::internal::{Edit, Hop, Operation};
 
 use crate::dependency;
+use crate::fix::Proposal;
 use crate::grouping::Grouping;
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
@@ -44,10 +47,11 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
             .key(linked.name(at))
             .key("retryInterval")
             .at(span);
-        let report = match dependency::insert_before(component, "interval", "retryInterval: 1m") {
-            _ if dependency::is_generated(linked, component) => report.severity(Severity::Info),
-            Some((span, text)) => report.fix(span, text),
-            None => report,
+        let insert = Edit::new(span, Operation::Insert(Node::string("1m")));
+        let insert = insert.to(Hop::Parent).to("retryInterval");
+        let report = match dependency::is_generated(linked, component) {
+            true => report.severity(Severity::Info),
+            false => report.propose(Proposal::safe("add `retryInterval: 1m`", [insert])),
         };
         report
             .help("add `retryInterval: 1m` next to `spec.interval`")

@@ -1,0 +1,113 @@
+//! The distinct fixes of an analysis.
+
+use std::collections::HashMap;
+
+use ecow::EcoString;
+use lint::Finding;
+use lint::internal::{Editors, Proposal, proposals, resolve_edit};
+use model::ComponentKey;
+
+use super::{Decision, State, files};
+use crate::Analysis;
+
+/// Identifies a fix across analyses, in which its lines may move.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
+pub(super) struct Id {
+    files: Vec<EcoString>,
+    rule: &'static str,
+    title: EcoString,
+    component: Option<ComponentKey>,
+    key: EcoString,
+}
+
+/// A fix with all the findings that propose it, as in each cluster that uses a base.
+pub(super) struct Candidate {
+    pub id: Id,
+    pub proposal: Proposal,
+    pub decision: Decision,
+    /// The findings, each reduced to the member that has the fix.
+    pub findings: Vec<Finding>,
+}
+
+/// Returns the fixes of an analysis, except those of findings that its base has too.
+pub(super) fn collect(analysis: &Analysis) -> Vec<Candidate> {
+    let source_map = analysis.snapshot().source_map();
+    let mut candidates: Vec<Candidate> = Vec::new();
+    let mut by_anchor: HashMap<_, Vec<usize>> = HashMap::new();
+    for finding in analysis.findings().filter(|it| !it.is_existing()) {
+        let members = finding.members.iter();
+        for (member, proposal) in
+            members.flat_map(|it| proposals(it).iter().map(move |fix| (it, fix)))
+        {
+            // A value that a chart or a generator computes has no line to edit.
+            let edits = proposal.edits.iter().map(|it| resolve_edit(it, source_map));
+            let Some(edits) = edits.collect::<Option<Vec<_>>>() else {
+                continue;
+            };
+            let own = super::proof::single(finding, member);
+            let anchors = Vec::from_iter(edits.iter().map(|edit| edit.anchor));
+            let similar = by_anchor.entry(anchors.clone()).or_default();
+            if let Some(same) = (similar.iter()).find(|at| candidates[**at].proposal.edits == edits)
+            {
+                candidates[*same].findings.push(own);
+                continue;
+            }
+            similar.push(candidates.len());
+            let locations =
+                Vec::from_iter(anchors.iter().filter_map(|it| source_map.location(*it)));
+            let mut files = Vec::from_iter(locations.iter().map(|at| at.file.clone()));
+            files.sort();
+            files.dedup();
+            candidates.push(Candidate {
+                id: Id {
+                    files: files.clone(),
+                    rule: finding.rule,
+                    title: proposal.title.clone(),
+                    component: member.component.clone(),
+                    key: member.key.clone(),
+                },
+                decision: Decision {
+                    rule: finding.rule,
+                    title: proposal.title.clone(),
+                    is_safe: proposal.is_safe,
+                    location: locations.first().map(|at| (at.file.clone(), at.line)),
+                    files,
+                    refusal: None,
+                },
+                proposal: Proposal {
+                    edits,
+                    ..proposal.clone()
+                },
+                findings: vec![own],
+            });
+        }
+    }
+    candidates
+}
+
+impl Candidate {
+    /// Returns the reason if the edits cannot be made or written.
+    pub fn check(&self, state: &State) -> Result<(), String> {
+        let (source_map, mut editors) = (
+            state.analyses.selected.snapshot().source_map(),
+            Editors::default(),
+        );
+        for edit in &self.proposal.edits {
+            files::on_disk(&state.project, source_map, edit.anchor.file)?;
+        }
+        Ok(editors.apply(&self.proposal, source_map)?)
+    }
+
+    /// Whether the fix is for one of these components.
+    pub fn concerns(&self, entrypoint: &str, components: &[ComponentKey]) -> bool {
+        self.findings.iter().any(|own| {
+            own.entrypoint == entrypoint && own.components.iter().any(|it| components.contains(it))
+        })
+    }
+
+    /// Whether one of the findings has the rule and a component of this fix.
+    pub fn resolves_one_of(&self, findings: &[Finding]) -> bool {
+        (findings.iter())
+            .any(|it| it.rule == self.id.rule && self.concerns(&it.entrypoint, &it.components))
+    }
+}

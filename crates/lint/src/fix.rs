@@ -1,0 +1,186 @@
+//! The fixes that rules propose, and their translation to bytes.
+
+use std::collections::BTreeMap;
+
+use ecow::{EcoString, eco_format};
+use yaml::internal::{Edit, Editor, Operation};
+use yaml::{FileId, Origin, SourceMap, Span};
+
+use crate::{Finding, FindingBuilder, Fix, Member};
+
+/// The number of leading lines in which a comment can mark a file as generated.
+const HEADER_LINES: usize = 10;
+
+/// Edits that together resolve a finding.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Proposal {
+    /// The change as an instruction, such as "add `retryInterval: 1m`".
+    pub title: EcoString,
+    /// Whether the rendered objects keep their meaning, apart from added ordering or retries.
+    pub is_safe: bool,
+    /// The edits, in order.
+    pub edits: Vec<Edit>,
+}
+
+impl Proposal {
+    /// Creates a fix that `--fix` applies. It verifies that the fix is safe.
+    pub(crate) fn safe(title: impl Into<EcoString>, edits: impl IntoIterator<Item = Edit>) -> Self {
+        Proposal {
+            title: title.into(),
+            is_safe: true,
+            edits: edits.into_iter().collect(),
+        }
+    }
+
+    /// Creates a fix that needs `--unsafe-fixes`.
+    pub(crate) fn guess(
+        title: impl Into<EcoString>,
+        edits: impl IntoIterator<Item = Edit>,
+    ) -> Self {
+        Proposal {
+            is_safe: false,
+            ..Proposal::safe(title, edits)
+        }
+    }
+
+    /// Corrects a misspelt word in the value at `span`, or in a value below it.
+    pub(crate) fn word(span: Span, old: &str, new: &str) -> Self {
+        let edit = Edit::new(span, Operation::Replace(old.into(), new.into()));
+        Proposal::guess(eco_format!("replace `{old}` with `{new}`"), [edit])
+    }
+
+    /// Corrects a misspelt key. `span` is that of the key or of its value.
+    pub(crate) fn key(span: Span, old: &str, new: &str) -> Self {
+        let edit = Edit::new(span, Operation::Rename(old.into(), new.into()));
+        Proposal::guess(eco_format!("rename `{old}` to `{new}`"), [edit])
+    }
+}
+
+impl FindingBuilder<'_, '_> {
+    /// Adds a fix. A finding has several only if it needs them all.
+    pub(crate) fn propose(mut self, proposal: impl Into<Option<Proposal>>) -> Self {
+        self.shared.proposals.extend(proposal.into());
+        self
+    }
+}
+
+/// Returns the fixes of the finding that began with this member, before any grouping.
+pub fn proposals(member: &Member) -> &[Proposal] {
+    &member.proposals
+}
+
+/// Collects the edits of several fixes.
+#[derive(Clone, Default)]
+pub struct Editors(BTreeMap<FileId, Editor>);
+
+impl Editors {
+    /// Adds all edits of a fix.
+    ///
+    /// # Errors
+    ///
+    /// Returns the reason if one of them is impossible. None is added then.
+    pub fn apply(&mut self, proposal: &Proposal, source_map: &SourceMap) -> Result<(), EcoString> {
+        let mut edited = BTreeMap::new();
+        for edit in &proposal.edits {
+            let edit = resolve(edit, source_map).ok_or("the value is not written in a file")?;
+            let id = edit.anchor.file;
+            let editor = match edited.remove(&id).or_else(|| self.0.get(&id).cloned()) {
+                Some(editor) => editor,
+                None => open(id, source_map)?,
+            };
+            let editor = edited.entry(id).or_insert(editor);
+            (editor.apply(&edit)).map_err(|refusal| eco_format!("{refusal}"))?;
+        }
+        self.0.extend(edited);
+        Ok(())
+    }
+
+    /// Returns the edited files.
+    pub fn files(&self) -> impl Iterator<Item = (FileId, &Editor)> {
+        self.0.iter().map(|(id, editor)| (*id, editor))
+    }
+
+    /// Returns the changed bytes.
+    pub fn fixes(&self) -> Vec<Fix> {
+        let of_file = |(file, editor): (FileId, &Editor)| {
+            (editor.replacements().into_iter()).map(move |(range, text)| Fix {
+                span: Span::new(file, range.start, range.end),
+                text: text.into(),
+            })
+        };
+        self.files().flat_map(of_file).collect()
+    }
+}
+
+/// Anchors an edit in a real file. Of all virtual files, only block scalars are copies of one.
+pub fn resolve(edit: &Edit, source_map: &SourceMap) -> Option<Edit> {
+    let (file, anchor) = (
+        source_map.get(edit.anchor.file)?,
+        source_map.resolve(edit.anchor)?,
+    );
+    let real = source_map.get(anchor.file)?;
+    let first_word = |text: &str, span: Span| {
+        let words = text.get(span.start as usize..)?.split_whitespace();
+        words.map(EcoString::from).next()
+    };
+    let is_copy = matches!(file.origin, None | Some(Origin::Block(_)))
+        && first_word(&file.text, edit.anchor) == first_word(&real.text, anchor);
+    is_copy.then(|| Edit {
+        anchor,
+        ..edit.clone()
+    })
+}
+
+fn open(id: FileId, source_map: &SourceMap) -> Result<Editor, EcoString> {
+    let file = source_map.get(id).ok_or("the file is unknown")?;
+    let header = file.text.lines().take(HEADER_LINES);
+    let mut comments = header.filter(|line| line.starts_with('#'));
+    if comments
+        .any(|line| line.to_lowercase().contains("do not edit") || line.contains("@generated"))
+    {
+        return Err(eco_format!("{} is generated", file.name));
+    }
+    Ok(Editor::new(file.text.clone()))
+}
+
+/// Derives [`Finding::fix`] from the proposals of its members, if it has any.
+pub(crate) fn derive(finding: &mut Finding, source_map: &SourceMap) {
+    let (mut editors, mut seen) = (Editors::default(), rustc_hash::FxHashMap::default());
+    for proposal in finding.members.iter().flat_map(proposals) {
+        // Components that share a patch propose the same edit.
+        let anchor = proposal.edits.first().map(|edit| edit.anchor);
+        if seen.insert((anchor, &proposal.title), proposal) != Some(proposal) {
+            // `--fix` reports the reason.
+            let _ = editors.apply(proposal, source_map);
+        }
+    }
+    if !seen.is_empty() {
+        finding.fix = editors.fixes();
+    }
+}
+
+/// Removes the fixes of a finding if they would show a secret, or copy it to a file.
+pub(crate) fn drop_secret(finding: &mut Finding, is_secret: impl Fn(&str) -> bool) {
+    let shows = |proposal: &Proposal| {
+        let mut shows = is_secret(&proposal.title);
+        for edit in &proposal.edits {
+            match &edit.operation {
+                Operation::Set(node) | Operation::Insert(node) | Operation::Append(node) => {
+                    node.each_scalar(&mut |_, node| {
+                        shows |= node.text().is_some_and(|it| is_secret(it))
+                    });
+                }
+                Operation::Rename(_, new) | Operation::Replace(_, new) => shows |= is_secret(new),
+                Operation::Remove | Operation::Prune | Operation::Move(_) => {}
+            }
+        }
+        shows
+    };
+    let mut is_shown = finding.fix.iter().any(|fix| is_secret(&fix.text));
+    for member in &mut finding.members {
+        is_shown |= member.proposals.extract_if(.., |it| shows(it)).count() > 0;
+    }
+    if is_shown {
+        finding.fix.clear();
+    }
+}
