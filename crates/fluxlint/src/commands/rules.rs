@@ -30,7 +30,7 @@ pub fn explain(args: &ExplainArgs) -> Result<Outcome, Error> {
     }
 }
 
-/// Replaces the `expect` blocks of a page with the first line of each finding.
+/// Replaces the `expect` blocks of a page with the first line and the fixes of each finding.
 fn without_test_markup(page: &str) -> String {
     let mut text = String::new();
     let mut in_block = false;
@@ -41,7 +41,13 @@ fn without_test_markup(page: &str) -> String {
                 in_block = !in_block;
                 continue;
             }
-            (true, ["", ..]) => continue,
+            (true, ["", ..]) => match line.trim_start().split_once(": ") {
+                Some(("fix", title)) => writeln!(text, "With `--fix`: {title}"),
+                Some(("fix (unsafe)", title)) => {
+                    writeln!(text, "With `--fix --unsafe-fixes`: {title}")
+                }
+                _ => continue,
+            },
             (true, [severity, rule, _component, _location, message]) => {
                 writeln!(text, "Result: {severity}[{rule}]: {message}")
             }

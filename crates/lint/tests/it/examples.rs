@@ -2,12 +2,11 @@
 //!
 //! `FLUXLINT_BLESS=1` rewrites the `expect` blocks that do not match.
 
-use engine::{AnalysisOptions, Comparison};
 use lint::{Finding, FindingSource, Severity};
 use yaml::{SourceMap, Span};
 
-use crate::fixture::{self, CLUSTER_STATE};
 use crate::markdown::{Example, Expected, NO_FINDINGS, documents};
+use crate::{fixes, fixture};
 
 #[test]
 fn examples_produce_the_expected_findings() {
@@ -28,7 +27,7 @@ fn examples_produce_the_expected_findings() {
             if bless {
                 lines.splice(
                     example.expect_lines.clone(),
-                    expect_block(&actual, document.is_page),
+                    expect_block(&example.expected, &actual, document.is_page),
                 );
                 std::fs::write(&document.path, lines.join("\n") + "\n").expect("a writable file");
             } else {
@@ -51,25 +50,21 @@ fn examples_produce_the_expected_findings() {
 
 /// Returns all findings of `rule`, and the warnings and errors of all but the timing rules.
 fn check(rule: &str, example: &Example) -> Vec<Actual> {
-    let snapshot = fixture::render(&example.files);
-    let mut options = AnalysisOptions::default();
-    if let Some(state) = example.files.get(CLUSTER_STATE) {
-        options
-            .observations
-            .read_cluster_state(&snapshot, CLUSTER_STATE, state.as_bytes())
-            .expect("a cluster state");
-    }
-    let analysis = match &example.base {
-        Some(base) => Comparison::new(fixture::render(base), snapshot.clone()).analyse(&options),
-        None => snapshot.analyse(&options),
-    };
+    let analysis = fixture::analyse(&example.files, example.base.as_ref());
+    let trial = fixes::Trial::new(example, &analysis);
     analysis
         .findings()
         .filter(|finding| !finding.is_existing())
         .filter(|f| {
             f.rule == rule || (f.severity > Severity::Info && f.source != FindingSource::Timing)
         })
-        .map(|finding| Actual::new(finding, snapshot.source_map()))
+        .map(|finding| {
+            let mut actual = Actual::new(finding, analysis.snapshot().source_map());
+            if finding.rule == rule {
+                actual.fixes = trial.notes(finding);
+            }
+            actual
+        })
         .collect()
 }
 
@@ -78,6 +73,8 @@ struct Actual {
     headline: String,
     /// The details and the help, one per line.
     notes: String,
+    /// The outcome of each fix.
+    fixes: Vec<String>,
 }
 
 impl Actual {
@@ -108,41 +105,61 @@ impl Actual {
         Self {
             headline,
             notes: notes.join("\n"),
+            fixes: Vec::new(),
         }
     }
 }
 
-fn compare(expected: &[Expected], actual: &[Actual]) -> Vec<String> {
+/// Pairs each expected finding with an actual one, and returns the unexpected ones too.
+fn pair<'a>(
+    expected: &'a [Expected],
+    actual: &'a [Actual],
+) -> (Vec<(&'a Expected, Option<&'a Actual>)>, Vec<&'a Actual>) {
     let mut unmatched: Vec<&Actual> = actual.iter().collect();
+    let pairs = expected.iter().map(|expected| {
+        let index = (unmatched.iter()).position(|it| it.headline.starts_with(&expected.headline));
+        (expected, index.map(|index| unmatched.remove(index)))
+    });
+    (pairs.collect(), unmatched)
+}
+
+fn compare(expected: &[Expected], actual: &[Actual]) -> Vec<String> {
+    let (pairs, unexpected) = pair(expected, actual);
     let mut mismatches = Vec::new();
-    for Expected { headline, notes } in expected {
-        let Some(index) = unmatched
-            .iter()
-            .position(|f| f.headline.starts_with(headline))
-        else {
-            mismatches.push(format!("missing: {headline}"));
+    for (expected, actual) in pairs {
+        let Some(Actual { notes, fixes, .. }) = actual else {
+            mismatches.push(format!("missing: {}", expected.headline));
             continue;
         };
-        let actual = &unmatched.remove(index).notes;
-        for note in notes.iter().filter(|note| !actual.contains(*note)) {
-            mismatches.push(format!("missing note: {note}\n  in:\n{actual}"));
+        for note in expected.notes.iter().filter(|it| !notes.contains(*it)) {
+            mismatches.push(format!("missing note: {note}\n  in:\n{notes}"));
+        }
+        if expected.fixes != *fixes {
+            mismatches.push(format!("expected {:?}, found {fixes:?}", expected.fixes));
         }
     }
-    for Actual { headline, notes } in unmatched {
-        mismatches.push(format!("unexpected: {headline}\n{notes}"));
+    for actual in unexpected {
+        mismatches.push(format!("unexpected: {}\n{}", actual.headline, actual.notes));
     }
     mismatches
 }
 
-/// Formats the lines of an `expect` block. Pages omit the notes to stay short.
-fn expect_block(actual: &[Actual], is_page: bool) -> Vec<String> {
+/// Formats the lines of an `expect` block, keeping those that match. Pages get no notes other than
+/// fixes, to stay short.
+fn expect_block(expected: &[Expected], actual: &[Actual], is_page: bool) -> Vec<String> {
+    let (pairs, unexpected) = pair(expected, actual);
+    let known = (pairs.into_iter()).filter_map(|(old, actual)| Some((Some(old), actual?)));
     let mut lines = Vec::new();
-    for finding in actual {
-        lines.push(finding.headline.clone());
-        if !is_page {
-            let notes = finding.notes.lines().filter(|note| !note.is_empty());
-            lines.extend(notes.map(|note| format!("  {note}")));
-        }
+    for (old, finding) in known.chain(unexpected.into_iter().map(|it| (None, it))) {
+        lines.push(old.map_or(&finding.headline, |old| &old.headline).clone());
+        let kept = old.filter(|old| old.notes.iter().all(|it| finding.notes.contains(it)));
+        let notes: Vec<&str> = match kept {
+            Some(old) => old.notes.iter().map(String::as_str).collect(),
+            None if is_page => Vec::new(),
+            None => finding.notes.lines().filter(|it| !it.is_empty()).collect(),
+        };
+        let fixes = finding.fixes.iter().map(String::as_str);
+        lines.extend(notes.into_iter().chain(fixes).map(|it| format!("  {it}")));
     }
     if lines.is_empty() {
         lines.push(NO_FINDINGS.into());

@@ -3,14 +3,33 @@
 use std::collections::BTreeMap;
 
 use config::{Config, FILE_NAME};
-use engine::{Project, RenderOptions, Snapshot};
+use engine::{Analysis, AnalysisOptions, Comparison, Project, RenderOptions, Snapshot};
 use vfs::{Memory, Tree};
 
 /// The file that an example passes as `--cluster-state`. It is not part of the repository.
-pub const CLUSTER_STATE: &str = "cluster-state.json";
+const CLUSTER_STATE: &str = "cluster-state.json";
+
+/// The text of each file by its path.
+pub type Files = BTreeMap<String, String>;
+
+/// Checks a repository, and the change from `base`.
+pub fn analyse(files: &Files, base: Option<&Files>) -> Analysis {
+    let snapshot = render(files);
+    let mut options = AnalysisOptions::default();
+    if let Some(state) = files.get(CLUSTER_STATE) {
+        options
+            .observations
+            .read_cluster_state(&snapshot, CLUSTER_STATE, state.as_bytes())
+            .expect("a cluster state");
+    }
+    match base {
+        Some(base) => Comparison::new(render(base), snapshot).analyse(&options),
+        None => snapshot.analyse(&options),
+    }
+}
 
 /// Renders `cluster.yaml` if there is one, or else the entrypoint `clusters/main`.
-pub fn render(files: &BTreeMap<String, String>) -> Snapshot {
+pub fn render(files: &Files) -> Snapshot {
     let files = files.iter().filter(|(path, _)| *path != CLUSTER_STATE);
     let files = files.map(|(path, text)| (path, text.as_bytes()));
     let tree = Tree::new(Memory::new(files).expect("valid paths"));

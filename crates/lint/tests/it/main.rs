@@ -6,6 +6,7 @@ mod assertions;
 mod behaviour;
 mod examples;
 mod failures;
+mod fixes;
 mod fixture;
 mod imports;
 mod markdown;

@@ -5,6 +5,8 @@ use std::fs;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 
+use crate::fixes;
+
 /// The content of an `expect` block without findings. An empty block means the same.
 pub const NO_FINDINGS: &str = "no findings";
 
@@ -36,6 +38,8 @@ pub struct Expected {
     pub headline: String,
     /// Substrings of the finding's details or help.
     pub notes: Vec<String>,
+    /// The notes that start with `fix`, one for each fix of the finding.
+    pub fixes: Vec<String>,
 }
 
 /// Reads every rule page and every file of test cases.
@@ -153,13 +157,20 @@ fn parse_expected(lines: &[&str]) -> Result<Vec<Expected>, &'static str> {
             let finding = expected
                 .last_mut()
                 .ok_or("a note precedes the first finding")?;
-            finding.notes.push(line.trim().into());
+            let note = line.trim();
+            match note.split_once(": ").map(|(label, _)| label) {
+                Some(fixes::SAFE | fixes::UNSAFE | fixes::REFUSED) => {
+                    finding.fixes.push(note.into())
+                }
+                _ => finding.notes.push(note.into()),
+            }
         } else if line.split(' ').count() < 5 {
             return Err("expected `severity RULE component file:line message`");
         } else {
             expected.push(Expected {
                 headline: line.to_string(),
                 notes: Vec::new(),
+                fixes: Vec::new(),
             });
         }
     }

@@ -39,6 +39,14 @@ fn pages_have_one_failing_and_one_passing_example() {
             let mut findings = example.expected.iter();
             findings.any(|finding| finding.headline.split(' ').nth(1) == Some(page.rule))
         };
+        let expected = page.examples.iter().flat_map(|it| &it.expected);
+        for fix in expected.flat_map(|finding| &finding.fixes) {
+            assert!(
+                !fix.starts_with(crate::fixes::REFUSED),
+                "{}: {fix}",
+                page.rule
+            );
+        }
         let outcomes: Vec<bool> = page.examples.iter().map(fails).collect();
         assert_eq!(
             outcomes,
