@@ -71,7 +71,10 @@ pub use walk::{render, render_cached, render_with_args};
 #[doc(hidden)]
 pub mod internal {
     pub use crate::cache::{Unstored, evict, retained};
-    pub use crate::compose::effects::{Charts, Layer, Probe, Setting, TemplateLine, field_at};
+    pub use crate::chart::{ChartFile, ChartPart, Manual};
+    pub use crate::compose::effects::{
+        Charts, Derived, Layer, Probe, Setting, TemplateLine, field_at,
+    };
     pub use crate::entrypoint::owners::owners;
     pub use crate::walk::{Extras, render_with_charts};
 }

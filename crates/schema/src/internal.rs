@@ -1,6 +1,7 @@
 //! Items for the other crates of fluxlint. They are not part of the API.
 
 use crate::Options;
+pub use crate::browse::{Definitions, served_kinds};
 pub use crate::names::dictionary::{Dictionary, is_slip};
 pub use crate::names::suggest::{Names, is_typo, nearest};
 pub use crate::names::survey::{Reference, Survey, UndeclaredField, has_outline, survey};

@@ -5,6 +5,7 @@
 //! values are never validated.
 
 mod availability;
+mod browse;
 mod context;
 mod crd;
 mod embedded;

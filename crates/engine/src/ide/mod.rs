@@ -1,7 +1,33 @@
 //! The queries of an editor, as plain functions over an analysis.
+//!
+//! `outline` scans the buffer, and `context` pairs its document with the rendered objects. Each
+//! query combines what `schemas`, `chart`, `names`, `variables`, `files` and `packages` know about
+//! the field at the cursor. Values pass `secrets` before they are shown.
+
+mod chart;
+mod complete;
+mod context;
+mod describe;
+mod files;
+mod hover;
+mod markdown;
+mod names;
+mod navigate;
+mod outline;
+mod packages;
+mod rendered;
+mod schemas;
+mod secrets;
+mod shape;
+mod variables;
 
 use std::ops::Range;
 use std::sync::Arc;
+
+pub use complete::complete;
+pub use hover::hover;
+pub use navigate::{definitions, references};
+pub use rendered::rendered;
 
 use crate::{Analysis, Project, RenderOptions};
 
@@ -56,29 +82,4 @@ pub struct Target {
     pub text: Arc<str>,
     /// The range in bytes.
     pub range: Range<usize>,
-}
-
-/// Returns the keys or values that are valid at the cursor.
-pub fn complete(_cursor: Cursor<'_>) -> Vec<Completion> {
-    Vec::new()
-}
-
-/// Describes the key or value at the cursor.
-pub fn hover(_cursor: Cursor<'_>) -> Option<Hover> {
-    None
-}
-
-/// Returns the definitions of the name at the cursor.
-pub fn definitions(_cursor: Cursor<'_>) -> Vec<Target> {
-    Vec::new()
-}
-
-/// Returns the uses of the name at the cursor.
-pub fn references(_cursor: Cursor<'_>) -> Vec<Target> {
-    Vec::new()
-}
-
-/// Returns the objects that the document at the cursor renders to, as YAML without Secret values.
-pub fn rendered(_cursor: Cursor<'_>) -> Option<String> {
-    None
 }

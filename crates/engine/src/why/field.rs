@@ -1,5 +1,7 @@
 //! Traces a field of a rendered object back to the lines that decide its value.
 
+use std::collections::BTreeSet;
+
 use ecow::{EcoString, eco_format};
 use flux::internal::{Layer, Probe, TemplateLine, field_at};
 use kubeapi::internal::redact::{MASK, Matcher};
@@ -7,7 +9,7 @@ use model::internal::{ValuePath, display_path, without_placeholders};
 use model::{Component, ComponentId, Object, RenderedEntrypoint};
 use yaml::{Limits, Location, Node, Span};
 
-use super::{edit, input, read, render_edited};
+use super::{edit, read, render_edited, variables};
 use crate::{Error, Project, RenderOptions, Snapshot};
 
 /// The maximum number of patches that are peeled off a field.
@@ -450,59 +452,15 @@ impl Tracer<'_> {
         let (Some(owner), Some(text)) = (owner, text) else {
             return;
         };
-        let mut names = Vec::new();
-        for (at, _) in text
-            .match_indices("${")
-            .filter(|(at, _)| !text[..*at].ends_with('$'))
-        {
-            let name = text[at + 2..]
-                .split(|c: char| !c.is_ascii_alphanumeric() && c != '_')
-                .next();
-            names.extend(name.filter(|name| !name.is_empty() && !names.contains(name)));
-        }
-        for name in names {
-            let (text, span) = self.definition(owner, name, chain);
+        let mut seen = BTreeSet::new();
+        for (_, name) in variables::uses(&text).filter(|(_, name)| seen.insert(*name)) {
+            let definition = variables::definition(self.entrypoint, owner, name);
+            chain.is_secret |= definition.is_secret;
             chain.push(
                 Role::Variable,
-                format!("{name}, {text}"),
-                span.and_then(|it| self.locate(it)),
+                format!("{name}, {}", definition.source),
+                definition.node.and_then(|it| self.locate(it.span)),
             );
         }
-    }
-
-    fn definition(
-        &self,
-        owner: &Component,
-        name: &str,
-        chain: &mut Chain,
-    ) -> (String, Option<Span>) {
-        if let Some(node) = owner.field(&["spec", "postBuild", "substitute", name]) {
-            return (
-                format!("from `substitute` of `{}`", owner.key),
-                Some(node.span),
-            );
-        }
-        let mut unreadable = None;
-        for source in owner
-            .variable_sources()
-            .iter()
-            .rev()
-            .map(|it| &it.reference)
-        {
-            let text = format!("{} {}", source.kind, source.name);
-            let Some(object) = input(self.entrypoint, source) else {
-                unreadable.get_or_insert(text);
-                continue;
-            };
-            if let Some(node) = ["stringData", "data"]
-                .iter()
-                .find_map(|field| object.path(&[field, name]))
-            {
-                chain.is_secret |= source.kind == "Secret";
-                return (format!("from {text}"), Some(node.span));
-            }
-        }
-        let text = unreadable.map(|source| format!("possibly from {source}, which is not in Git"));
-        (text.unwrap_or_else(|| "which is not defined".into()), None)
     }
 }

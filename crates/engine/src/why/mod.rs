@@ -6,6 +6,7 @@
 mod edit;
 mod field;
 mod line;
+pub(crate) mod variables;
 
 pub use field::{Origin, Role, Step, origins};
 pub use line::{Affected, Effects, effects};
@@ -35,13 +36,13 @@ fn render_edited(
 }
 
 /// Returns the text of a file in a project.
-fn read(project: &Project, file: &str) -> Option<String> {
+pub(crate) fn read(project: &Project, file: &str) -> Option<String> {
     let bytes = project.tree().read(file).ok()?;
     Some(yaml::decode(&bytes, yaml::FileId::NONE).ok()?.into_owned())
 }
 
 /// Returns a rendered ConfigMap or Secret.
-fn input<'a>(entrypoint: &'a RenderedEntrypoint, to: &Reference) -> Option<&'a Node> {
+pub(crate) fn input<'a>(entrypoint: &'a RenderedEntrypoint, to: &Reference) -> Option<&'a Node> {
     let mut objects = entrypoint.components.iter().flat_map(Component::objects);
     let found = objects.find(|object| {
         let own = &object.identity;

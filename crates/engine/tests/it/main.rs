@@ -4,6 +4,7 @@
 
 mod cache;
 mod host;
+mod ide;
 mod resource_sets;
 
 use engine::{Analysis, AnalysisOptions, OpenOptions, Project, RenderOptions, Snapshot};

@@ -42,6 +42,27 @@ fn convert(node: &Node, depth: usize) -> Data {
     }
 }
 
+/// Converts values to a node without spans.
+pub(crate) fn to_node(data: &Data) -> Node {
+    let text = |bytes: &[u8]| EcoString::from(String::from_utf8_lossy(bytes));
+    match data {
+        Data::Null => Node::null(),
+        Data::Bool(flag) => Node::bool(*flag),
+        Data::Int(number) => Node::int(*number),
+        Data::Float(number) => Node {
+            tag: if number.fract() == 0.0 {
+                Tag::Int
+            } else {
+                Tag::Float
+            },
+            ..Node::string(eco_format!("{number}"))
+        },
+        Data::String(bytes) => Node::string(text(bytes)),
+        Data::List(items) => Node::seq(items.iter().map(to_node)),
+        Data::Map(entries) => Node::map(entries.iter().map(|(key, it)| (text(key), to_node(it)))),
+    }
+}
+
 /// Parses a values file. An empty file is an empty map. Any other non-map fails with the
 /// `encoding/json` error.
 pub(crate) fn from_yaml(text: &str) -> Result<Data, EcoString> {

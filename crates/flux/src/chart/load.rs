@@ -9,6 +9,7 @@ use rustc_hash::FxHashMap;
 use yaml::{FileId, Limits, Node, Span};
 
 use super::find::{Content, digest_prefix, find, unloadable};
+use super::manual::ManualCache;
 use super::{BuildMetadata, ChartRequest};
 use crate::Settings;
 use crate::chart::data;
@@ -21,6 +22,8 @@ pub(crate) type ChartCache = Memo<Option<Arc<LazyChart>>>;
 pub(crate) struct LazyChart {
     /// The digest of the content and the adjustments.
     pub digest: Digest,
+    /// The description of its values, once an editor has asked for it.
+    pub manual: ManualCache,
     content: Content,
     adjustments: Adjustments,
     state: Mutex<LoadState>,
@@ -136,6 +139,7 @@ pub(crate) fn locate(
     Ok(cache.get_or_init(digest, || {
         Arc::new(LazyChart {
             digest,
+            manual: ManualCache::default(),
             content: found.content,
             adjustments,
             state: Mutex::default(),

@@ -7,6 +7,7 @@ mod dependencies;
 mod digest;
 mod find;
 mod load;
+mod manual;
 
 use std::hash::{Hash, Hasher};
 use std::sync::Arc;
@@ -17,6 +18,7 @@ use vfs::Tree;
 
 pub(crate) use contract::{contract_file, with_contracts};
 pub(crate) use load::{ChartCache, LazyChart, LoadError, LoadedChart, locate};
+pub use manual::{ChartFile, ChartPart, Manual};
 pub(crate) use model::internal::UNKNOWN_HASH;
 
 use crate::mirror::{Mirror, SourceRequest, prefetch};

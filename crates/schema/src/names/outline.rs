@@ -50,11 +50,25 @@ impl Outline {
         self.0.strip_prefix(['[', '{']).map(Outline)
     }
 
+    /// Returns the number of an object's line.
+    pub fn line(self) -> Option<usize> {
+        self.0.parse().ok()
+    }
+
     pub fn fields(self) -> impl Iterator<Item = (&'static str, Self)> {
-        let line = (self.0.parse().ok()).and_then(|line: usize| OUTLINES.objects.get(line));
-        (line.copied().unwrap_or_default().split(' '))
-            .filter_map(|field| field.split_once(':'))
-            .map(|(name, outline)| (name, Outline(outline)))
+        self.line().into_iter().flat_map(Self::object)
+    }
+
+    /// Returns the fields of the object in a line.
+    pub fn object(line: usize) -> impl Iterator<Item = (&'static str, Self)> {
+        (OUTLINES
+            .objects
+            .get(line)
+            .copied()
+            .unwrap_or_default()
+            .split(' '))
+        .filter_map(|field| field.split_once(':'))
+        .map(|(name, outline)| (name, Outline(outline)))
     }
 }
 

@@ -4,7 +4,7 @@ use ecow::{EcoString, eco_format};
 use helm::Data;
 use yaml::{FileId, Node, SourceMap, Span};
 
-use super::path::field_at;
+use super::path::{field_at, index};
 use crate::chart::{ChartLocation, ChartRequest, data};
 use crate::compose::values::provided_text;
 use crate::spec::items;
@@ -207,6 +207,15 @@ impl<'a> Layers<'a> {
                 is_target,
             })
         })
+    }
+
+    /// Like [`Layers::settings`], with each `targetPath` into the list that contains the value.
+    pub fn with_targets(&self, path: &[EcoString]) -> Vec<Setting> {
+        let list = path.iter().position(|step| index(step).is_some());
+        let outer = list.into_iter().flat_map(|at| self.settings(&path[..at]));
+        self.settings(path)
+            .chain(outer.filter(|it| it.is_target))
+            .collect()
     }
 
     /// Returns the strongest layer that sets a value, or else the nearest of its ancestors.

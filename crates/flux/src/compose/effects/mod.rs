@@ -2,9 +2,11 @@
 //!
 //! The record only selects candidates. A key has no effect if the chart renders the same without it.
 
+mod derived;
 mod experiment;
 mod knowledge;
 mod layers;
+mod manual;
 mod mistyped;
 mod path;
 mod probe;
@@ -13,6 +15,7 @@ mod trace;
 mod unread;
 mod upgrade;
 
+pub use derived::Derived;
 pub(crate) use experiment::Experiment;
 pub use layers::{Layer, Setting};
 pub use path::field_at;

@@ -4,12 +4,13 @@ use std::cell::RefCell;
 use std::sync::Arc;
 
 use ecow::EcoString;
+use helm::Data;
 use model::internal::{UNKNOWN_HASH, ValueFault, display_path};
 use model::{ComponentId, ComponentKey, HelmReleaseSpec, Problem};
 use rustc_hash::FxHashMap;
 use yaml::{Node, SourceMap, Span};
 
-use super::layers::{Layers, Setting};
+use super::layers::{Layers, Setting, file_values};
 use super::{Experiment, path};
 use crate::Settings;
 use crate::chart::{BuildMetadata, ChartLocation, ChartRequest, LazyChart, data};
@@ -137,6 +138,28 @@ impl Probe<'_> {
         &self,
         work: impl FnOnce(&Experiment<'_>) -> Option<T>,
     ) -> Option<T> {
+        self.with_experiment(|experiment| work(&experiment))
+    }
+
+    /// Like [`Probe::experiment`], and lets `work` keep the record.
+    pub(super) fn with_experiment<T>(
+        &self,
+        work: impl FnOnce(Experiment<'_>) -> Option<T>,
+    ) -> Option<T> {
+        let release = compose::release(&self.inputs.key, &self.inputs.spec);
+        self.with_values(|request, values| work(Experiment::new(request, &release, &values, None)?))
+    }
+
+    /// Returns the values of all layers.
+    pub(super) fn merged(&self) -> Option<Data> {
+        self.with_values(|request, values| {
+            let mut all = file_values(request.chart).unwrap_or_else(Data::map);
+            data::merge(&mut all, &values);
+            Some(all)
+        })
+    }
+
+    fn with_values<T>(&self, work: impl FnOnce(&Request<'_>, Data) -> Option<T>) -> Option<T> {
         let inputs = self.inputs;
         let (loaded, usage) = (inputs.chart.load().ok()?, RefCell::default());
         let request = Request {
@@ -153,9 +176,7 @@ impl Probe<'_> {
             usage: &usage,
             reads: RefCell::default(),
         };
-        let values = compose::values::merge(&request).ok()?.values;
-        let release = compose::release(&inputs.key, &inputs.spec);
-        work(&Experiment::new(&request, &release, &values, None)?)
+        work(&request, compose::values::merge(&request).ok()?.values)
     }
 
     /// Like [`Probe::experiment`], with the chart of another release and the values of this one.
@@ -174,7 +195,7 @@ impl Probe<'_> {
 
     /// Returns the layers that set a value, the strongest first.
     pub fn settings(&self, key: &[EcoString]) -> Vec<Setting> {
-        self.inputs.layers(self.source_map).settings(key).collect()
+        self.inputs.layers(self.source_map).with_targets(key)
     }
 
     /// Returns for each key whether a layer sets it, in any item of the lists on its path.

@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use ecow::EcoString;
+use ecow::{EcoString, eco_format};
 use gotmpl::internal::{Execution, Piece};
 use helm::{Chart, Data, Options};
 use model::internal::ValuePath;
@@ -117,7 +117,7 @@ impl Probe<'_> {
     }
 
     /// Converts a path that starts with the chart's name.
-    fn chart_file(&self, path: &str) -> EcoString {
+    pub fn chart_file(&self, path: &str) -> EcoString {
         if let ChartLocation::Files { files, path: root } = &self.inputs.request.location
             && let Some(Ok(file)) = path.split_once('/').map(|(_, rest)| vfs::join(root, rest))
             && files.tree().probe(&file).is_some()
@@ -131,38 +131,16 @@ impl Probe<'_> {
     pub fn default_of(&self, key: &[EcoString]) -> Option<TemplateLine> {
         let loaded = self.inputs.chart.load().ok()?;
         knowledge::defaults(&loaded, key).first()?;
-        let archive = helm::internal::unpack(self.inputs.chart.archive().unwrap_or_default());
-        let read = |file: &str| match (&self.inputs.request.location, archive.is_empty()) {
-            (_, false) => Some(archive.iter().find(|it| it.name == file)?.data.clone()),
-            (ChartLocation::Files { files, path }, _) => Some(
-                files
-                    .tree()
-                    .read(&vfs::join(path, file).ok()?)
-                    .ok()?
-                    .to_vec(),
-            ),
-            _ => None,
-        };
-        let chart = loaded.package.chart();
-        let own = knowledge::subchart(chart, key.first()?).flatten();
-        let subcharts = (own.map(|own| (own, &key[1..])).into_iter())
-            .chain(chart.dependencies.iter().map(|own| (own, key)))
-            .map(|(own, key)| (format!("charts/{}/values.yaml", own.name()), key));
-        let mut places = [("values.yaml".to_owned(), key)]
-            .into_iter()
-            .chain(subcharts);
-        let found = places.find_map(|(file, key)| {
-            let text = String::from_utf8(read(&file)?).ok()?;
-            let values = yaml::manifest_to_json(&text, FileId::NONE, false).ok()?;
-            let line = text
-                .get(..field_at(&values, key)?.1.span.start as usize)?
-                .matches('\n')
-                .count();
-            Some((file, line as u32 + 1))
+        let manual = self.manual()?;
+        let found = manual.default_of(key).and_then(|(part, _, value)| {
+            let file = part.values_file.as_ref()?;
+            let before = file.text.get(..value.span.start as usize)?;
+            Some((file.path.clone(), before.matches('\n').count() as u32 + 1))
         });
-        let (file, line) = found.clone().unwrap_or(("values.yaml".into(), 1));
+        let own = || (eco_format!("{}/values.yaml", loaded.name), 1);
+        let (file, line) = found.clone().unwrap_or_else(own);
         Some(TemplateLine {
-            file: self.chart_file(&format!("{}/{file}", loaded.name)),
+            file: self.chart_file(&file),
             line,
             text: EcoString::new(),
             is_approximate: found.is_none(),
