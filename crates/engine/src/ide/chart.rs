@@ -18,6 +18,8 @@ use crate::why::variables::is_name_char;
 
 /// The maximum number of charts that one request consults. A patch can select every release.
 const MAX_CHARTS: usize = 4;
+/// The number of uses above which a key such as `name` is too common to identify a value.
+const MAX_LIBRARY_USES: usize = 12;
 
 /// A chart, with one of its releases.
 pub(super) struct Chart<'a> {
@@ -97,7 +99,8 @@ impl<'a> Context<'a> {
             }
             _ => return None,
         };
-        let similar = releases.is_empty().then(|| probes(self.similar_releases()));
+        let is_new = releases.is_empty() && !self.kind.is_empty();
+        let similar = is_new.then(|| probes(self.similar_releases()));
         let mut charts: Vec<Chart<'_>> = Vec::new();
         for (_, probe) in releases.iter().chain(similar.iter().flatten()) {
             if charts.len() < MAX_CHARTS && !charts.iter().any(|it| it.probe.has_chart_of(probe)) {
@@ -239,6 +242,33 @@ impl Chart<'_> {
         })
     }
 
+    /// Returns the uses in library charts of the innermost key that they spell out. Libraries copy
+    /// values through `toYaml`, which the record does not follow.
+    fn library_readers(&self, key: &[EcoString]) -> Vec<(usize, &ChartFile, Range<usize>)> {
+        let libraries = self
+            .manual
+            .parts
+            .iter()
+            .skip(1)
+            .filter(|it| it.prefix.is_empty());
+        let files = Vec::from_iter(libraries.flat_map(|it| &it.templates));
+        let uses = |at: usize| {
+            let (field, mut found) = (format!(".{}", key[at]), Vec::new());
+            for file in &files {
+                let all = file
+                    .text
+                    .match_indices(&field)
+                    .map(|(at, _)| at..at + field.len());
+                let whole = all.filter(|it| !file.text[it.end..].starts_with(is_name_char));
+                found.extend(whole.map(|range| (at + 1, *file, range)));
+            }
+            found
+        };
+        let mut all = (1..key.len()).rev().map(uses);
+        all.find(|it| (1..=MAX_LIBRARY_USES).contains(&it.len()))
+            .unwrap_or_default()
+    }
+
     /// Returns the template lines that read a value or its nearest ancestor, or else its default.
     pub fn readers(&self, context: &Context<'_>, key: &[EcoString]) -> Vec<Target> {
         // Each has the length of the part of the key that it reads.
@@ -261,6 +291,7 @@ impl Chart<'_> {
                 }
             }
         }
+        found.extend(self.library_readers(key));
         let longest = found.iter().map(|it| it.0).max();
         found.retain(|it| Some(it.0) == longest);
         found.sort_by_key(|(_, file, range)| (&file.path, range.is_empty(), range.start));

@@ -113,7 +113,14 @@ impl List<'_> {
             .starts_with(['}', ':', '=', '/', '%', '#', '^']);
         let mut seen = BTreeSet::new();
         for owner in self.context.substituters() {
-            let names = owner.scope().into_iter().flat_map(|it| it.values.keys());
+            let Some(scope) = owner.scope() else {
+                continue;
+            };
+            // The others have defaults, or come from outside Git.
+            let names = scope
+                .values
+                .keys()
+                .chain(scope.undefined.iter().map(|it| &it.name));
             for name in names.filter(|it| seen.insert(*it)) {
                 let definition = owner.definition(name);
                 let source = definition.node.map(|_| definition.source.replace('`', ""));

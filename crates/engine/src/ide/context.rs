@@ -250,6 +250,41 @@ impl<'a> Context<'a> {
         (self.manifests().filter(|(_, object)| is_selected(object))).collect()
     }
 
+    /// Returns the objects of the Kustomizations that build the buffer's directory, and those whose
+    /// manifests are in or below it.
+    pub fn objects_of_directory(&self) -> Vec<(Owner<'a>, &'a Object)> {
+        let directory = self.file().0;
+        let is_below = |file: &str| {
+            directory.is_empty()
+                || file
+                    .strip_prefix(directory)
+                    .is_some_and(|it| it.starts_with('/'))
+        };
+        let mut found = Vec::new();
+        for owner in self.owners() {
+            let is_root = owner
+                .component
+                .path()
+                .and_then(|it| vfs::normalize(it).ok())
+                .is_some_and(|it| it == directory);
+            let objects = owner
+                .component
+                .objects()
+                .iter()
+                .filter(|it| it.template.is_none());
+            let is_own = |object: &Object| {
+                self.target(object.node.span)
+                    .is_some_and(|it| is_below(&it.file))
+            };
+            found.extend(
+                objects
+                    .filter(|it| is_root || is_own(it))
+                    .map(|it| (owner, &**it)),
+            );
+        }
+        found
+    }
+
     pub fn snapshot(&self) -> Option<&'a Snapshot> {
         Some(self.cursor.analysis?.snapshot())
     }

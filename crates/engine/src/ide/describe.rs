@@ -46,10 +46,21 @@ impl<'a> Guide<'a> {
                 .charts
                 .iter()
                 .for_each(|it| shape.extend(it.shape(&key)));
-            return Subject {
+            let mut subject = Subject {
                 shape,
-                in_values: Some((&values.charts, key)),
+                in_values: Some((&values.charts, key.clone())),
             };
+            if subject.shape.keys().is_empty()
+                && subject
+                    .chart_default()
+                    .is_none_or(|it| it.1.entries().is_empty())
+            {
+                let conventional = self.context.conventional_shape(&key);
+                if !conventional.keys().is_empty() {
+                    subject.shape.extend(conventional);
+                }
+            }
+            return subject;
         }
         let path = shorten(&self.context.path).unwrap_or_default();
         let of_config = self

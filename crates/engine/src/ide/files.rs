@@ -1,5 +1,7 @@
 //! The fields that name files and directories.
 
+use std::collections::BTreeMap;
+
 use ecow::EcoString;
 use model::Artifact;
 use vfs::Kind;
@@ -43,6 +45,27 @@ fn is_yaml(name: &str) -> bool {
 }
 
 impl Context<'_> {
+    /// Returns the directory that an ArtifactGenerator copies, judging by the files that the
+    /// document's Kustomization builds.
+    fn artifact_root(&self) -> Option<EcoString> {
+        let own = self
+            .objects
+            .iter()
+            .find_map(|(owner, it)| owner.child(it))?;
+        let is_own = |key| Some(key) == own.component.source.as_ref();
+        let mut sources = own.entrypoint().sources.iter();
+        sources.find(|it| is_own(&it.0) && it.1 == Artifact::Generated)?;
+        let path = format!("/{}/", vfs::normalize(own.component.path()?).ok()?);
+        let mut spans = BTreeMap::new();
+        for object in own.component.objects() {
+            object
+                .node
+                .each_scalar(&mut |_, it| _ = spans.insert(it.span.file, it.span));
+        }
+        let mut files = spans.into_values().filter_map(|it| self.target(it));
+        files.find_map(|it| Some(it.file.split_once(&path)?.0.into()))
+    }
+
     /// Returns the directory that the value is relative to, if it is a path in the repository.
     fn base_directory(&self) -> Option<EcoString> {
         let is_any = |patterns: &[&str]| patterns.iter().any(|it| self.is_at(it));
@@ -72,7 +95,9 @@ impl Context<'_> {
             "Kustomization" if self.is_at("spec.components.*") && !is_remote() => {
                 vfs::normalize(self.document.text_at(&["spec", "path"]).unwrap_or_default()).ok()
             }
-            "Kustomization" => (self.is_at("spec.path") && !is_remote()).then(EcoString::new),
+            "Kustomization" if self.is_at("spec.path") && !is_remote() => {
+                Some(self.artifact_root().unwrap_or_default())
+            }
             "HelmRelease" => {
                 let is_path = is_any(&["spec.chart.spec.chart", "spec.chart.spec.valuesFiles.*"]);
                 let source = self

@@ -1,5 +1,7 @@
 //! Hover. The chain of a value comes from spans and layers, so that nothing is rendered again.
 
+use std::collections::BTreeSet;
+
 use flux::internal::{Layer, Probe, field_at};
 use model::Object;
 use model::internal::display_path;
@@ -158,7 +160,10 @@ fn rows<'a, T>(
 }
 
 /// Formats one line per value and chain, with the clusters unless they agree.
-fn table(context: &Context<'_>, rows: Vec<Row>) -> String {
+fn table(context: &Context<'_>, mut rows: Vec<Row>) -> String {
+    if BTreeSet::from_iter(rows.iter().map(|it| &it.chain)).len() > MAX_LISTED {
+        rows.iter_mut().for_each(|it| it.chain.clear());
+    }
     let mut groups: Vec<(Vec<String>, Row)> = Vec::new();
     for row in rows {
         let place = context.redact(&row.place);

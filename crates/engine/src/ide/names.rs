@@ -7,11 +7,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::internal::{Catalog, pod_references};
 use ecow::EcoString;
-use link::{ClusterResourceRef, Export, Import, ProducedBy, ResourceRef};
+use link::{Cause, ClusterResourceRef, Export, Import, ProducedBy, Providers, ResourceRef};
 use model::Object;
 use yaml::{Node, Span};
 
-use super::context::{Context, Owner};
+use super::context::{Context, KUSTOMIZATION_FILES, Owner, split_path};
 use super::outline::Field;
 use super::secrets::{self, Secrets};
 use crate::DependencyGraph;
@@ -283,6 +283,10 @@ impl<'a> Context<'a> {
                     .iter()
                     .any(|(_, it)| ResourceRef::of(&it.identity) == resource.item);
                 if !is_secret && !is_own && !listed.contains(&name) {
+                    let mut exports = graph.linked().exports.producers(resource).into_iter();
+                    let name = exports
+                        .find_map(|it| as_written(graph, name, name_span(graph, it)))
+                        .unwrap_or(name);
                     let place = if namespace.is_empty() { "" } else { " in " };
                     names.push((
                         name.into(),
@@ -360,19 +364,57 @@ impl<'a> Context<'a> {
     }
 }
 
+/// Returns the exports that satisfy an import. Their namespace may differ from that of the import.
+fn providers<'a>(graph: &'a DependencyGraph, import: &Import) -> Vec<&'a Export> {
+    match graph.linked().providers_of(import) {
+        Providers::Made(exports) => exports,
+        _ => Vec::new(),
+    }
+}
+
+/// Returns a name without the hash that the generator at a span appends.
+fn as_written<'a>(graph: &DependencyGraph, name: &'a str, span: Span) -> Option<&'a str> {
+    let (stem, _) = name
+        .rsplit_once('-')
+        .filter(|it| secrets::is_hashed(name, it.0))?;
+    let source_map = graph.snapshot().source_map();
+    let file = source_map.get(source_map.resolve(span)?.file)?;
+    let is_generated = KUSTOMIZATION_FILES.contains(&split_path(&file.name).1);
+    (is_generated && !file.text.contains(name)).then_some(stem)
+}
+
 /// Returns the locations that create a resource.
 pub(super) fn producers((graph, resource): &Resource<'_>) -> Vec<Span> {
-    let exports = graph.linked().exports.producers(resource).into_iter();
-    exports.map(|it| name_span(graph, it)).collect()
+    let mut imports = graph.linked().imports.iter();
+    let import = imports.find(|it| it.place == *resource && it.cause != Cause::Controller);
+    let mut exports = graph.linked().exports.producers(resource);
+    if let Some(import) = import.filter(|_| exports.is_empty()) {
+        exports = providers(graph, import);
+    }
+    let exports = exports.into_iter();
+    let mut spans = Vec::from_iter(exports.map(|it| name_span(graph, it)));
+    if spans.is_empty() {
+        // A source that the bootstrap creates has the location that configures it.
+        let own = (resource.item.kind(), resource.item.namespaced_name());
+        let sources = graph.entrypoint().sources.iter();
+        let sources = sources.filter(|(it, ..)| {
+            (it.kind.as_str(), (it.namespace.as_str(), it.name.as_str())) == own
+        });
+        spans.extend(sources.map(|(.., span)| *span));
+    }
+    spans
 }
 
 /// Returns the locations that use a resource.
 pub(super) fn users((graph, resource): &Resource<'_>) -> Vec<Span> {
-    let imports = graph
-        .linked()
-        .imports
-        .iter()
-        .filter(|it| it.place == *resource);
+    let own = graph.linked().exports.producers(resource);
+    let is_user = |import: &&Import| {
+        let is_provider = |it: &Export| own.iter().any(|own| std::ptr::eq(*own, it));
+        import.place == *resource
+            || import.place.item.namespaced_name().1 == resource.item.namespaced_name().1
+                && providers(graph, import).into_iter().any(is_provider)
+    };
+    let imports = graph.linked().imports.iter().filter(is_user);
     let mut spans =
         Vec::from_iter(imports.flat_map(|it| import_spans(graph, it).unwrap_or(vec![it.span])));
     let (namespace, name) = resource.item.namespaced_name();

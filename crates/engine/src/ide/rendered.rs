@@ -52,43 +52,6 @@ fn parts<'a>(context: &Context<'a>) -> Vec<(Owner<'a>, Option<&'a Object>)> {
     objects.into_iter().map(part).collect()
 }
 
-impl<'a> Context<'a> {
-    /// Returns the objects of the Kustomizations that build the buffer's directory, and those whose
-    /// manifests are in or below it.
-    fn objects_of_directory(&self) -> Vec<(Owner<'a>, &'a Object)> {
-        let directory = self.file().0;
-        let is_below = |file: &str| {
-            directory.is_empty()
-                || file
-                    .strip_prefix(directory)
-                    .is_some_and(|it| it.starts_with('/'))
-        };
-        let mut found = Vec::new();
-        for owner in self.owners() {
-            let is_root = owner
-                .component
-                .path()
-                .and_then(|it| vfs::normalize(it).ok())
-                .is_some_and(|it| it == directory);
-            let objects = owner
-                .component
-                .objects()
-                .iter()
-                .filter(|it| it.template.is_none());
-            let is_own = |object: &Object| {
-                self.target(object.node.span)
-                    .is_some_and(|it| is_below(&it.file))
-            };
-            found.extend(
-                objects
-                    .filter(|it| is_root || is_own(it))
-                    .map(|it| (owner, &**it)),
-            );
-        }
-        found
-    }
-}
-
 fn comment(text: &str) -> String {
     let is_break = |c: char| c.is_control() || matches!(c, '\u{2028}' | '\u{2029}');
     format!("# {}\n", text.replace(is_break, " "))

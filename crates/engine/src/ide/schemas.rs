@@ -31,7 +31,44 @@ static OBJECT: LazyLock<Node> = LazyLock::new(|| {
     )
 });
 
+/// The keys under which charts usually take a field of a pod, and the path of that field.
+const POD_FIELDS: [(&str, &str); 15] = [
+    ("affinity", "affinity"),
+    ("containerSecurityContext", "containers.[0].securityContext"),
+    ("env", "containers.[0].env"),
+    ("envFrom", "containers.[0].envFrom"),
+    ("extraEnv", "containers.[0].env"),
+    ("extraVolumeMounts", "containers.[0].volumeMounts"),
+    ("extraVolumes", "volumes"),
+    ("podSecurityContext", "securityContext"),
+    ("resources", "containers.[0].resources"),
+    ("securityContext", "containers.[0].securityContext"),
+    ("securityContext", "securityContext"),
+    ("tolerations", "tolerations"),
+    ("topologySpreadConstraints", "topologySpreadConstraints"),
+    ("volumeMounts", "containers.[0].volumeMounts"),
+    ("volumes", "volumes"),
+];
+
 impl Context<'_> {
+    /// Returns the schema that a value probably has, because charts copy it into a pod.
+    pub(super) fn conventional_shape(&self, key: &[EcoString]) -> Shape {
+        let mut shape = Shape::default();
+        for (name, field) in POD_FIELDS {
+            if let Some(at) = key.iter().position(|it| it == name) {
+                let path = ["spec"]
+                    .into_iter()
+                    .chain(field.split('.'))
+                    .map(EcoString::from);
+                let path = Vec::from_iter(path.chain(key[at + 1..].iter().cloned()));
+                shape.extend(
+                    Shape::embedded(Definitions::of("v1", "Pod", self.releases())).at(&path),
+                );
+            }
+        }
+        shape
+    }
+
     fn releases(&self) -> (Release, FluxRelease) {
         let known = self.own_graphs().next().map(|it| it.entrypoint().versions);
         let versions = known.unwrap_or_else(|| Versions::new(None, None));

@@ -41,7 +41,7 @@ pub(super) fn of(component: &Component) -> impl Iterator<Item = &Object> {
 }
 
 /// Whether a text is a name with the suffix of a generator.
-fn is_hashed(text: &str, name: &str) -> bool {
+pub(super) fn is_hashed(text: &str, name: &str) -> bool {
     let suffix = text.strip_prefix(name).and_then(|it| it.strip_prefix('-'));
     suffix.is_some_and(|it| it.len() == 10)
 }

@@ -36,6 +36,13 @@ impl<'a> Context<'a> {
     /// those with the nearest directory.
     pub(super) fn substituters(&self) -> Vec<Owner<'a>> {
         let mut owners = Vec::from_iter(self.objects.iter().map(|(owner, _)| *owner));
+        if self.is_kustomization_file() {
+            owners.extend(
+                self.objects_of_directory()
+                    .into_iter()
+                    .map(|(owner, _)| owner),
+            );
+        }
         if owners.is_empty() {
             let depth = |owner: &Owner<'_>| {
                 let directory = vfs::normalize(owner.component.path()?).ok()?;

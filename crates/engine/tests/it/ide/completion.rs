@@ -51,6 +51,7 @@ fn values_come_from_defaults_schemas_subcharts_and_templates() {
         in_values("controllers:\n      main:\n        §"),
         "strategy"
     );
+    assert_eq!(in_values("resources:\n      §"), "claims limits requests");
     assert_eq!(in_values("# §"), "");
     assert_eq!(
         FLUX.edit(labels, RELEASE, "/healthz", "/healthz\n      §"),
@@ -160,6 +161,10 @@ fn a_proposal_fits_its_surroundings() {
 
 #[test]
 fn names_have_the_right_kind_and_namespace() {
+    assert_eq!(
+        FLUX.edit(labels, RELEASE, "name: web-values", "name: §"),
+        "hashed web web-values"
+    );
     assert_eq!(
         FLUX.edit(labels, CLUSTER, "- name: infra", "- name: §"),
         "infra"
