@@ -422,6 +422,7 @@ impl<'b, 'a> Target<'b, 'a> {
                 (step, origin.clone().filter(|_| is_last))
             }));
         }
+        accumulator.map.forget_changes();
         for (step, origin) in &steps {
             self.build.run(step, &mut accumulator.map)?;
             if let Some(origin) = origin {

@@ -248,7 +248,7 @@ fn strategic_merge(
                 )));
             }
         };
-        let selected = map.select(target).map_err(|e| {
+        let selected = map.select_indexed(target).map_err(|e| {
             e.during(eco_format!(
                 "unable to find patch target {:?} in `resources`",
                 target.to_string()
@@ -260,7 +260,7 @@ fn strategic_merge(
     }
     for patch in &step.patches {
         let id = patch.original_id();
-        let at = map.patch_target(&id).map_err(|e| {
+        let at = map.patch_target_indexed(&id).map_err(|e| {
             let e = e.at(patch.node().span);
             if step.modern {
                 e.during(eco_format!(
@@ -308,8 +308,7 @@ fn patch_selected(
         }
     }
     map.drop_empty();
-    let resources = map.take();
-    map.extend(resources)
+    map.require_unique()
 }
 
 /// Converts the patch's label and annotation values to strings, including nulls. Upstream
@@ -431,7 +430,7 @@ fn json_patch(map: &mut ResMap, step: &JsonPatchStep, budget: &Budget) -> Result
             step.source
         )));
     };
-    let selected = map.select(target)?;
+    let selected = map.select_indexed(target)?;
     for &at in &selected {
         let Some(resource) = map.get_mut(at) else {
             continue;

@@ -38,6 +38,14 @@ impl LabelSelector {
         Ok(LabelSelector { requirements })
     }
 
+    /// Returns the key and the value of a label that every match has.
+    pub(crate) fn required_label(&self) -> Option<(&str, &str)> {
+        self.requirements.iter().find_map(|it| match &it.test {
+            Test::In(values) if values.len() == 1 => Some((&*it.key, &**values.first()?)),
+            _ => None,
+        })
+    }
+
     /// Whether labels, looked up by key, satisfy it.
     pub fn matches<'a>(&self, labels: impl Fn(&str) -> Option<&'a str>) -> bool {
         self.requirements

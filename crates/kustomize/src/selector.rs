@@ -77,6 +77,14 @@ impl Compiled {
             && satisfies(&self.annotations, resource, "annotations")?)
     }
 
+    /// Returns a label that every match has, or an empty key and the name that it has or had.
+    pub(crate) fn required_term(&self) -> Option<(&str, &str)> {
+        match &self.name {
+            Pattern::Exact(name) => Some(("", name)),
+            _ => self.labels.as_ref().ok()?.required_label(),
+        }
+    }
+
     /// Whether the type matches.
     pub fn matches_gvk(&self, gvk: &Gvk) -> bool {
         self.group.matches(&gvk.group)

@@ -127,12 +127,12 @@ impl<'a> Build<'a> {
     }
 
     fn transform(&self, step: &Transformer, map: &mut ResMap) -> Result<bool, Error> {
-        map.check_pasts()?;
+        map.check_changed_pasts()?;
         let schema = self.schema.borrow().clone();
         if let Transformer::StrategicMerge(patches) = step {
             let mut comments = self.comments.borrow_mut();
             comments.collect(&patches.patches, self.sources);
-            comments.collect(map.iter(), self.sources);
+            comments.collect(map.changed(crate::resmap::Pass::Comments), self.sources);
             if !comments.schemas.is_empty() {
                 let base = match &schema {
                     None => Schema::built_in(),

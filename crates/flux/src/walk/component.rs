@@ -151,11 +151,7 @@ impl Slot {
                 return (self.plan_with(Err(reason.into())), true);
             }
         };
-        let provided: Vec<ValuesSource> = spec
-            .substitute_from
-            .iter()
-            .map(|entry| values.look_up(&self.flux_cluster, &entry.reference))
-            .collect();
+        let provided = self.substitution_sources(spec, values);
         let missing = fallback || provided.contains(&ValuesSource::Missing);
         let inputs = KustomizationInputs {
             documents,
@@ -167,6 +163,18 @@ impl Slot {
             self.plan_with(Ok(ComponentInputs::Kustomization(inputs))),
             missing,
         )
+    }
+
+    /// Looks up each entry of `substituteFrom`.
+    pub fn substitution_sources(
+        &self,
+        spec: &KustomizationSpec,
+        values: &Values<'_>,
+    ) -> Vec<ValuesSource> {
+        let entries = spec.substitute_from.iter();
+        entries
+            .map(|entry| values.look_up(&self.flux_cluster, &entry.reference))
+            .collect()
     }
 
     /// Resolves a HelmRelease's current inputs. Also returns whether a referenced object is

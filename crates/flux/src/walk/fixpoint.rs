@@ -51,13 +51,16 @@ pub(crate) const ROOT: usize = 0;
 /// The number of builds between checks for runaway growth.
 const BATCH_SIZE: usize = 256;
 
-/// The changed plans of one round, with their slots.
+/// Plans with their slots.
+type Round = Vec<(usize, Plan)>;
+
+/// The changed plans of one round.
 #[derive(Default)]
 struct Plans {
     /// Components whose references all resolve.
-    ready: Vec<(usize, Plan)>,
+    ready: Round,
     /// Components that refer to an object that has not been rendered yet.
-    waiting: Vec<(usize, Plan)>,
+    waiting: Round,
 }
 
 impl<'a> Walk<'a> {
@@ -99,11 +102,14 @@ impl<'a> Walk<'a> {
             if self.restore_secret_values() {
                 continue;
             }
-            let plans = self.changed_plans().select_round();
+            let (plans, waiting) = self.changed_plans().select_round();
             if plans.is_empty() && !self.infer_versions() {
                 break;
             }
-            self.run_round(plans, progress);
+            let built = plans.iter().map(|(index, _)| *index).collect();
+            if self.run_round(plans, progress) == 0 {
+                self.run_waiting(built, waiting, progress);
+            }
         }
         let build_inputs = self.build_inputs();
         (self.finish(), build_inputs)
@@ -111,12 +117,18 @@ impl<'a> Walk<'a> {
 
     /// Runs plans in batches. Stops early if they define many components, so that the limits are
     /// checked before these multiply further. The next round plans the remainder again.
-    fn run_round(&mut self, plans: Vec<(usize, Plan)>, progress: &(dyn Fn(Progress<'_>) + Sync)) {
+    /// Returns the number of components that they define.
+    pub(super) fn run_round(
+        &mut self,
+        plans: Vec<(usize, Plan)>,
+        progress: &(dyn Fn(Progress<'_>) + Sync),
+    ) -> usize {
         let mut plans = plans.into_iter();
         let mut defined = 0;
         while !plans.as_slice().is_empty() && defined <= self.slots.len() {
             defined += self.run_batch(plans.by_ref().take(BATCH_SIZE).collect(), progress);
         }
+        defined
     }
 
     /// Runs plans in parallel and returns the number of components that they define.
@@ -265,8 +277,8 @@ impl Plans {
     }
 
     /// Selects the plans to run. Waiting components run only if no ready component needs a
-    /// build.
-    fn select_round(mut self) -> Vec<(usize, Plan)> {
+    /// build; otherwise they are returned second.
+    fn select_round(mut self) -> (Round, Round) {
         // A plan without a build cannot provide a missing object.
         let build = |(_, plan): &(usize, Plan)| plan.inputs.is_ok();
         if !self.ready.iter().any(build) {
@@ -285,6 +297,6 @@ impl Plans {
         {
             self.ready.retain(|(_, plan)| !has_kind(plan, is_release));
         }
-        self.ready
+        (self.ready, self.waiting)
     }
 }

@@ -22,6 +22,7 @@ mod source_facts;
 mod unbuilt;
 mod undefined_source;
 mod versions;
+mod waiting;
 
 use std::sync::Arc;
 

@@ -1,5 +1,7 @@
 //! An ordered collection of resources with unique IDs.
 
+mod changes;
+
 use ecow::eco_format;
 use rustc_hash::FxHashSet;
 
@@ -7,6 +9,8 @@ use crate::error::Error;
 use crate::id::ResId;
 use crate::resource::Resource;
 use crate::selector::Selector;
+use changes::Changes;
+pub(crate) use changes::Pass;
 
 /// Resources in insertion order. IDs are checked for uniqueness when resources are added.
 #[derive(Clone, Debug, Default)]
@@ -15,6 +19,7 @@ pub struct ResMap {
     /// The keys of `resources` while nothing but `extend` has changed them, so that a kustomization
     /// with many entries does not hash all earlier resources for each.
     keys: Option<FxHashSet<ResId>>,
+    changes: Option<Box<Changes>>,
 }
 
 impl ResMap {
@@ -24,7 +29,7 @@ impl ResMap {
     }
 
     fn resources_mut(&mut self) -> &mut Vec<Resource> {
-        self.keys = None;
+        (self.keys, self.changes) = (None, None);
         &mut self.resources
     }
 
@@ -60,7 +65,12 @@ impl ResMap {
 
     /// Returns the resource at an index mutably.
     pub fn get_mut(&mut self, index: usize) -> Option<&mut Resource> {
-        self.resources_mut().get_mut(index)
+        let resource = self.resources.get_mut(index)?;
+        self.keys = None;
+        if let Some(changes) = &mut self.changes {
+            changes.log.push(index);
+        }
+        Some(resource)
     }
 
     /// Appends a resource. Fails on a duplicate ID.
@@ -74,6 +84,7 @@ impl ResMap {
 
     /// Appends resources. Fails on a duplicate ID, but still adds the others.
     pub fn extend(&mut self, resources: impl IntoIterator<Item = Resource>) -> Result<(), Error> {
+        self.forget_changes();
         let taken = self
             .keys
             .get_or_insert_with(|| self.resources.iter().map(|r| key(r.id())).collect());
@@ -110,7 +121,9 @@ impl ResMap {
 
     /// Removes the resources that a transformer emptied. Does not check IDs.
     pub fn drop_empty(&mut self) {
-        self.resources_mut().retain(|resource| !resource.is_empty());
+        if self.changed(Pass::Empty).any(Resource::is_empty) {
+            self.retain(|resource| !resource.is_empty());
+        }
     }
 
     /// Keeps only the resources that match the predicate.
