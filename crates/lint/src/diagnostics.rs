@@ -102,6 +102,7 @@ fn report_group(
             member.key.join("\n"),
         );
     }
+    finding = finding.propose(crate::fix::Proposal::converting(first, linked.world));
     if first.is_community {
         finding = finding.community();
     }

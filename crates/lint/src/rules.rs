@@ -157,6 +157,7 @@ rules! {
         "FL-V012" invalid_expression,
         "FL-V013" no_effect,
         "FL-V014" mistyped_value,
+        "FL-V015" deprecated_field { grouping: Some(&GROUPING) },
     }
     sources {
         "FL-X001" source_unavailable,

@@ -135,7 +135,7 @@ pub fn check_ungrouped(
         .filter(|entry| !entry.compares_cluster && scope.needs(entry.rule, state.is_some()))
         .filter(|_| !(scope.is_cancelled)());
     let found: Vec<Vec<Finding>> = entries
-        .map(|entry| run_rule(entry.rule, linked, change, None))
+        .map(|entry| run_rule(entry.rule, linked, source_map, change, None))
         .collect();
     let mut findings: Vec<Finding> = found.into_iter().flatten().collect();
     findings.extend(failures::unexplained(linked, &findings));
@@ -151,7 +151,7 @@ pub fn check_ungrouped(
         };
         let entries = REGISTRY.iter().filter(|entry| entry.compares_cluster);
         let mut compared = entries
-            .flat_map(|entry| run_rule(entry.rule, linked, None, Some(observed)))
+            .flat_map(|entry| run_rule(entry.rule, linked, source_map, None, Some(observed)))
             .collect();
         suppress(&mut compared);
         findings.append(&mut compared);
@@ -173,13 +173,16 @@ pub fn check_ungrouped(
 fn run_rule<'a>(
     rule: &'static Rule,
     linked: &'a Linked<'a>,
+    source_map: &'a SourceMap,
     change: Option<&'a Change<'a>>,
     observed: Option<Observed<'a>>,
 ) -> Vec<Finding> {
     if rule.is_off(linked.config) {
         return Vec::new();
     }
-    let sink = Sink::new(linked, rule).with_change(change);
+    let sink = Sink::new(linked, rule)
+        .with_sources(source_map)
+        .with_change(change);
     let mut sink = match observed {
         Some(observed) => sink.against(observed),
         None => sink,

@@ -9,6 +9,7 @@ use rustc_hash::FxHashSet;
 use yaml::Span;
 
 use crate::cluster::Observed;
+use crate::fix::Kustomizations;
 use crate::premise::Premise;
 use crate::{
     Change, Detail, Evidence, External, Finding, FindingKey, FindingSource, Fix, Member, Rule,
@@ -22,6 +23,7 @@ pub struct Sink<'a> {
     level: Option<Severity>,
     observed: Option<Observed<'a>>,
     change: Option<&'a Change<'a>>,
+    kustomizations: Option<Kustomizations<'a>>,
     findings: Vec<Finding>,
 }
 
@@ -33,6 +35,7 @@ impl<'a> Sink<'a> {
             level: severity(linked.config, rule),
             observed: None,
             change: None,
+            kustomizations: None,
             findings: Vec::new(),
         }
     }
@@ -41,6 +44,14 @@ impl<'a> Sink<'a> {
     pub(crate) fn against(self, observed: Observed<'a>) -> Self {
         Sink {
             observed: Some(observed),
+            ..self
+        }
+    }
+
+    /// Attaches the source files, for fixes that edit a kustomization file.
+    pub(crate) fn with_sources(self, source_map: &'a yaml::SourceMap) -> Self {
+        Sink {
+            kustomizations: Some(Kustomizations::new(source_map)),
             ..self
         }
     }
@@ -157,6 +168,10 @@ pub struct FindingBuilder<'s, 'a> {
 impl<'a> FindingBuilder<'_, 'a> {
     pub(crate) fn linked(&self) -> &'a Linked<'a> {
         self.sink.linked
+    }
+
+    pub(crate) fn kustomizations(&self) -> Option<&Kustomizations<'a>> {
+        self.sink.kustomizations.as_ref()
     }
 
     /// Appends a name or an object to the finding's [`FindingKey`].

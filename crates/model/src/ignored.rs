@@ -48,6 +48,9 @@ pub enum IgnoredReason {
     /// The key of a release's values has no effect, or not the intended one.
     #[doc(hidden)]
     Value(crate::values::ValueProblem),
+    /// The field of this kustomization file still has an effect, but the named field replaces it.
+    #[doc(hidden)]
+    Deprecated(&'static str, yaml::Node),
     /// No image automation updates the value next to the marker.
     #[doc(hidden)]
     Marker(MarkerFault),

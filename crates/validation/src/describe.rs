@@ -55,6 +55,8 @@ pub(crate) fn violation(rule: RuleId, applied: &Applied<'_>, violation: &Violati
         .key(without_indices(path))
         .cause(without_indices(&violation.message));
     diagnostic.help = help(applied, violation);
+    diagnostic.conversion =
+        (violation.needs_quotes).then_some(crate::diagnostic::Conversion::Quotes);
     diagnostic
 }
 

@@ -81,8 +81,28 @@ pub struct Diagnostic {
     /// Whether [`Diagnostic::uncertain`] turned it from an error into a warning.
     pub(crate) is_lowered: bool,
     pub(crate) premise: Option<VersionPremise>,
+    pub(crate) conversion: Option<Conversion>,
     /// The policies that it reports as not evaluated, unless they match no object.
     pub skipped_policies: Vec<SkippedPolicy>,
+}
+
+/// A mechanical change that resolves a diagnostic.
+#[derive(Clone, Debug)]
+pub enum Conversion {
+    /// Quotes around its value.
+    Quotes,
+    /// A new `apiVersion` for each of these objects.
+    ApiVersions {
+        /// The objects, each with its new version.
+        objects: Vec<(ObjectId, String)>,
+        /// Whether the cluster is known to have removed the old versions.
+        is_certain: bool,
+    },
+}
+
+/// Returns the mechanical change that resolves a diagnostic.
+pub fn conversion(diagnostic: &Diagnostic) -> Option<&Conversion> {
+    diagnostic.conversion.as_ref()
 }
 
 /// An admission policy that was not evaluated.
@@ -114,6 +134,7 @@ impl Diagnostic {
             is_silent: false,
             is_lowered: false,
             premise: None,
+            conversion: None,
             skipped_policies: Vec::new(),
         }
     }

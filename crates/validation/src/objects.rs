@@ -351,7 +351,7 @@ fn dropped_labels(applied: &Applied<'_>) -> Vec<Diagnostic> {
     labels
         .map(|label| {
             let path = format!("metadata.labels.{}", label.key.text().map_or("", |key| key));
-            Diagnostic::about(
+            let mut diagnostic = Diagnostic::about(
                 RuleId::METADATA_NOT_STRING,
                 applied,
                 label.value.span,
@@ -361,7 +361,9 @@ fn dropped_labels(applied: &Applied<'_>) -> Vec<Diagnostic> {
             .cause(path)
             .level(Level::Warning)
             .note("kustomize-controller silently drops all labels of the object")
-            .help("quote the value to make it a string")
+            .help("quote the value to make it a string");
+            diagnostic.conversion = Some(crate::diagnostic::Conversion::Quotes);
+            diagnostic
         })
         .collect()
 }

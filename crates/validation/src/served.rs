@@ -7,6 +7,7 @@ use model::Versions;
 use schema::{Availability, FluxRelease};
 use yaml::{Node, Span};
 
+use crate::diagnostic::Conversion;
 use crate::premise::{Product, VersionPremise};
 use crate::{Applied, Cluster, Diagnostic, RuleId, describe, inputs};
 
@@ -55,6 +56,7 @@ pub(crate) fn check(cluster: &Cluster<'_>) -> Vec<Diagnostic> {
         };
         let Some(unserved) = unserved else { continue };
         let error = format!("no matches for kind \"{kind}\" in version \"{api_version}\"");
+        let successor = successor(cluster, api_version, kind).filter(|_| !is_rendered);
         for applied in objects {
             if error.contains("${") && inputs::may_be_substituted(cluster, applied.component) {
                 continue;
@@ -73,6 +75,13 @@ pub(crate) fn check(cluster: &Cluster<'_>) -> Vec<Diagnostic> {
             .cause(&error)
             .help(&unserved.help)
             .assuming(unserved.premise.clone());
+            diagnostic.conversion =
+                successor
+                    .clone()
+                    .map(|(version, is_removed)| Conversion::ApiVersions {
+                        objects: vec![(applied.id, version)],
+                        is_certain: is_removed && unserved.premise.is_none(),
+                    });
             diagnostic.is_silent = is_rendered && !cluster.entrypoint.standalone;
             let diagnostic = describe::rejected(cluster, applied, diagnostic, &error);
             found.push(
@@ -84,6 +93,24 @@ pub(crate) fn check(cluster: &Cluster<'_>) -> Vec<Diagnostic> {
         }
     }
     found
+}
+
+/// Returns the version of a kind that is served, and whether `api_version` was removed.
+fn successor(cluster: &Cluster<'_>, api_version: &str, kind: &str) -> Option<(String, bool)> {
+    let (product, assumed) = release(cluster, kubeapi::split_api_version(api_version).0);
+    match availability(product, api_version, kind, assumed) {
+        Availability::Removed { replacement, .. } => Some((replacement?, true)),
+        Availability::NoSuchVersion { replacement } => Some((replacement?, false)),
+        _ => None,
+    }
+}
+
+/// Returns the product that serves a group, and its minor version.
+fn release(cluster: &Cluster<'_>, group: &str) -> (Product, u16) {
+    match kubeapi::is_flux(group) {
+        true => (Product::Flux, cluster.flux.0),
+        false => (Product::Kubernetes, cluster.kubernetes.0),
+    }
 }
 
 fn by_crd(cluster: &Cluster<'_>, api_version: &str, kind: &str) -> Option<Unserved> {
@@ -150,10 +177,7 @@ fn is_external(cluster: &Cluster<'_>, group: &str) -> bool {
 
 fn by_release(cluster: &Cluster<'_>, api_version: &str, kind: &str) -> Option<Unserved> {
     let (group, _) = kubeapi::split_api_version(api_version);
-    let (product, assumed) = match kubeapi::is_flux(group) {
-        true => (Product::Flux, cluster.flux.0),
-        false => (Product::Kubernetes, cluster.kubernetes.0),
-    };
+    let (product, assumed) = release(cluster, group);
     let name = product.name();
     let uses = format!("uses `{api_version}`, which");
     let (mut field, mut premise) = ("apiVersion", None);
@@ -245,6 +269,7 @@ fn upgrade_note(cluster: &Cluster<'_>, product: Product, types: &ByType<'_>) -> 
         return None;
     }
     let (name, mut first, mut lines) = (product.name(), None, Vec::new());
+    let mut converted = Vec::new();
     for ((api_version, kind), objects) in types {
         if availability(product, api_version, kind, assumed) == Availability::Served
             && let Availability::Removed {
@@ -259,6 +284,8 @@ fn upgrade_note(cluster: &Cluster<'_>, product: Product, types: &ByType<'_>) -> 
                 .node
                 .get("apiVersion")
                 .map_or(Span::NONE, |node| node.span);
+            let with_version = |it: &&Applied<'_>| Some((it.id, replacement.clone()?));
+            converted.extend(objects.iter().map(with_version));
             let successor = replacement.map_or(String::new(), |it| format!("; use `{it}`"));
             lines.push((
                 format!("{name} {release} removes `{api_version}` of {kind}{successor}"),
@@ -272,6 +299,10 @@ fn upgrade_note(cluster: &Cluster<'_>, product: Product, types: &ByType<'_>) -> 
         format!("{name} {release} is assumed, because newer versions do not serve the manifests");
     let mut note = Diagnostic::new(rule(product), component, span, message);
     note.notes = lines;
+    note.conversion = Option::from_iter(converted).map(|objects| Conversion::ApiVersions {
+        objects,
+        is_certain: false,
+    });
     let help = format!("migrate these objects before you upgrade {name}");
     Some(
         note.key("upgrade")

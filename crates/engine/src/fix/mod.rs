@@ -83,8 +83,6 @@ struct Fixer<'a> {
     applied: Vec<Decision>,
     /// The refused fixes, each with the number of fixes that had been applied by then.
     refused: BTreeMap<Id, (usize, Decision)>,
-    /// The fixes that claim to be safe, but change the rendered objects.
-    demoted: HashSet<Id>,
     /// The fixes that probably made a batch fail, and are therefore tried alone.
     suspects: HashSet<Id>,
 }
@@ -105,7 +103,6 @@ pub fn fix(host: &mut Host, options: &FixOptions<'_>) -> Result<(Fixed, Analysis
         trials: 0,
         applied: Vec::new(),
         refused: BTreeMap::new(),
-        demoted: HashSet::new(),
         suspects: HashSet::new(),
     };
     let mut state = fixer.analyse(Buffers::new())?;
@@ -185,12 +182,8 @@ impl Fixer<'_> {
         })
     }
 
-    fn is_safe(&self, candidate: &Candidate) -> bool {
-        candidate.proposal.is_safe && !self.demoted.contains(&candidate.id)
-    }
-
     fn is_allowed(&self, candidate: &Candidate) -> bool {
-        self.options.allows_unsafe || self.is_safe(candidate)
+        self.options.allows_unsafe || candidate.proposal.is_safe
     }
 
     /// Selects the next fixes. Guesses come first if they are allowed, because an error that they
@@ -200,7 +193,7 @@ impl Fixer<'_> {
         for candidate in &state.candidates {
             if self.is_allowed(candidate) && !self.refused.contains_key(&candidate.id) {
                 let rank = (
-                    self.is_safe(candidate),
+                    candidate.proposal.is_safe,
                     self.suspects.contains(&candidate.id),
                 );
                 groups.entry(rank).or_default().push(candidate);
@@ -244,7 +237,7 @@ impl Fixer<'_> {
         let mut after = self.analyse(buffers).map_err(failed)?;
         let mut decisions = Vec::from_iter(batch.iter().map(|it| it.decision.clone()));
         proof::require_gone(batch, &before.analyses, &after.analyses)?;
-        if batch.iter().all(|it| self.is_safe(it)) {
+        if batch.iter().all(|it| it.proposal.is_safe) {
             proof::require_same_objects(batch, &before.analyses, &after.analyses)?;
         }
         for round in 0.. {
@@ -278,11 +271,7 @@ impl Fixer<'_> {
             return usize::MAX;
         }
         for candidate in blamed {
-            if objection.is_unsafe {
-                self.demoted.insert(candidate.id.clone());
-            } else {
-                self.refuse(candidate, objection.reason.clone());
-            }
+            self.refuse(candidate, objection.reason.clone());
         }
         usize::MAX
     }

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use ecow::EcoString;
 use lint::{Finding, Member, Severity, Status};
 use model::{Component, ComponentKey, State};
-use yaml::{Node, SourceMap, Value};
+use yaml::{Node, SourceMap, Tag, Value};
 
 use super::Analyses;
 use super::candidate::{Candidate, Id};
@@ -22,8 +22,6 @@ pub(super) struct Objection {
     blamed: HashSet<Id>,
     /// Whether the blamed fixes would also fail alone.
     pub is_certain: bool,
-    /// Whether the batch would be kept as a guess.
-    pub is_unsafe: bool,
 }
 
 impl Objection {
@@ -33,7 +31,6 @@ impl Objection {
             reason: reason.into(),
             blamed: HashSet::new(),
             is_certain: false,
-            is_unsafe: false,
         }
     }
 
@@ -215,10 +212,7 @@ pub(super) fn require_same_objects(
     };
     match changed.is_empty() {
         true => Ok(()),
-        false => Err(Objection {
-            is_unsafe: true,
-            ..Objection::all("it changes the rendered objects").blaming(batch, is_near)
-        }),
+        false => Err(Objection::all("it changes the rendered objects").blaming(batch, is_near)),
     }
 }
 
@@ -252,7 +246,10 @@ fn essence(object: &Node) -> Node {
 /// Compares nodes, ignoring the order of keys and whether a scalar is quoted.
 fn is_equivalent(old: &Node, new: &Node) -> bool {
     match (&old.value, &new.value) {
-        (Value::Scalar(old), Value::Scalar(new)) => old == new,
+        // The unquoted `yes` and `1.10` were rendered as `true` and `1.1`.
+        (Value::Scalar(a), Value::Scalar(b)) => {
+            a == b || old.tag != Tag::Str && new.tag == Tag::Str
+        }
         (Value::Sequence(old), Value::Sequence(new)) => {
             old.len() == new.len()
                 && old

@@ -1,4 +1,4 @@
-//! Duplicate and unknown keys in the files that upstream decodes leniently.
+//! Duplicate, unknown and deprecated keys in the files that upstream decodes leniently.
 
 use model::IgnoredReason;
 use rayon::prelude::*;
@@ -8,6 +8,16 @@ use yaml::{FileId, Limits, Origin, Parsed, SourceMap, Span};
 use super::{Build, Ignored};
 use crate::generate;
 use crate::usage::Usage;
+
+/// The deprecated fields of a kustomization file, and their successors.
+const DEPRECATED: [(&str, &str); 6] = [
+    ("bases", "resources"),
+    ("commonLabels", "labels"),
+    ("imageTags", "images"),
+    ("patchesJson6902", "patches"),
+    ("patchesStrategicMerge", "patches"),
+    ("vars", "replacements"),
+];
 
 /// The kustomization files and JSON patches of all builds, each parsed once.
 pub(super) struct Files(FxHashMap<FileId, Parsed>);
@@ -48,7 +58,8 @@ impl Files {
             .par_iter()
             .flat_map_iter(|build| {
                 let files = file_ids(build.usage).filter_map(|id| self.0.get(&id));
-                let mut found: Vec<_> = files.flat_map(duplicates).collect();
+                let found = files.flat_map(|file| duplicates(file).chain(deprecated(file)));
+                let mut found: Vec<_> = found.collect();
                 for (text, span) in &build.usage.values {
                     found.extend(
                         parse_values(text, *span, source_map)
@@ -92,6 +103,17 @@ fn duplicates(file: &Parsed) -> impl Iterator<Item = Ignored> {
         span: duplicate.again,
         name: duplicate.key.clone(),
         reason: IgnoredReason::DuplicateKey(duplicate.first),
+    })
+}
+
+fn deprecated(file: &Parsed) -> impl Iterator<Item = Ignored> {
+    DEPRECATED.into_iter().filter_map(|(name, successor)| {
+        let document = file.documents.first()?;
+        Some(Ignored {
+            span: document.entry(name)?.key.span,
+            name: name.into(),
+            reason: IgnoredReason::Deprecated(successor, document.clone()),
+        })
     })
 }
 

@@ -26,6 +26,7 @@ mod docs;
 mod encodings;
 mod examples;
 mod failed_builds;
+mod fix;
 mod formats;
 #[cfg(unix)]
 mod gitea;

@@ -1,12 +1,20 @@
 //! The fixes that rules propose, and their translation to bytes.
 
+mod api_version;
+mod resources;
+
 use std::collections::BTreeMap;
 
 use ecow::{EcoString, eco_format};
-use yaml::internal::{Edit, Editor, Operation};
+use model::RenderedEntrypoint;
+use validation::Diagnostic;
+use validation::internal::{Conversion, conversion};
+use yaml::internal::{Edit, Editor, Hop, Operation};
 use yaml::{FileId, Origin, SourceMap, Span};
 
 use crate::{Finding, FindingBuilder, Fix, Member};
+pub(crate) use api_version::migrate;
+pub(crate) use resources::{Kustomizations, entries};
 
 /// The number of leading lines in which a comment can mark a file as generated.
 const HEADER_LINES: usize = 10;
@@ -47,6 +55,63 @@ impl Proposal {
     pub(crate) fn word(span: Span, old: &str, new: &str) -> Self {
         let edit = Edit::new(span, Operation::Replace(old.into(), new.into()));
         Proposal::guess(eco_format!("replace `{old}` with `{new}`"), [edit])
+    }
+
+    /// Puts the value at `span` in quotes.
+    pub(crate) fn quotes(span: Span) -> Self {
+        Proposal::safe(
+            "put the value in quotes",
+            [Edit::new(span, Operation::Quote)],
+        )
+    }
+
+    /// Moves the value whose key is at `span` from one path of a release's values to another.
+    pub(crate) fn moved(span: Span, from: &[EcoString], to: &[EcoString]) -> Option<Self> {
+        let ((old, from_parent), (new, to_parent)) = (from.split_last()?, to.split_last()?);
+        if from_parent == to_parent {
+            return Some(Proposal::key(span, old, new));
+        }
+        let common = from_parent
+            .iter()
+            .zip(to_parent)
+            .take_while(|(a, b)| a == b)
+            .count();
+        let down = to[common..].iter().map(|step| {
+            let index = step
+                .strip_prefix('[')
+                .and_then(|it| it.strip_suffix(']')?.parse().ok());
+            index.map_or_else(|| Hop::Key(step.clone()), Hop::Index)
+        });
+        let path = from[common..].iter().map(|_| Hop::Parent).chain(down);
+        let [from, to] = [from, to].map(model::internal::display_path);
+        let edit = Edit::new(span, Operation::Move(path.collect()));
+        Some(Proposal::guess(
+            eco_format!("move `{from}` to `{to}`"),
+            [edit],
+        ))
+    }
+
+    /// Returns the mechanical fix of a diagnostic.
+    pub(crate) fn converting(
+        diagnostic: &Diagnostic,
+        rendered: &RenderedEntrypoint,
+    ) -> Option<Self> {
+        match conversion(diagnostic)? {
+            Conversion::Quotes => {
+                // A value that a template computes is located at its release.
+                let object = rendered.object(diagnostic.object?)?;
+                (diagnostic.span != object.node.span).then(|| Proposal::quotes(diagnostic.span))
+            }
+            Conversion::ApiVersions {
+                objects,
+                is_certain,
+            } => {
+                let objects = objects
+                    .iter()
+                    .map(|(id, to)| Some((rendered.object(*id)?, to.as_str())));
+                migrate(objects.collect::<Option<Vec<_>>>()?, *is_certain)
+            }
+        }
     }
 
     /// Corrects a misspelt key. `span` is that of the key or of its value.
@@ -171,7 +236,7 @@ pub(crate) fn drop_secret(finding: &mut Finding, is_secret: impl Fn(&str) -> boo
                     });
                 }
                 Operation::Rename(_, new) | Operation::Replace(_, new) => shows |= is_secret(new),
-                Operation::Remove | Operation::Prune | Operation::Move(_) => {}
+                Operation::Quote | Operation::Remove | Operation::Prune | Operation::Move(_) => {}
             }
         }
         shows

@@ -104,6 +104,7 @@ impl Document {
             (_, false) => Err(Refusal::Missing),
             (Operation::Rename(old, new), true) => next.rename(path, old, new),
             (Operation::Replace(old, new), true) => next.replace(path, old, new),
+            (Operation::Quote, true) => next.quote(path),
             (Operation::Remove, true) => next.remove(path),
             (Operation::Prune, true) => next.prune(path),
             (Operation::Move(to), true) => next.relocate(path, &self.follow(&anchor, to)?),
@@ -231,6 +232,18 @@ impl Document {
         self.commit(Some(replacements))
     }
 
+    fn quote(&mut self, path: &[usize]) -> Result<(), Refusal> {
+        let item = self.root.at_mut(path).ok_or(Refusal::Missing)?;
+        let is_string = |text: &Text| item.tag == Tag::Str && crate::is_string_in_1_1(text);
+        if item.style != Style::Plain || item.text().is_none_or(is_string) {
+            return Err(Refusal::Missing);
+        }
+        item.tag = Tag::Str;
+        // The value, which may be a secret, is not part of the replacements.
+        let quotes = [item.range.start, item.range.end].map(|at| (at..at, "\"".into()));
+        self.commit(Some(quotes.into()))
+    }
+
     fn remove(&mut self, path: &[usize]) -> Result<(), Refusal> {
         let (index, parent) = path.split_last().ok_or(Refusal::Missing)?;
         let collection = self.collection(parent)?;
@@ -257,13 +270,22 @@ impl Document {
 
     fn relocate(&mut self, path: &[usize], to: &Target) -> Result<(), Refusal> {
         let (index, parent) = path.split_last().ok_or(Refusal::Missing)?;
-        if to.missing.is_empty() || to.path.starts_with(path) {
+        let is_item = matches!(self.collection(parent)?.item.content, Content::Sequence(_));
+        let list = match &self.collection(&to.path)?.item.content {
+            Content::Sequence(items) if is_item => Some(items.len()),
+            _ => None,
+        };
+        if to.missing.is_empty() && list.is_none() || to.path.starts_with(path) {
             return Err(Refusal::Exists);
         }
         let mut value = self.root.at(path).ok_or(Refusal::Missing)?.clone();
-        value.moved = self.collection(parent)?.after_key(*index);
+        let text = self.collection(parent)?.value_text(*index);
+        value.moved = text.filter(|_| is_item == list.is_some());
         let done = self.shifts.len();
-        self.create(to, path, value)?;
+        match list {
+            Some(length) => self.insert(&to.path, length, value.into())?,
+            None => self.create(to, path, value)?,
+        }
         let path = shifted(path.to_vec(), &self.shifts[done..]).ok_or(Refusal::Conflict)?;
         self.prune(&path)
     }

@@ -49,12 +49,14 @@ pub enum Operation {
     /// Replaces the first word with the second inside a scalar. In a collection, exactly one
     /// value must equal the word, or else exactly one must contain it.
     Replace(Text, Text),
+    /// Puts a plain scalar that is not a string in quotes.
+    Quote,
     /// Removes the entry or item. A collection that becomes empty remains as `{}` or `[]`.
     Remove,
     /// Removes the entry or item, and the collections that become empty.
     Prune,
-    /// Moves the value with its comments to a new key, and prunes the old one. The path starts at
-    /// the anchor.
+    /// Moves the value with its comments to a new key, or an item to the end of another sequence,
+    /// and prunes the old one. The path starts at the anchor.
     Move(Vec<Hop>),
 }
 

@@ -48,15 +48,13 @@ impl Printer {
 
     /// Prints a child of a block collection, without the indentation of its first line.
     pub fn child(&self, child: &Child, indent: usize) -> String {
+        let value = match &child.value.moved {
+            Some((text, from)) => self.reindent(text, *from, indent),
+            None => self.value(&child.value, child.key.is_some(), indent),
+        };
         match &child.key {
-            Some(key) => {
-                let key = self.inline(key, false);
-                match &child.value.moved {
-                    Some((text, from)) => key + &self.reindent(text, *from, indent),
-                    None => format!("{key}:{}", self.value(&child.value, true, indent)),
-                }
-            }
-            None => format!("-{}", self.value(&child.value, false, indent)),
+            Some(key) => format!("{}:{value}", self.inline(key, false)),
+            None => format!("-{value}"),
         }
     }
 

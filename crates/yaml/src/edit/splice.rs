@@ -107,10 +107,10 @@ impl Collection<'_> {
         Some(removed.into_iter().map(|it| (it, String::new())).collect())
     }
 
-    /// Returns the text after the key of a block entry, with its comment, and the key's column.
-    pub fn after_key(&self, index: usize) -> Option<(String, usize)> {
-        let key = self.item.children().get(index)?.key.as_ref()?;
-        let range = key.range.end..line_end(self.text, self.end(index)?);
+    /// Returns the text after the colon or dash of a block child, with its comment, and the
+    /// child's column.
+    pub fn value_text(&self, index: usize) -> Option<(String, usize)> {
+        let range = self.value_start(index)?..line_end(self.text, self.end(index)?);
         (self.item.is_block()).then_some((self.text.get(range)?.into(), self.indent()?))
     }
 

@@ -21,7 +21,7 @@ pub(super) struct Item {
     /// The start, including the anchor and the tag.
     pub start: usize,
     pub range: Range<usize>,
-    /// The text after the key of a moved value, and the column of that key.
+    /// The text after the colon or dash of a moved value, and the column of its key or dash.
     pub moved: Option<(String, usize)>,
 }
 

@@ -49,6 +49,8 @@ fn operations_follow_the_style_of_the_file() {
         ("a: ${FO} ${FOO}\n", "a", vec![], Replace("${FO".into(), "${FOO".into()), "a: ${FOO} ${FOO}\n"),
         ("a:\n  b: db-x\n  c: db\n", "a", vec![], Replace("db".into(), "pg".into()), "a:\n  b: db-x\n  c: pg\n"),
         ("# head\na: 1 # gone\nb: 2\n", "1", vec![], Remove, "# head\nb: 2\n"),
+        ("a: 1.10 # tag\n", "a", vec![], Quote, "a: \"1.10\" # tag\n"),
+        ("b:\n- x: 1 # why\n  z: 2\nr:\n  - y\n", "x: 1 # why\n  z: 2", vec![], Move(vec![Hop::Root, "r".into()]), "r:\n  - y\n  - x: 1 # why\n    z: 2\n"),
         ("- a: 1\n  b: 2\n", "a", vec![], Remove, "- b: 2\n"),
         ("a: 1\nb: 2", "b", vec![], Remove, "a: 1"),
         ("l: [a, b, c]\n", "b", vec![], Remove, "l: [a, c]\n"),
@@ -65,6 +67,8 @@ fn operations_follow_the_style_of_the_file() {
         assert_eq!(edit(before, edits.clone()).as_deref(), Ok(after));
         if before.contains('\n') {
             let crlf = |text: &str| text.replace('\n', "\r\n");
+            let (anchor, (_, path, operation)) = (crlf(anchor), edits[0].clone());
+            let edits = vec![(anchor.as_str(), path, operation)];
             assert_eq!(edit(&crlf(before), edits), Ok(crlf(after)));
         }
     }

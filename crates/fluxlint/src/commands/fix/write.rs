@@ -92,7 +92,7 @@ mod tests {
 
     #[test]
     fn a_changed_file_is_skipped_with_the_rest_of_its_fix() {
-        let repo = testkit::TempRepo::new(&[("a", "newer"), ("b", "old"), ("c", "old")]);
+        let repo = testkit::TempRepo::from_files(&[("a", "newer"), ("b", "old"), ("c", "old")]);
         let project = Project::open(&OpenOptions::directory(repo.path())).unwrap();
         let decision = |files: &[&str]| Decision {
             rule: "FL-G002",

@@ -7,6 +7,7 @@ use link::Linked;
 use model::internal::{are_peers, is_cluster_directory, is_unused};
 use model::{RenderedEntrypoint, Unreached, UnreachedFile};
 
+use crate::fix::entries;
 use crate::{Evidence, FindingKey, FindingSource, Rule, Severity, Sink, legacy, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -115,24 +116,11 @@ fn look(
                 "add it to `entrypoints` in .fluxlint.yaml; if it has a `gotk-sync.yaml`, check \
                  its `spec.path`",
             ),
-        None => report.help(help),
+        // An old directory usually has another purpose.
+        None if *whole && added.is_none() => report.help(help),
+        None => report.list_unreached(unreached).help(help),
     }
     .done();
-}
-
-/// Returns the paths that a kustomization file must list to include a group: its directory if that
-/// has a kustomization file, and otherwise its outermost files.
-fn entries(unreached: &Unreached) -> impl Iterator<Item = &str> {
-    let depth = |file: &UnreachedFile| file.path.matches('/').count();
-    let top = unreached.files.iter().map(depth).min();
-    let files = (unreached.files.iter()).filter(move |file| Some(depth(file)) == top);
-    let has_list = files.clone().any(|file| file.kinds.is_empty());
-    files
-        .filter(move |file| !has_list || file.kinds.is_empty())
-        .map(move |file| match file.path.rsplit_once('/') {
-            Some((directory, _)) if has_list => directory,
-            _ => file.path.as_str(),
-        })
 }
 
 /// Returns the first unreached directory that looks like a cluster: it has a bootstrap manifest,

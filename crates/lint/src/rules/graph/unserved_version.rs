@@ -6,9 +6,7 @@ use ecow::{EcoString, eco_format};
 use link::{CrdExport, Linked, apply_policy};
 use model::Object;
 use yaml::Node;
-use yaml::internal::{Edit, Operation};
 
-use crate::fix::Proposal;
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -106,17 +104,19 @@ fn report(
         "the apply fails with: no matches for kind \"{}\" in version \"{group}/{version}\"",
         first.identity.kind
     ));
+    let mut stable = served
+        .iter()
+        .filter(|it| !it.contains("alpha") && !it.contains("beta"));
+    if let ([one], ..) | (_, Some(one), None) = (served.as_slice(), stable.next(), stable.next()) {
+        let right = phrases::api_version(group, one);
+        let objects = objects.iter().map(|object| (*object, right.as_str()));
+        // Any other version is alpha or a typo, and so its meaning is unknown.
+        report = report.propose(crate::fix::migrate(objects, version.contains("beta")));
+    }
     match served.as_slice() {
         [one] => {
             let right = phrases::api_version(group, one);
-            let help = eco_format!("set `apiVersion: {right}`");
-            let edits = objects.iter().filter_map(|object| {
-                let set = Operation::Set(Node::string(right.clone()));
-                Some(Edit::new(object.node.get("apiVersion")?.span, set))
-            });
-            report
-                .propose(Proposal::guess(help.clone(), edits))
-                .help(help)
+            report.help(eco_format!("set `apiVersion: {right}`"))
         }
         [] => report.help("set `served: true` on a version in the CRD"),
         _ => report.help(eco_format!(

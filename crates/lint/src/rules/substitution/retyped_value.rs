@@ -5,9 +5,11 @@ use std::collections::BTreeSet;
 use ecow::{EcoString, eco_format};
 use link::Linked;
 use model::{Component, Identity, Problem};
+use yaml::internal::{Edit, Hop, Operation};
 use yaml::{Node, Span, Tag};
 
 use crate::field_type::{FieldType, field_type};
+use crate::fix::Proposal;
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, legacy, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -193,12 +195,54 @@ fn report(
     .object(retyped.object)
     .at(retyped.span)
     .detail(effect)
+    .propose(quote_variable(linked, at, retyped).filter(|_| severity > Severity::Info))
     .help(eco_format!(
         "to keep it a string, add `quote: '\"'` to `postBuild.substitute` and write \
          `${{quote}}{}${{quote}}`; kustomize drops plain quotes",
         first_line(retyped.written)
     ))
     .done();
+}
+
+/// Proposes to put a value between two `${quote}`, and to define that variable.
+fn quote_variable(linked: &Linked<'_>, at: usize, retyped: &Retyped<'_>) -> Option<Proposal> {
+    let post_build = linked
+        .component(at)?
+        .object
+        .as_ref()?
+        .node
+        .path(&["spec", "postBuild"])?;
+    let (quote, old) = (Node::string("\""), retyped.written);
+    let defined = post_build.path(&["substitute", "quote"]);
+    if defined.is_some_and(|defined| *defined != quote)
+        || !old.starts_with("${")
+        || old.contains('\n')
+    {
+        return None;
+    }
+    let new = eco_format!("${{quote}}{old}${{quote}}");
+    let mut edits = vec![Edit::new(
+        retyped.span,
+        Operation::Set(Node::string(new.clone())),
+    )];
+    if defined.is_none() {
+        let key = post_build
+            .entry("substitute")
+            .or(post_build.entries().first())?
+            .key
+            .span;
+        let set = Operation::Set(Node {
+            style: yaml::Style::SingleQuoted,
+            ..quote
+        });
+        edits.push(
+            Edit::new(key, set)
+                .to(Hop::Parent)
+                .to("substitute")
+                .to("quote"),
+        );
+    }
+    Some(Proposal::guess(eco_format!("write `{new}`"), edits))
 }
 
 /// Describes the value and its type, or only the type if the value comes from a Secret.
@@ -261,6 +305,7 @@ fn substitute_values(
                 "the API server rejects the object, so `{}` fails to apply",
                 linked.name(at)
             ))
+            .propose(value.is_scalar().then(|| Proposal::quotes(value.span)))
             .help("put the value in quotes")
             .done();
         }

@@ -4,6 +4,7 @@ use ecow::eco_format;
 use link::Linked;
 use model::internal::{ValueChange, display_path};
 
+use crate::fix::Proposal;
 use crate::{Evidence, FindingKey, FindingSource, Rule, Severity, Sink};
 
 pub(crate) const RULE: Rule = Rule {
@@ -38,7 +39,9 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
                 true => eco_format!("it has no effect with the edited chart {new}"),
                 false => eco_format!("it has an effect with {old}, and none with {new}"),
             });
+        let successor = lost.successor.as_ref();
         report
+            .propose(successor.and_then(|to| Proposal::moved(lost.span, &lost.path, to)))
             .help(match &lost.successor {
                 Some(path) => eco_format!("it is probably `{}` now", display_path(path)),
                 None => "look up its replacement in the chart's release notes, or remove it".into(),

@@ -3,7 +3,10 @@
 use ecow::eco_format;
 use link::Linked;
 use model::internal::ValueFault;
+use yaml::Node;
+use yaml::internal::{Edit, Operation};
 
+use crate::fix::Proposal;
 use crate::values::problems;
 use crate::{Evidence, FindingKey, FindingSource, Rule, Severity, Sink};
 
@@ -23,14 +26,16 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
     for (at, found) in problems(linked, is_wanted) {
         let release = linked.name(at);
         for (input, problem) in found {
-            let (effect, help) = match problem.fault {
+            let (effect, help, operation) = match problem.fault {
                 ValueFault::Truthy => (
                     "a string, which its chart treats as true",
                     "write `false` without quotes",
+                    Operation::Set(Node::bool(false)),
                 ),
                 _ => (
                     "a number, which its chart prints with other digits",
                     "put the value in quotes",
+                    Operation::Quote,
                 ),
             };
             sink.report(
@@ -39,6 +44,7 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
             )
             .key(FindingKey::new([&release, &input.name]))
             .at(input.span)
+            .propose(Proposal::guess(help, [Edit::new(input.span, operation)]))
             .help(help)
             .done();
         }

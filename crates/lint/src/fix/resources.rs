@@ -1,0 +1,126 @@
+//! Lists an unreached manifest in the nearest kustomization file.
+
+use std::cell::OnceCell;
+
+use ecow::{EcoString, eco_format};
+use model::{Unreached, UnreachedFile};
+use rustc_hash::FxHashMap;
+use yaml::internal::{Edit, Operation};
+use yaml::{FileId, Limits, Node, SourceMap};
+
+use super::Proposal;
+use crate::{FindingBuilder, phrases};
+
+/// The kustomization files that builds have read.
+pub(crate) struct Kustomizations<'a> {
+    source_map: &'a SourceMap,
+    by_directory: OnceCell<FxHashMap<EcoString, FileId>>,
+}
+
+impl<'a> Kustomizations<'a> {
+    pub fn new(source_map: &'a SourceMap) -> Self {
+        Kustomizations {
+            source_map,
+            by_directory: OnceCell::new(),
+        }
+    }
+
+    fn of(&self, directory: &str) -> Option<FileId> {
+        let by_directory = self.by_directory.get_or_init(|| {
+            let files = self.source_map.ids().into_iter().filter_map(|id| {
+                let file = self
+                    .source_map
+                    .get(id)
+                    .filter(|file| file.origin.is_none())?;
+                let (directory, name) = split(&file.name);
+                matches!(
+                    name,
+                    "kustomization.yaml" | "kustomization.yml" | "Kustomization"
+                )
+                .then(|| (directory.into(), id))
+            });
+            files.collect()
+        });
+        by_directory.get(directory).copied()
+    }
+
+    /// Proposes to list a group, unless the file mentions an entry, as in a comment that disables it.
+    fn list(&self, group: &Unreached) -> Option<Proposal> {
+        let directory = match group.whole {
+            true => split(&group.directory).0,
+            false => &group.directory,
+        };
+        let id = self.of(directory)?;
+        let text = self.source_map.get(id)?.text.clone();
+        let document = yaml::parse(&text, id, &Limits::MANIFEST).ok()?.pop()?;
+        let listed = document.get("resources").map_or(&[][..], Node::items);
+        let has_dot = listed
+            .iter()
+            .any(|it| it.as_str().is_some_and(|it| it.starts_with("./")));
+        let (mut names, mut edits) = (Vec::new(), Vec::new());
+        for path in entries(group) {
+            let name = path.strip_prefix(directory)?.trim_start_matches('/');
+            let words = text.split(|c: char| c.is_whitespace() || "\"',[]#".contains(c));
+            if words
+                .map(|word| word.trim_start_matches("./").trim_end_matches('/'))
+                .any(|word| word == name)
+            {
+                return None;
+            }
+            let entry = Node::string(eco_format!("{}{name}", if has_dot { "./" } else { "" }));
+            let last = document.entries().last()?.key.span;
+            let anchor = document
+                .entry("resources")
+                .map_or(last, |entry| entry.key.span);
+            let edit = Edit::new(anchor, Operation::Append(entry));
+            edits.push(edit.to(yaml::internal::Hop::Root).to("resources"));
+            names.push(name);
+        }
+        let title = eco_format!("add {} to `resources`", phrases::list(&names));
+        (!edits.is_empty()).then(|| Proposal::guess(title, edits))
+    }
+}
+
+impl FindingBuilder<'_, '_> {
+    /// Proposes to list a group of unreached files.
+    pub(crate) fn list_unreached(self, group: &Unreached) -> Self {
+        let proposal = self.kustomizations().and_then(|files| files.list(group));
+        self.propose(proposal)
+    }
+
+    /// Proposes to list an unreached file, or the unreached directory that contains it.
+    pub(crate) fn list_file(self, path: &str) -> Self {
+        let mut groups = self.linked().world.unreached.iter();
+        let Some(mut group) = groups
+            .find(|it| it.files.iter().any(|it| it.path == path))
+            .cloned()
+        else {
+            return self;
+        };
+        // A directory without a kustomization file can be listed in part.
+        let is_listed_alone = !group.whole || entries(&group).any(|entry| entry == path);
+        group
+            .files
+            .retain(|file| !is_listed_alone || file.path == path);
+        self.list_unreached(&group)
+    }
+}
+
+/// Returns the paths that a kustomization file must list to include a group: its directory if that
+/// has a kustomization file, and otherwise its outermost files.
+pub(crate) fn entries(unreached: &Unreached) -> impl Iterator<Item = &str> {
+    let depth = |file: &UnreachedFile| file.path.matches('/').count();
+    let top = unreached.files.iter().map(depth).min();
+    let files = (unreached.files.iter()).filter(move |file| Some(depth(file)) == top);
+    let has_list = files.clone().any(|file| file.kinds.is_empty());
+    files
+        .filter(move |file| !has_list || file.kinds.is_empty())
+        .map(move |file| match file.path.rsplit_once('/') {
+            Some((directory, _)) if has_list => directory,
+            _ => file.path.as_str(),
+        })
+}
+
+fn split(path: &str) -> (&str, &str) {
+    path.rsplit_once('/').unwrap_or(("", path))
+}
