@@ -206,16 +206,15 @@ impl<'a> Context<'a> {
         let wanted = Vec::from_iter(namespaces.filter_map(|it| self.wanted(field, it)));
         let mut found = Vec::new();
         for graph in self.own_graphs().filter(|_| !wanted.is_empty()) {
-            let all = graph.linked().exports.iter().map(|(it, _)| it);
+            let linked = graph.linked();
+            let is_wanted = |it: &ClusterResourceRef| {
+                wanted.iter().any(|wanted| wanted.accepts(&it.item)) && !it.item.is_undecided()
+            };
+            let created = linked.exports.iter().map(|(it, _)| it);
             // Copies in other namespaces and pre-existing objects are known by their users.
-            let used = graph
-                .linked()
-                .imports
-                .iter()
-                .filter(|it| !graph.linked().is_missing(it));
-            let own = all.chain(used.map(|it| &it.place)).filter(|it| {
-                !it.item.is_undecided() && wanted.iter().any(|wanted| wanted.accepts(&it.item))
-            });
+            let used = linked.imports.iter();
+            let used = used.filter(|it| is_wanted(&it.place) && !linked.is_missing(it));
+            let own = (created.filter(|it| is_wanted(it))).chain(used.map(|it| &it.place));
             found.extend(
                 BTreeSet::from_iter(own)
                     .into_iter()

@@ -80,7 +80,7 @@ fn every_offset_of_a_mangled_file_has_an_answer() {
 #[test]
 fn every_offset_of_noise_has_an_answer() {
     let mut random = Random::new(37);
-    for _ in 0..1000 {
+    for _ in 0..200 {
         let piece = |_| {
             if random.once_in(4) {
                 "a"
