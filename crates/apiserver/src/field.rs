@@ -10,6 +10,7 @@ use std::fmt::Display;
 use kubeapi::Release;
 use rustc_hash::FxHashSet;
 use schema::Violation;
+use schema::internal::{Correction, Site, Witnesses, with_correction};
 use yaml::{Node, Span, Tag};
 
 use crate::names::Syntax;
@@ -418,13 +419,15 @@ impl<'a> Field<'a> {
             && !names.contains(name)
         {
             self.report(|path, value| {
-                let violation = Violation::not_found(path, value);
-                match schema::nearest(name, names.iter().copied()) {
-                    Some(nearest) => {
-                        violation.with_suggestion(format!("did you mean `{nearest}`?"))
-                    }
-                    None => violation,
-                }
+                let correction = schema::nearest(name, names.iter().copied()).map(|near| {
+                    let correction = Correction::new(Site::Value, name, near);
+                    (correction.among(names.iter().copied())).of_reference(&Witnesses {
+                        is_established: false,
+                        context: &[],
+                        is_repeated: &|| false,
+                    })
+                });
+                with_correction(Violation::not_found(path, value), correction)
             });
         }
     }

@@ -99,3 +99,8 @@ pub fn suspects<'a>(linked: &'a Linked<'_>) -> &'a [Suspect] {
 pub fn siblings<'a>(linked: &'a Linked<'_>, resource: &ClusterResourceRef) -> &'a [EcoString] {
     linked.search_index().siblings(resource)
 }
+
+/// Whether anything imports a resource.
+pub fn is_imported(linked: &Linked<'_>, resource: &ClusterResourceRef) -> bool {
+    linked.search_index().imported.contains(resource)
+}

@@ -8,8 +8,12 @@ use link::{BrokenReference, ClusterResourceRef, Defect, Import, Linked, Part, Us
 use model::Identity;
 use yaml::Span;
 
+use crate::correction::{self, Correction, Witnesses, distinct, set_beside, written};
+use crate::fix::Proposal;
+use crate::misspelt_name::{context, is_plausible};
+use crate::reference_hints::is_unique;
 use crate::values_location::{MAX_LOCATIONS, locate};
-use crate::{Finding, Member, Severity, Sink, nearest, phrases};
+use crate::{Change, Finding, Member, Severity, Sink, nearest, phrases};
 
 /// A broken reference with its context.
 pub(crate) struct Site<'a> {
@@ -154,7 +158,16 @@ fn report(
         ) || site.declared.is_some_and(|declared| declared.is_tolerated)
     };
     let imports: Vec<_> = sites.iter().map(|site| site.import).collect();
-    report = report.help(first.help(linked)).need(&imports);
+    let spans = || sites.iter().flat_map(|site| site.written(linked));
+    let redirection = (first.broken.defect == Defect::Missing)
+        .then(|| first.redirection(linked, spans()))
+        .flatten();
+    let correction = first.misspelt_part(linked, report.change(), distinct(spans()).len());
+    report = match redirection {
+        Some((help, fix)) => report.help(help).propose(fix),
+        None => report.help(first.help(linked)).correct(correction, spans()),
+    };
+    report = report.need(&imports);
     let missing = internal::missing(linked, first.import);
     let is_removed = missing.is_some_and(|it| matches!(it.gap, internal::Gap::Removed(..)));
     if sites.iter().all(is_optional) && !is_removed
@@ -258,20 +271,17 @@ impl<'a> Site<'a> {
     fn help(&self, linked: &Linked<'_>) -> EcoString {
         let name = self.qualifier();
         match &self.broken.defect {
-            Defect::Missing => self.redirection(linked).unwrap_or_else(|| {
+            Defect::Missing => {
                 help_for_missing(linked, &self.import.place, self.declared.is_some())
-            }),
-            Defect::MissingPart(known) => {
-                match nearest(name, known.iter().map(EcoString::as_str)) {
-                    Some(near) => eco_format!("did you mean `{near}`?"),
-                    None if known.is_empty() => eco_format!("add the {}", self.part_noun()),
-                    None => eco_format!(
-                        "add the {}, or use an existing one: {}",
-                        self.part_noun(),
-                        phrases::list(known)
-                    ),
-                }
             }
+            Defect::MissingPart(known) if known.is_empty() => {
+                eco_format!("add the {}", self.part_noun())
+            }
+            Defect::MissingPart(known) => eco_format!(
+                "add the {}, or use an existing one: {}",
+                self.part_noun(),
+                phrases::list(known)
+            ),
             Defect::NotAllowed if self.declared.is_some() => match self.failure() {
                 Some(_) => "change one of the two objects so that they agree".into(),
                 None => eco_format!("add `{name}` to the namespaces that it allows"),
@@ -287,26 +297,93 @@ impl<'a> Site<'a> {
         }
     }
 
+    /// Returns the locations at which the user wrote what is missing.
+    fn written(&self, linked: &Linked<'_>) -> Vec<Span> {
+        let name = self.import.place.item.namespaced_name().1;
+        let word = self.part.map_or(name, |part| &part.name);
+        let owner =
+            (linked.component(self.import.component)).zip(linked.objects(self.import).next());
+        let spans = self.repeats.iter().chain([&self.span]);
+        let locate = |span: &Span| written(owner?.0, owner?.1, *span, word);
+        spans.filter_map(locate).collect()
+    }
+
+    /// Corrects a key, port or listener that is written in a number of locations.
+    fn misspelt_part(
+        &self,
+        linked: &Linked<'_>,
+        change: Option<&Change<'_>>,
+        locations: usize,
+    ) -> Option<Correction> {
+        let Defect::MissingPart(known) = &self.broken.defect else {
+            return None;
+        };
+        let (name, known) = (self.qualifier(), known.iter().map(EcoString::as_str));
+        let near = nearest(name, known.clone())?;
+        let is_used = |linked: &Linked<'_>, name: &str| {
+            linked.imports.iter().any(|it| {
+                it.part.as_ref().is_some_and(|part| part.name == name)
+                    && it.place == self.import.place
+            })
+        };
+        let correction = Correction::new(correction::Site::Value, name, near).among(known);
+        // If the base has the reference, the change is to its target.
+        let is_new = correction.is_clear && change.is_none_or(|it| !is_used(it.base, name));
+        Some(correction.only_if(is_new).of_reference(&Witnesses {
+            is_established: is_new && is_used(linked, near),
+            context: &context(
+                linked.component(self.import.component)?,
+                linked.objects(self.import).next(),
+            ),
+            is_repeated: &|| locations > 1,
+        }))
+    }
+
     /// Suggests the kind or namespace under which the name exists, if the reference can set it.
-    fn redirection(&self, linked: &Linked<'_>) -> Option<EcoString> {
-        let target = &self.import.place;
+    /// `spans` are those of the name in all references.
+    fn redirection(
+        &self,
+        linked: &Linked<'_>,
+        spans: impl Iterator<Item = Span>,
+    ) -> Option<(EcoString, Option<Proposal>)> {
+        let (target, name) = (
+            &self.import.place,
+            self.import.place.item.namespaced_name().1,
+        );
         if self.broken.usage == Usage::Parent && self.declared.is_none() {
-            return Some(eco_format!(
-                "set `namespace: {}` in the `parentRefs` entry",
-                linked.other_namespace(target)?
+            let other = linked.other_namespace(target)?;
+            let link::ResourceRef::Object { group, .. } = &target.item else {
+                return None;
+            };
+            let known = (linked.exports).names(&target.cluster, group, target.item.kind());
+            let fix = set_beside(spans, &[("namespace", &other)])
+                .filter(|_| is_unique(known, name) && is_plausible(linked, target, &other));
+            return Some((
+                eco_format!("set `namespace: {other}` in the `parentRefs` entry"),
+                fix,
             ));
         }
         let kind = internal::sibling_kind(linked, self.import)?;
-        let edit = match (self.object.kind.as_str(), kind.as_str()) {
-            _ if self.declared.is_some() => eco_format!("set `kind: {kind}` in the reference"),
-            ("Certificate", _) => eco_format!("set `kind: {kind}` in `issuerRef`"),
-            (_, "Issuer") => "use the annotation `cert-manager.io/issuer`".into(),
-            _ => "use the annotation `cert-manager.io/cluster-issuer`".into(),
+        let (edit, fix) = if self.declared.is_some() || self.object.kind == "Certificate" {
+            let field = self.declared.map_or("`issuerRef`", |_| "the reference");
+            (
+                eco_format!("set `kind: {kind}` in {field}"),
+                set_beside(spans, &[("kind", &kind)]),
+            )
+        } else {
+            let [local, global] = ["cert-manager.io/issuer", "cert-manager.io/cluster-issuer"];
+            let (old, new) = if kind == "Issuer" {
+                (global, local)
+            } else {
+                (local, global)
+            };
+            let rename = Correction::new(correction::Site::Key, old, new);
+            (
+                eco_format!("use the annotation `{new}`"),
+                correction::fix(&rename, spans),
+            )
         };
-        Some(eco_format!(
-            "{kind} `{}` exists: {edit}",
-            target.item.namespaced_name().1
-        ))
+        Some((eco_format!("{kind} `{name}` exists: {edit}"), fix))
     }
 }
 

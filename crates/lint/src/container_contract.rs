@@ -9,6 +9,7 @@ use link::{BoundContract, ClusterResourceRef, Linked, ProducedBy, ResourceRef};
 use model::{Component, Container, Object};
 use yaml::{Node, Span};
 
+use crate::correction::{Correction, Site};
 use crate::premise::Premise;
 use crate::{Severity, Sink, phrases};
 
@@ -18,6 +19,8 @@ struct Violation<'a> {
     name: &'a str,
     problem: EcoString,
     help: EcoString,
+    /// The accepted flag that was probably meant.
+    correction: Option<Correction>,
     span: Span,
     contract_span: Span,
 }
@@ -103,7 +106,11 @@ fn report(
             "the component is not completely rendered".into(),
         ));
     }
-    finding.help(violation.help).done();
+    let span = Some(violation.span).filter(|span| *span != environment.object.node.span);
+    finding
+        .help(violation.help)
+        .correct(violation.correction, span)
+        .done();
 }
 
 fn select<'a>(
@@ -174,6 +181,7 @@ impl Environment<'_> {
             name,
             problem: eco_format!("{problem} `{name}`, which its contract requires"),
             help: eco_format!("set `{name}` to a non-empty value with `env` or `envFrom`"),
+            correction: None,
             span,
             contract_span: variable.span,
         })
@@ -253,6 +261,7 @@ fn check_flags<'a>(container: Container<'a>, contract: &'a Args) -> Vec<Violatio
                 name: bare(name),
                 problem: eco_format!("does not pass `{name}`, which its contract requires"),
                 help: eco_format!("add `{name}` to `args`"),
+                correction: None,
                 span: container.node.get("args").unwrap_or(container.node).span,
                 contract_span: required.span,
             });
@@ -270,10 +279,9 @@ fn check_flags<'a>(container: Container<'a>, contract: &'a Args) -> Vec<Violatio
             violations.push(Violation {
                 name: bare(flag),
                 problem: eco_format!("passes `{flag}`, which its contract does not accept"),
-                help: config::nearest(flag, names.clone()).map_or_else(
-                    || "remove the flag".into(),
-                    |name| eco_format!("did you mean `{name}`?"),
-                ),
+                help: "remove the flag".into(),
+                correction: config::nearest(flag, names.clone())
+                    .map(|name| Correction::new(Site::Value, flag, name).among(names.clone())),
                 span,
                 contract_span: accepted.span,
             });

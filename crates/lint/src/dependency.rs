@@ -115,6 +115,32 @@ fn entry(linked: &Linked<'_>, dependant: usize, dependency: usize) -> EcoString 
     }
 }
 
+/// Proposes the edits that [`help`] describes. Setting `wait` does more than order, so it is a guess.
+pub(crate) fn fix(linked: &Linked<'_>, edge: &Edge) -> Option<Proposal> {
+    let added = match is_declared(linked, edge) {
+        true => None,
+        false => Some(add(linked, edge.dependant, edge.dependency)?),
+    };
+    if !edge.must_wait {
+        return added;
+    }
+    let other = linked.component(edge.dependency)?;
+    if other.key.kind != model::ComponentKind::Kustomization || is_generated(linked, other) {
+        return None;
+    }
+    let set = Operation::Set(Node::bool(true));
+    let wait = Edit::new(own_key(&other.object.as_ref()?.node)?, set);
+    let wait = wait.to(Hop::Parent).to("wait");
+    let title = eco_format!("set `wait: true` on `{}`", other.key.name);
+    Some(match added {
+        Some(added) => Proposal::guess(
+            eco_format!("{} and {title}", added.title),
+            added.edits.into_iter().chain([wait]),
+        ),
+        None => Proposal::guess(title, [wait]),
+    })
+}
+
 /// Proposes to add a dependency, unless a ResourceSet is involved.
 pub(crate) fn add(linked: &Linked<'_>, dependant: usize, dependency: usize) -> Option<Proposal> {
     let (one, other) = (linked.component(dependant)?, linked.component(dependency)?);

@@ -130,6 +130,8 @@ fn report_group(
             phrases::count(others.len() - MAX_LISTED, "more occurrence")
         ));
     }
+    let correction = validation::internal::correction(first);
+    finding = finding.correct(correction.cloned(), [first.span]);
     match &first.help {
         Some(help) => finding.help(help.as_str()).done(),
         None => finding.done(),

@@ -42,7 +42,7 @@ impl FindingBuilder<'_, '_> {
         }
     }
 
-    /// Takes the severity and status from the decision on the missing resource that `imports` need.
+    /// Takes the severity, the status and the fix for a typo from the decision on the missing resource that `imports` need.
     pub(crate) fn need(mut self, imports: &[&Import]) -> Self {
         let linked = self.linked();
         let decisions: Vec<_> = (imports.iter())
@@ -61,12 +61,19 @@ impl FindingBuilder<'_, '_> {
         if decisions.iter().all(|missing| missing.is_existing) {
             self.shared.status = Some(Status::Existing);
         }
+        // A rule's own fix goes with its help, which may name another remedy.
+        if self.shared.proposals.is_empty() {
+            self.shared.proposals = crate::misspelt_name::fixes(linked, imports);
+        }
         self = self
             .rebuild_only(worst.is_live)
             .severity(match worst.is_error {
                 true => Severity::Error,
                 false => Severity::Warning,
             });
+        if matches!(worst.gap, Gap::Removed(..) | Gap::Slip(Slip::Omitted(_))) {
+            self.shared.proposals.clear();
+        }
         match &worst.gap {
             Gap::Removed(owner, doubt) => self
                 .premise(doubt.clone().map(Premise::Unknown))

@@ -7,6 +7,9 @@ use model::{Component, ComponentKey, ComponentKind};
 use rustc_hash::FxHashMap;
 use yaml::Span;
 
+use crate::correction::set_beside;
+use crate::fix::Proposal;
+use crate::misspelt_name::is_plausible;
 use crate::phrases;
 use crate::suggest::nearest;
 
@@ -16,6 +19,8 @@ pub(crate) struct Hint {
     pub reasons: Vec<(EcoString, Span)>,
     /// The suggested remedy.
     pub help: EcoString,
+    /// The edit that the help describes, unless it corrects the name.
+    pub fix: Option<Proposal>,
 }
 
 /// An API version that does not have the kind.
@@ -26,6 +31,8 @@ pub(crate) struct WrongVersion {
     pub why: EcoString,
     /// The suggested remedy.
     pub help: EcoString,
+    /// The edit that the help describes.
+    pub fix: Option<Proposal>,
 }
 
 /// Detects a health check that names a built-in API group without that kind, while a rendered
@@ -46,6 +53,7 @@ pub(crate) fn wrong_api_version(linked: &Linked<'_>, import: &Import) -> Option<
         written: reference.api_version.clone().unwrap_or_default(),
         why: eco_format!("{kind} is served as `{right}`"),
         help: eco_format!("set `apiVersion: {right}` in the health check"),
+        fix: set_beside([import.span], &[("apiVersion", &right)]),
     })
 }
 
@@ -139,6 +147,7 @@ pub(crate) fn hint(linked: &Linked<'_>, names: &ComponentNames<'_>, import: &Imp
         _ => None,
     };
     found.unwrap_or_else(|| Hint {
+        fix: None,
         reasons: Vec::new(),
         help: match import.cause {
             Cause::DependsOn { .. } => {
@@ -173,6 +182,7 @@ fn dependency(linked: &Linked<'_>, names: &ComponentNames<'_>, import: &Import) 
         return Some(Hint {
             reasons: Vec::new(),
             help: "add a `name` to the `dependsOn` entry".into(),
+            fix: None,
         });
     }
     other_namespace(linked, names, import, kind, name)
@@ -182,6 +192,16 @@ fn dependency(linked: &Linked<'_>, names: &ComponentNames<'_>, import: &Import) 
 
 fn span_of(linked: &Linked<'_>, at: usize) -> Span {
     linked.component(at).map_or(Span::NONE, Component::span)
+}
+
+fn set_namespace(linked: &Linked<'_>, import: &Import, other: &EcoString) -> Option<Proposal> {
+    set_beside([import.span], &[("namespace", other)])
+        .filter(|_| is_plausible(linked, &import.place, other))
+}
+
+/// Whether exactly one of the namespaces and names has a name.
+pub(crate) fn is_unique(known: &[(EcoString, EcoString)], name: &str) -> bool {
+    known.iter().filter(|(_, known)| known == name).count() == 1
 }
 
 /// Looks for the same name in another namespace.
@@ -218,7 +238,8 @@ fn other_namespace(
         ),
         _ => "set the intended `namespace` in the `dependsOn` entry".into(),
     };
-    Some(Hint { reasons, help })
+    let fix = set_namespace(linked, import, &first.namespace).filter(|_| same.len() == 1);
+    Some(Hint { reasons, help, fix })
 }
 
 /// Looks for a component with the same name and a different kind.
@@ -279,7 +300,11 @@ fn other_kind(
             }
         }
     };
-    Some(Hint { reasons, help })
+    Some(Hint {
+        reasons,
+        help,
+        fix: None,
+    })
 }
 
 /// Formats `key` as it must be referenced in the `dependsOn` of `from`.
@@ -316,6 +341,7 @@ fn misspelled(
             span_of(linked, at),
         )],
         help: eco_format!("did you mean {}?", by_name(key, dependant)),
+        fix: None,
     })
 }
 
@@ -348,6 +374,7 @@ fn source(linked: &Linked<'_>, import: &Import) -> Option<Hint> {
                 Span::NONE,
             )],
             help: eco_format!("set `namespace: {other}` in the source reference"),
+            fix: set_namespace(linked, import, other).filter(|_| is_unique(of_kind(kind), name)),
         });
     }
     for other in SOURCE_KINDS {
@@ -357,7 +384,13 @@ fn source(linked: &Linked<'_>, import: &Import) -> Option<Hint> {
                 true => EcoString::new(),
                 false => eco_format!(" and `namespace: {other_namespace}`"),
             };
+            let intended = EcoString::from(other);
+            let fields = [("kind", &intended), ("namespace", other_namespace)];
+            let fields = &fields[..if place.is_empty() { 1 } else { 2 }];
+            let all = SOURCE_KINDS.iter().flat_map(|kind| of_kind(kind));
+            let is_alone = all.filter(|(_, known)| known == name).count() == 1;
             return Some(Hint {
+                fix: set_beside([import.span], fields).filter(|_| is_alone),
                 reasons: vec![(
                     eco_format!("{other} `{other_namespace}/{name}` exists"),
                     Span::NONE,
@@ -370,6 +403,7 @@ fn source(linked: &Linked<'_>, import: &Import) -> Option<Hint> {
     Some(Hint {
         reasons: Vec::new(),
         help: eco_format!("did you mean {kind} `{near}`?"),
+        fix: None,
     })
 }
 
@@ -395,6 +429,7 @@ fn health_check(linked: &Linked<'_>, import: &Import) -> Option<Hint> {
                 Span::NONE,
             )],
             help: eco_format!("set `namespace: {right}` in the health check"),
+            fix: set_namespace(linked, import, right).filter(|_| is_unique(known, name)),
         });
     }
     let here = known.iter().filter(|(other, _)| other == namespace);
@@ -405,5 +440,6 @@ fn health_check(linked: &Linked<'_>, import: &Import) -> Option<Hint> {
             Span::NONE,
         )],
         help: eco_format!("did you mean `{near}`?"),
+        fix: None,
     })
 }

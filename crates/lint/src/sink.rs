@@ -174,6 +174,10 @@ impl<'a> FindingBuilder<'_, 'a> {
         self.sink.kustomizations.as_ref()
     }
 
+    pub(crate) fn change(&self) -> Option<&'a Change<'a>> {
+        self.sink.change
+    }
+
     /// Appends a name or an object to the finding's [`FindingKey`].
     ///
     /// Add what distinguishes the finding from others of the rule, such as a component or a field

@@ -6,8 +6,10 @@ use ecow::{EcoString, eco_format};
 use link::Linked;
 use model::internal::{ValueFault, ValueProblem, display_path};
 use model::{IgnoredInput, IgnoredReason};
+use yaml::internal::{Edit, Hop, Operation};
 
 use crate::FindingBuilder;
+use crate::fix::Proposal;
 
 /// A problem with its location.
 pub(crate) type Located<'a> = (&'a IgnoredInput, &'a ValueProblem);
@@ -33,11 +35,16 @@ pub(crate) fn suggestion(problem: &ValueProblem) -> Option<EcoString> {
     let intended = problem.intended.as_ref()?;
     let name = renamed(problem).cloned();
     let name = name.unwrap_or_else(|| display_path(intended));
-    let is_dotted = problem.path.last()?.contains('.') && intended.len() > problem.path.len();
-    Some(match is_dotted {
+    Some(match is_dotted(problem) {
         true => eco_format!("Helm does not split keys at dots; write `{name}` as nested maps"),
         false => eco_format!("did you mean `{name}`?"),
     })
+}
+
+/// Whether the key has dots in place of nested maps.
+fn is_dotted(problem: &ValueProblem) -> bool {
+    problem.path.last().is_some_and(|key| key.contains('.'))
+        && (problem.intended.as_ref()).is_some_and(|it| it.len() > problem.path.len())
 }
 
 /// Returns the intended key, if it is in the same map.
@@ -46,11 +53,28 @@ fn renamed(problem: &ValueProblem) -> Option<&EcoString> {
     (parent == problem.path.split_last()?.1).then_some(key)
 }
 
+/// Proposes to rename or move a key that was meant as another.
+pub(crate) fn fix((input, problem): Located<'_>) -> Option<Proposal> {
+    let intended = (problem.intended.as_ref()).filter(|_| !problem.is_ambiguous)?;
+    if let Some(new) = renamed(problem) {
+        return Some(Proposal::key(input.span, problem.path.last()?, new));
+    }
+    let pairs = problem.path.iter().zip(intended);
+    let shared = pairs.take_while(|(old, new)| old == new).count();
+    let up = problem.path[shared..].iter().map(|_| Hop::Parent);
+    let down = intended[shared..].iter().cloned().map(Hop::Key);
+    let edit = Edit::new(input.span, Operation::Move(up.chain(down).collect()));
+    let title = match is_dotted(problem) {
+        true => eco_format!("write `{}` as nested maps", display_path(intended)),
+        false => eco_format!("move `{}` to `{}`", input.name, display_path(intended)),
+    };
+    Some(Proposal::guess(title, [edit]))
+}
+
 impl FindingBuilder<'_, '_> {
     /// Adds the help and the fix for a key that was meant as another, or else `fallback`.
     pub(crate) fn intended_key(self, (input, problem): Located<'_>, fallback: &str) -> Self {
         let report = self.help(suggestion(problem).unwrap_or_else(|| fallback.into()));
-        let keys = problem.path.last().zip(renamed(problem));
-        report.propose(keys.map(|(old, new)| crate::fix::Proposal::key(input.span, old, new)))
+        report.propose(fix((input, problem)))
     }
 }

@@ -54,6 +54,14 @@ pub enum IgnoredReason {
     /// No image automation updates the value next to the marker.
     #[doc(hidden)]
     Marker(MarkerFault),
+    /// The path or key of a kustomization file fails the build, and is a typo of exactly one other.
+    #[doc(hidden)]
+    Misspelt {
+        /// The other path or key.
+        intended: EcoString,
+        /// Whether it is a key.
+        is_key: bool,
+    },
 }
 
 /// The reason why an image policy marker has no effect.

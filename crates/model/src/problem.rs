@@ -32,7 +32,7 @@ pub enum Problem {
     PathMissing {
         /// The path after substitution.
         path: EcoString,
-        /// Directories of the same name elsewhere in the source.
+        /// The directory that it misspells, or else those of the same name elsewhere in the source.
         candidates: Vec<EcoString>,
         /// If the path exists but the source ignores it, the span of the rules ([`Span::NONE`]
         /// for ignore files).

@@ -21,6 +21,8 @@ pub struct ValueProblem {
     pub fault: ValueFault,
     /// The key that was probably meant.
     pub intended: Option<ValuePath>,
+    /// Whether another key is as likely as the intended one.
+    pub is_ambiguous: bool,
 }
 
 /// The kind of a [`ValueProblem`].

@@ -181,7 +181,7 @@ pub(crate) fn allow_chart_kind(
             return !violation.path.starts_with(affected);
         }
         violation.version_dependent = true;
-        violation.suggestion = Some("this field requires Flux 2.10".to_owned());
+        violation.suggest("this field requires Flux 2.10".to_owned());
         release.0 < 10
     });
 }

@@ -1,10 +1,11 @@
 //! Items for the other crates of fluxlint. They are not part of the API.
 
-use crate::Options;
 pub use crate::browse::{Definitions, served_kinds};
+pub use crate::names::correction::{Correction, Site, Witnesses, is_only_match};
 pub use crate::names::dictionary::{Dictionary, is_slip};
 pub use crate::names::suggest::{Names, is_typo, nearest};
 pub use crate::names::survey::{Reference, Survey, UndeclaredField, has_outline, survey};
+use crate::{Options, Violation};
 
 /// The oldest and the newest minor release that a cluster may run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -25,4 +26,14 @@ pub fn with_possible(options: Options, possible: Possible) -> Options {
 /// Returns the releases that [`with_possible`] set.
 pub fn possible(options: &Options) -> Option<Possible> {
     options.possible
+}
+
+/// Sets the suggestion of a violation to a correction, or removes it.
+pub fn with_correction(violation: Violation, correction: Option<Correction>) -> Violation {
+    violation.with_correction(correction)
+}
+
+/// Returns the correction that a violation suggests.
+pub fn correction(violation: &Violation) -> Option<&Correction> {
+    violation.correction.as_deref()
 }

@@ -319,8 +319,8 @@ impl Schema {
                     violation.version_dependent |= minor <= to;
                     if violation.kind == ViolationKind::UnknownField && minor > row.minor {
                         let product = if is_builtin { "Kubernetes" } else { "Flux" };
-                        violation.suggestion =
-                            Some(format!("this field requires a newer release of {product}"));
+                        violation
+                            .suggest(format!("this field requires a newer release of {product}"));
                     }
                 }
             }

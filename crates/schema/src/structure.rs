@@ -5,10 +5,11 @@ use kubeapi::internal::quantity::Quantity;
 use yaml::{Entry, Node, Text};
 
 use crate::context::{Apply, Context, is_unknown, key_of};
+use crate::names::correction::{Correction, Site};
 use crate::path::Path;
 use crate::shape::{ListType, OBJECT_META, Shape, is_meta_field, number, type_of};
-use crate::violation::display_value;
-use crate::{Violation, ViolationKind, formats, lists, nearest};
+use crate::violation::{display_value, misspelt};
+use crate::{Violation, ViolationKind, formats, lists};
 
 /// The state that a value inherits from its ancestors.
 #[derive(Clone, Copy, Default)]
@@ -313,7 +314,7 @@ pub(crate) fn unknown_field(entry: &Entry, object: &Node, shape: &Shape, path: &
         entry.key.span,
         format!("unknown field \"{path}\""),
     );
-    let similar = nearest(name, shape.properties.keys().map(Text::as_str));
+    let similar = misspelt(Site::Key, name, shape.properties.keys().map(Text::as_str));
     let siblings = object.entries().iter().take(100).map(key_of);
     let mut parents = siblings.filter(|sibling| {
         shape
@@ -321,10 +322,8 @@ pub(crate) fn unknown_field(entry: &Entry, object: &Node, shape: &Shape, path: &
             .get(*sibling)
             .is_some_and(|child| child.properties.contains_key(name))
     });
-    match (similar, parents.next()) {
-        (None, Some(parent)) => {
-            violation.with_suggestion(format!("`{name}` is a field of `{parent}`: move it there"))
-        }
-        _ => violation.with_nearest(similar),
-    }
+    violation.with_correction(similar.or_else(|| {
+        let correction = Correction::new(Site::Indentation, name, parents.next()?);
+        Some(correction.only_if(parents.next().is_none()))
+    }))
 }

@@ -4,6 +4,8 @@ use std::fmt::{self, Display};
 
 use yaml::{Node, Span};
 
+use crate::names::correction::{Correction, Site};
+
 /// The class of a [`Violation`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 #[non_exhaustive]
@@ -63,6 +65,8 @@ pub struct Violation {
     pub version_dependent: bool,
     /// Whether the value is not a duration, whose syntax is the same in every release.
     pub(crate) is_duration: bool,
+    /// The edit that the suggestion describes.
+    pub(crate) correction: Option<Box<Correction>>,
 }
 
 impl Violation {
@@ -77,6 +81,7 @@ impl Violation {
             needs_quotes: false,
             version_dependent: false,
             is_duration: false,
+            correction: None,
         }
     }
 
@@ -155,10 +160,9 @@ impl Violation {
             summary,
             detail,
         )
-        .with_nearest(
-            value
-                .as_str()
-                .and_then(|text| nearest(text, supported.iter().copied())),
+        .with_correction(
+            (value.as_str())
+                .and_then(|text| misspelt(Site::Value, text, supported.iter().copied())),
         )
     }
 
@@ -176,8 +180,13 @@ impl Violation {
 
     /// Sets the suggestion.
     pub fn with_suggestion(mut self, suggestion: impl Into<String>) -> Self {
-        self.suggestion = Some(suggestion.into());
+        self.suggest(suggestion.into());
         self
+    }
+
+    /// Replaces the suggestion and its correction.
+    pub(crate) fn suggest(&mut self, suggestion: String) {
+        (self.suggestion, self.correction) = (Some(suggestion), None);
     }
 
     /// Sets whether another release may accept the field.
@@ -186,8 +195,9 @@ impl Violation {
         self
     }
 
-    pub(crate) fn with_nearest(mut self, name: Option<&str>) -> Self {
-        self.suggestion = name.map(|name| format!("did you mean `{name}`?"));
+    pub(crate) fn with_correction(mut self, correction: Option<Correction>) -> Self {
+        self.suggestion = correction.as_ref().map(|it| it.help.to_string());
+        self.correction = correction.map(Box::new);
         self
     }
 }
@@ -215,6 +225,15 @@ pub(crate) fn display_value(value: &Node) -> String {
     } else {
         text
     }
+}
+
+/// Corrects a word to the [`nearest`] of the valid ones.
+pub(crate) fn misspelt<'a>(
+    site: Site,
+    word: &str,
+    valid: impl Iterator<Item = &'a str> + Clone,
+) -> Option<Correction> {
+    Some(Correction::new(site, word, nearest(word, valid.clone())?).among(valid))
 }
 
 /// Returns the candidate that `name` most likely misspells, if one is close.

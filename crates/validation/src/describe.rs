@@ -57,6 +57,10 @@ pub(crate) fn violation(rule: RuleId, applied: &Applied<'_>, violation: &Violati
     diagnostic.help = help(applied, violation);
     diagnostic.conversion =
         (violation.needs_quotes).then_some(crate::diagnostic::Conversion::Quotes);
+    let is_written = diagnostic.span != applied.node.span;
+    diagnostic.correction = schema::internal::correction(violation)
+        .filter(|_| is_written && source_help(applied, violation).is_none())
+        .cloned();
     diagnostic
 }
 

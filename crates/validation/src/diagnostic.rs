@@ -5,6 +5,7 @@ use std::fmt::Display;
 
 use config::{Config, Level};
 use model::{ComponentId, ObjectId};
+use schema::internal::Correction;
 use yaml::Span;
 
 use crate::Applied;
@@ -80,6 +81,8 @@ pub struct Diagnostic {
     pub is_silent: bool,
     /// Whether [`Diagnostic::uncertain`] turned it from an error into a warning.
     pub(crate) is_lowered: bool,
+    /// The edit that the help describes, if the span is that of the word.
+    pub(crate) correction: Option<Correction>,
     pub(crate) premise: Option<VersionPremise>,
     pub(crate) conversion: Option<Conversion>,
     /// The policies that it reports as not evaluated, unless they match no object.
@@ -133,6 +136,7 @@ impl Diagnostic {
             is_community: false,
             is_silent: false,
             is_lowered: false,
+            correction: None,
             premise: None,
             conversion: None,
             skipped_policies: Vec::new(),

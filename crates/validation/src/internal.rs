@@ -1,9 +1,16 @@
 //! Items for the other fluxlint crates. They are not part of the API, and may change in any release.
 
-pub use schema::internal::{Dictionary, Names, is_slip, is_typo, nearest};
+pub use schema::internal::{
+    Correction, Dictionary, Names, Site, Witnesses, is_slip, is_typo, nearest,
+};
 
 pub use crate::cache::{evict, retained};
 pub use crate::diagnostic::{Conversion, conversion};
 pub use crate::pass::run_cancellable;
 pub use crate::secrets::{chart_secrets, is_in_names};
 pub use crate::update::{crd_skip_reason, forced_deletions};
+
+/// Returns the correction that the help of a diagnostic describes, which applies at its span.
+pub fn correction(diagnostic: &crate::Diagnostic) -> Option<&Correction> {
+    diagnostic.correction.as_ref()
+}

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use kubeapi::Release;
 use model::Versions;
+use schema::internal::{Correction, Site};
 use schema::{Availability, FluxRelease};
 use yaml::{Node, Span};
 
@@ -17,6 +18,8 @@ struct Unserved {
     /// The rest of a sentence whose subject is the object.
     problem: String,
     help: String,
+    /// The edit that the help describes.
+    correction: Option<Correction>,
     /// The field to point at.
     field: &'static str,
     doubt: Option<String>,
@@ -52,7 +55,7 @@ pub(crate) fn check(cluster: &Cluster<'_>) -> Vec<Diagnostic> {
             true => by_crd(cluster, api_version, kind),
             false => by_release(cluster, api_version, kind)
                 .or_else(|| by_controller(cluster, group, kind))
-                .or_else(|| by_group(cluster, group, kind)),
+                .or_else(|| by_group(cluster, api_version, kind)),
         };
         let Some(unserved) = unserved else { continue };
         let error = format!("no matches for kind \"{kind}\" in version \"{api_version}\"");
@@ -82,6 +85,8 @@ pub(crate) fn check(cluster: &Cluster<'_>) -> Vec<Diagnostic> {
                         objects: vec![(applied.id, version)],
                         is_certain: is_removed && unserved.premise.is_none(),
                     });
+            diagnostic.correction =
+                (unserved.correction.clone()).filter(|_| diagnostic.span != applied.node.span);
             diagnostic.is_silent = is_rendered && !cluster.entrypoint.standalone;
             let diagnostic = describe::rejected(cluster, applied, diagnostic, &error);
             found.push(
@@ -127,6 +132,7 @@ fn by_crd(cluster: &Cluster<'_>, api_version: &str, kind: &str) -> Option<Unserv
             rule: RuleId::UNSERVED_VERSION,
             problem: format!("uses `{api_version}`, which the CRD does not serve"),
             help: migrate(served.first().map(|version| format!("{group}/{version}"))),
+            correction: None,
             field: "apiVersion",
             doubt: None,
             premise: None,
@@ -134,7 +140,8 @@ fn by_crd(cluster: &Cluster<'_>, api_version: &str, kind: &str) -> Option<Unserv
 }
 
 /// Reports a group such as `app`, which is not built in and is not a valid group for a CRD.
-fn by_group(cluster: &Cluster<'_>, group: &str, kind: &str) -> Option<Unserved> {
+fn by_group(cluster: &Cluster<'_>, api_version: &str, kind: &str) -> Option<Unserved> {
+    let (group, _) = kubeapi::split_api_version(api_version);
     if group.contains('.') || kubeapi::is_builtin(group) || is_external(cluster, group) {
         return None;
     }
@@ -143,16 +150,22 @@ fn by_group(cluster: &Cluster<'_>, group: &str, kind: &str) -> Option<Unserved> 
             && applied.node.path(&["spec", "group"]).and_then(Node::as_str) == Some(group)
     });
     // No kind has the version `v0`, so the answer names the version that is served.
-    let help = match schema::builtin_availability("v0", kind, cluster.kubernetes) {
+    let correction = match schema::builtin_availability("v0", kind, cluster.kubernetes) {
         Availability::NoSuchVersion {
             replacement: Some(served),
-        } => format!("did you mean `apiVersion: {served}`?"),
-        _ => "use the full name of the API group, which for a CRD contains a dot".to_owned(),
+        } => Some(
+            Correction::new(Site::Value, api_version, &served)
+                .with_help(format!("did you mean `apiVersion: {served}`?").into()),
+        ),
+        _ => None,
     };
+    let otherwise = "use the full name of the API group, which for a CRD contains a dot";
+    let help = (correction.as_ref().map_or(otherwise, |it| &it.help)).to_owned();
     (!is_aggregated).then(|| Unserved {
         rule: RuleId::INVALID_BUILTIN,
         problem: format!("uses the unknown API group `{group}`"),
         help,
+        correction,
         field: "apiVersion",
         doubt: None,
         premise: None,
@@ -180,7 +193,7 @@ fn by_release(cluster: &Cluster<'_>, api_version: &str, kind: &str) -> Option<Un
     let (product, assumed) = release(cluster, group);
     let name = product.name();
     let uses = format!("uses `{api_version}`, which");
-    let (mut field, mut premise) = ("apiVersion", None);
+    let (mut field, mut premise, mut correction) = ("apiVersion", None, None);
     let holds = |minor| {
         matches!(
             availability(product, api_version, kind, minor),
@@ -221,10 +234,9 @@ fn by_release(cluster: &Cluster<'_>, api_version: &str, kind: &str) -> Option<Un
         ),
         Availability::NoSuchKind { nearest } if !is_external(cluster, group) => {
             field = "kind";
-            let help = nearest.map_or_else(
-                || "check `apiVersion` and `kind`".to_owned(),
-                |kind| format!("did you mean `{kind}`?"),
-            );
+            correction = nearest.map(|near| Correction::new(Site::Value, kind, &near).among([]));
+            let otherwise = "check `apiVersion` and `kind`";
+            let help = (correction.as_ref().map_or(otherwise, |it| &it.help)).to_owned();
             (
                 format!("has a kind that `{api_version}` does not define"),
                 help,
@@ -237,6 +249,7 @@ fn by_release(cluster: &Cluster<'_>, api_version: &str, kind: &str) -> Option<Un
         rule: rule(product),
         problem,
         help,
+        correction,
         field,
         doubt,
         premise,
@@ -364,6 +377,7 @@ fn by_controller(cluster: &Cluster<'_>, group: &str, kind: &str) -> Option<Unser
                 && (!component.key.kind.installs_chart() || component.key.name.contains("flux"))
         });
     (!is_installed && !is_deployed(controller)).then(|| Unserved {
+        correction: None,
         rule: RuleId::UNSERVED_VERSION,
         problem: format!("requires {controller}, which is not installed"),
         help,

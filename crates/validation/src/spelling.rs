@@ -10,7 +10,8 @@ use config::Level;
 use rayon::prelude::*;
 use rustc_hash::{FxHashMap, FxHashSet};
 use schema::internal::{
-    Dictionary, Reference, Survey, UndeclaredField, has_outline, is_slip, survey,
+    Correction, Dictionary, Reference, Site, Survey, UndeclaredField, has_outline, is_slip, survey,
+    with_correction,
 };
 use schema::{Violation, ViolationKind as Kind};
 use yaml::{Node, Span};
@@ -137,9 +138,8 @@ impl<'a> Usage<'a> {
             .and_then(|it| it.get(name))
             .map_or(1, |it| it.len());
         let violation = Violation::new(Kind::UnknownField, &field.path, field.span, &field.path);
-        let suggest = |intended: &str, reason: String| {
-            let help = format!("did you mean `{intended}`?");
-            Some((violation.clone().with_suggestion(help), reason))
+        let suggest = |correction, reason: String| {
+            Some((with_correction(violation.clone(), Some(correction)), reason))
         };
         let declared = field.similar.iter().filter(|other| {
             // A plausible name beside the declared one is a field of another release. Any other
@@ -149,7 +149,11 @@ impl<'a> Usage<'a> {
         });
         if let Some(intended) = declared.min_by_key(|other| !is_slip(name, other)) {
             let reason = format!("the known schema of {kind} has `{intended}` here");
-            return suggest(intended, reason);
+            let similar = field.similar.iter().map(|other| other.as_str());
+            return suggest(
+                Correction::new(Site::Key, name, intended).among(similar),
+                reason,
+            );
         }
         if position.2 == "metadata" {
             return Some((
@@ -169,11 +173,13 @@ impl<'a> Usage<'a> {
             })
             .max_by_key(|(_, spans)| spans.len());
         if let Some((intended, _)) = common {
-            return suggest(intended, format!("another {kind} has `{intended}` here"));
+            let others = siblings.into_iter().flatten().map(|(other, _)| *other);
+            let correction = Correction::new(Site::Key, name, intended);
+            let reason = format!("another {kind} has `{intended}` here");
+            return suggest(correction.among(others.take(MAX_SIBLINGS)), reason);
         }
-        let intended = self.dictionary.correct(name)?;
         suggest(
-            &intended,
+            self.dictionary.correct(Site::Key, name)?,
             format!("`{name}` contains a word that no known API uses"),
         )
     }

@@ -6,6 +6,7 @@ use ecow::EcoString;
 use lint::Finding;
 use lint::internal::{Editors, Proposal, proposals, resolve_edit};
 use model::ComponentKey;
+use yaml::internal::Operation;
 
 use super::{Decision, State, files};
 use crate::Analysis;
@@ -96,6 +97,17 @@ impl Candidate {
             files::on_disk(&state.project, source_map, edit.anchor.file)?;
         }
         Ok(editors.apply(&self.proposal, source_map)?)
+    }
+
+    /// Returns the position in the order of guesses. A fix that adds a missing key must not precede
+    /// the one that corrects its spelling.
+    pub fn stage(&self) -> u8 {
+        match self.proposal.edits.first().map(|edit| &edit.operation) {
+            _ if self.proposal.is_safe => 2,
+            Some(Operation::Rename(..)) => 0,
+            Some(Operation::Replace(..) | Operation::Respell(..)) => 1,
+            _ => 2,
+        }
     }
 
     /// Whether the fix is for one of these components.

@@ -186,21 +186,22 @@ impl Fixer<'_> {
         self.options.allows_unsafe || candidate.proposal.is_safe
     }
 
-    /// Selects the next fixes. Guesses come first if they are allowed, because an error that they
-    /// correct can be the reason for other findings.
+    /// Selects the next fixes. Guesses come first if they are allowed, and of those the misspelt
+    /// keys and then words, because an error that they correct can be the reason for other findings.
     fn batch<'s>(&self, state: &'s State, limit: usize) -> Vec<&'s Candidate> {
         let mut groups: HashMap<_, Vec<_>> = HashMap::new();
         for candidate in &state.candidates {
             if self.is_allowed(candidate) && !self.refused.contains_key(&candidate.id) {
                 let rank = (
                     candidate.proposal.is_safe,
+                    candidate.stage(),
                     self.suspects.contains(&candidate.id),
                 );
                 groups.entry(rank).or_default().push(candidate);
             }
         }
         let first = groups.into_iter().min_by_key(|(rank, _)| *rank);
-        let ((_, is_suspect), mut batch) = first.unwrap_or_default();
+        let ((.., is_suspect), mut batch) = first.unwrap_or_default();
         batch.truncate(if is_suspect { 1 } else { limit });
         batch
     }
@@ -252,6 +253,8 @@ impl Fixer<'_> {
             }
             decisions.extend(more.iter().map(|it| it.decision.clone()));
             after = self.analyse(buffers).map_err(failed)?;
+            // Two clusters may need opposite edits of a file that they share.
+            proof::require_gone(batch, &before.analyses, &after.analyses).map_err(|_| objection)?;
         }
         Ok((after, decisions))
     }

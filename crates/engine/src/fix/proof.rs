@@ -166,10 +166,12 @@ pub(super) fn regressions(
         .flat_map(|(after, before)| compare(after, before, &matters))
         .collect();
     new.retain(|it| {
+        // An edit of a shared file also concerns the same component in other clusters.
         let is_replacement = || {
-            batch
-                .iter()
-                .any(|fix| fix.resolves_one_of(std::slice::from_ref(it)))
+            let mut fixed = batch.iter().flat_map(|fix| &fix.findings);
+            fixed.any(|old| {
+                old.rule == it.rule && old.components.iter().any(|key| it.components.contains(key))
+            })
         };
         it.status == Some(Status::New) && (it.severity == Severity::Error || is_replacement())
     });

@@ -10,7 +10,7 @@ use model::{Component, ComponentKey, Identity, ObjectId, RenderedEntrypoint};
 use transition::Compared;
 use vfs::Tree;
 use yaml::Span;
-use yaml::internal::Operation;
+use yaml::internal::{Edit, Hop, Operation};
 
 use super::edits::{BASE, Edits, HEAD, Hunk, Line};
 use super::inputs::{files_of, files_of_component, is_kustomization, paths_in};
@@ -45,9 +45,7 @@ pub(crate) fn place_findings(comparison: &Comparison, results: &mut [EntrypointR
             // corrects a name, which the change may have renamed elsewhere.
             let is_placed = finding.span.is_some_and(|at| edits.at(HEAD, at).is_some());
             let mut fixes = finding.members.iter().flat_map(lint::internal::proposals);
-            let corrects_name = fixes.any(|fix| {
-                (fix.edits.iter()).any(|edit| matches!(edit.operation, Operation::Replace(..)))
-            });
+            let corrects_name = fixes.any(|fix| fix.edits.iter().any(changes_reference));
             if is_placed || !finding.fix.is_empty() && !corrects_name {
                 continue;
             }
@@ -66,6 +64,15 @@ pub(crate) fn place_findings(comparison: &Comparison, results: &mut [EntrypointR
                 lint::internal::place(finding, span, is_removed, !is_about_base);
             }
         }
+    }
+}
+
+/// Whether an edit makes a reference name something else.
+fn changes_reference(edit: &Edit) -> bool {
+    match (&edit.operation, edit.path.last()) {
+        (Operation::Replace(..) | Operation::Respell(..), _) => true,
+        (Operation::Set(_), Some(Hop::Key(key))) => key == "namespace" || key == "kind",
+        _ => false,
     }
 }
 

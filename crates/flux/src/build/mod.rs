@@ -10,7 +10,7 @@
 
 pub(crate) mod decode;
 mod missing_objects;
-mod path;
+pub(crate) mod path;
 mod run;
 
 use std::sync::Arc;

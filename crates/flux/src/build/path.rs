@@ -2,7 +2,8 @@
 
 use ecow::EcoString;
 use kustomize::Documents;
-use vfs::Kind;
+use schema::internal::is_slip;
+use vfs::{Kind, Tree};
 
 /// Maximum number of suggestions for a missing directory.
 const MAX_CANDIDATES: usize = 5;
@@ -22,12 +23,32 @@ pub(super) fn join(path: &str) -> EcoString {
     parts.join("/").into()
 }
 
-/// Suggests the directories that share the most trailing segments with `missing`, and at least
-/// its last one.
+/// Returns the only existing path that is one slip in one segment away from `missing`.
+pub(crate) fn respelt(tree: &Tree, missing: &str) -> Option<EcoString> {
+    let segments: Vec<&str> = missing.split('/').collect();
+    let at = (0..segments.len()).find(|at| tree.probe(&segments[..=*at].join("/")).is_none())?;
+    let mut found: Vec<EcoString> = Vec::new();
+    let mut visit = |path: &str, _| {
+        if is_slip(segments[at], path.rsplit('/').next().unwrap_or(path)) {
+            found.push([&[path][..], &segments[at + 1..]].concat().join("/").into());
+        }
+        false
+    };
+    tree.walk(&segments[..at].join("/"), &mut visit).ok()?;
+    found.retain(|path| tree.probe(path).is_some());
+    found.pop().filter(|_| found.is_empty())
+}
+
+/// Suggests the directory that `missing` misspells, or else those that share the most trailing
+/// segments with it, and at least its last one.
 pub(super) fn candidates(documents: &Documents, missing: &str) -> Vec<EcoString> {
     let Some(name) = missing.rsplit('/').next().filter(|name| !name.is_empty()) else {
         return Vec::new();
     };
+    let is_directory = |path: &EcoString| documents.tree().probe(path) == Some(Kind::Directory);
+    if let Some(path) = respelt(documents.tree(), missing).filter(is_directory) {
+        return vec![path];
+    }
     let mut found: Vec<(usize, EcoString)> = Vec::new();
     // A tree that cannot be walked has no candidates.
     let _ = documents.tree().walk("", &mut |path, kind| {

@@ -4,6 +4,7 @@
 mod entries;
 mod keys;
 mod markers;
+mod misspelt;
 
 use std::collections::BTreeMap;
 
@@ -51,6 +52,7 @@ pub(crate) fn record(workspace: &Workspace<'_>, entrypoints: &mut [RenderedEntry
     let mut found = files.ignored(&builds, source_map);
     found.extend(builds.iter().flat_map(ignored_documents));
     found.extend(builds.iter().flat_map(dropped_objects));
+    found.extend(builds.iter().flat_map(|it| misspelt::typos(it, workspace)));
     let is_whole = !workspace.settings.partial && !workspace.is_shard;
     found.extend(markers::ineffective(&builds, source_map, is_whole));
     if !workspace.settings.partial {

@@ -49,4 +49,8 @@ fn explain_prints_results_instead_of_test_markup() {
         .stdout_eq(
             "...\nResult: error[FL-G004]: namespace `shop` [..]\n...\nResult: no findings\n",
         );
+    fluxlint(&["explain", "FL-T007"])
+        .assert()
+        .success()
+        .stdout_eq("...\nWith `--fix`: add `retryInterval: 1m`\n...\n");
 }

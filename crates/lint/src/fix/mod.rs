@@ -235,7 +235,9 @@ pub(crate) fn drop_secret(finding: &mut Finding, is_secret: impl Fn(&str) -> boo
                         shows |= node.text().is_some_and(|it| is_secret(it))
                     });
                 }
-                Operation::Rename(_, new) | Operation::Replace(_, new) => shows |= is_secret(new),
+                Operation::Rename(_, new)
+                | Operation::Replace(_, new)
+                | Operation::Respell(_, new) => shows |= is_secret(new),
                 Operation::Quote | Operation::Remove | Operation::Prune | Operation::Move(_) => {}
             }
         }

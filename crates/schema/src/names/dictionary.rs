@@ -8,6 +8,7 @@ use std::sync::LazyLock;
 
 use rustc_hash::FxHashMap;
 
+use super::correction::{Correction, Site};
 use super::suggest::is_typo;
 
 /// The longest name that is corrected.
@@ -96,11 +97,12 @@ impl Dictionary {
     }
 
     /// Corrects a dropped, doubled or swapped letter, if that turns an unknown word into known ones.
-    pub fn correct(&self, name: &str) -> Option<String> {
+    /// The correction is clear if there is no other.
+    pub fn correct(&self, site: Site, name: &str) -> Option<Correction> {
         if name.len() > MAX_NAME_LEN || !name.is_ascii() {
             return None;
         }
-        words(name)
+        let found: Vec<_> = words(name)
             .filter(|word| self.class(&name[word.clone()]).is_none())
             .flat_map(|word| corrections(name, word))
             .filter_map(|(slip, candidate)| {
@@ -116,8 +118,10 @@ impl Dictionary {
                 (!is_compound && self.is_misspelling(name, &candidate))
                     .then_some((slip, rank, candidate))
             })
-            .min()
-            .map(|(.., candidate)| candidate)
+            .collect();
+        let (.., best) = found.iter().min()?;
+        let is_alone = found.iter().all(|(.., other)| other == best);
+        Some(Correction::new(site, name, best).only_if(is_alone))
     }
 }
 
@@ -202,6 +206,10 @@ fn corrections(name: &str, word: Range<usize>) -> Vec<(Slip, String)> {
 mod tests {
     use super::*;
 
+    fn correct(dictionary: &Dictionary, name: &str) -> Option<ecow::EcoString> {
+        Some(dictionary.correct(Site::Key, name)?.new)
+    }
+
     #[test]
     fn corrects_one_slip_in_any_word() {
         let dictionary = Dictionary::default();
@@ -214,7 +222,7 @@ mod tests {
             ("matchyTpe", "matchType"),
             ("KILN_PASSWWORD", "KILN_PASSWORD"),
         ] {
-            assert_eq!(dictionary.correct(written).as_deref(), Some(intended));
+            assert_eq!(correct(&dictionary, written).as_deref(), Some(intended));
         }
         for name in [
             "image",
@@ -228,7 +236,7 @@ mod tests {
             "größe",
             "",
         ] {
-            assert_eq!(dictionary.correct(name), None, "{name}");
+            assert_eq!(correct(&dictionary, name), None, "{name}");
         }
     }
 
@@ -236,12 +244,12 @@ mod tests {
     fn a_repeated_word_is_valid_and_is_suggested() {
         let mut dictionary = Dictionary::default();
         dictionary.add("QUOKKA_URL", 1);
-        assert_eq!(dictionary.correct("QUOKAK_HOST"), None);
+        assert_eq!(correct(&dictionary, "QUOKAK_HOST"), None);
         dictionary.add("quokkaPort", 1);
-        let corrected = dictionary.correct("QUOKAK_HOST");
+        let corrected = correct(&dictionary, "QUOKAK_HOST");
         assert_eq!(corrected.as_deref(), Some("QUOKKA_HOST"));
         dictionary.accept("imge");
-        assert_eq!(dictionary.correct("imge"), None);
+        assert_eq!(correct(&dictionary, "imge"), None);
     }
 
     #[test]

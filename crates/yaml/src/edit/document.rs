@@ -80,6 +80,9 @@ impl Document {
         edit: &Edit,
         uses_literals: bool,
     ) -> Result<Self, Refusal> {
+        if let Operation::Respell(old, new) = &edit.operation {
+            return self.respelt(anchor, old, new);
+        }
         let anchor = self.find(anchor).ok_or(Refusal::Missing)?;
         let anchor = shifted(anchor, &self.shifts).ok_or(Refusal::Conflict)?;
         let target = self.follow(&anchor, &edit.path)?;
@@ -101,7 +104,7 @@ impl Document {
                 let items = Item::sequence(vec![Item::from(item).into()]);
                 next.create(&target, &anchor, items)
             }
-            (_, false) => Err(Refusal::Missing),
+            (_, false) | (Operation::Respell(..), _) => Err(Refusal::Missing),
             (Operation::Rename(old, new), true) => next.rename(path, old, new),
             (Operation::Replace(old, new), true) => next.replace(path, old, new),
             (Operation::Quote, true) => next.quote(path),
@@ -242,6 +245,31 @@ impl Document {
         // The value, which may be a secret, is not part of the replacements.
         let quotes = [item.range.start, item.range.end].map(|at| (at..at, "\"".into()));
         self.commit(Some(quotes.into()))
+    }
+
+    /// Replaces a word in a range of the original text. The tree must keep its shape.
+    fn respelt(&self, anchor: &Range<usize>, old: &str, new: &str) -> Result<Self, Refusal> {
+        let mut start = anchor.start;
+        for (range, text) in (self.replacements.iter()).filter(|it| it.0.start < anchor.end) {
+            if range.end > anchor.start {
+                return Err(Refusal::Conflict);
+            }
+            start = start + text.len() - range.len();
+        }
+        let written = self.text.get(start..start + anchor.len());
+        let mut replacements = words(written.unwrap_or_default(), old, new);
+        if replacements.is_empty() {
+            return Err(Refusal::Missing);
+        }
+        for (range, _) in &mut replacements {
+            *range = start + range.start..start + range.end;
+        }
+        let root = Item::parse(&splice::apply(&self.text, &replacements));
+        let root = root.ok().filter(|root| root.has_shape_of(&self.root));
+        let mut next = self.clone();
+        next.root = root.ok_or(Refusal::Layout)?;
+        next.commit(Some(replacements))?;
+        Ok(next)
     }
 
     fn remove(&mut self, path: &[usize]) -> Result<(), Refusal> {

@@ -51,6 +51,9 @@ pub enum Operation {
     Replace(Text, Text),
     /// Puts a plain scalar that is not a string in quotes.
     Quote,
+    /// Replaces the first word with the second in the text of the anchor, which may be a part of a
+    /// scalar or a comment. The path is ignored.
+    Respell(Text, Text),
     /// Removes the entry or item. A collection that becomes empty remains as `{}` or `[]`.
     Remove,
     /// Removes the entry or item, and the collections that become empty.
@@ -160,7 +163,9 @@ impl Editor {
         let (start, end) = (edit.anchor.start as usize, edit.anchor.end as usize);
         let mut range = document_around(&self.text, start).ok_or(Refusal::Missing)?;
         let mut document = self.document(&range)?;
-        while let Some(inner) = document.embedded(start - range.start) {
+        while !matches!(edit.operation, Operation::Respell(..))
+            && let Some(inner) = document.embedded(start - range.start)
+        {
             range = range.start + inner.start..range.start + inner.end;
             document = self.document(&range)?;
         }

@@ -139,6 +139,14 @@ impl Item {
         }
     }
 
+    /// Whether two trees differ only in the text of keys and scalars.
+    pub fn has_shape_of(&self, other: &Item) -> bool {
+        let (own, others) = (self.children(), other.children());
+        self.tag == other.tag
+            && own.len() == others.len()
+            && (own.iter().zip(others)).all(|(a, b)| a.value.has_shape_of(&b.value))
+    }
+
     /// Returns the index of the last entry with this key.
     pub fn position(&self, key: &str) -> Option<usize> {
         let name = |child: &Child| child.key.as_ref()?.text().cloned();

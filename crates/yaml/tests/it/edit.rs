@@ -100,6 +100,25 @@ fn impossible_edits_are_refused() {
 }
 
 #[test]
+fn respelling_changes_only_the_anchor() {
+    let respell = |anchor, new: &str| (anchor, vec![], Operation::Respell("x".into(), new.into()));
+    let text = "a: x ${x} x # (x)\nb: |\n  x: [x\n";
+    let edits = ["(x)", "${x}", "[x"].map(|anchor| respell(anchor, "yy"));
+    let edited = edit(text, edits.to_vec());
+    assert_eq!(
+        edited.as_deref(),
+        Ok("a: x ${yy} x # (yy)\nb: |\n  x: [yy\n")
+    );
+    let twice = vec![respell("${x}", "y"), respell("${x}", "z")];
+    assert_eq!(edit(text, twice), Err(Refusal::Conflict));
+    assert_eq!(edit(text, vec![respell("b", "y")]), Err(Refusal::Missing));
+    assert_eq!(
+        edit("a: x\n", vec![respell("x", "[y]")]),
+        Err(Refusal::Layout)
+    );
+}
+
+#[test]
 fn later_edits_see_earlier_ones() {
     let list = || vec![Hop::Parent, "d".into()];
     let edits = vec![

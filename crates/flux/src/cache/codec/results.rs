@@ -76,7 +76,8 @@ codec_struct!(Gvk {
 codec_struct!(ValueProblem {
     path,
     fault,
-    intended
+    intended,
+    is_ambiguous
 });
 
 codec_enum!(ValueFault { 0 => Unread, 1 => Rejected(message), 2 => Renumbered, 3 => Truthy });

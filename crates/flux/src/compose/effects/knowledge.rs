@@ -151,3 +151,15 @@ pub(super) fn misspelt<'a>(key: &str, known: impl IntoIterator<Item = &'a str>) 
     let near = (known.into_iter()).filter_map(|other| Some((distance(other)?, other)));
     near.min().map(|(_, other)| other)
 }
+
+/// Whether a key may as well be meant as another of `known` than as its sibling `intended`.
+pub(super) fn is_ambiguous<'a>(
+    path: &[EcoString],
+    intended: Option<&[EcoString]>,
+    known: impl IntoIterator<Item = &'a str>,
+) -> bool {
+    let keys = path.split_last().zip(intended.and_then(<[_]>::split_last));
+    keys.is_some_and(|((old, parent), (new, other))| {
+        parent == other && !schema::internal::is_only_match(old, new, known)
+    })
+}

@@ -40,6 +40,7 @@ impl Experiment<'_> {
                 path,
                 fault,
                 intended: None,
+                is_ambiguous: false,
             })
         };
         all.into_iter().filter_map(problem).collect()

@@ -36,8 +36,9 @@ pub(crate) fn violations(request: &Request<'_>, values: &Data, is_open: bool) ->
         }
         let allowed = violation.allowed_keys.iter().flatten().map(String::as_str);
         let intended = (path.split_last())
-            .and_then(|(key, parent)| Some(path::joined(parent, misspelt(key, allowed)?)));
+            .and_then(|(key, parent)| Some(path::joined(parent, misspelt(key, allowed.clone())?)));
         problems.push(ValueProblem {
+            is_ambiguous: super::knowledge::is_ambiguous(&path, intended.as_deref(), allowed),
             path,
             fault: ValueFault::Rejected(violation.message.into()),
             intended,

@@ -51,7 +51,11 @@ impl Experiment<'_> {
                     || !reads.wanted_in_copies().is_empty()
             };
             if intended.is_some() || mention == Mention::None && is_in_use() {
+                let known = intended.iter().flat_map(|_| self.known_keys(parent));
+                let known = Vec::from_iter(known);
+                let known = known.iter().map(EcoString::as_str);
                 candidates.push(ValueProblem {
+                    is_ambiguous: knowledge::is_ambiguous(&path, intended.as_deref(), known),
                     path,
                     fault: ValueFault::Unread,
                     intended,

@@ -66,8 +66,9 @@ fn check_resource(linked: &Linked<'_>, requirement: &Requirement<'_>, sink: &mut
         && linked.reaches(import.component, Phase::Ready)
     {
         let name = linked.name(producer);
-        let help = match dependency::between(linked, import.component, producer) {
-            Some(edge) => dependency::help(linked, &edge),
+        let edge = dependency::between(linked, import.component, producer);
+        let help = match &edge {
+            Some(edge) => dependency::help(linked, edge),
             None => eco_format!(
                 "move it to a component that can be applied first; depending on `{name}` would create a cycle"
             ),
@@ -87,6 +88,7 @@ fn check_resource(linked: &Linked<'_>, requirement: &Requirement<'_>, sink: &mut
         )
         .rebuild_only(true)
         .help(help)
+        .propose(edge.and_then(|edge| dependency::fix(linked, &edge)))
         .done();
     }
 }

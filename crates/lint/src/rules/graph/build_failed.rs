@@ -6,8 +6,10 @@ use ecow::{EcoString, eco_format};
 use link::{Cause, Import, Linked, Providers};
 use model::internal::ValueFault;
 use model::{Component, Exclusion, Fault, Identity, IgnoredReason, Problem};
+use validation::internal::is_slip;
 use yaml::Span;
 
+use crate::correction::{Correction, Site};
 use crate::sink::FindingBuilder;
 use crate::values::{self, Located};
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, legacy, phrases};
@@ -112,16 +114,27 @@ fn report_further_entry(
     sink: &mut Sink<'_>,
 ) {
     let cause = root_cause(message).unwrap_or(message);
-    sink.report(
-        [at],
-        eco_format!("`{name}` cannot be built: {}", cause_first(message)),
-    )
-    .key(name)
-    .key(cause)
-    .member_at(at, Some(span), cause)
-    .at(span)
-    .detail("Flux reports this once the earlier errors of the build are fixed")
-    .done();
+    let message = eco_format!("`{name}` cannot be built: {}", cause_first(message));
+    correct_typo(sink.report([at], message), span)
+        .key(name)
+        .key(cause)
+        .member_at(at, Some(span), cause)
+        .at(span)
+        .detail("Flux reports this once the earlier errors of the build are fixed")
+        .done();
+}
+
+/// Corrects the key or path of a kustomization file at `span`, if it is misspelt.
+fn correct_typo<'s, 'a>(report: FindingBuilder<'s, 'a>, span: Span) -> FindingBuilder<'s, 'a> {
+    let inputs = report.linked().world.ignored_inputs.iter();
+    let correction = inputs.filter(|input| input.span == span).find_map(|input| {
+        let IgnoredReason::Misspelt { intended, is_key } = &input.reason else {
+            return None;
+        };
+        let site = if *is_key { Site::Key } else { Site::Value };
+        Some(Correction::new(site, &input.name, intended))
+    });
+    report.correct(correction, [span])
 }
 
 /// Context reported along with the first error of a build.
@@ -171,7 +184,7 @@ fn report_failure(
                 .report([at], eco_format!("path `{path}` of {}", missing(name)))
                 .key(path)
                 .key(name);
-            missing_path(report.at(*span), at, path, candidates, *ignored)
+            missing_path(report.at(*span), at, (path, *span), candidates, *ignored)
         }
         Problem::Build {
             message,
@@ -209,7 +222,7 @@ fn report_failure(
                     "add `--feature-gates=ExternalArtifact=true` to the controller; the Flux CLI \
                      and the Flux Operator do so when they install `source-watcher`",
                 ),
-                _ => report,
+                _ => correct_typo(report, span.unwrap_or(Span::NONE)),
             }
         }
         Problem::SubstitutedTextInvalid {
@@ -280,7 +293,7 @@ fn invalid_text(object: &Identity, name: &str, message: &str) -> EcoString {
 fn missing_path<'s, 'a>(
     mut report: FindingBuilder<'s, 'a>,
     at: usize,
-    path: &str,
+    (path, span): (&str, Span),
     candidates: &[EcoString],
     ignored: Option<Span>,
 ) -> FindingBuilder<'s, 'a> {
@@ -303,13 +316,29 @@ fn missing_path<'s, 'a>(
             "include the path with a `!` pattern in `spec.ignore` of the source".into()
         }
         [] => "correct `spec.path`, or commit the directory".into(),
-        [one] => eco_format!("did you mean `./{one}`?"),
+        [one] => return report.correct(path_correction(path, one), [span]),
         several => eco_format!(
             "set `spec.path` to one of the directories with that name: {}",
             phrases::list(several)
         ),
     };
     report.help(help)
+}
+
+/// Corrects `spec.path`. A directory that merely has the same name may be another environment's, so
+/// a fix requires a typo, or missing or surplus leading directories.
+fn path_correction(path: &str, intended: &str) -> Correction {
+    let path = path.trim_start_matches("./").trim_matches('/');
+    let (mut pairs, depth) = (path.rsplit('/').zip(intended.rsplit('/')), |it: &str| {
+        it.split('/').count()
+    });
+    let is_clear = match depth(path) == depth(intended) {
+        true => pairs.all(|(old, new)| old == new || is_slip(old, new)),
+        false => pairs.all(|(old, new)| old == new) && depth(path).min(depth(intended)) > 1,
+    };
+    Correction::new(Site::Value, path, intended)
+        .with_help(eco_format!("did you mean `./{intended}`?"))
+        .only_if(is_clear)
 }
 
 /// Names the paths that the build needs and that its source leaves out of the artifact.

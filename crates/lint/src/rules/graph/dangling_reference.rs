@@ -59,6 +59,7 @@ fn check_reference<'a>(
             .at(import.span)
             .detail(found.why)
             .help(found.help)
+            .propose(found.fix)
             .done();
     }
     if !linked.is_missing(import) || reference_hints::may_be_cluster_wide(linked, import) {
@@ -94,5 +95,9 @@ fn check_reference<'a>(
     for (reason, span) in hint.reasons {
         report = report.detail_at(reason, span);
     }
-    report.help(hint.help).missing(&[import]).done();
+    report
+        .help(hint.help)
+        .propose(hint.fix)
+        .missing(&[import])
+        .done();
 }

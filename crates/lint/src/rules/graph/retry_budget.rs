@@ -73,7 +73,13 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
                 .evidence(Evidence::Heuristic)
                 .detail("inferred from the values, because the chart was not rendered");
         }
-        report.help(help(linked, &overrun)).done();
+        let producer = overrun.makers.first();
+        let edge = producer.and_then(|at| dependency::between(linked, overrun.release, *at));
+        let fix = edge.as_ref().and_then(|edge| dependency::fix(linked, edge));
+        report
+            .help(help(linked, &overrun, edge))
+            .propose(fix)
+            .done();
     }
 }
 
@@ -122,12 +128,12 @@ fn arrival(linked: &Linked<'_>, overrun: &RetriesExhausted) -> EcoString {
     )
 }
 
-fn help(linked: &Linked<'_>, overrun: &RetriesExhausted) -> EcoString {
+fn help(
+    linked: &Linked<'_>,
+    overrun: &RetriesExhausted,
+    edge: Option<dependency::Edge>,
+) -> EcoString {
     let release = linked.name(overrun.release);
-    let edge = overrun
-        .makers
-        .first()
-        .and_then(|producer| dependency::between(linked, overrun.release, *producer));
     let ordering = edge.map_or_else(EcoString::new, |edge| {
         eco_format!("{}; or ", dependency::help(linked, &edge))
     });

@@ -4,6 +4,7 @@ use ecow::{EcoString, eco_format};
 use link::{AdmissionWindow, Deployed, Linked, Phase, WindowOrder};
 use model::Reference;
 
+use crate::fix::Proposal;
 use crate::grouping::Grouping;
 use crate::{Evidence, FindingKey, FindingSource, Rule, Severity, Sink, dependency, phrases};
 
@@ -100,6 +101,13 @@ fn report(
             .map(|it| phrases::object(it.identity()))
             .unwrap_or_default(),
     };
+    let (help, fix) = match window.order {
+        WindowOrder::Before => {
+            let help = "run several replicas of the webhook, or exclude the object with a selector";
+            (help.into(), None)
+        }
+        _ => remedy(linked, object, server),
+    };
     sink.report([object.owner(), server.owner()], message)
         .key(name)
         .key(server.identity())
@@ -111,21 +119,22 @@ fn report(
         ))
         .at(object.span(&["kind"]))
         .detail(eco_format!("{configuration} fails closed; {consequence}"))
-        .help(match window.order {
-            WindowOrder::Before => {
-                "run several replicas of the webhook, or exclude the object with a selector".into()
-            }
-            _ => help(linked, object, server),
-        })
+        .help(help)
+        .propose(fix.filter(|_| severity > Severity::Info))
         .done();
 }
 
-fn help(linked: &Linked<'_>, object: Deployed<'_>, server: Deployed<'_>) -> EcoString {
+/// Returns the help, and a fix if a dependency is all that it takes.
+fn remedy(
+    linked: &Linked<'_>,
+    object: Deployed<'_>,
+    server: Deployed<'_>,
+) -> (EcoString, Option<Proposal>) {
     let other = linked.name(server.owner());
     let Some(mut edge) = dependency::between(linked, object.owner(), server.owner()) else {
-        return eco_format!(
-            "move the object to a component that depends on `{other}` being healthy"
-        );
+        let help =
+            eco_format!("move the object to a component that depends on `{other}` being healthy");
+        return (help, None);
     };
     let key = &server.component.key;
     let is_server = |check: &Reference| {
@@ -151,15 +160,17 @@ fn help(linked: &Linked<'_>, object: Deployed<'_>, server: Deployed<'_>) -> EcoS
             false => eco_format!("set `wait: true` on `{}`", component.key),
         })
         .collect();
+    edge.must_wait = false;
+    let fix = dependency::fix(linked, &edge).filter(|_| edits.is_empty());
     if !dependency::is_declared(linked, &edge) {
-        edge.must_wait = false;
         edits.insert(0, dependency::help(linked, &edge));
     }
-    match edits.is_empty() {
+    let help = match edits.is_empty() {
         true => eco_format!(
             "make the dependency require the health of {}",
             phrases::object(server.identity())
         ),
         false => phrases::join(&edits),
-    }
+    };
+    (help, fix)
 }

@@ -4,8 +4,10 @@ use ecow::{EcoString, eco_format};
 use kubeapi::internal::pods::template_path_of;
 use link::{Deployed, Linked, is_typo, items_at, service_selector};
 use rustc_hash::FxHashSet;
-use yaml::Node;
+use yaml::{Node, Span};
 
+use crate::correction::{Correction, Site, Witnesses};
+use crate::misspelt_name::context;
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -89,7 +91,7 @@ fn check_selector(
         return;
     }
     let intended = (namespaces.iter())
-        .find_map(|namespace| intended_label(linked, (cluster, namespace), selector, target));
+        .find_map(|namespace| intended_label(linked, object, namespace, selector, target));
     if intended.is_none() && namespaces.iter().any(is_open) {
         return;
     }
@@ -117,6 +119,7 @@ fn check_selector(
             || !namespaces
                 .iter()
                 .any(|namespace| linked.has_workloads(cluster, namespace)));
+    let (correction, span) = intended.unzip();
     sink.report_object(object, message)
         .severity(if anticipates {
             Severity::Info
@@ -124,19 +127,23 @@ fn check_selector(
             RULE.severity
         })
         .at(selector.span)
-        .help(intended.unwrap_or_else(|| {
-            "correct the selector or the namespace, or remove the object".into()
-        }))
+        .help("correct the selector or the namespace, or remove the object")
+        .correct(
+            correction,
+            span.filter(|span| *span != object.object.node.span),
+        )
         .done();
 }
 
 /// Suggests a label of a rendered object that the selector would match but for a typo in it.
 fn intended_label(
     linked: &Linked<'_>,
-    (cluster, namespace): (&str, &str),
+    owner: Deployed<'_>,
+    namespace: &str,
     selector: &Node,
     target: &str,
-) -> Option<EcoString> {
+) -> Option<(Correction, Span)> {
+    let cluster = owner.cluster();
     let pairs = selector.get("matchLabels")?.entries();
     pairs.iter().take(MAX_LABELS).find_map(|pair| {
         let (key, value) = (pair.key.as_str()?, pair.value.as_str()?);
@@ -150,22 +157,37 @@ fn intended_label(
                 let (own_key, own_value) = (label.key.as_str()?, label.value.as_str()?);
                 let is_slip = (own_key == key && is_typo(own_value, value))
                     || (own_value == value && labels.get(key).is_none() && is_typo(own_key, key));
-                is_slip.then(|| {
-                    let name = phrases::object(candidate.identity());
-                    eco_format!("did you mean `{own_key}: {own_value}`, as in {name}?")
-                })
+                let (site, old, new) = match own_key == key {
+                    _ if !is_slip => return None,
+                    true => (Site::Value, value, own_value),
+                    false => (Site::Key, key, own_key),
+                };
+                let name = phrases::object(candidate.identity());
+                let help = eco_format!("did you mean `{own_key}: {own_value}`, as in {name}?");
+                let own = object.str_at(&["spec", "selector", "matchLabels", own_key]);
+                Some(
+                    Correction::new(site, old, new)
+                        .with_help(help)
+                        .of_reference(&Witnesses {
+                            is_established: own == Some(own_value),
+                            context: &context(owner.component, Some(owner.object)),
+                            is_repeated: &|| false,
+                        }),
+                )
             })
         };
-        match target {
-            "Pod" => (linked
-                .matching_pods(cluster, namespace, &rest)
-                .take(MAX_CANDIDATES))
-            .find_map(suggest),
-            _ => (linked
-                .matching_services(cluster, namespace, &rest)
-                .take(MAX_CANDIDATES))
-            .find_map(suggest),
-        }
+        let candidates: Vec<_> = match target {
+            "Pod" => (linked.matching_pods(cluster, namespace, &rest))
+                .take(MAX_CANDIDATES)
+                .collect(),
+            _ => (linked.matching_services(cluster, namespace, &rest))
+                .take(MAX_CANDIDATES)
+                .collect(),
+        };
+        let mut found = candidates.into_iter().filter_map(suggest);
+        let first = found.next()?;
+        let is_alone = found.all(|other| other.new == first.new);
+        Some((first.only_if(is_alone), pair.value.span))
     })
 }
 

@@ -5,6 +5,7 @@ use link::Linked;
 use model::internal::MarkerFault;
 use model::{IgnoredInput, IgnoredReason};
 
+use crate::correction::{Correction, Site, Witnesses};
 use crate::{Evidence, FindingKey, FindingSource, Rule, Severity, Sink};
 
 pub(crate) const RULE: Rule = Rule {
@@ -41,14 +42,43 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
         if let MarkerFault::NotSelected(_, span) | MarkerFault::OutsidePath(_, span) = fault {
             report = report.detail_at("the automation is restricted here", *span);
         }
-        report.help(help).done();
+        report
+            .help(help)
+            .correct(correction(input, fault), [input.span])
+            .done();
     }
+}
+
+/// Corrects the namespace or the name of a policy that does not exist.
+fn correction(input: &IgnoredInput, fault: &MarkerFault) -> Option<Correction> {
+    let MarkerFault::NoPolicy { known, .. } = fault else {
+        return None;
+    };
+    let mut parts = Some(&input.name)
+        .filter(|it| link::is_literal(it))?
+        .split(':');
+    let (namespace, name) = (parts.next()?, parts.next()?);
+    let mut near = known.iter().filter(|other| {
+        other.split_once(':').is_some_and(|(home, other)| {
+            other == name || (home == namespace && link::is_typo(other, name))
+        })
+    });
+    let intended = near.next()?;
+    let correction = Correction::new(Site::Comment, &eco_format!("{namespace}:{name}"), intended)
+        .only_if(near.next().is_none());
+    Some(match intended.split_once(':')?.1 == name {
+        true => correction,
+        false => correction.of_reference(&Witnesses {
+            is_established: false,
+            context: &[input.file.as_str()],
+            is_repeated: &|| false,
+        }),
+    })
 }
 
 /// Returns the problem and the help, or `None` if the policy may exist elsewhere.
 fn describe(input: &IgnoredInput, fault: &MarkerFault) -> Option<(EcoString, EcoString)> {
-    let mut parts = input.name.split(':');
-    let (namespace, name) = (parts.next()?, parts.next().unwrap_or_default());
+    let namespace = input.name.split(':').next()?;
     Some(match fault {
         MarkerFault::Malformed => (
             "is malformed".into(),
@@ -68,21 +98,15 @@ fn describe(input: &IgnoredInput, fault: &MarkerFault) -> Option<(EcoString, Eco
             "is in a file that the automation does not read".into(),
             "move the value to a `.yaml` or `.yml` file".into(),
         ),
-        MarkerFault::NoPolicy { known, is_complete } => {
-            let is_near = |other: &&EcoString| {
-                other.split_once(':').is_some_and(|(home, other)| {
-                    other == name || (home == namespace && link::is_typo(other, name))
-                })
+        MarkerFault::NoPolicy { is_complete, .. } => {
+            let help = if !link::is_literal(&input.name) {
+                "write the name in full: the automation reads the file before substitution"
+            } else if *is_complete || correction(input, fault).is_some() {
+                "add the ImagePolicy, or remove the marker"
+            } else {
+                return None;
             };
-            let help = match known.iter().find(is_near) {
-                _ if !link::is_literal(&input.name) => {
-                    "write the name in full: the automation reads the file before substitution".into()
-                }
-                Some(near) => eco_format!("did you mean `{near}`?"),
-                None if *is_complete => "add the ImagePolicy, or remove the marker".into(),
-                None => return None,
-            };
-            ("names no ImagePolicy".into(), help)
+            ("names no ImagePolicy".into(), help.into())
         }
         MarkerFault::NoDigest => (
             "asks for a digest that the ImagePolicy does not reflect".into(),

@@ -7,6 +7,8 @@ use link::Linked;
 use link::internal::{Slip, Suspect, Suspicion};
 
 use crate::broken_reference::target_key;
+use crate::correction::{self, Witnesses, distinct, written};
+use crate::misspelt_name::{self, context, is_in_use};
 use crate::values_location::in_values;
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
@@ -68,9 +70,24 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
             "{} names {kind} `{name}`, which {problem}",
             phrases::object(&user.identity)
         );
-        let span = (linked.component(first.component))
-            .filter(|_| user.template.is_some())
-            .and_then(|release| in_values(release, name, kind));
+        let locate = |suspect: &&Suspect| {
+            let (component, object) = (linked.component(suspect.component)?, object(suspect)?);
+            let in_values =
+                (object.template.as_ref()).and_then(|_| in_values(component, name, kind));
+            in_values.or_else(|| written(component, object, suspect.span, name))
+        };
+        let spans = distinct(suspects.iter().filter_map(locate));
+        let fix = intended_name(&first.suspicion).and_then(|other| {
+            let witnesses = Witnesses {
+                is_established: !matches!(first.suspicion, Suspicion::Slip(_))
+                    || is_in_use(linked, target, other),
+                context: &context(linked.component(first.component)?, Some(user)),
+                is_repeated: &|| spans.len() > 1,
+            };
+            let correction = misspelt_name::correction(linked, target, other, &witnesses);
+            correction::fix(&correction, spans.iter().copied())
+        });
+        let span = locate(first);
         let mut report = sink
             .report(suspects.iter().map(|it| it.component), message)
             .key(target_key(target))
@@ -83,6 +100,15 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
         if let Suspicion::Slip(Slip::Omitted(file)) = &first.suspicion {
             report = report.list_file(file);
         }
-        report.help(help).done();
+        report.help(help).propose(fix).done();
+    }
+}
+
+fn intended_name(suspicion: &Suspicion) -> Option<&str> {
+    match suspicion {
+        Suspicion::Slip(Slip::Typo(other))
+        | Suspicion::Rare(other, _)
+        | Suspicion::Replaces(other) => Some(other),
+        Suspicion::Slip(_) | Suspicion::Removed(_) => None,
     }
 }

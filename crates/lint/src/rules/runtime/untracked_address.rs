@@ -4,6 +4,10 @@ use ecow::eco_format;
 use link::{AddressUse, Deployed, Linked, nearest};
 use rustc_hash::FxHashSet;
 
+use crate::correction::{Correction, Site, Witnesses, written};
+use crate::fix::Proposal;
+use crate::misspelt_name::context;
+use crate::reference_hints::is_unique;
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, dependency, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -19,7 +23,8 @@ pub(crate) const RULE: Rule = Rule {
 fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
     let mut is_ordered = linked.ordering();
     let mut seen = FxHashSet::default();
-    for found in linked.addresses() {
+    let all = linked.addresses();
+    for found in &all {
         let (client, address) = (found.client, found.address);
         // Another domain may belong to another cluster.
         if !matches!(address.domain, "" | "cluster.local")
@@ -33,9 +38,9 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
         }
         match found.service {
             Some(service) if !is_ordered(service.owner(), client.owner()) => {
-                report_unordered(linked, &found, service, sink)
+                report_unordered(linked, found, service, sink)
             }
-            None if !may_resolve(linked, &found) => report_missing(linked, &found, sink),
+            None if !may_resolve(linked, found) => report_missing(linked, found, &all, sink),
             _ => {}
         }
     }
@@ -52,7 +57,12 @@ fn may_resolve(linked: &Linked<'_>, found: &AddressUse<'_>) -> bool {
         || linked.may_have_unrendered_workloads(cluster, namespace)
 }
 
-fn report_missing(linked: &Linked<'_>, found: &AddressUse<'_>, sink: &mut Sink<'_>) {
+fn report_missing(
+    linked: &Linked<'_>,
+    found: &AddressUse<'_>,
+    all: &[AddressUse<'_>],
+    sink: &mut Sink<'_>,
+) {
     let (client, namespace, name) = (found.client, found.address.namespace, found.address.name);
     let services = linked.exports.names(client.cluster(), "", "Service");
     let elsewhere = services
@@ -63,10 +73,29 @@ fn report_missing(linked: &Linked<'_>, found: &AddressUse<'_>, sink: &mut Sink<'
         .iter()
         .filter(|service| service.0 == namespace)
         .map(|service| service.1.as_str());
-    let help = match elsewhere.or_else(|| Some((nearest(name, neighbours)?, namespace))) {
-        Some((name, namespace)) => eco_format!("did you mean `{name}.{namespace}.svc`?"),
-        None => "correct or remove the address, or add the Service".into(),
+    let intended = elsewhere.or_else(|| Some((nearest(name, neighbours.clone())?, namespace)));
+    let old = eco_format!("{name}.{namespace}.svc");
+    let correction = intended.map(|(other, home)| {
+        let is_clear = match elsewhere {
+            Some(_) => is_unique(services, name),
+            None => {
+                let correction = Correction::new(Site::Value, name, other).among(neighbours);
+                let witnesses = Witnesses {
+                    is_established: false,
+                    context: &context(client.component, Some(client.object)),
+                    is_repeated: &|| false,
+                };
+                correction.of_reference(&witnesses).is_clear
+            }
+        };
+        Correction::new(Site::Value, &old, &eco_format!("{other}.{home}.svc")).only_if(is_clear)
+    });
+    let is_same = |it: &&AddressUse<'_>| {
+        (it.client.owner(), it.address.namespace, it.address.name)
+            == (client.owner(), namespace, name)
     };
+    let spans = (all.iter().filter(is_same))
+        .filter_map(|it| written(it.client.component, it.client.object, it.span, &old));
     let message = eco_format!(
         "{} uses `{name}.{namespace}.svc`, but nothing creates that Service",
         phrases::object(client.identity())
@@ -77,7 +106,8 @@ fn report_missing(linked: &Linked<'_>, found: &AddressUse<'_>, sink: &mut Sink<'
         .object(client.identity())
         .severity(Severity::Warning)
         .at(found.span)
-        .help(help)
+        .help("correct or remove the address, or add the Service")
+        .correct(correction, spans)
         .done();
 }
 
@@ -106,5 +136,7 @@ fn report_unordered(
             "if its pods cannot start without the Service, {}",
             dependency::help(linked, &edge)
         ))
+        // Most clients can start without their server.
+        .propose(dependency::fix(linked, &edge).map(|fix| Proposal::guess(fix.title, fix.edits)))
         .done();
 }

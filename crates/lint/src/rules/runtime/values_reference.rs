@@ -3,6 +3,7 @@
 use ecow::eco_format;
 use link::{Cause, Event, Linked, Phase};
 
+use crate::correction::{Correction, Site, Witnesses};
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, missing_input, nearest, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -19,11 +20,20 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
     missing_input::check(linked, Cause::Values, sink);
     for found in link::internal::missing_keys(linked) {
         let (name, source, key) = (linked.name(found.release), &found.source, &found.key);
-        let near = nearest(key, found.known.iter().map(|key| key.as_str()));
-        let help = match near {
-            Some(near) => eco_format!("did you mean `valuesKey: {near}`?"),
-            None if found.known.is_empty() => "add the key to the source".into(),
-            None => eco_format!(
+        let known = found.known.iter().map(|key| key.as_str());
+        let correction = nearest(key, known.clone()).map(|near| {
+            let correction = Correction::new(Site::Value, key, near).among(known);
+            (correction.with_help(eco_format!("did you mean `valuesKey: {near}`?"))).of_reference(
+                &Witnesses {
+                    is_established: false,
+                    context: &[name.as_str()],
+                    is_repeated: &|| false,
+                },
+            )
+        });
+        let help = match found.known.is_empty() {
+            true => "add the key to the source".into(),
+            false => eco_format!(
                 "add the key to the source, or set `valuesKey` to one that it has: {}",
                 phrases::list(&found.known)
             ),
@@ -37,6 +47,7 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
             .detail("a release without its values is never installed (\"key not found\")")
             .blocks([Event::Component(found.release, Phase::Start)])
             .help(help)
+            .correct(correction, [found.span])
             .done();
     }
 }

@@ -9,6 +9,8 @@ use rustc_hash::FxHashSet;
 use validation::internal::{Dictionary, is_slip};
 use yaml::Span;
 
+use crate::correction::{Correction, Site};
+use crate::misspelt_variable::{self, Spellings};
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -41,6 +43,7 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
     }
     let usage = Usage::new(linked);
     let base = sink.change().map(|change| Usage::new(change.base));
+    let spellings = Spellings::new(linked, sink.change());
     let guesses: BTreeMap<_, _> = (usage.undefined.keys())
         .map(|name| {
             let renamed = || usage.renamed(name, base.as_ref()?);
@@ -60,22 +63,27 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
             })
             .collect();
         for used in scope.undefined.iter().filter(|it| seen.insert(&it.name)) {
-            let guess = usage.defined(&used.name, scope).or_else(|| {
+            let guess = usage.defined(&used.name, scope, &spellings).or_else(|| {
                 let (common, if_open) = guesses.get(used.name.as_str())?;
                 let if_open = if_open.as_ref().filter(|_| scope.is_open);
                 common.as_ref().or(if_open).cloned()
             });
-            if let Some(guess) = guess {
-                let users = found.entry((&used.name, guess)).or_default();
-                users.push((id.index(), used, scope.is_open));
+            if let Some((correction, reason)) = guess {
+                let users = found.entry((&used.name, correction.new.clone(), reason));
+                users
+                    .or_default()
+                    .push((id.index(), used, scope, correction));
             }
         }
     }
-    for ((name, (intended, reason)), mut users) in found {
+    for ((name, _, reason), mut users) in found {
         users.sort_by_key(|(at, ..)| linked.name(*at));
-        let Some((_, used, is_open)) = users.first() else {
+        let Some((_, used, scope, correction)) = users.first() else {
             continue;
         };
+        let is_clear = users.iter().all(|(.., it)| it.is_clear);
+        let spans =
+            (users.iter()).flat_map(|(_, _, scope, _)| misspelt_variable::uses(scope, name));
         let object = phrases::object(&used.object);
         let message = eco_format!("variable `${{{name}}}` in {object} is probably misspelled");
         sink.report(users.iter().map(|(at, ..)| *at), message)
@@ -83,17 +91,17 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
             .object(&used.object)
             .at(used.span)
             .detail(reason)
-            .detail(match is_open {
+            .detail(match scope.is_open {
                 true => "nothing in Git defines it, but a source that cannot be read may",
                 false => "nothing defines it, so its default is used",
             })
-            .help(eco_format!("did you mean `${{{intended}}}`?"))
+            .correct(correction.clone().only_if(is_clear), spans)
             .done();
     }
 }
 
 /// The name that was probably meant, and the evidence.
-type Guess = (EcoString, EcoString);
+type Guess = (Correction, EcoString);
 
 impl<'a> Usage<'a> {
     fn new(linked: &'a Linked<'_>) -> Self {
@@ -116,7 +124,12 @@ impl<'a> Usage<'a> {
     }
 
     /// Finds a similar variable that the component defines.
-    fn defined(&self, name: &str, scope: &VariableScope) -> Option<Guess> {
+    fn defined(
+        &self,
+        name: &str,
+        scope: &VariableScope,
+        spellings: &Spellings<'_>,
+    ) -> Option<Guess> {
         // A name that is defined for other components is spelled correctly.
         let is_valid = self.resolved.contains(name);
         let mut names = scope.values.keys().take(MAX_COMPARED);
@@ -129,7 +142,7 @@ impl<'a> Usage<'a> {
             } else {
                 return None;
             };
-            Some((other.clone(), reason))
+            Some((spellings.correction(name, other, scope), reason))
         })
     }
 
@@ -143,12 +156,16 @@ impl<'a> Usage<'a> {
             return None;
         }
         let undefined = self.undefined.keys().take(MAX_COMPARED);
-        let other = (undefined.chain(self.resolved.iter().take(MAX_COMPARED)))
+        let known = undefined.chain(self.resolved.iter().take(MAX_COMPARED));
+        let other = (known.clone())
             .filter(|other| self.dictionary.is_misspelling(name, other))
             .filter(|other| !self.is_rare(other) || !self.dictionary.is_misspelling(other, name))
             .min()?;
         let reason = eco_format!("it is used only here, and `${{{other}}}` is used elsewhere");
-        Some(((*other).into(), reason))
+        Some((
+            Correction::new(Site::Variable, name, other).among(known.copied()),
+            reason,
+        ))
     }
 
     /// Finds the name that a new variable replaces. A source outside Git does not change with the
@@ -165,17 +182,21 @@ impl<'a> Usage<'a> {
                 is_slip(name, old)
                     && self.undefined.get(*old).map_or(0, |now| now.len()) < spans.len()
                     && (base.common(old).or_else(|| base.correction(old)))
-                        .is_none_or(|(intended, _)| intended != name)
+                        .is_none_or(|(intended, _)| intended.new != name)
             })?;
         let reason = eco_format!("this change writes it in place of `${{{old}}}`");
-        Some(((*old).into(), reason))
+        let correction = Correction::new(Site::Variable, name, old);
+        Some((
+            correction.only_if(self.dictionary.is_misspelling(name, old)),
+            reason,
+        ))
     }
 
     fn correction(&self, name: &str) -> Option<Guess> {
         let corrected = self
             .is_rare(name)
-            .then(|| self.dictionary.correct(name))??;
+            .then(|| self.dictionary.correct(Site::Variable, name))??;
         let reason = "it is used only here, and one of its words is one letter from a known word";
-        Some((corrected.into(), reason.into()))
+        Some((corrected, reason.into()))
     }
 }

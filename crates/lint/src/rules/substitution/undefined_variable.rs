@@ -1,5 +1,6 @@
 //! FL-S001: a variable without a default has no definition.
 
+use std::cell::LazyCell;
 use std::collections::BTreeMap;
 
 use ecow::{EcoString, eco_format};
@@ -7,6 +8,7 @@ use link::{Linked, Providers, ResourceRef};
 use model::{Component, ComponentId, Identity, Problem};
 use yaml::{Node, Span};
 
+use crate::misspelt_variable::{self, Spellings};
 use crate::premise::Premise;
 use crate::suggest::nearest;
 use crate::{Evidence, External, FindingSource, Rule, Severity, Sink, legacy, phrases};
@@ -31,6 +33,8 @@ struct Use<'a> {
 }
 
 fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
+    let change = sink.change();
+    let spellings = LazyCell::new(|| Spellings::new(linked, change));
     for (at, component) in linked.world.components.iter().enumerate() {
         let mut variables: BTreeMap<&EcoString, Vec<Use<'_>>> = BTreeMap::new();
         for problem in &component.problems {
@@ -52,7 +56,7 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
             .into_iter()
             .filter(|_| !linked.assumes_variables(at))
         {
-            report(linked, at, component, name, &uses, sink);
+            report(linked, at, component, name, &uses, &spellings, sink);
         }
         for problem in &component.problems {
             check_default_in_crd(linked, at, problem, sink);
@@ -66,6 +70,7 @@ fn report(
     component: &Component,
     variable: &str,
     uses: &[Use<'_>],
+    spellings: &Spellings<'_>,
     sink: &mut Sink<'_>,
 ) {
     let Some(first) = uses.first() else { return };
@@ -125,15 +130,16 @@ fn report(
     let external = near
         .is_none_or(|near| !validation::internal::is_slip(variable, near))
         .then(|| external_source(linked, at, variable));
-    let help = match near {
-        Some(near) => eco_format!("did you mean `${{{near}}}`?"),
-        None => eco_format!(
-            "define it in `postBuild.substitute` of `{name}`, or add a default \
-             (`${{{variable}:-value}}`); if it is not a Flux variable, escape it as \
-             `$${{{variable}}}` or annotate the object with \
-             `kustomize.toolkit.fluxcd.io/substitute: disabled`"
-        ),
-    };
+    let correction =
+        (near.zip(scope)).map(|(near, scope)| spellings.correction(variable, near, scope));
+    // These include the uses that have a default.
+    let spans = (scope.into_iter()).flat_map(|scope| misspelt_variable::uses(scope, variable));
+    let help = eco_format!(
+        "define it in `postBuild.substitute` of `{name}`, or add a default \
+         (`${{{variable}:-value}}`); if it is not a Flux variable, escape it as \
+         `$${{{variable}}}` or annotate the object with \
+         `kustomize.toolkit.fluxcd.io/substitute: disabled`"
+    );
     if first.strict && is_certain {
         report = report.blocks([link::Event::Component(at, link::Phase::Start)]);
     }
@@ -141,6 +147,7 @@ fn report(
         .premise(Premise::Entrypoint)
         .cause(variable)
         .help(help)
+        .correct(correction, spans)
         .external(external.flatten())
         .done();
 }

@@ -97,7 +97,8 @@ fn report(
         .key(&other)
         .at(first.span);
     // `dependsOn` would be no faster, because dependencies are polled at this interval.
-    if worst.is_some_and(|worst| worst <= linked.requeue(consumer)) {
+    let is_harmless = worst.is_some_and(|worst| worst <= linked.requeue(consumer));
+    if is_harmless {
         report = report.severity(Severity::Info);
     }
     for import in imports.iter().take(4) {
@@ -118,8 +119,7 @@ fn report(
     match dependency::between(linked, consumer, producer) {
         Some(edge) => {
             let help = dependency::help(linked, &edge);
-            let fix = dependency::add(linked, edge.dependant, edge.dependency);
-            let fix = fix.filter(|_| !dependency::is_declared(linked, &edge));
+            let fix = dependency::fix(linked, &edge).filter(|_| !is_harmless);
             report.propose(fix).help(help).done();
         }
         None => report

@@ -10,6 +10,7 @@ use schedule::Closure;
 use yaml::Span;
 
 use crate::dependency;
+use crate::fix::Proposal;
 use crate::{Evidence, FindingKey, FindingSource, Rule, Severity, Sink, Status, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -166,7 +167,33 @@ fn report(
         let name = eco_format!("`{}` reads it", linked.name(read.reader));
         report = report.detail_of(name, read.span, read.reader);
     }
-    report.help(help(linked, producer, &readers)).done();
+    let fix = fix(linked, producer, &readers);
+    report
+        .help(help(linked, producer, &readers))
+        .propose(fix)
+        .done();
+}
+
+/// Proposes that all readers depend on the producer.
+fn fix(linked: &Linked<'_>, producer: usize, readers: &[usize]) -> Option<Proposal> {
+    let (other, mut all) = (linked.component(producer)?, None::<Proposal>);
+    for reader in readers {
+        let one = linked.component(*reader)?;
+        if (one.key.kind, &one.home) != (other.key.kind, &other.home)
+            || linked.is_root(producer)
+            || dependency::creates_cycle(linked, *reader, producer)
+        {
+            return None;
+        }
+        let added = dependency::add(linked, *reader, producer)?;
+        match &mut all {
+            // Readers may get their `dependsOn` from one patch.
+            Some(all) if added.edits.iter().all(|it| all.edits.contains(it)) => {}
+            Some(all) => all.edits.extend(added.edits),
+            None => all = Some(added),
+        }
+    }
+    all
 }
 
 fn help(linked: &Linked<'_>, producer: usize, readers: &[usize]) -> EcoString {

@@ -1,8 +1,9 @@
 //! FL-V013: a kustomization field, patch or image entry has no effect.
 
 use link::Linked;
-use model::IgnoredReason;
+use model::{IgnoredInput, IgnoredReason};
 
+use crate::correction::{Correction, Site};
 use crate::{Evidence, FindingKey, FindingSource, Rule, Severity, Sink, nearest};
 
 pub(crate) const RULE: Rule = Rule {
@@ -19,13 +20,10 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
     for input in &linked.world.ignored_inputs {
         let name = &input.name;
         let (message, note, help) = match &input.reason {
-            IgnoredReason::UnknownField(known) => (
+            IgnoredReason::UnknownField(_) => (
                 format!("unknown field `{name}` in a kustomization file"),
                 "kustomize-controller silently drops it",
-                match nearest(name, known.iter().copied()) {
-                    Some(field) => format!("did you mean `{field}`?"),
-                    None => "remove the field, or check its indentation".to_owned(),
-                },
+                "remove the field, or check its indentation".to_owned(),
             ),
             IgnoredReason::UnmatchedPatch => (
                 format!("patch target `{name}` matches no object"),
@@ -66,6 +64,15 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
             .at(input.span)
             .detail(note)
             .help(help)
+            .correct(correction(input), [input.span])
             .done();
     }
+}
+
+fn correction(input: &IgnoredInput) -> Option<Correction> {
+    let IgnoredReason::UnknownField(known) = &input.reason else {
+        return None;
+    };
+    let near = nearest(&input.name, known.iter().copied())?;
+    Some(Correction::new(Site::Key, &input.name, near).among(known.iter().copied()))
 }

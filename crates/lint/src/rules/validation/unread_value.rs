@@ -5,7 +5,7 @@ use link::Linked;
 use model::internal::{ValueChange, ValueFault};
 use rustc_hash::FxHashSet;
 
-use crate::values::{Located, problems, suggestion};
+use crate::values::{Located, fix, problems, suggestion};
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, legacy, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -79,5 +79,7 @@ fn report(
             input.span,
         );
     }
-    report.intended_key(*first, HELP).done();
+    report = report.intended_key(*first, HELP);
+    let fixes = others.iter().map(|key| fix(*key));
+    fixes.fold(report, |report, fix| report.propose(fix)).done();
 }
