@@ -105,13 +105,14 @@ impl ConfigFile {
 
 /// Describes an error in one of fluxlint's own files, in `name` if it has no location.
 pub(crate) fn invalid(name: &str, error: &config::Error, source_map: &SourceMap) -> Error {
-    let location = match error.location(source_map) {
+    let at = error.location(source_map);
+    let location = match &at {
         Some(at) => format!("{}:{}:{}", at.file, at.line, at.column),
         None => name.into(),
     };
     Error {
         help: error.help.as_ref().map(ToString::to_string),
-        ..Error::new(format!("{location}: {error}"))
+        ..Error::new(format!("{location}: {error}")).at(at)
     }
 }
 

@@ -14,6 +14,7 @@ pub struct Error {
     pub causes: Vec<String>,
     /// The remedy.
     pub help: Option<String>,
+    pub(crate) location: Option<Box<yaml::Location>>,
 }
 
 impl Error {
@@ -23,12 +24,19 @@ impl Error {
             message: message.into(),
             causes: Vec::new(),
             help: None,
+            location: None,
         }
     }
 
     /// Adds a cause.
     pub fn because(mut self, cause: impl Display) -> Self {
         self.causes.push(cause.to_string());
+        self
+    }
+
+    /// Records the position that the message or a cause names.
+    pub(crate) fn at(mut self, location: Option<yaml::Location>) -> Self {
+        self.location = location.map(Box::new);
         self
     }
 

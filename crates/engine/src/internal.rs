@@ -14,6 +14,9 @@ pub use crate::ide::{
     Completion, Cursor, Hover, Target, complete, definitions, hover, references, rendered,
 };
 pub use crate::manifests::skipped_files;
+pub use crate::network::defer_downloads;
+pub use crate::pool::on_own_threads;
+pub use crate::project::root_around;
 pub use crate::review::{Gap, default_base, gaps, messages};
 pub use crate::why::{Affected, Effects, Origin, Role, Step, effects, origins};
 use crate::{Analysis, ConfigSource, Error, Host, Project};
@@ -47,6 +50,16 @@ pub fn retain_rules(analysis: &mut Analysis, rules: &lint::Selection) {
 /// Returns the file that the repository's configuration was read from, after following links.
 pub fn config_target(project: &Project) -> Option<&Path> {
     project.config_file.as_ref()?.target.as_deref()
+}
+
+/// Returns the name of the configuration file in the source map.
+pub fn config_name(project: &Project) -> Option<&str> {
+    Some(&project.config_file.as_ref()?.name)
+}
+
+/// Returns the position of an error in the configuration or in a catalog file.
+pub fn error_location(error: &Error) -> Option<&yaml::Location> {
+    error.location.as_deref()
 }
 
 /// Makes a project run other versions of Flux and Kubernetes than it configures or installs.

@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 use std::sync::Arc;
 
+use source::internal::Deferral;
 use source::{Cancellation, Fetcher, Options, UrlRewrites};
 
 use crate::Project;
@@ -26,6 +27,7 @@ pub struct NetworkOptions {
     pub progress: Option<FetchObserver>,
     /// Cancels downloads.
     pub cancellation: Cancellation,
+    pub(crate) deferral: Option<Arc<Deferral>>,
 }
 
 impl NetworkOptions {
@@ -61,7 +63,16 @@ pub(crate) fn fetcher(project: &Project, network: &NetworkOptions) -> Option<Arc
         .or_else(source::cache::default_directory)?;
     let mut options = network.fetcher_options(directory);
     options.instead = url_rewrites(project);
-    Some(Arc::new(Fetcher::new(options)))
+    let fetcher = Fetcher::new(options);
+    Some(Arc::new(match &network.deferral {
+        Some(deferral) => deferral.attach(fetcher),
+        None => fetcher,
+    }))
+}
+
+/// Shares the missing and the failed downloads with all options that have the same `deferral`.
+pub fn defer_downloads(network: &mut NetworkOptions, deferral: &Arc<Deferral>) {
+    network.deferral = Some(deferral.clone());
 }
 
 /// Returns the entries of `sources.mirrors` that replace one URL with another.

@@ -304,9 +304,12 @@ impl Project {
         self.root().unwrap_or(Path::new(".")).display().to_string()
     }
 
-    /// Formats a span of the configuration as `file:line:column`.
-    pub(crate) fn location(&self, span: Span) -> String {
-        format_location(&self.source_map, span).unwrap_or_default()
+    /// Adds the setting that caused an error, given as a span of the configuration.
+    pub(crate) fn configured_at(&self, error: Error, span: Span) -> Error {
+        let location = format_location(&self.source_map, span).unwrap_or_default();
+        error
+            .because(format!("configured at {location}"))
+            .at(self.source_map.location(span))
     }
 
     /// Creates the source map of a new snapshot. The configuration is its first file, as in the
@@ -324,13 +327,17 @@ impl Project {
 pub(crate) fn find_root() -> Result<PathBuf, Error> {
     let current = std::env::current_dir()
         .map_err(|error| Error::new("cannot determine the current directory").because(error))?;
-    let root = current.ancestors().find(|dir| {
+    Ok(root_around(&current).unwrap_or(&current).to_path_buf())
+}
+
+/// Returns the nearest ancestor of an absolute path that has `.git` or a configuration.
+pub fn root_around(path: &Path) -> Option<&Path> {
+    path.ancestors().find(|dir| {
         dir.join(".git").exists()
             || config::FILE_NAMES
                 .iter()
                 .any(|name| dir.join(name).is_file() || dir.join(name).is_symlink())
-    });
-    Ok(root.unwrap_or(&current).to_path_buf())
+    })
 }
 
 pub(crate) fn unreadable(root: &Path, error: vfs::Error) -> Error {

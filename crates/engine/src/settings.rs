@@ -70,8 +70,8 @@ fn configured_entrypoints(project: &Project) -> Result<Vec<EcoString>, Error> {
     configured
         .map(|entrypoint| {
             directory(project.tree(), &entrypoint.path).ok_or_else(|| {
-                missing_directory(project, &entrypoint.path)
-                    .because(configured_at(project, entrypoint.span))
+                let error = missing_directory(project, &entrypoint.path);
+                project.configured_at(error, entrypoint.span)
             })
         })
         .collect()
@@ -109,10 +109,6 @@ fn missing_directory(project: &Project, path: &str) -> Error {
     .help("an entrypoint is the directory that you passed to `flux bootstrap --path`")
 }
 
-fn configured_at(project: &Project, span: Span) -> String {
-    format!("configured at {}", project.location(span))
-}
-
 /// Opens the directories of `sources.overrides`.
 pub(crate) fn overrides(project: &Project) -> Result<Vec<SourceOverride>, Error> {
     let entries = project.config().sources.overrides.iter();
@@ -141,12 +137,10 @@ pub(crate) fn mirrors(project: &Project) -> Result<Vec<Arc<dyn Mirror>>, Error> 
                 return Ok(Arc::new(AddressMirror::new(url, tree)));
             }
             let mirror = IndexMirror::open(tree).map_err(|error| {
-                Error::new(format!("no mirror in `{}`", entry.path))
-                    .because(error)
-                    .because(configured_at(project, entry.span))
-                    .help(
-                        "a mirror without `url` needs the index.json that `fluxlint vendor` writes",
-                    )
+                let error = Error::new(format!("no mirror in `{}`", entry.path)).because(error);
+                project.configured_at(error, entry.span).help(
+                    "a mirror without `url` needs the index.json that `fluxlint vendor` writes",
+                )
             })?;
             Ok(Arc::new(mirror))
         })
@@ -173,8 +167,7 @@ pub(crate) fn configured_tree(project: &Project, path: &str, span: Span) -> Resu
             .map_err(|error| error.to_string()),
     };
     tree.map_err(|cause| {
-        Error::new(format!("cannot read the directory `{path}`"))
-            .because(cause)
-            .because(configured_at(project, span))
+        let error = Error::new(format!("cannot read the directory `{path}`")).because(cause);
+        project.configured_at(error, span)
     })
 }

@@ -16,6 +16,7 @@ mod deploy;
 mod diff;
 mod file;
 mod graph;
+mod lsp;
 mod merge;
 mod netpol;
 mod network;
@@ -36,6 +37,7 @@ pub use contract::{ContractArgs, ContractCommand};
 pub use deploy::{DeployArgs, DeployFormat};
 pub use diff::{DiffArgs, DiffFormat};
 pub use graph::{GraphArgs, GraphFormat};
+pub use lsp::LspArgs;
 pub use merge::MergeArgs;
 pub use netpol::{NetpolArgs, NetpolFormat};
 pub use network::{CacheArgs, CacheCommand, NetworkArgs, VendorArgs};
@@ -90,6 +92,8 @@ pub enum Command {
     Render(RenderArgs),
     /// Show where a field of an object comes from, or what a line of a file affects.
     Why(WhyArgs),
+    /// Run the language server, for an editor.
+    Lsp(LspArgs),
     /// Compare fluxlint's rendering with the upstream programs on PATH.
     Verify(VerifyArgs),
     /// Draw the dependency graph.

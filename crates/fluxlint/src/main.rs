@@ -88,6 +88,7 @@ fn run(cli: &Cli) -> Result<Outcome, Error> {
         Command::Timing(args) => commands::timing::run(args, quiet),
         Command::Render(args) => commands::render::run(args, quiet),
         Command::Why(args) => commands::why::run(args, quiet),
+        Command::Lsp(args) => commands::lsp::run(args),
         Command::Verify(args) => commands::verify::run(args, quiet),
         Command::Graph(args) => commands::graph::run(args, quiet),
         Command::Netpol(args) => commands::netpol::run(args, quiet),

@@ -108,13 +108,18 @@ pub fn render_options(args: &NetworkArgs, entrypoints: &[String]) -> RenderOptio
     let mut options = RenderOptions::default();
     options.entrypoints = entrypoints.to_vec();
     options.network = Some(network);
+    options.cache = build_cache(args);
+    options
+}
+
+/// Opens the build cache, unless the flags disable it.
+pub fn build_cache(args: &NetworkArgs) -> Option<RenderCache> {
     // Stored builds are trusted, so the repository's `sources.cacheDir` must not provide them.
     let directory = (args.cache_dir.clone()).or_else(source::cache::default_directory);
     let max_bytes = u64::from(args.build_cache_size) << 20;
-    options.cache = directory
+    directory
         .filter(|_| !args.no_cache)
-        .map(|directory| RenderCache::persistent(&directory, max_bytes));
-    options
+        .map(|directory| RenderCache::persistent(&directory, max_bytes))
 }
 
 /// Renders a project, with progress and a download summary on standard error.

@@ -10,6 +10,8 @@ use ecow::{EcoString, eco_format};
 pub enum Error {
     /// The item is not cached and network access is disabled.
     Offline(EcoString),
+    /// The item is not cached, and is left to a download in the background.
+    Deferred(EcoString),
     /// The connection failed: unknown host, no route, connection refused or timeout.
     Unreachable {
         /// The host and port.
@@ -131,7 +133,7 @@ impl Error {
     /// Returns a machine-readable error class.
     pub fn class(&self) -> &'static str {
         match self {
-            Error::Offline(_) => "offline",
+            Error::Offline(_) | Error::Deferred(_) => "offline",
             Error::Unreachable { .. } => "unreachable",
             Error::PrivateNetwork { .. } => "private-network",
             Error::Unauthorized { sent: None, .. } => "authentication-required",
@@ -160,6 +162,7 @@ impl fmt::Display for Error {
                 f,
                 "{what} is not in the cache and cannot be fetched with --offline"
             ),
+            Error::Deferred(what) => write!(f, "{what} has not been downloaded yet"),
             Error::Unreachable { host, why } => write!(f, "{host} is unreachable: {why}"),
             Error::PrivateNetwork { host } => write!(
                 f,

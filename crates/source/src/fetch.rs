@@ -9,6 +9,7 @@ use ecow::EcoString;
 
 use crate::auth::{Access, Credentials, Environment, Login};
 use crate::cache::{Absence, Cache, Entry, Facts, InUse, Record, now};
+use crate::deferral::Deferral;
 use crate::helm::Index;
 use crate::http::{Client, NetworkLimits, Proxy, Traffic};
 use crate::listing::{Generation, Timestamped};
@@ -103,6 +104,7 @@ pub struct Fetcher {
     pub(crate) rate_limited: Mutex<HashMap<EcoString, Error>>,
     /// The SSH command that the local Git configuration uses.
     pub(crate) ssh: OnceLock<String>,
+    pub(crate) deferral: Option<Arc<Deferral>>,
     in_use: OnceLock<InUse>,
     offline: bool,
     refresh: bool,
@@ -193,6 +195,7 @@ impl Fetcher {
             indexes: Mutex::default(),
             rate_limited: Mutex::default(),
             ssh: OnceLock::new(),
+            deferral: None,
             in_use: OnceLock::new(),
             offline: options.offline,
             refresh: options.refresh && !options.offline,
@@ -295,9 +298,16 @@ impl Fetcher {
             return known;
         }
         if self.offline {
-            return Err(Error::Offline(lookup.what.clone()));
+            return Err(match &self.deferral {
+                Some(deferral) => deferral.request(&lookup.key, &lookup.what),
+                None => Error::Offline(lookup.what.clone()),
+            });
         }
-        self.phases.time(Phase::Fetch, || self.fetch(lookup, fetch))
+        let result = self.phases.time(Phase::Fetch, || self.fetch(lookup, fetch));
+        if let Some(deferral) = &self.deferral {
+            deferral.record(&lookup.key, result.as_ref().err());
+        }
+        result
     }
 
     fn fetch(

@@ -15,6 +15,7 @@ pub mod cache;
 mod cancellation;
 mod compat;
 mod conditional;
+mod deferral;
 mod error;
 mod fetch;
 mod file;
@@ -52,6 +53,7 @@ pub use timings::PhaseTimes;
 /// Items for fluxlint's own crates. They are not part of the public API.
 #[doc(hidden)]
 pub mod internal {
+    pub use crate::deferral::Deferral;
     pub use crate::http::link::next_page;
 }
 

@@ -124,7 +124,7 @@ impl Mirror for Network {
         Some(LookupFailure {
             reason: eco_format!("{error}"),
             grounds: match error {
-                Error::Offline(_) | Error::Cache(_) => Certainty::NotAsked,
+                Error::Offline(_) | Error::Deferred(_) | Error::Cache(_) => Certainty::NotAsked,
                 error if error.is_missing() => Certainty::Missing,
                 error if error.is_answer() => Certainty::Nothing,
                 _ => Certainty::Failed,

@@ -15,6 +15,7 @@ mod fix;
 pub mod graph;
 pub mod init;
 pub mod kustomize;
+pub mod lsp;
 pub mod merge;
 pub mod netpol;
 #[cfg(feature = "cluster")]

@@ -39,6 +39,8 @@ mod kustomize;
 mod limits;
 #[cfg(unix)]
 mod links;
+#[cfg(unix)]
+mod lsp;
 mod moved_cluster;
 mod needs;
 mod netpol;

@@ -27,7 +27,7 @@ fn asked(server: &Server) -> Vec<String> {
 }
 
 /// A gzipped tar file, made by the system's tar; `None` without one.
-fn chart() -> Option<Vec<u8>> {
+pub fn chart() -> Option<Vec<u8>> {
     let files = tree(&[
         (
             "app/Chart.yaml",
@@ -46,7 +46,7 @@ fn chart() -> Option<Vec<u8>> {
     done.status.success().then_some(done.stdout)
 }
 
-fn repository(port: u16, version: &str) -> testkit::TempRepo {
+pub fn repository(port: u16, version: &str) -> testkit::TempRepo {
     let text = format!(
         "apiVersion: source.toolkit.fluxcd.io/v1\nkind: HelmRepository\nmetadata:\n  name: charts\n  \
          namespace: flux-system\nspec:\n  interval: 1h\n  url: http://127.0.0.1:{port}/charts\n---\n\
