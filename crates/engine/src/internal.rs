@@ -13,6 +13,7 @@ pub use crate::focus::Focus;
 pub use crate::ide::{
     Completion, Cursor, Hover, Target, complete, definitions, hover, references, rendered,
 };
+pub use crate::kyverno::find as find_kyverno;
 pub use crate::manifests::skipped_files;
 pub use crate::network::defer_downloads;
 pub use crate::pool::on_own_threads;
@@ -60,6 +61,16 @@ pub fn config_name(project: &Project) -> Option<&str> {
 /// Returns the position of an error in the configuration or in a catalog file.
 pub fn error_location(error: &Error) -> Option<&yaml::Location> {
     error.location.as_deref()
+}
+
+/// Makes [`Project::read_manifests`] model kustomize-controller, which drops some invalid fields.
+pub fn apply_like_flux(project: &mut Project) {
+    project.applies_like_flux = true;
+}
+
+/// Returns the findings of an analysis for modification, by entrypoint.
+pub fn findings_mut(analysis: &mut Analysis) -> impl Iterator<Item = &mut Vec<lint::Finding>> {
+    (analysis.results.iter_mut()).map(|result| &mut result.findings)
 }
 
 /// Makes a project run other versions of Flux and Kubernetes than it configures or installs.

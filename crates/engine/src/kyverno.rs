@@ -56,7 +56,8 @@ impl Reports {
     }
 }
 
-fn find() -> Option<PathBuf> {
+/// Returns the location of the program.
+pub fn find() -> Option<PathBuf> {
     env::split_paths(&env::var_os("PATH")?)
         // A relative directory could be inside the untrusted repository.
         .filter(|directory| directory.is_absolute())

@@ -95,7 +95,10 @@ impl Project {
             .map(|version| version.as_ref().map(|version| version.value.to_string()));
         let versions = Versions::new(kubernetes.as_deref(), flux.as_deref());
         let mut worlds = vec![RenderedEntrypoint {
-            components: vec![component(decoded)],
+            components: vec![Component {
+                object: self.applies_like_flux.then(kustomization).flatten(),
+                ..component(decoded)
+            }],
             flux_version: eco_format!("2.{}", versions.flux),
             versions,
             standalone: true,
@@ -137,6 +140,16 @@ pub fn skipped_files(kind: &str, names: &[impl AsRef<str>]) -> Option<Notice> {
         message,
         span: None,
     })
+}
+
+/// Returns a Flux Kustomization without settings.
+fn kustomization() -> Option<Arc<Object>> {
+    let node = Node::map([
+        ("apiVersion", Node::string("kustomize.toolkit.fluxcd.io/v1")),
+        ("kind", Node::string("Kustomization")),
+        ("metadata", Node::map([("name", Node::string("manifests"))])),
+    ]);
+    Object::new(node).map(Arc::new)
 }
 
 fn component(decoded: Vec<Decoded>) -> Component {

@@ -58,6 +58,8 @@ pub struct Project {
     pub(crate) is_base: bool,
     /// Whether the configured Flux version replaces the one that the repository installs.
     pub(crate) upgrades_flux: bool,
+    /// Whether plain manifests are validated as kustomize-controller applies them.
+    pub(crate) applies_like_flux: bool,
     /// Whether the configuration is the repository's own, and so differs between revisions.
     has_own_config: bool,
     tree: Tree,
@@ -146,6 +148,7 @@ impl Project {
             revision: None,
             is_base: false,
             upgrades_flux: false,
+            applies_like_flux: false,
             has_own_config: false,
             tree,
             config: Config::default(),

@@ -163,7 +163,7 @@ pub(crate) fn server_side_setting(component: &Component) -> Option<bool> {
 pub(crate) fn method(entrypoint: &RenderedEntrypoint, component: &Component) -> Apply {
     let helm_server_side = || !entrypoint.uses_helm3_defaults(component);
     match component.key.kind.installs_chart() {
-        _ if entrypoint.standalone => Apply::ServerSide,
+        _ if entrypoint.standalone && component.object.is_none() => Apply::ServerSide,
         false => Apply::Normalized,
         true if server_side_setting(component).unwrap_or_else(helm_server_side) => {
             Apply::ServerSide

@@ -26,17 +26,18 @@ fn asked(server: &Server) -> Vec<String> {
     requests.map(|request| request.target).collect()
 }
 
+fn chart() -> Option<Vec<u8>> {
+    chart_with("apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: of-chart\n")
+}
+
 /// A gzipped tar file, made by the system's tar; `None` without one.
-pub fn chart() -> Option<Vec<u8>> {
+pub fn chart_with(template: &str) -> Option<Vec<u8>> {
     let files = tree(&[
         (
             "app/Chart.yaml",
             "apiVersion: v2\nname: app\nversion: 1.2.0\n",
         ),
-        (
-            "app/templates/config.yaml",
-            "apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: of-chart\n",
-        ),
+        ("app/templates/config.yaml", template),
     ]);
     let done = std::process::Command::new(testkit::program("tar")?)
         .args(["-czf", "-", "app"])

@@ -1,6 +1,5 @@
-//! Code actions: suppressing a finding, and showing the rendered objects.
+//! Code actions: fixing or suppressing a finding, and showing the rendered objects.
 
-use std::collections::HashMap;
 use std::ops::Range;
 
 use engine::Error;
@@ -8,25 +7,25 @@ use lsp_types::notification::ShowMessage;
 use lsp_types::request::ShowDocument;
 use lsp_types::{
     CodeAction, CodeActionKind, CodeActionOrCommand, CodeActionParams, CodeActionTriggerKind,
-    Command, DocumentChanges, MessageType, OneOf, OptionalVersionedTextDocumentIdentifier,
-    ShowDocumentParams, ShowMessageParams, TextDocumentEdit, TextEdit, Uri, WorkspaceEdit,
+    Command, Diagnostic, MessageType, ShowDocumentParams, ShowMessageParams, TextEdit, Uri,
 };
 use serde_json::json;
 use yaml::{FileId, Limits, Node};
 
 use super::client::Feature;
-use super::publish::Placer;
+use super::problems::Problem;
+use super::publish::{self, Placer};
 use super::queries::Context;
-use super::repository::State;
+use super::repository::{Analysed, State};
 use super::survey::is_yaml;
 use super::text::{line_at, without_bom};
-use super::uri;
+use super::{fixes, uri};
 
 /// The command that opens the objects for a position, which is its argument.
 pub const SHOW_RENDERED: &str = "fluxlint.showRendered";
 
 const RENDERED: CodeActionKind = CodeActionKind::new("source.showRendered.fluxlint");
-pub const KINDS: [CodeActionKind; 2] = [CodeActionKind::QUICKFIX, RENDERED];
+pub const KINDS: [CodeActionKind; 3] = [CodeActionKind::QUICKFIX, fixes::ALL, RENDERED];
 
 const COMMENT: &str = "# fluxlint: ignore ";
 
@@ -43,9 +42,29 @@ pub fn list(context: &Context, params: &CodeActionParams) -> Vec<CodeActionOrCom
     }
     // Editors send such a request whenever the cursor moves.
     let is_automatic = params.context.trigger_kind == Some(CodeActionTriggerKind::AUTOMATIC);
+    let is_on_save = is_requested(&fixes::ALL) && !is_requested(&RENDERED);
+    if is_on_save {
+        context.repository.barrier().wait();
+    }
     let (state, mut actions) = (context.state(), Vec::new());
     if is_requested(&CodeActionKind::QUICKFIX) {
-        actions.extend(suppressions(context, &state, params.range));
+        let selected = selected(context, &state, params.range);
+        let fixes = selected.iter().flat_map(|(analysed, problem, diagnostic)| {
+            fixes::quick(context, &state, analysed, problem, diagnostic)
+        });
+        let suppressions = (selected.iter())
+            .filter_map(|(_, problem, diagnostic)| suppression(context, problem, diagnostic));
+        for action in fixes.chain(suppressions) {
+            if actions
+                .iter()
+                .all(|old: &CodeAction| old.edit != action.edit)
+            {
+                actions.push(action);
+            }
+        }
+    }
+    if is_on_save || is_requested(&fixes::ALL) && !is_automatic {
+        actions.extend(fixes::all(context, &state));
     }
     if is_requested(&RENDERED) && !is_automatic {
         let offset = context.lines().offset(params.range.start);
@@ -65,50 +84,54 @@ pub fn list(context: &Context, params: &CodeActionParams) -> Vec<CodeActionOrCom
     actions.into_iter().map(Into::into).collect()
 }
 
-/// Returns an action for each rule with a finding in the selected lines.
-fn suppressions(context: &Context, state: &State, selection: lsp_types::Range) -> Vec<CodeAction> {
-    let (document, lines) = (&context.document, context.lines());
+/// Returns the problems in the selected lines.
+fn selected<'a>(
+    context: &'a Context,
+    state: &'a State,
+    selection: lsp_types::Range,
+) -> Vec<(&'a Analysed, &'a Problem, Diagnostic)> {
+    let (path, lines) = (
+        &context.document.path,
+        selection.start.line..=selection.end.line,
+    );
     let mut placer = Placer::new(
         &context.session.client,
         &context.repository,
         &state.documents,
     );
-    let problems = state
-        .analysed
-        .iter()
-        .flat_map(|analysed| &analysed.problems);
-    let problems = problems.filter(|problem| {
-        problem.is_suppressible && problem.site.iter().any(|site| site.path == document.path)
-    });
-    let mut actions: Vec<CodeAction> = Vec::new();
-    let action = problems.filter_map(|problem| {
-        let (rule, (uri, diagnostic)) = problem
-            .rule
-            .zip(placer.diagnostic(problem, &document.path))?;
-        let start = diagnostic.range.start;
-        if !is_yaml(&document.path)
-            || !(selection.start.line..=selection.end.line).contains(&start.line)
-        {
-            return None;
-        }
-        let (range, text) = comment(&document.text, lines.offset(start), rule)?;
-        let edits = vec![TextEdit::new(lines.range(&range), text)];
-        Some(CodeAction {
-            title: format!("Suppress {rule} in line {}", start.line + 1),
-            kind: Some(CodeActionKind::QUICKFIX),
-            edit: Some(workspace_edit(
-                context,
-                vec![(uri, Some(document.version), edits)],
-            )),
-            ..CodeAction::default()
-        })
-    });
-    for action in action {
-        if !actions.contains(&action) {
-            actions.push(action);
+    let mut selected = Vec::new();
+    for analysed in &state.analysed {
+        for problem in analysed.problems_in(path) {
+            let placed = placer
+                .diagnostic(problem, path)
+                .map(|(_, diagnostic)| diagnostic);
+            if let Some(mut diagnostic) = placed.filter(|one| lines.contains(&one.range.start.line))
+            {
+                publish::redact(&mut diagnostic, state);
+                selected.push((&**analysed, problem, diagnostic));
+            }
         }
     }
-    actions
+    selected
+}
+
+fn suppression(
+    context: &Context,
+    problem: &Problem,
+    diagnostic: &Diagnostic,
+) -> Option<CodeAction> {
+    let (document, lines, start) = (&context.document, context.lines(), diagnostic.range.start);
+    let rule = (problem.rule).filter(|_| problem.is_suppressible && is_yaml(&document.path))?;
+    let (range, text) = comment(&document.text, lines.offset(start), rule)?;
+    let edits = vec![TextEdit::new(lines.range(&range), text)];
+    let files = vec![(document.uri.clone(), Some(document.version), edits)];
+    Some(CodeAction {
+        title: format!("Suppress {rule} in line {}", start.line + 1),
+        kind: Some(CodeActionKind::QUICKFIX),
+        diagnostics: Some(vec![diagnostic.clone()]),
+        edit: Some(context.workspace_edit(files)),
+        ..CodeAction::default()
+    })
 }
 
 /// Returns the edit that suppresses a rule in the line of `offset`, unless a comment there would
@@ -167,27 +190,6 @@ fn is_same_yaml(a: &str, b: &str) -> bool {
         yaml::parse(without_bom(text), FileId::NONE, &Limits::MANIFEST).ok()
     }
     (parse(a).zip(parse(b))).is_some_and(|(a, b)| is_same(&Node::seq(a), &Node::seq(b)))
-}
-
-/// Combines the edits of files. With a version, the editor rejects them if the buffer has changed.
-pub fn workspace_edit(
-    context: &Context,
-    files: Vec<(Uri, Option<i32>, Vec<TextEdit>)>,
-) -> WorkspaceEdit {
-    let files = files.into_iter();
-    if !context.session.client.supports(Feature::DocumentChanges) {
-        return WorkspaceEdit::new(HashMap::from_iter(
-            files.map(|(uri, _, edits)| (uri, edits)),
-        ));
-    }
-    let files = files.map(|(uri, version, edits)| TextDocumentEdit {
-        text_document: OptionalVersionedTextDocumentIdentifier { uri, version },
-        edits: edits.into_iter().map(OneOf::Left).collect(),
-    });
-    WorkspaceEdit {
-        document_changes: Some(DocumentChanges::Edits(files.collect())),
-        ..WorkspaceEdit::default()
-    }
 }
 
 fn rendered(context: &Context, state: &State, offset: usize) -> Option<String> {

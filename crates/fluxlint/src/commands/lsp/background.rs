@@ -3,7 +3,7 @@
 use std::sync::{Arc, Mutex};
 
 use engine::internal::on_own_threads;
-use engine::{AnalysisOptions, Project, RenderOptions, Snapshot};
+use engine::{Analysis, AnalysisOptions, Project, RenderOptions, Snapshot};
 use lsp_types::notification::Progress;
 use lsp_types::request::WorkDoneProgressCreate;
 use lsp_types::{
@@ -16,6 +16,9 @@ use super::lock;
 use super::repository::Root;
 use super::session::Session;
 use crate::project;
+
+/// The rule whose policies need the `kyverno` program.
+const KYVERNO: &str = "FL-V007";
 
 /// Fills the cache by rendering the saved files, because a buffer may have a half-typed URL.
 pub fn download(session: &Arc<Session>, root: &Root, mut options: RenderOptions<'static>) {
@@ -46,8 +49,20 @@ pub fn download(session: &Arc<Session>, root: &Root, mut options: RenderOptions<
 pub fn evaluate_policies(session: &Arc<Session>, snapshot: &Snapshot) {
     let report = Report::new(session, "Running kyverno");
     report.update(None);
-    on_own_threads(|| drop(snapshot.analyse(&AnalysisOptions::default())));
+    let analysis = on_own_threads(|| snapshot.analyse(&AnalysisOptions::default()));
+    // A failure is not cached, so the next analysis does not have its reason.
+    for reason in unevaluated_policies(&analysis) {
+        (session.client).log(snapshot.redactor().message(reason).into_owned());
+    }
     report.end();
+}
+
+/// Returns the reasons why Kyverno policies were not evaluated.
+pub fn unevaluated_policies(analysis: &Analysis) -> impl Iterator<Item = &str> {
+    let graphs = analysis.graphs().iter();
+    (graphs.flat_map(|graph| &graph.linked().validation.diagnostics))
+        .filter(|one| one.rule.id == KYVERNO && !one.skipped_policies.is_empty())
+        .map(|one| one.skip_reason())
 }
 
 /// A progress report, which begins at its first update.

@@ -156,6 +156,7 @@ fn context(project: &Project, analysis: &Analysis, path: &str) -> (Vec<String>, 
             config.kube_version = version(&entrypoint.versions.kubernetes.to_string());
             config.flux_version = version(&entrypoint.flux_version);
             config.schemas.clear();
+            engine::internal::apply_like_flux(&mut project);
             return (kinds, project);
         }
     }
@@ -177,13 +178,15 @@ fn validate(project: &Project, path: &str, text: &str, kinds: Option<&[String]>)
         snapshot: &snapshot,
         path_of: &|name| (name == path).then(|| name.into()),
     };
-    let findings = analysis.findings().filter(|finding| {
+    let mut problems = Vec::new();
+    for (index, finding) in analysis.findings().enumerate() {
         let kind = finding.object.as_ref().map(|object| object.kind.as_str());
-        problems::is_listed(&analysis, finding)
-            && kinds.is_none_or(|kinds| kinds.iter().any(|own| Some(own.as_str()) == kind))
-    });
-    let graphs = analysis.graphs().iter();
-    let findings = findings.flat_map(|finding| graphs.clone().map(move |graph| (graph, finding)));
-    let problems = findings.flat_map(|(graph, finding)| locator.expand(graph, finding));
-    problems.filter(|problem| problem.site.is_some()).collect()
+        let is_selected = problems::is_listed(&analysis, finding)
+            && kinds.is_none_or(|kinds| kinds.iter().any(|own| Some(own.as_str()) == kind));
+        if let Some(graph) = analysis.graphs().first().filter(|_| is_selected) {
+            problems.extend(locator.expand(graph, finding, index));
+        }
+    }
+    problems.retain(|problem| problem.site.is_some());
+    problems
 }

@@ -11,6 +11,7 @@ mod actions;
 mod background;
 mod buffer;
 mod client;
+mod fixes;
 mod problems;
 mod publish;
 mod queries;

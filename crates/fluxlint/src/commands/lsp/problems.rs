@@ -49,6 +49,8 @@ pub struct Problem {
     pub message: String,
     pub help: Option<String>,
     pub notes: Vec<(String, Option<Site>)>,
+    /// The index into [`Analysis::findings`], and the members of that finding that it describes.
+    pub origin: Option<(usize, Range<usize>)>,
     /// Whether a comment at the site suppresses it.
     pub is_suppressible: bool,
     /// Whether it only states that something was not checked. Closed files do not show it.
@@ -64,6 +66,7 @@ impl Problem {
             message,
             help: None,
             notes: Vec::new(),
+            origin: None,
             is_suppressible: false,
             is_gap: false,
         }
@@ -110,8 +113,8 @@ impl Locator<'_> {
         self.site(component.object.as_ref()?.node.span)
     }
 
-    /// Returns one problem for each location of a finding.
-    pub fn expand(&self, graph: &DependencyGraph, finding: &Finding) -> Vec<Problem> {
+    /// Returns one problem for each location of the finding with the given index.
+    pub fn expand(&self, graph: &DependencyGraph, finding: &Finding, index: usize) -> Vec<Problem> {
         let problem =
             |message: &str, span: Option<Span>, notes: &[Detail], owner: Option<&ComponentKey>| {
                 let notes = notes.iter().take(MAX_NOTES);
@@ -134,19 +137,30 @@ impl Locator<'_> {
                     ..Problem::new(site, finding.severity, message.into())
                 }
             };
-        let (details, starts) = (&finding.details, Vec::from_iter(finding.merged_notes()));
+        let (details, members) = (&finding.details, finding.members.iter().enumerate());
+        let mut starts =
+            Vec::from_iter(members.filter_map(|(at, one)| Some((at, one.first_note?))));
         if starts.len() > 1 {
-            // The first note of each merged finding has its message and location.
-            let ends = starts.iter().skip(1).copied().chain([details.len()]);
-            let parts = (starts.iter().zip(ends))
-                .filter_map(|(start, end)| details.get(*start..end)?.split_first());
-            let part = |(first, notes): (&Detail, &[Detail])| {
-                problem(&first.message, first.span, notes, first.component.as_ref())
-            };
-            return parts.map(part).collect();
+            starts.push((finding.members.len(), details.len()));
+            let parts = starts.iter().zip(&starts[1..]).filter_map(|(start, end)| {
+                // The first note of each merged finding has its message and location.
+                let (first, notes) = details.get(start.1..end.1)?.split_first()?;
+                Some(Problem {
+                    origin: Some((index, start.0..end.0)),
+                    ..problem(&first.message, first.span, notes, first.component.as_ref())
+                })
+            });
+            return parts.collect();
         }
-        let owner = finding.components.first();
-        let main = problem(&finding.message, finding.span, details, owner);
+        let main = Problem {
+            origin: Some((index, 0..finding.members.len())),
+            ..problem(
+                &finding.message,
+                finding.span,
+                details,
+                finding.components.first(),
+            )
+        };
         let others = (finding.members.iter())
             .filter(|member| member.span != finding.span)
             .filter_map(|member| self.site(member.span?));
@@ -215,11 +229,11 @@ pub fn collect(project: &Project, analysis: &Analysis, is_verbose: bool) -> Vec<
         path_of: &path_of,
     };
     let mut merged: Vec<(Problem, Vec<&str>)> = Vec::new();
-    let mut positions = HashMap::new();
+    let (mut positions, mut indices) = (HashMap::new(), 0..);
     for (graph, result) in analysis.graphs().iter().zip(analysis.results()) {
-        let findings = (result.findings.iter())
-            .filter(|finding| is_verbose || is_listed(analysis, finding))
-            .flat_map(|finding| locator.expand(graph, finding));
+        let findings = (result.findings.iter().zip(&mut indices))
+            .filter(|(finding, _)| is_verbose || is_listed(analysis, finding))
+            .flat_map(|(finding, index)| locator.expand(graph, finding, index));
         for problem in findings.chain(locator.gaps(graph)) {
             let site = (problem.site.as_ref()).map(|site| (site.path.clone(), site.range.start));
             let key = (site, problem.rule, problem.message.clone());

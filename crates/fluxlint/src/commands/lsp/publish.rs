@@ -160,13 +160,15 @@ pub fn finish(diagnostics: &mut Vec<Diagnostic>, early: usize, state: &State) {
     let mut older = diagnostics.split_off(early.min(diagnostics.len()));
     older.retain(|old| !diagnostics.iter().any(|new| key(new) == key(old)));
     diagnostics.append(&mut older);
-    for diagnostic in diagnostics {
-        let notes = diagnostic.related_information.iter_mut().flatten();
-        for text in notes
-            .map(|note| &mut note.message)
-            .chain([&mut diagnostic.message])
-        {
-            *text = state.redact(text);
-        }
+    diagnostics.iter_mut().for_each(|one| redact(one, state));
+}
+
+pub fn redact(diagnostic: &mut Diagnostic, state: &State) {
+    let notes = diagnostic.related_information.iter_mut().flatten();
+    for text in notes
+        .map(|note| &mut note.message)
+        .chain([&mut diagnostic.message])
+    {
+        *text = state.redact(text);
     }
 }

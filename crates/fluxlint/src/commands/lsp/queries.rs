@@ -1,13 +1,14 @@
 //! Completion, hover and navigation.
 
-use std::collections::HashSet;
+use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
 use engine::Error;
 use engine::internal::{self as ide, Cursor, Target};
 use lsp_types::{
-    CompletionItem, CompletionItemKind, CompletionTextEdit, Documentation, Hover, HoverContents,
-    InsertTextMode, Location, MarkupContent, MarkupKind, TextEdit,
+    CompletionItem, CompletionItemKind, CompletionTextEdit, DocumentChanges, Documentation, Hover,
+    HoverContents, InsertTextMode, Location, MarkupContent, MarkupKind, OneOf,
+    OptionalVersionedTextDocumentIdentifier, TextDocumentEdit, TextEdit, Uri, WorkspaceEdit,
 };
 
 use super::client::Feature;
@@ -56,6 +57,24 @@ impl Context {
             offset,
         });
         cursors.collect()
+    }
+
+    /// Combines the edits of files. With a version, the editor rejects them if the buffer has changed.
+    pub fn workspace_edit(&self, files: Vec<(Uri, Option<i32>, Vec<TextEdit>)>) -> WorkspaceEdit {
+        let files = files.into_iter();
+        if !self.session.client.supports(Feature::DocumentChanges) {
+            return WorkspaceEdit::new(HashMap::from_iter(
+                files.map(|(uri, _, edits)| (uri, edits)),
+            ));
+        }
+        let files = files.map(|(uri, version, edits)| TextDocumentEdit {
+            text_document: OptionalVersionedTextDocumentIdentifier { uri, version },
+            edits: edits.into_iter().map(OneOf::Left).collect(),
+        });
+        WorkspaceEdit {
+            document_changes: Some(DocumentChanges::Edits(files.collect())),
+            ..WorkspaceEdit::default()
+        }
     }
 
     fn markup(&self, feature: Feature, value: String) -> MarkupContent {

@@ -99,6 +99,11 @@ pub struct Analysed {
 }
 
 impl Analysed {
+    pub fn problems_in(&self, path: &str) -> impl Iterator<Item = &Problem> {
+        let problems = self.problems.iter();
+        problems.filter(move |problem| problem.site.iter().any(|site| site.path == path))
+    }
+
     /// Whether the analysis has read a file.
     pub fn covers(&self, path: &str) -> bool {
         self.analysis.iter().any(|analysis| {

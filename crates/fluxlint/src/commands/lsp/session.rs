@@ -1,11 +1,12 @@
 //! The settings and resources that all threads share.
 
-use engine::{ConfigSource, OpenOptions, RenderOptions};
+use engine::{Analysis, ConfigSource, Error, OpenOptions, Project, RenderOptions};
 use source::Cancellation;
 
 use super::client::Client;
 use super::scratch::Scratch;
-use crate::cli::LspArgs;
+use crate::cli::{BaselineArgs, LspArgs};
+use crate::commands::baseline;
 use crate::project;
 
 pub struct Session {
@@ -36,6 +37,17 @@ impl Session {
         let mut options = OpenOptions::directory(root);
         options.config = (self.args.config.clone().map(ConfigSource::File)).unwrap_or_default();
         options
+    }
+
+    /// Removes the findings that the baseline of the flags or of the configuration records.
+    pub fn apply_baseline(&self, project: &Project, analysis: &mut Analysis) -> Result<(), Error> {
+        let flags = BaselineArgs {
+            baseline: self.args.baseline.clone(),
+            no_baseline: self.args.no_baseline,
+            write_baseline: false,
+            update_baseline: false,
+        };
+        baseline::apply(&flags, project, analysis, &lint::Selection::default()).map(drop)
     }
 
     /// Returns the token that stops all downloads, unless there are none.

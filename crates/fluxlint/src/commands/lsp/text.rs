@@ -141,6 +141,19 @@ impl<'a> Shift<'a> {
         }
     }
 
+    /// Returns one replacement that turns the old text into the new one.
+    pub fn edit(&self) -> (Range<usize>, &'a str) {
+        // Whole lines contain neither half a character nor half of a CRLF.
+        let (old, before) = (self.old.as_bytes(), &self.old.as_bytes()[..self.prefix]);
+        let start = (before.iter().rposition(|byte| *byte == b'\n')).map_or(0, |at| at + 1);
+        let mut after = old[old.len() - self.suffix..].iter();
+        let kept = (after.position(|byte| *byte == b'\n')).map_or(0, |at| self.suffix - at - 1);
+        (
+            start..old.len() - kept,
+            &self.new[start..self.new.len() - kept],
+        )
+    }
+
     pub fn range(&self, range: &Range<usize>) -> Range<usize> {
         let (old_end, new_end) = (self.old.len() - self.suffix, self.new.len() - self.suffix);
         if range.end <= self.prefix {

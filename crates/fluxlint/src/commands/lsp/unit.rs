@@ -4,7 +4,6 @@ use std::collections::HashMap;
 use std::sync::Arc;
 
 use engine::{AnalysisOptions, Error, Host, RenderOptions};
-use lint::Selection;
 use source::Cancellation;
 use source::internal::Deferral;
 
@@ -13,12 +12,7 @@ use super::repository::{Analysed, Root, Shared};
 use super::session::Session;
 use super::worker::Change;
 use super::{background, catch, spawn};
-use crate::cli::BaselineArgs;
-use crate::commands::baseline;
 use crate::project;
-
-/// The rule whose policies need the `kyverno` program.
-const KYVERNO: &str = "FL-V007";
 
 /// The cluster file of a unit, or `None` for the Flux entrypoints.
 pub type Key = Option<String>;
@@ -114,18 +108,12 @@ impl Unit {
         let mut options = AnalysisOptions::default();
         options.skips_programs = true;
         self.is_stale = false;
+        let project = self.host.project()?;
         let Some(mut analysis) = self.host.analyse(&options, cancellation)? else {
             self.is_stale = true;
             return Ok(());
         };
-        let (project, args) = (self.host.project()?, &session.args);
-        let flags = BaselineArgs {
-            baseline: args.baseline.clone(),
-            no_baseline: args.no_baseline,
-            write_baseline: false,
-            update_baseline: false,
-        };
-        baseline::apply(&flags, &project, &mut analysis, &Selection::default())?;
+        session.apply_baseline(&project, &mut analysis)?;
         let previous = self.analysed.iter().flat_map(|old| &old.analysis);
         let previous = Vec::from_iter(previous.flat_map(|analysis| analysis.notices()));
         for notice in analysis.notices() {
@@ -135,7 +123,7 @@ impl Unit {
         }
         self.failure.clear();
         self.analysed = Some(Arc::new(Analysed {
-            problems: problems::collect(&project, &analysis, args.verbose),
+            problems: problems::collect(&project, &analysis, session.args.verbose),
             project,
             analysis: Some(analysis),
             options: self.host.options().clone(),
@@ -156,10 +144,9 @@ impl Unit {
             && (self.deferral.take_request()
                 || self.must_refresh
                 || has_failed && occasion == Occasion::Save);
-        let graphs = analysis.graphs().iter();
         let evaluates = occasion >= Occasion::Downloaded
-            && (graphs.flat_map(|graph| &graph.linked().validation.diagnostics))
-                .any(|one| one.rule.id == KYVERNO && !one.skipped_policies.is_empty());
+            && background::unevaluated_policies(&analysis).next().is_some()
+            && engine::internal::find_kyverno().is_some();
         if !downloads && !evaluates {
             return;
         }

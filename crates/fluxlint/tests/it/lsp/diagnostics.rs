@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::editor::{Editor, capabilities, position};
+use super::editor::{Editor, capabilities};
 use super::{MISSING_KEY, POD, SETTINGS, repository, without_key};
 use crate::common::{ROOT, root, run_in};
 
@@ -57,6 +57,7 @@ fn schema_errors_precede_the_analysis_and_stay() {
     );
     let published = Vec::from_iter(editor.received.iter().map(|message| &message["params"]));
     assert_eq!(published[0]["uri"], editor.uri("cluster/settings.yaml"));
+    assert_eq!(published[0]["diagnostics"][0]["severity"], 2);
     assert!(
         published
             .iter()
@@ -185,26 +186,6 @@ fn the_baseline_applies() {
         command.args(["--offline", "--no-baseline"])
     });
     assert_eq!(editor.settle(), [MISSING_KEY]);
-}
-
-#[test]
-fn the_suppressing_action_removes_the_finding() {
-    let repo = repository();
-    repo.write("cluster/settings.yaml", without_key());
-    let mut editor = Editor::start(repo.path());
-    editor.open("cluster/pod.yaml");
-    assert_eq!(editor.settle(), [MISSING_KEY]);
-    let actions = editor.actions(
-        "cluster/pod.yaml",
-        position(POD, "configMapKeyRef"),
-        "quickfix",
-    );
-    let edit = &actions.last().unwrap()["edit"]["documentChanges"][0]["edits"][0];
-    editor.change(
-        "cluster/pod.yaml",
-        json!([{"range": edit["range"], "text": edit["newText"]}]),
-    );
-    assert_eq!(editor.settle(), NONE);
 }
 
 #[test]

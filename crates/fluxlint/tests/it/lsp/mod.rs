@@ -3,7 +3,9 @@
 mod background;
 mod diagnostics;
 mod editor;
+mod fixes;
 mod protocol;
+mod queries;
 mod workspaces;
 
 use testkit::TempRepo;
