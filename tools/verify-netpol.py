@@ -67,7 +67,7 @@ def open_ports(objects: list[Object]) -> Ports:
         Path(directory, "all.yaml").write_text(yaml.safe_dump_all(objects))
         output = run(sys.executable, "-m", "nca", "--connectivity", "-r", directory, "-o", "txt_no_fw_rules")
     found: Ports = defaultdict(set)
-    for client, server, text in re.findall(r"^(\S+)\[Pod\] => (\S+)\[Pod\] : (.*)$", output, re.M):
+    for client, server, text in re.findall(r"^(\S+)\[Pod\] => (\S+)\[Pod\] : (.*)$", output, re.MULTILINE):
         groups = re.findall(r"protocols:([A-Z, ]+),dst_ports:([\d,-]+)", text)
         if len(groups) != max(text.count("{"), 1):
             found[client, server].add(text)

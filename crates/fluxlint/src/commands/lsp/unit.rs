@@ -36,7 +36,7 @@ pub struct Unit {
     pub is_stale: bool,
     pub occasion: Occasion,
     /// Whether its work in the background is running.
-    pub is_busy: bool,
+    is_busy: bool,
     /// The last analysis that succeeded.
     pub analysed: Option<Arc<Analysed>>,
     /// The description of the error that prevents a newer one.
@@ -164,6 +164,16 @@ impl Unit {
             shared.send(Change::Finished(key, downloads));
         });
         self.is_busy = thread.is_ok();
+    }
+
+    /// Records the end of the work in the background, whose results are in the caches.
+    pub fn finish_background(&mut self, has_downloaded: bool) {
+        (self.is_busy, self.is_stale) = (false, true);
+        if has_downloaded {
+            // The next analysis requests again whatever is still missing.
+            self.deferral.take_request();
+            self.occasion = self.occasion.max(Occasion::Downloaded);
+        }
     }
 
     fn download_options(&mut self) -> RenderOptions<'static> {

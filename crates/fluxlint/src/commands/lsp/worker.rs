@@ -18,7 +18,8 @@ use super::session::Session;
 use super::survey::{Role, Survey, is_yaml};
 use super::unit::{Key, Occasion, Unit};
 use super::watcher::Watcher;
-use super::{catch, lock};
+use super::{catch, lock, spawn};
+use crate::commands::watch::{is_editor_file, resolve};
 
 /// An event for the worker. Paths are relative to the repository.
 pub enum Change {
@@ -121,26 +122,36 @@ impl Worker {
                 self.edited.insert(path);
             }
             Change::Disk(path) => {
-                let file = self.shared.root.directory.join(&path);
-                let may_activate = || is_yaml(&path) || file.is_dir();
-                if !Path::new(&path).starts_with(".git")
-                    && (!self.units.is_empty() || may_activate())
-                {
+                if self.may_matter(&path) {
                     self.changed.insert(path);
                 }
             }
             Change::Finished(key, has_downloaded) => {
                 if let Some(unit) = self.units.get_mut(&key) {
-                    (unit.is_busy, unit.is_stale) = (false, true);
-                    if has_downloaded {
-                        unit.host.invalidate("");
-                        unit.occasion = unit.occasion.max(Occasion::Downloaded);
-                    }
+                    unit.finish_background(has_downloaded);
                 }
             }
             Change::Barrier(sender) => self.barriers.push(sender),
             Change::Stop => {}
         }
+    }
+
+    /// Whether a change on disk is worth listing the repository again.
+    fn may_matter(&self, path: &str) -> bool {
+        let root = &self.shared.root.directory;
+        let file = root.join(path);
+        // Each analysis touches the cache, and must not cause the next one.
+        let configured = self.units.values().flat_map(|unit| &unit.analysed);
+        let configured =
+            configured.filter_map(|last| last.project.config().sources.cache_dir.as_ref());
+        let flag = self.session.args.network.cache_dir.clone();
+        let mut caches = (configured.map(|directory| root.join(&directory.value)))
+            .chain(flag.or_else(source::cache::default_directory))
+            .map(|directory| resolve(&directory));
+        !Path::new(path).starts_with(".git")
+            && !is_editor_file(path)
+            && (!self.units.is_empty() || is_yaml(path) || file.is_dir())
+            && !caches.any(|cache| file.starts_with(&cache) && !root.starts_with(&cache))
     }
 
     fn permit(&mut self, occasion: Occasion) {
@@ -412,12 +423,15 @@ impl Worker {
     fn publish(&self, paths: Option<&BTreeSet<String>>) {
         let state = self.state();
         let has_result = |unit: &Unit| !unit.is_stale || unit.analysed.is_some();
-        if self.units.values().all(has_result) {
-            // Freeing the previous analysis must not delay the requests or the diagnostics.
-            let _previous = lock(&self.shared.state).replace(state.clone());
-            return self.send(&state, paths);
-        }
+        let previous = (self.units.values().all(has_result))
+            .then(|| lock(&self.shared.state).replace(state.clone()));
         self.send(&state, paths);
+        let mut previous = previous.flatten().unwrap_or_default().analysed;
+        previous.retain(|last| Arc::strong_count(last) == 1);
+        if !previous.is_empty() {
+            // Freeing an analysis must not delay the next one.
+            let _ = spawn(move || drop(previous));
+        }
     }
 
     fn send(&self, state: &State, paths: Option<&BTreeSet<String>>) {

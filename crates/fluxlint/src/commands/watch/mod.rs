@@ -15,7 +15,7 @@ use crate::cli::RepoArgs;
 use crate::project::Revisions;
 use crate::{Outcome, failure, output};
 use inputs::Inputs;
-pub use paths::resolve;
+pub use paths::{is_editor_file, resolve};
 
 /// A command that can run once, or again after every change.
 pub trait Task {
