@@ -17,9 +17,6 @@ use super::repository::Root;
 use super::session::Session;
 use crate::project;
 
-/// The rule whose policies need the `kyverno` program.
-const KYVERNO: &str = "FL-V007";
-
 /// Fills the cache by rendering the saved files, because a buffer may have a half-typed URL.
 pub fn download(session: &Arc<Session>, root: &Root, mut options: RenderOptions<'static>) {
     let report = Arc::new(Report::new(session, "Downloading sources"));
@@ -59,10 +56,15 @@ pub fn evaluate_policies(session: &Arc<Session>, snapshot: &Snapshot) {
 
 /// Returns the reasons why Kyverno policies were not evaluated.
 pub fn unevaluated_policies(analysis: &Analysis) -> impl Iterator<Item = &str> {
-    let graphs = analysis.graphs().iter();
-    (graphs.flat_map(|graph| &graph.linked().validation.diagnostics))
-        .filter(|one| one.rule.id == KYVERNO && !one.skipped_policies.is_empty())
-        .map(|one| one.skip_reason())
+    analysis.graphs().iter().flat_map(|graph| {
+        let diagnostics = graph.linked().validation.diagnostics.iter();
+        let skipped = diagnostics.filter(move |diagnostic| {
+            let skipped = diagnostic.skipped_policies.iter();
+            let mut policies = skipped.filter_map(|one| graph.entrypoint().object(one.policy));
+            policies.any(|policy| policy.identity.group.ends_with("kyverno.io"))
+        });
+        skipped.map(|diagnostic| diagnostic.skip_reason())
+    })
 }
 
 /// A progress report, which begins at its first update.

@@ -1,5 +1,7 @@
 //! Downloads and `kyverno`, which must never delay the diagnostics.
 
+use std::fs::File;
+use std::io::Write;
 use std::os::unix::fs::PermissionsExt;
 use std::process::Command;
 use std::sync::{Mutex, mpsc};
@@ -12,6 +14,10 @@ use crate::sources;
 const RELEASE: &str = "clusters/main/release.yaml";
 const TEMPLATE: &str =
     "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: app}\ndata: {a: '{{ .Values.mode }}'}\n";
+
+fn has_progress(editor: &Editor, kind: &str) -> bool {
+    (editor.received.iter()).any(|message| message["params"]["value"]["kind"] == kind)
+}
 
 #[test]
 fn downloads_run_in_the_background_on_open_and_save() {
@@ -35,9 +41,6 @@ fn downloads_run_in_the_background_on_open_and_save() {
     let mut editor = Editor::start_with(repo.path(), capabilities(), |command| {
         command.env("RAYON_NUM_THREADS", "1")
     });
-    let has_progress = |editor: &Editor, kind: &str| {
-        (editor.received.iter()).any(|message| message["params"]["value"]["kind"] == kind)
-    };
     let text = editor.open(RELEASE);
     editor.wait_until(|editor| has_progress(editor, "begin"));
     editor.replace(RELEASE, &format!("{text}  suspnd: true\n"));
@@ -101,6 +104,8 @@ spec:
     );
     let script = format!("#!/bin/sh\nread -r line <{gate:?}\nexec {kyverno:?} \"$@\"\n");
     programs.write("kyverno", script);
+    // Opening a pipe only for writing would wait for a reader.
+    let mut gate = File::options().read(true).write(true).open(gate).unwrap();
     std::fs::set_permissions(wrapper, PermissionsExt::from_mode(0o755)).unwrap();
     let mut editor = Editor::start_with(repo.path(), capabilities(), |command| {
         (command.env("RAYON_NUM_THREADS", "1")).env("PATH", programs.path())
@@ -110,11 +115,10 @@ spec:
     editor.replace("cluster/policy.yaml", policy);
     assert_eq!(editor.settle(), ["cluster/policy.yaml:0:0 info -"]);
     editor.announce("didSave", "cluster/policy.yaml");
-    // This returns once the program has started.
-    let waiting = std::fs::File::create(gate).unwrap();
+    editor.wait_until(|editor| has_progress(editor, "begin"));
     editor.replace("cluster/policy.yaml", &format!("{policy}# later\n"));
     assert_eq!(editor.settle(), ["cluster/policy.yaml:0:0 info -"]);
-    drop(waiting);
+    writeln!(gate).unwrap();
     editor.wait_until(|editor| {
         editor
             .messages("cluster/settings.yaml")
