@@ -10,7 +10,7 @@ use yaml::Span;
 
 use crate::correction::{self, Correction, Witnesses, distinct, set_beside, written};
 use crate::fix::Proposal;
-use crate::misspelt_name::{context, is_plausible};
+use crate::misspelt_name::{context, is_plausible, of_preexisting};
 use crate::reference_hints::is_unique;
 use crate::values_location::{MAX_LOCATIONS, locate};
 use crate::{Change, Finding, Member, Severity, Sink, nearest, phrases};
@@ -163,6 +163,15 @@ fn report(
         .then(|| first.redirection(linked, spans()))
         .flatten();
     let correction = first.misspelt_part(linked, report.change(), distinct(spans()).len());
+    let correction = correction.or_else(|| {
+        let missing = internal::missing(linked, first.import)?;
+        let is_unexplained = first.broken.defect == Defect::Missing
+            && matches!(
+                missing.gap,
+                internal::Gap::Unmanaged | internal::Gap::Unexplained
+            );
+        of_preexisting(linked, target).filter(|it| is_unexplained && it.is_clear)
+    });
     report = match redirection {
         Some((help, fix)) => report.help(help).propose(fix),
         None => report.help(first.help(linked)).correct(correction, spans()),

@@ -48,6 +48,22 @@ fn fix(linked: &Linked<'_>, imports: &[&Import]) -> Option<Proposal> {
     correction::fix(&correction, spans)
 }
 
+/// Corrects a name to that of an object that platforms create, such as the role `cluster-admin`.
+pub(crate) fn of_preexisting(
+    linked: &Linked<'_>,
+    target: &ClusterResourceRef,
+) -> Option<Correction> {
+    let name = target.item.namespaced_name().1;
+    let mut known = internal::catalog(linked).preexisting(target.item.kind());
+    let intended = known.find(|it| !it.contains('*') && is_slip(name, it))?;
+    let witnesses = Witnesses {
+        is_established: true,
+        context: &[],
+        is_repeated: &|| false,
+    };
+    Some(correction(linked, target, intended, &witnesses).among(known))
+}
+
 /// Corrects the name of `target`.
 pub(crate) fn correction(
     linked: &Linked<'_>,
