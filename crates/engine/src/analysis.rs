@@ -82,18 +82,14 @@ impl Snapshot {
             cancellation: cancellation.clone(),
             ..options.control()
         };
-        let proceed = || (!cancellation.is_stopped()).then_some(());
-        let validations = self.validate_all(&control);
-        proceed()?;
-        let graphs = self.link(validations, options.observations.durations(), &[]);
+        let graphs = self.validate_and_link(options.observations.durations(), &control);
         let mut analysis = self.analyse_after(graphs, &[], options, &control);
         analysis.group();
-        proceed().map(|()| analysis)
+        (!cancellation.is_stopped()).then_some(analysis)
     }
 
     pub(crate) fn graphs_for(&self, options: &AnalysisOptions) -> Vec<DependencyGraph> {
-        let validations = self.validate_all(&options.control());
-        self.link(validations, options.observations.durations(), &[])
+        self.validate_and_link(options.observations.durations(), &options.control())
     }
 
     /// Also runs the transition rules on each entrypoint that has an entry in `bases`. Similar

@@ -175,6 +175,7 @@ impl Comparison {
                 },
                 || {
                     let durations = options.observations.durations();
+                    let validations = validations.into_iter().map(|done| || done).collect();
                     let graphs = self.head.link(validations, durations, &bases);
                     self.head.analyse_after(graphs, &bases, options, control)
                 },

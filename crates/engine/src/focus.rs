@@ -44,7 +44,10 @@ impl Focus {
             repo_urls: project.repository_urls(options),
             ..Settings::from_config(project.config())
         };
-        let owners = pool::install(|| flux::internal::owners(project.tree(), &settings, &paths));
+        let cache = options.cache.get_or_insert_default().builds();
+        let (owners, scanned) =
+            pool::install(|| flux::internal::owners(project.tree(), &settings, &paths, cache));
+        options.scanned = scanned.map(Into::into);
         let (mut focus, mut whole) = (Focus::default(), Vec::new());
         for (path, owners) in paths.into_iter().zip(owners) {
             if !owners.is_empty() {

@@ -56,8 +56,18 @@ impl Snapshot {
 
     /// Builds the graphs with durations that were measured in a cluster.
     pub fn graphs_with(&self, durations: &Durations) -> Vec<DependencyGraph> {
-        let validations = self.validate_all(&AnalysisOptions::default().control());
-        self.link(validations, durations, &[])
+        self.validate_and_link(durations, &AnalysisOptions::default().control())
+    }
+
+    pub(crate) fn validate_and_link(
+        &self,
+        durations: &Durations,
+        control: &Control,
+    ) -> Vec<DependencyGraph> {
+        let entrypoints = self.entrypoints().iter();
+        let validations =
+            entrypoints.map(|entrypoint| || validation::run(self, entrypoint, control));
+        self.link(validations.collect(), durations, &[])
     }
 
     /// Validates the objects of each entrypoint.
@@ -67,13 +77,14 @@ impl Snapshot {
     }
 
     /// Links each entrypoint, for a cluster that has applied its entry in `bases` if it has one.
-    pub(crate) fn link(
+    /// Its validation runs beside the first steps.
+    pub(crate) fn link<V: FnOnce() -> Validation + Send>(
         &self,
-        validations: Vec<Validation>,
+        validations: Vec<V>,
         durations: &Durations,
         bases: &[Option<Base<'_>>],
     ) -> Vec<DependencyGraph> {
-        let link = |(index, validation): (usize, Validation)| {
+        let link = |(index, validation): (usize, V)| {
             let base = bases
                 .get(index)
                 .copied()

@@ -31,6 +31,11 @@ pub fn unconfigured(host: &mut Host) -> Result<Project, Error> {
     host.project_with(&ConfigSource::Defaults)
 }
 
+/// Returns the files that a host has read since they last changed.
+pub fn read_files(host: &Host) -> Vec<ecow::EcoString> {
+    host.read_files()
+}
+
 /// Returns the number of files and results that a host keeps in memory.
 pub fn retained(host: &Host) -> usize {
     host.retained()

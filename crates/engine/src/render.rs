@@ -50,6 +50,8 @@ pub struct RenderOptions<'a> {
     pub(crate) builds_inactive: bool,
     /// Those of `entrypoints` that the user has not named, and that therefore remain guesses.
     pub(crate) unconfirmed: Vec<EcoString>,
+    /// The search for entrypoints that selecting them took, with the same `cache`.
+    pub(crate) scanned: Option<Arc<flux::internal::Scanned>>,
     /// Makes the render fail before its next build.
     pub(crate) cancellation: source::Cancellation,
 }
@@ -105,6 +107,7 @@ impl Project {
         let extras = flux::internal::Extras {
             cache: (cache.builds(), self.secret_values(options)),
             unstored: &unstored,
+            scanned: options.scanned.as_deref(),
             is_cancelled: &|| options.cancellation.is_stopped(),
             builds_inactive: options.builds_inactive,
             is_shard: plan.as_ref().and_then(Plan::entrypoints).is_some(),

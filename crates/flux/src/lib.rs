@@ -75,6 +75,6 @@ pub mod internal {
     pub use crate::compose::effects::{
         Charts, Derived, Layer, Probe, Setting, TemplateLine, field_at,
     };
-    pub use crate::entrypoint::owners::owners;
+    pub use crate::entrypoint::owners::{Scanned, owners};
     pub use crate::walk::{Extras, render_with_charts};
 }

@@ -20,8 +20,24 @@ impl Digest {
 }
 
 /// Computes a [`Digest`] incrementally.
-#[derive(Default)]
-pub(crate) struct Digester(Sha256);
+pub(crate) struct Digester {
+    state: Sha256,
+    /// Collects small writes, each of which would cost more than hashing it.
+    buffer: [u8; BUFFER_SIZE],
+    buffered: usize,
+}
+
+const BUFFER_SIZE: usize = 512;
+
+impl Default for Digester {
+    fn default() -> Self {
+        Digester {
+            state: Sha256::default(),
+            buffer: [0; BUFFER_SIZE],
+            buffered: 0,
+        }
+    }
+}
 
 impl Digester {
     pub fn add(&mut self, value: impl Hash) {
@@ -29,13 +45,23 @@ impl Digester {
     }
 
     pub fn digest(&self) -> Digest {
-        Digest(self.0.clone().finalize().into())
+        let state = (self.state.clone()).chain_update(&self.buffer[..self.buffered]);
+        Digest(state.finalize().into())
     }
 }
 
 impl Hasher for Digester {
+    #[inline]
     fn write(&mut self, bytes: &[u8]) {
-        self.0.update(bytes);
+        let end = self.buffered + bytes.len();
+        if let Some(free) = self.buffer.get_mut(self.buffered..end) {
+            free.copy_from_slice(bytes);
+            self.buffered = end;
+        } else {
+            self.state
+                .update(&self.buffer[..std::mem::take(&mut self.buffered)]);
+            self.state.update(bytes);
+        }
     }
 
     fn finish(&self) -> u64 {

@@ -73,6 +73,15 @@ type Charts = FxHashMap<ChartRequest, Arc<OnceLock<ChartResult>>>;
 /// Parsed contracts by file name and content.
 type Contracts = FxHashMap<(EcoString, Arc<[u8]>), AttachedContract>;
 
+/// The artifacts that a workspace has opened, for another one with the same files.
+pub(crate) struct OpenArtifacts {
+    repository: Tree,
+    /// The map to which the artifacts add the files that they parse.
+    pub source_map: Arc<SourceMap>,
+    artifacts: Artifacts,
+    checkouts: Vec<(Tree, Tree, FileFilter)>,
+}
+
 /// State shared by all entrypoints of a run.
 pub(crate) struct Workspace<'a> {
     pub settings: &'a Settings,
@@ -139,6 +148,30 @@ impl<'a> Workspace<'a> {
         self.chart_cache = cache.charts.clone();
         // A render hook must see every build.
         self.cached = self.settings.engine.is_none().then_some(builder);
+    }
+
+    pub fn into_artifacts(self) -> OpenArtifacts {
+        OpenArtifacts {
+            artifacts: std::mem::take(&mut lock(&self.artifacts)),
+            checkouts: std::mem::take(&mut lock(&self.checkouts)),
+            repository: self.repository,
+            source_map: self.source_map,
+        }
+    }
+
+    /// Starts with the artifacts of another workspace, unless its repository differs.
+    pub fn adopt(&mut self, open: &OpenArtifacts) -> bool {
+        let is_same = open.repository.is(&self.repository);
+        if is_same {
+            self.artifacts = open.artifacts.clone().into();
+            self.checkouts = open.checkouts.clone().into();
+        }
+        is_same
+    }
+
+    /// Returns all files of the repository, ignored or not.
+    pub fn checkout(&self) -> &Tree {
+        &self.repository
     }
 
     /// Frees the caches on a background thread, because they are large.

@@ -146,7 +146,7 @@ impl Documents {
             let (id, text) = file.text(self)?;
             match &self.parent {
                 Some(parent) => parent.objects(path),
-                None => syntax::objects(&text, id).map(Arc::from),
+                None => self.parse_once(id, &text, || syntax::objects(&text, id).map(Arc::from)),
             }
         };
         file.objects.get_or_init(parse).clone()
@@ -160,11 +160,29 @@ impl Documents {
             if let Some(parent) = &self.parent {
                 return parent.kustomization(path);
             }
-            let node = syntax::json(&text, id)
-                .map_err(|e| e.during("invalid Kustomization").of(Cause::Kustomization))?;
-            Kustomization::decode(&node).map(Arc::new)
+            self.parse_once(id, &text, || {
+                let node = syntax::json(&text, id)
+                    .map_err(|e| e.during("invalid Kustomization").of(Cause::Kustomization))?;
+                Kustomization::decode(&node).map(Arc::new)
+            })
         };
         file.kustomization.get_or_init(parse).clone()
+    }
+
+    /// Keeps a result with its source file, which a pool shares with other caches and renders.
+    fn parse_once<T: Clone + Send + Sync + 'static>(
+        &self,
+        id: FileId,
+        text: &str,
+        parse: impl FnOnce() -> T,
+    ) -> T {
+        // The text of a UTF-16 file may be only a part of it.
+        match self.sources.get(id) {
+            Some(file) if file.text.len() == text.len() => {
+                T::clone(&yaml::internal::derived(&file, parse))
+            }
+            _ => parse(),
+        }
     }
 
     /// Registers the content of the scalar at `span` in the source map and returns its ID.

@@ -26,10 +26,10 @@ use crate::{
 pub fn link<'a>(
     inputs: (&'a RenderedEntrypoint, &'a Config, &Catalog),
     options: Options<'a>,
-    validation: Validation,
+    validate: impl FnOnce() -> Validation + Send,
     base: Option<&Base<'_>>,
 ) -> Linked<'a> {
-    Linked::after(inputs, options, validation, base)
+    Linked::after(inputs, options, validate, base)
 }
 
 /// Returns the decision on an import for which [`Linked::is_missing`] holds.

@@ -129,15 +129,24 @@ pub fn check_ungrouped(
         suppression::by_config(findings, config, today, &mut used_ignores);
         suppression::by_comment(findings, source_map, &mut used_comments);
     };
-    let entries = REGISTRY
-        .par_iter()
-        .with_max_len(1)
-        .filter(|entry| !entry.compares_cluster && scope.needs(entry.rule, state.is_some()))
-        .filter(|_| !(scope.is_cancelled)());
-    let found: Vec<Vec<Finding>> = entries
-        .map(|entry| run_rule(entry.rule, linked, source_map, change, None))
+    let entries = REGISTRY.iter().filter(|entry| !entry.compares_cluster);
+    let mut rules: Vec<_> = (entries.map(|entry| entry.rule).enumerate())
+        .filter(|(_, rule)| scope.needs(rule, state.is_some()))
         .collect();
-    let mut findings: Vec<Finding> = found.into_iter().flatten().collect();
+    // The slowest work starts first, so that all threads finish at about the same time: inferring
+    // the network, and solving the graph, for which the timing rules would wait.
+    rules.sort_by_key(|(_, rule)| (!rule.is_opt_in(), rule.id.starts_with("FL-T")));
+    let (_, mut found): (_, Vec<_>) = rayon::join(
+        || (!linked.world.standalone).then(|| linked.timing()),
+        || {
+            (rules.into_iter().take_while(|_| !(scope.is_cancelled)()))
+                .par_bridge()
+                .map(|(index, rule)| (index, run_rule(rule, linked, source_map, change, None)))
+                .collect()
+        },
+    );
+    found.sort_by_key(|(index, _)| *index);
+    let mut findings: Vec<Finding> = found.into_iter().flat_map(|(_, found)| found).collect();
     findings.extend(failures::unexplained(linked, &findings));
     package_problem::merge(linked, problems, source_map, &mut findings);
     suppress(&mut findings);

@@ -107,20 +107,27 @@ impl Object {
 
     /// Whether a label or annotation has this value. Like kustomize-controller, this ignores case.
     pub fn is_marked(&self, key: &str, value: &str) -> bool {
-        ["labels", "annotations"].iter().any(|field| {
-            let text = self
-                .node
-                .path(&["metadata", field, key])
-                .and_then(Node::text);
-            text.is_some_and(|text| text.eq_ignore_ascii_case(value))
+        self.has_any_mark(&[(key, value)])
+    }
+
+    fn has_any_mark(&self, marks: &[(&str, &str)]) -> bool {
+        let metadata = self.node.get("metadata");
+        let maps = ["labels", "annotations"].map(|field| metadata?.get(field));
+        maps.into_iter().flatten().any(|map| {
+            marks.iter().any(|(key, value)| {
+                let text = map.get(key).and_then(Node::text);
+                text.is_some_and(|text| text.eq_ignore_ascii_case(value))
+            })
         })
     }
 
     /// Whether kustomize-controller skips the object: `reconcile: disabled` or `ssa: Ignore`.
     pub fn is_skipped(&self) -> bool {
         self.template.is_none()
-            && (self.is_marked("kustomize.toolkit.fluxcd.io/reconcile", "disabled")
-                || self.is_marked("kustomize.toolkit.fluxcd.io/ssa", "Ignore"))
+            && self.has_any_mark(&[
+                ("kustomize.toolkit.fluxcd.io/reconcile", "disabled"),
+                ("kustomize.toolkit.fluxcd.io/ssa", "Ignore"),
+            ])
     }
 
     /// Returns the value of an annotation.

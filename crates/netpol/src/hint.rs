@@ -23,7 +23,8 @@ const CLOUD_WORDS: &str = "aws s3 sqs sns dynamodb azure gcp gcs gcloud cloudsdk
 const CLOUD_NAMES: [&str; 2] = ["google_cloud", "google_application_credentials"];
 
 fn lists(list: &str, word: &str) -> bool {
-    list.split(' ').any(|it| it == word)
+    // `contains` is vectorised, and most words are in no list.
+    list.contains(word) && list.split(' ').any(|it| it == word)
 }
 
 /// Whether a word looks like a host outside the cluster, and not like a file name, a Java package

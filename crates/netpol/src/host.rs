@@ -45,14 +45,22 @@ const MAX_HOSTS: usize = 256;
 pub(crate) fn hosts(key: &str, value: &str) -> Hosts {
     let (mut list, mut is_partial) = (BTreeSet::new(), yaml::unknown::contains_part(value));
     let mut previous = key;
-    let mut has_hint = is_cloud_setting(key) && !matches!(value, "" | "false");
+    let mut has_hint = !matches!(value, "" | "false") && is_cloud_setting(key);
     // Files are full of dotted words that are no hosts.
     let is_setting = !value.trim().contains('\n');
     for line in uncommented_lines(value) {
-        let words = line.split(|c: char| c.is_whitespace() || "\"'`,;=[]<>|".contains(c));
-        for word in words.filter(|word| !matches!(*word, "" | ":")) {
-            let found = host(word, previous).or_else(|| embedded_host(word));
-            is_partial |= found.is_none() && word.contains(".svc");
+        for (word, has_punctuation) in words(line).filter(|(word, _)| *word != ":") {
+            // Without a colon or a dot, only its key makes a word a host.
+            if !has_punctuation && !is_host_key(previous) && !word.starts_with("--") {
+                previous = word;
+                continue;
+            }
+            let has_service = word.as_bytes().windows(4).any(|part| part == b".svc");
+            let may_be_host =
+                has_service || word.as_bytes().contains(&b':') || is_host_key(previous);
+            let found = (may_be_host.then(|| host(word, previous)).flatten())
+                .or_else(|| has_service.then(|| embedded_host(word))?);
+            is_partial |= found.is_none() && has_service;
             has_hint |= is_setting
                 && found.is_none()
                 && (is_external_name(word) || word.starts_with("--") && is_cloud_setting(word));
@@ -73,6 +81,27 @@ pub(crate) fn hosts(key: &str, value: &str) -> Hosts {
         is_partial,
         has_hint,
     }
+}
+
+/// Splits a line into words, and tells whether each has a colon or a dot.
+fn words(mut rest: &str) -> impl Iterator<Item = (&str, bool)> {
+    let is_separator = |c: char| {
+        matches!(
+            c,
+            '"' | '\'' | '`' | ',' | ';' | '=' | '[' | ']' | '<' | '>' | '|'
+        ) || c.is_whitespace()
+    };
+    std::iter::from_fn(move || {
+        rest = rest.trim_start_matches(is_separator);
+        let mut has_punctuation = false;
+        let end = rest.find(|c| {
+            has_punctuation |= matches!(c, ':' | '.');
+            is_separator(c)
+        });
+        let word;
+        (word, rest) = rest.split_at(end.unwrap_or(rest.len()));
+        (!word.is_empty()).then_some((word, has_punctuation))
+    })
 }
 
 /// Returns the Service in a word of an unknown syntax.
@@ -100,9 +129,10 @@ pub fn uncommented_lines(text: &str) -> impl Iterator<Item = &str> {
 }
 
 fn host(word: &str, key: &str) -> Option<Host> {
-    let (scheme, rest) = word
-        .split_once("://")
-        .map_or((None, word), |(scheme, rest)| (Some(scheme), rest));
+    let (scheme, rest) = match word.as_bytes().windows(3).position(|part| part == b"://") {
+        Some(end) => (Some(&word[..end]), &word[end + 3..]),
+        None => (None, word),
+    };
     // Credentials may contain a slash, and must never be mistaken for the host.
     let rest = rest.rsplit('@').next()?;
     let rest = rest.strip_prefix("tcp(").unwrap_or(rest);
@@ -132,6 +162,9 @@ fn host(word: &str, key: &str) -> Option<Host> {
 }
 
 fn is_host_key(key: &str) -> bool {
-    let key = key.trim_end_matches(':').to_ascii_lowercase();
-    HOST_KEYS.iter().any(|ending| key.ends_with(ending))
+    let key = key.trim_end_matches(':').as_bytes();
+    HOST_KEYS.iter().any(|ending| {
+        let start = key.len().checked_sub(ending.len());
+        start.is_some_and(|start| key[start..].eq_ignore_ascii_case(ending.as_bytes()))
+    })
 }

@@ -18,3 +18,10 @@ pub fn with_origins(
 pub fn pooled_files(pool: &FilePool) -> usize {
     pool.len()
 }
+
+/// Returns the result of `compute`, which runs once for as long as a pool keeps the file.
+///
+/// The type `T` identifies the function, which must depend on nothing but the file and its ID.
+pub fn derived<T: Send + Sync + 'static>(file: &SourceFile, compute: impl FnOnce() -> T) -> Arc<T> {
+    file.derived(compute)
+}

@@ -274,9 +274,14 @@ impl Node {
 
     /// Returns the mapping entry for `key`.
     pub fn entry(&self, key: &str) -> Option<&Entry> {
-        self.entries()
-            .iter()
-            .find(|entry| entry.key.text().is_some_and(|text| text == key))
+        // Most keys of the same length differ in their last byte, which saves a call of `memcmp`.
+        let last = key.as_bytes().last();
+        self.entries().iter().find(|entry| {
+            let text = entry.key.text().map(|text| text.as_bytes());
+            text.is_some_and(|text| {
+                text.len() == key.len() && text.last() == last && text == key.as_bytes()
+            })
+        })
     }
 
     /// Returns the value for `key`.

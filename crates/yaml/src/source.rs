@@ -1,5 +1,6 @@
 //! Source files, spans and locations.
 
+use std::any::Any;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError, RwLock};
 
@@ -81,6 +82,8 @@ pub struct SourceFile {
     /// The origin, if the file is virtual.
     pub origin: Option<Origin>,
     lines: OnceLock<Vec<u32>>,
+    /// Results of functions of this file, at most one of each type.
+    derived: Mutex<Vec<Arc<dyn Any + Send + Sync>>>,
 }
 
 impl SourceFile {
@@ -90,6 +93,24 @@ impl SourceFile {
             text,
             origin,
             lines: OnceLock::new(),
+            derived: Mutex::default(),
+        })
+    }
+
+    pub(crate) fn derived<T: Any + Send + Sync>(&self, compute: impl FnOnce() -> T) -> Arc<T> {
+        let lock = || self.derived.lock().unwrap_or_else(PoisonError::into_inner);
+        let find = |all: &[Arc<dyn Any + Send + Sync>]| {
+            all.iter().find(|it| it.is::<T>())?.clone().downcast().ok()
+        };
+        if let Some(known) = find(&lock()) {
+            return known;
+        }
+        // Compute outside the lock: it is slow, and duplicate work is harmless.
+        let result = Arc::new(compute());
+        let mut all = lock();
+        find(&all).unwrap_or_else(|| {
+            all.push(result.clone());
+            result
         })
     }
 

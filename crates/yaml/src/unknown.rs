@@ -22,7 +22,7 @@ pub fn marker(seed: &str) -> Text {
 /// Whether `text` contains a marker.
 pub fn contains(text: &str) -> bool {
     // Most strings are too short, which saves setting up the search.
-    text.len() >= PREFIX.len() + DIGITS && contains_complete(text)
+    text.len() >= PREFIX.len() + DIGITS && text.contains(PREFIX) && contains_complete(text)
 }
 
 fn contains_complete(text: &str) -> bool {
@@ -73,7 +73,7 @@ fn contains_marker(node: &Node) -> bool {
 
 /// Whether `text` contains a marker or ends with a truncated one.
 pub fn contains_part(text: &str) -> bool {
-    if text.len() < PREFIX.len() {
+    if text.len() < PREFIX.len() || !text.contains(PREFIX) {
         return false;
     }
     contains(text)

@@ -15,9 +15,11 @@ pub(crate) type Buffers = BTreeMap<EcoString, Arc<[u8]>>;
 pub(super) struct Files {
     listing: Arc<WorkTree>,
     buffers: Buffers,
-    /// The files that were read from disk.
-    contents: Arc<RwLock<HashMap<EcoString, Arc<[u8]>>>>,
+    contents: Arc<RwLock<Contents>>,
 }
+
+/// The files that were read from disk. A failure is recorded as `None`, and is tried again.
+type Contents = HashMap<EcoString, Option<Arc<[u8]>>>;
 
 impl Files {
     pub fn scan(root: &Path, buffers: &Buffers) -> Result<Self, Error> {
@@ -72,9 +74,10 @@ impl Files {
         Tree::new(self.clone())
     }
 
-    /// Returns the number of files that were read from disk.
-    pub fn retained(&self) -> usize {
-        (self.contents.read().unwrap_or_else(PoisonError::into_inner)).len()
+    /// Returns the files that were read from disk, and have not changed since.
+    pub fn read_files(&self) -> Vec<EcoString> {
+        let contents = self.contents.read().unwrap_or_else(PoisonError::into_inner);
+        contents.keys().cloned().collect()
     }
 }
 
@@ -98,16 +101,20 @@ impl Backend for Files {
             };
         }
         let contents = self.contents.read().unwrap_or_else(PoisonError::into_inner);
-        if let Some(bytes) = contents.get(path) {
+        if let Some(Some(bytes)) = contents.get(path) {
             return Ok(bytes.clone());
         }
         drop(contents);
-        let bytes = self.listing.read(path)?;
+        let bytes = self.listing.read(path);
+        if bytes.is_err() && self.probe(path).is_none() {
+            return bytes;
+        }
         let mut contents = self
             .contents
             .write()
             .unwrap_or_else(PoisonError::into_inner);
-        Ok(contents.entry(path.into()).or_insert(bytes).clone())
+        let known = contents.entry(path.into()).or_default();
+        Ok(known.get_or_insert(bytes?).clone())
     }
 
     fn list(&self, path: &str) -> Result<Vec<DirEntry>, Error> {

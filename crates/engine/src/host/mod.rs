@@ -127,8 +127,12 @@ impl Host {
         }
     }
 
+    pub(crate) fn read_files(&self) -> Vec<EcoString> {
+        self.files.iter().flat_map(Files::read_files).collect()
+    }
+
     pub(crate) fn retained(&self) -> usize {
         let cache = self.render.cache.as_ref();
-        cache.map_or(0, |cache| cache.retained()) + self.files.as_ref().map_or(0, Files::retained)
+        cache.map_or(0, |cache| cache.retained()) + self.read_files().len()
     }
 }

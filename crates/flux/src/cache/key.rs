@@ -76,7 +76,8 @@ impl FileDigests {
         key.digester
             .add(((id.0 as usize) < self.unpooled).then_some(id));
         if let Some(file) = self.source_map.get(id) {
-            key.digester.add((&file.name, &file.text));
+            let contents = yaml::internal::derived(&file, || Digest::of((&file.name, &file.text)));
+            key.digester.add(contents);
             file.origin.iter().for_each(|origin| key.origin(origin));
         }
         *lock(&self.known).entry(id).or_insert(key.digester.digest())
@@ -143,8 +144,7 @@ impl<'a> Key<'a> {
         });
         self.digester.add((
             tag,
-            [*style as u8, *tagging as u8],
-            unknown,
+            (*style as u8, *tagging as u8, unknown),
             comments,
             discriminant(value),
         ));

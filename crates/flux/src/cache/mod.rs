@@ -11,15 +11,15 @@ mod release;
 pub(crate) mod secrets;
 mod store;
 
-use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::{Arc, Mutex};
 
 use model::Object;
 use model::internal::Lease;
 use yaml::{FileId, FilePool, Node, SourceFile, SourceMap};
 
 use crate::chart::ChartCache;
-use crate::memo::Memo;
+use crate::memo::{Memo, lock};
 use crate::values::ValuesSource;
 pub(crate) use release::{ReleaseRequest, Rendered};
 use store::Persistence;
@@ -32,6 +32,8 @@ pub use store::{BuildStore, Unstored};
 #[derive(Default)]
 pub struct BuildCache {
     files: Arc<FilePool>,
+    /// The files of the latest render. Some are parsed for no build, and so held by no entry.
+    latest: Mutex<Arc<SourceMap>>,
     pub(crate) charts: Arc<ChartCache>,
     kustomizations: Memo<Results<kustomization::Entry>>,
     releases: Memo<Results<release::Entry>>,
@@ -120,6 +122,12 @@ struct HeldFiles {
     /// The files that the build read or generated.
     added: Arc<SourceMap>,
     _inputs: Vec<Arc<SourceFile>>,
+}
+
+/// Keeps the files of a render, and what was parsed from them, until the next one.
+pub(crate) fn keep_files(cache: &BuildCache, source_map: &Arc<SourceMap>) {
+    let previous = std::mem::replace(&mut *lock(&cache.latest), source_map.clone());
+    drop(previous);
 }
 
 /// Frees the builds and charts whose [`Lease`] ends. Other threads may be rendering.

@@ -1,7 +1,6 @@
 //! Gathers the evidence for entrypoints, and selects those at or in a directory.
 
-use std::cell::OnceCell;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use ecow::EcoString;
 use kustomize::Documents;
@@ -13,43 +12,57 @@ use crate::entrypoint::own_repository::path_of;
 use crate::entrypoint::scan::{Scan, SyncConfig, yaml_files};
 use crate::entrypoint::{BootstrapOrigin, Entrypoint, provisioned, reading, sourceignore};
 use crate::layout;
+use crate::provisioning::Provisioning;
 use crate::provisioning::roots::RootGroup;
 use crate::workspace::Workspace;
 
 /// The manifests and commands that indicate the entrypoints of a repository.
-pub(crate) struct Evidence<'a> {
+pub(crate) struct Evidence {
+    pub provisioning: Provisioning,
     documents: Arc<Documents>,
     scan: Scan,
     excluded: Vec<SyncConfig>,
-    groups: &'a [RootGroup],
+    /// Sorted by path.
+    candidates: OnceLock<Vec<Candidate>>,
+    /// The clusters of the whole repository, sorted by path.
+    clusters: OnceLock<Vec<Entrypoint>>,
 }
 
-impl<'a> Evidence<'a> {
-    /// Scans the repository's default `artifact` and the files that sources add to it.
-    pub fn new(
-        workspace: &Workspace<'_>,
-        artifact: Arc<Documents>,
-        groups: &'a [RootGroup],
-    ) -> Self {
-        let documents = sourceignore::with_reincluded_files(workspace).unwrap_or(artifact);
-        let scan = Scan::new(&documents, &yaml_files(&documents), &|url| {
-            workspace.is_repo_url(url)
-        });
-        Evidence {
-            excluded: sourceignore::excluded_syncs(workspace, &documents, &scan),
-            scan,
+impl Evidence {
+    /// Scans the repository's default artifact and the files that sources add to it. Returns
+    /// `None` if the repository is unreadable.
+    pub fn new(workspace: &Workspace<'_>) -> Option<Self> {
+        let artifact = workspace.repository().ok()?;
+        let (provisioning, (documents, scan, excluded)) = rayon::join(
+            || Provisioning::search(workspace.checkout(), &artifact),
+            || {
+                let documents = sourceignore::with_reincluded_files(workspace);
+                let documents = documents.unwrap_or_else(|| artifact.clone());
+                let is_own_url = |url: &str| workspace.is_repo_url(url);
+                let scan = Scan::new(&documents, &yaml_files(&documents), &is_own_url);
+                let excluded = sourceignore::excluded_syncs(workspace, &documents, &scan);
+                (documents, scan, excluded)
+            },
+        );
+        Some(Evidence {
+            provisioning,
             documents,
-            groups,
-        }
+            scan,
+            excluded,
+            candidates: OnceLock::new(),
+            clusters: OnceLock::new(),
+        })
     }
 
     pub fn discovery(&self) -> Discovery<'_> {
         let graph = FileGraph::new(&self.documents, &self.scan);
+        let groups = &self.provisioning.roots;
+        let collect = || candidates::collect(&graph, groups, &self.excluded);
         Discovery {
-            candidates: candidates::collect(&graph, self.groups, &self.excluded),
+            candidates: self.candidates.get_or_init(collect),
             graph,
-            groups: self.groups,
-            clusters: OnceCell::new(),
+            groups,
+            clusters: &self.clusters,
         }
     }
 }
@@ -58,10 +71,8 @@ impl<'a> Evidence<'a> {
 pub(crate) struct Discovery<'a> {
     pub(super) graph: FileGraph<'a>,
     groups: &'a [RootGroup],
-    /// Sorted by path.
-    candidates: Vec<Candidate>,
-    /// The clusters of the whole repository, sorted by path.
-    clusters: OnceCell<Vec<Entrypoint>>,
+    candidates: &'a [Candidate],
+    clusters: &'a OnceLock<Vec<Entrypoint>>,
 }
 
 impl Discovery<'_> {

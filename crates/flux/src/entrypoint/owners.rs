@@ -5,18 +5,29 @@ use rustc_hash::FxHashMap;
 use vfs::Tree;
 use yaml::SourceMap;
 
-use crate::Settings;
-use crate::entrypoint::discovery::Evidence;
+use crate::entrypoint::discovery::{Discovery, Evidence};
 use crate::entrypoint::file_graph::Link;
 use crate::layout::{self, contains};
-use crate::provisioning::Provisioning;
-use crate::workspace::Workspace;
+use crate::workspace::{OpenArtifacts, Workspace};
+use crate::{BuildCache, Settings};
+
+/// The search for the entrypoints of a tree, which a render of it need not repeat.
+pub struct Scanned {
+    pub(crate) evidence: Evidence,
+    pub(crate) artifacts: OpenArtifacts,
+}
 
 /// Returns, for each of the normalised `paths`, the entrypoints that may read it or a file in it.
 ///
 /// The entrypoints are those of `settings`, or else the discovered ones. A directory that is an
-/// entrypoint, is named like one or contains one is part of none.
-pub fn owners(tree: &Tree, settings: &Settings, paths: &[EcoString]) -> Vec<Vec<EcoString>> {
+/// entrypoint, is named like one or contains one is part of none. The search that this takes is
+/// valid for renders with the same `cache` and repository URLs.
+pub fn owners(
+    tree: &Tree,
+    settings: &Settings,
+    paths: &[EcoString],
+    cache: &BuildCache,
+) -> (Vec<Vec<EcoString>>, Option<Scanned>) {
     let mut owners = vec![Vec::new(); paths.len()];
     let is_cluster = |path: &str| {
         path.is_empty()
@@ -24,15 +35,37 @@ pub fn owners(tree: &Tree, settings: &Settings, paths: &[EcoString]) -> Vec<Vec<
             || (settings.entrypoints.iter()).any(|entrypoint| contains(path, entrypoint))
     };
     if paths.iter().all(|path| is_cluster(path)) {
-        return owners;
+        return (owners, None);
     }
-    let workspace = Workspace::new(tree.clone(), SourceMap::new(), settings);
-    let Ok(artifact) = workspace.repository() else {
-        return owners;
+    let source_map = SourceMap::new().with_pool(cache.files());
+    let workspace = Workspace::new(tree.clone(), source_map, settings);
+    let Some(evidence) = Evidence::new(&workspace) else {
+        return (owners, None);
     };
-    let provisioning = Provisioning::search(tree, &artifact);
-    let evidence = Evidence::new(&workspace, artifact, &provisioning.roots);
     let discovery = evidence.discovery();
+    let open: Vec<_> = (paths.iter().zip(&mut owners))
+        .filter(|(path, _)| !is_cluster(path) && !discovery.is_declared(path))
+        .collect();
+    if !open.is_empty() {
+        find_readers(tree, settings, &discovery, open);
+    }
+    drop(discovery);
+    let artifacts = workspace.into_artifacts();
+    (
+        owners,
+        Some(Scanned {
+            evidence,
+            artifacts,
+        }),
+    )
+}
+
+fn find_readers(
+    tree: &Tree,
+    settings: &Settings,
+    discovery: &Discovery<'_>,
+    paths: Vec<(&EcoString, &mut Vec<EcoString>)>,
+) {
     let graph = &discovery.graph;
     let (entrypoints, _) = discovery.resolve(&settings.entrypoints, &[]);
     let mut clusters: Vec<_> = (entrypoints.iter())
@@ -53,11 +86,8 @@ pub fn owners(tree: &Tree, settings: &Settings, paths: &[EcoString]) -> Vec<Vec<
                 || largest.get(&graph.id(&one.path)) == Some(&reach.len())
         });
     }
-    for (path, owners) in paths.iter().zip(&mut owners) {
-        if is_cluster(path)
-            || discovery.is_declared(path)
-            || clusters.iter().any(|(one, _)| contains(path, &one.path))
-        {
+    for (path, owners) in paths {
+        if clusters.iter().any(|(one, _)| contains(path, &one.path)) {
             continue;
         }
         // A chart reads all files in its directory.
@@ -69,5 +99,4 @@ pub fn owners(tree: &Tree, settings: &Settings, paths: &[EcoString]) -> Vec<Vec<
             (clusters.iter()).filter(|(_, reach)| reach.iter().any(|id| inside.contains(id)));
         owners.extend(reading.map(|(one, _)| one.path.clone()));
     }
-    owners
 }

@@ -15,7 +15,6 @@ use crate::build_inputs::BuildInputs;
 use crate::entrypoint::discovery::Evidence;
 use crate::entrypoint::{BootstrapOrigin, Entrypoint};
 use crate::generate::FILE_NAMES;
-use crate::provisioning::Provisioning;
 use crate::workspace::{Origin, Workspace};
 use crate::{Settings, evidence, layout, unreached};
 
@@ -44,13 +43,9 @@ impl Survey {
     pub fn new(tree: &Tree, settings: &Settings, directories: &[EcoString]) -> Self {
         let workspace = Workspace::new(tree.clone(), SourceMap::new(), settings);
         let documents = workspace.repository().ok();
-        let (entrypoints, requested) =
-            documents.clone().map_or_else(Default::default, |artifact| {
-                let provisioning = Provisioning::search(tree, &artifact);
-                Evidence::new(&workspace, artifact, &provisioning.roots)
-                    .discovery()
-                    .resolve(&settings.entrypoints, directories)
-            });
+        let (entrypoints, requested) = Evidence::new(&workspace)
+            .map(|it| it.discovery().resolve(&settings.entrypoints, directories))
+            .unwrap_or_default();
         Survey {
             entrypoints,
             requested,

@@ -10,6 +10,8 @@ pub(super) struct Pattern {
     include: bool,
     only_directories: bool,
     names: Names,
+    /// A part of every path that matches. Searching for it rules out most paths quickly.
+    literal: String,
 }
 
 #[derive(Clone, Debug)]
@@ -43,7 +45,13 @@ impl Pattern {
         }
         let directory = text.strip_suffix('/');
         text = directory.unwrap_or(text);
+        let has_classes = text.contains(['[', '\\']);
+        let literals = text.split(['*', '?', '/']).filter(|_| !has_classes);
         Pattern {
+            literal: literals
+                .max_by_key(|it| it.len())
+                .unwrap_or_default()
+                .into(),
             domain: domain.to_owned(),
             include,
             only_directories: directory.is_some(),
@@ -68,7 +76,7 @@ impl Pattern {
             path.strip_prefix(self.domain.as_str())
                 .and_then(|rest| rest.strip_prefix('/'))
         };
-        let Some(relative) = relative else {
+        let Some(relative) = relative.filter(|path| path.contains(&self.literal)) else {
             return false;
         };
         match &self.names {

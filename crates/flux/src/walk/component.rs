@@ -100,6 +100,10 @@ impl Slot {
 
     /// Sets the effective Flux object without recording a manifest for it.
     pub fn set_effective_object(&mut self, node: Arc<Node>) {
+        // Every round defines all components again.
+        if Arc::ptr_eq(&self.node, &node) {
+            return;
+        }
         self.spec = spec::read(&self.key, &node);
         self.suspended = spec::is_suspended(&node);
         self.target_cluster = match self.spec.kube_config() {

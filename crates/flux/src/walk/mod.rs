@@ -36,7 +36,7 @@ use crate::build_inputs::BuildInputs;
 use crate::cache::Unstored;
 use crate::compose::effects::Charts;
 use crate::entrypoint::discovery::Evidence;
-use crate::provisioning::Provisioning;
+use crate::entrypoint::owners::Scanned;
 use crate::walk::fixpoint::Walk;
 use crate::workspace::Workspace;
 use crate::{BuildCache, Progress, SecretValues, Settings};
@@ -77,7 +77,7 @@ pub fn render_with_args(
 ) -> Repository {
     let mut workspace = Workspace::new(tree.clone(), source_map, settings);
     workspace.controller_args = controller_args;
-    render_workspace(tree, workspace, directories, progress).0
+    render_workspace(tree, workspace, None, directories, progress).0
 }
 
 /// Like [`render_with_args`], and reuses the builds in `cache` whose inputs are unchanged.
@@ -95,7 +95,7 @@ pub fn render_cached(
     let mut workspace = Workspace::new(tree.clone(), source_map, settings);
     workspace.controller_args = controller_args;
     workspace.use_cache(cache, &cache.unstored, secret_values);
-    render_workspace(tree, workspace, directories, progress).0
+    render_workspace(tree, workspace, None, directories, progress).0
 }
 
 /// Further options of [`render_with_charts`].
@@ -106,6 +106,8 @@ pub struct Extras<'a> {
     pub unstored: &'a Unstored,
     /// Whether the result is no longer needed. It is incomplete once this returns `true`.
     pub is_cancelled: &'a (dyn Fn() -> bool + Sync),
+    /// An earlier search for entrypoints. It is ignored if it is of another tree.
+    pub scanned: Option<&'a Scanned>,
     /// Whether to build the components that are suspended or not applied.
     pub builds_inactive: bool,
     /// Whether other jobs render the remaining entrypoints.
@@ -128,33 +130,40 @@ pub fn render_with_charts(
     workspace.is_shard = extras.is_shard;
     workspace.is_cancelled = extras.is_cancelled;
     workspace.use_cache(extras.cache.0, extras.unstored, extras.cache.1);
-    render_workspace(tree, workspace, directories, progress)
+    let scanned = (extras.scanned).filter(|scanned| workspace.adopt(&scanned.artifacts));
+    let rendered = render_workspace(tree, workspace, scanned, directories, progress);
+    crate::cache::keep_files(extras.cache.0, &rendered.0.texts);
+    rendered
 }
 
 fn render_workspace(
     tree: Tree,
     workspace: Workspace<'_>,
+    scanned: Option<&Scanned>,
     directories: &[EcoString],
     progress: &(dyn Fn(Progress<'_>) + Sync),
 ) -> (Repository, Charts) {
     let (settings, source_map) = (workspace.settings, workspace.source_map.clone());
     // An unreadable tree has no entrypoints.
-    let Ok(artifact) = workspace.repository() else {
+    let own = scanned
+        .is_none()
+        .then(|| Evidence::new(&workspace))
+        .flatten();
+    let Some(evidence) = own.as_ref().or(scanned.map(|scanned| &scanned.evidence)) else {
         let repository = Repository {
             texts: source_map,
             worlds: Vec::new(),
         };
         return (repository, Charts::default());
     };
-    let provisioning = Provisioning::search(&tree, &artifact);
-    let (entrypoints, requested) = Evidence::new(&workspace, artifact, &provisioning.roots)
+    let (entrypoints, requested) = evidence
         .discovery()
         .resolve(&settings.entrypoints, directories);
     let (mut worlds, build_inputs): (Vec<RenderedEntrypoint>, Vec<Vec<BuildInputs>>) = entrypoints
         .into_par_iter()
         .map(|entrypoint| {
             progress(Progress::Entrypoint(&entrypoint.path));
-            Walk::new(&workspace, entrypoint, &provisioning.pins).run(progress)
+            Walk::new(&workspace, entrypoint, &evidence.provisioning.pins).run(progress)
         })
         .unzip();
     guesses::drop_nested(&mut worlds, &source_map, &requested);
@@ -182,6 +191,10 @@ fn render_workspace(
     );
     crate::ignored_input::record(&workspace, &mut worlds);
     workspace.drop_in_background();
+    rayon::spawn(move || drop(own));
+    if let Some(scanned) = scanned {
+        source_map.include(&scanned.artifacts.source_map);
+    }
     let repository = Repository {
         texts: source_map,
         worlds,

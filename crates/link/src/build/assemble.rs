@@ -54,7 +54,7 @@ impl<'a> Linked<'a> {
         Self::after(
             (world, config, Catalog::built_in()),
             options,
-            validation,
+            || validation,
             None,
         )
     }
@@ -63,7 +63,7 @@ impl<'a> Linked<'a> {
     pub(crate) fn after(
         (world, config, catalog): (&'a RenderedEntrypoint, &'a Config, &Catalog),
         options: Options<'a>,
-        validation: Validation,
+        validate: impl FnOnce() -> Validation + Send,
         base: Option<&Base<'_>>,
     ) -> Self {
         let components = world.components.iter().enumerate();
@@ -73,45 +73,22 @@ impl<'a> Linked<'a> {
             ranked(world)
         };
         let contracts = Contracts::bind(world);
-        let (mut exports, (is_incomplete, inventory, stages, given)) = rayon::join(
-            || Exports::of(world, &ranked, catalog.with_producers(&config.producers)),
-            || {
-                let is_incomplete: Vec<bool> =
-                    world.components.iter().map(has_unknown_objects).collect();
-                let inventory = Inventory::new(world, &ranked);
-                let stages = world
-                    .components
-                    .iter()
-                    .map(|component| Stages::of(world, component))
-                    .collect();
-                (
-                    is_incomplete,
-                    inventory,
-                    stages,
-                    Preexisting::of(world, config),
-                )
-            },
-        );
-        contracts.export(world, &mut exports);
-        let found: Vec<imports::Found> = ranked
-            .par_iter()
-            .filter_map(|at| Some((*at, world.components.get(*at)?)))
-            .map(|(at, component)| {
-                let exports = &exports;
-                let mut found = imports::of(
-                    at,
-                    Links {
-                        world,
-                        exports,
-                        component,
-                    },
-                );
-                found
-                    .imports
-                    .extend(contracts.imports(at, component, exports));
-                found
-            })
-            .collect();
+        let catalog = catalog.with_producers(&config.producers);
+        let ((exports, found), (validation, (is_incomplete, inventory, stages, given))) =
+            rayon::join(
+                || exports_and_imports(world, &ranked, &contracts, catalog),
+                || {
+                    rayon::join(validate, || {
+                        let components = world.components.iter();
+                        (
+                            components.clone().map(has_unknown_objects).collect(),
+                            Inventory::new(world, &ranked),
+                            components.map(|it| Stages::of(world, it)).collect(),
+                            Preexisting::of(world, config),
+                        )
+                    })
+                },
+            );
         let (mut imports, mut declared, mut mentions) =
             (Vec::new(), FxHashMap::default(), Vec::new());
         for found in found {
@@ -204,6 +181,31 @@ impl<'a> Linked<'a> {
         linked.deadlocks = linked.find_deadlocks();
         linked
     }
+}
+
+fn exports_and_imports(
+    world: &RenderedEntrypoint,
+    ranked: &[usize],
+    contracts: &Contracts<'_>,
+    catalog: Catalog,
+) -> (Exports, Vec<imports::Found>) {
+    let mut exports = Exports::of(world, ranked, catalog);
+    contracts.export(world, &mut exports);
+    let found = (ranked.par_iter())
+        .filter_map(|at| Some((*at, world.components.get(*at)?)))
+        .map(|(at, component)| {
+            let exports = &exports;
+            let links = Links {
+                world,
+                exports,
+                component,
+            };
+            let mut found = imports::of(at, links);
+            (found.imports).extend(contracts.imports(at, component, exports));
+            found
+        })
+        .collect();
+    (exports, found)
 }
 
 /// Returns the component indices sorted by key, roots first.

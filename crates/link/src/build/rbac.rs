@@ -3,7 +3,7 @@
 use std::ops::Range;
 
 use catalog::pods;
-use ecow::EcoString;
+use ecow::{EcoString, EcoVec};
 use model::{Component, Object, RenderedEntrypoint};
 use rustc_hash::FxHashMap;
 use yaml::{Node, Span};
@@ -18,9 +18,9 @@ pub(crate) struct Grant {
     /// The API group. Never `*`, which identifies no controller.
     pub group: EcoString,
     /// Resources and subresources.
-    resources: Vec<EcoString>,
+    resources: EcoVec<EcoString>,
     /// `resourceNames`; empty for all objects.
-    names: Vec<EcoString>,
+    names: EcoVec<EcoString>,
     /// Whether the rule allows `update` or `patch`.
     writes: bool,
     /// Whether the rule allows `create`.
@@ -113,11 +113,9 @@ struct Rbac {
 impl Permissions {
     pub(crate) fn of(world: &RenderedEntrypoint, ranked: &[usize]) -> Permissions {
         let mut rbac: FxHashMap<EcoString, Rbac> = FxHashMap::default();
-        for (component, object) in applied(world) {
-            if object.identity.group == RBAC_GROUP {
-                let cluster = rbac.entry(component.cluster.clone()).or_default();
-                cluster.read(&component.cluster, object);
-            }
+        for (component, object) in rbac_objects(world) {
+            let cluster = rbac.entry(component.cluster.clone()).or_default();
+            cluster.read(&component.cluster, object);
         }
         let mut by_account: FxHashMap<ServiceAccountKey, Vec<Grant>> = FxHashMap::default();
         for rbac in rbac.values() {
@@ -149,9 +147,6 @@ impl Permissions {
         by_account: &FxHashMap<ServiceAccountKey, Vec<Grant>>,
     ) {
         for (position, object) in by_identity(component) {
-            if !apply_policy(object).applied {
-                continue;
-            }
             let Some((name, span)) =
                 pods::template(resource(object)).and_then(|pods| pods::service_account(pods.spec))
             else {
@@ -159,7 +154,10 @@ impl Permissions {
             };
             let cluster = component.cluster.clone();
             let account = ServiceAccountKey::new(&cluster, &object.identity.namespace, name);
-            if let Some(grants) = by_account.get(&account) {
+            if let Some(grants) = by_account
+                .get(&account)
+                .filter(|_| apply_policy(object).applied)
+            {
                 let workloads = self.by_cluster.entry(cluster).or_default();
                 self.ranges
                     .entry(at)
@@ -237,13 +235,14 @@ impl Permissions {
     }
 }
 
-fn applied(world: &RenderedEntrypoint) -> impl Iterator<Item = (&Component, &Object)> {
+fn rbac_objects(world: &RenderedEntrypoint) -> impl Iterator<Item = (&Component, &Object)> {
     let components = world.components.iter();
     let objects = components.flat_map(|component| {
         let objects = component.objects().iter();
         objects.map(move |object| (component, object.as_ref()))
     });
-    objects.filter(|(_, object)| apply_policy(object).applied)
+    objects
+        .filter(|(_, object)| object.identity.group == RBAC_GROUP && apply_policy(object).applied)
 }
 
 impl Rbac {
@@ -287,8 +286,8 @@ impl Rbac {
             self.roles.entry(key).or_insert_with(|| {
                 vec![Grant {
                     group: "apiextensions.k8s.io".into(),
-                    resources: vec!["*".into()],
-                    names: Vec::new(),
+                    resources: EcoVec::from(["*".into()]),
+                    names: EcoVec::new(),
                     writes: true,
                     creates: true,
                     namespace: None,
@@ -346,7 +345,7 @@ pub(crate) fn manages_pods(rule: &Node) -> bool {
     grants(rule).iter().any(Grant::manages_pods)
 }
 
-fn strings(node: &Node, key: &str) -> Vec<EcoString> {
+fn strings(node: &Node, key: &str) -> EcoVec<EcoString> {
     let listed = list(node, key).iter();
     listed.filter_map(|item| item.text().cloned()).collect()
 }

@@ -12,11 +12,12 @@ use crate::types::{apply_policy, field_span, resource, waits_for};
 pub(crate) fn suspended_sources(component: &Component) -> impl Iterator<Item = (usize, Span)> {
     let objects = component.objects().iter().enumerate();
     objects.filter_map(|(position, object)| {
+        if object.identity.group != SOURCE_GROUP {
+            return None;
+        }
         let suspend = object.node.path(&["spec", "suspend"])?;
-        let is_source = object.identity.group == SOURCE_GROUP;
         let is_suspended = suspend.as_bool() == Some(true) && catalog::is_fetched(resource(object));
-        (is_source && apply_policy(object).applied && is_suspended)
-            .then_some((position, suspend.span))
+        (is_suspended && apply_policy(object).applied).then_some((position, suspend.span))
     })
 }
 

@@ -1,6 +1,7 @@
 //! The effect of Flux annotations and Helm hooks on how an object is applied.
 
 use model::{Component, Object};
+use yaml::Node;
 
 /// The effect of an object's `reconcile` and `ssa` annotations or labels.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -18,7 +19,7 @@ pub struct ApplyPolicy {
 /// Reads the `kustomize.toolkit.fluxcd.io/` labels and annotations of an object.
 pub fn apply_policy(object: &Object) -> ApplyPolicy {
     // Helm ignores these annotations.
-    if object.template.is_some() {
+    if object.template.is_some() || !has_flux_keys(object) {
         return ApplyPolicy {
             applied: true,
             waited_for: true,
@@ -33,6 +34,14 @@ pub fn apply_policy(object: &Object) -> ApplyPolicy {
         waited_for: applied && !once,
         shared: !applied || once || ssa("Merge"),
     }
+}
+
+fn has_flux_keys(object: &Object) -> bool {
+    let metadata = object.node.get("metadata");
+    let maps = ["labels", "annotations"].map(|field| metadata?.get(field));
+    let mut keys =
+        (maps.into_iter().flatten().flat_map(Node::entries)).filter_map(|it| it.key.text());
+    keys.any(|key| key.starts_with("kustomize.toolkit.fluxcd.io/"))
 }
 
 /// Whether Helm applies an object before the chart's templates: `crds/` or a pre-install hook.

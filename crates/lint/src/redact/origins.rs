@@ -11,7 +11,7 @@ use yaml::{Node, SourceFile};
 use super::mask::{SecretMask, is_manifest};
 
 /// A YAML or JSON file, and the location of its secret values.
-pub(super) type Manifest = (Arc<SourceFile>, SecretMask);
+pub(super) type Manifest = (Arc<SourceFile>, Arc<SecretMask>);
 
 pub(super) fn collect(
     repository: &Repository,

@@ -41,7 +41,10 @@ impl Redactor {
             .collect();
         let manifests: Vec<Manifest> = (files.par_iter())
             .filter(|file| is_manifest(&file.name, &file.text))
-            .map(|file| (file.clone(), SecretMask::plaintext(&file.text)))
+            .map(|file| {
+                let mask = yaml::internal::derived(file, || SecretMask::plaintext(&file.text));
+                (file.clone(), mask)
+            })
             .collect();
         let search = match Search::new(origins::collect(repository, config, &files, &manifests)) {
             Ok(search) => search,

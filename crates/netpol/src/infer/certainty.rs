@@ -82,7 +82,7 @@ impl Inference<'_> {
             let Some(&service) = services.first().filter(|_| !is_explained) else {
                 continue;
             };
-            let service = describe(self.manifests[service].resource());
+            let service = describe(self.resources[service]);
             let text = eco_format!("requires {service}, but shows no address of it");
             self.doubt(client, Direction::Egress, Cause::Required, text, span);
             let name = describe(self.manifest_of(client).resource());

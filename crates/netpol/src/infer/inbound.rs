@@ -47,7 +47,7 @@ impl Inference<'_> {
 
     fn add_exposed(&mut self) {
         for at in Vec::from_iter(self.services.keys().copied()) {
-            let object = self.manifests[at].resource();
+            let object = self.resources[at];
             let kind = (object.node.path(&["spec", "type"])).filter(|kind| {
                 !matches!(
                     kind.as_str(),
@@ -91,7 +91,7 @@ impl Inference<'_> {
 
     fn add_routes(&mut self) {
         let (catalog, mut controllers) = (self.catalog, BTreeMap::new());
-        for route in self.manifests.iter().map(|manifest| manifest.resource()) {
+        for route in self.resources.clone() {
             if route.kind != "Ingress" && !is_custom(route) {
                 continue;
             }

@@ -84,6 +84,8 @@ type Name = (EcoString, EcoString);
 /// An inference in progress. A front end adds what only it knows, then calls [`Inference::finish`].
 pub struct Inference<'a> {
     manifests: &'a [Manifest<'a>],
+    /// The identity of each manifest.
+    resources: Vec<Resource<'a>>,
     catalog: &'a Catalog,
     origin: Origin,
     network: Network,
@@ -121,8 +123,9 @@ impl<'a> Inference<'a> {
         let (mut operands, mut core, mut services) =
             <(BTreeMap<_, _>, BTreeMap<_, _>, BTreeMap<_, _>)>::default();
         let mut by_kind: BTreeMap<_, Vec<usize>> = BTreeMap::new();
+        let resources = Vec::from_iter(manifests.iter().map(|manifest| manifest.resource()));
         for (at, manifest) in manifests.iter().enumerate() {
-            let object = manifest.resource();
+            let object = resources[at];
             by_kind
                 .entry((object.group, object.kind))
                 .or_default()
@@ -163,7 +166,8 @@ impl<'a> Inference<'a> {
             catalog,
             origin,
             network: Network::new(workloads),
-            roles: Roles::new(manifests, &objects),
+            roles: Roles::new(&resources, &objects),
+            resources,
             objects,
             operands,
             by_kind,
@@ -234,7 +238,7 @@ impl<'a> Inference<'a> {
 
     fn of_kind(&self, group: &'a str, kind: &'a str) -> Vec<Resource<'a>> {
         let found = self.by_kind.get(&(group, kind)).into_iter().flatten();
-        found.map(|at| self.manifests[*at].resource()).collect()
+        found.map(|at| self.resources[*at]).collect()
     }
 
     fn find(&self, kind: &'a str, namespace: &str, name: &str) -> Option<usize> {
@@ -292,7 +296,7 @@ impl<'a> Inference<'a> {
     fn call(&mut self, from: &Peer, target: usize, port: Option<u16>, reason: &Reason) {
         let connections = self.route(from, target, port, reason);
         if connections.is_empty() {
-            let name = describe(self.manifests[target].resource());
+            let name = describe(self.resources[target]);
             if let Peer::Workload(client) = from {
                 let text = eco_format!("calls {name}, whose pods or port are unknown");
                 self.doubt(

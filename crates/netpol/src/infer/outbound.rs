@@ -161,7 +161,7 @@ struct Client<'c, 'a> {
 
 impl<'a> Client<'_, 'a> {
     fn namespace(&self) -> &'a str {
-        self.inference.manifest_of(self.at).resource().namespace
+        self.inference.resources[self.inference.objects[self.at]].namespace
     }
 
     fn scan_operand(&mut self) {
@@ -300,7 +300,7 @@ impl<'a> Client<'_, 'a> {
             let keys: Vec<_> = selected.filter_map(|item| item.str_at(&["key"])).collect();
             let name = name.unwrap_or_default();
             let found = self.inference.find(kind, self.namespace(), name);
-            let producer = found.map(|at| self.inference.manifests[at].resource());
+            let producer = found.map(|at| self.inference.resources[at]);
             let is_login = |key: &str| {
                 kind == "Secret"
                     && [key, variable]
@@ -348,7 +348,7 @@ impl<'a> Client<'_, 'a> {
         is_login: impl Fn(&str) -> bool,
     ) -> bool {
         self.inference.mounted.insert(at);
-        let object = self.inference.manifests[at].resource();
+        let object = self.inference.resources[at];
         let is_secret = object.kind == "Secret";
         // Something fills an empty one at run time.
         let mut is_readable =

@@ -73,7 +73,7 @@ fn service_names<'a>(
 impl Inference<'_> {
     /// Records that a field of a manifest without pods reads an output of a Service or workload.
     pub fn add_reference(&mut self, referrer: usize, field: &str, target: usize, span: Span) {
-        let object = self.manifests[referrer].resource();
+        let object = self.resources[referrer];
         let is_configuration = is_custom(object) || matches!(object.kind, "ConfigMap" | "Secret");
         let is_route = object.group == catalog::GATEWAY_GROUP;
         if is_configuration && !is_route && !is_monitor(object) && !contains_any(field, &NOT_HOSTS)
@@ -85,7 +85,7 @@ impl Inference<'_> {
     pub(super) fn add_references(&mut self) {
         let mut controllers = BTreeMap::new();
         for at in 0..self.manifests.len() {
-            let object = self.manifests[at].resource();
+            let object = self.resources[at];
             if INSTALLERS.contains(&object.group) || self.mounted.contains(&at) {
                 continue;
             }
@@ -111,7 +111,7 @@ impl Inference<'_> {
     }
 
     fn addresses_in(&self, at: usize) -> Vec<(usize, Span)> {
-        let object = self.manifests[at].resource();
+        let object = self.resources[at];
         let values: Vec<_> = match (object.group, object.kind) {
             ("", "ConfigMap" | "Secret") => stored_values(object.node).collect(),
             ("", "Service") => Vec::from_iter(

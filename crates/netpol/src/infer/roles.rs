@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use catalog::Resource;
 use yaml::Node;
 
-use super::{Manifest, pod_template};
+use super::pod_template;
 use crate::selector::items;
 
 /// For each workload that is bound to a role, the rules of its rendered roles.
@@ -34,9 +34,8 @@ fn principal<'a>(subject: &'a Node, own: &'a str) -> Option<(&'a str, &'a str)> 
 }
 
 impl<'a> Roles<'a> {
-    pub(super) fn new(manifests: &[Manifest<'a>], workloads: &[usize]) -> Self {
-        let objects = manifests.iter().map(|manifest| manifest.resource());
-        let (bindings, roles): (Vec<_>, Vec<_>) = objects
+    pub(super) fn new(resources: &[Resource<'a>], workloads: &[usize]) -> Self {
+        let (bindings, roles): (Vec<_>, Vec<_>) = (resources.iter().copied())
             .filter(|object| object.group == "rbac.authorization.k8s.io")
             .partition(|object| object.kind.ends_with("Binding"));
         let key = |kind, namespace, name| ((kind == "Role").then_some(namespace), name);
@@ -64,7 +63,7 @@ impl<'a> Roles<'a> {
         let rules = workloads.iter().enumerate().filter_map(|(workload, at)| {
             let Resource {
                 node, namespace, ..
-            } = manifests[*at].resource();
+            } = resources[*at];
             let name = account(pod_template(node)?).and_then(Node::as_str);
             let found = [name.unwrap_or("default"), ""].map(|name| bound.get(&(namespace, name)));
             let rules = found.into_iter().flatten().flatten().copied();

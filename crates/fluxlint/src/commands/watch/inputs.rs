@@ -6,7 +6,7 @@ use std::time::Instant;
 
 use engine::internal::unconfigured;
 use engine::{Error, Host, Project, RenderOptions};
-use vfs::{Kind, Recorder, Tree, WorkTree};
+use vfs::{Kind, Tree, WorkTree};
 
 use super::Task;
 use super::events::{Batch, Events};
@@ -24,8 +24,6 @@ pub struct Inputs {
     root: PathBuf,
     events: Events,
     scan: Scan,
-    /// The accesses of the last answer to the repository.
-    recorder: Option<Recorder>,
 }
 
 /// The state of the inputs at one time. File contents are read later, on demand.
@@ -52,22 +50,19 @@ impl Inputs {
             host,
             root,
             events: Events::new()?,
-            recorder: None,
         };
         inputs.follow_scan(task)?;
         Ok(inputs)
     }
 
-    /// Returns the revisions for an answer, and starts recording the files that it reads.
+    /// Returns the revisions for an answer.
     pub fn revisions(&mut self) -> Result<Revisions, Error> {
-        self.recorder = None;
         let mut revisions = self.scan.revisions.clone()?;
         let files = unconfigured(&mut self.host)?;
-        let recorder = self.recorder.insert(Recorder::new(files.tree().clone()));
         // The base of an upgrade is the working tree too.
         let projects = revisions.base.iter_mut().chain([&mut revisions.head]);
         for project in projects.filter(|project| project.revision().is_none()) {
-            *project = project.with_tree(recorder.tree());
+            *project = project.with_tree(files.tree().clone());
         }
         Ok(revisions)
     }
@@ -83,8 +78,7 @@ impl Inputs {
 
     /// Waits until the last answer may be out of date. Returns the time of the change.
     pub fn wait(&mut self, task: &impl Task) -> Result<Instant, Error> {
-        let trace = self.recorder.take().map(|recorder| recorder.trace());
-        let read = trace.iter().flat_map(|trace| &trace.read);
+        let read = engine::internal::read_files(&self.host).into_iter();
         let read: HashSet<PathBuf> = read.map(|file| self.root.join(file.as_str())).collect();
         loop {
             let is_input = |path: &Path| read.contains(path) || self.scan.is_named(path);
