@@ -32,6 +32,11 @@ pub fn link<'a>(
     Linked::after(inputs, options, validate, base)
 }
 
+/// Like [`Linked::network`], for evaluating policies. It misses the workloads with unknown clients.
+pub fn connections<'a>(linked: &Linked<'a>) -> crate::InferredNetwork<'a> {
+    linked.infer_network(|inference| inference.finish_connections())
+}
+
 /// Returns the decision on an import for which [`Linked::is_missing`] holds.
 pub fn missing(linked: &Linked<'_>, import: &Import) -> Option<Missing> {
     linked.missing(import)

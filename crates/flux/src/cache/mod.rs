@@ -134,7 +134,11 @@ pub(crate) fn keep_files(cache: &BuildCache, source_map: &Arc<SourceMap>) {
 pub fn evict(cache: &BuildCache, extension: u8) {
     (cache.kustomizations).evict(extension, |results| results.evict(extension));
     (cache.releases).evict(extension, |results| results.evict(extension));
-    cache.charts.evict(extension, |_| {});
+    // The next edit often concerns another release of the same chart.
+    let longer = extension.saturating_mul(4);
+    (cache.charts).evict(extension, |chart| {
+        chart.iter().for_each(|it| it.evict(longer))
+    });
     cache.files.retain(|_| true);
 }
 

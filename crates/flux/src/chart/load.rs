@@ -5,6 +5,7 @@ use std::sync::{Arc, Mutex};
 use ecow::{EcoString, eco_format};
 use helm::semver::Version;
 use helm::{Chart, Data, Package};
+use model::internal::Lease;
 use rustc_hash::FxHashMap;
 use yaml::{FileId, Limits, Node, Span};
 
@@ -34,6 +35,8 @@ struct LoadState {
     loaded: Option<Result<Arc<LoadedChart>, LoadError>>,
     /// The number of times that the chart was requested.
     requests: usize,
+    /// The lifetime of `loaded`. Every render finds the chart, but few have to load it.
+    lease: Lease,
 }
 
 /// The changes that Flux makes to a chart.
@@ -152,6 +155,7 @@ impl LazyChart {
     pub fn load(&self) -> Result<Arc<LoadedChart>, LoadError> {
         let mut state = lock(&self.state);
         state.requests += 1;
+        state.lease.renew();
         state.loaded.get_or_insert_with(|| self.parse()).clone()
     }
 
@@ -175,6 +179,15 @@ impl LazyChart {
     pub fn unload_if_used_once(&self) {
         let mut state = lock(&self.state);
         if state.requests == 1 {
+            state.loaded = None;
+        }
+    }
+
+    /// Frees the loaded chart if its [`Lease`] ends, unless it is being loaded.
+    pub fn evict(&self, extension: u8) {
+        if let Ok(mut state) = self.state.try_lock()
+            && !state.lease.survives(extension)
+        {
             state.loaded = None;
         }
     }

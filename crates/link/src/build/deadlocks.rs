@@ -16,13 +16,19 @@ use crate::types::{
 impl Linked<'_> {
     /// Returns the proven deadlocks, then those inferred from component names.
     pub(crate) fn find_deadlocks(&self) -> Vec<Deadlock> {
-        let mut found = self.proven_deadlocks();
+        let (mut found, likely) =
+            rayon::join(|| self.proven_deadlocks(), || self.likely_deadlocks());
+        found.extend(likely);
+        found
+    }
+
+    fn likely_deadlocks(&self) -> Vec<Deadlock> {
         if !self
             .imports
             .iter()
             .any(|import| self.has_likely_installer(import))
         {
-            return found;
+            return Vec::new();
         }
         let likely = events::graph(
             self,
@@ -33,8 +39,7 @@ impl Linked<'_> {
         );
         let suggested = Reader::new(self, &likely);
         let suggested = suggested.deadlocks().into_iter();
-        found.extend(suggested.filter(|deadlock| deadlock.likely));
-        found
+        suggested.filter(|deadlock| deadlock.likely).collect()
     }
 
     fn has_likely_installer(&self, import: &Import) -> bool {

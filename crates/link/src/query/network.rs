@@ -1,7 +1,7 @@
 //! Infers the connections between the workloads of an entrypoint.
 
 use ecow::eco_format;
-use netpol::internal::{Inference, Manifest, Origin};
+use netpol::internal::{Inference, Inferred, Manifest, Origin};
 use netpol::{GapKind, Network};
 use rustc_hash::FxHashSet;
 
@@ -36,6 +36,13 @@ pub struct InferredNetwork<'a> {
 impl<'a> Linked<'a> {
     /// Infers the connections, and the workloads whose traffic is unknown.
     pub fn network(&self) -> InferredNetwork<'a> {
+        self.infer_network(|inference| inference.finish())
+    }
+
+    pub(crate) fn infer_network(
+        &self,
+        finish: fn(Inference<'_>) -> Inferred,
+    ) -> InferredNetwork<'a> {
         let ids = self
             .inventory
             .kinds
@@ -70,7 +77,7 @@ impl<'a> Linked<'a> {
         let origin = Origin::Flux { has_unknown_pods };
         let inference = Inference::new(&manifests, &self.exports.catalog, origin);
         let workloads = inference.objects().iter().map(|at| objects[*at]).collect();
-        let mut inferred = inference.finish();
+        let mut inferred = finish(inference);
         for component in unrendered {
             let problem = match component.cluster.is_empty() {
                 true => "is not fully rendered",

@@ -4,6 +4,7 @@ mod api_version;
 mod resources;
 
 use std::collections::BTreeMap;
+use std::sync::{Mutex, PoisonError};
 
 use ecow::{EcoString, eco_format};
 use model::RenderedEntrypoint;
@@ -210,18 +211,80 @@ fn open(id: FileId, source_map: &SourceMap) -> Result<Editor, EcoString> {
 
 /// Derives [`Finding::fix`] from the proposals of its members, if it has any.
 pub(crate) fn derive(finding: &mut Finding, source_map: &SourceMap) {
-    let (mut editors, mut seen) = (Editors::default(), rustc_hash::FxHashMap::default());
-    for proposal in finding.members.iter().flat_map(proposals) {
-        // Components that share a patch propose the same edit.
-        let anchor = proposal.edits.first().map(|edit| edit.anchor);
-        if seen.insert((anchor, &proposal.title), proposal) != Some(proposal) {
-            // `--fix` reports the reason.
-            let _ = editors.apply(proposal, source_map);
+    let mut seen = rustc_hash::FxHashMap::default();
+    // Components that share a patch propose the same edit.
+    let distinct = Vec::from_iter(
+        finding
+            .members
+            .iter()
+            .flat_map(proposals)
+            .filter(|proposal| {
+                let anchor = proposal.edits.first().map(|edit| edit.anchor);
+                seen.insert((anchor, &proposal.title), *proposal) != Some(*proposal)
+            }),
+    );
+    if distinct.is_empty() {
+        return;
+    }
+    finding.fix = match by_file(&distinct, source_map) {
+        Some(files) => (files.into_iter())
+            .flat_map(|(id, proposals)| remembered_fixes(id, &proposals, source_map))
+            .collect(),
+        None => fixes(&distinct, source_map),
+    };
+}
+
+fn fixes(proposals: &[&Proposal], source_map: &SourceMap) -> Vec<Fix> {
+    let mut editors = Editors::default();
+    for proposal in proposals {
+        // `--fix` reports the reason.
+        let _ = editors.apply(proposal, source_map);
+    }
+    editors.fixes()
+}
+
+/// Groups proposals by the file that they edit, unless one of them has no single real file.
+fn by_file<'p>(
+    proposals: &[&'p Proposal],
+    source_map: &SourceMap,
+) -> Option<BTreeMap<FileId, Vec<&'p Proposal>>> {
+    let mut files: BTreeMap<_, Vec<_>> = BTreeMap::new();
+    for proposal in proposals {
+        let id = proposal.edits.first()?.anchor.file;
+        let is_real = source_map.get(id)?.origin.is_none();
+        if !is_real || proposal.edits.iter().any(|edit| edit.anchor.file != id) {
+            return None;
         }
+        files.entry(id).or_default().push(*proposal);
     }
-    if !seen.is_empty() {
-        finding.fix = editors.fixes();
+    Some(files)
+}
+
+/// The latest results of [`fixes`] in one file. Each edit parses the file, and most recur in the
+/// next check.
+#[derive(Default)]
+struct Remembered(Mutex<Vec<(Vec<Proposal>, Vec<Fix>)>>);
+
+/// The maximum number of results for one file.
+const MAX_REMEMBERED: usize = 32;
+
+fn remembered_fixes(id: FileId, proposals: &[&Proposal], source_map: &SourceMap) -> Vec<Fix> {
+    let file = source_map.get(id);
+    let remembered = file.map(|file| yaml::internal::derived(&file, Remembered::default));
+    let remembered = remembered.unwrap_or_default();
+    let lock = || remembered.0.lock().unwrap_or_else(PoisonError::into_inner);
+    let is_same = |known: &[Proposal]| known.iter().eq(proposals.iter().copied());
+    if let Some((_, fixes)) = lock().iter().find(|(known, _)| is_same(known)) {
+        return fixes.clone();
     }
+    let found = fixes(proposals, source_map);
+    let mut all = lock();
+    all.truncate(MAX_REMEMBERED - 1);
+    all.insert(
+        0,
+        (proposals.iter().copied().cloned().collect(), found.clone()),
+    );
+    found
 }
 
 /// Removes the fixes of a finding if they would show a secret, or copy it to a file.

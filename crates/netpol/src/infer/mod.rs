@@ -218,14 +218,28 @@ impl<'a> Inference<'a> {
     }
 
     /// Adds the connections that the manifests show, and decides whose traffic is known.
-    pub fn finish(mut self) -> Inferred {
+    pub fn finish(self) -> Inferred {
+        self.infer(true)
+    }
+
+    /// Like [`Inference::finish`], but does not search for unknown clients, which takes most of
+    /// the time. Without declarations the connections are the same. Generate no policies from it.
+    pub fn finish_connections(self) -> Inferred {
+        self.infer(false)
+    }
+
+    fn infer(mut self, finds_unknown_clients: bool) -> Inferred {
         self.add_outbound();
         self.add_inbound();
         self.add_scraping();
-        self.add_references();
+        if finds_unknown_clients {
+            self.add_references();
+        }
         self.check_requirements();
         let opaque = self.opaque();
-        self.check_clients(&opaque);
+        if finds_unknown_clients {
+            self.check_clients(&opaque);
+        }
         self.add_cooperation();
         self.decide();
         Inferred {

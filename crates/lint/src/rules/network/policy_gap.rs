@@ -24,7 +24,7 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
     if policies.is_empty() {
         return;
     }
-    let inferred = linked.network();
+    let inferred = link::internal::connections(linked);
     let nodes: Vec<_> = policies.iter().map(|policy| &*policy.object.node).collect();
     let namespaces = linked
         .local_objects("", "Namespace")
