@@ -7,6 +7,7 @@ use model::RenderedEntrypoint;
 use validation::Validation;
 
 pub use crate::build::base::Base;
+pub use crate::build::events::graph_with_likely_edges;
 pub use crate::build::preexisting::is_declarable;
 pub use crate::build::readiness::Waiters;
 pub use crate::query::retry_budget::fails_installation;

@@ -169,7 +169,7 @@ pub(crate) fn add(linked: &Linked<'_>, dependant: usize, dependency: usize) -> O
 }
 
 /// Returns a key of `spec` that the object's own document sets, preferably `interval`.
-fn own_key(object: &Node) -> Option<Span> {
+pub(crate) fn own_key(object: &Node) -> Option<Span> {
     let (file, spec) = (object.entry("kind")?.key.span.file, object.get("spec")?);
     let entries = spec.entry("interval").into_iter().chain(spec.entries());
     let mut own = entries.filter(|entry| entry.key.span.file == file);

@@ -44,6 +44,7 @@ mod selection;
 mod sink;
 mod suggest;
 mod suppression;
+mod usage;
 mod values;
 mod values_location;
 mod whitespace;

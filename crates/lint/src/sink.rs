@@ -6,7 +6,7 @@ use link::{Event, Import, ImportState, Linked};
 use model::internal::{display_chart, without_placeholders};
 use model::{ComponentKey, Identity};
 use rustc_hash::FxHashSet;
-use yaml::Span;
+use yaml::{SourceMap, Span};
 
 use crate::cluster::Observed;
 use crate::fix::Kustomizations;
@@ -24,6 +24,8 @@ pub struct Sink<'a> {
     observed: Option<Observed<'a>>,
     change: Option<&'a Change<'a>>,
     kustomizations: Option<Kustomizations<'a>>,
+    /// The source files, for a rule that names or reads them.
+    pub(crate) source_map: Option<&'a SourceMap>,
     findings: Vec<Finding>,
 }
 
@@ -36,6 +38,7 @@ impl<'a> Sink<'a> {
             observed: None,
             change: None,
             kustomizations: None,
+            source_map: None,
             findings: Vec::new(),
         }
     }
@@ -49,9 +52,10 @@ impl<'a> Sink<'a> {
     }
 
     /// Attaches the source files, for fixes that edit a kustomization file.
-    pub(crate) fn with_sources(self, source_map: &'a yaml::SourceMap) -> Self {
+    pub(crate) fn with_sources(self, source_map: &'a SourceMap) -> Self {
         Sink {
             kustomizations: Some(Kustomizations::new(source_map)),
+            source_map: Some(source_map),
             ..self
         }
     }

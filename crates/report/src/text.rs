@@ -280,7 +280,7 @@ impl<'a> Printer<'a> {
     fn brief(&mut self, similar: &SimilarFindings<'_>, more: usize) {
         self.mention(similar, more);
         if let Some(help) = &similar.first.first.finding.help {
-            self.footer(2, "help", &clean(help));
+            self.help(2, help);
         }
         self.out.push('\n');
     }
@@ -336,7 +336,7 @@ impl<'a> Printer<'a> {
         self.subjects(group, margin);
         self.details(finding, margin);
         if let Some(help) = &finding.help {
-            self.footer(margin, "help", &clean(help));
+            self.help(margin, help);
         }
         self.others(&similar.others, margin);
         self.out.push('\n');
@@ -431,6 +431,13 @@ impl<'a> Printer<'a> {
 
     fn detail(&mut self, detail: &Detail, margin: usize) {
         self.footer(margin, "note", &format_note(detail, self.source_map));
+    }
+
+    /// Prints a help text. Each line has a label, so that none starts with repository content.
+    fn help(&mut self, margin: usize, help: &str) {
+        for line in help.lines() {
+            self.footer(margin, "help", &clean(line));
+        }
     }
 
     fn footer(&mut self, margin: usize, label: &str, message: &str) {

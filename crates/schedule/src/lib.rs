@@ -29,6 +29,7 @@ mod reach;
 mod reduction;
 mod relative;
 mod release;
+mod repair;
 mod savings;
 mod scc;
 mod timing;
@@ -44,3 +45,9 @@ pub use reduction::redundant;
 pub use relative::RelativeTimes;
 pub use scc::components;
 pub use timing::{End, Step, Time, Times};
+
+/// Items for the other fluxlint crates. They are not part of the API, and may change in any release.
+#[doc(hidden)]
+pub mod internal {
+    pub use crate::repair::{Choice, Cycles, inner_needs};
+}

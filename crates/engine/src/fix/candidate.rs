@@ -96,6 +96,7 @@ impl Candidate {
         for edit in &self.proposal.edits {
             files::on_disk(&state.project, source_map, edit.anchor.file)?;
         }
+        super::plan::require_no_bystander(self, &state.analyses)?;
         Ok(editors.apply(&self.proposal, source_map)?)
     }
 

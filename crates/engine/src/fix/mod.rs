@@ -2,6 +2,7 @@
 
 mod candidate;
 mod files;
+mod plan;
 mod proof;
 
 use std::collections::{BTreeMap, HashMap, HashSet};

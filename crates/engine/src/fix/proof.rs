@@ -8,8 +8,8 @@ use lint::{Finding, Member, Severity, Status};
 use model::{Component, ComponentKey, State};
 use yaml::{Node, SourceMap, Tag, Value};
 
-use super::Analyses;
 use super::candidate::{Candidate, Id};
+use super::{Analyses, plan};
 use crate::Analysis;
 
 /// The fields of `spec` that a safe fix may change.
@@ -137,7 +137,10 @@ pub(super) fn require_gone(
             && place(a) == place(b)
     };
     let remains = |fix: &Candidate| {
-        (fix.findings.iter()).any(|own| remaining.iter().any(|it| is_same(own, it)))
+        let mut findings = fix.findings.iter();
+        plan::is_proposed_again(fix, &after.selected)
+            || findings
+                .any(|own| !plan::leaves(fix, own) && remaining.iter().any(|it| is_same(own, it)))
     };
     let objection = Objection::all("the finding remains after it").blaming(batch, remains);
     match objection.blamed.is_empty() {
@@ -173,7 +176,9 @@ pub(super) fn regressions(
                 old.rule == it.rule && old.components.iter().any(|key| it.components.contains(key))
             })
         };
-        it.status == Some(Status::New) && (it.severity == Severity::Error || is_replacement())
+        it.status == Some(Status::New)
+            && (it.severity == Severity::Error || is_replacement())
+            && !batch.iter().any(|fix| plan::leaves(fix, it))
     });
     new
 }

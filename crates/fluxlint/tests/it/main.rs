@@ -52,6 +52,7 @@ mod package_secrets;
 mod packages;
 mod packaging;
 mod paths;
+mod plans;
 mod randomness;
 #[cfg(feature = "cluster")]
 mod reconcile;

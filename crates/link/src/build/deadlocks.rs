@@ -42,7 +42,7 @@ impl Linked<'_> {
         suggested.filter(|deadlock| deadlock.likely).collect()
     }
 
-    fn has_likely_installer(&self, import: &Import) -> bool {
+    pub(crate) fn has_likely_installer(&self, import: &Import) -> bool {
         !self.likely_installers(import).is_empty()
             && matches!(self.providers_of(import), Providers::Nothing)
     }

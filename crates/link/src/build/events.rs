@@ -3,6 +3,8 @@
 //! Only necessary orderings become edges, so a cycle proves a deadlock. Undeclared orderings
 //! are edges too: Flux reaches them by failing and retrying, which only takes longer.
 
+use std::borrow::Cow;
+
 use model::Component;
 use schedule::{Delay, Event as Node, Graph, Producer};
 use validation::Blocks;
@@ -80,6 +82,27 @@ pub(crate) fn graph(linked: &Linked<'_>, options: GraphOptions) -> Graph<Event, 
     }
 
     builder.graph
+}
+
+/// Returns the finished graph, with edges from the components that probably install a missing CRD.
+pub fn graph_with_likely_edges<'a>(linked: &'a Linked<'_>) -> Cow<'a, Graph<Event, Reason>> {
+    let imports = linked.imports.iter().enumerate();
+    let mut inferred = imports
+        .filter(|(_, import)| !import.optional && linked.has_likely_installer(import))
+        .peekable();
+    if inferred.peek().is_none() {
+        return Cow::Borrowed(&linked.graph);
+    }
+    let mut builder = Builder {
+        linked,
+        options: GraphOptions {
+            likely: true,
+            ..GraphOptions::NECESSARY
+        },
+        graph: linked.graph.clone(),
+    };
+    inferred.for_each(|(at, import)| builder.add_unresolved(at, import));
+    Cow::Owned(builder.graph)
 }
 
 struct Builder<'a, 'b> {

@@ -29,6 +29,9 @@ pub struct Proposal {
     pub is_safe: bool,
     /// The edits, in order.
     pub edits: Vec<Edit>,
+    /// For the edits of a plan, the components that the rule may report until its other steps are
+    /// done. A plan is made for one entrypoint.
+    pub plan: Option<Vec<model::ComponentKey>>,
 }
 
 impl Proposal {
@@ -38,6 +41,7 @@ impl Proposal {
             title: title.into(),
             is_safe: true,
             edits: edits.into_iter().collect(),
+            plan: None,
         }
     }
 

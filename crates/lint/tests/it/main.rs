@@ -12,5 +12,6 @@ mod imports;
 mod markdown;
 mod order;
 mod pages;
+mod plans;
 mod runtime;
 mod suppression;

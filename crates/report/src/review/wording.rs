@@ -269,7 +269,8 @@ impl Item {
                 footers.push((label, more));
             }
         }
-        footers.extend(self.help.iter().map(|help| ("help", help.clone())));
+        let help = self.help.iter().flat_map(|help| help.lines());
+        footers.extend(help.map(|line| ("help", line.to_owned())));
         footers
     }
 

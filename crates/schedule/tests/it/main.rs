@@ -7,4 +7,5 @@ mod firing;
 mod pools;
 mod reduction;
 mod reference;
+mod repair;
 mod timing;

@@ -3,12 +3,10 @@
 use std::collections::BTreeSet;
 
 use ecow::{EcoString, eco_format};
-use link::{Break, Cause, Deadlock, EdgeKind, Import, Linked, Target};
-use rustc_hash::FxHashSet;
+use link::{Deadlock, Linked};
+use rustc_hash::FxHashMap;
 
-use model::Component;
-
-use crate::deadlock::is_reported_elsewhere;
+use crate::deadlock::{Advice, Planner, is_reported_elsewhere};
 use crate::key::names_in;
 use crate::premise::Premise;
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, legacy, phrases};
@@ -23,15 +21,40 @@ pub(crate) const RULE: Rule = Rule {
     check,
 };
 
+/// The maximum number of findings that carry the fix of one plan, which grows with their number.
+const MAX_FIXED: usize = 8;
+
 fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
-    for deadlock in &linked.deadlocks {
-        if !is_reported_elsewhere(linked, deadlock) {
-            report(linked, deadlock, sink);
-        }
+    let deadlocks = linked.deadlocks.iter();
+    let deadlocks = Vec::from_iter(deadlocks.filter(|it| !is_reported_elsewhere(linked, it)));
+    let Some(source_map) = sink.source_map.filter(|_| !deadlocks.is_empty()) else {
+        return deadlocks
+            .iter()
+            .for_each(|it| report(linked, it, None, sink));
+    };
+    let graph = link::internal::graph_with_likely_edges(linked);
+    let planner = Planner::new(linked, &graph, source_map);
+    let (mut advice, mut by_component) = (Vec::new(), FxHashMap::default());
+    for plan in planner.plans() {
+        by_component.extend(plan.components.iter().map(|at| (*at, advice.len())));
+        advice.push((planner.advice(&plan), 0));
+    }
+    for deadlock in deadlocks {
+        let plan = deadlock
+            .on_circle
+            .iter()
+            .find_map(|at| by_component.get(at));
+        let advice = plan.map(|plan| {
+            let (advice, uses) = &mut advice[*plan];
+            *uses += 1;
+            advice.proposal.take_if(|_| *uses > MAX_FIXED);
+            &*advice
+        });
+        report(linked, deadlock, advice, sink);
     }
 }
 
-fn report(linked: &Linked<'_>, deadlock: &Deadlock, sink: &mut Sink<'_>) {
+fn report(linked: &Linked<'_>, deadlock: &Deadlock, advice: Option<&Advice>, sink: &mut Sink<'_>) {
     let members = deadlock.on_circle.iter().chain(&deadlock.others).copied();
     let mut report = sink
         .report(members, message(linked, deadlock))
@@ -83,10 +106,10 @@ fn report(linked: &Linked<'_>, deadlock: &Deadlock, sink: &mut Sink<'_>) {
     if !deadlock.is_reached {
         report = report.detail("a bootstrap gets this far only once another problem is fixed");
     }
-    report
-        .rebuild_only(deadlock.rebuild_only)
-        .help(help(linked, deadlock))
-        .done();
+    if let Some(advice) = advice {
+        report = (report.help(advice.help.clone())).propose(advice.proposal.clone());
+    }
+    report.rebuild_only(deadlock.rebuild_only).done();
 }
 
 /// Returns the components of a deadlock and their unmet imports. A new cycle among the same
@@ -129,139 +152,5 @@ fn message(linked: &Linked<'_>, deadlock: &Deadlock) -> EcoString {
             "dependency cycle: {} wait for each other and never become ready",
             names(linked, several)
         ),
-    }
-}
-
-fn help(linked: &Linked<'_>, deadlock: &Deadlock) -> EcoString {
-    if let Some(key) = self_dependency(linked, deadlock) {
-        return eco_format!(
-            "if the object is created before Flux starts, list it under `{key}` in the fluxlint \
-             configuration; otherwise move it to a Kustomization that is applied earlier"
-        );
-    }
-    let edit = match deadlock.breaks.first() {
-        Some(first) => eco_format!("to break the cycle, {}", action(linked, first)),
-        None => {
-            let edit = cycle_imports(linked, deadlock)
-                .filter_map(|import| partial_break(linked, import))
-                .min_by_key(|found| found.why != EdgeKind::DependsOn);
-            let edit = edit.map_or_else(
-                || "remove one of the dependencies listed above".into(),
-                |found| action(linked, &found),
-            );
-            eco_format!("{edit}, then check again, because several cycles overlap")
-        }
-    };
-    let groups: BTreeSet<&str> = linked
-        .deadlocked_crds(deadlock)
-        .filter_map(|import| import.place.item.defined_group())
-        .collect();
-    if groups.is_empty() {
-        return edit;
-    }
-    eco_format!(
-        "{edit}; if the CRDs are installed before Flux, list {} under `externals.crdGroups` in \
-         the fluxlint configuration instead",
-        phrases::list(&Vec::from_iter(groups))
-    )
-}
-
-/// Returns the imports that are edges of the reported cycle.
-fn cycle_imports<'a>(
-    linked: &'a Linked<'_>,
-    deadlock: &'a Deadlock,
-) -> impl Iterator<Item = &'a Import> {
-    let imports = deadlock
-        .imports
-        .iter()
-        .filter_map(|at| linked.imports.get(*at));
-    let waits: FxHashSet<_> = deadlock
-        .circle
-        .iter()
-        .filter_map(|wait| wait.component.zip(wait.span))
-        .collect();
-    imports.filter(move |import| waits.contains(&(import.component, import.span)))
-}
-
-/// Returns the edit that removes an import from a cycle, where no single edit ends the deadlock.
-fn partial_break(linked: &Linked<'_>, import: &Import) -> Option<Break> {
-    let (why, on) = match (import.cause, linked.target(import)) {
-        (Cause::DependsOn { .. }, Target::Component(on)) => (EdgeKind::DependsOn, Some(on)),
-        (Cause::HealthCheck, _) => (EdgeKind::HealthCheck, None),
-        (Cause::CustomResource | Cause::Namespace | Cause::TargetNamespace, _) => {
-            (EdgeKind::Import, None)
-        }
-        _ => return None,
-    };
-    Some(Break {
-        why,
-        cause: Some(import.cause),
-        component: import.component,
-        on,
-        span: import.span,
-    })
-}
-
-/// If a component creates an object which it needs before it can apply anything, returns the
-/// configuration key that declares the object as pre-existing.
-fn self_dependency(linked: &Linked<'_>, deadlock: &Deadlock) -> Option<&'static str> {
-    let import = linked.imports.get(*deadlock.imports.first()?)?;
-    match import.cause {
-        _ if deadlock.circle.len() != 1 => None,
-        Cause::Decryption | Cause::KubeConfig => Some("externals.secrets"),
-        Cause::Substitute => Some("externals.substitutions"),
-        _ => None,
-    }
-}
-
-fn action(linked: &Linked<'_>, found: &Break) -> EcoString {
-    let consumer = linked.name(found.component);
-    let other = found.on.map(|on| linked.name(on));
-    let on = other.clone().unwrap_or_else(|| "the dependency".into());
-    match (found.why, found.cause) {
-        (EdgeKind::DependsOn, _) => eco_format!("remove `{on}` from `dependsOn` of `{consumer}`"),
-        (EdgeKind::Waits, _)
-            if linked
-                .component(found.component)
-                .is_some_and(Component::waits_by_default) =>
-        {
-            eco_format!("set `install.disableWait: true` on `{consumer}`")
-        }
-        (EdgeKind::Waits, _) => eco_format!("remove `wait: true` from `{consumer}`"),
-        (EdgeKind::HealthCheck, _) => eco_format!("remove the health check from `{consumer}`"),
-        (EdgeKind::Import | EdgeKind::Likely, Some(Cause::CustomResource)) => eco_format!(
-            "move the custom resources from `{consumer}` to a new Kustomization that depends on \
-             the one that installs the CRD"
-        ),
-        (EdgeKind::Import, Some(Cause::Namespace | Cause::TargetNamespace)) => {
-            eco_format!("add the Namespace manifest to `{consumer}` or to its parent Kustomization")
-        }
-        (EdgeKind::Import, Some(Cause::PodAccount)) => {
-            "move the ServiceAccount to a Kustomization that is applied earlier".into()
-        }
-        (EdgeKind::Import, Some(Cause::Source | Cause::Substitute | Cause::Values)) => eco_format!(
-            "move the object that `{consumer}` reads from {} to a Kustomization that is applied \
-             earlier",
-            other.map_or_else(
-                || "its current component".into(),
-                |other| eco_format!("`{other}`")
-            )
-        ),
-        (
-            EdgeKind::Import,
-            Some(Cause::Pod | Cause::Credentials | Cause::Class | Cause::Store | Cause::Contract),
-        ) => {
-            eco_format!(
-                "create the object that `{consumer}` needs from a plain manifest, or in a \
-                 component that does not depend on `{consumer}`"
-            )
-        }
-        (EdgeKind::Import | EdgeKind::Likely, Some(Cause::Controller | Cause::Issuer)) => {
-            eco_format!(
-                "create the object that `{consumer}` needs without using the controller that `{on}` \
-             installs"
-            )
-        }
-        _ => eco_format!("move `{consumer}` out of `{on}`"),
     }
 }

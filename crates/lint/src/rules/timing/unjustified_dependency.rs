@@ -5,10 +5,9 @@ use std::cell::LazyCell;
 use ecow::eco_format;
 use link::{Cause, Import, Linked, Phase, Target};
 use rustc_hash::{FxHashMap, FxHashSet};
-use schedule::{Closure, Selection};
-use yaml::Node;
 
-use crate::{Evidence, FindingSource, Rule, Severity, Sink, dependency, phrases};
+use crate::usage::Provided;
+use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
     id: "FL-T004",
@@ -55,12 +54,7 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
             continue;
         }
         let consumer = linked.descendants(import.component);
-        let provides = |producers: &[usize]| {
-            producers
-                .iter()
-                .any(|at| provided.closure.reaches(on, *at) && consumer.binary_search(at).is_err())
-        };
-        if imports_from(linked, &consumer, provides) {
+        if provided.is_imported(&consumer, on) {
             continue;
         }
         let (unrendered_consumers, unrendered) = (
@@ -69,11 +63,7 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
         );
         // Nothing can be concluded if both sides have unrendered components.
         if !unrendered_consumers.is_empty() && !unrendered.is_empty()
-            || mentions(linked, &consumer, &|name| provided.has_name(on, name))
-            || consumer
-                .iter()
-                .flat_map(|at| linked.hints(*at))
-                .any(|hint| provides(&hint.makers))
+            || provided.is_mentioned(&consumer, on)
         {
             continue;
         }
@@ -92,160 +82,6 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
     for one in found {
         report(linked, &one, sink);
     }
-}
-
-/// An index of what each component provides, directly or through its children and dependencies.
-struct Provided<'a> {
-    /// Reachability through children and dependencies.
-    closure: Closure,
-    /// The components that have a name, or an object of that name.
-    names: FxHashMap<&'a str, Selection>,
-    /// The components with objects that take effect without being referenced.
-    implicit: Selection,
-    /// The components with health checks.
-    checking: Selection,
-    /// The producers of the targets of each component's health checks.
-    checked: Vec<Vec<Vec<usize>>>,
-    /// Reachability through children.
-    tree: Closure,
-    /// The components in `tree` that are not rendered and have no contract.
-    unrendered: Selection,
-}
-
-impl<'a> Provided<'a> {
-    fn new(linked: &Linked<'a>) -> Self {
-        let components = &linked.world.components;
-        let all = 0..components.len();
-        let mut next: Vec<Vec<usize>> = all
-            .clone()
-            .map(|at| linked.children(at).collect())
-            .collect();
-        let mut checked = vec![Vec::new(); components.len()];
-        for import in &linked.imports {
-            match import.cause {
-                Cause::DependsOn { .. } => {
-                    if let Target::Component(on) = linked.target(import) {
-                        next[import.component].push(on);
-                    }
-                }
-                Cause::HealthCheck => checked[import.component].push(linked.producers_of(import)),
-                _ => {}
-            }
-        }
-        let mut owners: FxHashMap<&str, Vec<usize>> = FxHashMap::default();
-        for (at, component) in components.iter().enumerate() {
-            let objects = component
-                .objects()
-                .iter()
-                .map(|object| &object.identity.name);
-            for name in objects.chain([&component.key.name]) {
-                owners.entry(name).or_default().push(at);
-            }
-        }
-        let is_implicit = |at: &usize| {
-            components[*at]
-                .objects()
-                .iter()
-                .any(|object| acts_implicitly(&object.identity.kind))
-        };
-        let is_unrendered =
-            |at: &usize| !components[*at].is_rendered() && linked.contracts_of(*at).is_empty();
-        let (closure, tree) = (Closure::new(&next), dependency::tree(linked));
-        Provided {
-            names: owners
-                .into_iter()
-                .map(|(name, owners)| (name, closure.select(owners)))
-                .collect(),
-            implicit: closure.select(all.clone().filter(is_implicit)),
-            checking: closure.select(all.clone().filter(|at| !checked[*at].is_empty())),
-            unrendered: tree.select(all.filter(is_unrendered)),
-            checked,
-            closure,
-            tree,
-        }
-    }
-
-    /// Whether a dependency provides objects that take effect without being referenced, or has
-    /// health checks on objects applied elsewhere. Its purpose cannot be inferred in either case.
-    fn has_implicit_effects(&self, on: usize) -> bool {
-        let is_own = |producers: &Vec<usize>| producers.iter().any(|at| self.tree.reaches(on, *at));
-        self.closure.reaches_any(on, &self.implicit)
-            || !self
-                .closure
-                .reached(&[on], &self.checking)
-                .flat_map(|at| &self.checked[at])
-                .all(is_own)
-    }
-
-    /// Whether a dependency provides a component or object of this name.
-    fn has_name(&self, on: usize, name: &str) -> bool {
-        self.names
-            .get(name)
-            .is_some_and(|owners| self.closure.reaches_any(on, owners))
-    }
-
-    /// Returns those of a component and its descendants that are not rendered and have no
-    /// contract, sorted.
-    fn unrendered_below(&self, root: usize) -> Vec<usize> {
-        let mut found: Vec<usize> = self.tree.reached(&[root], &self.unrendered).collect();
-        found.sort_unstable();
-        found
-    }
-}
-
-/// Whether `provides` accepts the producers of any resource that the consumer imports.
-fn imports_from(
-    linked: &Linked<'_>,
-    consumer: &[usize],
-    provides: impl Fn(&[usize]) -> bool,
-) -> bool {
-    consumer
-        .iter()
-        .flat_map(|at| linked.imports_of(*at))
-        .filter(|(_, import)| !matches!(import.cause, Cause::DependsOn { .. }))
-        .any(|(_, import)| provides(&linked.producers_of(import)))
-}
-
-/// Whether the consumer's objects or Helm values mention a provided name, for example in a URL
-/// or as a class or issuer.
-fn mentions(linked: &Linked<'_>, consumer: &[usize], is_provided: &impl Fn(&str) -> bool) -> bool {
-    consumer
-        .iter()
-        .filter_map(|at| linked.component(*at))
-        .flat_map(|component| component.objects().iter().chain(&component.object))
-        .filter(|object| object.identity.kind != "Kustomization")
-        .any(|object| names_any(&object.node, is_provided))
-}
-
-/// Whether objects of a kind affect others without being referenced.
-fn acts_implicitly(kind: &str) -> bool {
-    [
-        "Policy",
-        "WebhookConfiguration",
-        "Class",
-        "ResourceQuota",
-        "LimitRange",
-    ]
-    .iter()
-    .any(|end| kind.ends_with(end))
-}
-
-fn names_any(node: &Node, is_provided: &impl Fn(&str) -> bool) -> bool {
-    if let Some(text) = node.text() {
-        let words = text.split(|c: char| !c.is_ascii_alphanumeric() && c != '-');
-        // Controllers usually prefix the names of generated objects with the owner's name.
-        let mut starts = words.flat_map(|word| {
-            let parts = word.match_indices('-').map(|(at, _)| at);
-            parts.chain([word.len()]).filter_map(|end| word.get(..end))
-        });
-        return starts.any(|start| start.len() >= 3 && is_provided(start));
-    }
-    let entries = node.entries().iter();
-    entries
-        .filter(|entry| entry.key.text().is_none_or(|key| key != "dependsOn"))
-        .map(|entry| &entry.value)
-        .chain(node.items())
-        .any(|value| names_any(value, is_provided))
 }
 
 /// Whether one side has contracts, and they describe all its workloads.

@@ -1,7 +1,15 @@
-//! Classifies deadlocks, so that only one rule reports each cause.
+//! Classifies deadlocks, so that only one rule reports each cause, and plans their repair.
+
+mod advice;
+mod edits;
+mod plan;
 
 use link::{Cause, Deadlock, Export, Import, Linked, Providers, is_early, is_hook};
 use model::Spec;
+
+pub(crate) use advice::Advice;
+pub use edits::anchors;
+pub(crate) use plan::Planner;
 
 /// Whether a chart waits for its own CRD, which FL-G007 reports instead of FL-G002.
 pub(crate) fn is_reported_elsewhere(linked: &Linked<'_>, deadlock: &Deadlock) -> bool {
