@@ -11,7 +11,7 @@ use flux::internal::{Derived, Layer, Setting};
 use kubeapi::internal::redact::{MASK, Matcher, secret_data};
 use model::internal::without_placeholders;
 use model::{Component, Object};
-use yaml::{Node, SourceMap, Span};
+use yaml::{Node, Origin, SourceFile, SourceMap, Span};
 
 use super::context::Owner;
 use crate::DependencyGraph;
@@ -141,31 +141,55 @@ impl<'a> Secrets<'a> {
 
     /// Whether the source of a span uses a secret variable.
     pub fn has_variable_at(&self, span: Span) -> bool {
-        let span = self.source_map().resolve(span).unwrap_or_default();
-        let file = self.source_map().get(span.file);
-        let source = file
-            .as_ref()
-            .and_then(|it| it.text.get(span.start as usize..span.end as usize));
-        source.is_some_and(|it| self.has_variable(it))
+        self.is_substituted(span, "")
     }
 
     /// Whether a scalar of a manifest is, or is computed from, the value of a Secret.
     pub fn is_derived(&self, node: &Node) -> bool {
         let text = node.text().map_or("", |it| it.as_str());
-        let is_substituted = || {
-            let span = self.source_map().resolve(node.span)?;
-            let file = self.source_map().get(span.file)?;
-            let source = file.text.get(span.start as usize..span.end as usize)?;
-            // An alias or a transformer hides the expression that the text comes from.
-            let is_indirect = || {
-                !source.contains("${")
+        self.spans.contains(&node.span) || self.is_substituted(node.span, text)
+    }
+
+    /// Whether a secret variable may have contributed to `text`, which has the given span.
+    fn is_substituted(&self, span: Span, text: &str) -> bool {
+        let source_map = self.source_map();
+        if self.variables.is_empty() {
+            return false;
+        }
+        let located =
+            (source_map.resolve(span)).and_then(|it| Some((it, source_map.get(it.file)?)));
+        let Some((resolved, real)) = located else {
+            return false;
+        };
+        // An inline patch is parsed after substitution, so its offsets do not fit the real file.
+        let embedded = source_map.get(span.file);
+        let embedded = embedded.filter(|it| matches!(it.origin, Some(Origin::Block(_))));
+        let (file, at) = (embedded.as_ref()).map_or((&real, resolved), |it| (it, span));
+        let source = file.text.get(at.start as usize..at.end as usize);
+        // An alias, a transformer or an earlier substitution hides the expression.
+        let is_indirect = |source: &str| {
+            embedded.is_some() && self.is_verbatim(file, span) != Some(true)
+                || !source.contains("${")
                     && !text.lines().all(|it| source.contains(it))
                     && !is_hashed(text, source.trim_matches(['"', '\'']))
-            };
-            Some(self.has_variable(source) || is_indirect() && self.has_variable(&file.text))
         };
-        self.spans.contains(&node.span)
-            || !self.variables.is_empty() && is_substituted() == Some(true)
+        source.is_some_and(|it| self.has_variable(it))
+            || source.is_none_or(is_indirect)
+                && [file, &real].iter().any(|it| self.has_variable(&it.text))
+    }
+
+    /// Whether the real file has the same text as an embedded one, from the start of the span's
+    /// line to the character after the span.
+    fn is_verbatim(&self, embedded: &SourceFile, span: Span) -> Option<bool> {
+        let content = |text| str::chars(text).filter(|c| !matches!(c, ' ' | '\r'));
+        let before = embedded.text.get(..span.start as usize)?;
+        let start = before.rfind('\n').map_or(0, |at| at + 1);
+        let at = (self.source_map()).resolve(Span::new(span.file, start, start))?;
+        let real = self.source_map().get(at.file)?;
+        let length = content(embedded.text.get(start..span.end as usize)?).count() + 1;
+        let mut original = content(real.text.get(at.start as usize..)?);
+        let mut parsed = content(&embedded.text[start..]).take(length);
+        Some(parsed.all(|c| original.next() == Some(c)))
     }
 
     /// Returns the output that a chart computes from Secrets, or `None` if that is not known.

@@ -134,3 +134,22 @@ fn no_answer_has_a_secret_or_a_value_that_is_computed_from_one() {
         "{overridden}"
     );
 }
+
+#[test]
+fn a_secret_that_a_parent_substitutes_into_a_patch_is_hidden() {
+    let operations =
+        "- {op: add, path: /data/b, value: open}\n- op: add\n  path: /data/a\n  value: @";
+    let merge = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: one}\ndata:\n  b: open\n  a: @";
+    let values = ["pin${PIN}", "${TOKEN:7:3}", "${TOKEN:0:2}", "${TOKEN^^}"];
+    for (patch, value) in values.iter().flat_map(|it| [(operations, it), (merge, it)]) {
+        let patch = patch.replace('@', value).replace('\n', "\n        ");
+        let fixture = Fixture::new(&include_str!("patched.txt").replace("PATCH", &patch), None);
+        let hover = fixture.on(markdown, "leaf/one.yaml", "a: §old");
+        assert!(hover.contains("hidden (Secret)"), "{patch}\n{hover}");
+        let objects = fixture.on(rendered, "leaf/one.yaml", "a: §old").unwrap();
+        assert!(
+            objects.contains("  a: '********'\n") && objects.contains("  b: open\n"),
+            "{patch}\n{objects}"
+        );
+    }
+}
