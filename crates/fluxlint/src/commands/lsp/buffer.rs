@@ -1,16 +1,17 @@
 //! An open file, and the checks that need no other file: its syntax and its schemas.
 
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use config::Spanned;
 use engine::{Analysis, AnalysisOptions, Manifest, Project};
-use lint::Severity;
+use lint::{SecretMask, Severity};
 use yaml::{ErrorKind, FileId, Limits};
 
 use super::problems::{self, Locator, Problem, Site};
 use super::repository::{Analysed, Document, MAX_BUFFER_MIB};
 use super::survey::{Role, is_yaml};
-use super::text::without_bom;
+use super::text::{line_at, without_bom};
 
 /// The rule that reports malformed YAML in a whole analysis.
 const BUILD_FAILED: &str = "FL-G008";
@@ -19,10 +20,14 @@ const MAX_EARLY_BYTES: usize = 128 << 10;
 
 pub struct Buffer {
     pub document: Document,
+    /// The file on disk, unless it is in no repository.
+    file: Option<PathBuf>,
+    presence: Presence,
     /// The last version that is fit for an analysis.
     pub accepted: Option<Arc<str>>,
     pub role: Role,
-    /// Whether a version was valid YAML, which a template need never be.
+    /// Whether a version was valid YAML, and no invalid one was saved since. A template need
+    /// never be valid.
     is_yaml: bool,
     /// The reason why the current version is not accepted.
     pub obstacle: Option<Problem>,
@@ -31,6 +36,16 @@ pub struct Buffer {
     /// The violations in the version that was last analysed, and in the accepted one.
     settled: Violations,
     latest: Violations,
+}
+
+/// The state of a buffer's file on disk.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Presence {
+    Present,
+    /// Removed since the last edit.
+    Deleted,
+    /// Never saved, or edited since its removal.
+    Unsaved,
 }
 
 /// A version of a file, and its violations once they are needed.
@@ -42,8 +57,10 @@ struct Violations {
 
 impl Buffer {
     /// Creates a buffer. `is_template` states that it is a template of a chart.
-    pub fn new(document: Document, is_template: bool) -> Self {
+    pub fn new(document: Document, file: Option<PathBuf>, is_template: bool) -> Self {
         let mut buffer = Buffer {
+            file,
+            presence: Presence::Unsaved,
             is_yaml: false,
             document: document.clone(),
             accepted: None,
@@ -53,13 +70,48 @@ impl Buffer {
             settled: Violations::default(),
             latest: Violations::default(),
         };
+        buffer.follow_disk();
         buffer.update(document, is_template);
         buffer.settle();
         buffer
     }
 
-    /// Replaces the text. Half-typed YAML is not accepted.
+    /// Whether the file was deleted on disk since the last edit.
+    pub fn is_deleted(&self) -> bool {
+        self.presence == Presence::Deleted
+    }
+
+    /// Records that the file may have been saved or deleted.
+    pub fn follow_disk(&mut self) {
+        if self.file.as_deref().is_some_and(Path::exists) {
+            self.presence = Presence::Present;
+            if self.obstacle.is_some() {
+                self.update(self.document.clone(), false);
+            }
+        } else if self.presence == Presence::Present {
+            self.presence = Presence::Deleted;
+        }
+    }
+
+    /// Whether the file on disk has the lines of `text`.
+    fn is_saved(&self, text: &str) -> bool {
+        let is_small = |file: &&PathBuf| {
+            (file.metadata())
+                .is_ok_and(|it| it.is_file() && it.len() >> 20 <= MAX_BUFFER_MIB as u64)
+        };
+        let file = self.file.as_ref().filter(is_small);
+        let bytes = file.and_then(|file| std::fs::read(file).ok());
+        bytes.is_some_and(|bytes| {
+            config::decode_text(&bytes)
+                .is_ok_and(|saved| without_bom(&saved).lines().eq(without_bom(text).lines()))
+        })
+    }
+
+    /// Replaces the text. Invalid YAML is accepted only once it is saved: the file may be data.
     pub fn update(&mut self, document: Document, is_template: bool) {
+        if self.presence == Presence::Deleted {
+            self.presence = Presence::Unsaved;
+        }
         let may_be_yaml = !is_template && is_yaml(&document.path);
         self.obstacle = if !document.is_text() {
             let message = format!(
@@ -70,7 +122,7 @@ impl Buffer {
             Some(Problem::new(Some(site), Severity::Info, message))
         } else if may_be_yaml {
             let error = syntax_error(&document);
-            self.is_yaml |= error.is_none();
+            self.is_yaml = error.is_none() || self.is_yaml && !self.is_saved(&document.text);
             error.filter(|_| self.is_yaml)
         } else {
             None
@@ -126,11 +178,27 @@ fn syntax_error(document: &Document) -> Option<Problem> {
     // An error at the end of the input is in the last line that has content.
     let start = start.min(text.trim_end().len().saturating_sub(1));
     let site = Site::new(&document.path, text.into(), start..error.span.end as usize);
-    let message = format!("invalid YAML: {}", error.cause);
+    let message = format!("invalid YAML: {}", without_secret(&error.cause, &site));
     (error.kind != ErrorKind::Limit).then(|| Problem {
         rule: (!config::FILE_NAMES.contains(&document.path.as_str())).then_some(BUILD_FAILED),
         ..Problem::new(Some(site), Severity::Error, message)
     })
+}
+
+/// Masks the names that an error quotes from a Secret's value, which no analysis has seen yet.
+fn without_secret(cause: &str, site: &Site) -> String {
+    let number = site.text[..site.range.start].matches('\n').count();
+    let line = &site.text[line_at(&site.text, site.range.start)];
+    let (masked, column) = SecretMask::new(&site.path, &site.text).apply(number, line);
+    let (hidden, mask) = column.map_or(("", ""), |at| (&line[at..], &masked[at..]));
+    let parts = cause.split('\'').enumerate().map(|(index, part)| {
+        let is_name = index % 2 == 1 && part.contains(char::is_alphanumeric);
+        match is_name && hidden.contains(part) {
+            true => mask,
+            false => part,
+        }
+    });
+    Vec::from_iter(parts).join("'")
 }
 
 /// Returns the kinds of the objects that a file defines, and a project with their versions of

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use engine::Error;
 use engine::internal::{self as ide, Cursor, Target};
+use lint::SecretMask;
 use lsp_types::{
     CompletionItem, CompletionItemKind, CompletionTextEdit, DocumentChanges, Documentation, Hover,
     HoverContents, InsertTextMode, Location, MarkupContent, MarkupKind, OneOf,
@@ -161,9 +162,17 @@ fn locations(
 
 /// Returns the location of a remote target in a redacted copy of its file.
 fn copy(context: &Context, state: &State, target: &Target) -> Result<Option<Location>, Error> {
-    let text = state.redact(without_bom(&target.text));
+    let lines = |text| Lines::new(text, context.session.client.encoding);
+    let original = without_bom(&target.text);
+    // The redactor does not recognise short values.
+    let mask = SecretMask::new(&target.file, original);
+    let masked = original.lines().enumerate();
+    let masked = String::from_iter(masked.map(|(number, line)| mask.apply(number, line).0 + "\n"));
+    let text = state.redact(&masked);
     let file = (context.session.scratch).write(&state.redact(&target.file), &text)?;
-    let range = Shift::new(&target.text, &text).range(&target.range);
-    let range = Lines::new(&text, context.session.client.encoding).range(&range);
+    // Masking keeps the lines, and the columns before each mask.
+    let range = lines(original).range(&Shift::new(&target.text, original).range(&target.range));
+    let [start, end] = [range.start, range.end].map(|at| lines(&masked).offset(at));
+    let range = lines(&text).range(&Shift::new(&masked, &text).range(&(start..end)));
     Ok(uri::from_path(&file).map(|uri| Location::new(uri, range)))
 }

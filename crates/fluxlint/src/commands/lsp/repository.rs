@@ -15,10 +15,12 @@ use super::publish::Publisher;
 use super::session::Session;
 use super::worker::{Change, Worker};
 use super::{lock, spawn, uri};
-use crate::commands::watch::resolve;
+use crate::commands::watch::{GitDirectories, resolve};
 
 /// The size above which a buffer is not analysed.
 pub const MAX_BUFFER_MIB: usize = 8;
+/// The path that stands for Git's index and exclude rules, wherever they are.
+pub const GIT: &str = ".git";
 
 /// One version of an open file.
 #[derive(Clone)]
@@ -135,6 +137,7 @@ impl State {
 /// The part of a repository that all threads use.
 pub struct Shared {
     pub root: Root,
+    pub git: GitDirectories,
     /// The root as the editor spells it, which may be through a link.
     spelling: PathBuf,
     /// `None` until the first analysis has finished.
@@ -155,6 +158,14 @@ impl Shared {
             cancellation.stop(Duration::ZERO, || ());
         }
         let _ = self.changes.send(change);
+    }
+
+    /// Converts the canonical path of an event on disk to that of a [`Change::Disk`], if any.
+    pub fn changed_path(&self, path: &Path) -> Option<String> {
+        match self.git.contains(path) {
+            true => (path.ends_with("index") || path.ends_with("info/exclude")).then(|| GIT.into()),
+            false => self.root.relative(path),
+        }
     }
 
     /// Returns a barrier that opens when all changes so far are analysed.
@@ -205,6 +216,7 @@ impl Repository {
         let spelling = (inside.ancestors()).find(|path| resolve(path) == root.directory);
         let shared = Arc::new(Shared {
             root: root.clone(),
+            git: GitDirectories::around(&root.directory),
             spelling: spelling.unwrap_or(&root.directory).into(),
             state: Mutex::default(),
             publisher: Mutex::new(Some(Publisher::new(session.clone()))),

@@ -331,9 +331,10 @@ impl Server {
         let target = resolve(&file);
         let link = file.parent().zip(file.file_name());
         let link = link.map(|(directory, name)| resolve(directory).join(name));
-        for (root, repository) in &self.repositories {
+        for repository in self.repositories.values() {
             let paths = link.iter().chain([&target]);
-            let mut paths = Vec::from_iter(paths.filter_map(|path| root.relative(path)));
+            let mut paths =
+                Vec::from_iter(paths.filter_map(|path| repository.shared.changed_path(path)));
             paths.dedup();
             paths.extend((config.as_ref() == Some(&target)).then(String::new));
             for path in paths {

@@ -21,15 +21,19 @@ impl Watcher {
         let forward = move |event: notify::Result<Event>| match event {
             Ok(event) if !event.need_rescan() => {
                 let paths = event.paths.iter();
-                for path in paths.filter_map(|path| shared.root.relative(path)) {
+                for path in paths.filter_map(|path| shared.changed_path(path)) {
                     shared.send(Change::Disk(path));
                 }
             }
             _ => shared.send(Change::Disk(String::new())),
         };
         let config = notify::Config::default().with_event_kinds(EventKindMask::CORE);
+        let mut watcher = RecommendedWatcher::new(forward, config)?;
+        for directory in repository.git.to_watch(false) {
+            watcher.watch(&directory, RecursiveMode::NonRecursive)?;
+        }
         Ok(Watcher {
-            watcher: RecommendedWatcher::new(forward, config)?,
+            watcher,
             repository: repository.clone(),
             directories: BTreeSet::new(),
         })

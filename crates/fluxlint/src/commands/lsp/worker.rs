@@ -13,7 +13,7 @@ use vfs::{Memory, Tree};
 use super::buffer::Buffer;
 use super::problems::Problem;
 use super::publish::{self, Placer};
-use super::repository::{Analysed, Document, Root, Shared, State};
+use super::repository::{Analysed, Document, GIT, Root, Shared, State};
 use super::session::Session;
 use super::survey::{Role, Survey, is_yaml};
 use super::unit::{Key, Occasion, Unit};
@@ -27,7 +27,8 @@ pub enum Change {
     Edited(Document),
     Saved,
     Closed(String),
-    /// A file or directory has changed on disk. The empty path is the whole repository.
+    /// A file or directory has changed on disk. The empty path is the whole repository, and
+    /// [`GIT`] is the set of files that Git tracks or excludes.
     Disk(String),
     /// The background work of a unit has ended. The flag is set for downloads.
     Finished(Key, bool),
@@ -98,8 +99,9 @@ impl Worker {
     fn apply(&mut self, change: Change) {
         match change {
             Change::Opened(document) => {
-                let path = document.path.clone();
-                let buffer = Buffer::new(document, self.is_template(&path));
+                let (path, root) = (document.path.clone(), &self.shared.root);
+                let file = (!root.is_loose).then(|| root.directory.join(&path));
+                let buffer = Buffer::new(document, file, self.is_template(&path));
                 self.buffers.insert(path.clone(), buffer);
                 self.permit(Occasion::Open);
                 if !self.survey.contains(&path) {
@@ -114,7 +116,13 @@ impl Worker {
                     self.edited.insert(path);
                 }
             }
-            Change::Saved => self.permit(Occasion::Save),
+            Change::Saved => {
+                self.permit(Occasion::Save);
+                // Inputs outside the listing, such as overridden sources, change without an event.
+                for unit in self.units.values_mut() {
+                    unit.is_stale = true;
+                }
+            }
             Change::Closed(path) => {
                 self.buffers.remove(&path);
                 // Nothing may have reported its changes on disk while the server was off.
@@ -122,7 +130,12 @@ impl Worker {
                 self.edited.insert(path);
             }
             Change::Disk(path) => {
-                if self.may_matter(&path) {
+                for (own, buffer) in &mut self.buffers {
+                    if Path::new(own).starts_with(&path) {
+                        buffer.follow_disk();
+                    }
+                }
+                if path == GIT || self.may_matter(&path) {
                     self.changed.insert(path);
                 }
             }
@@ -148,7 +161,7 @@ impl Worker {
         let mut caches = (configured.map(|directory| root.join(&directory.value)))
             .chain(flag.or_else(source::cache::default_directory))
             .map(|directory| resolve(&directory));
-        !Path::new(path).starts_with(".git")
+        !Path::new(path).starts_with(GIT)
             && !is_editor_file(path)
             && (!self.units.is_empty() || is_yaml(path) || file.is_dir())
             && !caches.any(|cache| file.starts_with(&cache) && !root.starts_with(&cache))
@@ -178,8 +191,9 @@ impl Worker {
         }
         self.follow_disk();
         self.follow_roles();
-        for path in &edited {
-            self.forward(path);
+        // A change on disk can show or hide a buffer that was not edited.
+        for path in BTreeSet::from_iter(self.buffers.keys().chain(&edited).cloned()) {
+            self.forward(&path);
         }
         self.publish(Some(&edited));
         // The units that have read an edited file come first.
@@ -213,7 +227,10 @@ impl Worker {
         let old = std::mem::replace(&mut self.survey, new);
         let new = &self.survey;
         let mut paths = BTreeSet::from_iter(changed.iter().filter(|path| {
-            old.contains(path) || new.contains(path) || config::FILE_NAMES.contains(&path.as_str())
+            old.contains(path)
+                || new.contains(path)
+                || *path == GIT
+                || config::FILE_NAMES.contains(&path.as_str())
         }));
         // An edit of `.gitignore` adds and removes files that have not changed themselves.
         paths.extend(old.files.keys().filter(|path| !new.contains(path)));
@@ -254,12 +271,17 @@ impl Worker {
         }
     }
 
-    /// Returns the text that replaces a file. One that Git ignores stays out, as in `check`.
+    /// Returns the text that replaces a file. Ignored and deleted ones stay out, as in `check`.
     fn overlay(&self, path: &str) -> Option<&Arc<str>> {
-        let text = self.buffers.get(path)?.accepted.as_ref()?;
+        let (buffer, root) = (self.buffers.get(path)?, &self.shared.root.directory);
+        // The buffers keep the units of a deleted repository alive, which then report its loss.
+        if buffer.is_deleted() && root.is_dir() {
+            return None;
+        }
+        let text = buffer.accepted.as_ref()?;
         let is_visible = self.survey.contains(path)
             || config::FILE_NAMES.contains(&path)
-            || !self.shared.root.directory.join(path).exists();
+            || !root.join(path).exists();
         is_visible.then_some(text)
     }
 

@@ -14,6 +14,7 @@ use engine::{Error, Project, RenderCache, RenderOptions};
 use crate::cli::RepoArgs;
 use crate::project::Revisions;
 use crate::{Outcome, failure, output};
+pub use git::GitDirectories;
 use inputs::Inputs;
 pub use paths::{is_editor_file, resolve};
 

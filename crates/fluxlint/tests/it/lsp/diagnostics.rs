@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use super::editor::{Editor, capabilities};
-use super::{MISSING_KEY, POD, SETTINGS, repository, without_key};
+use super::{MISSING_KEY, POD, SECRET, SETTINGS, repository, without_key};
 use crate::common::{ROOT, root, run_in};
 
 const NONE: [&str; 0] = [];
@@ -259,4 +259,46 @@ fn secrets_are_redacted() {
             .to_string()
             .contains("Zx81Qw93Lp")
     );
+}
+
+#[test]
+fn a_syntax_error_does_not_quote_a_new_secret_value() {
+    let (repo, path) = (repository(), "cluster/secret.yaml");
+    repo.write(path, SECRET);
+    let mut editor = Editor::start(repo.path());
+    editor.open(path);
+    for (line, name) in [
+        ("  NEW: *Hunter2xyzzy", "********"),
+        ("type: *plain", "plain"),
+    ] {
+        editor.replace(path, &format!("{SECRET}{line}\n"));
+        editor.settle();
+        let expected = format!("invalid YAML: unknown anchor '{name}' referenced");
+        assert_eq!(editor.messages(path), expected);
+    }
+}
+
+#[test]
+fn saved_invalid_yaml_is_an_error_only_in_a_manifest() {
+    let repo = repository();
+    repo.write("cluster/data.yaml", "a: 1\n");
+    repo.write(
+        "cluster/kustomization.yaml",
+        "resources: [root.yaml, pod.yaml, settings.yaml]
+configMapGenerator: [{name: data, namespace: default, files: [data.yaml]}]",
+    );
+    let mut editor = Editor::start(repo.path());
+    for (path, is_manifest) in [("cluster/data.yaml", false), ("cluster/pod.yaml", true)] {
+        let text = editor.open(path) + "b: {{ x }} y\n{% if %}\n";
+        editor.replace(path, &text);
+        editor.settle();
+        repo.write(path, &text);
+        editor.announce("didSave", path);
+        let saved = editor.settle();
+        editor.replace(path, &(text + "{% endif %}\n"));
+        for summary in [saved, editor.settle()] {
+            let has_error = summary.iter().any(|line| line.ends_with("FL-G008"));
+            assert_eq!(has_error, is_manifest, "{summary:?}");
+        }
+    }
 }

@@ -6,7 +6,7 @@ use serde_json::Value;
 use testkit::TempRepo;
 
 use super::editor::{Editor, position};
-use super::repository;
+use super::{repository, with_other_source};
 
 const PATH: &str = "cluster/release.yaml";
 const RELEASE: &str = "\
@@ -87,6 +87,21 @@ fn the_rendered_objects_have_no_secret_values() {
         text.contains("kind: Secret") && !text.contains("Zx81Qw93Lp"),
         "{text}"
     );
+}
+
+#[test]
+fn the_copy_of_a_remote_file_has_no_secret_values() {
+    let parent = with_other_source();
+    let mut editor = Editor::start(&parent.join("main"));
+    let text = editor.open("app/settings.yaml");
+    let found = editor.query("definition", "app/settings.yaml", position(&text, "PIN"));
+    let file = found[0]["uri"].as_str().unwrap().replace("file://", "");
+    let copy = std::fs::read_to_string(file).unwrap();
+    assert!(
+        copy.ends_with("  CODE: ********\n  PIN: ********\n"),
+        "{copy}"
+    );
+    assert_eq!(found[0]["range"]["start"]["line"], 5);
 }
 
 #[test]

@@ -4,7 +4,10 @@ use serde_json::{Value, json};
 use testkit::TempRepo;
 
 use super::editor::{Editor, capabilities, uri};
-use super::{MISSING_KEY, POD, SETTINGS, repository, without_key, write_repository};
+use super::{
+    MISSING_KEY, POD, SECRET, SETTINGS, repository, with_other_source, without_key,
+    write_repository,
+};
 use crate::common::{ROOT, tree};
 
 #[test]
@@ -124,4 +127,77 @@ fn the_server_watches_for_an_editor_that_does_not() {
     editor.wait_until(|editor| {
         editor.summary() == ["cluster/new/deep/settings.yaml:4:0 warning FL-V003"]
     });
+}
+
+#[test]
+fn a_save_reads_the_inputs_outside_the_repository_again() {
+    let parent = with_other_source();
+    let mut editor = Editor::start(&parent.join("main"));
+    editor.open("app/settings.yaml");
+    editor.settle();
+    assert_eq!(editor.messages("app/settings.yaml"), "");
+    parent.write("other/infra/secret.yaml", SECRET.replace("PIN", "NIP"));
+    editor.announce("didSave", "app/settings.yaml");
+    editor.settle();
+    assert!(editor.messages("app/settings.yaml").contains("PIN"));
+}
+
+#[test]
+fn the_index_and_the_exclude_rules_select_the_files() {
+    for offered in [capabilities(), json!({})] {
+        let is_reported = offered != json!({});
+        let repo = repository();
+        repo.commit();
+        repo.write(
+            "cluster/extra.yaml",
+            SETTINGS.replace("settings", "extra") + "x: 1\n",
+        );
+        let mut editor = Editor::start_with(repo.path(), offered, |it| it.arg("--offline"));
+        let listed = editor.settle();
+        assert_eq!(listed, ["cluster/extra.yaml:4:0 warning FL-V003"]);
+        let mut expect = |path, expected: &[String]| {
+            if is_reported {
+                editor.changed_on_disk(path);
+            }
+            editor.wait_until(|editor| editor.summary() == expected);
+        };
+        repo.write(".git/info/exclude", "extra.yaml\n");
+        expect(".git/info/exclude", &[]);
+        repo.git(&["add", "-f", "cluster/extra.yaml"]);
+        expect(".git/index", &listed);
+    }
+}
+
+#[test]
+fn a_deleted_file_is_absent_until_its_buffer_is_edited_or_saved() {
+    let (repo, path) = (repository(), "cluster/settings.yaml");
+    let mut editor = Editor::start(repo.path());
+    editor.open(path);
+    for is_saved in [true, false] {
+        assert_eq!(editor.settle(), [""; 0]);
+        std::fs::remove_file(repo.join(path)).unwrap();
+        editor.changed_on_disk(path);
+        editor.settle();
+        assert!(editor.messages("cluster/pod.yaml").contains("settings"));
+        if is_saved {
+            repo.write(path, SETTINGS);
+            editor.announce("didSave", path);
+        } else {
+            editor.replace(path, &without_key());
+        }
+    }
+    assert_eq!(editor.settle(), [MISSING_KEY]);
+}
+
+#[test]
+fn a_buffer_counts_once_git_stops_ignoring_its_file() {
+    let (repo, path) = (repository(), "cluster/settings.yaml");
+    repo.write(".gitignore", "settings.yaml\n");
+    repo.commit();
+    let mut editor = Editor::start(repo.path());
+    editor.open_with(path, &without_key());
+    assert_ne!(editor.settle(), [MISSING_KEY]);
+    repo.write(".gitignore", "");
+    editor.changed_on_disk(".gitignore");
+    assert_eq!(editor.settle(), [MISSING_KEY]);
 }
