@@ -284,24 +284,32 @@ pub(crate) fn artifact(path: &str) -> Value {
     }
 }
 
+/// Returns one change per file, because the offsets of all its replacements refer to the same text.
 fn changes(finding: &Finding, source_map: &SourceMap, paths: MapPath<'_>) -> Vec<Value> {
-    let fixes = finding.fix.iter();
-    fixes
-        .filter_map(|fix| {
-            let location = source_map.location(fix.span)?;
-            let span = location.span;
-            Some(json!({
-                "artifactLocation": artifact(&paths(&location.file)),
-                "replacements": [{
-                    "deletedRegion": {
-                        "byteOffset": span.start,
-                        "byteLength": span.end.saturating_sub(span.start),
-                    },
-                    "insertedContent": { "text": fix.text.as_str() },
-                }],
-            }))
+    let mut by_file = std::collections::BTreeMap::<_, Vec<_>>::new();
+    for fix in &finding.fix {
+        if let Some(location) = source_map.location(fix.span) {
+            (by_file.entry(location.file).or_default()).push((location.span, fix.text.as_str()));
+        }
+    }
+    let changes = by_file.into_iter().map(|(file, mut edits)| {
+        // In this order they can also be applied one after another.
+        edits.sort_by_key(|(span, _)| std::cmp::Reverse(span.start));
+        let replacements = edits.iter().map(|(span, text)| {
+            json!({
+                "deletedRegion": {
+                    "byteOffset": span.start,
+                    "byteLength": span.end.saturating_sub(span.start),
+                },
+                "insertedContent": { "text": text },
+            })
+        });
+        json!({
+            "artifactLocation": artifact(&paths(&file)),
+            "replacements": Vec::from_iter(replacements),
         })
-        .collect()
+    });
+    changes.collect()
 }
 
 /// Escapes message text that SARIF would interpret as an embedded link.

@@ -96,6 +96,12 @@ impl Candidate {
         for edit in &self.proposal.edits {
             files::on_disk(&state.project, source_map, edit.anchor.file)?;
         }
+        for file in &self.decision.files {
+            let metadata = state.project.resolve(file).metadata();
+            if metadata.is_ok_and(|it| it.permissions().readonly()) {
+                return Err(format!("{file} is read-only"));
+            }
+        }
         super::plan::require_no_bystander(self, &state.analyses)?;
         Ok(editors.apply(&self.proposal, source_map)?)
     }

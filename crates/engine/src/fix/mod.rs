@@ -238,10 +238,7 @@ impl Fixer<'_> {
         let failed = |error: Error| Objection::all(format!("the check then fails: {error}"));
         let mut after = self.analyse(buffers).map_err(failed)?;
         let mut decisions = Vec::from_iter(batch.iter().map(|it| it.decision.clone()));
-        proof::require_gone(batch, &before.analyses, &after.analyses)?;
-        if batch.iter().all(|it| it.proposal.is_safe) {
-            proof::require_same_objects(batch, &before.analyses, &after.analyses)?;
-        }
+        proof::require_effect(batch, &before.analyses, &after.analyses)?;
         for round in 0.. {
             let new = proof::regressions(batch, &before.analyses, &after.analyses);
             let Some(first) = new.first() else { break };
@@ -253,9 +250,12 @@ impl Fixer<'_> {
                 return Err(objection);
             }
             decisions.extend(more.iter().map(|it| it.decision.clone()));
-            after = self.analyse(buffers).map_err(failed)?;
+            let next = self.analyse(buffers).map_err(failed)?;
             // Two clusters may need opposite edits of a file that they share.
-            proof::require_gone(batch, &before.analyses, &after.analyses).map_err(|_| objection)?;
+            proof::require_gone(batch, &before.analyses, &next.analyses)
+                .and_then(|()| proof::require_effect(&more, &after.analyses, &next.analyses))
+                .map_err(|_| objection)?;
+            after = next;
         }
         Ok((after, decisions))
     }

@@ -116,6 +116,22 @@ fn sources(analysis: &Analysis) -> &SourceMap {
     analysis.snapshot().source_map()
 }
 
+/// Requires that the findings of a batch are gone, and that a safe one changes no object.
+pub(super) fn require_effect(
+    batch: &[&Candidate],
+    before: &Analyses,
+    after: &Analyses,
+) -> Result<(), Objection> {
+    if before.complete.len() != after.complete.len() {
+        return Err(Objection::all("it changes which clusters can be checked"));
+    }
+    require_gone(batch, before, after)?;
+    match batch.iter().all(|it| it.proposal.is_safe) {
+        true => require_same_objects(batch, before, after),
+        false => Ok(()),
+    }
+}
+
 /// Requires that the findings of each fix are gone.
 pub(super) fn require_gone(
     batch: &[&Candidate],
@@ -184,7 +200,7 @@ pub(super) fn regressions(
 }
 
 /// Requires that the components which were rendered keep their objects.
-pub(super) fn require_same_objects(
+fn require_same_objects(
     batch: &[&Candidate],
     before: &Analyses,
     after: &Analyses,

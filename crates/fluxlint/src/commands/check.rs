@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::Instant;
 
+use config::Level;
 use engine::internal::{Analyses, FixOptions, Fixed, Focus};
 use engine::{Analysis, AnalysisOptions, Comparison, Error, Host, Project, RenderOptions};
 use init::internal::Benefit;
@@ -91,7 +92,7 @@ impl Check<'_> {
 
     /// Analyses all clusters with all rules, and selects the findings that `check` would report.
     fn analyse_for_fixes(&self, head: &Project, base: Option<&Project>) -> Result<Analyses, Error> {
-        let analyse = |options: RenderOptions<'_>| {
+        let analyse = |head: &Project, options: RenderOptions<'_>| {
             let all = AnalysisOptions::default();
             Ok::<_, Error>(match base {
                 Some(base) => project::compare_with(head, base, options, true)?.analyse(&all),
@@ -100,13 +101,23 @@ impl Check<'_> {
         };
         let mut options = self.render_options.clone();
         let focus = Focus::select(head, &mut options)?;
-        let mut selected = analyse(options)?;
+        let mut selected = analyse(head, options.clone())?;
         let mut complete = vec![selected.clone()];
+        // An error that the configuration lowers or hides still breaks the cluster.
+        let mut unfiltered = head.clone();
+        let config = unfiltered.config_mut();
+        let hides = !config.ignore.is_empty()
+            || (config.rules.0.iter()).any(|(_, level)| level.value != Level::Error);
+        config.ignore.clear();
+        (config.rules.0).retain(|(_, level)| level.value == Level::Error);
+        if hides {
+            complete.push(analyse(&unfiltered, options)?);
+        }
         if !self.args.entrypoints.is_empty() {
             let mut options = self.render_options.clone();
             options.entrypoints.clear();
-            // This fails if the named entrypoints are the only ones, and none can be discovered.
-            complete.extend(analyse(options).ok());
+            // This fails if no entrypoint can be discovered. A fix must not change whether it does.
+            complete.extend(analyse(&unfiltered, options).ok());
         }
         baseline::apply(&self.args.baseline, head, &mut selected, &self.rules)?;
         engine::internal::retain_rules(&mut selected, &self.rules);
@@ -117,7 +128,7 @@ impl Check<'_> {
     /// Writes the fixes and checks the result, or prints the patch.
     fn report_fixed(
         self,
-        (project, mut fixed, remaining): (Project, Fixed, Analysis),
+        (project, fixed, remaining): (Project, Fixed, Analysis),
     ) -> Result<Outcome, Error> {
         let summary = fix::Summary {
             is_dry_run: self.args.dry_run,
@@ -134,7 +145,8 @@ impl Check<'_> {
             };
             fix::print_patch(&project, &fixed.files).map(|()| outcome)
         } else {
-            fix::write(&project, &mut fixed).and_then(|()| watch::run(self))
+            fix::write(&project, &fixed.files)?;
+            watch::run(self)
         };
         summary.print(&fixed);
         outcome

@@ -29,6 +29,8 @@ pub struct Proposal {
     pub is_safe: bool,
     /// The edits, in order.
     pub edits: Vec<Edit>,
+    /// Whether the new text repeats a Helm value, which may be a password that no Secret has.
+    pub repeats_value: bool,
     /// For the edits of a plan, the components that the rule may report until its other steps are
     /// done. A plan is made for one entrypoint.
     pub plan: Option<Vec<model::ComponentKey>>,
@@ -40,6 +42,7 @@ impl Proposal {
         Proposal {
             title: title.into(),
             is_safe: true,
+            repeats_value: false,
             edits: edits.into_iter().collect(),
             plan: None,
         }
@@ -90,10 +93,10 @@ impl Proposal {
         let path = from[common..].iter().map(|_| Hop::Parent).chain(down);
         let [from, to] = [from, to].map(model::internal::display_path);
         let edit = Edit::new(span, Operation::Move(path.collect()));
-        Some(Proposal::guess(
-            eco_format!("move `{from}` to `{to}`"),
-            [edit],
-        ))
+        Some(Proposal {
+            repeats_value: true,
+            ..Proposal::guess(eco_format!("move `{from}` to `{to}`"), [edit])
+        })
     }
 
     /// Returns the mechanical fix of a diagnostic.
@@ -137,6 +140,12 @@ impl FindingBuilder<'_, '_> {
 /// Returns the fixes of the finding that began with this member, before any grouping.
 pub fn proposals(member: &Member) -> &[Proposal] {
     &member.proposals
+}
+
+/// Whether reports must leave out the edits of a finding.
+pub(crate) fn repeats_value(finding: &Finding) -> bool {
+    let mut proposals = finding.members.iter().flat_map(proposals);
+    proposals.any(|proposal| proposal.repeats_value)
 }
 
 /// Collects the edits of several fixes.
@@ -204,7 +213,8 @@ pub fn resolve(edit: &Edit, source_map: &SourceMap) -> Option<Edit> {
 fn open(id: FileId, source_map: &SourceMap) -> Result<Editor, EcoString> {
     let file = source_map.get(id).ok_or("the file is unknown")?;
     let header = file.text.lines().take(HEADER_LINES);
-    let mut comments = header.filter(|line| line.starts_with('#'));
+    let mut comments =
+        header.filter(|line| line.trim_start_matches(['\u{feff}', ' ']).starts_with('#'));
     if comments
         .any(|line| line.to_lowercase().contains("do not edit") || line.contains("@generated"))
     {

@@ -108,7 +108,7 @@ impl Document {
             (Operation::Rename(old, new), true) => next.rename(path, old, new),
             (Operation::Replace(old, new), true) => next.replace(path, old, new),
             (Operation::Quote, true) => next.quote(path),
-            (Operation::Remove, true) => next.remove(path),
+            (Operation::Remove, true) => next.remove(path, false),
             (Operation::Prune, true) => next.prune(path),
             (Operation::Move(to), true) => next.relocate(path, &self.follow(&anchor, to)?),
         }?;
@@ -237,6 +237,10 @@ impl Document {
 
     fn quote(&mut self, path: &[usize]) -> Result<(), Refusal> {
         let item = self.root.at_mut(path).ok_or(Refusal::Missing)?;
+        // Its aliases may be where a string has another meaning.
+        if item.anchor.is_some() {
+            return Err(Refusal::Alias);
+        }
         let is_string = |text: &Text| item.tag == Tag::Str && crate::is_string_in_1_1(text);
         if item.style != Style::Plain || item.text().is_none_or(is_string) {
             return Err(Refusal::Missing);
@@ -272,7 +276,7 @@ impl Document {
         Ok(next)
     }
 
-    fn remove(&mut self, path: &[usize]) -> Result<(), Refusal> {
+    fn remove(&mut self, path: &[usize], keeps_comment: bool) -> Result<(), Refusal> {
         let (index, parent) = path.split_last().ok_or(Refusal::Missing)?;
         let collection = self.collection(parent)?;
         if collection.item.is_block() && collection.item.children().len() == 1 {
@@ -280,20 +284,23 @@ impl Document {
             empty.children_mut().map(Vec::clear);
             return self.set(parent, empty);
         }
-        let replacements = collection.remove(*index);
+        let replacements = collection.remove(*index, keeps_comment);
         self.children(parent)?.remove(*index);
         self.shifts.push(Shift::Removed(path.to_vec()));
         self.commit(replacements)
     }
 
+    /// Removes a child and its empty ancestors one by one, so that their comments stay.
     fn prune(&mut self, mut path: &[usize]) -> Result<(), Refusal> {
+        self.remove(path, false)?;
         while let [parent @ .., _] = path
             && !parent.is_empty()
-            && self.collection(parent)?.item.children().len() == 1
+            && self.collection(parent)?.item.children().is_empty()
         {
             path = parent;
+            self.remove(path, true)?;
         }
-        self.remove(path)
+        Ok(())
     }
 
     fn relocate(&mut self, path: &[usize], to: &Target) -> Result<(), Refusal> {
@@ -309,13 +316,28 @@ impl Document {
         let mut value = self.root.at(path).ok_or(Refusal::Missing)?.clone();
         let text = self.collection(parent)?.value_text(*index);
         value.moved = text.filter(|_| is_item == list.is_some());
-        let done = self.shifts.len();
+        let (done, comments) = (self.shifts.len(), self.text.matches('#').count());
+        if let Some(lines) = self
+            .collection(parent)?
+            .comments_above(*index)
+            .filter(|_| list.is_some())
+        {
+            value.comments = self.text[lines.clone()]
+                .lines()
+                .map(|it| it.trim().into())
+                .collect();
+            self.commit(Some(vec![(lines, String::new())]))?;
+        }
         match list {
             Some(length) => self.insert(&to.path, length, value.into())?,
             None => self.create(to, path, value)?,
         }
         let path = shifted(path.to_vec(), &self.shifts[done..]).ok_or(Refusal::Conflict)?;
-        self.prune(&path)
+        self.prune(&path)?;
+        // Flow style has no place for the comments.
+        (self.text.matches('#').count() >= comments)
+            .then_some(())
+            .ok_or(Refusal::Layout)
     }
 
     fn collection(&self, path: &[usize]) -> Result<Collection<'_>, Refusal> {

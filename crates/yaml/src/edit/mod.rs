@@ -109,7 +109,7 @@ pub enum Refusal {
     Ambiguous,
     /// The key to add exists.
     Exists,
-    /// The path leads through an alias or a merge key.
+    /// The path leads through an alias or a merge key, or the scalar to quote has an anchor.
     Alias,
     /// An earlier edit has changed the same text.
     Conflict,
@@ -125,7 +125,7 @@ impl fmt::Display for Refusal {
             Refusal::Missing => "the file does not contain the value as it is rendered",
             Refusal::Ambiguous => "the value occurs more than once",
             Refusal::Exists => "the key exists already",
-            Refusal::Alias => "the value comes from an alias",
+            Refusal::Alias => "the value is shared through an anchor",
             Refusal::Conflict => "another fix changes the same lines",
             Refusal::Layout => "the edit would also change other parts of the document",
         })

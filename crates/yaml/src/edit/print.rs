@@ -54,7 +54,10 @@ impl Printer {
         };
         match &child.key {
             Some(key) => format!("{}:{value}", self.inline(key, false)),
-            None => format!("-{value}"),
+            None => {
+                let lines = child.value.comments.iter().cloned();
+                Vec::from_iter(lines.chain([format!("-{value}")])).join(&self.line(indent))
+            }
         }
     }
 

@@ -1,5 +1,7 @@
 //! Derives the bytes that change when a child of a collection is set, added or removed.
 
+use std::ops::Range;
+
 use super::Replacement;
 use super::print::Printer;
 use super::tree::{Child, Content, Item};
@@ -79,7 +81,7 @@ impl Collection<'_> {
     }
 
     /// Removes a child. A block collection must have another.
-    pub fn remove(&self, index: usize) -> Option<Vec<Replacement>> {
+    pub fn remove(&self, index: usize, keeps_comment: bool) -> Option<Vec<Replacement>> {
         let (text, start) = (self.text, self.start(index)?);
         let (mut end, mut removed) = (self.end(index)?, Vec::new());
         let is_flow = self.item.style == Style::Flow;
@@ -95,6 +97,9 @@ impl Collection<'_> {
         let rest = text.get(end..line_end(text, end))?.trim_start();
         let ends_line = rest.is_empty() || rest.starts_with('#');
         removed.push(match next_line(text, end) {
+            _ if keeps_comment && rest.starts_with('#') && starts_line(text, start) => {
+                start..line_end(text, end) - rest.len()
+            }
             Some(next) if ends_line && starts_line(text, start) => line_start(text, start)..next,
             None if ends_line && starts_line(text, start) => {
                 previous_line_end(text, start)..text.len()
@@ -112,6 +117,20 @@ impl Collection<'_> {
     pub fn value_text(&self, index: usize) -> Option<(String, usize)> {
         let range = self.value_start(index)?..line_end(self.text, self.end(index)?);
         (self.item.is_block()).then_some((self.text.get(range)?.into(), self.indent()?))
+    }
+
+    /// Returns the comment lines directly above a block child that have its indentation.
+    pub fn comments_above(&self, index: usize) -> Option<Range<usize>> {
+        let (end, prefix) = (
+            line_start(self.text, self.start(index)?),
+            " ".repeat(self.indent()?) + "#",
+        );
+        let lines = self.text.get(..end)?.split_inclusive('\n').rev();
+        let length: usize = lines
+            .take_while(|it| it.starts_with(&prefix))
+            .map(str::len)
+            .sum();
+        (self.item.is_block() && length > 0).then_some(end - length..end)
     }
 
     fn indent(&self) -> Option<usize> {

@@ -23,6 +23,8 @@ pub(super) struct Item {
     pub range: Range<usize>,
     /// The text after the colon or dash of a moved value, and the column of its key or dash.
     pub moved: Option<(String, usize)>,
+    /// The comment lines above a moved item.
+    pub comments: Vec<String>,
 }
 
 #[derive(Clone, Debug, PartialEq)]
@@ -94,6 +96,7 @@ impl Item {
             start: 0,
             range: 0..0,
             moved: None,
+            comments: Vec::new(),
         }
     }
 

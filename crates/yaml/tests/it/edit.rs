@@ -51,6 +51,8 @@ fn operations_follow_the_style_of_the_file() {
         ("# head\na: 1 # gone\nb: 2\n", "1", vec![], Remove, "# head\nb: 2\n"),
         ("a: 1.10 # tag\n", "a", vec![], Quote, "a: \"1.10\" # tag\n"),
         ("b:\n- x: 1 # why\n  z: 2\nr:\n  - y\n", "x: 1 # why\n  z: 2", vec![], Move(vec![Hop::Root, "r".into()]), "r:\n  - y\n  - x: 1 # why\n    z: 2\n"),
+        ("b: # old\n  # keep\n  - x\nr:\n- y\n", "x", vec![], Move(vec![Hop::Root, "r".into()]), "# old\nr:\n- y\n# keep\n- x\n"),
+        ("d: # why\n  # first\n  - x # gone\ne: 1\n", "x", vec![], Prune, "# why\n  # first\ne: 1\n"),
         ("- a: 1\n  b: 2\n", "a", vec![], Remove, "- b: 2\n"),
         ("a: 1\nb: 2", "b", vec![], Remove, "a: 1"),
         ("l: [a, b, c]\n", "b", vec![], Remove, "l: [a, c]\n"),
@@ -88,6 +90,8 @@ fn impossible_edits_are_refused() {
         ("a: &a {l: []}\nk: *a\n", key("l"), Operation::Append(one()), Refusal::Alias),
         ("a: &a {l: [2]}\nk: {<<: *a}\n", key("l"), Operation::Append(one()), Refusal::Alias),
         ("k: &a 1\nb: *a\n", vec![], Operation::Remove, Refusal::Layout),
+        ("k: &a 1\nb: *a\n", vec![], Operation::Quote, Refusal::Alias),
+        ("k: 1 # why\nb: {}\n", vec![], Operation::Move(vec![Hop::Root, "b".into(), "k".into()]), Refusal::Layout),
         ("k: [\n", vec![], Operation::Remove, Refusal::Invalid),
     ];
     for (text, path, operation, refusal) in cases {

@@ -6,7 +6,6 @@ mod write;
 use std::collections::BTreeMap;
 
 use engine::internal::{Decision, Fixed};
-use engine::{Error, Project};
 
 use crate::output::{self, count};
 pub use patch::print as print_patch;
@@ -38,7 +37,7 @@ impl Summary {
         }
         self.list("not fixed", &refused);
         let mut parts = vec![match (applied.len(), fixed.files.len()) {
-            (0, _) | (_, 0) => "no fix applies".into(),
+            (_, 0) => "no fix applies".into(),
             (fixes, files) => format!(
                 "{verb} {} in {}",
                 count(fixes, "problem", "problems"),
@@ -92,10 +91,4 @@ impl Summary {
             output::eprint(&format!("{verb} {omitted} more (--verbose lists all)"));
         }
     }
-}
-
-/// Returns the root of a project that has a working tree.
-fn root(project: &Project) -> Result<std::path::PathBuf, Error> {
-    (project.resolve(".").canonicalize())
-        .map_err(|error| Error::new("cannot read the repository").because(error))
 }

@@ -1,123 +1,75 @@
-//! Replaces files atomically, unless they have changed since they were checked.
+//! Replaces files atomically, unless one has changed since it was checked.
 
-use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::io::{self, Write};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
-use engine::internal::{ChangedFile, Fixed};
+use engine::internal::ChangedFile;
 use engine::{Error, Project};
 
 use crate::output;
 
-/// Writes the changed files. A fix whose file is skipped becomes a refused one.
-pub fn all(project: &Project, fixed: &mut Fixed) -> Result<(), Error> {
-    let root = super::root(project)?;
-    let obstacles = (fixed.files.iter())
-        .filter_map(|file| Some((file.path.clone(), require_writable(&root, file).err()?)));
-    let mut skipped: BTreeMap<_, _> = obstacles
-        .map(|(path, error)| (path.clone(), format!("cannot write {path}: {error}")))
-        .collect();
-    // A fix in several files is written completely or not at all.
-    let applied = || fixed.decisions.iter().filter(|it| it.refusal.is_none());
-    while let Some((path, reason)) = applied().find_map(|decision| {
-        let reason = decision.files.iter().find_map(|path| skipped.get(path))?;
-        let other = decision
-            .files
-            .iter()
-            .find(|it| !skipped.contains_key(*it))?;
-        Some((other.clone(), reason.clone()))
-    }) {
-        skipped.insert(path, reason);
+/// Writes all changed files or none, because their fixes were proved together.
+pub fn all(project: &Project, files: &[ChangedFile]) -> Result<(), Error> {
+    let root = (project.resolve(".").canonicalize())
+        .map_err(|error| Error::new("cannot read the repository").because(error))?;
+    let failed = |file: &ChangedFile, error: io::Error| {
+        Error::new(format!("cannot fix {}", file.path)).because(error)
+    };
+    let mut staged = Vec::new();
+    let prepared = (files.iter())
+        .try_for_each(|file| stage(&root, file, &mut staged).map_err(|error| failed(file, error)))
+        .map_err(|error| error.help("no file was changed; run the command again"));
+    let written = prepared.and_then(|()| {
+        (files.iter().zip(&staged)).try_for_each(|(file, temporary)| {
+            fs::rename(temporary, root.join(file.path.as_str()))
+                .map_err(|error| failed(file, error))
+        })
+    });
+    if written.is_err() {
+        staged.iter().for_each(|it| drop(fs::remove_file(it)));
     }
-    for file in &fixed.files {
-        if !skipped.contains_key(&file.path)
-            && let Err(error) = replace(&root, file)
-        {
-            skipped.insert(
-                file.path.clone(),
-                format!("cannot write {}: {error}", file.path),
-            );
-        }
-    }
-    fixed.files.retain(|file| !skipped.contains_key(&file.path));
-    for decision in fixed.decisions.iter_mut().filter(|it| it.refusal.is_none()) {
-        decision.refusal = decision
-            .files
-            .iter()
-            .find_map(|it| skipped.get(it))
-            .cloned();
-    }
-    Ok(())
+    written
 }
 
-/// Returns the permissions of a file that may be replaced. `root` is canonical.
-fn require_writable(root: &Path, file: &ChangedFile) -> io::Result<fs::Permissions> {
+/// Writes the new contents beside a file, and adds their path to `staged`. `root` is canonical.
+fn stage(root: &Path, file: &ChangedFile, staged: &mut Vec<PathBuf>) -> io::Result<()> {
     let path = root.join(file.path.as_str());
     if path.canonicalize()? != path {
         return Err(io::Error::other("its path contains a symbolic link"));
     }
-    let permissions = path.metadata()?.permissions();
-    if permissions.readonly() {
-        return Err(io::Error::other("it is read-only"));
+    if *fs::read(&path)? != *file.old {
+        return Err(io::Error::other("it changed while it was checked"));
     }
-    match *fs::read(&path)? == *file.old {
-        true => Ok(permissions),
-        false => Err(io::Error::other("it changed while it was checked")),
-    }
-}
-
-fn replace(root: &Path, file: &ChangedFile) -> io::Result<()> {
-    let path = root.join(file.path.as_str());
     let temporary = output::temporary_path(&path);
     // The repository could contain a link with this name.
     let mut new = File::create_new(&temporary)?;
-    let written = require_writable(root, file).and_then(|permissions| {
-        new.set_permissions(permissions)?;
-        new.write_all(&file.new)?;
-        fs::rename(&temporary, &path)
-    });
-    if written.is_err() {
-        let _ = fs::remove_file(&temporary);
-    }
-    written
+    staged.push(temporary);
+    new.set_permissions(path.metadata()?.permissions())?;
+    new.write_all(&file.new)
 }
 
 #[cfg(test)]
 mod tests {
     use engine::OpenOptions;
-    use engine::internal::Decision;
 
     use super::*;
 
     #[test]
-    fn a_changed_file_is_skipped_with_the_rest_of_its_fix() {
-        let repo = testkit::TempRepo::from_files(&[("a", "newer"), ("b", "old"), ("c", "old")]);
+    fn nothing_is_written_if_a_file_has_changed() {
+        let repo = testkit::TempRepo::from_files(&[("a", "old"), ("b", "newer")]);
         let project = Project::open(&OpenOptions::directory(repo.path())).unwrap();
-        let decision = |files: &[&str]| Decision {
-            rule: "FL-G002",
-            title: "edit".into(),
-            is_safe: false,
-            location: None,
-            files: files.iter().map(|file| (*file).into()).collect(),
-            refusal: None,
-        };
-        let files = ["a", "b", "c"].map(|path| ChangedFile {
+        let files = ["a", "b"].map(|path| ChangedFile {
             path: path.into(),
             old: b"old".as_slice().into(),
             new: b"fixed".as_slice().into(),
         });
-        let mut fixed = Fixed {
-            files: files.into(),
-            decisions: vec![decision(&["b", "a"]), decision(&["c"])],
-            skipped_unsafe: 0,
-            is_complete: true,
-        };
-        all(&project, &mut fixed).unwrap();
-        let contents = ["a", "b", "c"].map(|it| fs::read_to_string(repo.path().join(it)).unwrap());
-        assert_eq!(contents, ["newer", "old", "fixed"]);
-        let reason = "cannot write a: it changed while it was checked";
-        assert_eq!(fixed.decisions[0].refusal.as_deref(), Some(reason));
-        assert_eq!((&fixed.decisions[1].refusal, fixed.files.len()), (&None, 1));
+        let error = all(&project, &files).unwrap_err().to_string();
+        assert_eq!(error, "cannot fix b: it changed while it was checked");
+        assert_eq!([repo.read("a"), repo.read("b")], ["old", "newer"]);
+        assert_eq!(fs::read_dir(repo.path()).unwrap().count(), 2);
+
+        all(&project, &files[..1]).unwrap();
+        assert_eq!(repo.read("a"), "fixed");
     }
 }
