@@ -7,7 +7,8 @@ use config::{Spanned, Version};
 pub use crate::changes::rows;
 use crate::checkout::Checkout;
 pub use crate::fix::{
-    Analyses, ChangedFile, Decision, FileEdit, FixOptions, Fixed, QuickFix, align_fixes, fix, fixes,
+    Analyses, ChangedFile, Decision, FileEdit, FixOptions, Fixed, QuickFix, align_fixes, fix,
+    fixes, select_findings,
 };
 pub use crate::focus::Focus;
 pub use crate::ide::{
@@ -44,13 +45,6 @@ pub fn retained(host: &Host) -> usize {
 /// Returns the assumptions that a change adds; none without a base revision.
 pub fn new_assumptions(analysis: &Analysis) -> &[link::Assumption] {
     &analysis.new_assumptions
-}
-
-/// Removes the findings of other rules.
-pub fn retain_rules(analysis: &mut Analysis, rules: &lint::Selection) {
-    for result in &mut analysis.results {
-        rules.retain(&mut result.findings);
-    }
 }
 
 /// Returns the file that the repository's configuration was read from, after following links.

@@ -1,12 +1,13 @@
 //! The distinct fixes of an analysis.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 
 use ecow::EcoString;
-use lint::Finding;
 use lint::internal::{Editors, Proposal, proposals, resolve_edit};
+use lint::{Finding, Selection};
 use model::ComponentKey;
-use yaml::internal::Operation;
+use validation::internal::is_typo;
+use yaml::internal::{Hop, Operation};
 
 use super::{Decision, State, files};
 use crate::Analysis;
@@ -83,7 +84,40 @@ pub(super) fn collect(analysis: &Analysis) -> Vec<Candidate> {
             });
         }
     }
+    // A key that is only misspelt must not be added beside the user's own value.
+    let edits = candidates.iter().flat_map(|it| &it.proposal.edits);
+    let misspelt: HashSet<_> = edits
+        .filter_map(|edit| match &edit.operation {
+            Operation::Rename(old, new) if is_typo(old, new) => {
+                Some((edit.anchor.file, Hop::Key(new.clone())))
+            }
+            _ => None,
+        })
+        .collect();
+    candidates.retain(|candidate| {
+        let mut added = (candidate.proposal.edits.iter())
+            .filter_map(|edit| Some((edit.anchor.file, edit.path.last()?.clone())));
+        !added.any(|key| misspelt.contains(&key))
+    });
     candidates
+}
+
+/// Reduces an analysis to the findings of some rules, with one finding for each member of a group.
+pub fn select_findings(analysis: &mut Analysis, rules: &Selection) {
+    for result in &mut analysis.results {
+        rules.retain(&mut result.findings);
+        let groups = (result.findings).extract_if(.., |it| it.merged_notes().count() > 1);
+        for group in groups.collect::<Vec<_>>() {
+            result
+                .findings
+                .extend(group.members.iter().map(|member| Finding {
+                    span: member.span,
+                    object: member.object.clone(),
+                    status: group.status,
+                    ..super::proof::single(&group, member)
+                }));
+        }
+    }
 }
 
 impl Candidate {

@@ -11,6 +11,7 @@ use ecow::EcoString;
 use lint::internal::Editors;
 
 use crate::{Analysis, Error, Host, Project};
+pub use candidate::select_findings;
 use candidate::{Candidate, Id};
 use files::Buffers;
 pub use files::{ChangedFile, FileEdit, QuickFix, align_fixes, fixes};

@@ -120,7 +120,7 @@ impl Check<'_> {
             complete.extend(analyse(&unfiltered, options).ok());
         }
         baseline::apply(&self.args.baseline, head, &mut selected, &self.rules)?;
-        engine::internal::retain_rules(&mut selected, &self.rules);
+        engine::internal::select_findings(&mut selected, &self.rules);
         focus.narrow(&mut selected);
         Ok(Analyses { selected, complete })
     }

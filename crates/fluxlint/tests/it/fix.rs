@@ -364,3 +364,37 @@ fn a_disabled_rule_still_refuses_a_fix() {
         "resources: [a.yaml]\n"
     );
 }
+
+#[test]
+fn a_misspelt_key_is_not_added_again() {
+    let misspelt = apps("  retryIntervl: 2m\n");
+    let repo = repository(&[
+        ("cluster/apps.yaml", &misspelt),
+        ("apps/a.yaml", CONFIG_MAP),
+    ]);
+    assert_eq!(
+        fix(&repo, &[]),
+        "no fix applies; 1 fix needs --unsafe-fixes\n"
+    );
+    fix(&repo, &["--unsafe-fixes"]);
+    assert_eq!(
+        repo.read("cluster/apps.yaml"),
+        apps("  retryInterval: 2m\n")
+    );
+}
+
+#[test]
+fn a_path_selects_only_its_members_of_a_group() {
+    let other = apps("")
+        .replace("name: apps", "name: other")
+        .replace("./apps", "./other");
+    let repo = repository(&[
+        ("cluster/apps.yaml", &apps("")),
+        ("cluster/other.yaml", &other),
+        ("apps/a.yaml", CONFIG_MAP),
+        ("other/b.yaml", &CONFIG_MAP.replace("name: a", "name: b")),
+    ]);
+    fix(&repo, &["cluster/other.yaml"]);
+    assert_eq!(repo.read("cluster/other.yaml"), with_retry(&other));
+    assert_eq!(repo.read("cluster/apps.yaml"), apps(""));
+}

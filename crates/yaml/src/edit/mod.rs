@@ -17,7 +17,7 @@ use crate::{Node, Span, Text};
 use document::Document;
 
 /// A step from one node of a document to another.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Hop {
     /// To the enclosing collection.
     Parent,
