@@ -299,6 +299,9 @@ fn upgrade_note(cluster: &Cluster<'_>, product: Product, types: &ByType<'_>) -> 
                 .map_or(Span::NONE, |node| node.span);
             let with_version = |it: &&Applied<'_>| Some((it.id, replacement.clone()?));
             converted.extend(objects.iter().map(with_version));
+            // The repository's own CRD decides, and it may be much older than the guess.
+            let group = kubeapi::split_api_version(api_version).0;
+            converted.extend(cluster.definitions.of(group, kind).first().map(|_| None));
             let successor = replacement.map_or(String::new(), |it| format!("; use `{it}`"));
             lines.push((
                 format!("{name} {release} removes `{api_version}` of {kind}{successor}"),

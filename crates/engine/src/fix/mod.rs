@@ -244,7 +244,15 @@ impl Fixer<'_> {
             let new = proof::regressions(batch, &before.analyses, &after.analyses);
             let Some(first) = new.first() else { break };
             let objection = Objection::new_finding(first, &new, batch);
-            let is_wanted = |it: &&Candidate| self.is_allowed(it) && it.resolves_one_of(&new);
+            // Another rule may explain the error, as for a misspelt value of a chart.
+            let is_revealed = |fix: &Candidate| {
+                new.iter()
+                    .any(|it| fix.concerns(&it.entrypoint, &it.components))
+                    && !before.candidates.iter().any(|it| it.id == fix.id)
+            };
+            let is_wanted = |it: &&Candidate| {
+                self.is_allowed(it) && (it.resolves_one_of(&new) || is_revealed(it))
+            };
             let more = after.candidates.iter().filter(is_wanted).collect();
             let (buffers, more) = self.edit(&after, more);
             if more.is_empty() || round == MAX_REVEALED {

@@ -233,10 +233,11 @@ fn require_same_objects(
         (changed.iter())
             .any(|(entrypoint, key)| fix.concerns(entrypoint, std::slice::from_ref(key)))
     };
-    match changed.is_empty() {
-        true => Ok(()),
-        false => Err(Objection::all("it changes the rendered objects").blaming(batch, is_near)),
-    }
+    let Some((_, first)) = changed.first() else {
+        return Ok(());
+    };
+    let reason = format!("it changes the rendered objects of `{first}`");
+    Err(Objection::all(reason).blaming(batch, is_near))
 }
 
 fn has_same_objects(old: &Component, new: &Component) -> bool {
@@ -261,6 +262,11 @@ fn essence(object: &Node) -> Node {
         for field in ORDERING_FIELDS {
             object.remove_path(&["spec", field]);
         }
+    }
+    // Flux adds this to the objects of a kustomization file without `resources`.
+    object.remove_path(&["metadata", "annotations", "config.kubernetes.io/origin"]);
+    if (object.path(&["metadata", "annotations"])).is_some_and(|it| it.entries().is_empty()) {
+        object.remove_path(&["metadata", "annotations"]);
     }
     object.insert("apiVersion", Node::string(group));
     object

@@ -86,9 +86,14 @@ impl<'a> Context<'a> {
         let source_map = self.snapshot()?.source_map();
         let mut spans = BTreeSet::new();
         for owner in self.owners() {
-            if !owner.scope().is_some_and(|it| it.resolved.contains(name))
-                || !span(owner).is_some_and(is_own)
-            {
+            let is_same = match span(owner) {
+                Some(span) => {
+                    is_own(span) && owner.scope().is_some_and(|it| it.resolved.contains(name))
+                }
+                // A variable that Git does not define is known only by its name.
+                None => used.is_some() && own.is_empty() && owner.scope().is_some(),
+            };
+            if !is_same {
                 continue;
             }
             for object in owner.component.objects() {

@@ -1,7 +1,7 @@
 //! Finds the typos in kustomization files that make builds fail.
 
 use ecow::EcoString;
-use model::{Fault, IgnoredReason, Problem};
+use model::{IgnoredReason, Problem};
 use schema::internal::is_only_match;
 use yaml::{Limits, Node, Span};
 
@@ -10,17 +10,15 @@ use crate::build::path;
 use crate::generate;
 use crate::workspace::Workspace;
 
-/// Returns the misspelt keys and entries of `resources` at which a build fails.
+/// Returns the misspelt keys and paths at which a build fails.
 pub(super) fn typos<'a>(
     build: &'a Build<'a>,
     workspace: &Workspace<'_>,
 ) -> Vec<(&'a Build<'a>, Ignored)> {
     let typo = |problem: &Problem| match problem {
         Problem::Build {
-            span: Some(span),
-            fault,
-            ..
-        } => Some((build, typo_at(*span, *fault, workspace)?)),
+            span: Some(span), ..
+        } => Some((build, typo_at(*span, workspace)?)),
         _ => None,
     };
     let problems = build.component.problems.iter();
@@ -30,7 +28,7 @@ pub(super) fn typos<'a>(
 /// The number of errors of a build that are examined. Each parses its file.
 const MAX_PROBLEMS: usize = 50;
 
-fn typo_at(span: Span, fault: Fault, workspace: &Workspace<'_>) -> Option<Ignored> {
+fn typo_at(span: Span, workspace: &Workspace<'_>) -> Option<Ignored> {
     let source = workspace.source_map.get(span.file)?;
     let (directory, file) = source
         .name
@@ -40,11 +38,9 @@ fn typo_at(span: Span, fault: Fault, workspace: &Workspace<'_>) -> Option<Ignore
         return None;
     }
     let documents = yaml::parse(&source.text, span.file, &Limits::MANIFEST).ok()?;
-    let is_key = fault != Fault::MissingEntry;
-    let (name, intended) = match is_key {
-        true => key(documents.first()?, span),
-        false => entry(documents.first()?, span, directory, workspace),
-    }?;
+    let key = key(documents.first()?, span);
+    let is_key = key.is_some();
+    let (name, intended) = key.or_else(|| entry(documents.first()?, span, directory, workspace))?;
     let reason = IgnoredReason::Misspelt { intended, is_key };
     Some(Ignored { span, name, reason })
 }
@@ -63,7 +59,8 @@ fn entry(
     directory: &str,
     workspace: &Workspace<'_>,
 ) -> Option<(EcoString, EcoString)> {
-    let entries = kustomization.get("resources")?.items();
+    let mut entries = Vec::new();
+    kustomization.each_scalar(&mut |_, scalar| entries.push(scalar));
     let resolve = |entry: &Node| vfs::join(directory, entry.text()?).ok();
     let entry = entries.iter().find(|entry| entry.span == span)?;
     let missing = resolve(entry)?;

@@ -398,3 +398,25 @@ fn a_path_selects_only_its_members_of_a_group() {
     assert_eq!(repo.read("cluster/other.yaml"), with_retry(&other));
     assert_eq!(repo.read("cluster/apps.yaml"), apps(""));
 }
+
+#[test]
+fn a_misspelt_patch_is_corrected_and_then_converted_with_its_base() {
+    let role = |version: &str, rest: &str| {
+        format!(
+            "apiVersion: rbac.authorization.k8s.io/{version}\nkind: ClusterRole\nmetadata: {{name: a}}\n{rest}"
+        )
+    };
+    let list = |patch: &str| format!("bases: [../base]\npatches:\n  - path: {patch}.yaml\n");
+    let repo = repository(&[
+        (".fluxlint.yaml", "kubeVersion: '1.33'\n"),
+        ("base/kustomization.yaml", "resources: [role.yaml]\n"),
+        ("base/role.yaml", &role("v1beta1", "")),
+        ("apps/kustomization.yaml", &list("role-pacth")),
+        ("apps/role-patch.yaml", &role("v1beta1", "rules: []\n")),
+    ]);
+    let summary = fix(&repo, &["--unsafe-fixes"]);
+    let fixed = list("role-patch").replace("bases", "resources");
+    assert_eq!(repo.read("apps/kustomization.yaml"), fixed, "{summary}");
+    assert_eq!(repo.read("base/role.yaml"), role("v1", ""));
+    assert_eq!(repo.read("apps/role-patch.yaml"), role("v1", "rules: []\n"));
+}

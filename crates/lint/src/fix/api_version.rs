@@ -46,14 +46,19 @@ pub(crate) fn migrate<'a>(
 ) -> Option<Proposal> {
     let (mut edits, mut versions) = (Vec::new(), Vec::new());
     for (object, version) in objects {
-        let node = object
+        let entry = object
             .node
-            .get("apiVersion")
+            .entry("apiVersion")
             .filter(|_| object.template.is_none())?;
         let (fields, is_same) = conversion(object)?;
         let group = kubeapi::split_api_version(version).0;
         is_certain &= is_same && fields.is_empty() && group == object.identity.group;
-        edits.push(Edit::new(node.span, Operation::Set(Node::string(version))));
+        let set = |span| Edit::new(span, Operation::Set(Node::string(version)));
+        edits.push(set(entry.value.span));
+        // The value comes from a patch, which must keep matching its base.
+        if entry.key.span.file != entry.value.span.file && !entry.key.span.is_none() {
+            edits.push(set(entry.key.span));
+        }
         edits.extend(fields);
         versions.push(version);
     }

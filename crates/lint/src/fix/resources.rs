@@ -1,10 +1,11 @@
 //! Lists an unreached manifest in the nearest kustomization file.
 
-use std::cell::OnceCell;
+use std::sync::OnceLock;
 
 use ecow::{EcoString, eco_format};
 use model::{Unreached, UnreachedFile};
 use rustc_hash::FxHashMap;
+use validation::internal::is_slip;
 use yaml::internal::{Edit, Operation};
 use yaml::{FileId, Limits, Node, SourceMap};
 
@@ -14,14 +15,14 @@ use crate::{FindingBuilder, phrases};
 /// The kustomization files that builds have read.
 pub(crate) struct Kustomizations<'a> {
     source_map: &'a SourceMap,
-    by_directory: OnceCell<FxHashMap<EcoString, FileId>>,
+    by_directory: OnceLock<FxHashMap<EcoString, FileId>>,
 }
 
 impl<'a> Kustomizations<'a> {
     pub fn new(source_map: &'a SourceMap) -> Self {
         Kustomizations {
             source_map,
-            by_directory: OnceCell::new(),
+            by_directory: OnceLock::new(),
         }
     }
 
@@ -44,7 +45,7 @@ impl<'a> Kustomizations<'a> {
         by_directory.get(directory).copied()
     }
 
-    /// Proposes to list a group, unless the file mentions an entry, as in a comment that disables it.
+    /// Proposes to list a group, unless the file mentions an entry, as in a comment that disables it or with a typo.
     fn list(&self, group: &Unreached) -> Option<Proposal> {
         let directory = match group.whole {
             true => split(&group.directory).0,
@@ -63,7 +64,7 @@ impl<'a> Kustomizations<'a> {
             let words = text.split(|c: char| c.is_whitespace() || "\"',[]#".contains(c));
             if words
                 .map(|word| word.trim_start_matches("./").trim_end_matches('/'))
-                .any(|word| word == name)
+                .any(|word| word == name || is_slip(word, name))
             {
                 return None;
             }

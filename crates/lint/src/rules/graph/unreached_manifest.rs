@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use ecow::{EcoString, eco_format};
 use link::Linked;
 use model::internal::{are_peers, is_cluster_directory, is_unused};
-use model::{RenderedEntrypoint, Unreached, UnreachedFile};
+use model::{Component, RenderedEntrypoint, State, Unreached, UnreachedFile};
 
 use crate::fix::entries;
 use crate::{Evidence, FindingKey, FindingSource, Rule, Severity, Sink, legacy, phrases};
@@ -116,11 +116,18 @@ fn look(
                 "add it to `entrypoints` in .fluxlint.yaml; if it has a `gotk-sync.yaml`, check \
                  its `spec.path`",
             ),
-        // An old directory usually has another purpose.
-        None if *whole && added.is_none() => report.help(help),
+        // An old directory usually has another purpose, and a failed build may have been meant
+        // to read the files.
+        None if *whole && added.is_none() || rendered.components.iter().any(is_broken) => {
+            report.help(help)
+        }
         None => report.list_unreached(unreached).help(help),
     }
     .done();
+}
+
+fn is_broken(component: &Component) -> bool {
+    matches!(component.state, State::Failed(_)) && !component.key.kind.installs_chart()
 }
 
 /// Returns the first unreached directory that looks like a cluster: it has a bootstrap manifest,
