@@ -143,3 +143,11 @@ fn packages_lead_to_files_and_declarations() {
         ["cluster.yaml: store: {package: cache}"]
     );
 }
+
+#[test]
+fn a_variable_from_outside_git_has_references() {
+    let files = include_str!("flux.txt").replace("${DOMAIN}", "${OUTSIDE}");
+    let found = super::Fixture::new(&files, None).on(references, RELEASE, "${OUT§SIDE}");
+    let expected = "apps/base/release.yaml: host: ${TIER}.${OUTSIDE}";
+    assert_eq!(lines(found), [expected]);
+}
