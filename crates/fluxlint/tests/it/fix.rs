@@ -349,16 +349,16 @@ fn a_setting_follows_the_chart_that_renamed_it() {
 #[test]
 fn a_disabled_rule_still_refuses_a_fix() {
     let repo = repository(&[
-        (".fluxlint.yaml", "rules: {FL-V009: off}\n"),
+        (".fluxlint.yaml", "rules: {FL-V003: off}\n"),
         ("apps/kustomization.yaml", "resources: [a.yaml]\n"),
         ("apps/a.yaml", CONFIG_MAP),
         (
             "apps/b.yaml",
-            &CONFIG_MAP.replace("{name: a", "{unknown: 1, name: b"),
+            &CONFIG_MAP.replace("metadata: {name: a", "data: [], metadata: {name: b"),
         ),
     ]);
     let summary = fix(&repo, &["--unsafe-fixes"]);
-    assert!(summary.contains("it leads to FL-V009"), "{summary}");
+    assert!(summary.contains("it leads to FL-V003"), "{summary}");
     assert_eq!(
         repo.read("apps/kustomization.yaml"),
         "resources: [a.yaml]\n"
