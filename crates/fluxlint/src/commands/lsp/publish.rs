@@ -16,13 +16,16 @@ use super::repository::{Document, Shared, State};
 use super::session::Session;
 use super::text::{Lines, Shift, line_at, without_bom};
 
+/// A file's URI, and the maps from its analysed text to positions in the editor.
+type Conversion<'a> = (Uri, Shift<'a>, Lines<'a>);
+
 /// Converts sites to locations in the texts that the editor shows.
 pub struct Placer<'a> {
     client: &'a Client,
     repository: &'a Shared,
     documents: &'a BTreeMap<String, Document>,
     /// The conversions by path and by the address of the analysed text.
-    files: HashMap<(&'a str, *const u8), Option<(Uri, Shift<'a>, Lines<'a>)>>,
+    files: HashMap<(&'a str, *const u8), Option<Conversion<'a>>>,
 }
 
 impl<'a> Placer<'a> {
