@@ -46,7 +46,7 @@ def check(command: list[str], root: Path) -> tuple[collections.Counter[tuple[str
         done = subprocess.run([*command, "--cache-dir", cache], cwd=root, capture_output=True, text=True, check=False)
         elapsed = time.perf_counter() - started
     entrypoints = json.loads(done.stdout or "{}").get("entrypoints", [])
-    findings = collections.Counter(
+    findings: collections.Counter[tuple[str, ...]] = collections.Counter(
         (finding["severity"], finding["rule"], finding["entrypoint"], finding["component"])
         for entrypoint in entrypoints
         for finding in entrypoint["findings"]
