@@ -174,7 +174,8 @@ fn report(
         .done();
 }
 
-/// Proposes that all readers depend on the producer.
+/// Proposes that all readers depend on the producer. It is a guess, because most of a cluster may
+/// then stop whenever the producer is not ready.
 fn fix(linked: &Linked<'_>, producer: usize, readers: &[usize]) -> Option<Proposal> {
     let (other, mut all) = (linked.component(producer)?, None::<Proposal>);
     for reader in readers {
@@ -193,7 +194,7 @@ fn fix(linked: &Linked<'_>, producer: usize, readers: &[usize]) -> Option<Propos
             None => all = Some(added),
         }
     }
-    all
+    all.map(|all| Proposal::guess(all.title, all.edits))
 }
 
 fn help(linked: &Linked<'_>, producer: usize, readers: &[usize]) -> EcoString {
