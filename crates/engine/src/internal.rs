@@ -8,7 +8,7 @@ pub use crate::changes::rows;
 use crate::checkout::Checkout;
 pub use crate::fix::{
     Analyses, ChangedFile, Decision, FileEdit, FixOptions, Fixed, QuickFix, align_fixes, fix,
-    fixes, select_findings,
+    fixes, select_findings, unfiltered,
 };
 pub use crate::focus::Focus;
 pub use crate::ide::{

@@ -98,7 +98,7 @@ fn execute(
 
     let deadline = Instant::now() + timeout;
     while child.try_wait()?.is_none() || !reader.is_finished() {
-        // Nobody reads the error of a cancelled run.
+        // The error of a cancelled run is discarded.
         if Instant::now() >= deadline || cancellation.is_stopped() {
             child.kill()?;
             child.wait()?;

@@ -31,6 +31,17 @@ pub struct Analyses {
     pub complete: Vec<Analysis>,
 }
 
+/// Returns the project without the settings that lower or hide findings, if it has any. Such an
+/// error still breaks the cluster, so [`Analyses::complete`] must include this project.
+pub fn unfiltered(project: &Project) -> Option<Project> {
+    let mut unfiltered = project.clone();
+    let config = unfiltered.config_mut();
+    let settings = config.ignore.len() + config.rules.0.len();
+    config.ignore.clear();
+    (config.rules.0).retain(|(_, level)| level.value == config::Level::Error);
+    (config.rules.0.len() < settings).then_some(unfiltered)
+}
+
 /// Options of [`fix`].
 pub struct FixOptions<'a> {
     /// Whether to apply guesses too.

@@ -3,7 +3,6 @@
 use std::sync::Arc;
 use std::time::Instant;
 
-use config::Level;
 use engine::internal::{Analyses, FixOptions, Fixed, Focus};
 use engine::{Analysis, AnalysisOptions, Comparison, Error, Host, Project, RenderOptions};
 use init::internal::Benefit;
@@ -103,21 +102,15 @@ impl Check<'_> {
         let focus = Focus::select(head, &mut options)?;
         let mut selected = analyse(head, options.clone())?;
         let mut complete = vec![selected.clone()];
-        // An error that the configuration lowers or hides still breaks the cluster.
-        let mut unfiltered = head.clone();
-        let config = unfiltered.config_mut();
-        let hides = !config.ignore.is_empty()
-            || (config.rules.0.iter()).any(|(_, level)| level.value != Level::Error);
-        config.ignore.clear();
-        (config.rules.0).retain(|(_, level)| level.value == Level::Error);
-        if hides {
-            complete.push(analyse(&unfiltered, options)?);
+        let unfiltered = engine::internal::unfiltered(head);
+        if let Some(unfiltered) = &unfiltered {
+            complete.push(analyse(unfiltered, options)?);
         }
         if !self.args.entrypoints.is_empty() {
             let mut options = self.render_options.clone();
             options.entrypoints.clear();
             // This fails if no entrypoint can be discovered. A fix must not change whether it does.
-            complete.extend(analyse(&unfiltered, options).ok());
+            complete.extend(analyse(unfiltered.as_ref().unwrap_or(head), options).ok());
         }
         baseline::apply(&self.args.baseline, head, &mut selected, &self.rules)?;
         engine::internal::select_findings(&mut selected, &self.rules);

@@ -94,7 +94,7 @@ impl Correction {
         for name in witnesses.context {
             dictionary.accept(name);
         }
-        // `https` is no plural.
+        // `https` is not a plural.
         let is_plural =
             |a: &str, b: &str| a.strip_suffix(['s', 'S']) == Some(b) && !plain(a).contains("https");
         let is_restyled = plain(old) == plain(new);

@@ -97,7 +97,7 @@ impl Dictionary {
     }
 
     /// Corrects a dropped, doubled or swapped letter, if that turns an unknown word into known ones.
-    /// The correction is clear if there is no other.
+    /// The correction counts as clear only if it is the only one.
     pub fn correct(&self, site: Site, name: &str) -> Option<Correction> {
         if name.len() > MAX_NAME_LEN || !name.is_ascii() {
             return None;

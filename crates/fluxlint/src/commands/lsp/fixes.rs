@@ -150,8 +150,9 @@ fn analyse(context: &Context, analysed: &Analysed, project: &Project) -> Result<
             !finding.members.is_empty()
         });
     }
-    Ok(Analyses {
-        selected,
-        complete: vec![complete],
-    })
+    let mut complete = vec![complete];
+    if let Some(unfiltered) = internal::unfiltered(project) {
+        complete.push(unfiltered.render(&analysed.options)?.analyse(&options));
+    }
+    Ok(Analyses { selected, complete })
 }

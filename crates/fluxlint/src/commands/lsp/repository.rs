@@ -19,7 +19,7 @@ use crate::commands::watch::{GitDirectories, resolve};
 
 /// The size above which a buffer is not analysed.
 pub const MAX_BUFFER_MIB: usize = 8;
-/// The path that stands for Git's index and exclude rules, wherever they are.
+/// The path that represents Git's index and exclude rules, wherever they are.
 pub const GIT: &str = ".git";
 
 /// One version of an open file.

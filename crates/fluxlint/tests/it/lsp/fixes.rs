@@ -74,3 +74,25 @@ fn fixes_apply_to_the_analysed_text_of_one_file() {
     apply(&mut editor, path, &actions[0]);
     assert_eq!(editor.settle(), ["cluster/other.yaml:6:12 warning FL-T007"]);
 }
+
+#[test]
+fn fixing_all_respects_an_error_of_a_disabled_rule() {
+    for (field, expected) in [("interval: 1h", 1), ("unknown: 1", 0)] {
+        let (repo, path) = (repository(), "cluster/charts.yaml");
+        let source = format!(
+            "apiVersion: source.toolkit.fluxcd.io/v1beta1\nkind: HelmRepository\n\
+             metadata: {{name: charts, namespace: flux-system}}\n\
+             spec: {{url: 'https://charts.example.org', {field}}}\n"
+        );
+        repo.write(path, source);
+        repo.write(
+            ".fluxlint.yaml",
+            "fluxVersion: '2.7'\nrules: {FL-V009: off}\n",
+        );
+        let mut editor = Editor::start(repo.path());
+        let text = editor.open(path);
+        editor.settle();
+        let actions = editor.actions(path, position(&text, "v1beta1"), "source.fixAll");
+        assert_eq!(actions.len(), expected, "{field}");
+    }
+}
