@@ -3,13 +3,14 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use helm::{HookEvent, Options, Output, Release};
+use helm::{Options, Output, Release};
 use kubeapi::internal::redact::{MIN_LEN, Matcher};
 use packagespec::{Chart, Diagnostic, Str};
 use rustc_hash::FxHashSet;
 use yaml::{Node, Origin, Span, Tag, Text};
 
 use crate::compiler::{Compiler, Result};
+use crate::hooks::{Document, documents};
 use crate::resources::Draft;
 use crate::template::{Scope, wrong_type};
 use crate::{Edge, Role, limits};
@@ -37,14 +38,6 @@ pub type ChartLoader<'a> = dyn Fn(&RemoteChart) -> Result<Arc<helm::Package>, St
 pub(crate) enum ChartSource {
     Local(Text),
     Remote(RemoteChart),
-}
-
-/// A YAML document that an install applies.
-#[derive(PartialEq)]
-struct Document {
-    path: String,
-    text: String,
-    stage: usize,
 }
 
 #[derive(Clone)]
@@ -191,44 +184,6 @@ fn emptied(node: &Node) -> Node {
         Tag::Str => Node::string(""),
         _ => Node::int(0),
     }
-}
-
-/// Returns the documents of an install. Each hook is a stage of its own.
-fn documents(output: &Output) -> Vec<Document> {
-    let document = |path: &str, text: &str, stage| Document {
-        path: path.into(),
-        text: text.into(),
-        stage,
-    };
-    let mut documents = Vec::new();
-    for file in &output.crds {
-        let text = String::from_utf8_lossy(&file.data);
-        documents.extend(
-            helm::manifest::split(&text)
-                .into_iter()
-                .map(|text| document(&file.name, text, 0)),
-        );
-    }
-    let before = helm::hook::of_event(&output.hooks, HookEvent::PreInstall);
-    let mut after = helm::hook::of_event(&output.hooks, HookEvent::PostInstall);
-    after.retain(|hook| !hook.runs_on(HookEvent::PreInstall));
-    let main = if before.is_empty() {
-        0
-    } else {
-        before.len() + 1
-    };
-    documents.extend(
-        output
-            .manifests
-            .iter()
-            .map(|manifest| document(&manifest.path, &manifest.text, main)),
-    );
-    let hooks = before
-        .into_iter()
-        .zip(1..)
-        .chain(after.into_iter().zip(main + 1..));
-    documents.extend(hooks.map(|(hook, stage)| document(&hook.path, &hook.text, stage)));
-    documents
 }
 
 fn render_error(span: Span, problem: &str) -> Diagnostic {
@@ -412,31 +367,6 @@ impl<'a> Compiler<'a> {
         Err(self.report(error.with_help(
             "set the generated value in `values`, or point the chart at an existing Secret",
         )))
-    }
-
-    fn report_skipped_hooks(&mut self, output: &Output, span: Span) {
-        for hook in &output.hooks {
-            if ![
-                HookEvent::PreInstall,
-                HookEvent::PostInstall,
-                HookEvent::Test,
-            ]
-            .into_iter()
-            .any(|event| hook.runs_on(event))
-            {
-                let warning = Diagnostic::warning(
-                    "hook-skipped",
-                    span,
-                    format!(
-                        "the Helm hook in `{}` is omitted, because it does not run on install",
-                        hook.path
-                    ),
-                );
-                self.report(
-                    warning.with_help("add it to `resources` or `postHooks` if it is needed"),
-                );
-            }
-        }
     }
 
     /// Distributes the edges of `values` over the documents.

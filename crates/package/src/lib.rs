@@ -14,6 +14,7 @@ mod cycles;
 mod expression;
 mod fact;
 mod functions;
+mod hooks;
 mod imports;
 pub mod interpolation;
 mod limits;
