@@ -122,7 +122,7 @@ pub fn select_findings(analysis: &mut Analysis, rules: &Selection) {
 
 impl Candidate {
     /// Returns the reason if the edits cannot be made or written.
-    pub fn check(&self, state: &State) -> Result<(), String> {
+    pub fn check(&self, state: &State, busy: &[EcoString]) -> Result<(), String> {
         let (source_map, mut editors) = (
             state.analyses.selected.snapshot().source_map(),
             Editors::default(),
@@ -131,6 +131,9 @@ impl Candidate {
             files::on_disk(&state.project, source_map, edit.anchor.file)?;
         }
         for file in &self.decision.files {
+            if busy.contains(file) {
+                return Err(format!("{file} changed while it was checked"));
+            }
             let metadata = state.project.resolve(file).metadata();
             if metadata.is_ok_and(|it| it.permissions().readonly()) {
                 return Err(format!("{file} is read-only"));

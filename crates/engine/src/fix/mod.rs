@@ -46,6 +46,8 @@ pub fn unfiltered(project: &Project) -> Option<Project> {
 pub struct FixOptions<'a> {
     /// Whether to apply guesses too.
     pub allows_unsafe: bool,
+    /// The files that something else is editing. Their fixes are refused.
+    pub busy: &'a [EcoString],
     /// Analyses a state of the host's project.
     pub analyse: &'a dyn Fn(&Project) -> Result<Analyses, Error>,
 }
@@ -159,7 +161,9 @@ pub fn fix(host: &mut Host, options: &FixOptions<'_>) -> Result<(Fixed, Analysis
     let refused = fixer.refused.iter().filter(|(id, _)| current.contains(id));
     let refused = Vec::from_iter(refused.map(|(_, (_, decision))| decision.clone()));
     let fixed = Fixed {
-        skipped_unsafe: skipped.filter(|it| it.check(&state).is_ok()).count(),
+        skipped_unsafe: skipped
+            .filter(|it| it.check(&state, options.busy).is_ok())
+            .count(),
         files: state.buffers.into_values().collect(),
         decisions: [fixer.applied, refused].concat(),
         is_complete,
@@ -228,7 +232,7 @@ impl Fixer<'_> {
         let source_map = state.analyses.selected.snapshot().source_map();
         let (mut editors, mut edited) = (Editors::default(), Vec::new());
         for candidate in batch {
-            match candidate.check(state) {
+            match candidate.check(state, self.options.busy) {
                 Err(reason) => self.refuse(candidate, reason),
                 // A fix that conflicts with an earlier one is proposed again by the next analysis.
                 Ok(()) if editors.apply(&candidate.proposal, source_map).is_err() => {}

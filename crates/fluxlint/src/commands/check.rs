@@ -10,6 +10,7 @@ use lint::{Finding, Notice, Selection, Severity};
 use report::internal::{self as formats, InitOffer, View};
 use report::{MapPath, Run, ShardResult};
 use upstream::{Engine, Role};
+use yaml::Text;
 
 use crate::cli::{CheckArgs, EngineChoice, ReportArgs, ReportFormat};
 use crate::commands::content::Content;
@@ -26,7 +27,7 @@ pub fn run(args: &CheckArgs, quiet: bool) -> Result<Outcome, Error> {
     }
     let mut check = Check::new(args, quiet)?;
     match args.fix {
-        true => check.fix().and_then(|fixed| check.report_fixed(fixed)),
+        true => fix::skipping_changed(|busy| check.fix(busy)).and_then(|it| check.report_fixed(it)),
         false => watch::run(check),
     }
 }
@@ -68,7 +69,7 @@ impl<'a> Check<'a> {
 
 impl Check<'_> {
     /// Applies the fixes in memory. Returns them with the original project and what remains.
-    fn fix(&mut self) -> Result<(Project, Fixed, Analysis), Error> {
+    fn fix(&mut self, busy: &[Text]) -> Result<(Project, Fixed, Analysis), Error> {
         // The proof compares the rendered objects.
         self.render_options.allow_secret_digests = false;
         let options = project::open_options(&self.args.repo);
@@ -77,6 +78,7 @@ impl Check<'_> {
         let original = self.revisions(host.project()?)?;
         let options = FixOptions {
             allows_unsafe: self.args.unsafe_fixes,
+            busy,
             analyse: &|project| {
                 let head = original.head.with_tree(project.tree().clone());
                 self.analyse_for_fixes(&head, original.base.as_ref())

@@ -9,7 +9,7 @@ use engine::internal::{Decision, Fixed};
 
 use crate::output::{self, count};
 pub use patch::print as print_patch;
-pub use write::all as write;
+pub use write::{all as write, skipping_changed};
 
 /// The maximum number of applied and of refused fixes that are listed without `--verbose`.
 const MAX_LISTED: usize = 15;

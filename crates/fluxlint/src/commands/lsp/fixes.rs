@@ -105,6 +105,7 @@ pub fn all(context: &Context, state: &State) -> Option<CodeAction> {
     }
     let options = FixOptions {
         allows_unsafe: false,
+        busy: &[],
         analyse: &|project| analyse(context, analysed, project),
     };
     let (fixed, _) = internal::fix(&mut host, &options).ok()?;
