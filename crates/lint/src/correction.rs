@@ -43,10 +43,7 @@ pub(crate) fn fix(
             eco_format!("replace `${{{old}}}` with `${{{new}}}`"),
             Operation::Respell(eco_format!("${{{old}"), eco_format!("${{{new}")),
         ),
-        Site::Comment => guess(
-            eco_format!("replace `{old}` with `{new}`"),
-            Operation::Respell(old.clone(), new.clone()),
-        ),
+        Site::Comment => Proposal::respelt(first, old, new),
     };
     let operation = proposal.edits.pop()?.operation;
     let edits = spans.into_iter().map(|it| Edit::new(it, operation.clone()));

@@ -4,6 +4,7 @@ use link::Linked;
 use rustc_hash::FxHashSet;
 use yaml::{SourceMap, Span};
 
+use crate::fix::{Editors, Proposal};
 use crate::{Finding, Severity, Sink, find};
 
 /// An error or a warning in the packages of a cluster file.
@@ -22,6 +23,9 @@ pub struct PackageProblem {
     pub notes: Vec<(Span, String)>,
     /// The remedy.
     pub help: Option<String>,
+    /// The misspelt key or word at `span`, and its correction. This field is not part of the API.
+    #[doc(hidden)]
+    pub respelling: Option<(String, String)>,
 }
 
 impl PackageProblem {
@@ -31,6 +35,14 @@ impl PackageProblem {
             "untracked-literal" => "FL-R018",
             _ => "FL-G014",
         }
+    }
+
+    fn proposal(&self, source_map: &SourceMap) -> Option<Proposal> {
+        let (old, new) = self.respelling.as_ref()?;
+        [Proposal::key, Proposal::word, Proposal::respelt]
+            .map(|propose| propose(self.span, old, new))
+            .into_iter()
+            .find(|proposal| Editors::default().apply(proposal, source_map).is_ok())
     }
 }
 
@@ -72,7 +84,7 @@ pub(crate) fn merge(
         if let Some(help) = &problem.help {
             report = report.help(help.as_str());
         }
-        report.done();
+        report.propose(problem.proposal(source_map)).done();
         findings.extend(sink.into_findings());
     }
 }

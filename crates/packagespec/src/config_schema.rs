@@ -1,6 +1,7 @@
 //! Config schemas. Each is embedded in a CRD, so that the API server's rules apply unchanged.
 
 use kubeapi::NEWEST;
+use schema::internal::{Correction, Site, correction};
 use schema::{CrdChecks, Options, Schema, Violation};
 use yaml::{Node, Span};
 
@@ -111,6 +112,8 @@ pub(crate) fn compile(spec: &PackageSpec) -> Option<Schema> {
 pub(crate) fn apply(schema: &Schema, id: &InstanceId, config: Node, errors: &mut Errors) -> Node {
     let span = config.span;
     let object = object("kix.run/v1", "Config", "config", config);
+    // The title of a fix would show a value, which may feed a Secret.
+    let is_key = |correction: &&Correction| correction.site == Site::Key;
     for violation in schema.validate(&object, &Options::new(NEWEST)) {
         let hidden = HiddenValues::quoted_by(&violation, &object);
         let detail = hidden.redact(&violation.message);
@@ -124,7 +127,8 @@ pub(crate) fn apply(schema: &Schema, id: &InstanceId, config: Node, errors: &mut
         );
         errors.push(
             Diagnostic::error("invalid-config", span_or(&violation, span), message)
-                .with_help(help.unwrap_or("make the value match `spec.config` in the package")),
+                .with_help(help.unwrap_or("make the value match `spec.config` in the package"))
+                .with_correction(help.and(correction(&violation)).filter(is_key)),
         );
     }
     schema

@@ -1,5 +1,6 @@
 //! Errors and warnings about package and cluster files.
 
+use schema::internal::{Correction, Site};
 use yaml::{SourceMap, Span, Text};
 
 use crate::InstanceId;
@@ -105,10 +106,24 @@ impl Diagnostic {
 
     /// Replaces the remedy with a spelling suggestion if `name` resembles a known name.
     pub fn with_suggestion<'a>(self, name: &str, known: impl IntoIterator<Item = &'a str>) -> Self {
-        match config::nearest(name, known) {
-            Some(nearest) => self.with_help(format!("did you mean `{nearest}`?")),
+        let known = Vec::from_iter(known);
+        match config::nearest(name, known.iter().copied()) {
+            Some(nearest) => {
+                let correction = Correction::new(Site::Value, name, nearest).among(known);
+                (self.with_help(correction.help.as_str())).with_correction(Some(&correction))
+            }
             None => self,
         }
+    }
+
+    /// Records the spelling that a fix can apply. This struct cannot gain a field, so both words
+    /// are entries of `related` without a location, which are not rendered.
+    pub(crate) fn with_correction(mut self, correction: Option<&Correction>) -> Self {
+        let is_word = |it: &&Correction| it.is_clear && matches!(it.site, Site::Key | Site::Value);
+        if let Some(Correction { old, new, .. }) = correction.filter(is_word) {
+            (self.related).extend([old, new].map(|word| (WORD, word.into())));
+        }
+        self
     }
 
     /// Renders the diagnostic as plain text, without source excerpts.
@@ -134,6 +149,19 @@ impl Diagnostic {
         }
         lines.join("\n") + "\n"
     }
+}
+
+/// Marks the entries of `related` that hold a correction.
+const WORD: Span = Span {
+    end: u32::MAX,
+    ..Span::NONE
+};
+
+/// Removes and returns the misspelt key or word at the span of a diagnostic, and its correction.
+pub fn take_respelling(diagnostic: &mut Diagnostic) -> Option<(String, String)> {
+    let words = diagnostic.related.extract_if(.., |(span, _)| *span == WORD);
+    let [(_, old), (_, new)] = Vec::from_iter(words).try_into().ok()?;
+    Some((old, new))
 }
 
 /// Whether any diagnostic fails the build.

@@ -1,3 +1,4 @@
 //! Items for the other fluxlint crates. They are not part of the API, and may change in any release.
 
+pub use crate::diagnostic::take_respelling;
 pub use crate::lifecycle::{LifecycleSpec, is_removal_name, lifecycle};

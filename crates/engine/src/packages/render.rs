@@ -39,19 +39,15 @@ impl Packages {
     /// Returns the errors and warnings.
     pub(crate) fn problems(&self) -> Vec<PackageProblem> {
         let convert = |diagnostic: &Diagnostic| {
-            let mut problem = PackageProblem::default();
+            let (mut problem, mut diagnostic) = (PackageProblem::default(), diagnostic.clone());
+            problem.respelling = packagespec::internal::take_respelling(&mut diagnostic);
             problem.is_error = diagnostic.severity == Severity::Error;
             problem.code = diagnostic.code;
-            problem.message = diagnostic.message.clone();
+            problem.message = diagnostic.message;
             problem.span = diagnostic.span;
-            problem.notes = diagnostic.related.clone();
-            problem.notes.extend(
-                diagnostic
-                    .notes
-                    .iter()
-                    .map(|note| (Span::NONE, note.clone())),
-            );
-            problem.help = diagnostic.help.clone();
+            problem.notes = diagnostic.related;
+            (problem.notes).extend(diagnostic.notes.into_iter().map(|note| (Span::NONE, note)));
+            problem.help = diagnostic.help;
             problem
         };
         self.diagnostics

@@ -420,3 +420,56 @@ fn a_misspelt_patch_is_corrected_and_then_converted_with_its_base() {
     assert_eq!(repo.read("base/role.yaml"), role("v1", ""));
     assert_eq!(repo.read("apps/role-patch.yaml"), role("v1", "rules: []\n"));
 }
+
+#[test]
+fn misspellings_in_package_and_cluster_files_are_corrected() {
+    let package = "apiVersion: kix.run/v1alpha1
+kind: Package
+metadata: {name: storefront}
+spec:
+  version: 1.0.0
+  config:
+    properties: {greeting: {type: string, default: hello}}
+  resources:
+    - id: settings
+      template: {apiVersion: v1, kind: ConfigMap, data: {greeting: '${config.greeting}'}}
+    - id: copy
+      requires: [self.settings]
+      template:
+        apiVersion: v1
+        kind: ConfigMap
+        metadata: {name: copy}
+        data:
+          source: in ${self.settings.out.namespace} # tracked
+          key: ${self.settings.out.key('greeting')}
+  root: settings
+";
+    let cluster = "apiVersion: kix.run/v1alpha1
+kind: Cluster
+metadata: {name: production}
+spec:
+  packages: [packages]
+  instances:
+    shop:
+      web: {package: storefront, config: {greeting: hi}}
+";
+    let slips = [
+        ("requires:", "requiers:"),
+        ("[self.settings]", "[self.setings]"),
+        ("in ${self.settings", "in ${self.setitngs"),
+        ("out.namespace", "out.namspace"),
+        ("key('greeting')", "key('greting')"),
+        ("root: settings", "root: setings"),
+        ("package: storefront", "package: storefornt"),
+        ("{greeting: hi}", "{greetnig: hi}"),
+    ];
+    let path = "packages/storefront/package.yaml";
+    for (right, wrong) in slips {
+        let texts = [package, cluster].map(|text| text.replace(right, wrong));
+        assert_ne!(texts, [package, cluster]);
+        let repo = tree(&[(path, &texts[0]), ("cluster.yaml", &texts[1])]);
+        let summary = fix(&repo, &["cluster.yaml", "--unsafe-fixes"]);
+        let fixed = [repo.read(path), repo.read("cluster.yaml")];
+        assert_eq!(fixed, [package, cluster], "{wrong}: {summary}");
+    }
+}

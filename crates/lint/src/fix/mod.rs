@@ -65,6 +65,12 @@ impl Proposal {
         Proposal::guess(eco_format!("replace `{old}` with `{new}`"), [edit])
     }
 
+    /// Corrects a misspelt word in a part of a scalar, or in a comment.
+    pub(crate) fn respelt(span: Span, old: &str, new: &str) -> Self {
+        let edit = Edit::new(span, Operation::Respell(old.into(), new.into()));
+        Proposal::guess(eco_format!("replace `{old}` with `{new}`"), [edit])
+    }
+
     /// Puts the value at `span` in quotes.
     pub(crate) fn quotes(span: Span) -> Self {
         Proposal::safe(
