@@ -3,73 +3,58 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 
-use packagespec::{Diagnostic, Kustomize, Str};
+use packagespec::{Diagnostic, Kustomize};
 use rustc_hash::FxHashMap;
-use yaml::Text;
 
 use crate::compiler::{Compiler, Result};
 use crate::resources::Draft;
 use crate::template::Scope;
-use crate::{Edge, EdgeKind, Role, limits, manifest};
+use crate::{Edge, EdgeKind, Role, limits, manifest, unevaluated};
 
 impl Compiler<'_> {
-    /// Evaluates a path that is relative to the package.
-    pub(crate) fn body_path(&mut self, path: &Str, field: &str, scope: &mut Scope) -> Result<Text> {
-        let relative = self.render_string(path, &[field, "path"], scope)?;
-        let joined = vfs::join(
-            &self.resolved.instances[scope.instance].package.directory,
-            &relative,
-        );
-        joined
-            .ok()
-            .filter(|joined| self.context.tree.probe(joined).is_some())
-            .ok_or_else(|| {
-                let error = Diagnostic::error(
-                    "missing-path",
-                    path.span,
-                    format!("`{}` is not in the repository", path.value),
-                );
-                self.report(error.with_help("write a path relative to the package's directory"))
-            })
-    }
-
     pub(crate) fn kustomization(
         &mut self,
         body: &Kustomize,
         scope: &mut Scope,
     ) -> Result<Vec<Draft>> {
         let directory = self.body_path(&body.path, "kustomize", scope)?;
-        let output = kustomize::build(&self.documents, &directory, &kustomize::Options::default())
-            .map_err(|error| {
-                let span = error.span.unwrap_or(body.path.span);
-                // kustomize quotes malformed literals and whole objects.
-                let file = error
-                    .span
-                    .and_then(|span| self.context.sources.get(span.file));
-                let may_quote_secret = file.map_or(!error.is_of_files(), |file| {
-                    ["Secret", "secretGenerator", "stringData"]
-                        .iter()
-                        .any(|word| file.text.contains(word))
-                });
-                let problem = if may_quote_secret {
-                    "the cause is not printed, because it may quote a Secret"
-                } else {
-                    &error.message
-                };
-                let help = match error.remote {
-                    Some(_) => "copy the remote base into the repository".to_owned(),
-                    None => format!("run `kustomize build {directory}` to reproduce the error"),
-                };
-                self.report(
-                    Diagnostic::error(
-                        "kustomization-failed",
-                        span,
-                        format!("cannot build the kustomization: {problem}"),
-                    )
-                    .with_help(help),
+        let output = kustomize::build(
+            self.documents(scope.instance),
+            &directory,
+            &kustomize::Options::default(),
+        )
+        .map_err(|error| {
+            let span = error.span.unwrap_or(body.path.span);
+            // kustomize quotes malformed literals and whole objects.
+            let file = error
+                .span
+                .and_then(|span| self.context.sources.get(span.file));
+            let may_quote_secret = file.map_or(!error.is_of_files(), |file| {
+                ["Secret", "secretGenerator", "stringData"]
+                    .iter()
+                    .any(|word| file.text.contains(word))
+            });
+            let problem = if may_quote_secret {
+                "the cause is not printed, because it may quote a Secret"
+            } else {
+                &error.message
+            };
+            let help = match error.remote {
+                Some(_) => "copy the remote base into the repository".to_owned(),
+                None => format!("run `kustomize build {directory}` to reproduce the error"),
+            };
+            self.report(
+                Diagnostic::error(
+                    "kustomization-failed",
+                    span,
+                    format!("cannot build the kustomization: {problem}"),
                 )
-            })?;
+                .with_help(help),
+            )
+        })?;
         let objects = output.objects();
+        let package = &self.resolved.instances[scope.instance].package.spec;
+        self.report_all(unevaluated::in_kustomization(&objects, package));
         self.charge(objects.iter().map(limits::size).sum(), body.path.span)?;
         Ok(objects
             .into_iter()

@@ -36,7 +36,8 @@ pub type ChartLoader<'a> = dyn Fn(&RemoteChart) -> Result<Arc<helm::Package>, St
 
 #[derive(PartialEq, Eq, Hash)]
 pub(crate) enum ChartSource {
-    Local(Text),
+    /// A path in a fetched package, or else in the repository.
+    Local(Option<Text>, Text),
     Remote(RemoteChart),
 }
 
@@ -300,8 +301,14 @@ impl<'a> Compiler<'a> {
         span: Span,
         scope: &mut Scope,
     ) -> Result<Arc<helm::Package>> {
+        if chart.path.is_none() {
+            self.allow_remote_chart(scope.instance, span)?;
+        }
         let source = match &chart.path {
-            Some(path) => ChartSource::Local(self.body_path(path, "chart", scope)?),
+            Some(path) => ChartSource::Local(
+                self.fetched_package(scope.instance).cloned(),
+                self.body_path(path, "chart", scope)?,
+            ),
             None => ChartSource::Remote(RemoteChart {
                 repository: self
                     .chart_field(&chart.repository, "repository", scope)?
@@ -315,15 +322,16 @@ impl<'a> Compiler<'a> {
             }),
         };
         let context = self.context;
+        let tree = self.documents(scope.instance).tree().clone();
         let loaded = self
             .charts
             .entry(source)
             .or_insert_with_key(|source| match source {
                 ChartSource::Remote(remote) => (context.charts)(remote),
-                ChartSource::Local(path) => {
-                    let chart = match context.tree.read(path) {
+                ChartSource::Local(_, path) => {
+                    let chart = match tree.read(path) {
                         Ok(archive) => helm::load::archive(&archive),
-                        Err(_) => helm::load::directory(context.tree, path),
+                        Err(_) => helm::load::directory(&tree, path),
                     };
                     Ok(Arc::new(helm::Package::new(chart?)))
                 }

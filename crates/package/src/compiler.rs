@@ -13,12 +13,13 @@ use vfs::Tree;
 use yaml::{Node, SourceMap, Span, Text};
 
 use crate::chart::ChartSource;
+use crate::files::Files;
 use crate::limits::NODE_BYTES;
 use crate::outputs::{Handle, Owner};
 use crate::plan::{self, Plan};
 use crate::primary::Primary;
 use crate::tasks::Tasks;
-use crate::{ChartLoader, Compiled, Edge, Instance, Object, Target};
+use crate::{ChartLoader, Compiled, Edge, Instance, Object, Target, unevaluated};
 
 /// The environment of a compilation.
 #[derive(Clone, Copy)]
@@ -43,11 +44,27 @@ pub fn compile(
     resolved: &Resolved,
     context: &Context<'_>,
 ) -> Result<Compiled, Vec<Diagnostic>> {
+    compile_with(cluster, resolved, context, &BTreeMap::new())
+}
+
+/// Like [`compile`], with the files of each remote package.
+///
+/// # Errors
+///
+/// As [`compile`].
+pub fn compile_with(
+    cluster: &Cluster,
+    resolved: &Resolved,
+    context: &Context<'_>,
+    fetched: &BTreeMap<Text, Tree>,
+) -> Result<Compiled, Vec<Diagnostic>> {
     let mut diagnostics = resolved.diagnostics.clone();
+    diagnostics.extend(unevaluated::in_cluster(cluster, resolved));
     if has_errors(&diagnostics) {
+        diagnostics.sort();
         return Err(diagnostics);
     }
-    let mut compiler = Compiler::new(cluster, resolved, *context);
+    let mut compiler = Compiler::new(cluster, resolved, *context, Files::new(context, fetched));
     let result = compiler.run();
     diagnostics.extend(compiler.diagnostics.into_values());
     diagnostics.sort();
@@ -115,7 +132,7 @@ pub(crate) struct Compiler<'a> {
     pub(crate) tasks: Tasks,
     pub(crate) programs: FxHashMap<Text, cel::Program>,
     pub(crate) charts: FxHashMap<ChartSource, Result<Arc<helm::Package>, String>>,
-    pub(crate) documents: kustomize::Documents,
+    pub(crate) files: Files,
     /// The fields that call `untracked`.
     pub(crate) untracked: FxHashSet<Span>,
     pub(crate) spent: usize,
@@ -124,7 +141,12 @@ pub(crate) struct Compiler<'a> {
 }
 
 impl<'a> Compiler<'a> {
-    fn new(cluster: &'a Cluster, resolved: &'a Resolved, context: Context<'a>) -> Self {
+    fn new(
+        cluster: &'a Cluster,
+        resolved: &'a Resolved,
+        context: Context<'a>,
+        files: Files,
+    ) -> Self {
         Compiler {
             cluster,
             resolved,
@@ -140,7 +162,7 @@ impl<'a> Compiler<'a> {
             tasks: Tasks::default(),
             programs: FxHashMap::default(),
             charts: FxHashMap::default(),
-            documents: kustomize::Documents::new(context.tree.clone(), context.sources.clone()),
+            files,
             untracked: FxHashSet::default(),
             spent: 0,
             diagnostics: BTreeMap::new(),

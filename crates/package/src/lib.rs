@@ -13,6 +13,7 @@ mod crds;
 mod cycles;
 mod expression;
 mod fact;
+mod files;
 mod functions;
 mod hooks;
 mod imports;
@@ -28,7 +29,14 @@ mod primary;
 mod resources;
 mod tasks;
 mod template;
+mod unevaluated;
 
 pub use chart::{ChartLoader, RemoteChart};
 pub use compiled::{Compiled, Connection, Edge, EdgeKind, Instance, Object, Role, Target};
 pub use compiler::{Context, compile};
+
+/// Items for the other fluxlint crates. They are not part of the API, and may change in any release.
+#[doc(hidden)]
+pub mod internal {
+    pub use crate::compiler::compile_with;
+}

@@ -36,6 +36,12 @@ pub(crate) trait Decode {
     fn schema() -> Value;
 }
 
+/// A struct that is defined by [`record`].
+pub(crate) trait Record {
+    /// Decodes the keys that have not been taken from a mapping.
+    fn decode_rest(fields: Fields<'_>, errors: &mut Errors) -> Self;
+}
+
 /// Defines a struct that decodes from a mapping with camelCase keys. Doc comments become schema
 /// descriptions. A scalar sets the `shorthand` field, and `check` runs if all fields decoded.
 macro_rules! record {
@@ -52,11 +58,24 @@ macro_rules! record {
         }
 
         const _: () = {
-            use $crate::decode::{Decode, Errors, Fields, record_schema};
+            use $crate::decode::{Decode, Errors, Fields, Record, record_schema};
 
             impl Default for $name {
                 fn default() -> Self {
                     Self { $($field: Decode::empty(),)* }
+                }
+            }
+
+            impl Record for $name {
+                #[allow(unused_mut, unused_variables, clippy::unnecessary_mut_passed)]
+                fn decode_rest(mut fields: Fields<'_>, errors: &mut Errors) -> Self {
+                    let (before, node) = (errors.len(), fields.node);
+                    let mut value = Self { $($field: fields.take(stringify!($field), errors),)* };
+                    fields.finish(&$required, errors);
+                    $(if errors.len() == before {
+                        $check(&mut value, node, errors);
+                    })?
+                    value
                 }
             }
 
@@ -65,19 +84,11 @@ macro_rules! record {
                     Self::default()
                 }
 
-                #[allow(unused_mut, unused_variables, clippy::unnecessary_mut_passed)]
                 fn decode(node: &yaml::Node, errors: &mut Errors) -> Self {
                     $(if node.is_scalar() {
                         return Self::decode(&yaml::Node::map([($short, node.clone())]).at(node.span), errors);
                     })?
-                    let before = errors.len();
-                    let mut fields = Fields::new(node);
-                    let mut value = Self { $($field: fields.take(stringify!($field), errors),)* };
-                    fields.finish(&$required, errors);
-                    $(if errors.len() == before {
-                        $check(&mut value, node, errors);
-                    })?
-                    value
+                    Self::decode_rest(Fields::new(node), errors)
                 }
 
                 fn schema() -> serde_json::Value {
@@ -92,7 +103,7 @@ pub(crate) use record;
 
 /// A mapping and the keys that have been read from it.
 pub(crate) struct Fields<'a> {
-    node: &'a Node,
+    pub node: &'a Node,
     known: Vec<String>,
 }
 
@@ -166,7 +177,7 @@ pub(crate) fn record_schema(
 }
 
 fn camel_case(field: &str) -> String {
-    let mut words = field.split('_');
+    let mut words = field.trim_start_matches("r#").split('_');
     let mut key = words.next().unwrap_or_default().to_owned();
     for word in words {
         key.push_str(&word[..1].to_ascii_uppercase());

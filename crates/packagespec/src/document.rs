@@ -4,14 +4,14 @@ use serde_json::{Value, json};
 use yaml::{FileId, Limits, Node, SourceMap, Span, Text};
 
 use crate::cluster::{FlavorSpec, InterfaceSpec};
+use crate::cluster_file::ClusterFile;
 use crate::decode::{Decode, Errors, Fields, invalid, record, record_schema};
-use crate::lifecycle::ClusterFile;
 use crate::{Diagnostic, PackageSpec, Str, names};
 
 /// The `apiVersion` of every file.
 pub const API_VERSION: &str = "kix.run/v1alpha1";
 
-const LIMITS: Limits = Limits {
+pub(crate) const LIMITS: Limits = Limits {
     bytes: 16 << 20,
     depth: 128,
     ..Limits::MANIFEST
@@ -32,6 +32,23 @@ fn check_metadata(metadata: &Metadata, _: &Node, errors: &mut Errors) {
 pub(crate) struct Document<T> {
     pub name: Str,
     pub spec: T,
+}
+
+/// A `spec` as it is written.
+pub(crate) struct Undecoded(pub Node);
+
+impl Decode for Undecoded {
+    fn empty() -> Self {
+        Undecoded(Node::null())
+    }
+
+    fn decode(node: &Node, _: &mut Errors) -> Self {
+        Undecoded(node.clone())
+    }
+
+    fn schema() -> Value {
+        Node::schema()
+    }
 }
 
 /// Whether a file is meant as a cluster file, even if it is invalid.
@@ -64,8 +81,14 @@ pub(crate) fn parse<T: Decode>(
     let before = errors.len();
     let file = sources.add(path, text);
     let document = single_node(text, file, errors).and_then(|node| decode(&node, kind, errors));
-    if let Some(error) = errors.get_mut(before)
-        && let Some(file) = sources.get(file)
+    explain_whitespace(errors.get_mut(before), sources);
+    document
+}
+
+/// Rewrites the first error of a file if an invisible character may have caused it.
+pub(crate) fn explain_whitespace(error: Option<&mut Diagnostic>, sources: &SourceMap) {
+    if let Some(error) = error
+        && let Some(file) = sources.get(error.span.file)
         && let Some((name, span)) = config::misplaced_whitespace(&file, error.span)
     {
         *error = invalid(
@@ -74,7 +97,6 @@ pub(crate) fn parse<T: Decode>(
             "replace it with ordinary spaces",
         );
     }
-    document
 }
 
 fn single_node(text: &str, file: FileId, errors: &mut Errors) -> Option<Node> {

@@ -2,3 +2,5 @@
 
 pub use crate::diagnostic::take_respelling;
 pub use crate::lifecycle::{LifecycleSpec, is_removal_name, lifecycle};
+pub use crate::load::{Loaded, load_with};
+pub use crate::remote::{Fetch, Source};

@@ -5,10 +5,12 @@
 //! Free-form values are [canonical](yaml::canonical) nodes with spans.
 
 mod cluster;
+mod cluster_file;
 mod config_schema;
 mod decode;
 mod diagnostic;
 mod document;
+mod extends;
 mod injection;
 #[doc(hidden)]
 pub mod internal;
@@ -17,6 +19,7 @@ mod load;
 mod names;
 mod package;
 mod redact;
+mod remote;
 mod resolve;
 mod resolved;
 mod resource;

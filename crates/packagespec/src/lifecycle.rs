@@ -1,12 +1,14 @@
 //! `spec.lifecycle` of a cluster file: its target, renames and intended removals.
 
-use serde_json::Value;
-use yaml::{FileId, Limits, Node, Text};
+use vfs::Tree;
+use yaml::{FileId, Node, Text};
 
-use crate::decode::{Decode, Errors, invalid, record};
+use crate::decode::{Errors, Fields, invalid, record};
+use crate::document::LIMITS;
+use crate::extends::{Chain, Layer};
 use crate::{ClusterSpec, InstanceId, Map, Str, names};
 
-const KEY: &str = "lifecycle";
+pub(crate) const KEY: &str = "lifecycle";
 
 record! {
     /// The target of a cluster file, and the renames and removals that are intended.
@@ -49,51 +51,50 @@ fn check_lifecycle(spec: &LifecycleSpec, _: &Node, errors: &mut Errors) {
     }
 }
 
-/// Reads `spec.lifecycle` from a cluster file whose other fields may be invalid.
-pub fn lifecycle(text: &str) -> Option<LifecycleSpec> {
-    let documents = yaml::parse(text, FileId::NONE, &Limits::MANIFEST).ok()?;
-    let spec = documents.iter().find_map(|node| node.get("spec"));
+/// Reads `spec.lifecycle` from a cluster file whose other fields may be invalid. A base that
+/// cannot be read contributes nothing, which declares fewer removals and never another target.
+pub fn lifecycle(tree: &Tree, path: &str) -> Option<LifecycleSpec> {
+    let read = |path: &str| {
+        let bytes = tree.read(path).ok()?;
+        let text = config::decode_text(&bytes).ok()?;
+        let documents = yaml::parse(&text, FileId::NONE, &LIMITS).ok()?;
+        let spec = documents.iter().find_map(|node| node.get("spec"));
+        Some(spec.cloned().unwrap_or_else(Node::null))
+    };
+    let first = Layer {
+        path: path.into(),
+        spec: read(path)?,
+    };
     let mut errors = Errors::new();
-    let lifecycle = decode(spec, &mut errors);
+    let (Ok(chain) | Err(chain)) = Chain::read(tree, first, &mut errors, |path, _, _| read(path));
+    let spec = chain.merged(&mut errors);
+    errors.clear();
+    let lifecycle = Fields::new(&spec).take(KEY, &mut errors);
     errors.is_empty().then_some(lifecycle)
 }
 
-fn decode(spec: Option<&Node>, errors: &mut Errors) -> LifecycleSpec {
-    let node = spec
-        .and_then(|spec| spec.get(KEY))
-        .filter(|it| !it.is_null());
-    node.map_or_else(LifecycleSpec::default, |it| {
-        LifecycleSpec::decode(it, errors)
-    })
-}
-
-/// The `spec` of a cluster file, in which renamed instances have their former names.
-pub(crate) struct ClusterFile(pub ClusterSpec);
-
-impl Decode for ClusterFile {
-    fn empty() -> Self {
-        ClusterFile(ClusterSpec::default())
+/// Removes the declarations of `base` that do not apply to a file that extends it: those about
+/// one cluster and its data, and the renames of instances that `patch` removes.
+pub(crate) fn keep_inheritable(base: &mut Node, patch: &Node) {
+    let Some(lifecycle) = base.get_mut(KEY) else {
+        return;
+    };
+    for key in ["clusterId", "renamedFrom", "deleteData"] {
+        lifecycle.remove(key);
     }
-
-    fn decode(node: &Node, errors: &mut Errors) -> Self {
-        let mut rest = node.clone();
-        rest.remove_path(&[KEY]);
-        let mut spec = ClusterSpec::decode(&rest, errors);
-        let lifecycle = decode(Some(node), errors);
-        restore_names(&mut spec, &lifecycle.renamed, errors);
-        ClusterFile(spec)
-    }
-
-    fn schema() -> Value {
-        let mut schema = ClusterSpec::schema();
-        schema["properties"][KEY] = LifecycleSpec::schema();
-        schema
+    if let Some(renamed) = lifecycle.get_mut("renamed").and_then(Node::entries_mut) {
+        renamed.retain(|entry| {
+            let id = entry.key.as_str().and_then(|id| id.split_once('/'));
+            let (namespace, name) = id.unwrap_or_default();
+            let path = ["instances", namespace, name];
+            !(1..=3).any(|end| patch.path(&path[..end]).is_some_and(Node::is_null))
+        });
     }
 }
 
 /// Gives instances their former names, because Kubernetes cannot rename objects. The new name
 /// becomes an alias, so needs and references resolve as written.
-fn restore_names(spec: &mut ClusterSpec, renamed: &Map<Str>, errors: &mut Errors) {
+pub(crate) fn restore_names(spec: &mut ClusterSpec, renamed: &Map<Str>, errors: &mut Errors) {
     let mut moved = Vec::new();
     for (key, former) in renamed {
         let (namespace, name) = key.split_once('/').unwrap_or_default();

@@ -7,41 +7,75 @@ use vfs::{Kind, Tree};
 use yaml::{SourceMap, Span, Text};
 
 use crate::cluster::{FlavorSpec, InterfaceSpec, by_id};
+use crate::cluster_file::ClusterFile;
 use crate::decode::{Decode, Errors};
-use crate::document::{self, Document};
-use crate::lifecycle::ClusterFile;
+use crate::document::{self, Document, Undecoded};
+use crate::extends::{Chain, Layer};
+use crate::lifecycle::LifecycleSpec;
+use crate::remote::{self, Fetch, RemotePackage};
 use crate::{
     Cluster, ClusterSpec, Diagnostic, Import, ImportSpec, InstanceId, Map, Package, Str, names,
 };
 
-/// Reads the cluster file at `path` with its packages, interfaces and flavors, and adds their
-/// text to `sources`.
+/// A cluster with the data that [`Cluster`] has no field for.
+pub struct Loaded {
+    /// The cluster.
+    pub cluster: Cluster,
+    /// Its `spec.lifecycle`, including what it inherits.
+    pub lifecycle: LifecycleSpec,
+    /// The files of each remote package, by name.
+    pub fetched: BTreeMap<Text, Tree>,
+}
+
+/// Reads the cluster file at `path` with its bases, packages, interfaces and flavors, and adds
+/// their text to `sources`. `remotePackages` are errors, because only the engine can fetch them.
 ///
 /// # Errors
 ///
 /// Returns the sorted errors of all files.
 pub fn load(tree: &Tree, path: &str, sources: &SourceMap) -> Result<Cluster, Vec<Diagnostic>> {
+    let fetch: &Fetch<'_> = &|_| Err("this program fetches no sources".into());
+    load_with(tree, path, sources, fetch).map(|loaded| loaded.cluster)
+}
+
+/// Like [`load`], with remote packages.
+///
+/// # Errors
+///
+/// Returns the sorted errors of all files.
+pub fn load_with(
+    tree: &Tree,
+    path: &str,
+    sources: &SourceMap,
+    fetch: &Fetch<'_>,
+) -> Result<Loaded, Vec<Diagnostic>> {
     let mut loader = Loader {
         tree,
         sources,
-        directory: parent(path),
+        packages: BTreeMap::new(),
         imports: BTreeMap::new(),
         errors: Vec::new(),
     };
-    if let Some(Document {
-        name,
-        spec: ClusterFile(spec),
-    }) = loader.read(path, Span::NONE, "Cluster")
-    {
-        let packages = loader.load_packages(&spec);
-        loader.load_imports(&spec);
+    if let Some((name, chain)) = loader.read_chain(path) {
+        let before = loader.errors.len();
+        let file = ClusterFile::decode(&chain.merged(&mut loader.errors), &mut loader.errors);
+        document::explain_whitespace(loader.errors.get_mut(before), sources);
+        // An invalid entry must cause no request.
+        let remote = Some(&file.remote_packages).filter(|_| loader.errors.is_empty());
+        loader.load_packages(&file.spec, &chain);
+        let fetched = remote.map(|remote| loader.load_remote_packages(remote, fetch));
+        loader.load_imports(&file.spec, &chain);
         if loader.errors.is_empty() {
-            return Ok(Cluster {
-                name: name.value,
-                span: name.span,
-                spec,
-                packages,
-                imports: loader.imports,
+            return Ok(Loaded {
+                cluster: Cluster {
+                    name: name.value,
+                    span: name.span,
+                    spec: file.spec,
+                    packages: loader.packages,
+                    imports: loader.imports,
+                },
+                lifecycle: file.lifecycle,
+                fetched: fetched.unwrap_or_default(),
             });
         }
     }
@@ -50,104 +84,157 @@ pub fn load(tree: &Tree, path: &str, sources: &SourceMap) -> Result<Cluster, Vec
     Err(loader.errors)
 }
 
-fn parent(path: &str) -> &str {
+pub(crate) fn parent(path: &str) -> &str {
     path.rsplit_once('/').map_or("", |(directory, _)| directory)
+}
+
+/// Reports a failure to access the path that is written at `span`.
+pub(crate) fn access<T>(
+    result: Result<T, vfs::Error>,
+    span: Span,
+    errors: &mut Errors,
+) -> Option<T> {
+    let help = if span.is_none() {
+        "pass the path of a cluster file inside the repository"
+    } else {
+        "write a path inside the repository, relative to the cluster file and separated by `/`"
+    };
+    let report = |error| {
+        Diagnostic::error("unreadable-file", span, format!("cannot read {error}")).with_help(help)
+    };
+    result.map_err(|error| errors.push(report(error))).ok()
+}
+
+fn read<T: Decode>(
+    tree: &Tree,
+    (path, span): (&str, Span),
+    kind: &str,
+    sources: &SourceMap,
+    errors: &mut Errors,
+) -> Option<Document<T>> {
+    let bytes = access(tree.read(path), span, errors)?;
+    match config::decode_text(&bytes) {
+        Ok(text) => document::parse(&tree.origin(path), &text, kind, sources, errors),
+        Err(error) => {
+            let message = format!("cannot read {path}: {error}");
+            errors.push(Diagnostic::error("unreadable-file", span, message));
+            None
+        }
+    }
+}
+
+/// Returns the package files that are directly in a directory.
+pub(crate) fn package_files(tree: &Tree, directory: &str) -> Vec<Text> {
+    (["package.yaml", "package.yml"].iter())
+        .filter_map(|name| vfs::join(directory, name).ok())
+        .filter(|path| tree.probe(path) == Some(Kind::File))
+        .collect()
 }
 
 struct Loader<'a> {
     tree: &'a Tree,
     sources: &'a SourceMap,
-    /// The directory of the cluster file.
-    directory: &'a str,
+    packages: BTreeMap<Text, Arc<Package>>,
     imports: BTreeMap<InstanceId, Import>,
     errors: Errors,
 }
 
 impl Loader<'_> {
-    /// Reports a failure to access the path that is written at `span`.
-    fn access<T>(&mut self, result: Result<T, vfs::Error>, span: Span) -> Option<T> {
-        let help = if span.is_none() {
-            "pass the path of a cluster file inside the repository"
-        } else {
-            "write a path inside the repository, relative to the cluster file and separated by `/`"
+    /// Returns the name of a cluster file, and the file with its bases.
+    fn read_chain(&mut self, path: &str) -> Option<(Str, Chain)> {
+        let open = |path: &str, span, errors: &mut Errors| {
+            read::<Undecoded>(self.tree, (path, span), "Cluster", self.sources, errors)
         };
-        let report = |error| {
-            Diagnostic::error("unreadable-file", span, format!("cannot read {error}"))
-                .with_help(help)
+        let Document { name, spec } = open(path, Span::NONE, &mut self.errors)?;
+        let first = Layer {
+            path: path.into(),
+            spec: spec.0,
         };
-        result.map_err(|error| self.errors.push(report(error))).ok()
+        let chain = Chain::read(self.tree, first, &mut self.errors, |path, span, errors| {
+            Some(open(path, span, errors)?.spec.0)
+        });
+        Some((name, chain.ok()?))
     }
 
-    fn read<T: Decode>(&mut self, path: &str, span: Span, kind: &str) -> Option<Document<T>> {
-        let bytes = self.access(self.tree.read(path), span)?;
-        match config::decode_text(&bytes) {
-            Ok(text) => document::parse(
-                &self.tree.origin(path),
-                &text,
-                kind,
-                self.sources,
-                &mut self.errors,
-            ),
-            Err(error) => {
-                self.errors.push(Diagnostic::error(
-                    "unreadable-file",
-                    span,
-                    format!("cannot read {path}: {error}"),
-                ));
-                None
-            }
-        }
+    fn read_relative<T: Decode>(&mut self, directory: &str, path: &Str, kind: &str) -> Option<T> {
+        let errors = &mut self.errors;
+        let joined = access(vfs::join(directory, path), path.span, errors)?;
+        Some(read(self.tree, (&joined, path.span), kind, self.sources, errors)?.spec)
     }
 
-    fn read_relative<T: Decode>(&mut self, path: &Str, kind: &str) -> Option<T> {
-        let joined = self.access(vfs::join(self.directory, path), path.span)?;
-        Some(self.read(&joined, path.span, kind)?.spec)
-    }
-
-    fn load_packages(&mut self, spec: &ClusterSpec) -> BTreeMap<Text, Arc<Package>> {
+    fn load_packages(&mut self, spec: &ClusterSpec, chain: &Chain) {
         let mut files = BTreeSet::new();
-        for directory in &spec.packages {
-            self.access(self.find_packages(directory, &mut files), directory.span);
+        for path in &spec.packages {
+            let found = self.find_packages(chain.directory_of("packages"), path, &mut files);
+            access(found, path.span, &mut self.errors);
         }
-        if spec.packages.is_empty() {
-            match self.find_packages("packages", &mut files) {
+        for directory in chain.directories().filter(|_| spec.packages.is_empty()) {
+            match self.find_packages(directory, "packages", &mut files) {
                 Err(vfs::Error::NotFound(_)) => {}
-                result => _ = self.access(result, Span::NONE),
+                result => _ = access(result, Span::NONE, &mut self.errors),
             }
         }
-        let mut packages = BTreeMap::new();
         for path in files {
-            let Some(Document { name, spec }) = self.read(&path, Span::NONE, "Package") else {
-                continue;
-            };
-            let package = Package {
-                name: name.value.clone(),
-                span: name.span,
-                directory: parent(&path).into(),
-                spec,
-            };
-            if !name.is_empty()
-                && let Some(first) = packages.insert(name.value, Arc::new(package))
-            {
-                self.errors
-                    .push(names::duplicate(&first.name, name.span, first.span));
+            self.add_package(self.tree, &path, None);
+        }
+    }
+
+    fn load_remote_packages(
+        &mut self,
+        packages: &Map<RemotePackage>,
+        fetch: &Fetch<'_>,
+    ) -> BTreeMap<Text, Tree> {
+        let mut fetched = BTreeMap::new();
+        for (name, package) in packages {
+            match remote::fetch(name, package, fetch) {
+                Ok(tree) => {
+                    for path in package_files(&tree, "") {
+                        let (value, span) = (name.clone(), package.span);
+                        self.add_package(&tree, &path, Some(Str { value, span }));
+                    }
+                    fetched.insert(name.clone(), tree);
+                }
+                Err(error) => self.errors.push(*error),
             }
         }
-        packages
+        fetched
+    }
+
+    /// Reads a package. `alias` replaces its name, so that two versions can be used side by side.
+    fn add_package(&mut self, tree: &Tree, path: &str, alias: Option<Str>) {
+        let file = (path, alias.as_ref().map_or(Span::NONE, |alias| alias.span));
+        let document = read(tree, file, "Package", self.sources, &mut self.errors);
+        let Some(Document { name, spec }) = document else {
+            return;
+        };
+        let name = alias.unwrap_or(name);
+        let package = Package {
+            name: name.value.clone(),
+            span: name.span,
+            directory: parent(path).into(),
+            spec,
+        };
+        if !name.is_empty()
+            && let Some(first) = self.packages.insert(name.value, Arc::new(package))
+        {
+            self.errors
+                .push(names::duplicate(&first.name, name.span, first.span));
+        }
     }
 
     /// Finds package files, skipping hidden directories and the subdirectories of packages.
-    fn find_packages(&self, directory: &str, files: &mut BTreeSet<Text>) -> Result<(), vfs::Error> {
+    fn find_packages(
+        &self,
+        base: &str,
+        directory: &str,
+        files: &mut BTreeSet<Text>,
+    ) -> Result<(), vfs::Error> {
         let mut collect = |directory: &str| {
-            let mut paths = vec![
-                format!("{directory}/package.yaml"),
-                format!("{directory}/package.yml"),
-            ];
-            paths.retain(|path| self.tree.probe(path) == Some(Kind::File));
+            let paths = package_files(self.tree, directory);
             files.extend(paths.iter().map(|path| self.tree.real(path)));
             !paths.is_empty()
         };
-        let root = vfs::join(self.directory, directory)?;
+        let root = vfs::join(base, directory)?;
         if collect(&root) {
             return Ok(());
         }
@@ -160,14 +247,18 @@ impl Loader<'_> {
         })
     }
 
-    fn load_imports(&mut self, spec: &ClusterSpec) {
+    fn load_imports(&mut self, spec: &ClusterSpec, chain: &Chain) {
         for path in &spec.flavors {
-            if let Some(FlavorSpec { imports }) = self.read_relative(path, "Flavor") {
+            if let Some(FlavorSpec { imports }) =
+                self.read_relative(chain.directory_of("flavors"), path, "Flavor")
+            {
                 self.add_imports(&imports, true);
             }
         }
         for path in &spec.interfaces {
-            if let Some(InterfaceSpec { grants }) = self.read_relative(path, "Interface") {
+            if let Some(InterfaceSpec { grants }) =
+                self.read_relative(chain.directory_of("interfaces"), path, "Interface")
+            {
                 self.add_imports(&grants, false);
             }
         }

@@ -30,7 +30,8 @@ const OF_KUSTOMIZATION: [&str; 16] = [
     "secretGenerator.*.envs.*",
 ];
 /// The fields of package and cluster files that are paths.
-const OF_PACKAGES: [&str; 5] = [
+const OF_PACKAGES: [&str; 6] = [
+    "spec.extends",
     "spec.packages.*",
     "spec.flavors.*",
     "spec.interfaces.*",

@@ -2,6 +2,7 @@
 //!
 //! These files are read as outlines, because one incomplete file stops the compiler.
 
+use std::collections::BTreeSet;
 use std::ops::Range;
 use std::sync::Arc;
 
@@ -35,7 +36,8 @@ pub(super) struct Symbol {
 pub(super) struct Workspace<'a> {
     context: &'a Context<'a>,
     own: Arc<File>,
-    cluster: Option<Arc<File>>,
+    /// The cluster file, followed by its bases.
+    clusters: Vec<Arc<File>>,
     packages: Vec<File>,
 }
 
@@ -56,6 +58,11 @@ impl File {
         self.root()
             .text_at(&["metadata", "name"])
             .unwrap_or_default()
+    }
+
+    /// Returns the path in the repository of a path that is written in this file.
+    fn resolve(&self, path: &str) -> Option<EcoString> {
+        vfs::join(split_path(&self.path).0, path).ok()
     }
 
     fn target(&self, range: Range<usize>) -> Target {
@@ -148,6 +155,23 @@ impl File {
     }
 }
 
+/// Returns the directories that a cluster file and its bases search for packages.
+fn package_directories(clusters: &[Arc<File>]) -> BTreeSet<EcoString> {
+    let listed = clusters.iter().find_map(|file| {
+        let paths = file.root().get(&["spec", "packages"])?.children();
+        Some(BTreeSet::from_iter(
+            paths.filter_map(|it| file.resolve(it.text())),
+        ))
+    });
+    let defaults = || {
+        clusters
+            .iter()
+            .filter_map(|it| it.resolve("packages"))
+            .collect()
+    };
+    listed.filter(|it| !it.is_empty()).unwrap_or_else(defaults)
+}
+
 fn reference(entry: Field<'_>) -> EcoString {
     eco_format!(
         "ref.{}.{}",
@@ -180,19 +204,17 @@ impl<'a> Workspace<'a> {
                     .map(Arc::new)
             }
         };
-        let directories = match &cluster {
-            Some(file) => {
-                let mut listed =
-                    Vec::from_iter(file.root().below(&["spec", "packages"]).map(Field::text));
-                listed.extend(listed.is_empty().then_some("packages"));
-                Vec::from_iter(
-                    listed
-                        .iter()
-                        .filter_map(|it| vfs::join(split_path(&file.path).0, it).ok()),
-                )
-            }
-            None => vec![split_path(context.file().0).0.into()],
-        };
+        let mut seen = BTreeSet::new();
+        let chain = std::iter::successors(cluster, |file| {
+            open(&file.resolve(file.root().text_at(&["spec", "extends"])?)?).map(Arc::new)
+        });
+        let clusters = Vec::from_iter(chain.take_while(|it| seen.insert(it.path.clone())));
+        let mut directories = package_directories(&clusters);
+        directories.extend(
+            clusters
+                .is_empty()
+                .then(|| split_path(context.file().0).0.into()),
+        );
         let mut packages = Vec::new();
         for directory in directories {
             let mut visit = |path: &str, kind| {
@@ -214,31 +236,59 @@ impl<'a> Workspace<'a> {
         Some(Workspace {
             context,
             own,
-            cluster,
+            clusters,
             packages,
         })
     }
 
-    fn package_of(&self, instance: Field<'_>) -> Option<&File> {
-        let name = instance.text_at(&["package"])?;
+    /// Returns the instances and imports that remain after merging, each in the first file that has it.
+    fn entries(&self) -> Vec<(&File, Field<'_>)> {
+        let mut seen = BTreeSet::new();
+        let all = self.clusters.iter().flat_map(|file| {
+            let entries = file.entries("instances").chain(file.entries("imports"));
+            entries.map(|entry| (&**file, entry))
+        });
+        all.filter(|(_, it)| seen.insert(reference(*it)) && !matches!(it.text(), "null" | "~"))
+            .collect()
+    }
+
+    /// Returns a field of an instance or import, which it may inherit from a base.
+    fn inherited<'s>(&'s self, entry: Field<'s>, path: &[&str]) -> Option<Field<'s>> {
+        entry.get(path).or_else(|| {
+            let namespace = entry.parent()?;
+            let own = [
+                "spec",
+                namespace.parent()?.step(),
+                namespace.step(),
+                entry.step(),
+            ];
+            let mut bases = self.clusters.iter().skip(1);
+            bases.find_map(|file| file.root().get(&own)?.get(path))
+        })
+    }
+
+    fn package_of<'s>(&'s self, instance: Field<'s>) -> Option<&'s File> {
+        let name = self.inherited(instance, &["package"])?.text();
         self.packages.iter().find(|it| it.name() == name)
     }
 
     /// Returns the entry of the cluster file that provides a need of the buffer's package.
     fn provider(&self, need: &str) -> Option<(&File, Field<'_>)> {
-        let cluster = self.cluster.as_deref()?;
-        let entries = || {
-            cluster
-                .entries("instances")
-                .chain(cluster.entries("imports"))
-        };
-        let mut own = entries().filter(|it| it.text_at(&["package"]) == Some(self.own.name()));
-        let bound = own.find_map(|it| it.text_at(&["deps", need]));
-        let provides = |entry: &Field<'_>| match bound {
+        let entries = self.entries();
+        let text = |entry, path: &[&str]| Some(self.inherited(entry, path)?.text());
+        let mut own =
+            (entries.iter()).filter(|it| text(it.1, &["package"]) == Some(self.own.name()));
+        let bound = own.find_map(|it| text(it.1, &["deps", need]).filter(|it| !it.is_empty()));
+        entries.into_iter().find(|(_, entry)| match bound {
             Some(bound) => reference(*entry) == bound,
-            None => entry.step() == need || entry.below(&["aliases"]).any(|it| it.text() == need),
-        };
-        Some((cluster, entries().find(provides)?))
+            None => {
+                let aliases = self.inherited(*entry, &["aliases"]).into_iter();
+                entry.step() == need
+                    || aliases
+                        .flat_map(Field::children)
+                        .any(|it| it.text() == need)
+            }
+        })
     }
 
     fn providing_package(&self, need: &str) -> Option<&File> {
@@ -382,15 +432,14 @@ impl<'a> Workspace<'a> {
         };
         let is_any = |patterns: &[&str]| patterns.iter().any(|it| context.is_at(it));
         if !context.is_key {
-            let entries = own.entries("instances").chain(own.entries("imports"));
             return if is_any(&["spec.instances.*.*.package", "spec.availablePackages.*"]) {
                 self.packages
                     .iter()
                     .filter_map(|it| package(it, it.name()))
                     .collect()
             } else if context.is_at("spec.instances.*.*.deps.*") {
-                entries
-                    .map(|it| own.symbol(&reference(it), "instance", it))
+                (self.entries().into_iter())
+                    .map(|(file, it)| file.symbol(&reference(it), "instance", it))
                     .collect()
             } else if context.is_at("spec.root") {
                 let ids = own.resources().filter_map(|it| it.get(&["id"]));
@@ -437,19 +486,16 @@ impl<'a> Workspace<'a> {
 
     /// Returns the instances of the package, or the bindings of the instance, named at the cursor.
     pub fn users(&self) -> Vec<Target> {
-        let (context, Some(cluster)) = (self.context, &self.cluster) else {
-            return Vec::new();
-        };
+        let context = self.context;
         let (key, name) = match context.is_at("metadata.name") {
             true => (Some("package"), context.field.text().into()),
             false => (None, reference(context.field)),
         };
-        let fields = cluster
-            .outline
-            .fields()
-            .filter(|it| it.text() == name && key.is_none_or(|key| it.step() == key));
-        fields
-            .filter_map(|it| Some(cluster.target(it.value()?)))
-            .collect()
+        let is_use = |it: &Field<'_>| it.text() == name && key.is_none_or(|key| it.step() == key);
+        let targets = self.clusters.iter().flat_map(|cluster| {
+            let fields = cluster.outline.fields().filter(is_use);
+            fields.filter_map(|it| Some(cluster.target(it.value()?)))
+        });
+        targets.collect()
     }
 }

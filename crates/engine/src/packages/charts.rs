@@ -59,14 +59,19 @@ pub(super) fn load(
                 true => SourceRequest::Oci(&artifact, &tag),
                 false => SourceRequest::Chart(repository, name, version),
             };
-            let failure = mirrors.iter().find_map(|mirror| mirror.absence(&request));
-            return Err(failure.map_or_else(
-                || "no mirror or cache has this version".into(),
-                |failure| failure.reason.into(),
-            ));
+            return Err(absence(mirrors, &request));
         }
     };
     loaded
         .map(|chart| Arc::new(helm::Package::new(chart)))
         .map_err(|error| error.to_string())
+}
+
+/// Returns the reason why no mirror has the requested content.
+pub(super) fn absence(mirrors: &[Arc<dyn Mirror>], request: &SourceRequest<'_>) -> String {
+    let failure = mirrors.iter().find_map(|mirror| mirror.absence(request));
+    failure.map_or_else(
+        || "no mirror or cache has this version".into(),
+        |failure| failure.reason.into(),
+    )
 }

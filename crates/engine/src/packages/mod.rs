@@ -3,6 +3,7 @@
 mod charts;
 mod externals;
 mod findings;
+mod remote;
 mod render;
 mod validate;
 
@@ -13,6 +14,7 @@ use ecow::EcoString;
 use flux::Mirror;
 use package::Compiled;
 use packagespec::Diagnostic;
+use packagespec::internal::{LifecycleSpec, load_with};
 use vfs::Kind;
 use yaml::SourceMap;
 
@@ -33,6 +35,9 @@ pub struct Compilation {
     pub diagnostics: Vec<Diagnostic>,
     /// The files that spans point into.
     pub source_map: Arc<SourceMap>,
+    /// The `spec.lifecycle` that was compiled. Not part of the API.
+    #[doc(hidden)]
+    pub lifecycle: LifecycleSpec,
 }
 
 impl Project {
@@ -69,7 +74,7 @@ impl Project {
         })
     }
 
-    /// Compiles a cluster file. `options` provides the access to remote charts.
+    /// Compiles a cluster file. `options` provides the access to remote packages and charts.
     ///
     /// # Errors
     ///
@@ -115,15 +120,20 @@ fn compile(
     mirrors: &[Arc<dyn Mirror>],
     source_map: Arc<SourceMap>,
 ) -> Compilation {
+    let mut lifecycle = LifecycleSpec::default();
     let result = pool::install(|| {
-        let cluster = packagespec::load(project.tree(), file, &source_map)?;
+        let loaded = load_with(project.tree(), file, &source_map, &|source| {
+            remote::fetch(mirrors, source)
+        })?;
+        lifecycle = loaded.lifecycle;
         let context = package::Context {
             tree: project.tree(),
             sources: &source_map,
             capabilities: &charts::capabilities(project.config()),
             charts: &|chart| charts::load(mirrors, chart),
         };
-        package::compile(&cluster, &packagespec::resolve(&cluster), &context)
+        let resolved = packagespec::resolve(&loaded.cluster);
+        package::internal::compile_with(&loaded.cluster, &resolved, &context, &loaded.fetched)
     });
     let (diagnostics, cluster) = match result {
         Ok(cluster) => (cluster.diagnostics.clone(), Some(cluster)),
@@ -133,5 +143,6 @@ fn compile(
         cluster,
         diagnostics,
         source_map,
+        lifecycle,
     }
 }

@@ -52,8 +52,8 @@ pub struct VendorArgs {
     #[arg(value_name = "DIR")]
     pub directory: PathBuf,
 
-    /// The root directory of each cluster. Default: the configured entrypoints, or else the
-    /// discovered ones.
+    /// The root directory or cluster file of each cluster. Default: the configured entrypoints, or
+    /// else the discovered ones.
     #[arg(value_name = "ENTRYPOINT")]
     pub entrypoints: Vec<String>,
 

@@ -30,7 +30,8 @@ pub fn run(args: &BuildArgs, quiet: bool) -> Result<Outcome, Error> {
     if !validation::passes(&project, &compilation, args)? {
         return Ok(Outcome::Findings);
     }
-    let (lifecycle, new_names) = lifecycle::compiled(&project, &args.cluster, &compilation)?;
+    let lifecycle = lifecycle::sealed(&compilation.lifecycle);
+    let new_names = lifecycle::new_names(&compilation.lifecycle);
     let files = match args.format {
         BuildFormat::Flux | BuildFormat::Sealed if args.service_account.is_some() => {
             return Err(Error::new("--service-account has no effect on this format")

@@ -6,7 +6,8 @@ use std::sync::Arc;
 
 use engine::{Error, Project, Snapshot};
 use flux::{IndexMirror, Mirror};
-use model::{Artifact, Problem, RenderedEntrypoint, Repository, State};
+use model::{Artifact, Problem, RenderedEntrypoint, State};
+use packagespec::{Diagnostic, Severity};
 use supply::vendor::{Bundle, Directory, WriteStats};
 use supply::{Entries, LookupLog};
 use vfs::{Disk, Tree};
@@ -31,11 +32,29 @@ pub fn run(args: &VendorArgs, quiet: bool) -> Result<Outcome, Error> {
     if !args.repo.network.refresh {
         options.mirrors.extend(mirror(&args.directory));
     }
-    let snapshot = project::render(&project, options, quiet)?;
+    // Cluster files are rendered one at a time, but environments share a directory.
+    let (files, directories): (Vec<_>, Vec<_>) =
+        (args.entrypoints.iter().cloned()).partition(|path| project.is_cluster_file(path));
+    let directories = (files.is_empty() || !directories.is_empty()).then_some(directories);
+    let mut snapshots = Vec::new();
+    for entrypoints in files.into_iter().map(|file| vec![file]).chain(directories) {
+        options.entrypoints = entrypoints;
+        let snapshot = project::render(&project, options.clone(), quiet)?;
+        // Any other error hides which sources are needed, or refuses their content.
+        let is_refused = |it: &Diagnostic| {
+            it.severity == Severity::Error
+                && !matches!(it.code, "chart-unavailable" | "package-unavailable")
+        };
+        if snapshot.packages().diagnostics.iter().any(is_refused) || log.entries().absent.is_empty()
+        {
+            project::require_compiled(&snapshot)?;
+        }
+        snapshots.push(snapshot);
+    }
     let entries = log.entries();
-    let missing = missing(snapshot.repository(), &entries);
+    let missing = missing(&snapshots, &entries);
     if !missing.is_empty() {
-        report(&missing, &snapshot);
+        report(&missing);
         if !args.partial {
             output::eprint(&format!(
                 "{}: nothing was written; use --partial to write the available sources",
@@ -82,24 +101,33 @@ fn mirror(directory: &Path) -> Option<Arc<dyn Mirror>> {
 }
 
 /// For each cause of an unavailable source, the objects that need the source.
-type Missing = BTreeMap<String, Vec<(String, Span)>>;
+type Missing = BTreeMap<String, Vec<String>>;
 
-fn missing(repository: &Repository, entries: &Entries) -> Missing {
+fn missing(snapshots: &[Snapshot], entries: &Entries) -> Missing {
     let mut missing: Missing = entries
         .absent
         .values()
         .map(|absence| (absence.reason.to_string(), Vec::new()))
         .collect();
-    for rendered in &repository.worlds {
+    let entrypoints = (snapshots.iter())
+        .flat_map(|snapshot| snapshot.entrypoints().iter().map(move |it| (snapshot, it)));
+    for (snapshot, rendered) in entrypoints {
+        let locate = |consumer: &str, span| match snapshot.location(span) {
+            Some(location) => format!("{consumer} [{location}]"),
+            None => consumer.to_owned(),
+        };
         for (consumer, span, text) in render_failures(rendered) {
             let reasons = missing.iter_mut();
             for (_, users) in reasons.filter(|(reason, _)| text.contains(reason.as_str())) {
-                users.push((consumer.clone(), span));
+                users.push(locate(&consumer, span));
             }
         }
         for (url, consumer, span) in remote_bases(rendered) {
             let reason = format!("{url} is unavailable");
-            missing.entry(reason).or_default().push((consumer, span));
+            missing
+                .entry(reason)
+                .or_default()
+                .push(locate(&consumer, span));
         }
     }
     for users in missing.values_mut() {
@@ -165,14 +193,11 @@ fn remote_bases(rendered: &RenderedEntrypoint) -> Vec<(String, String, Span)> {
     found.collect()
 }
 
-fn report(missing: &Missing, snapshot: &Snapshot) {
+fn report(missing: &Missing) {
     for (reason, users) in missing {
         output::eprint(&format!("missing: {reason}"));
-        for (consumer, span) in users {
-            match snapshot.location(*span) {
-                None => output::eprint(&format!("  for {consumer}")),
-                Some(location) => output::eprint(&format!("  for {consumer} [{location}]")),
-            }
+        for user in users {
+            output::eprint(&format!("  for {user}"));
         }
     }
 }

@@ -24,6 +24,7 @@ mod dependencies;
 mod deploy;
 mod docs;
 mod encodings;
+mod environments;
 mod examples;
 mod failed_builds;
 mod fix;
@@ -56,6 +57,7 @@ mod plans;
 mod randomness;
 #[cfg(feature = "cluster")]
 mod reconcile;
+mod remote_packages;
 mod render;
 mod rev;
 mod rules;

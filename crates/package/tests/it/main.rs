@@ -8,3 +8,4 @@ mod network;
 mod ordering;
 mod provenance;
 mod support;
+mod unevaluated;

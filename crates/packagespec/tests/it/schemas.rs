@@ -38,6 +38,19 @@ fn the_schemas_reject_typos() {
 }
 
 #[test]
+fn only_a_file_that_extends_another_may_be_partial() {
+    for instance in ["null", "{config: {a: 1}, optional: null, deps: {db: null}}"] {
+        let spec = format!("instances: {{a: {{b: {instance}}}}}\n");
+        assert!(!is_valid(&document("Cluster", "a", &spec)));
+        assert!(is_valid(&document(
+            "Cluster",
+            "a",
+            &(spec + "extends: base.yaml")
+        )));
+    }
+}
+
+#[test]
 fn the_documented_files_match_the_schemas_and_resolve() {
     let page = fs::read_to_string(workspace_root().join("docs/package-resolution.md")).unwrap();
     let mut fixture = cluster(&["a/x plain"]).package("redis", "{}").package(
@@ -49,5 +62,7 @@ fn the_documented_files_match_the_schemas_and_resolve() {
         assert!(is_valid(text), "{path}");
         fixture = fixture.file(path, text);
     }
-    fixture.run().is("shop/cache; data/main");
+    for path in ["cluster.yaml", "staging/cluster.yaml"] {
+        fixture.clone().run_at(path).is("shop/cache; data/main");
+    }
 }

@@ -151,3 +151,27 @@ fn a_variable_from_outside_git_has_references() {
     let expected = "apps/base/release.yaml: host: ${TIER}.${OUTSIDE}";
     assert_eq!(lines(found), [expected]);
 }
+
+#[test]
+fn an_environment_leads_to_what_it_inherits() {
+    let files = include_str!("packages.txt").to_owned()
+        + "=== prod/cluster.yaml
+apiVersion: kix.run/v1alpha1
+kind: Cluster
+metadata: {name: prod}
+spec:
+  extends: ../cluster.yaml
+  instances:
+    shop:
+      web: {config: {size: large}, deps: {cache: ref.shop.store}}
+";
+    let fixture = super::Fixture::new(&files, Some("prod/cluster.yaml"));
+    for (marked, expected) in [
+        ("../clu§ster.yaml", "cluster.yaml: apiVersion"),
+        ("si§ze", "packages/web/package.yaml: size:"),
+        ("ref.§shop", "cluster.yaml: store:"),
+    ] {
+        let found = lines(fixture.on(definitions, "prod/cluster.yaml", marked));
+        assert!(found.concat().starts_with(expected), "{marked}: {found:?}");
+    }
+}

@@ -2,42 +2,29 @@
 
 use std::collections::BTreeMap;
 
-use engine::{Compilation, Error, Project};
+use engine::{Error, Project};
+use packagespec::internal::LifecycleSpec;
 use sealed::internal::Lifecycle;
 
-/// Returns the declarations in the text that was compiled, even if the file has changed since,
-/// and its [`new_names`].
-pub fn compiled(
-    project: &Project,
-    path: &str,
-    compilation: &Compilation,
-) -> Result<(Lifecycle, BTreeMap<String, String>), Error> {
-    let name = project
-        .tree()
-        .origin(&project.cluster_file(path).unwrap_or_default());
-    let files = compilation.source_map.files();
-    let file = files.into_iter().find(|file| *file.name == *name);
-    file.and_then(|file| Some((parse(&file.text)?, new_names(&file.text))))
-        .ok_or_else(|| unreadable(path))
+/// Reads the declarations of a cluster file and its bases, whose other fields may be invalid.
+pub fn read(project: &Project, path: &str) -> Option<LifecycleSpec> {
+    packagespec::internal::lifecycle(project.tree(), &project.cluster_file(path)?)
 }
 
-/// Returns the declarations in the text of a cluster file, whose other fields may be invalid.
-pub fn parse(text: &str) -> Option<Lifecycle> {
-    let spec = packagespec::internal::lifecycle(text)?;
+/// Returns the declarations that are stored with a sealed graph.
+pub fn sealed(spec: &LifecycleSpec) -> Lifecycle {
     let names = |names: &[packagespec::Str]| names.iter().map(|it| it.value.to_string()).collect();
-    Some(Lifecycle {
-        cluster_id: spec.cluster_id.map(|it| it.value.into()),
-        renamed_from: spec.renamed_from.map(|it| it.value.into()),
+    Lifecycle {
+        cluster_id: spec.cluster_id.as_ref().map(|it| it.value.to_string()),
+        renamed_from: spec.renamed_from.as_ref().map(|it| it.value.to_string()),
         removed: names(&spec.removed),
         delete_data: names(&spec.delete_data),
-    })
+    }
 }
 
 /// Returns the new name of each renamed instance, by its former name.
-pub fn new_names(text: &str) -> BTreeMap<String, String> {
-    let spec = packagespec::internal::lifecycle(text);
-    let renamed = spec.iter().flat_map(|spec| &spec.renamed);
-    renamed
+pub fn new_names(spec: &LifecycleSpec) -> BTreeMap<String, String> {
+    (spec.renamed.iter())
         .filter_map(|(new, former)| {
             let (namespace, _) = new.split_once('/')?;
             Some((

@@ -28,7 +28,7 @@ pub fn check_and_seal(
     };
     let graph = packageout::seal(cluster)
         .map_err(|error| Error::new("cannot seal the cluster").because(error))?
-        .with_lifecycle(lifecycle::compiled(project, &args.cluster, &compilation)?.0);
+        .with_lifecycle(lifecycle::sealed(&compilation.lifecycle));
     let files = generated_files(&compilation);
     drop(compilation);
     Ok(passes_check(project, &files, args, quiet)?.then_some(graph))
@@ -127,7 +127,7 @@ pub fn cluster_name(project: &Project, path: &str) -> Result<String, Error> {
 
 /// Reads the declarations that apply to a rollback: the target, and the intended removals.
 pub fn rollback_lifecycle(project: &Project, path: &str) -> Result<Lifecycle, Error> {
-    let declared = read_text(project, path).and_then(|text| lifecycle::parse(&text));
+    let declared = lifecycle::read(project, path).map(|spec| lifecycle::sealed(&spec));
     let declared = declared.ok_or_else(|| lifecycle::unreadable(path))?;
     Ok(Lifecycle {
         cluster_id: declared.cluster_id,
@@ -138,7 +138,7 @@ pub fn rollback_lifecycle(project: &Project, path: &str) -> Result<Lifecycle, Er
 
 /// Returns the new name of each renamed instance, by its former name.
 pub fn new_names(project: &Project, path: &str) -> BTreeMap<String, String> {
-    lifecycle::new_names(&read_text(project, path).unwrap_or_default())
+    lifecycle::new_names(&lifecycle::read(project, path).unwrap_or_default())
 }
 
 fn read_text(project: &Project, path: &str) -> Option<String> {

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
+use std::sync::Arc;
 
 use vfs::{Kind, Tree, WorkTree};
 
@@ -36,6 +37,30 @@ impl Role {
             Role::Other
         }
     }
+}
+
+/// Returns the cluster files that are checked as the base of another. On its own, a base may lack
+/// values that each environment sets. A cycle that no file leads into has no such files.
+pub fn bases<'a>(
+    files: impl Iterator<Item = &'a String>,
+    read: impl Fn(&str) -> Option<Arc<str>>,
+) -> BTreeSet<String> {
+    let base_of = |path: &str| {
+        let text = read(path).filter(|text| text.contains("extends"))?;
+        let documents = yaml::parse(&text, yaml::FileId::NONE, &yaml::Limits::MANIFEST).ok()?;
+        let base = documents.first()?.str_at(&["spec", "extends"])?;
+        let directory = path.rsplit_once('/').map_or("", |it| it.0);
+        vfs::join(directory, base).ok().map(String::from)
+    };
+    let links = BTreeMap::from_iter(files.filter_map(|path| Some((path, base_of(path)?))));
+    let extended = BTreeSet::from_iter(links.values());
+    let mut bases = BTreeSet::new();
+    for mut path in links.keys().copied().filter(|it| !extended.contains(it)) {
+        while let Some(base) = links.get(path).filter(|it| bases.insert((*it).clone())) {
+            path = base;
+        }
+    }
+    bases
 }
 
 pub fn is_yaml(path: &str) -> bool {

@@ -285,7 +285,7 @@ impl Worker {
         is_visible.then_some(text)
     }
 
-    /// Creates and removes units, so that there is one for Flux and one per cluster file.
+    /// Creates and removes units, so that there is one for Flux and one per cluster file that is no base.
     fn follow_roles(&mut self) {
         let on_disk = (self.survey.files.iter())
             .filter(|(path, role)| **role != Role::Other && self.overlay(path).is_none())
@@ -301,6 +301,14 @@ impl Worker {
                 Role::Configuration => is_configured = true,
                 Role::Other => {}
             }
+        }
+        let saved = |path: &str| {
+            let bytes = std::fs::read(self.shared.root.directory.join(path)).ok()?;
+            Some(Arc::from(&*config::decode_text(&bytes).ok()?))
+        };
+        let read = |path: &str| self.overlay(path).cloned().or_else(|| saved(path));
+        for base in super::survey::bases(keys.iter().flatten(), read) {
+            keys.remove(&Some(base));
         }
         keys.extend((is_configured && keys.is_empty()).then_some(None));
         self.units.retain(|key, _| keys.contains(key));

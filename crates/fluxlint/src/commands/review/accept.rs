@@ -86,8 +86,8 @@ pub fn lost_object(finding: &Finding) -> Option<String> {
 /// compared retains them, but `deploy` and the operator do not.
 pub fn declared(revisions: &Revisions, file: &str) -> Vec<String> {
     let names = |project: &Project| {
-        let bytes = project.tree().read(file).ok()?;
-        Some(lifecycle::parse(&config::decode_text(&bytes).ok()?)?.delete_data)
+        let spec = packagespec::internal::lifecycle(project.tree(), file)?;
+        Some(lifecycle::sealed(&spec).delete_data)
     };
     let old = revisions.base.as_ref().and_then(names).unwrap_or_default();
     let new = names(&revisions.head).unwrap_or_default();

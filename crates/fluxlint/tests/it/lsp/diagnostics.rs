@@ -230,6 +230,20 @@ fn an_edit_of_a_package_is_checked_in_its_clusters() {
 }
 
 #[test]
+fn a_base_is_checked_through_the_files_that_extend_it() {
+    let repo = crate::environments::repository();
+    let mut editor = Editor::start(repo.path());
+    let text = editor.open("base/cluster.yaml");
+    assert_eq!(editor.settle(), NONE);
+    editor.replace("base/cluster.yaml", &text.replace("colour", "color"));
+    let summary = editor.settle();
+    assert!(
+        summary.concat().starts_with("base/cluster.yaml:"),
+        "{summary:?}"
+    );
+}
+
+#[test]
 fn an_unreached_file_is_marked_while_it_is_open() {
     let repo = repository();
     repo.write(
