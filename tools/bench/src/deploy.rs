@@ -10,7 +10,7 @@ use harness::process;
 use serde_json::Value;
 use testkit::{ApiServer, TempRepo};
 
-use crate::packages::{PACKAGE, cluster};
+use crate::packages::{PACKAGE, TREE};
 
 /// A package that grants all permissions to the user whose requests are audited.
 const ACCESS: &str = "\
@@ -41,7 +41,7 @@ pub fn command(mut args: Args) -> Result<(), String> {
         "\n      template:",
         "\n      readyWhen: 'true'\n      template:",
     );
-    let repo = repository(&package, &cluster(instances));
+    let repo = repository(&package, &TREE.cluster(instances));
     for name in ["first", "second"] {
         let offset = server.audit_log().len();
         let run = process::run(
@@ -75,7 +75,8 @@ pub fn command(mut args: Args) -> Result<(), String> {
 fn grant_access(program: &Path, server: &ApiServer) -> Result<(), String> {
     let repo = repository(
         ACCESS,
-        &cluster(1)
+        &TREE
+            .cluster(1)
             .replace("bench", "access")
             .replace("team0", "access"),
     );
