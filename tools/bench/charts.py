@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
 """Counts the charts that compile as packages with their default values.
 
-Of each chart in a mirror, it takes the newest archive that `helm template` renders.
+Of each chart in a mirror, it takes the newest archive that `helm template` renders. A chart whose
+defaults give invalid objects compiles, but `build` then rejects it, so those are counted too.
 """
 
 import argparse
@@ -72,7 +73,7 @@ def main() -> int:
     parser.add_argument("--helm", default="helm")
     parser.add_argument("--only", default="", metavar="REGEX", help="select charts by their path in the mirror")
     args = parser.parse_args()
-    rendered = compiled = 0
+    rendered = compiled = built = 0
     for name, archives in archives_by_chart(args.mirror).items():
         if not re.search(args.only, name):
             continue
@@ -81,10 +82,11 @@ def main() -> int:
             continue
         errors = build_errors(str(args.fluxlint.resolve()), archive)
         rendered += 1
-        compiled += not errors
+        compiled += all(error.startswith("error[FL-V") for error in errors)
+        built += not errors
         if errors:
             print(archive.relative_to(args.mirror), *errors[:3], sep="\n  ", flush=True)
-    print(f"{compiled} of {rendered} charts compile")
+    print(f"{compiled} of {rendered} charts compile, and {built} also pass validation")
     return int(rendered == 0 or compiled < REQUIRED_SHARE * rendered)
 
 

@@ -1,7 +1,29 @@
 //! Items for the other crates of fluxlint. They are not part of the supported API.
 
 pub use crate::record::{Execution, Keys, Label, Piece, Record, UNLABELLED, record};
-use crate::value::{List, Map, Str, Value};
+pub use crate::template::Body;
+use crate::value::{List, Map, Str, Type, Value};
+use crate::{Args, Context, Failure, Functions};
+
+/// Routes the calls of a function through `wrapper`, which also receives the original.
+pub fn wrap(
+    functions: &mut Functions,
+    name: &str,
+    wrapper: impl Fn(&mut Context<'_>, Args<'_>, &Body) -> Result<Value, Failure>
+    + Send
+    + Sync
+    + 'static,
+) {
+    if let Some(function) = functions.named_mut(name) {
+        let original = std::mem::replace(&mut function.body, Box::new(|_, _| Ok(Value::Nil)));
+        function.body = Box::new(move |cx, args| wrapper(cx, args, &*original));
+    }
+}
+
+/// Returns the parameter types of a function.
+pub fn parameters<'f>(functions: &'f Functions, name: &str) -> Option<&'f [Type]> {
+    Some(&functions.get(functions.find(name.as_bytes())?)?.params)
+}
 
 /// Whether anything has read the elements of a list, or their number.
 pub fn is_read(list: &List) -> bool {

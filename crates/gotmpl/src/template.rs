@@ -13,7 +13,7 @@ use crate::parse::{Settings, parse, show_list};
 use crate::value::{Type, Value};
 
 /// The implementation of a host function.
-type Body = dyn Fn(&mut Context<'_>, Args<'_>) -> Result<Value, Failure> + Send + Sync;
+pub type Body = dyn Fn(&mut Context<'_>, Args<'_>) -> Result<Value, Failure> + Send + Sync;
 
 /// A function of the host.
 pub(crate) struct Function {
@@ -85,6 +85,11 @@ impl Functions {
 
     pub(crate) fn get(&self, index: u32) -> Option<&Function> {
         self.functions.get(index as usize)
+    }
+
+    pub(crate) fn named_mut(&mut self, name: &str) -> Option<&mut Function> {
+        let index = self.find(name.as_bytes())?;
+        self.functions.get_mut(index as usize)
     }
 }
 

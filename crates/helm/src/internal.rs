@@ -2,6 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+pub use crate::funcs::crypto::certificates::validity;
+pub use crate::funcs::trace::{Call, Class, classify, evaluate};
 pub use crate::reads::{MapReads, ValueReads};
 pub use crate::schema::leaves::ValueViolation;
 pub use crate::unconditional::unconditional_error;
@@ -27,6 +29,9 @@ pub struct Reads {
     pub capabilities: CapabilityReads,
     /// The reads of the last render. They are recorded only if this is set.
     pub values: Option<ValueReads>,
+    /// The calls of the last render that may produce or transform random values. They are
+    /// recorded only if this is set, and each random value is then a distinct marker.
+    pub calls: Option<Vec<Call>>,
 }
 
 /// Like [`Package::render`], and adds to `reads` even if the render fails.

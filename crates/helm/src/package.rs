@@ -270,6 +270,8 @@ impl Package {
             .as_ref()
             .map_err(|e| e.clone().with_rendered(BTreeMap::new()))?;
         let host = compiled.host(request.options);
+        host.trace
+            .replace(reads.calls.is_some().then(Default::default));
         let render = || compiled.render_with(&top, request.options, &host);
         let rendered = match &mut reads.values {
             None => render(),
@@ -290,6 +292,7 @@ impl Package {
             }
         };
         capabilities.record(&host, &mut reads.capabilities);
+        reads.calls = host.trace.take().map(|trace| trace.calls);
         let rendered = rendered.map_err(|e| e.with_rendered(BTreeMap::new()))?;
         Ok(EngineOutput {
             chart,

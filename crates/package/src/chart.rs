@@ -3,13 +3,14 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use helm::{Options, Output, Release};
+use helm::{Options, Release};
 use kubeapi::internal::redact::{MIN_LEN, Matcher};
 use packagespec::{Chart, Diagnostic, Str};
 use rustc_hash::FxHashSet;
 use yaml::{Node, Origin, Span, Tag, Text};
 
 use crate::compiler::{Compiler, Result};
+use crate::generated::Traced;
 use crate::hooks::{Document, documents};
 use crate::resources::Draft;
 use crate::template::{Scope, wrong_type};
@@ -55,7 +56,7 @@ impl Renderer<'_> {
         values: &Node,
         options: &Options,
         skip_schema: bool,
-    ) -> Result<Output, String> {
+    ) -> Result<Traced, String> {
         let text = yaml::json_to_yaml(values).map_err(|error| error.to_string())?;
         let values = &helm::load::values(text.as_bytes())?;
         let request = helm::Request {
@@ -65,9 +66,9 @@ impl Renderer<'_> {
             options,
             skip_schema,
         };
-        self.chart
-            .render(&request)
-            .map_err(|error| error.to_string())
+        let mut traced = Traced::default();
+        traced.output = traced.render(&self.chart, &request)?;
+        Ok(traced)
     }
 
     /// Returns which documents change if the value written at `span` is altered or emptied, or
@@ -76,7 +77,7 @@ impl Renderer<'_> {
         let changes = |change: fn(&Node) -> Node| {
             let mut values = self.values.clone();
             replace_scalars(&mut values, span, change);
-            let output = self.render(&values, &Options::default(), true).ok()?;
+            let output = self.render(&values, &Options::default(), true).ok()?.output;
             let texts: FxHashSet<_> = documents(&output)
                 .into_iter()
                 .map(|document| document.text)
@@ -99,39 +100,14 @@ impl Renderer<'_> {
         Some(affected)
     }
 
-    /// Returns a document that depends on random values or the time.
-    fn unstable<'d>(&self, output: &Output, first: &'d [Document]) -> Option<&'d Document> {
-        if output.unstable.is_empty() {
-            return None;
-        }
-        let differing = |renderer: &Self| {
-            let options = Options {
-                again: true,
-                ..Options::default()
-            };
-            let second = documents(
-                &renderer
-                    .render(&self.values, &options, true)
-                    .unwrap_or_default(),
-            );
-            (0..first.len())
-                .find(|index| first.get(*index) != second.get(*index))
-                .map(|index| &first[index])
+    /// Renders with other random values and a later clock, if the first render uses either.
+    fn render_again(&self, first: &Traced) -> Option<Traced> {
+        let options = Options {
+            again: true,
+            ..Options::default()
         };
-        differing(self).or_else(|| {
-            // Both placeholders for the time have the same year and month.
-            output
-                .unstable
-                .iter()
-                .find(|(function, _)| *function == "now")?;
-            let chart = Arc::new(helm::Package::with_system_entropy(
-                self.chart.chart().clone(),
-            ));
-            differing(&Renderer {
-                chart,
-                ..self.clone()
-            })
-        })
+        let render = || self.render(&self.values, &options, true);
+        first.may_vary().then(|| render().unwrap_or_default())
     }
 
     /// Removes the strings of `values` from a message, because any of them may be a credential.
@@ -204,15 +180,18 @@ impl<'a> Compiler<'a> {
         scope: &mut Scope,
     ) -> Result<Vec<Draft>> {
         let (renderer, reads) = self.renderer(chart, span, scope)?;
-        let output = renderer
+        let first = renderer
             .render(&renderer.values, &Options::default(), false)
             .map_err(|message| self.report(render_error(span, &renderer.redact(message))))?;
-        let documents = documents(&output);
-        self.check_reproducible(&renderer, &output, &documents, span)?;
-        self.report_skipped_hooks(&output, span);
+        let documents = documents(&first.output);
+        let rewritten = (renderer.render_again(&first))
+            .map(|second| self.follow_random_values([&first, &second], scope.instance, span));
+        let rewritten = rewritten.transpose()?.unwrap_or_default();
+        self.report_skipped_hooks(&first.output, span);
         let edges = self.follow(&renderer, reads, &documents)?;
         let mut drafts = Vec::new();
         for (Document { path, text, stage }, edges) in documents.into_iter().zip(edges) {
+            let text = rewritten.get(&text).cloned().unwrap_or(text);
             let file =
                 self.context
                     .sources
@@ -343,38 +322,6 @@ impl<'a> Compiler<'a> {
             let error = Diagnostic::error("chart-unavailable", span, format!("cannot load the chart: {reason}"));
             self.report(error.with_help("correct `chart`, or copy the chart with its dependencies into the package and set `path`"))
         })
-    }
-
-    /// Rejects output that contains the placeholders for random values and the time.
-    fn check_reproducible(
-        &mut self,
-        renderer: &Renderer<'_>,
-        output: &Output,
-        first: &[Document],
-        span: Span,
-    ) -> Result<()> {
-        let Some(changed) = renderer.unstable(output, first) else {
-            return Ok(());
-        };
-        let mut functions: Vec<_> = output
-            .unstable
-            .iter()
-            .map(|(function, _)| *function)
-            .collect();
-        functions.sort_unstable();
-        functions.dedup();
-        let error = Diagnostic::error(
-            "chart-not-reproducible",
-            span,
-            format!("`{}` depends on random values or the time", changed.path),
-        )
-        .with_note(format!(
-            "the chart calls `{}`, but equal sources must give equal builds",
-            functions.join("`, `")
-        ));
-        Err(self.report(error.with_help(
-            "set the generated value in `values`, or point the chart at an existing Secret",
-        )))
     }
 
     /// Distributes the edges of `values` over the documents.

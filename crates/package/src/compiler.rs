@@ -135,6 +135,8 @@ pub(crate) struct Compiler<'a> {
     pub(crate) files: Files,
     /// The fields that call `untracked`.
     pub(crate) untracked: FxHashSet<Span>,
+    /// The recipes for the generated values of each instance that has any.
+    pub(crate) recipes: FxHashMap<usize, sealed::internal::generated::Recipes>,
     pub(crate) spent: usize,
     /// Keyed so that a problem in a package is reported once for all its instances.
     diagnostics: BTreeMap<(Span, String), Diagnostic>,
@@ -164,6 +166,7 @@ impl<'a> Compiler<'a> {
             charts: FxHashMap::default(),
             files,
             untracked: FxHashSet::default(),
+            recipes: FxHashMap::default(),
             spent: 0,
             diagnostics: BTreeMap::new(),
         }
@@ -172,6 +175,7 @@ impl<'a> Compiler<'a> {
     fn run(&mut self) -> Result<Compiled> {
         self.prepare()?;
         self.evaluate();
+        self.attach_recipes();
         self.stop_on_errors()?;
         self.link_crds();
         self.index_objects(0);

@@ -15,6 +15,7 @@ mod expression;
 mod fact;
 mod files;
 mod functions;
+mod generated;
 mod hooks;
 mod imports;
 pub mod interpolation;

@@ -201,7 +201,7 @@ impl Compiler<'_> {
         instance: usize,
         resource: &Resource,
     ) -> Result<()> {
-        let instance = &self.resolved.instances[instance].id;
+        let (index, instance) = (instance, &self.resolved.instances[instance].id);
         let id = resource.spec.id.as_str();
         if resource.is_hook {
             let name = format!("{}-{}", instance.name, id.to_lowercase().replace('_', "-"));
@@ -227,7 +227,7 @@ impl Compiler<'_> {
             let has_several = resource.is_loop() || resource.is_body();
             manifest::set_labels(node, if has_several { &labels } else { &labels[..2] });
         }
-        Ok(())
+        self.generate_keys(node, index)
     }
 
     fn add_item(&mut self, index: usize, scope: Scope, drafts: Vec<Draft>) -> Result<()> {

@@ -296,6 +296,7 @@ fn flux_manifest(cluster: &Compiled, object: &Object, must_survive: bool) -> Nod
         "kustomize.toolkit.fluxcd.io/prune",
     ];
     let mut manifest = manifest::finalize(cluster, object);
+    manifest::hide_recipes(&mut manifest);
     if must_survive && manifest.path(&PRUNE).is_none() {
         manifest.set_path(&PRUNE, Node::string("disabled"));
     }

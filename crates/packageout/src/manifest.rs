@@ -24,6 +24,20 @@ pub(crate) fn finalize(cluster: &Compiled, object: &Object) -> Node {
     manifest
 }
 
+/// Replaces the recipes of an object, whose arguments may be passwords, with a hash that shows a
+/// change but is too short to confirm a guess.
+pub(crate) fn hide_recipes(manifest: &mut Node) {
+    let path = [
+        "metadata",
+        "annotations",
+        sealed::internal::generated::RECIPES,
+    ];
+    if let Some(recipes) = manifest.str_at(&path) {
+        let hash = format!("recipes-{:.4}", sealed::content_hash([recipes]));
+        manifest.set_path(&path, Node::string(hash));
+    }
+}
+
 /// Hashes a Job with its direct dependencies in the same instance, so that a new script or a new
 /// root runs it again, but a change to a neighbour does not.
 fn job_hash(cluster: &Compiled, job: &Object) -> String {

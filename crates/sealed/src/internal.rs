@@ -1,3 +1,8 @@
 //! Items for the other fluxlint crates. They are not part of the API, and may change in any release.
 
 pub use crate::lifecycle::{HOLDS_DATA, Lifecycle};
+
+/// Placeholders for values that are generated in the cluster, and their recipes.
+pub mod generated {
+    pub use crate::generated::*;
+}

@@ -7,6 +7,7 @@
 mod activation;
 mod crds;
 mod error;
+mod generated;
 mod graph;
 mod hash;
 #[doc(hidden)]
@@ -23,8 +24,10 @@ pub use hash::content_hash;
 pub use node::{Action, Dependency, DependencyKind, Node, ObjectRef};
 pub use storage::{Stored, load, store};
 
-/// The version of the format that this crate reads and writes.
+/// The version of the format that this crate writes, unless a graph needs a later one.
 pub const FORMAT_VERSION: u64 = 1;
+/// The version of a graph that a reader of [`FORMAT_VERSION`] would deploy wrongly.
+const EXTENDED_VERSION: u64 = 2;
 /// The API group of Activation and PackageInstance.
 pub const GROUP: &str = "kix.run";
 /// The API version of Activation and PackageInstance.

@@ -9,7 +9,8 @@ use serde_json::{Value, json};
 
 use crate::lifecycle::Lifecycle;
 use crate::{
-    Activation, ActivationSpec, Chunk, Error, FORMAT_VERSION, Graph, MAX_SIZE, content_hash, keys,
+    Activation, ActivationSpec, Chunk, EXTENDED_VERSION, Error, FORMAT_VERSION, Graph, MAX_SIZE,
+    content_hash, generated, keys,
 };
 
 /// Half the size limit of a Secret.
@@ -82,7 +83,10 @@ pub fn store(graph: &Graph, namespace: &str) -> Result<Stored, Error> {
         });
     }
     let spec = ActivationSpec {
-        format_version: FORMAT_VERSION,
+        format_version: match nodes.iter().any(generated::has_recipes) {
+            true => EXTENDED_VERSION,
+            false => FORMAT_VERSION,
+        },
         hash: graph.root_hash().into(),
         size: json.len(),
         chunks,

@@ -20,7 +20,7 @@ use super::ownership::{
     EXCLUSIVE, applied_fields, hash, inherited_for, is_exclusive, is_terminating, is_widened, owner,
 };
 use super::target::Target;
-use super::{Conflicts, DeployError, Effect, drift};
+use super::{Conflicts, DeployError, Effect, drift, generated};
 use crate::request::{Collection, FIELD_MANAGER, RequestError};
 
 /// The delays between attempts, in milliseconds. Discovery lags behind a CRD's status.
@@ -167,6 +167,11 @@ impl Target<'_> {
 
     /// Returns a manifest as it is applied.
     async fn complete(&self, object: &ObjectRef, manifest: &Value) -> Result<Value, DeployError> {
+        if generated::recipes(manifest).is_some() {
+            return Err(DeployError::Refused(
+                "its generated values are unknown; deploy its instance again".into(),
+            ));
+        }
         let mut desired = manifest.clone();
         // The aggregation controller owns the rules, even if the manifest has `rules: []`.
         if matches!(
@@ -308,7 +313,7 @@ fn applied(effect: Effect, old: Option<Value>, new: Value) -> Attempt {
     Attempt::Applied(Box::new(Applied { effect, old, new }))
 }
 
-fn is_adoption(live: &Value) -> bool {
+pub(super) fn is_adoption(live: &Value) -> bool {
     owner(live).is_none() || applied_fields(live).is_none()
 }
 

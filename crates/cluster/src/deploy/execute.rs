@@ -130,6 +130,10 @@ impl Attempt<'_> {
         }
         self.install().await?;
         self.record(&mut state).await?;
+        for secret in &self.target.generated.unsaved {
+            self.lock.acquire().await?;
+            self.store.write(secret).await?;
+        }
         let is_repeat = state.has_deployed(self.target.graph);
         policies::lift_removed(self.target, self.lock, &self.removal.deletable, observer).await?;
         let (mut report, widened) =

@@ -13,6 +13,7 @@ mod drift;
 mod driver;
 mod error;
 mod execute;
+mod generated;
 mod jobs;
 mod lock;
 mod options;

@@ -107,6 +107,7 @@ impl Plan {
         {
             return Err(unknown_name(name, &merged.removed_data(graph)));
         }
+        notices.extend(target.plan_values(client, namespace, &state).await?);
         state.inventory = merged;
         Ok(Plan {
             state,

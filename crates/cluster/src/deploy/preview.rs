@@ -1,13 +1,14 @@
 //! Compares a graph with the cluster, using server-side dry runs.
 
 use futures_util::{StreamExt, stream};
+use kubeapi::internal::redact::{MASK, Matcher};
 
 use super::apply::{Applied, Attempt};
 use super::drift::content;
 use super::plan::Plan;
 use super::store::State;
 use super::target::Target;
-use super::{DeployError, Difference, Effect, Observer, Preview};
+use super::{DeployError, Difference, Effect, Observer, Preview, generated};
 
 pub(super) async fn compare(
     target: &Target<'_>,
@@ -76,6 +77,10 @@ pub(super) async fn compare(
             }),
             None => {}
         }
+    }
+    if !target.generated.values.is_empty() {
+        let values = Matcher::exact(&target.generated.values, MASK);
+        (preview.changes.iter_mut()).for_each(|change| generated::mask(change, &values));
     }
     Ok(preview)
 }

@@ -34,7 +34,16 @@ pub(super) fn encode_string_data(object: &mut Value) {
 /// Returns a matcher for the values of a graph's Secrets, and of the `live` versions of them.
 /// It spares the names of the graph's objects.
 pub fn secret_matcher(graph: &Graph, live: Vec<Value>, mask: &'static str) -> Matcher {
-    let mut values = Vec::new();
+    matcher(graph, live, Vec::new(), mask)
+}
+
+/// Like [`secret_matcher`], with further values.
+pub(super) fn matcher(
+    graph: &Graph,
+    live: Vec<Value>,
+    mut values: Vec<String>,
+    mask: &'static str,
+) -> Matcher {
     let indices =
         (0..graph.nodes().len()).filter(|index| graph.nodes()[*index].object.kind == "Secret");
     for mut secret in indices

@@ -243,7 +243,8 @@ impl Store {
         Ok(())
     }
 
-    async fn write(&self, secret: &Value) -> Result<Value, DeployError> {
+    /// Creates a Secret, or replaces it at its resource version.
+    pub async fn write(&self, secret: &Value) -> Result<Value, DeployError> {
         let name = metadata(secret, "name");
         match self.secrets.save(secret).await {
             // A retry conflicts with its own first attempt if only the response was lost.

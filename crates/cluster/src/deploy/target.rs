@@ -10,6 +10,7 @@ use sealed::Graph;
 use serde_json::Value;
 
 use super::discovery::Discovery;
+use super::generated::Generated;
 use super::{DeployError, OWNER_LABEL, Options, owner_id, secrets};
 use crate::ClusterError;
 
@@ -26,6 +27,7 @@ pub(super) struct Target<'a> {
     pub finished: BTreeSet<String>,
     /// The manifests that replace those of the graph, by node.
     pub overrides: HashMap<usize, Value>,
+    pub generated: Generated,
     secret_values: OnceLock<Matcher>,
 }
 
@@ -56,14 +58,23 @@ impl<'a> Target<'a> {
                 .collect(),
             finished: BTreeSet::new(),
             overrides: HashMap::new(),
+            generated: Generated::default(),
             secret_values: OnceLock::new(),
         })
+    }
+
+    /// Sets the values that replace placeholders, and that messages must not contain.
+    pub fn set_generated(&mut self, generated: Generated) {
+        self.generated = generated;
+        self.secret_values.take();
     }
 
     /// Returns the object to apply, or `None` for a barrier.
     pub fn manifest(&self, index: usize) -> Option<Value> {
         let mut object =
             (self.overrides.get(&index).cloned()).or_else(|| self.graph.manifest(index))?;
+        let instance = self.graph.nodes()[index].instance.as_deref();
+        self.generated.fill(instance, &mut object);
         secrets::encode_string_data(&mut object);
         let metadata = object["metadata"].as_object_mut()?;
         // An exported manifest has these fields, which would act as preconditions.
@@ -90,9 +101,9 @@ impl<'a> Target<'a> {
             DeployError::Refused(message) => Ok(message),
             DeployError::Cluster(ClusterError::Unauthenticated(_)) => Err(error),
             DeployError::Cluster(error) => {
-                let values = self
-                    .secret_values
-                    .get_or_init(|| secrets::secret_matcher(self.graph, Vec::new(), "***"));
+                let values = self.secret_values.get_or_init(|| {
+                    secrets::matcher(self.graph, Vec::new(), self.generated.values.clone(), "***")
+                });
                 Ok(values.message(&error.to_string()).into_owned())
             }
             _ => Err(error),

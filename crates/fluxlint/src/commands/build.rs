@@ -1,6 +1,7 @@
 //! `fluxlint build`: compiles a cluster file to sealed manifests or a Flux tree.
 
 mod directory;
+mod generated;
 pub mod lifecycle;
 mod placement;
 mod validation;
@@ -36,6 +37,9 @@ pub fn run(args: &BuildArgs, quiet: bool) -> Result<Outcome, Error> {
         BuildFormat::Flux | BuildFormat::Sealed if args.service_account.is_some() => {
             return Err(Error::new("--service-account has no effect on this format")
                 .help("add --format activation"));
+        }
+        BuildFormat::Flux | BuildFormat::Sealed if !generated::is_absent(&compilation) => {
+            return Ok(Outcome::Findings);
         }
         BuildFormat::Flux => {
             warn_about_restarts(

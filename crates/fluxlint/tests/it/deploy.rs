@@ -35,9 +35,9 @@ spec:
   root: settings
 ";
 
-struct Fixture {
-    repo: TempRepo,
-    kubeconfig: PathBuf,
+pub struct Fixture {
+    pub repo: TempRepo,
+    pub kubeconfig: PathBuf,
 }
 
 impl Fixture {
@@ -46,14 +46,14 @@ impl Fixture {
         Fixture { repo, kubeconfig }
     }
 
-    fn edit(&self, path: &str, from: &str, to: &str) {
+    pub fn edit(&self, path: &str, from: &str, to: &str) {
         self.repo
             .write(path, self.repo.read(path).replace(from, to));
     }
 
     /// Runs `deploy`, checks its status and messages, and returns its standard output.
     #[track_caller]
-    fn deploy(&self, flags: &str, status: i32, expected: &[&str]) -> String {
+    pub fn deploy(&self, flags: &str, status: i32, expected: &[&str]) -> String {
         let command = fluxlint(&["deploy", "cluster.yaml", "--offline", "--kubeconfig"])
             .arg(&self.kubeconfig);
         let output = command

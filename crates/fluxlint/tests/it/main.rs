@@ -22,6 +22,8 @@ mod credentials;
 mod dependencies;
 #[cfg(feature = "cluster")]
 mod deploy;
+#[cfg(feature = "cluster")]
+mod deploy_generated;
 mod docs;
 mod encodings;
 mod environments;

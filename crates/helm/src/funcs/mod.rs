@@ -5,7 +5,7 @@
 
 mod cases;
 mod cast;
-mod crypto;
+pub(crate) mod crypto;
 mod dates;
 mod defaults;
 mod dicts;
@@ -23,6 +23,7 @@ mod serial;
 mod strings;
 pub(crate) mod templates;
 mod toml;
+pub(crate) mod trace;
 mod unstable;
 mod urls;
 mod versions;
@@ -60,6 +61,7 @@ pub fn add(all: &mut Functions) {
     versions::add(all);
     unstable::add(all);
     templates::add(all);
+    trace::add(all);
 }
 
 const TEXT: Type = Type::String;

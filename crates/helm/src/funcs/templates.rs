@@ -40,6 +40,8 @@ pub struct Rendering {
     pub(crate) system_entropy: bool,
     /// The keys in the text that templates have parsed, if reads are recorded.
     pub(crate) parsed_keys: RefCell<Option<crate::reads::Names>>,
+    /// The calls that may produce or transform random values, if they are traced.
+    pub(crate) trace: RefCell<Option<super::trace::Trace>>,
     included: RefCell<HashMap<String, usize>>,
     /// The `fromYaml` cache.
     pub(super) read: YamlCache,

@@ -8,7 +8,7 @@ use gotmpl::value::types::ANY_MAP;
 use gotmpl::value::{Map, Str, Type};
 use gotmpl::{Context, Failure, Functions, Site, Value};
 
-use super::{Rendering, TEXT, charged_string, entropy, limits};
+use super::{Rendering, TEXT, charged_string, entropy, limits, trace};
 
 /// A log of calls to nondeterministic functions.
 #[derive(Debug, Default)]
@@ -61,7 +61,12 @@ pub(super) fn now(cx: &mut Context<'_>) -> Time {
         let now = jiff::Timestamp::now();
         return Time::from_unix(now.as_second(), 0).add(now.subsec_nanosecond().into());
     }
-    let later = if is_again(cx) { 1_000_000 } else { 0 };
+    let later = match is_again(cx) {
+        // A traced run also differs in the year and the month.
+        true if trace::is_enabled(cx) => 35_560_000,
+        true => 1_000_000,
+        false => 0,
+    };
     Time::from_unix(1_735_689_600 + later, 0)
 }
 
@@ -95,8 +100,9 @@ fn letters(
     Ok((0..count).map(|_| next()).collect())
 }
 
-const ALPHA: &[u8] = b"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
-const ALPHANUMERIC: &[u8] = b"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789";
+pub(super) const ALPHA: &[u8] = b"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
+pub(super) const ALPHANUMERIC: &[u8] =
+    b"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789";
 
 /// Returns `range` as an alphabet. Placeholders are alphanumeric, so that they never break YAML.
 fn byte_range(cx: &Context<'_>, range: std::ops::RangeInclusive<u8>) -> Vec<u8> {
@@ -135,6 +141,7 @@ pub(super) fn add(all: &mut Functions) {
                 let offset = entropy::below(max.abs_diff(min))?;
                 Ok(Value::int(min.wrapping_add_unsigned(offset)))
             }
+            true if is_again(cx) && trace::is_enabled(cx) => Ok(Value::int(max - 1)),
             true if is_again(cx) => Ok(Value::int(min + i64::from(min + 1 < max))),
             true => Ok(Value::int(min)),
             false => Err("invalid argument to Intn".into()),

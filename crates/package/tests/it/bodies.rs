@@ -14,7 +14,7 @@ metadata: {name: web, labels: {app: web}}
 spec: {containers: [{name: c, args: ['http://web'], envFrom: [{secretRef: {name: s}}]}]}
 ";
 
-fn secret(name: &str, value: &str) -> String {
+pub fn secret(name: &str, value: &str) -> String {
     format!(
         "\n---\napiVersion: v1\nkind: Secret\nmetadata:\n  name: {name}\ndata:\n  v: {{{{ {value} | b64enc | quote }}}}\n"
     )
@@ -26,7 +26,7 @@ fn files(directory: &str, template: &str) -> String {
     )
 }
 
-fn chart(values: &str, template: &[&str]) -> Outcome {
+pub fn chart(values: &str, template: &[&str]) -> Outcome {
     app(&[
         &format!("- {{id: c, chart: {{path: chart, values: {{{values}}}}}}}"),
         &files("packages/app/chart", &template.concat()),
@@ -80,34 +80,6 @@ fn install_hooks_keep_their_order() {
     assert_eq!(outcome.dependencies("c/Job/post-install"), ["c/Secret/s"]);
     assert_eq!(outcome.compiled().instances[0].objects.len(), 3);
     outcome.assert_reports(&["warning[hook-skipped]"]);
-}
-
-#[test]
-fn placeholders_for_random_values_are_never_emitted() {
-    for value in [
-        "randAlphaNum 16",
-        "uuidv4",
-        "genPrivateKey `ecdsa`",
-        "genPrivateKey `ed25519`",
-        "(genCA `x` 1).Key",
-        "htpasswd `a` `b`",
-        "randInt 0 99999 | toString",
-        "now | date `2006`",
-    ] {
-        let report = chart("", &[&secret("s", value)]).report;
-        assert!(
-            report.contains("error[chart-not-reproducible]"),
-            "{value}: {report}"
-        );
-    }
-    assert_eq!(
-        chart(
-            "p: given",
-            &[&secret("s", ".Values.p | default (randAlphaNum 16)")]
-        )
-        .report,
-        ""
-    );
 }
 
 #[test]

@@ -3,6 +3,7 @@
 
 mod bodies;
 mod expressions;
+mod generated;
 mod limits;
 mod network;
 mod ordering;

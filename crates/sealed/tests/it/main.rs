@@ -180,8 +180,8 @@ fn damaged_storage_is_rejected() {
 #[test]
 fn the_format_version_is_checked_before_the_other_fields() {
     assert_eq!(
-        Activation::from_manifest(&json!({"spec": {"formatVersion": 2, "layers": []}})),
-        Err(Error::UnsupportedVersion(2))
+        Activation::from_manifest(&json!({"spec": {"formatVersion": 99, "layers": []}})),
+        Err(Error::UnsupportedVersion(99))
     );
     assert!(matches!(
         Activation::from_manifest(&json!([])),

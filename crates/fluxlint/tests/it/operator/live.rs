@@ -225,7 +225,7 @@ fn invalid_activation(cluster: &Cluster) {
             json!("kube-system:default"),
             "must name a ServiceAccount",
         ),
-        ("formatVersion", json!(2), "format version 2"),
+        ("formatVersion", json!(99), "format version 99"),
         ("hash", json!("other"), "do not match"),
     ] {
         let mut activation = changed[1].clone();

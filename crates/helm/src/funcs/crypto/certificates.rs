@@ -21,6 +21,11 @@ struct Certificate {
     key: String,
 }
 
+/// Returns the value that the certificate functions return.
+pub(crate) fn certificate(cert: String, key: String) -> Value {
+    Value::object(Certificate { cert, key })
+}
+
 const NAME: &str = "sprig.certificate";
 const CERTIFICATE: Type = Type::Host(NAME);
 
@@ -172,7 +177,7 @@ fn finish(
     let cert = der::pem("CERTIFICATE", &bytes);
     let key = key.to_pem().ok_or("error pem-encoding key")?;
     cx.charge(cert.len() + key.len())?;
-    Ok(Value::object(Certificate { cert, key }))
+    Ok(certificate(cert, key))
 }
 
 /// The issuer of a certificate that is not self-signed.
@@ -204,16 +209,40 @@ impl Signer {
     }
 }
 
-/// Returns a certificate's subject and subject key identifier.
-fn parse(bytes: &[u8]) -> Option<(Vec<u8>, Option<Vec<u8>>)> {
+/// Returns a reader for the fields of a certificate, starting at its validity.
+fn from_validity(bytes: &[u8]) -> Option<Reader<'_>> {
     let mut inside = Reader::inside(Reader::inside(bytes)?.next()?.2)?;
     let (tag, ..) = inside.next()?;
     if tag == 0xa0 {
         inside.take(der::INTEGER)?;
     }
-    for _ in 0..3 {
+    for _ in 0..2 {
         inside.take(der::SEQUENCE)?;
     }
+    Some(inside)
+}
+
+/// Returns the start and end of a PEM certificate's validity, in seconds since 1970.
+pub fn validity(pem: &str) -> Option<[i64; 2]> {
+    let (_, bytes) = der::unpem(pem)?;
+    let mut dates = Reader::new(from_validity(&bytes)?.take(der::SEQUENCE)?);
+    let mut next = || {
+        let (tag, text, _) = dates.next()?;
+        let century: &[u8] = match (tag, text.first()?) {
+            (0x17, b'0'..=b'4') => b"20",
+            (0x17, _) => b"19",
+            _ => b"",
+        };
+        let time = Time::parse(b"20060102150405Z", &[century, text].concat());
+        Some(time.ok()?.seconds)
+    };
+    Some([next()?, next()?])
+}
+
+/// Returns a certificate's subject and subject key identifier.
+fn parse(bytes: &[u8]) -> Option<(Vec<u8>, Option<Vec<u8>>)> {
+    let mut inside = from_validity(bytes)?;
+    inside.take(der::SEQUENCE)?;
     let (_, _, subject) = inside.next()?;
     inside.take(der::SEQUENCE)?;
     let key_id = inside.take(0xa3).and_then(|extensions| {
@@ -382,5 +411,5 @@ fn custom(_: &mut Context<'_>, args: &Args<'_>) -> FuncResult {
     parse(&bytes)
         .ok_or("error parsing certificate: decodedCert.Bytes: x509: malformed certificate")?;
     Key::from_pem(&key).map_err(|e| format!("error parsing private key: {e}"))?;
-    Ok(Value::object(Certificate { cert, key }))
+    Ok(certificate(cert, key))
 }

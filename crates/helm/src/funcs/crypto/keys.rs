@@ -38,7 +38,7 @@ pub(super) enum Key {
 }
 
 /// Derives `count` bytes from a seed string.
-pub(super) fn expand(text: &str, count: usize) -> Vec<u8> {
+pub(crate) fn expand(text: &str, count: usize) -> Vec<u8> {
     let block = |at: u32| Sha512::digest([text.as_bytes(), &at.to_be_bytes()].concat());
     let mut out = Vec::new();
     let mut at = 0;

@@ -1,13 +1,14 @@
 //! Keys, certificates and passwords. Unless the system's random source is enabled, random values
 //! are well-formed placeholders derived from the call site.
 
-mod certificates;
+pub(crate) mod certificates;
 mod der;
 mod keys;
 mod passwords;
 
 use gotmpl::{Context, Failure, Functions, Value};
 
+pub(super) use self::keys::expand;
 use super::{TEXT, charged_string, entropy, unstable};
 
 /// Returns random bytes, or a placeholder derived from `purpose` and the call site.
