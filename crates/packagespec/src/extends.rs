@@ -158,9 +158,12 @@ fn check_removal(
             let known = base.entries().iter().map(key_of);
             let known = known.filter(|_| errors.len() < MAX_SUGGESTIONS);
             let message = format!("cannot remove `{name}`, because no base has it");
-            let error = invalid(span, message, "delete this entry");
-            let error = error.with_suggestion(key_of(entry), known);
-            errors.push(error);
+            // Not a correction, because a fix must not remove an instance on a guess.
+            let help = match config::nearest(key_of(entry), known) {
+                Some(nearest) => format!("did you mean `{nearest}`?"),
+                None => "delete this entry".into(),
+            };
+            errors.push(invalid(span, message, help));
         }
         _ => {}
     }
