@@ -7,6 +7,7 @@ use packagespec::{Diagnostic, Kustomize};
 use rustc_hash::FxHashMap;
 
 use crate::compiler::{Compiler, Result};
+use crate::hooks::Stage;
 use crate::resources::Draft;
 use crate::template::Scope;
 use crate::{Edge, EdgeKind, Role, limits, manifest, unevaluated};
@@ -63,15 +64,14 @@ impl Compiler<'_> {
     }
 
     /// Orders each stage after the previous one, and pods after what they use in their stage.
-    pub(crate) fn order_body(&mut self, objects: Range<usize>, stages: &[usize]) -> Result<()> {
+    pub(crate) fn order_body(&mut self, objects: Range<usize>, stages: &[Stage]) -> Result<()> {
         let mut members: BTreeMap<usize, Vec<usize>> = BTreeMap::new();
         for (object, stage) in objects.zip(stages) {
             // Hooks may be in the Namespace or of the CRD's kind.
-            let is_first = self.objects[object].is("Namespace") || self.objects[object].is_crd();
-            members
-                .entry(if is_first { 0 } else { *stage })
-                .or_default()
-                .push(object);
+            let first = self.objects[object].is_container().then_some(0);
+            if let Some(stage) = first.or(stage.in_install()) {
+                members.entry(stage).or_default().push(object);
+            }
         }
         let mut previous = Vec::new();
         for stage in members.into_values() {

@@ -59,15 +59,18 @@ impl Renderer<'_> {
     ) -> Result<Traced, String> {
         let text = yaml::json_to_yaml(values).map_err(|error| error.to_string())?;
         let values = &helm::load::values(text.as_bytes())?;
-        let request = helm::Request {
-            values,
-            release: &self.release,
-            capabilities: self.capabilities,
-            options,
-            skip_schema,
-        };
         let mut traced = Traced::default();
-        traced.output = traced.render(&self.chart, &request)?;
+        let render = |release: &Release| {
+            let request = helm::Request {
+                values,
+                release,
+                capabilities: self.capabilities,
+                options,
+                skip_schema,
+            };
+            traced.render(&self.chart, &request)
+        };
+        traced.output = crate::hooks::render(self.chart.chart(), &self.release, render)?;
         Ok(traced)
     }
 
@@ -210,6 +213,7 @@ impl<'a> Compiler<'a> {
             for node in nodes.iter().filter(|node| !node.is_null()) {
                 let mut draft = Draft::new(node.clone(), Role::Resource);
                 (draft.stage, draft.edges) = (stage, edges.clone());
+                draft.release = renderer.release.name.as_str().into();
                 drafts.push(draft);
             }
         }

@@ -87,6 +87,11 @@ impl Object {
         self.kind() == "CustomResourceDefinition" && self.group() == "apiextensions.k8s.io"
     }
 
+    /// Whether it is a Namespace or CRD.
+    pub(crate) fn is_container(&self) -> bool {
+        self.is("Namespace") || self.is_crd()
+    }
+
     /// Returns the identity in the cluster.
     pub(crate) fn key(&self) -> [Text; 4] {
         [self.group(), self.kind(), self.namespace(), self.name()].map(Text::from)

@@ -40,4 +40,5 @@ pub use compiler::{Context, compile};
 #[doc(hidden)]
 pub mod internal {
     pub use crate::compiler::compile_with;
+    pub use crate::hooks::{Mark, is_later_hook};
 }

@@ -10,6 +10,7 @@ use rustc_hash::{FxHashMap, FxHashSet};
 use yaml::{Node, Text};
 
 use crate::compiler::{Compiler, Result};
+use crate::hooks::{Mark, is_later_hook};
 use crate::imports::import_manifest;
 use crate::limits::NODE_BYTES;
 use crate::{Connection, Edge, EdgeKind, Object, Role, Target, manifest};
@@ -45,17 +46,18 @@ impl Compiler<'_> {
     pub(crate) fn link_network(&mut self) -> Result<(Network, Vec<Connection>)> {
         let objects = 0..self.objects.len();
         // Of the objects that are only awaited, just a Service has content.
-        let content = |object: &Object| match object.role.is_managed() || object.is("Service") {
-            true => object.manifest.clone(),
-            false => Node::null(),
+        // The first version of a hook stands for the others.
+        let content = |at: usize| match &self.objects[at] {
+            object
+                if Mark::of(object).is_some() && self.managed.get(&object.key()) != Some(&at) =>
+            {
+                Node::null()
+            }
+            object if object.role.is_managed() || object.is("Service") => object.manifest.clone(),
+            _ => Node::null(),
         };
         let nodes: Vec<_> = (objects.clone())
-            .map(|at| {
-                (
-                    content(&self.objects[at]),
-                    self.declared_selector(at).cloned(),
-                )
-            })
+            .map(|at| (content(at), self.declared_selector(at).cloned()))
             .collect();
         let manifests = objects.zip(&nodes).map(|(at, (node, selector))| Manifest {
             node,
@@ -145,6 +147,7 @@ impl Compiler<'_> {
                 // Pods that only the catalog describes add no order, so that a new entry changes no hash.
                 let is_declared = |at: &usize| {
                     manifest::workload(&self.objects[*at].manifest).is_some()
+                        && !is_later_hook(&self.objects[*at])
                         || self.declared_selector(*at).is_some()
                 };
                 backends.insert(index, objects.filter(is_declared).collect());

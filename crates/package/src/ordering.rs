@@ -5,6 +5,7 @@ use rustc_hash::FxHashMap;
 use yaml::Text;
 
 use crate::compiler::{Compiler, Result};
+use crate::hooks::are_versions;
 use crate::plan::{Named, Prerequisite};
 use crate::{Edge, EdgeKind, Object, Role, Target, manifest};
 
@@ -17,7 +18,7 @@ impl Compiler<'_> {
                 continue;
             }
             let earlier = *self.managed.entry(object.key()).or_insert(index);
-            if earlier != index {
+            if earlier != index && !are_versions(&self.objects, index, earlier) {
                 let earlier = &self.objects[earlier];
                 let message = format!(
                     "`{}` and `{}` both define {} `{}`",

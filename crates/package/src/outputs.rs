@@ -60,7 +60,8 @@ impl Compiler<'_> {
             (Handle::Owner(Owner::Item(item)), "objects") => {
                 let objects = self.items[item].objects.clone();
                 self.charge(objects.len() * NODE_BYTES, span)?;
-                let entries = objects.map(|index| {
+                let objects = objects.filter(|it| !crate::hooks::is_later_hook(&self.objects[*it]));
+                let entries = Vec::from_iter(objects).into_iter().map(|index| {
                     let key = format!(
                         "{}/{}",
                         self.objects[index].kind(),

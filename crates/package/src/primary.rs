@@ -3,6 +3,7 @@
 use yaml::Node;
 
 use crate::compiler::{Compiler, Result, all};
+use crate::hooks::is_later_hook;
 use crate::outputs::Owner;
 use crate::tasks::Task;
 use crate::{EdgeKind, manifest};
@@ -70,6 +71,12 @@ impl Compiler<'_> {
     }
 
     fn choose(&mut self, roots: &[usize], objects: &[usize]) -> Result<Primary> {
+        let [roots, objects] = &[roots, objects].map(|indices| {
+            let lasting = indices
+                .iter()
+                .filter(|it| !is_later_hook(&self.objects[**it]));
+            lasting.copied().collect::<Vec<_>>()
+        });
         let is_workload =
             |index: usize| manifest::workload(&self.objects[index].manifest).is_some();
         let root = only(roots, |_| true)

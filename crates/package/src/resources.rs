@@ -6,6 +6,7 @@ use yaml::{Node, Step, Text};
 
 use crate::compiler::{Compiler, Item, Result};
 use crate::expression::Site;
+use crate::hooks::Stage;
 use crate::interpolation::bare;
 use crate::limits::{self, MAX_ITERATIONS, NODE_BYTES};
 use crate::plan::Resource;
@@ -18,8 +19,9 @@ pub(crate) struct Draft {
     pub(crate) manifest: Node,
     role: Role,
     pub(crate) edges: Vec<Edge>,
-    /// Its position among the hooks of a chart. Each stage waits for the previous one.
-    pub(crate) stage: usize,
+    pub(crate) stage: Stage,
+    /// The release name of its chart.
+    pub(crate) release: Text,
 }
 
 impl Draft {
@@ -28,7 +30,8 @@ impl Draft {
             manifest,
             role,
             edges: Vec::new(),
-            stage: 0,
+            stage: Stage::default(),
+            release: Text::new(),
         }
     }
 }
@@ -250,6 +253,7 @@ impl Compiler<'_> {
         });
         let resource = self.resource_of(item).clone();
         let stages: Vec<_> = drafts.iter().map(|draft| draft.stage).collect();
+        let release = drafts.first().map(|draft| draft.release.clone());
         for draft in drafts {
             let mut object = Object::new(
                 self.resource_id(instance, index),
@@ -266,6 +270,10 @@ impl Compiler<'_> {
                 ..object
             });
             self.item_of.insert(object, item);
+        }
+        if let Some(release) = release.filter(|_| resource.spec.chart.is_some()) {
+            let release = format!("{}/{release}", self.resource_id(instance, index));
+            self.mark_hooks(objects.clone(), &stages, &release);
         }
         self.set_readiness(item)?;
         if resource.is_body() {

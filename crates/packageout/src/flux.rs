@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, HashSet};
 use package::{Compiled, Edge, EdgeKind, Object, Role};
 use yaml::{Node, Span};
 
+use crate::flux_hooks::Hooks;
 use crate::manifest::{self, MAX_NAME};
 use crate::stages::{self, Group, Stage};
 use crate::{File, health};
@@ -66,6 +67,8 @@ type Members<'a> = BTreeMap<Stage, Vec<&'a Object>>;
 
 /// Returns one Kustomization per instance, or several where its inner order requires that.
 pub fn flux_tree(cluster: &Compiled, options: &FluxOptions) -> FluxTree {
+    let hooks = Hooks::new(cluster);
+    let cluster = &*hooks.retain(cluster);
     let stages = stages::assign(cluster);
     let mut members = Members::new();
     for (index, stage) in stages.iter().enumerate() {
@@ -98,7 +101,7 @@ pub fn flux_tree(cluster: &Compiled, options: &FluxOptions) -> FluxTree {
         };
         kustomizations.push(kustomization(name, objects, &dependencies, options).at(span));
         tree.files
-            .extend(stage_files(cluster, name, objects, &survivors));
+            .extend(stage_files(cluster, name, objects, &survivors, &hooks));
         tree.dependencies.extend(dependencies);
     }
     // Flux stops scanning at a kustomization file, so this one hides the manifests from the parent.
@@ -271,10 +274,16 @@ fn stage_files(
     name: &str,
     objects: &[&Object],
     survivors: &HashSet<&str>,
+    hooks: &Hooks<'_>,
 ) -> Vec<File> {
     let managed = objects.iter().filter(|object| object.role.is_managed());
     let documents: Vec<_> = managed
-        .map(|object| flux_manifest(cluster, object, survivors.contains(object.id.as_str())))
+        .map(|object| {
+            let mut manifest =
+                flux_manifest(cluster, object, survivors.contains(object.id.as_str()));
+            hooks.adapt(object, &mut manifest);
+            manifest
+        })
         .collect();
     let directory = directory(name);
     match documents.is_empty() {

@@ -1,3 +1,6 @@
 //! Items for the other fluxlint crates. They are not part of the API, and may change in any release.
 
+pub use package::internal::is_later_hook;
+
+pub use crate::flux_hooks::inexact_hooks;
 pub use crate::restore::graph_of;

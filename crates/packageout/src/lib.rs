@@ -6,7 +6,9 @@
 mod directory;
 mod file;
 mod flux;
+mod flux_hooks;
 mod health;
+mod hooks;
 #[doc(hidden)]
 pub mod internal;
 mod inventory;

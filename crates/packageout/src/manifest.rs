@@ -3,6 +3,7 @@
 use std::collections::HashSet;
 
 use catalog::internal::{Catalog, Persistence};
+use package::internal::{Mark, is_later_hook};
 use package::{Compiled, EdgeKind, Object, Target};
 use yaml::Node;
 
@@ -12,14 +13,15 @@ use crate::stages::targets;
 pub(crate) const MAX_NAME: usize = 63;
 const SUFFIX: usize = 10;
 
-/// Returns the manifest to apply. A Job's template is immutable, so its name gets a hash.
+/// Returns the manifest to apply. A Job's template is immutable, so its name gets a hash,
+/// unless it is a Helm hook.
 pub(crate) fn finalize(cluster: &Compiled, object: &Object) -> Node {
-    let mut manifest = object.manifest.clone();
+    let mut manifest = Mark::remove(object);
     if (object.group(), object.kind()) == ("batch", "Job")
         && object.role.is_managed()
-        && let Some(name) = manifest.path_mut(&["metadata", "name"])
+        && Mark::of(object).is_none()
     {
-        *name = Node::string(with_hash(object.name(), &job_hash(cluster, object))).at(name.span);
+        append_hash(&mut manifest, &job_hash(cluster, object));
     }
     manifest
 }
@@ -38,6 +40,13 @@ pub(crate) fn hide_recipes(manifest: &mut Node) {
     }
 }
 
+/// Appends the start of a hash to the name of an object.
+pub(crate) fn append_hash(manifest: &mut Node, hash: &str) {
+    if let Some(name) = manifest.path_mut(&["metadata", "name"]) {
+        *name = Node::string(with_hash(name.as_str().unwrap_or_default(), hash)).at(name.span);
+    }
+}
+
 /// Hashes a Job with its direct dependencies in the same instance, so that a new script or a new
 /// root runs it again, but a change to a neighbour does not.
 fn job_hash(cluster: &Compiled, job: &Object) -> String {
@@ -46,10 +55,11 @@ fn job_hash(cluster: &Compiled, job: &Object) -> String {
         _ => None,
     });
     let inputs = inputs
-        .filter(|input| input.instance == job.instance)
+        .filter(|input| input.instance == job.instance && !is_later_hook(input))
         .chain([job]);
-    let manifests: std::collections::BTreeSet<_> =
-        inputs.map(|input| yaml::to_json(&input.manifest)).collect();
+    let manifests: std::collections::BTreeSet<_> = inputs
+        .map(|input| yaml::to_json(&Mark::remove(input)))
+        .collect();
     sealed::content_hash(manifests)
 }
 

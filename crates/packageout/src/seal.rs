@@ -6,7 +6,7 @@ use sealed::{Action, Dependency, DependencyKind, Error, Graph, Node, ObjectRef};
 use serde_json::json;
 use yaml::Text;
 
-use crate::{File, manifest};
+use crate::{File, hooks, manifest};
 
 /// Seals the objects of a cluster, and one PackageInstance per instance.
 ///
@@ -32,6 +32,7 @@ pub fn seal(cluster: &Compiled) -> Result<Graph, Error> {
             namespaces.get(instance.id.namespace.as_str()).copied(),
         ));
     }
+    hooks::expand(cluster, &mut nodes);
     Graph::seal(&cluster.name, nodes)
 }
 
@@ -128,6 +129,11 @@ pub fn sealed_files(graph: &Graph, namespace: &str) -> Result<Vec<File>, Error> 
         .nodes()
         .par_iter()
         .enumerate()
+        // Whoever applies these files must not run the hooks of an upgrade or a removal.
+        .filter(|(_, node)| {
+            let event = sealed::internal::release_of(node).and_then(|(_, event)| event);
+            event.is_none_or(|event| event.ends_with("-install"))
+        })
         .filter_map(|(index, node)| {
             let path = format!(
                 "manifests/{}-{:.100}.yaml",

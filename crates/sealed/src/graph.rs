@@ -183,7 +183,9 @@ fn validate_objects(nodes: &[Node]) -> Result<(), Error> {
         }
         if let Action::Apply { manifest, .. } = &node.action {
             parse_manifest(manifest, object).ok_or_else(invalid)?;
-            if let Some(first) = owners.insert(object.key(), &node.id) {
+            if !crate::hooks::is_hook(node)
+                && let Some(first) = owners.insert(object.key(), &node.id)
+            {
                 return Err(Error::DuplicateObject(first.clone(), node.id.clone()));
             }
         }

@@ -1,5 +1,6 @@
 //! Items for the other fluxlint crates. They are not part of the API, and may change in any release.
 
+pub use crate::hooks::{HOOK, RELEASE, is_hook, release_of};
 pub use crate::lifecycle::{HOLDS_DATA, Lifecycle};
 
 /// Placeholders for values that are generated in the cluster, and their recipes.

@@ -10,6 +10,7 @@ mod error;
 mod generated;
 mod graph;
 mod hash;
+mod hooks;
 #[doc(hidden)]
 pub mod internal;
 mod lifecycle;

@@ -83,7 +83,10 @@ pub fn store(graph: &Graph, namespace: &str) -> Result<Stored, Error> {
         });
     }
     let spec = ActivationSpec {
-        format_version: match nodes.iter().any(generated::has_recipes) {
+        format_version: match nodes
+            .iter()
+            .any(|it| generated::has_recipes(it) || crate::hooks::is_hook(it))
+        {
             true => EXTENDED_VERSION,
             false => FORMAT_VERSION,
         },

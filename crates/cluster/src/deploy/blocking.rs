@@ -4,6 +4,7 @@ use kube::Client;
 use sealed::{Activation, Graph};
 
 use super::setup::check_no_operator;
+use super::status::ClusterStatus;
 use super::store::Store;
 use super::target::{Target, validate_name};
 use super::{
@@ -60,6 +61,23 @@ pub fn preview(
             .await?;
         let target = Target::new(client, &options.namespace, graph, options)?;
         super::preview::compare(&target, state, observer).await
+    })
+}
+
+/// Returns the state of a cluster, without writing. `file` is its current graph, if that is known.
+///
+/// # Errors
+///
+/// Fails if the inventory or the latest revision cannot be read.
+pub fn status(
+    connect: &ConnectOptions,
+    cluster: &str,
+    file: Option<&Graph>,
+    options: &Options,
+    announce: impl FnOnce(&str),
+) -> Result<ClusterStatus, DeployError> {
+    block(async {
+        super::status::read(open(connect, announce).await?, cluster, file, options).await
     })
 }
 

@@ -21,6 +21,8 @@ use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 use tokio::time::{Instant, MissedTickBehavior, interval};
 
 use self::listing::{Content, Listing};
+use super::hooks::{Hooks, Runner};
+use super::journal::{Entry, Journal};
 use super::lock::Lock;
 use super::ownership::{is_terminating, owner};
 use super::target::Target;
@@ -40,8 +42,10 @@ pub(super) fn poll_delay(start: Instant) -> Duration {
 
 enum Response {
     Started(Result<Started, DeployError>),
-    /// The Job completed in an earlier run.
+    /// The node is idle, or a Job that completed in an earlier run.
     AlreadyCompleted,
+    HookStarted(Result<Option<Value>, DeployError>),
+    HookFinished(Result<(), DeployError>),
     Read(Result<Option<Value>, ClusterError>),
 }
 
@@ -69,6 +73,10 @@ struct Tracked {
 struct Driver<'a> {
     target: &'a Target<'a>,
     lock: &'a Lock<'a>,
+    hooks: &'a Hooks,
+    journal: &'a Journal,
+    /// The operations of releases that have yet to succeed.
+    operations: Vec<&'a (String, Vec<usize>)>,
     /// Whether an earlier run deployed this graph successfully.
     is_repeat: bool,
     run: Run,
@@ -92,6 +100,8 @@ struct Driver<'a> {
 pub(super) async fn apply_graph(
     target: &Target<'_>,
     lock: &Lock<'_>,
+    hooks: &Hooks,
+    journal: &Journal,
     is_repeat: bool,
     observer: &mut dyn Observer,
 ) -> Result<(Report, Vec<usize>), DeployError> {
@@ -100,6 +110,9 @@ pub(super) async fn apply_graph(
     let mut driver = Driver {
         target,
         lock,
+        hooks,
+        journal,
+        operations: hooks.operations.iter().collect(),
         is_repeat,
         run: Run::for_graph(target.graph, target.options.limits()),
         start: Instant::now(),
@@ -113,6 +126,7 @@ pub(super) async fn apply_graph(
         retries,
         report_retry,
     };
+    driver.run.hide(&target.is_idle);
     driver.drive(observer).await?;
     if driver.run.succeeded() {
         driver.find_stale().await;
@@ -122,7 +136,7 @@ pub(super) async fn apply_graph(
     Ok((driver.report(), widened.collect()))
 }
 
-impl Driver<'_> {
+impl<'a> Driver<'a> {
     async fn drive(&mut self, observer: &mut dyn Observer) -> Result<(), DeployError> {
         let mut ticks = interval(TICK);
         ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
@@ -133,6 +147,9 @@ impl Driver<'_> {
             for (index, status) in self.run.take_changes() {
                 if self.run.status(index).phase != Phase::Running && !self.nodes[index].is_stale {
                     self.polled.remove(&index);
+                }
+                if status.phase == Phase::Ready {
+                    self.record(index);
                 }
                 observer.node(index, &status);
             }
@@ -158,13 +175,74 @@ impl Driver<'_> {
         }
     }
 
+    /// Records what a ready node has finished, so that an interruption does not repeat it.
+    fn record(&mut self, index: usize) {
+        let target = self.target;
+        if let Some(key) = target
+            .jobs
+            .get(&index)
+            .filter(|_| !target.has_finished(index))
+        {
+            self.journal.note(Entry::Job(key.clone()));
+        }
+        let is_ready = |index: &usize| self.run.status(*index).phase == Phase::Ready;
+        for (name, _) in self
+            .operations
+            .extract_if(.., |(_, nodes)| nodes.iter().all(is_ready))
+        {
+            self.journal.note(Entry::Completed(name.clone()));
+        }
+    }
+
+    fn runner(&self, index: usize) -> Option<Runner<'a>> {
+        Some(Runner {
+            target: self.target,
+            lock: self.lock,
+            journal: self.journal,
+            step: self.hooks.steps.get(&index)?,
+        })
+    }
+
+    /// Handles the response of a hook, which is neither watched nor polled here.
+    fn on_hook(
+        &mut self,
+        runner: Runner<'a>,
+        index: usize,
+        response: Response,
+    ) -> Result<(), DeployError> {
+        let event = match response {
+            Response::HookStarted(Ok(live)) => {
+                let finish =
+                    async move { (index, Response::HookFinished(runner.finish(live).await)) };
+                self.requests.push(Box::pin(finish));
+                let step = runner.step;
+                let reason = step
+                    .runs()
+                    .then(|| format!("the {} hook is running", step.event));
+                Event::Completed(Readiness::Pending(reason.unwrap_or_default()))
+            }
+            Response::HookStarted(Err(error)) | Response::HookFinished(Err(error)) => {
+                Event::Rejected(self.target.describe(error)?)
+            }
+            _ => Event::Observed(Readiness::Ready),
+        };
+        self.run.handle(index, event, self.start.elapsed());
+        Ok(())
+    }
+
     fn start_node(&mut self, index: usize) {
+        let runner = self.runner(index);
         let (target, lock, listing) = (self.target, self.lock, self.listing);
         let is_repeat = self.is_repeat;
         // A graph that was deployed successfully has no pods of an earlier revision.
         let workload = self.policies.get(&index).copied().filter(|_| !is_repeat);
         let start = async move {
             let object = &target.graph.nodes()[index].object;
+            if let Some(runner) = runner {
+                return Response::HookStarted(runner.start().await);
+            } else if target.is_idle[index] {
+                return Response::AlreadyCompleted;
+            }
             Response::Started(match target.manifest(index) {
                 None => match target.api.get(object).await {
                     Ok(live) => Ok(Started {
@@ -219,11 +297,23 @@ impl Driver<'_> {
 
     fn on_response(&mut self, index: usize, response: Response) -> Result<(), DeployError> {
         self.nodes[index].is_busy = false;
+        if let Some(runner) = self.runner(index) {
+            return self.on_hook(runner, index, response);
+        }
         self.reads -= usize::from(matches!(response, Response::Read(_)));
         let is_batch_complete = self.reads == 0 && matches!(response, Response::Read(_));
         let event = match response {
-            Response::AlreadyCompleted => Event::Completed(Readiness::Ready),
+            Response::AlreadyCompleted | Response::HookStarted(_) | Response::HookFinished(_) => {
+                Event::Completed(Readiness::Ready)
+            }
             Response::Started(Ok(started)) => {
+                if started
+                    .effect
+                    .is_some_and(|effect| effect != Effect::Unchanged)
+                    && let Some((name, _)) = self.operations.iter().find(|it| it.1.contains(&index))
+                {
+                    self.journal.note(Entry::Written(name.clone()));
+                }
                 self.nodes[index].effect = started.effect;
                 self.nodes[index].is_widened = started.is_widened;
                 Event::Completed(self.assess(index, started.live.as_ref()))
@@ -312,6 +402,9 @@ impl Driver<'_> {
         let target = self.target;
         let listing = Listing::new(target, Content::Metadata);
         for (index, node) in target.graph.nodes().iter().enumerate() {
+            if target.is_idle[index] || self.hooks.steps.contains_key(&index) {
+                continue;
+            }
             let listed = match self.nodes[index].effect {
                 Some(_) => listing.take(&node.object).await,
                 None => None,
@@ -328,7 +421,14 @@ impl Driver<'_> {
             ..Report::default()
         };
         for (index, node) in self.nodes.iter().enumerate() {
-            let status = self.run.status(index).clone();
+            let mut status = self.run.status(index).clone();
+            if let Some(step) = self.hooks.steps.get(&index)
+                && status.phase == Phase::Ready
+                && step.runs()
+                && !step.is_finished
+            {
+                status.message = format!("ran as a {} hook", step.event);
+            }
             if status.phase == Phase::Failed {
                 report
                     .failures

@@ -8,6 +8,8 @@ use serde_json::Value;
 use tokio::time::Instant;
 
 use super::driver::{apply_graph, policies};
+use super::hooks::Hooks;
+use super::journal::Journal;
 use super::lock::{Lock, lease};
 use super::plan::Plan;
 use super::prune::Pruner;
@@ -45,7 +47,7 @@ pub(crate) async fn execute(
     let namespace = &deployment.activation.namespace;
     let mut target = Target::new(deployment.objects.clone(), namespace, graph, options)?;
     let store = Store::new(&deployment.state, namespace, graph.cluster())?;
-    let mut first_seen = None;
+    let mut first_seen = options.selection.as_ref().map(|selection| selection.latest);
     let mut cancel = pin!(cancel);
     loop {
         let state = store.read().await?;
@@ -59,6 +61,7 @@ pub(crate) async fn execute(
         let Plan {
             state,
             removal,
+            hooks,
             predecessor,
             notices,
         } = Box::pin(plan).await?;
@@ -90,6 +93,7 @@ pub(crate) async fn execute(
             store: &store,
             lock: &lock,
             removal,
+            hooks,
             predecessor,
         };
         let result = tokio::select! {
@@ -113,6 +117,7 @@ struct Attempt<'a> {
     store: &'a Store,
     lock: &'a Lock<'a>,
     removal: Removal,
+    hooks: Hooks,
     predecessor: Option<Predecessor>,
 }
 
@@ -136,17 +141,32 @@ impl Attempt<'_> {
         }
         let is_repeat = state.has_deployed(self.target.graph);
         policies::lift_removed(self.target, self.lock, &self.removal.deletable, observer).await?;
-        let (mut report, widened) =
-            apply_graph(self.target, self.lock, is_repeat, observer).await?;
-        report.failures.extend(state.unreadable.clone());
-        report.retained.clone_from(&self.removal.retained);
-        if report.is_success() {
-            let pruner = Pruner::new(self.target, self.lock, &self.removal);
-            state
-                .inventory
-                .remove(&pruner.run(&mut report, observer).await?);
+        let unreadable = state.unreadable.clone();
+        let (journal, writer) = Journal::open(&mut state, self.store, self.lock);
+        let work = async {
+            // The writer ends when this is dropped.
+            let journal = journal;
+            let (target, lock, hooks) = (self.target, self.lock, &self.hooks);
+            let (mut report, widened) =
+                apply_graph(target, lock, hooks, &journal, is_repeat, observer).await?;
+            report.failures.extend(unreadable);
+            report.retained.clone_from(&self.removal.retained);
+            let mut pruned = None;
+            if report.is_success() {
+                let pruner = Pruner::new(target, lock, &self.removal);
+                pruned = Some(
+                    pruner
+                        .run(&hooks.uninstalls, &journal, &mut report, observer)
+                        .await?,
+                );
+            }
+            Ok::<_, DeployError>((report, widened, pruned))
+        };
+        let (mut report, widened, pruned) = tokio::join!(Box::pin(work), Box::pin(writer)).0?;
+        if let Some(pruned) = pruned {
+            state.inventory.remove(&pruned);
             state.inventory.remove(&self.removal.forgotten);
-            state.inventory.settle(self.target.graph);
+            (state.inventory).settle_except(self.target.graph, &self.removal.outside);
             report.failures.extend_from_slice(&self.removal.unreadable);
         } else {
             report
@@ -157,11 +177,7 @@ impl Attempt<'_> {
                 }));
         }
         policies::narrow(self.target, self.lock, &widened, &mut report, observer).await?;
-        jobs::record(
-            state.finished.get_or_insert_default(),
-            self.target.graph,
-            &report,
-        );
+        jobs::record(state.finished.get_or_insert_default(), self.target, &report);
         report.revision = state.finish(report.is_success());
         self.store.save(&mut state, self.lock).await?;
         report.elapsed = start.elapsed();
@@ -207,8 +223,7 @@ impl Attempt<'_> {
                 .retire(client, &activation.namespace, options, self.lock)
                 .await?;
         }
-        if let Some(expired) =
-            state.begin(&activation.spec, graph.nodes().len(), options.is_rollback)
+        if let Some(expired) = state.begin(&activation.spec, graph.nodes().len(), options)
             && !secrets.is_empty()
         {
             self.store

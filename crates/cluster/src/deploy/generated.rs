@@ -122,7 +122,7 @@ impl Generated {
     ) -> Result<Self, DeployError> {
         let mut instances = BTreeMap::<_, Vec<_>>::new();
         for (index, node) in target.graph.nodes().iter().enumerate() {
-            if has_recipes(node) {
+            if has_recipes(node) && !target.is_idle[index] {
                 let instance = node.instance.clone().unwrap_or_default();
                 instances.entry(instance).or_default().push(index);
             }

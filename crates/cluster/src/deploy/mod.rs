@@ -6,7 +6,7 @@
 //! * Objects and inventory are written only under the cluster's Lease.
 
 mod apply;
-mod blocking;
+pub(crate) mod blocking;
 mod claims;
 mod discovery;
 mod drift;
@@ -14,9 +14,11 @@ mod driver;
 mod error;
 mod execute;
 mod generated;
+mod hooks;
 mod jobs;
+mod journal;
 mod lock;
-mod options;
+pub(crate) mod options;
 mod ownership;
 mod plan;
 mod preview;
@@ -26,6 +28,7 @@ mod rename;
 mod report;
 pub(crate) mod secrets;
 mod setup;
+pub(crate) mod status;
 mod store;
 mod target;
 mod watches;

@@ -1,6 +1,6 @@
 //! The settings of a deployment.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use rollout::deploy::Limits;
@@ -38,9 +38,30 @@ pub struct Options {
     pub conflicts: Conflicts,
     /// Whether an object that reports no readiness fails at its timeout, instead of passing.
     pub require_readiness: bool,
+    /// Whether Helm hooks are skipped, and recorded as if they had run.
+    #[doc(hidden)]
+    pub no_hooks: bool,
+    /// The part of the graph to deploy, if not all.
+    #[doc(hidden)]
+    pub selection: Option<Selection>,
+}
+
+/// The instances of a partial deployment. The other nodes of its graph are deployed already.
+#[derive(Debug, Clone)]
+pub struct Selection {
+    /// The instances, including their dependencies.
+    pub instances: BTreeSet<String>,
+    /// The latest revision when the graph was composed.
+    pub latest: u64,
 }
 
 impl Options {
+    /// Whether the objects of an instance may be changed.
+    pub(super) fn includes(&self, instance: Option<&str>) -> bool {
+        (self.selection.as_ref())
+            .is_none_or(|it| instance.is_some_and(|name| it.instances.contains(name)))
+    }
+
     pub(super) fn limits(&self) -> Limits {
         Limits {
             concurrency: self.concurrency,
@@ -64,6 +85,8 @@ impl Default for Options {
             adopt: false,
             conflicts: Conflicts::Report,
             require_readiness: false,
+            no_hooks: false,
+            selection: None,
         }
     }
 }

@@ -9,6 +9,7 @@ use sealed::{Action, Activation, ObjectRef};
 use serde_json::Value;
 
 use super::driver::inherited;
+use super::hooks::Hooks;
 use super::ownership::owner;
 use super::removal::Removal;
 use super::rename::Predecessor;
@@ -22,6 +23,7 @@ pub(super) struct Plan {
     /// The state, with the objects of the graph in its inventory.
     pub state: State,
     pub removal: Removal,
+    pub hooks: Hooks,
     pub predecessor: Option<Predecessor>,
     /// The messages for the observer.
     pub notices: Vec<String>,
@@ -45,19 +47,14 @@ impl Plan {
             }
             None => None,
         };
-        if let Some(first) = state.names.former.first() {
-            target.owner = owner_id(namespace, first);
+        if predecessor.is_some() && options.selection.is_some() {
+            return Err(DeployError::Unsafe {
+                problem: "a partial deployment cannot rename the cluster".into(),
+                remedy: "deploy once without `--instance`".into(),
+            });
         }
-        if state.finished.is_none() {
-            let name = predecessor.as_ref().map_or(graph.cluster(), |it| &it.name);
-            upgrade(client, namespace, name, &mut state).await?;
-        }
-        let is_repeat = state.has_deployed(graph);
-        let finished = state.finished.get_or_insert_default();
-        if is_repeat {
-            finished.extend(jobs::expiring(graph).map(|(_, hash)| hash));
-        }
-        target.finished.clone_from(finished);
+        let name = predecessor.as_ref().map_or(graph.cluster(), |it| &it.name);
+        recall(client, namespace, name, target, &mut state).await?;
 
         let mut merged = state.inventory.merge(graph);
         merged.add_new_names(&options.new_names);
@@ -79,7 +76,7 @@ impl Plan {
         let removal = Removal::plan(target, &merged, rules).await;
 
         let latest = state.history.last();
-        let number = latest.map_or(0, |latest| latest.number);
+        let number = state.latest_number();
         let is_overtaken = *first_seen.get_or_insert(number) != number
             && latest.is_some_and(|latest| latest.activation.hash != graph.root_hash());
         let observed = Observed {
@@ -94,6 +91,7 @@ impl Plan {
                 || (state.last_success()).is_some_and(|it| it.activation.hash == graph.root_hash()),
         };
         state.inventory.remove(&removal.absent);
+        state.inventory.remove(&removal.outside);
         check_plan(&state.inventory, graph, &lifecycle, &observed).map_err(|refusal| {
             DeployError::Unsafe {
                 problem: refusal.problem(),
@@ -108,14 +106,56 @@ impl Plan {
             return Err(unknown_name(name, &merged.removed_data(graph)));
         }
         notices.extend(target.plan_values(client, namespace, &state).await?);
+        let hooks = Hooks::plan(target, &mut state, &removal, &mut notices).await?;
         state.inventory = merged;
         Ok(Plan {
             state,
             removal,
+            hooks,
             predecessor,
             notices,
         })
     }
+
+    /// Completes the `target` of the latest revision, and returns the hooks that are still due.
+    pub async fn observe(
+        client: &Client,
+        namespace: &str,
+        target: &mut Target<'_>,
+        mut state: State,
+    ) -> Result<Hooks, DeployError> {
+        recall(
+            client,
+            namespace,
+            target.graph.cluster(),
+            target,
+            &mut state,
+        )
+        .await?;
+        let notices = &mut Vec::new();
+        target.overrides = inherited::keep_directions(target, &state.inventory, notices).await?;
+        target.plan_values(client, namespace, &state).await?;
+        Hooks::plan(target, &mut state, &Removal::default(), notices).await
+    }
+}
+
+/// Takes the owner and the finished Jobs from the state, which is stored under the name `cluster`.
+async fn recall(
+    client: &Client,
+    namespace: &str,
+    cluster: &str,
+    target: &mut Target<'_>,
+    state: &mut State,
+) -> Result<(), DeployError> {
+    if let Some(first) = state.names.former.first() {
+        target.owner = owner_id(namespace, first);
+    }
+    if jobs::is_outdated(state.finished.as_ref()) {
+        upgrade(client, namespace, cluster, state).await?;
+    }
+    target.finished = jobs::finished(target, state);
+    (state.finished.get_or_insert_default()).extend(target.finished.iter().cloned());
+    Ok(())
 }
 
 /// Returns the error for an argument of `--delete-data` that matches nothing.
@@ -140,7 +180,7 @@ fn unknown_name(name: &str, known: &BTreeSet<String>) -> DeployError {
     }
 }
 
-/// Completes a state of the first release from its last successful graph, if that is still stored.
+/// Completes a state of an earlier release from its last successful graph, if that is still stored.
 async fn upgrade(
     client: &Client,
     namespace: &str,
@@ -157,8 +197,10 @@ async fn upgrade(
     };
     match load(client, &activation).await {
         Ok(graph) => {
-            state.inventory.describe(&graph);
-            state.finished = Some(jobs::expiring(&graph).map(|(_, hash)| hash).collect());
+            if state.finished.is_none() {
+                state.inventory.describe(&graph);
+            }
+            (state.finished.get_or_insert_default()).extend(jobs::keys(&graph).into_values());
             Ok(())
         }
         Err(DeployError::Corrupt(_)) => Ok(()),

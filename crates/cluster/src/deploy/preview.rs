@@ -20,6 +20,7 @@ pub(super) async fn compare(
     let Plan {
         state,
         mut removal,
+        hooks,
         notices,
         ..
     } = Plan::new(client, &options.namespace, &mut target, state, &mut None).await?;
@@ -34,10 +35,13 @@ pub(super) async fn compare(
         deleted: removal.deletable,
         retained: removal.retained,
         failures: removal.failures,
+        hooks: hooks.due(),
         ..Preview::default()
     };
     let nodes = target.graph.nodes().iter().enumerate();
     let nodes = nodes.filter(|(index, _)| !target.has_finished(*index));
+    let nodes =
+        nodes.filter(|(index, _)| !target.is_idle[*index] && !hooks.steps.contains_key(index));
     let manifests = nodes.filter_map(|(index, node)| Some((&node.object, target.manifest(index)?)));
     let mut results = stream::iter(manifests)
         .map(|(object, desired)| async move {

@@ -6,6 +6,7 @@ use futures_util::StreamExt;
 use futures_util::future::BoxFuture;
 use futures_util::stream::FuturesUnordered;
 use rollout::deploy::{Event, Readiness};
+use rollout::internal::prune_with_hooks;
 use rollout::{Phase, Status};
 use sealed::ObjectRef;
 use serde_json::Value;
@@ -13,6 +14,8 @@ use tokio::sync::Semaphore;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::driver::{TICK, poll_delay};
+use super::hooks::Uninstall;
+use super::journal::Journal;
 use super::lock::Lock;
 use super::ownership::is_terminating;
 use super::removal::{Decision, Removal};
@@ -27,6 +30,8 @@ enum Step {
     Retained(String),
     Terminating(Collection, Value),
     Deleted,
+    /// The hooks of an event have run.
+    Ran,
 }
 
 type Request<'a> = BoxFuture<'a, (usize, Result<Step, DeployError>)>;
@@ -55,26 +60,57 @@ impl<'a> Pruner<'a> {
     /// Deletes the confirmed objects. Returns those that leave the inventory.
     pub async fn run(
         &self,
+        uninstalls: &[Uninstall],
+        journal: &Journal,
         report: &mut Report,
         observer: &mut dyn Observer,
     ) -> Result<Vec<ObjectRef>, DeployError> {
         let objects = &self.removal.plan.delete;
-        let mut run = self.removal.plan.run(self.target.options.limits());
+        let releases = uninstalls
+            .iter()
+            .map(|it| (it.name.as_str(), &it.objects[..]));
+        let mut run = prune_with_hooks(&self.removal.plan, releases, self.target.options.limits());
         let mut requests = FuturesUnordered::<Request<'_>>::new();
         let mut forgotten = Vec::new();
         let mut spared = HashSet::new();
         let start = Instant::now();
         loop {
             while let Some(index) = run.poll(start.elapsed()) {
+                let Some(hook) = index.checked_sub(objects.len()) else {
+                    requests.push(Box::pin(async move {
+                        (index, self.delete(&objects[index]).await)
+                    }));
+                    continue;
+                };
+                let (uninstall, phase) = (&uninstalls[hook / 2], hook % 2);
+                if let Some(message) = uninstall.describe(phase) {
+                    run.handle(
+                        index,
+                        Event::Completed(Readiness::Pending(message)),
+                        start.elapsed(),
+                    );
+                }
                 requests.push(Box::pin(async move {
-                    (index, self.delete(&objects[index]).await)
+                    let result = uninstall.run(phase, self.target, self.lock, journal).await;
+                    (index, result.map(|()| Step::Ran))
                 }));
             }
             for (index, mut status) in run.take_changes() {
                 if spared.contains(&index) {
                     status = Status::new(Phase::Skipped, "it changed during the deployment");
                 }
-                self.publish(&objects[index], &status, report, observer);
+                match objects.get(index) {
+                    Some(object) => self.publish(object, &status, report, observer),
+                    None if status.phase == Phase::Failed => {
+                        let name = &uninstalls[(index - objects.len()) / 2].name;
+                        (report.failures)
+                            .push(format!("cannot remove `{name}`: {}", status.message));
+                    }
+                    None if status.phase == Phase::Running && !status.message.is_empty() => {
+                        observer.notice(&status.message);
+                    }
+                    None => {}
+                }
             }
             if run.is_finished() {
                 forgotten.extend_from_slice(&report.deleted);
@@ -83,15 +119,19 @@ impl<'a> Pruner<'a> {
             let Ok(Some((index, step))) = timeout(TICK, requests.next()).await else {
                 continue;
             };
-            let object = objects[index].clone();
+            let object = || objects[index].clone();
             if matches!(step, Ok(Step::Forgotten | Step::Retained(_))) {
                 spared.insert(index);
             }
             let mut readiness = Readiness::Ready;
             match step {
-                Ok(Step::Forgotten) => forgotten.push(object),
-                Ok(Step::Deleted) => report.deleted.push(object),
-                Ok(Step::Retained(reason)) => report.retained.push(Retained { object, reason }),
+                Ok(Step::Forgotten) => forgotten.push(object()),
+                Ok(Step::Ran) => {}
+                Ok(Step::Deleted) => report.deleted.push(object()),
+                Ok(Step::Retained(reason)) => report.retained.push(Retained {
+                    object: object(),
+                    reason,
+                }),
                 Ok(Step::Terminating(collection, live)) => {
                     readiness = Readiness::Pending(describe_termination(&live));
                     requests.push(Box::pin(async move {

@@ -39,6 +39,8 @@ pub(super) struct Removal {
     pub unreadable: Vec<String>,
     /// The errors of objects of the plan that could not be examined.
     pub failures: Vec<String>,
+    /// The objects that have left the graph, but are outside the selection.
+    pub outside: Vec<ObjectRef>,
     /// Kind, namespace and name of each object of the plan.
     names: HashSet<[String; 3]>,
 }
@@ -48,6 +50,11 @@ impl Removal {
     pub async fn plan(target: &Target<'_>, inventory: &Inventory, mut rules: PruneRules) -> Self {
         let mut removal = Removal::default();
         let batch_size = target.options.concurrency.max(1);
+        if let Some(selection) = &target.options.selection {
+            removal.outside = inventory.outside(target.graph, &selection.instances);
+            let outside = removal.outside.iter().cloned();
+            (rules.protected).extend(outside.map(|it| (it, "it is not selected".into())));
+        }
         let draft = plan_prune(inventory, target.graph, &rules);
         let retained = draft.retained.iter().map(|(object, _)| (object, true));
         let stale: Vec<_> = retained
@@ -107,9 +114,9 @@ impl Removal {
             }
             plan = plan_prune(&inventory, target.graph, &rules);
         }
-        let absent: HashSet<_> = removal.absent.iter().collect();
+        let unreported: HashSet<_> = removal.absent.iter().chain(&removal.outside).collect();
         removal.retained = (plan.retained.drain(..))
-            .filter(|(object, _)| !absent.contains(object))
+            .filter(|(object, _)| !unreported.contains(object))
             .map(|(object, reason)| Retained { object, reason })
             .collect();
         removal.names = plan

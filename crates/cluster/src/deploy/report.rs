@@ -98,6 +98,9 @@ pub struct Preview {
     pub retained: Vec<Retained>,
     /// One message for each object that would fail, and for an unreadable inventory.
     pub failures: Vec<String>,
+    /// The Helm hooks that would run, each with its event.
+    #[doc(hidden)]
+    pub hooks: Vec<(&'static str, ObjectRef)>,
 }
 
 /// An object before and after an apply, without status and bookkeeping metadata. The data of a
@@ -129,6 +132,9 @@ pub struct Revision {
     /// Whether a rollback replaced it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_rolled_back: bool,
+    /// The instances that it deployed; empty if all. The others are those of an earlier revision.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub instances: Vec<String>,
     /// The stored graph.
     pub activation: ActivationSpec,
 }

@@ -1,19 +1,20 @@
 //! The state of a deployment: one Secret with the inventory and history, and the stored graphs.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::{Read, Write};
 
 use base64::prelude::{BASE64_STANDARD, Engine};
 use flate2::{Compression, read::GzDecoder, write::GzEncoder};
 use kube::Client;
 use rollout::deploy::Inventory;
+use rollout::internal::Record;
 use sealed::{Activation, ActivationSpec, Graph, keys};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use super::lock::Lock;
 use super::target::validate_name;
-use super::{DeployError, Outcome, Revision};
+use super::{DeployError, Options, Outcome, Revision};
 use crate::request::{Collection, FIELD_MANAGER, RequestError, metadata};
 
 const SECRET_TYPE: &str = "kix.run/inventory.v1";
@@ -35,8 +36,10 @@ pub(super) struct State {
     pub inventory: Inventory,
     pub history: Vec<Revision>,
     pub names: Names,
-    /// The hashes of the Jobs with a TTL that have finished. The first release stored none.
+    /// The keys of the Jobs with a TTL that have finished. The first release stored none.
     pub finished: Option<BTreeSet<String>>,
+    /// The releases of charts with hooks, by name.
+    pub releases: BTreeMap<String, Record>,
     /// The resource version; empty if the Secret does not exist.
     pub version: String,
     /// The error, if the Secret is unreadable. The state is then empty and is never saved.
@@ -51,7 +54,7 @@ impl State {
         &mut self,
         activation: &ActivationSpec,
         nodes: usize,
-        is_rollback: bool,
+        options: &Options,
     ) -> Option<Revision> {
         let latest = self.history.last();
         if self.unreadable.is_some()
@@ -61,7 +64,7 @@ impl State {
         }
         let number = latest.map_or(1, |latest| latest.number.saturating_add(1));
         if let Some(latest) = self.history.last_mut() {
-            latest.is_rolled_back = is_rollback;
+            latest.is_rolled_back = options.is_rollback;
         }
         self.history.push(Revision {
             number,
@@ -69,6 +72,9 @@ impl State {
             time: format!("{:.0}", jiff::Timestamp::now()),
             nodes,
             outcome: Outcome::Incomplete,
+            instances: (options.selection.iter())
+                .flat_map(|it| it.instances.iter().cloned())
+                .collect(),
             activation: activation.clone(),
         });
         // A series of failures must not displace the target of a rollback.
@@ -102,6 +108,11 @@ impl State {
         })
     }
 
+    /// Returns the number of the latest revision, or 0.
+    pub fn latest_number(&self) -> u64 {
+        self.history.last().map_or(0, |latest| latest.number)
+    }
+
     /// Returns the last revision that succeeded.
     pub fn last_success(&self) -> Option<&Revision> {
         (self.history.iter()).rfind(|revision| revision.outcome == Outcome::Succeeded)
@@ -112,18 +123,20 @@ impl State {
         self.inventory = old.inventory.clone();
         self.history = old.history.clone();
         self.finished.clone_from(&old.finished);
+        self.releases.clone_from(&old.releases);
         self.names = Names {
             former: [&old.names.former[..], &[former.into()]].concat(),
             renamed_to: None,
         };
     }
 
-    fn encode(&self) -> [Vec<u8>; 4] {
+    fn encode(&self) -> [Vec<u8>; 5] {
         [
             self.inventory.to_json(),
             json!(self.history).to_string().into(),
             json!(self.names).to_string().into(),
             json!(self.finished).to_string().into(),
+            json!(self.releases).to_string().into(),
         ]
     }
 
@@ -141,6 +154,10 @@ impl State {
             finished: match &secret["data"]["finished"] {
                 Value::Null => None,
                 hashes => serde_json::from_slice(&decompress(hashes)?).ok()?,
+            },
+            releases: match &secret["data"]["releases"] {
+                Value::Null => BTreeMap::new(),
+                records => serde_json::from_slice(&decompress(records)?).ok()?,
             },
             ..State::default()
         })
@@ -185,8 +202,8 @@ impl Store {
 
     /// Writes the state if it has changed. Fails if another run wrote it in the meantime.
     pub async fn save(&self, state: &mut State, lock: &Lock<'_>) -> Result<(), DeployError> {
-        let [inventory, history, names, finished] = state.encode();
-        let hash = sealed::content_hash([&inventory, &history, &names, &finished]);
+        let [inventory, history, names, finished, releases] = state.encode();
+        let hash = sealed::content_hash([&inventory, &history, &names, &finished, &releases]);
         if state.unreadable.is_some() || hash == state.saved {
             return Ok(());
         }
@@ -200,6 +217,7 @@ impl Store {
                 "history": compress(&history)?,
                 "names": compress(&names)?,
                 "finished": compress(&finished)?,
+                "releases": compress(&releases)?,
             },
         });
         lock.acquire().await?;

@@ -1,11 +1,12 @@
 //! A graph together with the cluster that it is deployed to.
 
-use std::collections::{BTreeSet, HashMap, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::sync::OnceLock;
 
 use kube::Client;
 use kubeapi::internal::redact::Matcher;
 use rollout::deploy::Checks;
+use rollout::internal::scope;
 use sealed::Graph;
 use serde_json::Value;
 
@@ -23,7 +24,11 @@ pub(super) struct Target<'a> {
     pub owner: String,
     /// The hashes of all nodes.
     pub hashes: HashSet<&'a str>,
-    /// The hashes of the Jobs with a TTL that have finished.
+    /// Whether each node is left alone: a hook that is not due, or a node outside the selection.
+    pub is_idle: Vec<bool>,
+    /// The keys of the Jobs that are remembered, by node.
+    pub jobs: BTreeMap<usize, String>,
+    /// The keys of those that have finished.
     pub finished: BTreeSet<String>,
     /// The manifests that replace those of the graph, by node.
     pub overrides: HashMap<usize, Value>,
@@ -56,6 +61,11 @@ impl<'a> Target<'a> {
             hashes: (0..graph.nodes().len())
                 .map(|index| graph.hash(index))
                 .collect(),
+            is_idle: match &options.selection {
+                Some(it) => Vec::from_iter(scope(graph, &it.instances).iter().map(|is_in| !is_in)),
+                None => vec![false; graph.nodes().len()],
+            },
+            jobs: super::jobs::keys(graph),
             finished: BTreeSet::new(),
             overrides: HashMap::new(),
             generated: Generated::default(),
@@ -87,7 +97,9 @@ impl<'a> Target<'a> {
 
     /// Whether a node is a Job that must not run again.
     pub fn has_finished(&self, index: usize) -> bool {
-        self.finished.contains(self.graph.hash(index))
+        self.jobs
+            .get(&index)
+            .is_some_and(|key| self.finished.contains(key))
     }
 
     /// Returns the label selector of the owned objects.

@@ -6,6 +6,7 @@ use futures_util::StreamExt;
 use futures_util::future::BoxFuture;
 use futures_util::stream::FuturesUnordered;
 use kube::api::{Api, ApiResource, GroupVersionKind};
+use sealed::internal::is_hook;
 use sealed::{Action, ObjectRef};
 use serde_json::Value;
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
@@ -38,7 +39,9 @@ impl<'a> Watches<'a> {
     pub fn new(target: &'a Target<'a>) -> Self {
         let (sender, receiver) = unbounded_channel();
         let nodes = target.graph.nodes().iter().zip(0..);
-        let applied = nodes.filter(|(node, _)| matches!(node.action, Action::Apply { .. }));
+        let applied = nodes.filter(|(node, index)| {
+            matches!(node.action, Action::Apply { .. }) && !target.is_idle[*index] && !is_hook(node)
+        });
         Watches {
             target,
             indices: applied.map(|(node, index)| (&node.object, index)).collect(),

@@ -19,6 +19,19 @@ pub struct DeployArgs {
     #[arg(long)]
     pub dry_run: bool,
 
+    /// Show whether each instance is ready, and whether the cluster or the file differs from the
+    /// latest revision. Writes nothing, and exits with 1 if an instance is not ready.
+    #[arg(long, conflicts_with_all = ["dry_run", "history", "rollback", "prune_data", "delete_data", "adopt", "no_hooks"])]
+    pub status: bool,
+
+    /// Deploy only this instance and its dependencies, or show only its status. Can be repeated.
+    #[arg(long, value_name = "NAMESPACE/NAME", conflicts_with_all = ["history", "rollback"])]
+    pub instance: Vec<String>,
+
+    /// Skip the Helm hooks that are due, and record them as if they had run.
+    #[arg(long, conflicts_with = "history")]
+    pub no_hooks: bool,
+
     /// List the stored revisions.
     #[arg(long, conflicts_with_all = ["dry_run", "rollback"])]
     pub history: bool,

@@ -13,6 +13,7 @@ use packageout::{File, FluxOptions};
 use rayon::prelude::*;
 
 use crate::cli::{BuildArgs, BuildFormat};
+use crate::rollout_progress::single_line;
 use crate::{Outcome, output, project};
 
 /// Compiles the cluster, and writes the result unless there are errors.
@@ -48,6 +49,7 @@ pub fn run(args: &BuildArgs, quiet: bool) -> Result<Outcome, Error> {
                     .iter()
                     .map(|object| (&*object.id, &object.manifest)),
             );
+            warn_about_hooks(&packageout::internal::inexact_hooks(cluster));
             if lifecycle.cluster_id.is_some() || !lifecycle.delete_data.is_empty() {
                 output::eprint(
                     "warning: Flux ignores `clusterId` and `deleteData` in `spec.lifecycle`",
@@ -86,6 +88,20 @@ pub fn run(args: &BuildArgs, quiet: bool) -> Result<Outcome, Error> {
         new_names: &new_names,
     };
     directory::update(directory, &build, args, quiet)
+}
+
+/// Reports the Helm hooks that Flux does not run as Helm would.
+fn warn_about_hooks(problems: &[String]) {
+    if !problems.is_empty() {
+        let notes = problems
+            .iter()
+            .map(|it| format!("\n  = note: {}", single_line(it)));
+        output::eprint(&format!(
+            "warning: Flux cannot run these Helm hooks as Helm does{}\n  = help: use `fluxlint \
+             deploy` or `--format activation`, or write the chart as a HelmRelease template",
+            notes.collect::<String>()
+        ));
+    }
 }
 
 /// Reports the workloads that ask for a restart, which needs the live objects.

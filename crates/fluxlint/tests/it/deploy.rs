@@ -101,8 +101,10 @@ fn against_an_api_server() {
     let fixture = Fixture::new(server.kubeconfig());
     fixture.deploy("--dry-run", 0, &["target: ", "created ConfigMap/shop/web"]);
     fixture.deploy("--history", 0, &["no revisions"]);
+    fixture.deploy("--status", 1, &["`test` has no revisions"]);
     resumes_after_a_timeout(&fixture, &admin);
     updates_and_rolls_back(&fixture);
+    deploys_one_instance(&fixture, &admin);
     prunes(&fixture);
 }
 
@@ -158,6 +160,48 @@ fn updates_and_rolls_back(fixture: &Fixture) {
     assert_eq!(revisions[2]["hash"], revisions[0]["hash"]);
     fixture.repo.write(PACKAGE_PATH, PACKAGE);
     fixture.deploy("--dry-run", 0, &["0 to apply"]);
+}
+
+fn deploys_one_instance(fixture: &Fixture, admin: &StandIn) {
+    let status = || {
+        let result = fixture.events("--status").pop().unwrap();
+        let row = |row: &Value| json!([row["instance"], row["cluster"], row["file"]]);
+        result["instances"]
+            .as_array()
+            .unwrap()
+            .iter()
+            .map(row)
+            .collect::<Value>()
+    };
+    fixture.deploy(
+        "--status",
+        0,
+        &["2 of 2 ready; revision 3", "`fluxlint deploy`"],
+    );
+    fixture.edit(PACKAGE_PATH, "blue", "red");
+    fixture.deploy("--instance wep", 2, &["did you mean `shop/web`?"]);
+    fixture.deploy(
+        "--instance shop/web",
+        0,
+        &["2 configured", "(only shop/web)"],
+    );
+    fixture.deploy("--history", 0, &["only shop/web"]);
+    assert_eq!(
+        status(),
+        json!([
+            ["shop/web", "same", "same"],
+            ["spare/copy", "same", "differs"]
+        ])
+    );
+    fixture.repo.write(PACKAGE_PATH, PACKAGE);
+    fixture.deploy("--rollback", 0, &["revision 5", "2 configured"]);
+
+    let token = |data| json!({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "token", "namespace": "spare"}, "data": data});
+    admin.apply(&token(json!({"value": "eQ=="})));
+    admin.apply(&token(json!({})));
+    fixture.deploy("--status", 1, &["Secret/spare/token: missing keys: value"]);
+    fixture.deploy("--status --instance shop/web", 0, &["1 of 1 ready"]);
+    admin.apply(&token(json!({"value": "eA=="})));
 }
 
 fn prunes(fixture: &Fixture) {

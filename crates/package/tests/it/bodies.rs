@@ -78,8 +78,15 @@ fn install_hooks_keep_their_order() {
     let outcome = chart("", &[&secret("s", "`x`"), &hooks.concat()]);
     assert_eq!(outcome.dependencies("c/Secret/s"), ["c/Job/pre-install"]);
     assert_eq!(outcome.dependencies("c/Job/post-install"), ["c/Secret/s"]);
-    assert_eq!(outcome.compiled().instances[0].objects.len(), 3);
-    outcome.assert_reports(&["warning[hook-skipped]"]);
+    assert_eq!(outcome.compiled().instances[0].objects.len(), 4);
+    assert!(outcome.dependencies("c/Job/pre-delete").is_empty());
+    assert_eq!(outcome.report, "");
+}
+
+#[test]
+fn a_chart_that_rejects_upgrades_reports_the_hooks_that_it_may_hide() {
+    let hook = "{{ if .Release.IsUpgrade }}{{ fail `no` }}\n# helm.sh/hook\n{{ end }}";
+    chart("", &[&secret("s", "`x`"), hook]).assert_reports(&["warning[hook-skipped]"]);
 }
 
 #[test]

@@ -3,4 +3,5 @@
 
 mod directory;
 mod formats;
+mod hooks;
 mod pruning;

@@ -163,16 +163,19 @@ impl Inventory {
     #[must_use]
     pub fn merge(&self, graph: &Graph) -> Self {
         let mut builder = Builder::default();
+        let mut seen = HashSet::new();
         for (index, node) in graph.nodes().iter().enumerate() {
             let depends_on = builder.translate(graph.dependencies(index));
             match &node.action {
-                Action::Apply { manifest, stateful } => builder.push(Entry {
-                    object: node.object.clone(),
-                    stateful: *stateful,
-                    defines: defined_kind(&node.object, manifest),
-                    depends_on,
-                    details: Some(Details::of(node, manifest, *stateful)),
-                }),
+                // A hook has a node for each of its events.
+                Action::Apply { manifest, stateful } if seen.insert(node.object.key()) => builder
+                    .push(Entry {
+                        object: node.object.clone(),
+                        stateful: *stateful,
+                        defines: defined_kind(&node.object, manifest),
+                        depends_on,
+                        details: Some(Details::of(node, manifest, *stateful)),
+                    }),
                 _ => builder.bypass(depends_on),
             }
         }
@@ -273,12 +276,40 @@ impl Inventory {
     /// Records that `graph` has become ready, so that all other objects count as removed.
     #[doc(hidden)]
     pub fn settle(&mut self, graph: &Graph) {
-        let current = keys(graph);
-        for entry in &mut self.entries {
+        self.settle_except(graph, &[]);
+    }
+
+    /// Like [`Self::settle`], but leaves the objects that a partial deployment did not include.
+    #[doc(hidden)]
+    pub fn settle_except(&mut self, graph: &Graph, others: &[ObjectRef]) {
+        let (current, others) = (keys(graph), HashSet::<_>::from_iter(others));
+        for entry in self
+            .entries
+            .iter_mut()
+            .filter(|it| !others.contains(&it.object))
+        {
             if let Some(details) = &mut entry.details {
                 details.is_removed = !current.contains(&entry.object.key());
             }
         }
+    }
+
+    /// Returns the objects that belong neither to `graph` nor to one of the `instances`.
+    #[doc(hidden)]
+    pub fn outside(&self, graph: &Graph, instances: &BTreeSet<String>) -> Vec<ObjectRef> {
+        let current = keys(graph);
+        (self.entries.iter())
+            .filter(|entry| !current.contains(&entry.object.key()))
+            .filter(|entry| !entry.instance().is_some_and(|it| instances.contains(it)))
+            .map(|entry| entry.object.clone())
+            .collect()
+    }
+
+    /// Iterates over the objects that an earlier run retained.
+    #[doc(hidden)]
+    pub fn removed(&self) -> impl Iterator<Item = &ObjectRef> {
+        let is_removed = |entry: &&Entry| entry.details.as_ref().is_some_and(|it| it.is_removed);
+        self.entries.iter().filter(is_removed).map(|it| &it.object)
     }
 
     /// Whether the inventory has an object or an instance of this name.

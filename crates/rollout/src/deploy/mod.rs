@@ -6,7 +6,7 @@
 //! 2. Drive [`Run::for_graph`], assessing live objects with [`Checks`].
 //! 3. If that succeeded, drive [`PrunePlan::run`], then store [`Inventory::remove`].
 //!
-//! No progress is stored. To resume a deployment, repeat all steps.
+//! Only the progress of hooks is stored. To resume a deployment, repeat all steps.
 
 pub(crate) mod details;
 pub(crate) mod guard;
@@ -14,8 +14,10 @@ mod inventory;
 mod kstatus;
 mod readiness;
 pub(crate) mod refusal;
+pub(crate) mod releases;
 pub(crate) mod retention;
 mod run;
+pub(crate) mod selection;
 
 pub use inventory::{Inventory, PrunePlan};
 pub use readiness::{Checks, Readiness};

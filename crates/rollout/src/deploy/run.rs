@@ -95,6 +95,8 @@ struct Node {
     dependents: Vec<usize>,
     /// Whether readiness is final. A Job must not run again when its TTL deletes it.
     runs_once: bool,
+    /// Whether the task only passes on the order, so that its status is not reported.
+    is_hidden: bool,
     state: State,
     status: Status,
     /// The time at which `state` began.
@@ -140,6 +142,7 @@ impl Run {
                 task,
                 dependents,
                 runs_once: false,
+                is_hidden: false,
                 state: State::Queued,
                 status: waiting.clone(),
                 since: Duration::ZERO,
@@ -173,6 +176,16 @@ impl Run {
             node.runs_once = matches!(source.object.key(), ["batch", "Job", ..]);
         }
         run
+    }
+
+    /// Omits tasks from the status changes and the critical path. Their status stays `Waiting`.
+    #[doc(hidden)]
+    pub fn hide(&mut self, is_hidden: &[bool]) {
+        for (node, is_hidden) in self.nodes.iter_mut().zip(is_hidden) {
+            node.is_hidden = *is_hidden;
+        }
+        self.changes
+            .retain(|(index, _)| !self.nodes[*index].is_hidden);
     }
 
     /// Expires timers and returns the next task to start. Answer each start with
@@ -245,10 +258,12 @@ impl Run {
     /// Returns the chain that ends at the last task to become ready. Each step is the last
     /// dependency that the next one waited for.
     pub fn critical_path(&self) -> Vec<Step> {
-        let chain = std::iter::successors(self.last_ready(0..self.nodes.len()), |node| {
+        let shown = (0..self.nodes.len()).filter(|index| !self.nodes[*index].is_hidden);
+        let chain = std::iter::successors(self.last_ready(shown), |node| {
             self.last_ready(node.task.depends_on.iter().copied())
         });
         let mut steps: Vec<_> = chain
+            .filter(|node| !node.is_hidden)
             .map(|node| Step {
                 name: node.task.name.clone(),
                 started: node.started.unwrap_or_default(),
@@ -313,14 +328,15 @@ impl Run {
         let names: Vec<_> = node
             .dependents
             .iter()
-            .take(MAX_LISTED)
+            .filter(|index| !self.nodes[**index].is_hidden)
             .map(|index| self.name(*index))
             .collect();
         if !names.is_empty() {
-            message += &format!("; required by {}", names.join(", "));
+            let listed = &names[..names.len().min(MAX_LISTED)];
+            message += &format!("; required by {}", listed.join(", "));
         }
-        if node.dependents.len() > MAX_LISTED {
-            message += &format!(" and {} more", node.dependents.len() - MAX_LISTED);
+        if names.len() > MAX_LISTED {
+            message += &format!(" and {} more", names.len() - MAX_LISTED);
         }
         message
     }
@@ -356,7 +372,7 @@ impl Run {
 
         let mut status = Status::new(state.phase(), message);
         status.duration = (state == State::Ready).then_some(node.spent);
-        if status != node.status {
+        if status != node.status && !node.is_hidden {
             self.changes.push((index, status.clone()));
             node.status = status;
         }

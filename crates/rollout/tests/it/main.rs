@@ -10,6 +10,7 @@ mod inventory;
 mod plan;
 mod planner;
 mod readiness;
+mod releases;
 mod retention;
 mod run;
 mod scheduler;

@@ -3,6 +3,7 @@
 mod applying;
 mod fixture;
 mod handover;
+mod hooks;
 mod interruption;
 mod policies;
 mod pruning;

@@ -11,7 +11,9 @@ pub fn is_absent(compilation: &Compilation) -> bool {
     let mut is_absent = true;
     for object in compilation.cluster.iter().flat_map(|it| &it.objects) {
         let annotation = ["metadata", "annotations", RECIPES];
-        if object.manifest.path(&annotation).is_none() {
+        if object.manifest.path(&annotation).is_none()
+            || packageout::internal::is_later_hook(object)
+        {
             continue;
         }
         let mut fields = Vec::new();

@@ -22,6 +22,20 @@ pub fn check_and_seal(
     args: &DeployArgs,
     quiet: bool,
 ) -> Result<Option<Graph>, Error> {
+    let Some((graph, compilation)) = seal(project, args, quiet)? else {
+        return Ok(None);
+    };
+    let files = generated_files(&compilation);
+    drop(compilation);
+    Ok(passes_check(project, &files, args, quiet)?.then_some(graph))
+}
+
+/// Returns the sealed cluster, or prints the errors of the compiler and returns `None`.
+pub fn seal(
+    project: &Project,
+    args: &DeployArgs,
+    quiet: bool,
+) -> Result<Option<(Graph, Compilation)>, Error> {
     let compilation = project::compile(project, &args.repo.network, &args.cluster, false, quiet)?;
     let Some(cluster) = &compilation.cluster else {
         return Ok(None);
@@ -29,9 +43,7 @@ pub fn check_and_seal(
     let graph = packageout::seal(cluster)
         .map_err(|error| Error::new("cannot seal the cluster").because(error))?
         .with_lifecycle(lifecycle::sealed(&compilation.lifecycle));
-    let files = generated_files(&compilation);
-    drop(compilation);
-    Ok(passes_check(project, &files, args, quiet)?.then_some(graph))
+    Ok(Some((graph, compilation)))
 }
 
 /// Returns the Flux tree that the check must render for a cluster.

@@ -4,16 +4,19 @@ mod history;
 mod input;
 mod observer;
 mod preview;
+mod selection;
+mod status;
 mod summary;
 
 use cluster::ClusterError;
 use cluster::deploy::{self, Conflicts, DeployError, Options};
-use engine::Error;
+use engine::{Error, Project};
 
 use crate::cli::DeployArgs;
-use crate::{Outcome, project};
+use crate::rollout_progress::single_line;
+use crate::{Outcome, output, project};
 
-/// Deploys, previews or lists revisions.
+/// Deploys, previews, or shows the status or the revisions.
 pub fn run(args: &DeployArgs, quiet: bool) -> Result<Outcome, Error> {
     let connection = args.connection.options();
     let project = project::open(&args.repo)?;
@@ -23,7 +26,11 @@ pub fn run(args: &DeployArgs, quiet: bool) -> Result<Outcome, Error> {
         return summary::history(&revisions).print(args.format);
     }
     let mut options = options(args);
-    let graph = if let Some(revision) = args.rollback {
+    options.new_names = input::new_names(&project, &args.cluster);
+    if args.status {
+        return show_status(&project, args, &options, quiet);
+    }
+    let mut graph = if let Some(revision) = args.rollback {
         let name = input::cluster_name(&project, &args.cluster)?;
         options.is_rollback = true;
         options.lifecycle = input::rollback_lifecycle(&project, &args.cluster)?;
@@ -33,11 +40,13 @@ pub fn run(args: &DeployArgs, quiet: bool) -> Result<Outcome, Error> {
     } else {
         return summary::check_failed().print(args.format);
     };
-    options.new_names = input::new_names(&project, &args.cluster);
     drop(project);
+    if !args.instance.is_empty() {
+        graph = selection::graph(&connection, &graph, &args.instance, &mut options)?;
+    }
 
     options.lifecycle.delete_data = args.delete_data.iter().cloned().collect();
-    let summary = observer::observe(&graph, args, quiet, |observer| match args.dry_run {
+    let mut summary = observer::observe(&graph, args, quiet, |observer| match args.dry_run {
         true => preview::summarise(
             &graph,
             &deploy::preview(&connection, &graph, &options, observer).map_err(explain)?,
@@ -47,7 +56,27 @@ pub fn run(args: &DeployArgs, quiet: bool) -> Result<Outcome, Error> {
             Ok(summary::deployment(&graph, &report, quiet))
         }
     })?;
+    if let Some(selection) = &options.selection {
+        summary.add_selection(&selection.instances);
+    }
     summary.print(args.format)
+}
+
+fn show_status(
+    project: &Project,
+    args: &DeployArgs,
+    options: &Options,
+    quiet: bool,
+) -> Result<Outcome, Error> {
+    let name = input::cluster_name(project, &args.cluster)?;
+    let file = input::seal(project, args, quiet)?.map(|(graph, _)| graph);
+    let announce = |target: &str| output::eprint(&format!("target: {}", single_line(target)));
+    let connection = args.connection.options();
+    let found = cluster::internal::status(&connection, &name, file.as_ref(), options, announce)
+        .map_err(explain)?;
+    let graphs = Vec::from_iter(file.iter().chain(found.latest.iter().map(|it| &it.1)));
+    let only = selection::resolve(&args.instance, &graphs, &options.new_names)?;
+    status::summarise(&name, &found, file.as_ref(), &only).print(args.format)
 }
 
 fn options(args: &DeployArgs) -> Options {
@@ -58,6 +87,7 @@ fn options(args: &DeployArgs) -> Options {
     options.lock_timeout = args.lock_timeout.unwrap_or_default();
     options.prune_data = args.prune_data;
     options.adopt = args.adopt;
+    options.no_hooks = args.no_hooks;
     options.require_readiness = args.require_readiness;
     if args.force_conflicts {
         options.conflicts = Conflicts::Force;

@@ -36,6 +36,15 @@ pub fn summarise(graph: &Graph, preview: &Preview) -> Result<Summary, Error> {
             .extend(lines.iter().map(|line| format!("  {line}")));
         changes.push(json!({"object": object, "effect": effect, "diff": lines}));
     }
+    let hooks = preview.hooks.iter();
+    (summary.lines).extend(
+        hooks
+            .clone()
+            .map(|(event, object)| format!("{event} hook {object}")),
+    );
+    summary.json["hooks"] = hooks
+        .map(|(event, object)| json!({"event": event, "object": object.to_string()}))
+        .collect();
     summary.add_pruning(&preview.deleted, &preview.retained);
     summary.add_failures(&preview.failures);
     summary.lines.push(format!(

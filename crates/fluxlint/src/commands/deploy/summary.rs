@@ -1,5 +1,7 @@
 //! The final output of `deploy`.
 
+use std::collections::BTreeSet;
+
 use cluster::deploy::{self, Effect, Report, Retained, Revision};
 use engine::Error;
 use rollout::Phase;
@@ -47,6 +49,15 @@ impl Summary {
             self.lines
                 .push("note: to delete retained data, name it with --delete-data or in `spec.lifecycle.deleteData`".into());
         }
+    }
+
+    /// Adds the instances of a partial deployment to the last line.
+    pub fn add_selection(&mut self, instances: &BTreeSet<String>) {
+        let names = Vec::from_iter(instances.iter().map(String::as_str));
+        if let Some(line) = self.lines.last_mut() {
+            *line += &format!(" (only {})", names.join(", "));
+        }
+        self.json["instances"] = names.into();
     }
 
     /// Adds the causes of a failure.
@@ -189,6 +200,15 @@ fn counts(report: &Report) -> Vec<(&'static str, usize)> {
         .collect()
 }
 
+/// Returns the name of a revision's outcome in reports.
+pub fn outcome_name(revision: &Revision) -> &'static str {
+    match revision.outcome {
+        deploy::Outcome::Incomplete => "incomplete",
+        deploy::Outcome::Succeeded => "succeeded",
+        deploy::Outcome::Failed => "failed",
+    }
+}
+
 /// Lists revisions.
 pub fn history(revisions: &[(Revision, bool)]) -> Summary {
     let mut summary = Summary::new("history", true);
@@ -205,12 +225,10 @@ pub fn history(revisions: &[(Revision, bool)]) -> Summary {
             ..
         } = revision;
         let hash = &revision.activation.hash;
-        let outcome = match revision.outcome {
-            deploy::Outcome::Incomplete => "incomplete",
-            deploy::Outcome::Succeeded => "succeeded",
-            deploy::Outcome::Failed => "failed",
-        };
+        let outcome = outcome_name(revision);
+        let only = format!("  only {}", revision.instances.join(", "));
         let remarks = [
+            (!revision.instances.is_empty(), only.as_str()),
             (revision.is_rolled_back, "  rolled back"),
             (
                 !is_available,
@@ -224,6 +242,7 @@ pub fn history(revisions: &[(Revision, bool)]) -> Summary {
         rows.push(json!({
             "revision": number, "outcome": outcome, "objects": nodes, "hash": hash, "started": time,
             "rolledBack": revision.is_rolled_back, "available": is_available,
+            "instances": revision.instances,
         }));
     }
     summary.json["revisions"] = rows.into();

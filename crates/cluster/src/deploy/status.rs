@@ -1,0 +1,169 @@
+//! Compares the latest revision with the cluster, without writing.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use futures_util::{StreamExt, stream};
+use kube::Client;
+use rollout::deploy::Readiness;
+use sealed::internal::is_hook;
+use sealed::{Activation, Graph};
+
+use super::apply::Attempt;
+use super::drift::content;
+use super::plan::Plan;
+use super::store::Store;
+use super::target::Target;
+use super::{DeployError, Effect, Options, Revision, load};
+use crate::request::Collection;
+
+/// The program that manages a cluster.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Manager {
+    /// There is no Activation object.
+    Deploy,
+    /// The operator reconciles an Activation.
+    Operator,
+    /// The Activation is suspended.
+    SuspendedOperator,
+}
+
+/// The state of a cluster.
+pub struct ClusterStatus {
+    /// The program that manages it.
+    pub manager: Manager,
+    /// The latest revision, and its graph.
+    pub latest: Option<(Revision, Graph)>,
+    /// The instances of that graph.
+    pub instances: BTreeMap<String, InstanceStatus>,
+}
+
+/// The state of an instance. Each entry names an object.
+#[derive(Debug, Clone, Default)]
+pub struct InstanceStatus {
+    /// The objects that are not ready.
+    pub unready: BTreeSet<String>,
+    /// The objects that differ from the revision.
+    pub drifted: BTreeSet<String>,
+    /// The objects that could not be compared.
+    pub unchecked: BTreeSet<String>,
+}
+
+/// Reads the state of `cluster`. The graph of the `file` stands in for storage that is gone.
+pub(super) async fn read(
+    client: Client,
+    cluster: &str,
+    file: Option<&Graph>,
+    options: &Options,
+) -> Result<ClusterStatus, DeployError> {
+    let namespace = &options.namespace;
+    let state = Store::new(&client, namespace, cluster)?.read().await?;
+    if let Some(cause) = state.unreadable {
+        return Err(DeployError::Refused(cause));
+    }
+    let activations = Collection::new(&client, sealed::API_VERSION, "activations", namespace);
+    let mut status = ClusterStatus {
+        manager: match activations.get(cluster).await? {
+            None => Manager::Deploy,
+            Some(live) if live["spec"]["suspend"] == true => Manager::SuspendedOperator,
+            Some(_) => Manager::Operator,
+        },
+        latest: None,
+        instances: BTreeMap::new(),
+    };
+    let Some(revision) = state.history.last().cloned() else {
+        return Ok(status);
+    };
+    let graph = match file.filter(|file| file.root_hash() == revision.activation.hash) {
+        Some(file) => file.clone(),
+        None => {
+            let activation = Activation {
+                name: cluster.into(),
+                namespace: namespace.clone(),
+                spec: revision.activation.clone(),
+            };
+            load(&client, &activation).await?
+        }
+    };
+    let mut target = Target::new(client.clone(), namespace, &graph, options)?;
+    let hooks = Plan::observe(&client, namespace, &mut target, state).await?;
+    let mut nodes = inspect_all(&target).await?;
+    // A pending operation that has no hook left is judged by its objects.
+    for (index, step) in hooks
+        .steps
+        .iter()
+        .filter(|(_, step)| step.runs() && !step.is_finished)
+    {
+        let problem = format!("{}: the {} hook has not succeeded", step.object, step.event);
+        nodes[*index].unready.insert(problem);
+    }
+    for (index, node) in graph.nodes().iter().enumerate() {
+        let Some(name) = &node.instance else {
+            continue;
+        };
+        let instance = status.instances.entry(name.clone()).or_default();
+        let inputs = graph.dependencies(index).iter();
+        let shared = inputs.filter(|input| graph.nodes()[**input].instance.is_none());
+        for found in shared.chain([&index]).map(|index| nodes[*index].clone()) {
+            instance.unready.extend(found.unready);
+            instance.drifted.extend(found.drifted);
+            instance.unchecked.extend(found.unchecked);
+        }
+    }
+    drop(target);
+    status.latest = Some((revision, graph));
+    Ok(status)
+}
+
+async fn inspect_all(target: &Target<'_>) -> Result<Vec<InstanceStatus>, DeployError> {
+    let results = stream::iter(0..target.graph.nodes().len())
+        .map(|index| inspect(target, index))
+        .buffered(target.options.concurrency.max(1));
+    results.collect::<Vec<_>>().await.into_iter().collect()
+}
+
+async fn inspect(target: &Target<'_>, index: usize) -> Result<InstanceStatus, DeployError> {
+    let node = &target.graph.nodes()[index];
+    let (object, mut status) = (&node.object, InstanceStatus::default());
+    if target.has_finished(index) || is_hook(node) {
+        return Ok(status);
+    }
+    let live = match target.api.get(object).await {
+        Ok(live) => live,
+        Err(error) => {
+            let problem = format!("{object}: {}", target.describe(error.into())?);
+            status.unready.insert(problem.clone());
+            status.unchecked.insert(problem);
+            return Ok(status);
+        }
+    };
+    match target.checks.assess(node, live.as_ref()) {
+        Readiness::Unproven(_) if !target.options.require_readiness => {}
+        Readiness::Ready => {}
+        Readiness::Unproven(reason) | Readiness::Pending(reason) | Readiness::Failed(reason) => {
+            status.unready.insert(format!("{object}: {reason}"));
+        }
+    }
+    let Some(desired) = target.manifest(index) else {
+        return Ok(status);
+    };
+    let has_drifted = match live {
+        None => true,
+        Some(live) if target.is_unchanged(object, &desired, &live).await => false,
+        // The hash of an object is out of date if a dependency was deployed without it.
+        Some(_) => match target.try_apply(object, &desired, None).await {
+            Ok(Attempt::Applied(it)) if it.effect == Effect::Configured => {
+                it.old.map(content) != Some(content(it.new))
+            }
+            Ok(Attempt::Applied(it)) => it.effect != Effect::Unchanged,
+            Ok(_) => true,
+            Err(error) => {
+                (status.unchecked).insert(format!("{object}: {}", target.describe(error)?));
+                false
+            }
+        },
+    };
+    status
+        .drifted
+        .extend(has_drifted.then(|| object.to_string()));
+    Ok(status)
+}
