@@ -114,6 +114,7 @@ fn values_are_generated_once() {
     };
     let before = state();
     fixture.deploy("", 0, &["s, 6 unchanged"]);
+    fixture.deploy("--status", 0, &[]);
     assert_eq!(state(), before);
 
     fixture.edit(TEMPLATE, "randAlphaNum 20", "uuidv4");

@@ -109,6 +109,22 @@ fn a_shared_value_stays_shared_and_its_hash_follows_it() {
 }
 
 #[test]
+fn a_hook_that_only_an_upgrade_renders_shares_the_values_of_the_install() {
+    let hook = secret("hook\n  annotations: {helm.sh/hook: pre-upgrade}", "$p");
+    let outcome = chart(
+        "",
+        &[
+            "{{ $p := randAlphaNum 12 }}",
+            &secret("s", "$p"),
+            &format!("{{{{ if .Release.IsUpgrade }}}}{hook}{{{{ end }}}}"),
+        ],
+    );
+    assert_eq!(value(&outcome, "c/Secret/hook", "v"), "randAlphaNum!(12)");
+    let data = |id| outcome.json(id, "data");
+    assert_eq!(data("c/Secret/hook"), data("c/Secret/s"));
+}
+
+#[test]
 fn names_and_checksums_become_constants() {
     let template = "{{ $name := printf `s-%s` (randAlphaNum 5 | lower) }}
 {{ $dated := now | date `m-20060102` }}
