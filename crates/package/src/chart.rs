@@ -1,5 +1,6 @@
 //! Renders charts, and follows tracked values through them.
 
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -46,7 +47,7 @@ pub(crate) enum ChartSource {
 struct Renderer<'a> {
     chart: Arc<helm::Package>,
     release: Release,
-    capabilities: &'a helm::Capabilities,
+    capabilities: Cow<'a, helm::Capabilities>,
     values: Node,
 }
 
@@ -64,7 +65,7 @@ impl Renderer<'_> {
             let request = helm::Request {
                 values,
                 release,
-                capabilities: self.capabilities,
+                capabilities: &self.capabilities,
                 options,
                 skip_schema,
             };
@@ -237,6 +238,10 @@ impl<'a> Compiler<'a> {
             revision: 1,
             is_upgrade: false,
         };
+        let mut capabilities = Cow::Borrowed(self.context.capabilities);
+        for api in packagespec::internal::chart_options(span, self.context.sources).api_versions {
+            capabilities.to_mut().api_versions.push(api.into());
+        }
         let loaded = self.load_chart(chart, span, scope)?;
         let shared = scope.edges.len();
         let values = match self.render(
@@ -259,7 +264,7 @@ impl<'a> Compiler<'a> {
             Renderer {
                 chart: loaded,
                 release,
-                capabilities: self.context.capabilities,
+                capabilities,
                 values,
             },
             scope.edges.split_off(shared),

@@ -25,6 +25,7 @@ mod manifest;
 mod network;
 mod ordering;
 mod outputs;
+mod patches;
 mod plan;
 mod primary;
 mod resources;

@@ -174,7 +174,8 @@ impl Compiler<'_> {
     fn drafts(&mut self, resource: &Resource, scope: &mut Scope) -> Result<Vec<Draft>> {
         let spec = &resource.spec;
         if let Some(chart) = &spec.chart {
-            self.chart(chart, spec.id.span, scope)
+            let drafts = self.chart(chart, spec.id.span, scope)?;
+            self.patch(drafts, spec, scope)
         } else if let Some(kustomization) = &spec.kustomize {
             self.kustomization(kustomization, scope)
         } else if let Some(crd) = &spec.crd_ref {

@@ -44,12 +44,14 @@ pub(crate) trait Record {
 
 /// Defines a struct that decodes from a mapping with camelCase keys. Doc comments become schema
 /// descriptions. A scalar sets the `shorthand` field, and `check` runs if all fields decoded.
+/// The keys in `also` are validated but not stored, because a released struct gains no field.
 macro_rules! record {
     (
         $(#[doc = $doc:literal])*
         pub struct $name:ident, required $required:tt $(, shorthand $short:literal)? $(, check $check:ident)? {
             $($(#[doc = $field_doc:literal])* $field:ident: $type:ty,)*
         }
+        $(also { $($(#[doc = $also_doc:literal])* $also:ident: $also_type:ty,)* })?
     ) => {
         $(#[doc = $doc])*
         #[derive(Clone, Debug)]
@@ -71,6 +73,7 @@ macro_rules! record {
                 fn decode_rest(mut fields: Fields<'_>, errors: &mut Errors) -> Self {
                     let (before, node) = (errors.len(), fields.node);
                     let mut value = Self { $($field: fields.take(stringify!($field), errors),)* };
+                    $($(fields.take::<$also_type>(stringify!($also), errors);)*)?
                     fields.finish(&$required, errors);
                     $(if errors.len() == before {
                         $check(&mut value, node, errors);
@@ -92,7 +95,10 @@ macro_rules! record {
                 }
 
                 fn schema() -> serde_json::Value {
-                    let fields = [$((stringify!($field), concat!($($field_doc),*), <$type>::schema()),)*];
+                    let fields = [
+                        $((stringify!($field), concat!($($field_doc),*), <$type>::schema()),)*
+                        $($((stringify!($also), concat!($($also_doc),*), <$also_type>::schema()),)*)?
+                    ];
                     record_schema(concat!($($doc),*), &$required, None$(.or(Some($short)))?, &fields)
                 }
             }

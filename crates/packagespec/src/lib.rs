@@ -4,6 +4,7 @@
 //! to build, binds their needs and validates their config. Neither evaluates `${…}` expressions.
 //! Free-form values are [canonical](yaml::canonical) nodes with spans.
 
+mod chart;
 mod cluster;
 mod cluster_file;
 mod config_schema;
@@ -18,6 +19,7 @@ mod lifecycle;
 mod load;
 mod names;
 mod package;
+
 mod redact;
 mod remote;
 mod resolve;

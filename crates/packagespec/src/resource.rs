@@ -2,6 +2,7 @@
 
 use yaml::Node;
 
+use crate::chart::Patch;
 use crate::decode::{Errors, exactly_one, invalid, record};
 use crate::{Map, OneOrMany, Str};
 
@@ -54,6 +55,12 @@ record! {
         release_name: Option<Str>,
         /// Helm values with `${…}` expressions.
         values: Option<Node>,
+    }
+    also {
+        /// APIs that the chart sees besides the built-in ones: `GROUP/VERSION` or `GROUP/VERSION/KIND`.
+        api_versions: Vec<Str>,
+        /// Changes to the rendered objects, as in a kustomization.
+        patches: Vec<Patch>,
     }
 }
 

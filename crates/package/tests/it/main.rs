@@ -7,6 +7,7 @@ mod generated;
 mod limits;
 mod network;
 mod ordering;
+mod patches;
 mod provenance;
 mod support;
 mod unevaluated;
