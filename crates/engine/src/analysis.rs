@@ -256,7 +256,7 @@ fn run_rules(
         },
     );
     if graph.snapshot().packages().file.is_some() {
-        crate::packages::adapt_findings(&mut outcome.findings, source_map);
+        crate::packages::adapt_findings(&mut outcome.findings, linked.world, source_map);
     }
     let snapshot = graph.snapshot();
     let compared =

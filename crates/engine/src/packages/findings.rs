@@ -2,83 +2,147 @@
 
 use ecow::{EcoString, eco_format};
 use lint::Finding;
-use yaml::{SourceMap, Span};
+use model::{ComponentKind, RenderedEntrypoint};
+use yaml::SourceMap;
+use yaml::internal::Operation;
 
 /// The rules about settings of generated Kustomizations, which cannot be edited.
 const GENERATED: [&str; 4] = ["FL-T004", "FL-T005", "FL-T007", "FL-T008"];
 const ADD_DEPENDENCY: &str = "add the other instance to the package's `needs`, then read its \
     outputs or list it in the resource's `requires`";
-/// Parts of advice for Flux objects, with their equivalents in a package.
-const EQUIVALENTS: [(&str, &str); 3] = [
-    (
-        "`kustomize.toolkit.fluxcd.io/force: enabled`",
-        "`kix.run/recreate: \"true\"`",
-    ),
-    (
-        "list the other objects under `healthChecks` instead of waiting for this one",
-        "set `readyWhen` on the resource",
-    ),
-    (
-        "apply the claim together with a workload that mounts it",
-        "mount the claim in a workload of the same package",
-    ),
-];
+const ADD_IMPORT: &str = "if it is created elsewhere, add it to `imports` of the cluster file";
 
 /// Removes or replaces the advice that the author of a package cannot follow.
-pub(crate) fn adapt_findings(findings: &mut Vec<Finding>, source_map: &SourceMap) {
-    findings.retain(|finding| !GENERATED.contains(&finding.rule));
-    for finding in findings {
+pub(crate) fn adapt_findings(
+    findings: &mut Vec<Finding>,
+    entrypoint: &RenderedEntrypoint,
+    source_map: &SourceMap,
+) {
+    findings.retain(|finding| !(GENERATED.contains(&finding.rule) && is_generated(finding)));
+    for finding in findings.iter_mut().filter(|it| is_generated(it)) {
         if finding.rule == "FL-T002" {
             // Its advice is to edit a generated Kustomization.
             finding.help = None;
-        } else if let Some(help) =
-            package_help(finding).or_else(|| conversion_help(finding, source_map))
+        } else if let Some(help) = (ordering_help(finding).map(Into::into))
+            .or_else(|| object_help(finding))
+            .or_else(|| change_help(finding).map(Into::into))
+            .or_else(|| conversion_help(finding, entrypoint, source_map))
         {
             finding.help = Some(help);
-        } else if let Some(help) = &mut finding.help {
-            for (flux, package) in EQUIVALENTS {
-                *help = help.replace(flux, package);
-            }
         }
     }
 }
 
-/// Returns the advice that replaces that of a rule about Flux's ordering and timing.
-fn package_help(finding: &Finding) -> Option<EcoString> {
-    Some(match finding.rule {
-        "FL-T006" | "FL-T009" => ADD_DEPENDENCY.into(),
+/// Whether a finding is about a Kustomization. A package can also contain a HelmRelease, to which
+/// the advice for Flux applies.
+fn is_generated(finding: &Finding) -> bool {
+    let primary = finding.components.first();
+    primary.is_none_or(|key| key.kind == ComponentKind::Kustomization)
+}
+
+fn kind(finding: &Finding) -> &str {
+    finding.object.as_ref().map_or("", |object| &object.kind)
+}
+
+/// Returns the advice that replaces that about `dependsOn`, health checks and timeouts.
+fn ordering_help(finding: &Finding) -> Option<&'static str> {
+    Some(match (finding.rule, kind(finding)) {
+        ("FL-T006" | "FL-T009", _) => ADD_DEPENDENCY,
         // With one component, the Service does not exist at all.
-        "FL-R018" if finding.components.len() > 1 => ADD_DEPENDENCY.into(),
-        "FL-R008" => "list the webhook's resource or instance in `requires` of this resource, or \
-                      exclude the object with a selector"
-            .into(),
-        "FL-G002" => "remove an entry of `requires` or a use of an output in this cycle, or move \
-                      the object that is waited for to a package of its own"
-            .into(),
+        ("FL-R018", _) if finding.components.len() > 1 => ADD_DEPENDENCY,
+        ("FL-C001", _) if finding.rebuild_only && finding.cause.is_none() => ADD_DEPENDENCY,
+        ("FL-R008", _) => {
+            "list the webhook's resource or instance in `requires` of this resource, or exclude \
+             the object with a selector"
+        }
+        ("FL-G002", _) => {
+            "remove an entry of `requires` or a use of an output in this cycle, or move the object \
+             that is waited for to a package of its own"
+        }
+        ("FL-G007", _) => "move the CRD to a package of its own, and add that to `needs`",
+        ("FL-G016", "Deployment") => "remove `paused`, or set `readyWhen` on the resource",
+        ("FL-G016", "PersistentVolumeClaim") => {
+            "mount the claim in a workload of the same package, or use a StorageClass without \
+             `volumeBindingMode: WaitForFirstConsumer`"
+        }
+        ("FL-T003", _) => "raise `--concurrent` of kustomize-controller, or use `fluxlint deploy`",
+        ("FL-T100", _) => {
+            "remove entries of `requires` on the path that `fluxlint timing` shows, or raise the \
+             budget in the fluxlint configuration"
+        }
+        _ => return None,
+    })
+}
+
+/// Returns the advice for an object that is missing or incomplete.
+fn object_help(finding: &Finding) -> Option<EcoString> {
+    // A finding that suggests another name has no external, and keeps its advice.
+    let is_external = finding.external.is_some();
+    Some(match finding.rule {
+        "FL-G004" if is_external => eco_format!("add the Namespace to `resources`; {ADD_IMPORT}"),
+        "FL-G004" => eco_format!(
+            "correct the spelling of the namespace, or add it to `resources`; {ADD_IMPORT}"
+        ),
+        "FL-G005" if is_external => {
+            "add an instance of its operator; if the CRD is installed elsewhere, add a `crdRef` \
+             to `resources`"
+                .into()
+        }
         "FL-G013" => "set `metadata.namespace` in the template".into(),
+        "FL-R024" => "bind a role with these permissions to the account that Flux uses".into(),
+        "FL-S004" => "declare the value in `config`, and read it as `${config.NAME}`".into(),
         "FL-T011" => "remove `ttlSecondsAfterFinished`, or use a CronJob".into(),
+        "FL-R009" if finding.severity > lint::Severity::Info => {
+            "remove the field from the template, or from a chart with `values` or `patches`".into()
+        }
+        _ => return None,
+    })
+}
+
+/// Returns the advice for the effect of a change on a running cluster.
+fn change_help(finding: &Finding) -> Option<&'static str> {
+    Some(match (finding.rule, kind(finding)) {
+        // Their advice is to keep the pods or the data, and names nothing of Flux.
+        ("FL-D002", "StatefulSet" | "PersistentVolumeClaim" | "PersistentVolume") => return None,
+        ("FL-D002", "CustomResourceDefinition") => return None,
+        ("FL-D002", _) => {
+            "keep the old value; if the object holds no data, the annotation \
+             `kix.run/recreate: \"true\"` replaces it"
+        }
+        ("FL-D003", _) => {
+            "for a renamed instance, add its former name to `lifecycle.renamed` of the cluster \
+             file; otherwise annotate the objects with `kustomize.toolkit.fluxcd.io/prune: \
+             disabled` in an earlier change"
+        }
+        ("FL-D012", _) => {
+            "use `RollingUpdate`, delete the pods after the merge, or set `readyWhen` on the \
+             resource"
+        }
         _ => return None,
     })
 }
 
 /// Returns the advice for an expression whose result has the wrong type.
-fn conversion_help(finding: &Finding, source_map: &SourceMap) -> Option<EcoString> {
-    let function = match finding.help.as_deref()? {
-        help if help.starts_with("quote the value") => "string",
-        "remove the quotes" => "int",
-        _ => return None,
-    };
-    has_expression(finding.span?, source_map)?.then(|| {
-        eco_format!("write `${{{function}(…)}}`; quotes do not change the type of an expression")
-    })
-}
-
-fn has_expression(span: Span, source_map: &SourceMap) -> Option<bool> {
-    let span = source_map.location(span)?.span;
-    let file = source_map.get(span.file)?;
-    Some(
-        file.text
-            .get(span.start as usize..span.end as usize)?
-            .contains("${"),
-    )
+fn conversion_help(
+    finding: &Finding,
+    entrypoint: &RenderedEntrypoint,
+    source_map: &SourceMap,
+) -> Option<EcoString> {
+    let span = finding.span.filter(|_| finding.rule.starts_with("FL-V"))?;
+    let written = source_map.location(span)?.span;
+    let file = source_map.get(written.file)?;
+    let text = file.text.get(written.start as usize..written.end as usize);
+    text.filter(|text| text.contains("${"))?;
+    let proposals = finding.members.iter().flat_map(lint::internal::proposals);
+    let mut edits = proposals.flat_map(|proposal| &proposal.edits);
+    if edits.any(|edit| edit.operation == Operation::Quote) {
+        return Some("write `${string(…)}`; quotes do not change the type of an expression".into());
+    }
+    let mut objects = entrypoint.components.iter().flat_map(|it| it.objects());
+    let object = objects.find(|it| Some(&it.identity) == finding.object.as_ref())?;
+    let mut is_digits = false;
+    object.node.each_scalar(&mut |_, node| {
+        is_digits |= node.span == span && node.as_str().is_some_and(|it| it.parse::<f64>().is_ok());
+    });
+    is_digits.then(|| "the result is a string; if the field is a number, write `${int(…)}`".into())
 }

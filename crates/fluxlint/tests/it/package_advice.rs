@@ -96,3 +96,29 @@ fn the_flux_tree_translates_annotations_or_warns() {
         "{plain}"
     );
 }
+
+#[test]
+fn advice_for_objects_names_the_fields_of_packages() {
+    let repo = packages("");
+    let path = "packages/web/package.yaml";
+    let resources = "
+    - {id: other, template: {apiVersion: v1, kind: ConfigMap, metadata: {namespace: elsewhere}, data: {a: '${1}'}}}
+    - {id: custom, template: {apiVersion: example.org/v1, kind: Site}}
+";
+    let spec = "        spec:\n          paused: true\n          replicas: ${'2'}\n";
+    repo.write(
+        path,
+        repo.read(path).replacen("        spec:\n", spec, 1) + resources,
+    );
+    let report = run(&repo, "check cluster.yaml --format json", false);
+    for advice in [
+        "`${string(…)}`",
+        "`${int(…)}`",
+        "`imports`",
+        "`crdRef`",
+        "`readyWhen`",
+    ] {
+        assert_contains(&report, advice);
+    }
+    assert!(!report.contains("parent Kustomization"), "{report}");
+}
