@@ -14,6 +14,7 @@ pub use crate::focus::Focus;
 pub use crate::ide::{
     Completion, Cursor, Hover, Target, complete, definitions, hover, references, rendered,
 };
+pub use crate::import::{ImportOptions, Imported, import};
 pub use crate::kyverno::find as find_kyverno;
 pub use crate::manifests::skipped_files;
 pub use crate::network::defer_downloads;

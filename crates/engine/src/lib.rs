@@ -41,6 +41,7 @@ mod graph;
 mod host;
 mod ide;
 mod images;
+mod import;
 mod inactive;
 #[doc(hidden)]
 pub mod internal;

@@ -41,7 +41,7 @@ impl Manifest {
 const MAX_JSON_NODES: usize = 4_000_000;
 
 /// An object, or the reason why a document is not one.
-type Decoded = Result<Arc<Object>, (EcoString, Span)>;
+pub(crate) type Decoded = Result<Arc<Object>, (EcoString, Span)>;
 
 impl Project {
     /// Reads manifests that are applied together, with this project's configuration. Analysing the
@@ -184,7 +184,8 @@ fn component(decoded: Vec<Decoded>) -> Component {
     }
 }
 
-fn read(manifest: &Manifest, source_map: &SourceMap) -> Vec<Decoded> {
+/// Decodes the objects of a file.
+pub(crate) fn read(manifest: &Manifest, source_map: &SourceMap) -> Vec<Decoded> {
     let text = match yaml::decode(&manifest.bytes, FileId::NONE) {
         Ok(text) => text,
         Err(error) => {

@@ -16,6 +16,7 @@ mod deploy;
 mod diff;
 mod file;
 mod graph;
+mod import;
 mod lsp;
 mod merge;
 mod netpol;
@@ -37,6 +38,7 @@ pub use contract::{ContractArgs, ContractCommand};
 pub use deploy::{DeployArgs, DeployFormat};
 pub use diff::{DiffArgs, DiffFormat};
 pub use graph::{GraphArgs, GraphFormat};
+pub use import::ImportArgs;
 pub use lsp::LspArgs;
 pub use merge::MergeArgs;
 pub use netpol::{NetpolArgs, NetpolFormat};
@@ -100,6 +102,8 @@ pub enum Command {
     Graph(GraphArgs),
     /// Generate NetworkPolicies, and check the existing ones.
     Netpol(NetpolArgs),
+    /// Convert manifests, a kustomization or a HelmRelease to a package.
+    Import(ImportArgs),
     /// Compile a cluster of packages to sealed manifests or a Flux tree.
     Build(BuildArgs),
     /// Check a cluster file, then apply it in dependency order.

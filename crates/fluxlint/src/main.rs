@@ -92,6 +92,7 @@ fn run(cli: &Cli) -> Result<Outcome, Error> {
         Command::Verify(args) => commands::verify::run(args, quiet),
         Command::Graph(args) => commands::graph::run(args, quiet),
         Command::Netpol(args) => commands::netpol::run(args, quiet),
+        Command::Import(args) => commands::import::run(args, quiet),
         Command::Build(args) => commands::build::run(args, quiet),
         #[cfg(feature = "cluster")]
         Command::Deploy(args) => commands::deploy::run(args, quiet),

@@ -94,7 +94,7 @@ pub fn write_verbatim(text: &str, to: Option<&Path>) -> Result<(), Error> {
 
 /// Replaces a file atomically, so that an interrupted job leaves no partial report. Devices and
 /// pipes are written directly.
-fn replace(path: &Path, content: &[u8]) -> std::io::Result<()> {
+pub fn replace(path: &Path, content: &[u8]) -> std::io::Result<()> {
     if path.metadata().is_ok_and(|existing| !existing.is_file()) {
         return std::fs::write(path, content);
     }

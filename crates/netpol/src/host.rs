@@ -161,7 +161,8 @@ fn host(word: &str, key: &str) -> Option<Host> {
     })
 }
 
-fn is_host_key(key: &str) -> bool {
+/// Whether the name of a variable or flag suggests that its value is a host.
+pub fn is_host_key(key: &str) -> bool {
     let key = key.trim_end_matches(':').as_bytes();
     HOST_KEYS.iter().any(|ending| {
         let start = key.len().checked_sub(ending.len());

@@ -30,7 +30,7 @@ pub use workload::Workload;
 #[doc(hidden)]
 pub mod internal {
     pub use crate::address::{ServiceAddress, service_addresses};
-    pub use crate::host::uncommented_lines;
+    pub use crate::host::{is_host_key, uncommented_lines};
     pub use crate::infer::{Inference, Inferred, Manifest, Origin};
     pub use crate::scope::limit;
     pub use crate::unknown::{Doubt, Summary, doubt, summaries};

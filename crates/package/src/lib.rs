@@ -42,4 +42,6 @@ pub use compiler::{Context, compile};
 pub mod internal {
     pub use crate::compiler::compile_with;
     pub use crate::hooks::{Mark, is_later_hook};
+    pub use crate::literals::{Host, service_hosts};
+    pub use crate::manifest::{PodReference, pod_labels, pod_references};
 }

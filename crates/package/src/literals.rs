@@ -31,9 +31,21 @@ struct Mention {
     span: Span,
 }
 
-/// Returns the Services whose host names occur in a string. A name without `.svc` counts only
-/// where it must be a host.
-fn hosts<'s>(text: &str, namespace: &str, services: &Services<'s>) -> Vec<(String, Referent)> {
+/// The host name of a Service in a string.
+pub struct Host<'s, T> {
+    /// The offset of the Service's name.
+    pub start: usize,
+    /// The Service, with the caller's data.
+    pub entry: &'s (Service, T),
+}
+
+/// Returns the Services whose host names occur in a string, looking each up by namespace and name.
+/// A name without `.svc` counts only where it must be a host.
+pub fn service_hosts<'s, T>(
+    text: &str,
+    namespace: &str,
+    lookup: impl Fn(&str, &str) -> Option<&'s (Service, T)>,
+) -> Vec<Host<'s, T>> {
     let is_separator = |c: char| !c.is_ascii_alphanumeric() && !matches!(c, '.' | '-' | '_');
     let (mut found, mut start) = (Vec::new(), 0);
     for piece in text.split_inclusive(is_separator) {
@@ -48,13 +60,14 @@ fn hosts<'s>(text: &str, namespace: &str, services: &Services<'s>) -> Vec<(Strin
             .unwrap_or(host)
             .rsplit_once('.')
             .unwrap_or((host, namespace));
+        let end = before.len() + name.len();
         // The pods of a headless Service are subdomains of it.
         let name = name
             .rsplit('.')
             .next()
             .filter(|_| qualified.is_some())
             .unwrap_or(name);
-        let Some((service, referent)) = services.get(&(namespace, name)) else {
+        let Some(entry @ (service, _)) = lookup(namespace, name) else {
             continue;
         };
         let port = after
@@ -72,10 +85,8 @@ fn hosts<'s>(text: &str, namespace: &str, services: &Services<'s>) -> Vec<(Strin
             || (!is_user && (is_in_url || has_port))
             || (token == text && host.contains('.'))
         {
-            found.push((
-                format!("the address of Service `{namespace}/{name}`"),
-                *referent,
-            ));
+            let start = end - name.len();
+            found.push(Host { start, entry });
         }
     }
     found
@@ -98,11 +109,18 @@ fn address_mentions(object: &Object, services: &Services<'_>) -> Vec<Mention> {
             _ => {}
         }
         if text.contains(['.', ':']) {
-            for (description, referent) in hosts(text, namespace, services) {
-                mentions.push(Mention {
+            let lookup = |namespace: &str, name: &str| services.get(&(namespace, name)).copied();
+            for host in service_hosts(text, namespace, lookup) {
+                let (
+                    Service {
+                        namespace, name, ..
+                    },
                     referent,
+                ) = host.entry;
+                mentions.push(Mention {
+                    referent: *referent,
                     output: "fqdn",
-                    description,
+                    description: format!("the address of Service `{namespace}/{name}`"),
                     field: yaml::display_path(path).to_string(),
                     span: node.span,
                 });

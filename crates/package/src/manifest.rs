@@ -100,7 +100,8 @@ pub(crate) fn workload(manifest: &Node) -> Option<WorkloadPaths> {
     })
 }
 
-pub(crate) fn pod_labels(manifest: &Node) -> Option<&Node> {
+/// Returns the labels of a workload's pods, if it has any.
+pub fn pod_labels(manifest: &Node) -> Option<&Node> {
     manifest
         .path(&workload(manifest)?.pod_labels)
         .filter(|labels| !labels.entries().is_empty())
@@ -145,14 +146,16 @@ fn label_value(name: &str) -> Text {
 }
 
 /// A ConfigMap, Secret or ServiceAccount that a pod uses.
-pub(crate) struct PodReference {
-    /// The [key](crate::Object::key) of that object.
-    pub(crate) key: [Text; 4],
+pub struct PodReference {
+    /// Its group, kind, namespace and name.
+    pub key: [Text; 4],
     pub(crate) field: String,
-    pub(crate) span: Span,
+    /// The location of the name.
+    pub span: Span,
 }
 
-pub(crate) fn pod_references(manifest: &Node) -> Vec<PodReference> {
+/// Returns the references of a workload's pods, including optional ones.
+pub fn pod_references(manifest: &Node) -> Vec<PodReference> {
     use Step::Key;
     let mut references = Vec::new();
     if workload(manifest).is_none() {

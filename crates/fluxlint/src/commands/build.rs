@@ -6,7 +6,7 @@ pub mod lifecycle;
 mod placement;
 mod validation;
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use engine::{Error, Project};
 use packageout::{File, FluxOptions};
@@ -146,18 +146,22 @@ fn flux_options(args: &BuildArgs, project: &Project) -> Result<FluxOptions, Erro
 /// Returns the path of a directory, which need not exist, in the surrounding Git repository
 /// or else in the project.
 fn path_in_repository(directory: &Path, project: &Project) -> Option<String> {
-    let absolute = std::path::absolute(directory).ok()?;
-    let existing = absolute.ancestors().find(|path| path.exists())?;
-    let real = existing
-        .canonicalize()
-        .ok()?
-        .join(absolute.strip_prefix(existing).ok()?);
+    let real = real_path(directory)?;
     let root = real.ancestors().find(|path| path.join(".git").exists());
-    let root = root.or(project.root())?.canonicalize().ok()?;
-    Some(
-        real.strip_prefix(root)
-            .ok()?
-            .to_str()?
-            .replace(std::path::MAIN_SEPARATOR, "/"),
-    )
+    path_below(root.or(project.root())?, &real)
+}
+
+/// Resolves the links in a path, which need not exist.
+pub(super) fn real_path(path: &Path) -> Option<PathBuf> {
+    let absolute = std::path::absolute(path).ok()?;
+    let existing = absolute.ancestors().find(|path| path.exists())?;
+    let mut real = existing.canonicalize().ok()?;
+    real.extend(absolute.strip_prefix(existing).ok()?);
+    Some(real)
+}
+
+/// Returns a resolved path relative to `root`, with `/` as its separator.
+pub(super) fn path_below(root: &Path, real: &Path) -> Option<String> {
+    let relative = real.strip_prefix(root.canonicalize().ok()?).ok()?;
+    Some(relative.to_str()?.replace(std::path::MAIN_SEPARATOR, "/"))
 }

@@ -13,6 +13,7 @@ pub mod deploy;
 pub mod diff;
 mod fix;
 pub mod graph;
+pub mod import;
 pub mod init;
 pub mod kustomize;
 pub mod lsp;

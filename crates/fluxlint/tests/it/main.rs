@@ -35,6 +35,7 @@ mod formats;
 mod gitea;
 mod graph;
 mod images;
+mod import;
 mod init;
 mod job_log;
 mod kinds;

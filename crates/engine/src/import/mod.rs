@@ -1,0 +1,185 @@
+//! Converts manifests, kustomizations and HelmReleases to a package.
+//!
+//! The objects come from [`source`] as Flux applies them. Each becomes a [`Resource`], whose
+//! literals [`references`] replaces with outputs. [`proof`] compiles the text and compares it.
+
+mod compare;
+mod print;
+mod proof;
+mod references;
+mod release;
+mod resources;
+mod source;
+mod spelling;
+mod variables;
+
+use std::sync::Arc;
+
+use ecow::EcoString;
+use packagespec::{Diagnostic, has_errors};
+use yaml::{Node, SourceMap, Span};
+
+use crate::{Error, Project, RenderOptions, pool};
+use spelling::Speller;
+use variables::Settings;
+
+/// The input and the destination of an import.
+pub struct ImportOptions<'a> {
+    /// The file or directory in the repository.
+    pub path: &'a str,
+    /// The name of the package and its instance.
+    pub name: &'a str,
+    /// The namespace of the instance, and of the objects that have none.
+    pub namespace: Option<&'a str>,
+    /// The directory of the package, if it is in the repository.
+    pub directory: Option<&'a str>,
+    /// Whether `${NAME}` is a Flux variable, whatever applies the input.
+    pub substitutes: bool,
+    /// The access to charts, and the entrypoints that may apply the input.
+    pub render: &'a RenderOptions<'a>,
+}
+
+/// The result of an import.
+pub struct Imported {
+    /// The content of `package.yaml`, or `None` if nothing could be converted.
+    pub package: Option<String>,
+    /// The lines of a cluster file that create the instance.
+    pub instance: String,
+    /// The number of rendered objects that equal their source.
+    pub equal_objects: usize,
+    /// The number of literals that became outputs.
+    pub outputs: usize,
+    /// The rendered and redacted diagnostics.
+    pub messages: Vec<String>,
+    /// Whether the package differs from its source.
+    pub differs: bool,
+}
+
+/// An entry of `resources`.
+struct Resource {
+    id: String,
+    /// The kind and name that the ID is derived from.
+    kind: EcoString,
+    name: EcoString,
+    /// The key of the body: `template`, `chart` or `secretRef`.
+    field: &'static str,
+    body: Node,
+    /// The objects that it stands for, as the source renders them.
+    objects: Vec<Arc<model::Object>>,
+    requires: Vec<String>,
+    /// Its location in the source.
+    span: Span,
+}
+
+/// The state of an import.
+struct Importer<'a> {
+    project: &'a Project,
+    options: &'a ImportOptions<'a>,
+    source: &'a source::Source,
+    namespace: EcoString,
+    speller: Speller<'a>,
+    settings: Settings,
+    resources: Vec<Resource>,
+    diagnostics: Vec<Diagnostic>,
+}
+
+impl Importer<'_> {
+    fn note(&mut self, code: &'static str, span: Span, message: String) {
+        self.diagnostics.push(Diagnostic::info(code, span, message));
+    }
+
+    fn warn(&mut self, code: &'static str, span: Span, message: String, help: &str) {
+        (self.diagnostics).push(Diagnostic::warning(code, span, message).with_help(help));
+    }
+}
+
+/// Converts a file or directory to a package, and compares what both render.
+///
+/// # Errors
+///
+/// Fails if the input cannot be read or built, or has nothing to convert.
+pub fn import(project: &Project, options: &ImportOptions<'_>) -> Result<Imported, Error> {
+    let source = pool::install(|| source::read(project, options))?;
+    let mut importer = Importer {
+        project,
+        options,
+        source: &source,
+        namespace: EcoString::new(),
+        speller: Speller::new(&source.source_map),
+        settings: Settings::default(),
+        resources: Vec::new(),
+        diagnostics: Vec::new(),
+    };
+    importer.convert();
+    if importer.resources.is_empty() && !has_errors(&importer.diagnostics) {
+        return Err(
+            Error::new(format!("`{}` has nothing to import", options.path))
+                .help("pass the manifests, the kustomization or the HelmRelease of an application"),
+        );
+    }
+    let outputs = importer.link();
+    importer.adjust_charts()?;
+    let text = importer.package_text();
+    if source.redactor.contains_secret(&text) {
+        importer.warn(
+            "possible-secret",
+            Span::NONE,
+            "the package contains text that its source also has in a Secret or as a credential"
+                .into(),
+            "review the package before you commit it, and move credentials to a Secret",
+        );
+    }
+    let proof = importer.prove(&text)?;
+    let render = |diagnostics: &[Diagnostic], map: &SourceMap| {
+        let texts = diagnostics.iter().map(|it| it.render(map));
+        Vec::from_iter(texts.map(|text| source.redactor.message(&text).into_owned()))
+    };
+    let mut messages = source.messages.clone();
+    importer
+        .diagnostics
+        .sort_by_key(|it| std::cmp::Reverse(it.severity));
+    importer.diagnostics.dedup();
+    messages.extend(render(&importer.diagnostics, &source.source_map));
+    messages.extend(render(&proof.diagnostics, &proof.source_map));
+    Ok(Imported {
+        package: (!importer.resources.is_empty()).then_some(text),
+        instance: importer.instance_text(),
+        equal_objects: proof.equal_objects,
+        outputs,
+        messages,
+        differs: !proof.compiles || source.is_incomplete || has_errors(&importer.diagnostics),
+    })
+}
+
+/// Calls `visit` with each scalar value and the key of the nearest mapping entry. For the `value`
+/// of a `{name, value}` pair, that is the name.
+fn each_value(node: &mut Node, key: &str, visit: &mut impl FnMut(&str, &mut Node)) {
+    let name = node.get("name").and_then(Node::text).cloned();
+    match &mut node.value {
+        yaml::Value::Scalar(_) => visit(key, node),
+        yaml::Value::Sequence(items) => {
+            for item in items.make_mut() {
+                each_value(item, key, visit);
+            }
+        }
+        yaml::Value::Mapping(entries) => {
+            for entry in entries.make_mut() {
+                let key = entry.key.as_str().unwrap_or_default();
+                let key = name.as_deref().filter(|_| key == "value").unwrap_or(key);
+                each_value(&mut entry.value, key, visit);
+            }
+        }
+    }
+}
+
+/// Replaces a node with a string, and keeps its comments and span.
+fn set_text(node: &mut Node, text: impl Into<EcoString>) {
+    let comments = std::mem::take(&mut node.comments);
+    *node = Node::string(text).at(node.span);
+    node.comments = comments;
+}
+
+/// Describes an object in a message.
+fn describe(object: &model::Object) -> String {
+    format!("{} `{}`", object.identity.kind, object.identity.name)
+}
