@@ -13,6 +13,7 @@ mod source;
 mod spelling;
 mod variables;
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use ecow::EcoString;
@@ -77,6 +78,7 @@ struct Importer<'a> {
     options: &'a ImportOptions<'a>,
     source: &'a source::Source,
     namespace: EcoString,
+    other_namespaces: BTreeSet<EcoString>,
     speller: Speller<'a>,
     settings: Settings,
     resources: Vec<Resource>,
@@ -105,6 +107,7 @@ pub fn import(project: &Project, options: &ImportOptions<'_>) -> Result<Imported
         options,
         source: &source,
         namespace: EcoString::new(),
+        other_namespaces: BTreeSet::new(),
         speller: Speller::new(&source.source_map),
         settings: Settings::default(),
         resources: Vec::new(),

@@ -186,8 +186,11 @@ impl Importer<'_> {
         if namespace.is_empty() || namespace == self.namespace {
             node.remove_path(NAMESPACE);
         } else {
-            let message = format!("{} stays in the namespace `{namespace}`", describe(object));
-            self.note("other-namespace", span, message);
+            let message =
+                format!("objects in the namespace `{namespace}` do not move with the instance");
+            if self.other_namespaces.insert(namespace.clone()) {
+                self.note("other-namespace", span, message);
+            }
         }
         let mut template = self.template(&node, applier);
         if namespace.is_empty() && kubeapi::scope(&identity.group, &identity.kind).is_none() {

@@ -236,6 +236,16 @@ fn positions(object: &Object, source_map: &SourceMap) -> Vec<(EcoString, u32, u3
     locations.map(|at| (at.file, at.line, at.column)).collect()
 }
 
+/// Whether a file in `path` sets a value of an object.
+fn has_value_from(object: &Object, path: &str, source_map: &SourceMap) -> bool {
+    let mut found = false;
+    object.node.each_scalar(&mut |_, node| {
+        let location = || source_map.location(node.span);
+        found = found || location().is_some_and(|at| Path::new(&*at.file).starts_with(path));
+    });
+    found
+}
+
 /// Returns the directory that a Kustomization builds.
 fn directory(component: &Component) -> Option<EcoString> {
     match &component.spec {
@@ -261,7 +271,7 @@ fn in_entrypoint(
     local_map: &SourceMap,
     path: &str,
 ) -> Option<Source> {
-    let mut written = BTreeMap::new();
+    let (source_map, mut written) = (snapshot.source_map(), BTreeMap::new());
     for (index, object) in local.objects.iter().enumerate() {
         for position in positions(object, local_map) {
             written.insert((object.identity.kind.clone(), position), index);
@@ -277,20 +287,30 @@ fn in_entrypoint(
         components.sort_by_key(|(_, it)| !builds_part_of(it, path));
         for (id, component) in components {
             // A directory that is applied to several namespaces becomes one package.
-            if !component.objects().is_empty() && !directories.insert(directory(component)) {
+            if !component.objects().is_empty()
+                && !directories.insert((&component.source, directory(component)))
+            {
                 continue;
             }
-            let is_part = builds_part_of(component, path);
+            let index_of = |object: &Object| {
+                let mut own = positions(object, source_map).into_iter();
+                own.find_map(|at| written.get(&(object.identity.kind.clone(), at)).copied())
+            };
+            let mut matching = component
+                .objects()
+                .iter()
+                .filter(|it| index_of(it).is_some())
+                .peekable();
+            let has_match = matching.peek().is_some();
+            let is_part = has_match && builds_part_of(component, path);
             let is_around =
                 directory(component).is_some_and(|it| Path::new(path).starts_with(&*it));
+            // Other overlays may use the same base.
+            if !(is_part || is_around || matching.any(|it| has_value_from(it, path, source_map))) {
+                continue;
+            }
             for object in component.objects() {
-                let mut own = positions(object, snapshot.source_map()).into_iter();
-                let index = own.find_map(|at| {
-                    // Other overlays may use the same base.
-                    let is_input = is_part || is_around || Path::new(&*at.0).starts_with(path);
-                    let index = written.get(&(object.identity.kind.clone(), at))?;
-                    is_input.then_some(*index)
-                });
+                let index = index_of(object);
                 let is_first = index.is_some_and(|index| found.insert(index));
                 if (is_part || is_first) && identities.insert(&object.identity) {
                     objects.push((index.unwrap_or(usize::MAX), (object.clone(), Some(id))));
@@ -354,6 +374,8 @@ fn in_own_entrypoint(
             format!("{OWN_ENTRYPOINT}/sync.yaml"),
             sync_manifest(local, options).into_bytes(),
         ),
+        // It may exclude these files.
+        (".sourceignore".to_owned(), Vec::new()),
     ]);
     let tree = Overlay::new(files.unwrap_or_default(), project.tree().clone());
     render.entrypoints = vec![OWN_ENTRYPOINT.into()];

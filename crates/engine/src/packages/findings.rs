@@ -91,7 +91,10 @@ fn object_help(finding: &Finding) -> Option<EcoString> {
         "FL-G013" => "set `metadata.namespace` in the template".into(),
         "FL-R024" => "bind a role with these permissions to the account that Flux uses".into(),
         "FL-S004" => "declare the value in `config`, and read it as `${config.NAME}`".into(),
-        "FL-T011" => "remove `ttlSecondsAfterFinished`, or use a CronJob".into(),
+        "FL-T011" => {
+            "remove `ttlSecondsAfterFinished` (from a chart with `patches`), or use a CronJob"
+                .into()
+        }
         "FL-R009" if finding.severity > lint::Severity::Info => {
             "remove the field from the template, or from a chart with `values` or `patches`".into()
         }

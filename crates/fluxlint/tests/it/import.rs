@@ -297,3 +297,19 @@ fn bad_input_has_a_cause() {
         assert!(!passed && err.contains(cause), "{err}");
     }
 }
+
+#[test]
+fn a_release_needs_no_entrypoint() {
+    let release = "apiVersion: helm.toolkit.fluxcd.io/v2\nkind: HelmRelease\nmetadata: {name: web, namespace: flux-system}\nspec:\n  chart: {spec: {chart: ./chart, sourceRef: {kind: GitRepository, name: flux-system}}}\n";
+    let template = "{apiVersion: v1, kind: ConfigMap, metadata: {name: web}}";
+    let repo = tree(&[
+        (".sourceignore", "/*\n!/apps\n!/chart\n"),
+        ("apps/web.yaml", release),
+        (
+            "chart/Chart.yaml",
+            "{apiVersion: v2, name: web, version: 1.0.0}",
+        ),
+        ("chart/templates/a.yaml", template),
+    ]);
+    assert_contains(&import(&repo, &["apps"]).1, "1 object equals the source");
+}
