@@ -71,7 +71,11 @@ impl Importer<'_> {
     fn rendered<'c>(&self, cluster: &'c Compiled) -> BTreeMap<Key, &'c package::Object> {
         let objects = (cluster.objects.iter())
             .filter(|it| it.role.is_managed() && it.role != Role::Namespace);
+        let mut objects: Vec<_> = objects.collect();
+        // Of two versions of a hook, the source has that of an install.
+        objects.sort_by_key(|it| !package::internal::is_later_hook(it));
         objects
+            .into_iter()
             .filter_map(|it| Some((self.key(&Identity::of(&it.manifest)?), it)))
             .collect()
     }
