@@ -141,7 +141,7 @@ impl Release {
         sealed::content_hash(manifests.collect::<BTreeSet<_>>())
     }
 
-    /// Returns the record with which `revision` starts. `found` matters only without a `previous` one.
+    /// Returns the record with which `revision` starts, from the stored one or else the live objects.
     pub fn begin(
         &self,
         graph: &Graph,
