@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Times examples/packages from empty to ready; see docs/performance.md.
+"""Times examples/packages from empty to ready; see tools/README.md.
 
 Usage: time-deploy.py FLUXLINT KUBECONFIG SECONDS (deploy | waves | COMMAND...)
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Checks generated NetworkPolicies with np-guard's analyzer; see docs/network-policies.md.
+"""Checks generated NetworkPolicies with np-guard's analyzer; see docs/accuracy.md.
 
 Usage: verify-netpol.py FLUXLINT [ARGUMENT...]
 
