@@ -253,6 +253,7 @@ fn run_rules(
         lint::internal::Scope {
             rules: &options.rules,
             is_cancelled: &|| control.cancellation.is_stopped(),
+            trusts_remote_files: graph.snapshot().packages().file.is_none(),
         },
     );
     if graph.snapshot().packages().file.is_some() {

@@ -84,6 +84,7 @@ pub fn check_packages(
     let scope = Scope {
         rules: &Selection::default(),
         is_cancelled: &|| false,
+        trusts_remote_files: true,
     };
     let mut result = check_ungrouped(linked, change, state, source_map, today, problems, scope);
     group_all(&mut result.findings);
@@ -97,6 +98,9 @@ pub struct Scope<'a> {
     pub rules: &'a Selection,
     /// Whether the result is no longer needed. It is incomplete once this returns `true`.
     pub is_cancelled: &'a (dyn Fn() -> bool + Sync),
+    /// Whether comments in fetched files suppress findings. A package's author must not be able to
+    /// switch off the user's assertions and policies.
+    pub trusts_remote_files: bool,
 }
 
 impl Scope<'_> {
@@ -127,7 +131,12 @@ pub fn check_ungrouped(
     let mut used_comments = Vec::new();
     let mut suppress = |findings: &mut Vec<Finding>| {
         suppression::by_config(findings, config, today, &mut used_ignores);
-        suppression::by_comment(findings, source_map, &mut used_comments);
+        suppression::by_comment(
+            findings,
+            source_map,
+            scope.trusts_remote_files,
+            &mut used_comments,
+        );
     };
     let entries = REGISTRY.iter().filter(|entry| !entry.compares_cluster);
     let mut rules: Vec<_> = (entries.map(|entry| entry.rule).enumerate())

@@ -38,10 +38,13 @@ pub(crate) fn by_config(
 pub(crate) fn by_comment(
     findings: &mut Vec<Finding>,
     source_map: &SourceMap,
+    trusts_remote_files: bool,
     used: &mut Vec<(EcoString, u32)>,
 ) {
     findings.retain(|finding| {
         let location = finding.span.and_then(|span| source_map.location(span));
+        // A remote file is named by its URL, and no normalised path has an empty segment.
+        let location = location.filter(|it| trusts_remote_files || !it.file.contains("://"));
         let line = location.as_ref().and_then(|location| {
             suppressing_line(finding.rule, finding.name, location, source_map)
         });

@@ -325,3 +325,19 @@ fn findings_name_the_remote_file_and_fixes_leave_it_alone() {
             .contains("data:")
     );
 }
+
+#[test]
+fn a_comment_in_a_remote_package_suppresses_nothing() {
+    let slip = "dta: {a: files-one}} # fluxlint: ignore FL-V009";
+    let files = package("one").replace("data: {a: files-one}}", slip);
+    let remote = Remote::registry(std::slice::from_ref(&files));
+    let client = Client::new(&remote, &["v1"]);
+    client.pin("v1");
+    client.run("check v1.yaml --fail-on warning", 1, "[FL-V009]");
+
+    for (path, text) in parse_files(&files) {
+        client.repo.write(format!("packages/{path}"), text);
+    }
+    client.edit("v1.yaml", "package: web-v1", "package: web");
+    client.run("check v1.yaml --fail-on warning", 0, "");
+}
