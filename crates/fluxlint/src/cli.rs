@@ -11,11 +11,13 @@ mod comment;
 #[cfg(feature = "cluster")]
 mod connection;
 mod contract;
+mod conventions;
 #[cfg(feature = "cluster")]
 mod deploy;
 mod diff;
 mod file;
 mod graph;
+mod help;
 mod import;
 mod lsp;
 mod merge;
@@ -34,6 +36,7 @@ mod why;
 pub use build::{BuildArgs, BuildFormat};
 pub use comment::CommentArgs;
 pub use contract::{ContractArgs, ContractCommand};
+pub use conventions::{definition, parse};
 #[cfg(feature = "cluster")]
 pub use deploy::{DeployArgs, DeployFormat};
 pub use diff::{DiffArgs, DiffFormat};
@@ -53,16 +56,14 @@ pub use validate::ValidateArgs;
 pub use verdict::{Gate, VerdictArgs};
 pub use why::{WhyArgs, WhyFormat};
 
-/// Check whether a Flux repository converges, and how long that can take.
-///
-/// Exit status: 0 success, 1 findings, 2 the command could not run.
+/// Check whether a Flux repository converges, and what a change does to the running cluster.
 #[derive(Parser)]
 #[command(name = "fluxlint", version)]
 pub struct Cli {
     #[command(subcommand)]
     pub command: Command,
 
-    /// When to use colours.
+    /// When to use colours. `auto` means on terminals, unless NO_COLOR is set.
     #[arg(long, global = true, value_enum, default_value_t, value_name = "WHEN")]
     pub color: Color,
 
@@ -116,10 +117,9 @@ pub enum Command {
     Kustomize(KustomizeArgs),
     /// Render a chart as `helm template` does.
     Template(Box<TemplateArgs>),
-    /// Create `.fluxlint.yaml` with the entrypoints and the resources that are probably created
-    /// outside Git.
+    /// Create `.fluxlint.yaml` with the entrypoints and external resources.
     Init(InitArgs),
-    /// Print the documentation of a rule.
+    /// Print the documentation of a rule, or list all rules.
     Explain(ExplainArgs),
     /// List all rules.
     Rules(RulesArgs),
@@ -328,7 +328,7 @@ pub struct TimingArgs {
     /// The scenario: `empty` (bootstrap an empty cluster), `commit=COMPONENT` (a commit changes
     /// it in a ready cluster), `failure=COMPONENT` (it never becomes ready) or `restart`
     /// (everything is reconciled again). A component is `namespace/name` for a Kustomization,
-    /// or `HelmRelease/namespace/name`.
+    /// `HelmRelease/namespace/name` or a unique name.
     #[arg(long, default_value = "empty", value_name = "SCENARIO")]
     pub scenario: String,
 
@@ -337,8 +337,8 @@ pub struct TimingArgs {
     pub without: Vec<String>,
 
     /// Simulate another timeout, such as `flux-system/apps=2m`. Can be repeated.
-    #[arg(long, value_name = "COMPONENT=TIME")]
-    pub timeout: Vec<String>,
+    #[arg(long, alias = "timeout", value_name = "COMPONENT=TIME")]
+    pub with_timeout: Vec<String>,
 
     /// Durations measured in a cluster: the output of `kubectl get kustomizations,helmreleases
     /// -A -o json`, Prometheus metrics, or a YAML map of components to durations. `-` reads
@@ -361,8 +361,8 @@ pub struct TimingArgs {
 
 #[derive(Args)]
 pub struct RenderArgs {
-    /// The components to print, `namespace/name` of a Kustomization or
-    /// `HelmRelease/namespace/name`. Default: all. A cluster file selects the entrypoint.
+    /// The components to print: `namespace/name` of a Kustomization,
+    /// `HelmRelease/namespace/name` or a unique name. Default: all. A cluster file selects the entrypoint.
     #[arg(value_name = "COMPONENT")]
     pub components: Vec<String>,
 
@@ -448,9 +448,9 @@ pub struct KustomizeArgs {
 
 #[derive(Args)]
 pub struct ExplainArgs {
-    /// The rule's ID or name, such as FL-G002 or bootstrap-deadlock.
+    /// The rule's ID or name, such as FL-G002, G002 or bootstrap-deadlock. Default: list all.
     #[arg(value_name = "RULE")]
-    pub rule: String,
+    pub rule: Option<String>,
 }
 
 #[derive(Args)]
@@ -493,12 +493,9 @@ pub struct ManArgs {
 /// When to use colours.
 #[derive(Clone, Copy, Default, ValueEnum)]
 pub enum Color {
-    /// On terminals, unless NO_COLOR is set.
     #[default]
     Auto,
-    /// Always.
     Always,
-    /// Never.
     Never,
 }
 

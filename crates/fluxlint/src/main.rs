@@ -2,6 +2,7 @@
 
 mod cli;
 mod commands;
+mod component;
 mod coverage;
 mod definition_file;
 mod failure;
@@ -15,8 +16,6 @@ mod project;
 mod rollout_progress;
 
 use std::process::ExitCode;
-
-use clap::Parser;
 
 use cli::{Cli, Command};
 use engine::Error;
@@ -35,7 +34,7 @@ pub(crate) enum Outcome {
 
 fn main() -> ExitCode {
     failure::report_panics();
-    let cli = Cli::parse();
+    let cli = cli::parse();
     cli.color.apply();
     // The replacements for kustomize and helm use the error status of those programs.
     let error_status = match cli.command {

@@ -33,14 +33,17 @@ impl UnknownRule {
 }
 
 impl Selection {
-    /// Selects rules by ID or name. An empty list selects all rules.
+    /// Selects rules by name or by ID, whose `FL-` is optional. An empty list selects all rules.
     ///
     /// # Errors
     ///
     /// Returns the first unknown name.
     pub fn from_names(names: &[String]) -> Result<Selection, UnknownRule> {
         let rules = names.iter();
-        let named = rules.map(|name| find(name).ok_or_else(|| UnknownRule::new(name)));
+        let named = rules.map(|name| {
+            let rule = find(name).or_else(|| find(&format!("FL-{name}")));
+            rule.ok_or_else(|| UnknownRule::new(name))
+        });
         Ok(Selection {
             named: named.collect::<Result<_, _>>()?,
         })

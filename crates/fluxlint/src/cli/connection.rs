@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
-use clap::Args;
+use clap::{Arg, Args};
 use cluster::ConnectOptions;
 
 #[derive(Args)]
@@ -29,6 +29,11 @@ impl ConnectionArgs {
         options.context = self.context.clone();
         options
     }
+}
+
+/// Renames `--timeout` where it does not limit the whole run. The released name keeps working.
+pub(super) fn per_object(timeout: Arg) -> Arg {
+    timeout.long("object-timeout").alias("timeout")
 }
 
 pub(super) fn duration(text: &str) -> Result<Duration, &'static str> {

@@ -5,11 +5,11 @@ use std::time::Duration;
 use clap::{Args, ValueEnum};
 
 use super::build::namespace;
-use super::connection::{ConnectionArgs, duration};
+use super::connection::{ConnectionArgs, duration, per_object};
 use super::{FailOn, RepoArgs};
 
 #[derive(Args)]
-#[command(mut_arg("timeout", |arg| arg.help("The time that each object has to become ready, or to be deleted")))]
+#[command(mut_arg("timeout", |arg| per_object(arg).help("The time that each object has to become ready, or to be deleted")))]
 pub struct DeployArgs {
     /// The cluster file. --history and --rollback read only its name and `spec.lifecycle`.
     #[arg(value_name = "CLUSTER.yaml")]
@@ -64,7 +64,7 @@ pub struct DeployArgs {
     #[arg(long)]
     pub force_conflicts: bool,
 
-    /// Fail an object that reports no readiness within --timeout, instead of passing it as unproven.
+    /// Fail an object that reports no readiness within --object-timeout, instead of passing it as unproven.
     #[arg(long)]
     pub require_readiness: bool,
 

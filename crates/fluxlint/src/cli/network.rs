@@ -11,7 +11,6 @@ use super::RepoArgs;
 /// Content that is not cached is fetched from the URL of its source, with this machine's
 /// credentials (.netrc, Docker, Helm). Nothing is sent anywhere else.
 #[derive(Args, Clone)]
-#[command(next_help_heading = "Network and cache")]
 pub struct NetworkArgs {
     /// Use only the cache and mirrors. Same as FLUXLINT_OFFLINE=1.
     #[arg(long)]

@@ -7,11 +7,11 @@ use clap::{Args, Subcommand};
 use cluster::operator::DEFAULT_NAMESPACE;
 
 use super::build::namespace;
-use super::connection::{ConnectionArgs, duration};
+use super::connection::{ConnectionArgs, duration, per_object};
 
 #[derive(Args)]
 #[command(args_conflicts_with_subcommands = true)]
-#[command(mut_arg("timeout", |arg| arg.default_value("5m").help("The time that each object has to become ready")))]
+#[command(mut_arg("timeout", |arg| per_object(arg).default_value("5m").help("The time that each object has to become ready")))]
 pub struct OperatorArgs {
     #[command(subcommand)]
     pub command: Option<OperatorCommand>,

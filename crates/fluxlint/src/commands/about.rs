@@ -1,10 +1,9 @@
 //! Commands that describe the program: version, schema, completions and manual.
 
-use clap::CommandFactory;
 use engine::Error;
 
 use crate::Outcome;
-use crate::cli::{Cli, CompletionsArgs, ConfigArgs, ConfigCommand, ManArgs};
+use crate::cli::{self, CompletionsArgs, ConfigArgs, ConfigCommand, ManArgs};
 use crate::output;
 
 /// `fluxlint version`.
@@ -28,13 +27,13 @@ pub fn config(args: &ConfigArgs) -> Result<Outcome, Error> {
 /// `fluxlint completions SHELL`.
 pub fn completions(args: &CompletionsArgs) -> Result<Outcome, Error> {
     let mut text = Vec::new();
-    clap_complete::generate(args.shell, &mut Cli::command(), "fluxlint", &mut text);
+    clap_complete::generate(args.shell, &mut cli::definition(), "fluxlint", &mut text);
     output::write_data(&String::from_utf8_lossy(&text), None).map(|()| Outcome::Clean)
 }
 
 /// `fluxlint man [COMMAND]`.
 pub fn man(args: &ManArgs) -> Result<Outcome, Error> {
-    let mut cli = Cli::command().disable_help_subcommand(true);
+    let mut cli = cli::definition().disable_help_subcommand(true);
     let failed = |error: std::io::Error| Error::new("cannot generate the manual").because(error);
     if let Some(dir) = &args.output {
         std::fs::create_dir_all(dir)

@@ -9,7 +9,7 @@ use model::{Component, Object, RenderedEntrypoint, State};
 
 use crate::Outcome;
 use crate::cli::{ObjectFormat, RenderArgs};
-use crate::{output, project};
+use crate::{component, output, project};
 
 /// The maximum number of names that a warning lists.
 const MAX_LISTED: usize = 5;
@@ -97,21 +97,18 @@ fn select<'a>(
     names: &[String],
     args: &RenderArgs,
 ) -> Result<Vec<Part<'a>>, Error> {
-    let all = entrypoints.iter().flat_map(|rendered| {
-        let components = rendered.components.iter();
-        components.map(move |component| (rendered, component))
-    });
-    let requested = |key: &str| names.is_empty() || names.iter().any(|c| c == key);
-    let selected: Vec<_> = all
-        .filter(|(_, component)| requested(&component.key.to_string()))
-        .collect();
-    for name in names {
-        if !selected
-            .iter()
-            .any(|(_, component)| component.key.to_string() == *name)
-        {
-            return Err(unknown_component(entrypoints, name));
-        }
+    let (mut selected, mut unknown) = (Vec::new(), Vec::from_iter(names));
+    for rendered in entrypoints {
+        let key_of =
+            |name: &String| Some(&rendered.components[component::find(rendered, name)?].key);
+        let keys = Vec::from_iter(names.iter().filter_map(key_of));
+        unknown.retain(|name| key_of(name).is_none());
+        let components =
+            (rendered.components.iter()).filter(|it| names.is_empty() || keys.contains(&&it.key));
+        selected.extend(components.map(|component| (rendered, component)));
+    }
+    if let Some(name) = unknown.first() {
+        return Err(component::unknown(entrypoints, name));
     }
     for (_, component) in &selected {
         if !names.is_empty() {
@@ -154,22 +151,6 @@ fn require_rendered(component: &Component) -> Result<(), Error> {
         State::Failed(_) => Err(failure
             .because("Flux will fail to render it")
             .help("run `fluxlint check` to see the cause")),
-    }
-}
-
-fn unknown_component(entrypoints: &[RenderedEntrypoint], name: &str) -> Error {
-    let failure = Error::new(format!("unknown component {name}"));
-    let components = entrypoints.iter().flat_map(|rendered| &rendered.components);
-    let keys: Vec<_> = components
-        .map(|component| component.key.to_string())
-        .collect();
-    // The most common mistake is a missing namespace.
-    let near = keys
-        .iter()
-        .find(|key| key.rsplit('/').next() == name.rsplit('/').next());
-    match near {
-        Some(key) => failure.help(format!("did you mean {key}?")),
-        None => failure.help("`fluxlint check --format json` lists all components"),
     }
 }
 

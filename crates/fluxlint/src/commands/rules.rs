@@ -24,10 +24,12 @@ pub fn list(args: &RulesArgs) -> Result<Outcome, Error> {
 
 /// Prints a rule's page.
 pub fn explain(args: &ExplainArgs) -> Result<Outcome, Error> {
-    match lint::explain(&args.rule) {
-        Some(page) => output::write(&without_test_markup(page), None).map(|()| Outcome::Clean),
-        None => Err(unknown(&UnknownRule::new(&args.rule))),
-    }
+    let Some(name) = &args.rule else {
+        return output::write(&table(), None).map(|()| Outcome::Clean);
+    };
+    let page = lint::explain(name).or_else(|| lint::explain(&format!("FL-{name}")));
+    let page = page.ok_or_else(|| unknown(&UnknownRule::new(name)))?;
+    output::write(&without_test_markup(page), None).map(|()| Outcome::Clean)
 }
 
 /// Replaces the `expect` blocks of a page with the first line and the fixes of each finding.

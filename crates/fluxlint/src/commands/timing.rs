@@ -10,6 +10,7 @@ use report::internal::{timing_svg, timing_text};
 
 use crate::Outcome;
 use crate::cli::{TimingArgs, TimingFormat};
+use crate::component;
 use crate::{observations, output, project};
 
 /// Computes and prints the timing of every entrypoint.
@@ -66,14 +67,14 @@ impl<'a> Request<'a> {
                     .help("write both ends of the dependency: --without flux-system/apps:flux-system/base")
             })
         });
-        let timeouts = args.timeout.iter().map(|text| {
+        let timeouts = args.with_timeout.iter().map(|text| {
             let (name, time) = text.split_once('=').ok_or_else(|| {
-                Error::new(format!("`--timeout {text}` has no duration"))
-                    .help("write it as --timeout flux-system/apps=2m")
+                Error::new(format!("`--with-timeout {text}` has no duration"))
+                    .help("write it as --with-timeout flux-system/apps=2m")
             })?;
-            let parsed: Duration = time
-                .parse()
-                .map_err(|why: String| Error::new(format!("`--timeout {text}`")).because(why))?;
+            let parsed: Duration = time.parse().map_err(|why: String| {
+                Error::new(format!("`--with-timeout {text}`")).because(why)
+            })?;
             Ok((name, time, parsed.nanos))
         });
         Ok(Request {
@@ -151,33 +152,7 @@ fn key(rendered: &RenderedEntrypoint, at: usize) -> String {
     component.map_or_else(String::new, |c| c.key.to_string())
 }
 
-/// Finds a component by its key or its unique name.
 fn find(rendered: &RenderedEntrypoint, name: &str) -> Result<usize, Error> {
-    let components = rendered.components.iter().enumerate();
-    let by_key = |selected: &str| {
-        let mut found = components.clone();
-        found.find(|(_, c)| c.key.to_string() == selected)
-    };
-    if let Some((at, _)) = by_key(name) {
-        return Ok(at);
-    }
-    let last = name.rsplit('/').next().unwrap_or(name);
-    let candidates: Vec<(usize, String)> = components
-        .clone()
-        .filter(|(_, c)| c.key.name == last)
-        .map(|(at, c)| (at, c.key.to_string()))
-        .collect();
-    let failure = Error::new(format!("unknown component {name}"));
-    match candidates.as_slice() {
-        [(at, _)] if !name.contains('/') => Ok(*at),
-        [] => Err(failure.help("`fluxlint timing -v` lists all components")),
-        _ => {
-            let keys: Vec<_> = candidates
-                .iter()
-                .map(|(_, key)| key.as_str())
-                .take(5)
-                .collect();
-            Err(failure.help(format!("did you mean {}?", keys.join(" or "))))
-        }
-    }
+    let unknown = || component::unknown(std::slice::from_ref(rendered), name);
+    component::find(rendered, name).ok_or_else(unknown)
 }

@@ -37,12 +37,12 @@ fn the_schema_is_json() {
 /// The names of all commands, from `--help`.
 fn commands() -> Vec<String> {
     let help = printed(&["--help"]);
-    let (_, list) = help.split_once("Commands:\n").expect("a list of commands");
-    let lines = list.lines().take_while(|line| !line.is_empty());
-    let names = lines.filter(|line| line.starts_with("  ") && !line.starts_with("   "));
-    names
-        .filter_map(|line| line.split_whitespace().next())
-        .filter(|name| *name != "help")
+    let (_, list) = help.split_once("Everyday commands:").expect("the groups");
+    let (list, _) = list.split_once("Options:").expect("the options");
+    let (groups, others) = list.split_once("Other commands:").expect("the rest");
+    let names = groups.lines().filter(|line| line.starts_with("  "));
+    (names.filter_map(|line| line.split_whitespace().next()))
+        .chain(others.split(',').map(str::trim))
         .map(Into::into)
         .collect()
 }
@@ -134,11 +134,46 @@ For more information, try '--help'.
 
 #[test]
 fn the_commands_are_documented() {
-    let readme = std::fs::read_to_string(crate::common::root().join("README.md")).unwrap();
+    let root = crate::common::root();
+    let pages = std::fs::read_dir(root.join("docs")).unwrap();
+    let pages = pages
+        .map(|it| it.unwrap().path())
+        .chain([root.join("README.md")]);
+    let manual = String::from_iter(pages.filter_map(|it| std::fs::read_to_string(it).ok()));
     for command in commands() {
-        let is_told = readme.contains(&format!("`fluxlint {command}"));
-        assert!(is_told || command == "version", "{command}");
+        let is_named = manual.contains(&format!("fluxlint {command}"));
+        assert!(is_named || command == "version", "{command}");
     }
+}
+
+#[test]
+fn everyday_commands_come_first() {
+    assert_eq!(commands()[..2], ["check", "review"]);
+}
+
+#[test]
+fn a_heading_has_only_its_own_flags() {
+    for command in ["check", "review", "timing", "validate", "graph"] {
+        let help = printed(&[command, "-h"]);
+        let (before, network) = help.split_once("Network and cache:\n").unwrap();
+        assert_eq!(network.lines().count(), 6, "{help}");
+        assert!(
+            before
+                .split_once("Output:\n")
+                .unwrap()
+                .1
+                .contains("--format")
+        );
+    }
+}
+
+#[test]
+fn the_prefix_of_a_rule_is_optional() {
+    assert_eq!(
+        printed(&["explain", "g002"]),
+        printed(&["explain", "FL-G002"])
+    );
+    assert_eq!(printed(&["explain"]), printed(&["rules"]));
 }
 
 #[test]

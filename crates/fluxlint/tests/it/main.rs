@@ -18,6 +18,7 @@ mod catalog;
 mod check;
 mod comment;
 mod common;
+mod conventions;
 mod credentials;
 mod dependencies;
 #[cfg(feature = "cluster")]

@@ -328,12 +328,12 @@ fn findings_name_the_remote_file_and_fixes_leave_it_alone() {
 
 #[test]
 fn a_comment_in_a_remote_package_suppresses_nothing() {
-    let slip = "dta: {a: files-one}} # fluxlint: ignore FL-V009";
+    let slip = "dta: {a: files-one}} # fluxlint: ignore FL-V003 unused";
     let files = package("one").replace("data: {a: files-one}}", slip);
     let remote = Remote::registry(std::slice::from_ref(&files));
     let client = Client::new(&remote, &["v1"]);
     client.pin("v1");
-    client.run("check v1.yaml --fail-on warning", 1, "[FL-V009]");
+    client.run("check v1.yaml --fail-on warning", 1, "[FL-V003]");
 
     for (path, text) in parse_files(&files) {
         client.repo.write(format!("packages/{path}"), text);

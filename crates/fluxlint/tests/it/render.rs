@@ -77,12 +77,12 @@ fn everything_names_component_and_entrypoint() {
 
 #[test]
 fn unknown_names_exit_with_2() {
-    render(&["apps"])
+    render(&["default/apps"])
         .assert()
         .code(2)
         .stdout_eq("")
         .stderr_eq(str![[r#"
-error: unknown component apps
+error: unknown component default/apps
   help: did you mean flux-system/apps?
 
 "#]]);

@@ -317,7 +317,7 @@ error: unknown component default/shop
 
 "#]]);
     timing(&["--timeout", "shop=1"]).code(2).stderr_eq(str![[r#"
-error: `--timeout shop=1`
+error: `--with-timeout shop=1`
   cause: `1` is not a valid duration; use a value such as 90s, 5m or 1h30m
 
 "#]]);

@@ -18,7 +18,7 @@ const MAX_LISTED: usize = 5;
 
 /// The reason for a timeout during a request that has had no response.
 const NO_RESPONSE: &str = "the request has not completed; an admission webhook may not be \
-    answering, and a `--timeout` above 35s shows the API server's reason";
+    answering, and an `--object-timeout` above 35s shows the API server's reason";
 
 /// A node of a [`Run`].
 #[derive(Debug, Clone)]

@@ -1,0 +1,120 @@
+//! The behaviour that the flags of all commands share.
+
+use std::path::{Path, PathBuf};
+
+use clap::{Arg, ArgAction, ArgMatches, CommandFactory, FromArgMatches};
+
+use super::{Cli, Command, help};
+use crate::output;
+
+/// The ID of `--entrypoint` in the commands that also take entrypoints as arguments.
+const ENTRYPOINT: &str = "entrypoint_flag";
+
+/// The formats that fit each extension. The first one that a command has is suggested.
+const EXTENSIONS: [(&str, &[&str]); 10] = [
+    ("json", &["json", "sarif", "gitlab"]),
+    ("sarif", &["sarif"]),
+    ("xml", &["junit"]),
+    ("md", &["markdown", "mermaid"]),
+    ("html", &["html"]),
+    ("svg", &["svg"]),
+    ("dot", &["dot"]),
+    ("mmd", &["mermaid"]),
+    ("yaml", &["yaml"]),
+    ("yml", &["yaml"]),
+];
+
+/// Returns the definition of the command line.
+pub fn definition() -> clap::Command {
+    help::arrange(Cli::command().mut_subcommands(with_entrypoint_flag))
+}
+
+/// Parses the arguments of the process. Exits after `--help` or a usage error.
+pub fn parse() -> Cli {
+    let mut root = definition();
+    let matches = root.get_matches_mut();
+    let mut cli = Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
+    if let Some((name, matches)) = matches.subcommand() {
+        if let Some(entrypoints) = cli.command.entrypoints() {
+            let flags = matches.get_many::<String>(ENTRYPOINT).into_iter().flatten();
+            entrypoints.extend(flags.cloned());
+        }
+        let command = root.find_subcommand(name);
+        if let Some(hint) = command.and_then(|it| format_hint(it, matches)) {
+            output::eprint(&hint);
+        }
+    }
+    cli
+}
+
+impl Command {
+    /// Returns the positional entrypoints.
+    fn entrypoints(&mut self) -> Option<&mut Vec<String>> {
+        Some(match self {
+            Command::Check(args) => &mut args.entrypoints,
+            Command::Review(args) => &mut args.entrypoints,
+            Command::Diff(args) => &mut args.entrypoints,
+            Command::Init(args) => &mut args.entrypoints,
+            Command::Graph(args) => &mut args.entrypoints,
+            Command::Timing(args) => &mut args.entrypoints,
+            Command::Netpol(args) => &mut args.entrypoints,
+            Command::Verdict(args) => &mut args.entrypoints,
+            Command::Vendor(args) => &mut args.entrypoints,
+            Command::Verify(args) => &mut args.entrypoints,
+            _ => return None,
+        })
+    }
+}
+
+fn with_entrypoint_flag(command: clap::Command) -> clap::Command {
+    if !(command.get_positionals()).any(|it| it.get_id() == "entrypoints") {
+        return command;
+    }
+    let flag = Arg::new(ENTRYPOINT).long("entrypoint").value_name("DIR");
+    command.arg((flag.action(ArgAction::Append)).help("Same as the argument ENTRYPOINT"))
+}
+
+/// Returns a warning if the extension of `--output` belongs to another format of the command.
+fn format_hint(command: &clap::Command, matches: &ArgMatches) -> Option<String> {
+    // The file of `verdict` is the evidence, whatever the format of its report.
+    if command.get_name() == "verdict" || help::UPSTREAM.contains(&command.get_name()) {
+        return None;
+    }
+    let flag = command.get_arguments().find(|it| it.get_id() == "format")?;
+    let file: &Path = matches.try_get_one::<PathBuf>("output").ok()??;
+    let format = matches.get_raw("format")?.next()?.to_str()?;
+    let extension = file.extension()?;
+    let (_, fitting) = (EXTENSIONS.iter()).find(|it| extension.eq_ignore_ascii_case(it.0))?;
+    let offered = flag.get_possible_values();
+    let meant = (fitting.iter()).find(|name| offered.iter().any(|it| it.matches(name, false)))?;
+    (!fitting.contains(&format)).then(|| {
+        let file = file.display();
+        format!("warning: {file} is written as {format}; did you mean `--format {meant}`?")
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_command_with_the_entrypoint_flag_reads_it() {
+        let root = definition();
+        let has_flag = |it: &&clap::Command| it.get_arguments().any(|it| it.get_id() == ENTRYPOINT);
+        let names = Vec::from_iter(
+            root.get_subcommands()
+                .filter(has_flag)
+                .map(|it| it.get_name()),
+        );
+        assert!(names.contains(&"check"));
+        for name in names {
+            let required: &[&str] = match name {
+                "diff" => &["--base", "main"],
+                _ => &["directory"],
+            };
+            let matches = definition().get_matches_from([&["fluxlint", name], required].concat());
+            let mut cli = Cli::from_arg_matches(&matches).unwrap();
+            assert!(cli.command.entrypoints().is_some(), "{name}");
+        }
+    }
+}
