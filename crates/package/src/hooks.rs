@@ -23,7 +23,7 @@ const EVENTS: [HookEvent; 8] = [
     HookEvent::PostDelete,
 ];
 /// The annotation that holds a [`Mark`]. No output contains it.
-const MARK: [&str; 3] = ["metadata", "annotations", "kix.run/hook-mark"];
+pub(crate) const MARK: [&str; 3] = ["metadata", "annotations", "kix.run/hook-mark"];
 
 /// The place of an object in the order of its chart.
 #[derive(Clone, Copy, Default, PartialEq)]

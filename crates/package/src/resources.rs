@@ -2,11 +2,13 @@
 
 use cel::Value;
 use packagespec::{Diagnostic, Str};
+use sealed::internal::generated::RECIPES;
+use sealed::internal::{HOOK, RELEASE};
 use yaml::{Node, Step, Text};
 
 use crate::compiler::{Compiler, Item, Result};
 use crate::expression::Site;
-use crate::hooks::Stage;
+use crate::hooks::{MARK, Stage};
 use crate::interpolation::bare;
 use crate::limits::{self, MAX_ITERATIONS, NODE_BYTES};
 use crate::plan::Resource;
@@ -336,6 +338,13 @@ fn check_header(node: &Node, resource: &Resource) -> Option<Diagnostic> {
                 &message,
                 "set it to a non-empty string; names cannot contain `/` or `%`",
             );
+        }
+    }
+    // With these, an object could pose as a hook of another instance's chart.
+    for key in [MARK[2], HOOK, RELEASE, RECIPES] {
+        if let Some(value) = node.path(&["metadata", "annotations", key]) {
+            let message = format!("the annotation `{key}` is reserved");
+            return error(value.span, &message, "remove it");
         }
     }
     match node.str_at(&["kind"])? {

@@ -21,13 +21,15 @@ pub(crate) struct Release<'a> {
 pub(crate) fn releases(cluster: &Compiled) -> BTreeMap<&str, Release<'_>> {
     let mut releases = BTreeMap::new();
     for (index, object) in cluster.objects.iter().enumerate() {
-        // A template can imitate a mark.
+        // A caller can build or edit a `Compiled`.
         let is_valid = |mark: &Mark<'_>| mark.objects(index).end <= cluster.objects.len();
         if let Some(mark) = Mark::of(object).filter(is_valid) {
             let release = releases.entry(mark.release).or_insert_with(|| Release {
                 objects: mark.objects(index),
                 hooks: BTreeMap::new(),
             });
+            // The iterations of a `forEach` may share a release name.
+            release.objects.end = release.objects.end.max(mark.objects(index).end);
             release.hooks.insert(index, mark);
         }
     }

@@ -4,7 +4,7 @@ mod directory;
 mod generated;
 pub mod lifecycle;
 mod placement;
-mod validation;
+pub mod validation;
 
 use std::path::{Path, PathBuf};
 
@@ -29,7 +29,7 @@ pub fn run(args: &BuildArgs, quiet: bool) -> Result<Outcome, Error> {
     let Some(cluster) = &compilation.cluster else {
         return Ok(Outcome::Findings);
     };
-    if !validation::passes(&project, &compilation, args)? {
+    if !validation::passes(&project, &compilation, &args.repo, &args.cluster)? {
         return Ok(Outcome::Findings);
     }
     let lifecycle = lifecycle::sealed(&compilation.lifecycle);

@@ -84,6 +84,18 @@ fn install_hooks_keep_their_order() {
 }
 
 #[test]
+fn an_object_cannot_pose_as_a_hook_or_bring_recipes() {
+    for key in ["hook-mark", "hook", "release", "generated"] {
+        let annotations = format!("{{annotations: {{kix.run/{key}: x}}}}");
+        let message = format!("`kix.run/{key}` is reserved");
+        let template = format!("{{apiVersion: v1, kind: Secret, metadata: {annotations}}}");
+        app(&[&format!("- {{id: s, template: {template}}}")]).assert_reports(&[&message]);
+        let name = format!("s\n  annotations: {{kix.run/{key}: x}}");
+        chart("", &[&secret(&name, "`x`")]).assert_reports(&[&message]);
+    }
+}
+
+#[test]
 fn a_chart_that_rejects_upgrades_reports_the_hooks_that_it_may_hide() {
     let hook = "{{ if .Release.IsUpgrade }}{{ fail `no` }}\n# helm.sh/hook\n{{ end }}";
     chart("", &[&secret("s", "`x`"), hook]).assert_reports(&["warning[hook-skipped]"]);

@@ -137,3 +137,18 @@ fn flux_repeats_only_the_jobs_that_run_on_upgrades() {
         ]
     );
 }
+
+#[test]
+fn iterations_with_one_release_name_are_one_release() {
+    let looped = "forEach: {part: [one, two]}, chart: {path: chart, values: {part: '${part}'}}";
+    let files = FILES
+        .replace(
+            "chart: {path: chart}, network: {ingress: [], egress: []}",
+            looped,
+        )
+        .replace("name: main", "name: 'main-{{ .Values.part }}'")
+        .replace("name: check", "name: 'check-{{ .Values.part }}'");
+    let graph = seal(&compile(TempRepo::from_text(&files).path())).unwrap();
+    let members = (graph.nodes().iter()).filter(|node| node.object.kind == "ConfigMap");
+    assert_eq!(members.filter_map(release_of).count(), 2);
+}

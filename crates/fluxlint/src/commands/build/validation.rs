@@ -5,17 +5,18 @@ use lint::Severity;
 use packagespec::Diagnostic;
 use yaml::Span;
 
-use crate::cli::BuildArgs;
+use crate::cli::RepoArgs;
 use crate::{output, project};
 
 /// Prints the errors of the validation rules. Returns whether there are none.
 pub fn passes(
     project: &Project,
     compilation: &Compilation,
-    args: &BuildArgs,
+    repo: &RepoArgs,
+    cluster_file: &str,
 ) -> Result<bool, Error> {
-    let options = project::render_options(&args.repo.network, &[]);
-    let snapshot = project.read_compiled(&args.cluster, compilation, options.network.as_ref())?;
+    let options = project::render_options(&repo.network, &[]);
+    let snapshot = project.read_compiled(cluster_file, compilation, options.network.as_ref())?;
     output::protect(&snapshot);
     let analysis = snapshot.analyse(&AnalysisOptions::default());
     // The other rules depend on Flux, or on what else the cluster contains.

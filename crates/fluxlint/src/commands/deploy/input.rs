@@ -4,13 +4,14 @@ use std::collections::{BTreeMap, HashSet};
 use std::time::Instant;
 
 use engine::{AnalysisOptions, Compilation, Error, Project, Snapshot};
+use packageout::internal::is_later_hook;
 use packageout::{File, FluxOptions};
 use report::{Run, TextOptions};
 use sealed::Graph;
 use sealed::internal::Lifecycle;
 
 use crate::cli::{DeployArgs, FailOn};
-use crate::commands::build::lifecycle;
+use crate::commands::build::{lifecycle, validation};
 use crate::{output, project};
 
 /// The directory of the Flux tree that the check renders.
@@ -25,6 +26,13 @@ pub fn check_and_seal(
     let Some((graph, compilation)) = seal(project, args, quiet)? else {
         return Ok(None);
     };
+    // The check renders a Flux tree, which has only the hooks of an install.
+    let mut objects = compilation.cluster.iter().flat_map(|it| &it.objects);
+    if objects.any(is_later_hook)
+        && !validation::passes(project, &compilation, &args.repo, &args.cluster)?
+    {
+        return Ok(None);
+    }
     let files = generated_files(&compilation);
     drop(compilation);
     Ok(passes_check(project, &files, args, quiet)?.then_some(graph))
