@@ -168,6 +168,9 @@ impl Attempt<'_> {
             state.inventory.remove(&self.removal.forgotten);
             (state.inventory).settle_except(self.target.graph, &self.removal.outside);
             report.failures.extend_from_slice(&self.removal.unreadable);
+            let discard =
+                (self.target).discard_values(&self.removal.purged, &state, self.store, self.lock);
+            report.failures.extend(discard.await?);
         } else {
             report
                 .retained

@@ -1,7 +1,7 @@
 //! The values that are generated once and then kept: one Secret per instance, beside the inventory.
 //!
-//! That Secret is written before any object uses its values, and is never pruned, so they survive
-//! rollbacks and the deletion of the objects.
+//! That Secret is written before any object uses its values, and is deleted only with the data of
+//! its instance, so they survive rollbacks and the deletion of the objects.
 
 mod resolve;
 
@@ -18,9 +18,10 @@ use serde_json::{Value, json};
 
 use self::resolve::{Entries, Inputs, lookup};
 use super::apply::is_adoption;
+use super::lock::Lock;
 use super::ownership::owner;
 use super::secrets::encode_string_data;
-use super::store::State;
+use super::store::{State, Store};
 use super::target::{Target, validate_name};
 use super::{DeployError, Difference};
 use crate::request::{Collection, metadata};
@@ -101,16 +102,42 @@ impl Target<'_> {
         state: &State,
     ) -> Result<Vec<String>, DeployError> {
         let secrets = Collection::new(client, "v1", "secrets", namespace);
-        // Like the owner label, the Secrets keep the first name of the cluster.
-        let cluster = state
-            .names
-            .former
-            .first()
-            .map_or(self.graph.cluster(), |it| it);
-        let mut generated = Generated::plan(self, &secrets, cluster).await?;
+        let mut generated = Generated::plan(self, &secrets, state).await?;
         let notices = std::mem::take(&mut generated.notices);
         self.set_generated(generated);
         Ok(notices)
+    }
+
+    /// Deletes the stored values of the instances among `names` that have left the inventory.
+    /// Returns the failures.
+    pub async fn discard_values(
+        &self,
+        names: &[String],
+        state: &State,
+        store: &Store,
+        lock: &Lock<'_>,
+    ) -> Result<Vec<String>, DeployError> {
+        let mut failures = Vec::new();
+        // The name of an object starts with its kind.
+        let instances = names
+            .iter()
+            .filter(|it| !it.starts_with(char::is_uppercase));
+        for instance in instances.filter(|it| !state.inventory.contains(it)) {
+            let name = self.secret_name(state, instance)?;
+            if let Err(error) = store.delete(&name, lock).await {
+                let cause = self.describe(error)?;
+                failures.push(format!("cannot delete the Secret `{name}`: {cause}"));
+            }
+        }
+        Ok(failures)
+    }
+
+    /// Returns the name of the Secret that stores the values of an instance.
+    fn secret_name(&self, state: &State, instance: &str) -> Result<String, DeployError> {
+        // Like the owner label, it keeps the first name of the cluster.
+        let cluster = (state.names.former.first()).map_or(self.graph.cluster(), |it| it);
+        let name = format!("kix.{cluster}.generated.{}", instance.replace('/', "."));
+        validate_name(&name).map(|()| name.trim_end_matches('.').into())
     }
 }
 
@@ -118,7 +145,7 @@ impl Generated {
     async fn plan(
         target: &Target<'_>,
         secrets: &Collection,
-        cluster: &str,
+        state: &State,
     ) -> Result<Self, DeployError> {
         let mut instances = BTreeMap::<_, Vec<_>>::new();
         for (index, node) in target.graph.nodes().iter().enumerate() {
@@ -127,9 +154,8 @@ impl Generated {
                 instances.entry(instance).or_default().push(index);
             }
         }
-        let plans = (instances.into_iter()).map(|(instance, nodes)| {
-            Self::plan_instance(target, secrets, cluster, instance, nodes)
-        });
+        let plans = (instances.into_iter())
+            .map(|(instance, nodes)| Self::plan_instance(target, secrets, state, instance, nodes));
         let plans = stream::iter(plans).buffered(target.options.concurrency.max(1));
         let mut all = Generated::default();
         for plan in plans.try_collect::<Vec<_>>().await? {
@@ -144,7 +170,7 @@ impl Generated {
     async fn plan_instance(
         target: &Target<'_>,
         secrets: &Collection,
-        cluster: &str,
+        state: &State,
         instance: String,
         nodes: Vec<usize>,
     ) -> Result<Self, DeployError> {
@@ -153,9 +179,7 @@ impl Generated {
                 "cannot generate the values of `{instance}`: {cause}"
             ))
         };
-        let name = format!("kix.{cluster}.generated.{}", instance.replace('/', "."));
-        let name = name.trim_end_matches('.');
-        validate_name(name)?;
+        let name = &target.secret_name(state, &instance)?;
         let (mut plan, mut inputs) = (Generated::default(), Inputs::default());
         inputs.now = jiff::Timestamp::now().as_second();
         let old = secrets.get(name).await?;
@@ -187,7 +211,18 @@ impl Generated {
             return Err(failure(&format!("there are more than {MAX_RECIPES}")));
         }
         unreadable.retain(|(id, _)| !inputs.adopting.contains(id));
-        plan.notices = unreadable.into_iter().map(|(_, notice)| notice).collect();
+        for (id, problem) in unreadable {
+            // Unlike a hash or a certificate, a password cannot be issued again.
+            if inputs.recipes.get(&id).is_some_and(|recipe| recipe.keep) {
+                return Err(DeployError::Unsafe {
+                    problem: format!("{problem}, so adopting it would replace a password or key"),
+                    remedy: "adopt it with the chart version and values that created it, set the \
+                             value in `values`, or remove the key to generate a new value"
+                        .into(),
+                });
+            }
+            plan.notices.push(format!("{problem}, so it is replaced"));
+        }
         plan.notices.dedup();
         // An RSA key takes seconds, during which the operator must renew its Lease.
         let task = tokio::task::spawn_blocking(move || (resolve::resolve(&inputs), inputs));
@@ -231,7 +266,7 @@ impl Generated {
 }
 
 /// Adds the values in the live version of a Secret that the deployment may write. Returns the IDs
-/// that an adoption cannot find there, each with a notice.
+/// that an adoption cannot find there, each with a description of its key.
 async fn read_live(
     target: &Target<'_>,
     index: usize,
@@ -248,23 +283,24 @@ async fn read_live(
         return Ok(unreadable);
     };
     encode_string_data(&mut manifest);
+    let is_adopted = is_adoption(&live);
     for (key, pattern) in manifest["data"].as_object().into_iter().flatten() {
         let Some((pattern, text)) = pattern.as_str().zip(live["data"][key].as_str()) else {
             continue;
         };
         for (placeholder, value) in capture(pattern, text).into_iter().flatten() {
-            if is_adoption(&live) {
-                inputs.adopting.insert(placeholder.id.clone());
+            // A run without `--adopt` may have written a new value to the other Secrets.
+            if is_adopted && inputs.adopting.insert(placeholder.id.clone()) {
+                inputs.live.retain(|other, _| other.id != placeholder.id);
             }
-            inputs.live.entry(placeholder).or_insert(value);
+            if is_adopted || !inputs.adopting.contains(&placeholder.id) {
+                inputs.live.entry(placeholder).or_insert(value);
+            }
         }
-        if is_adoption(&live) {
-            let notice = format!(
-                "{object}: the existing value of `{key}` has another form, so it is replaced; to \
-                 keep it, set it in `values`"
-            );
+        if is_adopted && !text.is_empty() {
+            let problem = format!("`{key}` of {object} differs from the chart's template");
             unreadable
-                .extend((placeholders(pattern).into_iter()).map(|it| (it.id, notice.clone())));
+                .extend((placeholders(pattern).into_iter()).map(|it| (it.id, problem.clone())));
         }
     }
     Ok(unreadable)

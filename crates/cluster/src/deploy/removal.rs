@@ -41,6 +41,8 @@ pub(super) struct Removal {
     pub failures: Vec<String>,
     /// The objects that have left the graph, but are outside the selection.
     pub outside: Vec<ObjectRef>,
+    /// The instances and objects of the inventory whose data is to be deleted.
+    pub purged: Vec<String>,
     /// Kind, namespace and name of each object of the plan.
     names: HashSet<[String; 3]>,
 }
@@ -55,6 +57,11 @@ impl Removal {
             let outside = removal.outside.iter().cloned();
             (rules.protected).extend(outside.map(|it| (it, "it is not selected".into())));
         }
+        let mut purged = rules.named.clone();
+        if rules.prune_data {
+            purged.extend(inventory.removed_data(target.graph));
+        }
+        removal.purged = Vec::from_iter(purged.into_iter().filter(|it| inventory.contains(it)));
         let draft = plan_prune(inventory, target.graph, &rules);
         let retained = draft.retained.iter().map(|(object, _)| (object, true));
         let stale: Vec<_> = retained

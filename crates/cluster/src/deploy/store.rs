@@ -261,6 +261,15 @@ impl Store {
         Ok(())
     }
 
+    /// Deletes a Secret if it exists.
+    pub async fn delete(&self, name: &str, lock: &Lock<'_>) -> Result<(), DeployError> {
+        if let Some(secret) = self.secrets.get(name).await? {
+            lock.acquire().await?;
+            self.secrets.delete(&secret).await?;
+        }
+        Ok(())
+    }
+
     /// Creates a Secret, or replaces it at its resource version.
     pub async fn write(&self, secret: &Value) -> Result<Value, DeployError> {
         let name = metadata(secret, "name");

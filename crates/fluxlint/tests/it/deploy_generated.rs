@@ -41,6 +41,11 @@ metadata: {name: {{ .Release.Name }} }
 data:
   url: db://app:{{ $password }}@first
   header: Basic {{ printf `first:%s` $password | b64enc }}
+---
+apiVersion: v1
+kind: Secret
+metadata: {name: copy-{{ .Release.Name }} }
+stringData: {url: 'db://{{ $password }}@host'}
 ";
 
 #[test]
@@ -88,18 +93,31 @@ fn values_are_generated_once() {
     };
     let key = |name, key| decode(get("secrets", name)["data"][key].as_str().unwrap()).unwrap();
 
-    admin.apply(&json!({
-        "apiVersion": "v1",
-        "kind": "Secret",
-        "metadata": {"name": "old", "namespace": "default"},
-        "stringData": {"password": "of-helm-hunter2"},
-    }));
+    let create = |name: &str, data: Value| {
+        admin.apply(&json!({
+            "apiVersion": "v1",
+            "kind": "Secret",
+            "metadata": {"name": name, "namespace": "default"},
+            "stringData": data,
+        }));
+    };
+    create("old", json!({"password": "of-helm-hunter2"}));
     fixture.deploy("--dry-run", 1, &["created Secret/default/web"]);
     fixture.deploy("", 1, &["Secret/default/old", "--adopt"]);
     let leaked = get("configmaps", "old").to_string();
     assert!(!leaked.contains("hunter2"), "a foreign Secret was read");
+    let delete = |name| {
+        let request = collection("secrets").delete(name, &Default::default());
+        admin.try_send(request.unwrap()).unwrap();
+    };
+    delete("copy-web");
+    create("copy-web", json!({"url": "x"}));
+    fixture.deploy("--adopt", 2, &["would replace a password"]);
+    assert_eq!(key("copy-web", "url"), "x");
+    delete("copy-web");
     fixture.deploy("--adopt", 0, &[]);
     assert_eq!(key("old", "password"), "of-helm-hunter2");
+    assert_eq!(key("copy-old", "url"), "db://of-helm-hunter2@host");
     let url = |name| get("configmaps", name)["data"]["url"].clone();
     assert_eq!(url("old"), "db://app:of-helm-hunter2@first");
 
@@ -113,7 +131,7 @@ fn values_are_generated_once() {
         admin.try_send(list.unwrap()).unwrap()["items"].clone()
     };
     let before = state();
-    fixture.deploy("", 0, &["s, 6 unchanged"]);
+    fixture.deploy("", 0, &["s, 8 unchanged"]);
     fixture.deploy("--status", 0, &[]);
     assert_eq!(state(), before);
 
@@ -128,8 +146,7 @@ fn values_are_generated_once() {
     assert_eq!(url("web"), format!("db://app:{password}@second"));
     assert_ne!(key("web", "users"), users);
 
-    let delete = collection("secrets").delete("web", &Default::default());
-    admin.try_send(delete.unwrap()).unwrap();
+    delete("web");
     fixture.deploy("--rollback", 0, &[]);
     assert_eq!(key("web", "password"), password);
 
@@ -139,8 +156,27 @@ fn values_are_generated_once() {
         "{name: next}\nspec:\n  lifecycle: {renamedFrom: test, renamed: {default/shop: web}}",
     );
     fixture.edit("cluster.yaml", "{web: {", "{shop: {");
-    let delete = collection("secrets").delete("web", &Default::default());
-    admin.try_send(delete.unwrap()).unwrap();
+    delete("web");
     fixture.deploy("", 0, &[]);
     assert_eq!(key("web", "password"), password);
+
+    fixture.edit("cluster.yaml", ", old: {package: web}", "");
+    fixture.deploy("--delete-data default/old --yes", 0, &[]);
+    let secrets = state().to_string();
+    let is_stored = |name| secrets.contains(&format!("kix.test.generated.default.{name}"));
+    assert_eq!(["web", "old"].map(is_stored), [true, false]);
+}
+
+#[test]
+fn an_invalid_upgrade_hook_fails_the_check() {
+    let fixture = Fixture {
+        repo: TempRepo::from_text(FILES),
+        kubeconfig: "absent".into(),
+    };
+    let hook = "annotations: {helm.sh/hook: post-upgrade}";
+    fixture.repo.write(
+        "packages/web/chart/templates/hook.yaml",
+        format!("apiVersion: v1\nkind: ConfigMap\nimmutable: maybe\nmetadata:\n  name: {{{{ .Release.Name }}}}-hook\n  {hook}"),
+    );
+    fixture.deploy("", 1, &["FL-V003", "`immutable`"]);
 }
