@@ -4,7 +4,7 @@ pub use crate::deploy::details::may_hold_data;
 pub use crate::deploy::guard::{Observed, check_plan};
 pub use crate::deploy::refusal::Refusal;
 pub use crate::deploy::releases::{
-    Departure, Found, Operation, Pending, Record, Release, prune_with_hooks, releases,
+    Departure, Found, HookFailure, Operation, Pending, Record, Release, prune_with_hooks, releases,
 };
 pub use crate::deploy::retention::{PruneRules, plan_prune};
 pub use crate::deploy::selection::{Entanglement, compose, scope, with_dependencies};

@@ -11,7 +11,7 @@ use serde_json::Value;
 
 pub(super) use self::step::{Runner, Step};
 use super::DeployError;
-use super::apply::{Applied, Attempt};
+use super::apply::{Applied, Attempt, is_adoption};
 use super::drift::content;
 use super::journal::{Entry, Journal};
 use super::lock::Lock;
@@ -74,7 +74,7 @@ impl Hooks {
                     .iter()
                     .filter(|_| !options.no_hooks)
                 {
-                    let steps = Step::all(graph, &name, &release, pending, event);
+                    let steps = Step::all(graph, options, &name, &release, pending, event);
                     nodes.extend(steps.keys());
                     hooks.steps.extend(steps);
                 }
@@ -137,7 +137,7 @@ impl Uninstall {
             name: name.into(),
             objects: record.objects.clone(),
             steps: (Operation::Delete.events())
-                .map(|event| Step::all(&graph, name, &release, &pending, event)),
+                .map(|event| Step::all(&graph, target.options, name, &release, &pending, event)),
             pending,
             names: state.names.clone(),
             graph,
@@ -197,6 +197,7 @@ impl Uninstall {
 async fn find(target: &Target<'_>, state: &State, release: &Release) -> Result<Found, DeployError> {
     let leftovers: HashSet<_> = state.inventory.removed().map(ObjectRef::key).collect();
     let (mut exists, mut differs) = (false, false);
+    let workloads = release.workloads(target.graph);
     for index in release.evidence(target.graph) {
         let object = &target.graph.nodes()[index].object;
         let Some(live) = target.api.get(object).await? else {
@@ -213,7 +214,11 @@ async fn find(target: &Target<'_>, state: &State, release: &Release) -> Result<F
                 ),
             });
         }
-        exists |= !leftovers.contains(&object.key());
+        // Users create a Secret or a claim ahead of an install.
+        let is_prepared = is_adoption(&live)
+            && live["metadata"]["annotations"]["meta.helm.sh/release-name"].is_null()
+            && !(workloads.is_empty() || workloads.contains(&index));
+        exists |= !is_prepared && !leftovers.contains(&object.key());
         differs = differs || would_change(target, index).await?;
     }
     Ok(match (exists, differs) {

@@ -1,6 +1,6 @@
 //! Saves the progress that must survive an interruption, while a run continues.
 
-use rollout::internal::Pending;
+use rollout::internal::{HookFailure, Pending};
 use tokio::sync::mpsc::{UnboundedSender, unbounded_channel};
 use tokio::sync::oneshot;
 
@@ -18,6 +18,7 @@ pub(super) enum Entry {
     Written(String),
     /// A hook, or all hooks of an event, have finished.
     Hook(String, String),
+    Failed(String, HookFailure),
     Completed(String),
     Removed(String),
 }
@@ -74,6 +75,7 @@ fn apply(state: &mut State, entry: Entry) {
         Entry::Begun(name, pending) => records.entry(name).or_default().pending = Some(pending),
         Entry::Written(name) => update(&name, &|pending| pending.has_written = true),
         Entry::Hook(name, id) => update(&name, &|pending| _ = pending.finished.insert(id.clone())),
+        Entry::Failed(name, it) => update(&name, &|pending| pending.failed = Some(it.clone())),
         Entry::Completed(name) => records.entry(name).or_default().complete(),
         Entry::Removed(name) => _ = records.remove(&name),
     }

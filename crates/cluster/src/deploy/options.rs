@@ -41,6 +41,9 @@ pub struct Options {
     /// Whether Helm hooks are skipped, and recorded as if they had run.
     #[doc(hidden)]
     pub no_hooks: bool,
+    /// If set, a Helm hook that has failed is not repeated until this value changes.
+    #[doc(hidden)]
+    pub attempt: Option<String>,
     /// The part of the graph to deploy, if not all.
     #[doc(hidden)]
     pub selection: Option<Selection>,
@@ -86,6 +89,7 @@ impl Default for Options {
             conflicts: Conflicts::Report,
             require_readiness: false,
             no_hooks: false,
+            attempt: None,
             selection: None,
         }
     }

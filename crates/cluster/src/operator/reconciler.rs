@@ -90,7 +90,14 @@ impl Reconciliation<'_> {
                 .get(key)
                 .is_some_and(|it| it == "true")
         };
+        let requested_at = self.object.annotations().get(REQUESTED_AT);
         let options = deploy::Options {
+            // Each retry would run a failed migration again, and delete its logs.
+            attempt: Some(format!(
+                "{} {}",
+                graph.root_hash(),
+                requested_at.map_or("", |it| it)
+            )),
             namespace: activation.namespace.clone(),
             timeout: self.operator.options.timeout,
             prune_data: activation.spec.prune_data,

@@ -66,7 +66,7 @@ pub struct Record {
     pub deployed: Option<String>,
     /// The operation that has begun and has not succeeded.
     pub pending: Option<Pending>,
-    /// Its objects, except hooks, Namespaces and CRDs.
+    /// Its objects, except hooks. Namespaces and CRDs are listed only if it has no others.
     pub objects: Vec<ObjectRef>,
     /// The hooks of its removal, in order. Its graph may no longer be stored by then.
     pub on_delete: Vec<Node>,
@@ -85,6 +85,19 @@ pub struct Pending {
     pub has_written: bool,
     /// The IDs of the hooks that have finished, and the events whose hooks all have.
     pub finished: BTreeSet<String>,
+    /// The last hook that failed under the operator.
+    pub failed: Option<HookFailure>,
+}
+
+/// A failed hook.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct HookFailure {
+    /// The ID of its node.
+    pub id: String,
+    /// The attempt within which it is not repeated.
+    pub attempt: String,
+    /// The error.
+    pub message: String,
 }
 
 /// The handling of a record whose release has left the graph.
@@ -128,6 +141,12 @@ impl Release {
     pub fn evidence(&self, graph: &Graph) -> impl Iterator<Item = usize> {
         let is_own = |index: &usize| Class::of(&graph.nodes()[*index].object) != Class::Container;
         self.members.iter().copied().filter(is_own)
+    }
+
+    /// Returns the members that are workloads.
+    pub fn workloads(&self, graph: &Graph) -> Vec<usize> {
+        let is_workload = |it: &usize| Class::of(&graph.nodes()[*it].object) == Class::Workload;
+        self.members.iter().copied().filter(is_workload).collect()
     }
 
     /// Hashes the manifests. Unlike the hashes of nodes, this does not cover dependencies.
@@ -178,14 +197,17 @@ impl Release {
                 digest,
                 revision,
                 finished: BTreeSet::new(),
+                failed: None,
             }),
         };
         let on_delete = Operation::Delete.events().map(|event| self.hooks_of(event));
+        let own = Some(Vec::from_iter(self.evidence(graph))).filter(|it| !it.is_empty());
+        let objects = own.as_ref().unwrap_or(&self.members).iter();
         Record {
             instance: self.nodes().find_map(|it| nodes[it].instance.clone()),
             deployed,
             pending,
-            objects: Vec::from_iter(self.evidence(graph).map(|it| nodes[it].object.clone())),
+            objects: Vec::from_iter(objects.map(|it| nodes[*it].object.clone())),
             on_delete: Vec::from_iter(on_delete.concat().iter().map(|it| nodes[*it].clone())),
         }
     }
@@ -208,6 +230,7 @@ impl Record {
             digest: self.deployed.clone().unwrap_or_default(),
             revision,
             finished: BTreeSet::new(),
+            failed: None,
         })
     }
 

@@ -50,7 +50,7 @@ fn is_in(node: &Node, instances: &BTreeSet<String>) -> bool {
 /// The reason why some instances cannot be deployed alone.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Entanglement {
-    /// Another instance uses an object that would be pruned.
+    /// Another instance uses or has taken over an object that would be pruned.
     Uses(String, ObjectRef),
     /// The two graphs contradict each other.
     Invalid(sealed::Error),
@@ -79,6 +79,15 @@ pub fn compose(
         let has_moved = is_applied(node) && owners.contains_key(&node.object.key());
         !(is_in(node, instances) || ids.contains(&node.id) || has_moved)
     };
+    let others = (file.nodes().iter()).filter(|node| is_applied(node) && !is_in(node, instances));
+    let heirs: HashMap<_, _> = others
+        .filter_map(|node| Some((node.object.key(), node.instance.as_ref()?)))
+        .collect();
+    for node in (old.iter()).filter(|node| is_applied(node) && is_in(node, instances)) {
+        if let Some(&heir) = heirs.get(&node.object.key()) {
+            return Err(Entanglement::Uses(heir.clone(), node.object.clone()));
+        }
+    }
     let by_id: HashMap<_, _> = old.iter().map(|node| (&node.id, node)).collect();
     let mut nodes: Vec<Node> = chosen.iter().copied().cloned().collect();
     let mut lifecycle = file.lifecycle().clone();

@@ -201,3 +201,39 @@ fn a_partial_graph_does_not_remove_what_another_instance_uses() {
     let used = node("v1 ConfigMap a/db", &[]).object;
     assert_eq!(error, Entanglement::Uses("web".into(), used));
 }
+
+#[test]
+fn a_partial_graph_does_not_remove_what_has_moved_to_another_instance() {
+    let old = platform("db", "1");
+    let mut nodes = old.nodes().to_vec();
+    let web = nodes.iter_mut().find(|node| node.id == "web").unwrap();
+    web.instance = Some("other".into());
+    let expected = Entanglement::Uses("other".into(), web.object.clone());
+    let instances = BTreeSet::from(["db".into(), "web".into()]);
+    let error = compose(&graph(nodes), Some(&old), &instances).unwrap_err();
+    assert_eq!(error, expected);
+}
+
+#[test]
+fn disabling_the_delete_hook_of_a_chart_of_crds_does_not_run_it() {
+    let crd = node(
+        "apiextensions.k8s.io/v1 CustomResourceDefinition a.example.com",
+        &[],
+    );
+    let hook = json!({"kix.run/release": "r", "kix.run/hook": "pre-delete"});
+    let chart = graph([
+        annotated(crd.clone(), json!({"kix.run/release": "r"})),
+        annotated(node("batch/v1 Job a/cleanup", &[]), hook),
+    ]);
+    let mut record = begin(&chart, Err(Found::Nothing), false);
+    record.complete();
+    let object = crd.object.clone();
+    assert_eq!(
+        [
+            record.departure(&graph([crd]), &[], &[]),
+            record.departure(&graph([]), &[], &[&object]),
+            record.departure(&graph([]), &[object], &[]),
+        ],
+        [Departure::Forget, Departure::Defer, Departure::Uninstall]
+    );
+}

@@ -4,17 +4,17 @@ use std::collections::BTreeMap;
 
 use kube::api::PatchParams;
 use rollout::deploy::Readiness;
-use rollout::internal::{Operation, Pending, Release, may_hold_data};
+use rollout::internal::{HookFailure, Operation, Pending, Release, may_hold_data};
 use sealed::{Graph, ObjectRef};
 use serde_json::{Value, json};
 use tokio::time::{Instant, sleep};
 
-use crate::deploy::DeployError;
 use crate::deploy::driver::poll_delay;
 use crate::deploy::journal::{Entry, Journal};
 use crate::deploy::lock::Lock;
 use crate::deploy::ownership::{is_terminating, owner};
 use crate::deploy::target::Target;
+use crate::deploy::{DeployError, Options};
 use crate::request::RequestError;
 
 /// The annotation that names the operation and the event for which an object was created.
@@ -25,8 +25,11 @@ const TTL: &str = "ttlSecondsAfterFinished";
 pub(in crate::deploy) struct Step {
     pub event: &'static str,
     pub object: ObjectRef,
-    /// Whether it is a Job or Pod that an earlier run of the operation has finished.
+    /// Whether it is a Job or Pod that an earlier run of the operation has finished, or precedes a
+    /// hook with a `failure`.
     pub is_finished: bool,
+    /// The error of an earlier run of the same attempt, which is reported instead of repeating it.
+    failure: Option<String>,
     index: usize,
     release: String,
     /// The value of [`RUN`].
@@ -41,18 +44,24 @@ impl Step {
     /// Returns the steps of an event by node, unless it has finished.
     pub(super) fn all(
         graph: &Graph,
+        options: &Options,
         name: &str,
         release: &Release,
         pending: &Pending,
         event: &'static str,
     ) -> BTreeMap<usize, Step> {
         let hooks = release.hooks_of(event);
+        let failed = (pending.failed.as_ref())
+            .filter(|it| options.attempt.as_ref() == Some(&it.attempt))
+            .and_then(|it| Some((hooks.iter().find(|at| graph.nodes()[**at].id == it.id)?, it)));
         let hooks = hooks.iter().copied().zip(1..).map(|(index, count)| {
             let node = &graph.nodes()[index];
             let step = Step {
                 event,
                 object: node.object.clone(),
-                is_finished: pending.finished.contains(&node.id),
+                is_finished: pending.finished.contains(&node.id)
+                    || failed.is_some_and(|(at, _)| index < *at),
+                failure: failed.and_then(|(at, it)| (*at == index).then(|| it.message.clone())),
                 index,
                 release: name.into(),
                 run: format!("{event}.{}.{:.10}", pending.revision, pending.digest),
@@ -88,6 +97,8 @@ impl Runner<'_> {
         let Runner { target, step, .. } = self;
         if step.is_finished {
             return Ok(None);
+        } else if let Some(message) = &step.failure {
+            return Err(DeployError::Refused(message.clone()));
         }
         self.journal
             .save(Entry::Written(step.release.clone()))
@@ -133,13 +144,7 @@ impl Runner<'_> {
         };
         if let Some(live) = started {
             if let Some(reason) = self.wait(live.clone()).await? {
-                self.clean(&[step.index], Some("hook-failed")).await?;
-                let earlier = &step.started[..step.started.len() - 1];
-                self.clean(earlier, Some("hook-succeeded")).await?;
-                return Err(DeployError::Refused(format!(
-                    "the {} hook failed: {reason}; the next run repeats it, unless `--no-hooks` is passed",
-                    step.event
-                )));
+                return Err(DeployError::Refused(self.fail(&reason).await?));
             }
             if step.runs() {
                 record(&target.graph.nodes()[step.index].id).await?;
@@ -153,6 +158,31 @@ impl Runner<'_> {
             record(step.event).await?;
         }
         Ok(())
+    }
+
+    /// Records a failure and cleans up after it. Returns its message.
+    async fn fail(&self, reason: &str) -> Result<String, DeployError> {
+        let Runner { target, step, .. } = self;
+        let remedy = match target.options.attempt {
+            Some(_) => "to repeat it, change the annotation `reconcile.fluxcd.io/requestedAt`",
+            None => "the next run repeats it, unless `--no-hooks` is passed",
+        };
+        let message = format!("the {} hook failed: {reason}; {remedy}", step.event);
+        if let Some(attempt) = target.options.attempt.clone() {
+            let failure = HookFailure {
+                id: target.graph.nodes()[step.index].id.clone(),
+                attempt,
+                message: message.clone(),
+            };
+            (self
+                .journal
+                .save(Entry::Failed(step.release.clone(), failure)))
+            .await?;
+        }
+        self.clean(&[step.index], Some("hook-failed")).await?;
+        let earlier = &step.started[..step.started.len() - 1];
+        self.clean(earlier, Some("hook-succeeded")).await?;
+        Ok(message)
     }
 
     /// Returns the reason if the hook fails.

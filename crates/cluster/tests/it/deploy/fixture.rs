@@ -198,6 +198,17 @@ impl<'a> Fixture<'a> {
             .unwrap();
     }
 
+    pub fn set_status(&self, object: &Value, status: &Value) {
+        let request = collection(object).patch_subresource(
+            "status",
+            &address(object).name,
+            &PatchParams::default(),
+            &Patch::Merge(json!({"status": status})),
+        );
+        self.block(self.client.request_text(request.unwrap()))
+            .unwrap();
+    }
+
     pub fn delete(&self, object: &Value) {
         let request = collection(object).delete(&address(object).name, &DeleteParams::background());
         self.block(self.client.request_text(request.unwrap()))

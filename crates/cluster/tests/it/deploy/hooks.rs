@@ -1,12 +1,14 @@
 //! Helm hooks, finished Jobs and partial deployments.
 
+use std::time::Duration;
+
 use cluster::deploy::{self, Observer, Options};
 use cluster::internal::Selection;
 use rollout::{Phase, Status};
 use sealed::{Dependency, DependencyKind, Graph, Node, ObjectRef};
 use serde_json::{Value, json};
 
-use super::fixture::{Deployer, Fixture, Silent, graph, node};
+use super::fixture::{Deployer, Fixture, OnPhase, Silent, graph, node};
 use super::scenarios;
 
 #[test]
@@ -14,7 +16,10 @@ fn against_an_api_server() {
     scenarios(&[
         ("events", each_hook_runs_on_its_event),
         ("resume", a_failed_install_resumes_after_its_finished_hooks),
+        ("held", a_failed_hook_runs_once_per_attempt),
+        ("pod", a_pod_must_succeed),
         ("existing", an_existing_release_is_not_installed),
+        ("prepared", an_object_created_ahead_is_no_release),
         ("stuck", a_failed_delete_hook_prunes_nothing),
         ("neighbour", a_neighbour_does_not_repeat_a_finished_job),
         ("partial", a_partial_run_leaves_other_releases),
@@ -158,6 +163,52 @@ fn a_failed_install_resumes_after_its_finished_hooks(f: &Fixture) {
     assert_eq!(f.get(&job(f, "pre-install")), None);
 }
 
+fn a_failed_hook_runs_once_per_attempt(f: &Fixture) {
+    let nodes = failing(release(f, "1"), "pre-install");
+    let attempt = |name: &str| {
+        let deployer = f.with(|options| options.attempt = Some(name.into()));
+        deployer.fail(&nodes, "requestedAt");
+        assert_eq!(f.get(&account(f)), None);
+        metadata(f, &job(f, "pre-install"), "uid")
+    };
+    let first = attempt("a");
+    assert_eq!(attempt("a"), first);
+    assert_ne!(attempt("b"), first);
+}
+
+fn a_pod_must_succeed(f: &Fixture) {
+    f.create(&f.object("v1", "ServiceAccount", "default", json!({})));
+    let annotations = json!({
+        "kix.run/release": "r",
+        "kix.run/hook": "pre-install",
+        "helm.sh/hook-delete-policy": "hook-failed",
+    });
+    let spec = f.expiring_job()["spec"]["template"]["spec"].take();
+    let body = json!({"metadata": {"annotations": annotations}, "spec": spec});
+    let (pod, main) = (f.object("v1", "Pod", "pod", body), member(f, "1"));
+    let nodes = [node(&pod, &[]), node(&main, &[&pod])];
+    let run = |deployer: &Deployer, phase: &str| {
+        let status = json!({"phase": phase, "conditions": [{"type": "Ready", "status": "True"}]});
+        let mut kubelet = OnPhase(|index: usize, now: Phase| {
+            if (index, now) == (0, Phase::Running) && f.get(&pod).is_some() {
+                f.set_status(&pod, &status);
+            }
+        });
+        let report = deployer.run(&nodes, &mut kubelet).unwrap();
+        (report.failures.concat(), f.get(&main).is_some())
+    };
+    let (failures, is_installed) = run(f, "Failed");
+    assert!(
+        failures.contains("hook failed") && !is_installed,
+        "{failures}"
+    );
+    assert_eq!(f.get(&pod), None);
+    let impatient = f.with(|options| options.timeout = Duration::from_secs(2));
+    assert!(!run(&impatient, "Running").1);
+    assert_eq!(run(f, "Succeeded"), (String::new(), true));
+    assert!(f.get(&pod).is_some());
+}
+
 fn an_existing_release_is_not_installed(f: &Fixture) {
     let old = f.config_map("main", "1");
     f.create_as(&old, "helm");
@@ -168,6 +219,16 @@ fn an_existing_release_is_not_installed(f: &Fixture) {
     // Without its hooks, the release is as an earlier version deployed it.
     assert_eq!(ran(f, &[node(&old, &[])]), "");
     assert_eq!(ran(f, &release(f, "1")), "");
+}
+
+fn an_object_created_ahead_is_no_release(f: &Fixture) {
+    f.create(&f.config_map("main", "1"));
+    let spec = json!({"schedule": "@daily", "jobTemplate": {"spec": f.expiring_job()["spec"]}});
+    let body = json!({"metadata": member(f, "")["metadata"], "spec": spec});
+    let workload = f.object("batch/v1", "CronJob", "workload", body);
+    let nodes = [release(f, "1"), vec![node(&workload, &[])]].concat();
+    let adopting = f.with(|options| options.adopt = true);
+    assert_eq!(ran(&adopting, &nodes), "pre-install post-install");
 }
 
 fn a_failed_delete_hook_prunes_nothing(f: &Fixture) {
