@@ -15,6 +15,9 @@ use crate::spanned::SPANNED;
 /// stays `1.30` and `off` stays `off`.
 pub(crate) const TEXT: &str = "$fluxlint::Text";
 
+/// Newtype name that requests a mapping, or else the same as [`TEXT`].
+pub(crate) const TEXT_OR_MAP: &str = "$fluxlint::TextOrMap";
+
 /// Tuple struct name that requests either a sequence or a single value.
 pub(crate) const ONE_OR_MANY: &str = "$fluxlint::OneOrMany";
 
@@ -160,7 +163,10 @@ impl<'de> Deserializer<'de> for Decoder<'de> {
         name: &'static str,
         visitor: V,
     ) -> Result<V::Value, Error> {
-        if name != TEXT {
+        if name == TEXT_OR_MAP && self.0.is_map() {
+            return self.deserialize_map(visitor);
+        }
+        if name != TEXT && name != TEXT_OR_MAP {
             return visitor.visit_newtype_struct(self);
         }
         match self.0.text() {

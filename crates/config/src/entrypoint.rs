@@ -7,8 +7,11 @@ use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::Deserialize;
 use serde::de::value::MapAccessDeserializer;
 use serde::de::{Deserializer, MapAccess, Visitor};
+use yaml::Node;
 
-use crate::{Spanned, Version};
+use crate::decode::Decoder;
+use crate::internal::Many;
+use crate::{Config, Error, Externals, RepoSource, Spanned, Timing, Version};
 
 /// The directory of a cluster's root Kustomization: the `--path` of `flux bootstrap`.
 #[derive(Clone, Debug, PartialEq)]
@@ -32,17 +35,65 @@ pub enum Gate {
 }
 
 /// The mapping form of an entrypoint.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
-struct Long {
+pub(crate) struct Long {
     /// The directory, relative to the repository root.
-    path: String,
-    /// The Kubernetes version of this cluster. Overrides the top-level `kubeVersion`.
+    pub path: String,
+    /// Replaces the top-level `kubeVersion`.
     #[serde(default)]
     kube_version: Option<Spanned<Version>>,
-    /// Whether a Fail verdict of this cluster fails `check`. Overrides the top-level `gate`.
+    /// Replaces the top-level `gate`.
     #[serde(default)]
     gate: Option<Gate>,
+    /// Replaces the top-level `repoSource`.
+    #[serde(default)]
+    #[schemars(schema_with = "crate::repo_source::one_or_many_schema")]
+    repo_source: Option<Many<Spanned<RepoSource>>>,
+    /// Added to the top-level `externals`.
+    #[serde(default)]
+    externals: Option<Externals>,
+    /// Each key replaces the top-level one.
+    #[serde(default)]
+    pub timing: Option<Timing>,
+}
+
+impl Long {
+    /// Applies the settings that [`Entrypoint`] has no field for.
+    pub(crate) fn apply(&self, config: &mut Config) {
+        if let Some(sources) = &self.repo_source {
+            config.repo_source = sources.to_vec();
+        }
+        if let Some(externals) = &self.externals {
+            config.externals.extend(externals);
+        }
+        if let Some(own) = &self.timing {
+            let shared = &mut config.timing;
+            shared.max_bootstrap_bound = own.max_bootstrap_bound.or(shared.max_bootstrap_bound);
+            shared.dominant_share = own.dominant_share.or(shared.dominant_share);
+            // This key takes precedence over the top-level `timing.dependencyRequeue`.
+            let requeue = &mut config.controllers.requeue_dependency;
+            *requeue = own.dependency_requeue.or(*requeue);
+        }
+    }
+}
+
+/// Returns the entrypoints of a document that have settings for [`Long::apply`].
+pub(crate) fn settings(document: &Node) -> Result<Vec<Long>, Error> {
+    let items = document.get("entrypoints").map_or(&[][..], Node::items);
+    let mut all = Vec::new();
+    for (index, item) in items.iter().enumerate().filter(|(_, item)| item.is_map()) {
+        let long = Long::deserialize(Decoder(item))?;
+        if let Some(Err(error)) = long.timing.as_ref().map(Timing::check) {
+            return Err(error
+                .under_key(format!("[{index}]"))
+                .under_key("entrypoints"));
+        }
+        if long.repo_source.is_some() || long.externals.is_some() || long.timing.is_some() {
+            all.push(long);
+        }
+    }
+    Ok(all)
 }
 
 impl<'de> Deserialize<'de> for Entrypoint {
@@ -87,7 +138,7 @@ impl JsonSchema for Entrypoint {
         let mut long = Long::json_schema(generator);
         long.remove("description");
         json_schema!({
-            "description": "A directory path, or a mapping that also sets the cluster's Kubernetes version or gate.",
+            "description": "A directory path, or a mapping with settings for that cluster.",
             "anyOf": [{ "type": "string" }, long]
         })
     }

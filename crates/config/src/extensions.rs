@@ -1,14 +1,17 @@
-//! The top-level keys that [`Config`] cannot gain, because it is exhaustive.
+//! The keys that [`Config`] and its parts cannot gain, because they are exhaustive.
 
 use schemars::JsonSchema;
 use serde::Deserialize;
+use serde::de::DeserializeOwned;
 use yaml::Node;
 
 use crate::decode::{Decoder, keys};
+use crate::entrypoint::Long;
 use crate::error::suggestion;
+use crate::rule_lists::RuleLists;
 use crate::{Config, Error, Spanned};
 
-/// The top-level keys of the configuration file that are not in [`Config`].
+/// The keys of the configuration file that are not in [`Config`].
 #[derive(Clone, Debug, Default, PartialEq, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 #[non_exhaustive]
@@ -17,6 +20,33 @@ pub struct Extensions {
     /// `--baseline`. Default: none.
     #[serde(default)]
     pub baseline: Option<Spanned<String>>,
+    /// The evaluation of Kyverno policies.
+    #[serde(default)]
+    pub(crate) kyverno: Kyverno,
+    #[serde(skip)]
+    pub(crate) rules: RuleLists,
+    #[serde(skip)]
+    pub(crate) sources: SourceExtensions,
+    #[serde(skip)]
+    pub(crate) entrypoints: Vec<Long>,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct Kyverno {
+    /// The program: a name on `PATH`, or a path from the current directory. Default: `kyverno`.
+    /// Any other runs only if `--allow-program` names it too.
+    #[serde(default)]
+    pub command: Option<Spanned<String>>,
+}
+
+/// The additional keys of `sources`.
+#[derive(Clone, Debug, Default, PartialEq, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct SourceExtensions {
+    /// Not read, because the schemas of Kubernetes are built in.
+    #[serde(default)]
+    pub kubernetes_schemas: Option<Spanned<String>>,
 }
 
 impl Extensions {
@@ -33,7 +63,7 @@ impl Extensions {
                     .at(entry.key.span));
             }
         }
-        let extensions = Self::deserialize(Decoder(node))?;
+        let mut extensions = Self::deserialize(Decoder(node))?;
         if let Some(path) = &extensions.baseline {
             check_path(path).map_err(|error| error.at(path.span).under_key("baseline"))?;
         }
@@ -41,8 +71,22 @@ impl Extensions {
         for key in own {
             rest.remove(key);
         }
+        extensions.rules = take(&mut rest, "rules")?;
+        extensions.sources = take(&mut rest, "sources")?;
         Ok((extensions, rest))
     }
+}
+
+/// Reads the keys of `T` from a section of a document, and removes them.
+fn take<T: DeserializeOwned + Default>(document: &mut Node, name: &str) -> Result<T, Error> {
+    let Some(section) = document.get_mut(name).filter(|section| section.is_map()) else {
+        return Ok(T::default());
+    };
+    let taken = T::deserialize(Decoder(section)).map_err(|error| error.under_key(name))?;
+    for key in keys::<T>() {
+        section.remove(key);
+    }
+    Ok(taken)
 }
 
 /// Rejects a path that does not name a file of the repository on every platform.

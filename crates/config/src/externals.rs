@@ -53,6 +53,38 @@ impl Externals {
     pub fn is_empty(&self) -> bool {
         self.len() == 0
     }
+
+    /// Adds the entries of `other`. Two entries for one object become one with the keys of both,
+    /// and the values of `other`.
+    pub(crate) fn extend(&mut self, other: &Externals) {
+        self.namespaces.extend_from_slice(&other.namespaces);
+        self.crd_groups.extend_from_slice(&other.crd_groups);
+        self.objects.extend_from_slice(&other.objects);
+        self.runtime_crds.extend_from_slice(&other.runtime_crds);
+        for new in &other.secrets {
+            let mut known = self.secrets.iter_mut().map(|old| &mut old.value);
+            match known.find(|old| old.name == new.name && old.namespace == new.namespace) {
+                Some(old) => match (&mut old.keys, &new.keys) {
+                    (Some(keys), Some(more)) => keys.value.extend_from_slice(more),
+                    (keys, _) => *keys = None,
+                },
+                None => self.secrets.push(new.clone()),
+            }
+        }
+        for new in &other.substitutions {
+            let mut known = self.substitutions.iter_mut().map(|old| &mut old.value);
+            match known.find(|old| {
+                old.kind == new.kind && old.name == new.name && old.namespace == new.namespace
+            }) {
+                Some(old) => {
+                    let variables = &mut old.variables.0;
+                    variables.retain(|(name, _)| new.variables.get(name).is_none());
+                    variables.extend_from_slice(&new.variables.0);
+                }
+                None => self.substitutions.push(new.clone()),
+            }
+        }
+    }
 }
 
 /// A Secret created outside Git.

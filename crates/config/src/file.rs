@@ -29,8 +29,7 @@ pub struct Config {
     /// repository, otherwise the newest version that serves the manifests.
     #[serde(default)]
     pub kube_version: Option<Spanned<Version>>,
-    /// One or more Flux sources that point at this repository, in addition to the bootstrap
-    /// source.
+    /// Flux sources that point at this repository, in addition to the bootstrap source.
     #[serde(default, deserialize_with = "crate::repo_source::one_or_many")]
     #[schemars(schema_with = "crate::repo_source::one_or_many_schema")]
     pub repo_source: Vec<Spanned<RepoSource>>,
@@ -54,10 +53,11 @@ pub struct Config {
     /// Flags of the Flux controllers.
     #[serde(default)]
     pub controllers: Controllers,
-    /// Severity overrides by rule.
+    /// The rules that run, and their levels.
     #[serde(default)]
     pub rules: Rules,
-    /// Makes verdicts decide the exit status of `check`, like `--gate`. Default: findings decide.
+    /// Like `--gate`: with `required`, a Fail verdict makes `check` exit with 1; `advisory` only
+    /// reports verdicts and findings. Default: findings decide.
     #[serde(default)]
     pub gate: Option<crate::Gate>,
     /// Custom rules.
@@ -82,7 +82,7 @@ pub struct Config {
 
 impl Config {
     /// Parses a configuration. The text is added to `sources` under the file name `name`, and
-    /// the spans of the result point into it.
+    /// the spans of the result point into it. The result lacks the [`Extensions`].
     ///
     /// # Errors
     ///
@@ -120,9 +120,10 @@ impl Config {
         if node.is_null() {
             return Ok(Default::default());
         }
-        let (extensions, rest) = Extensions::split(node)?;
+        let (mut extensions, rest) = Extensions::split(node)?;
         let config = Config::deserialize(Decoder(&rest))?;
         config.check_values()?;
+        extensions.entrypoints = crate::entrypoint::settings(node)?;
         Ok((config, extensions))
     }
 
@@ -133,17 +134,7 @@ impl Config {
                 .check()
                 .map_err(|error| error.under_key(format!("[{index}]")).under_key("producers"))?;
         }
-        if let Some(share) = &self.timing.dominant_share
-            && !(0.0..=1.0).contains(&share.value)
-        {
-            return Err(
-                Error::new(format!("{} is not between 0 and 1", share.value))
-                    .at(share.span)
-                    .under_key("dominantShare")
-                    .under_key("timing"),
-            );
-        }
-        Ok(())
+        self.timing.check()
     }
 
     /// Checks the rules named in `rules` and `ignore` against `known`, the (ID, name) pairs of
@@ -153,7 +144,7 @@ impl Config {
     ///
     /// Returns the first unknown rule, with its location and the closest known name.
     pub fn check_rules(&self, known: &[(&str, &str)]) -> Result<(), Error> {
-        self.rules.check(known)?;
+        (self.rules.check(known)).map_err(|error| error.under_key("rules"))?;
         for (index, ignore) in self.ignore.iter().enumerate() {
             let rule = &ignore.rule;
             if !known.iter().any(|(id, name)| is_rule(rule, id, name)) {

@@ -7,9 +7,51 @@ use std::ops::Deref;
 use serde::de::{Deserialize, DeserializeOwned, Deserializer, SeqAccess, Visitor};
 use yaml::SourceMap;
 
-use crate::Error;
 use crate::decode::{Decoder, ONE_OR_MANY};
 use crate::file::single_document;
+pub use crate::notices::notices;
+pub use crate::rule_lists::KnownRule;
+use crate::{Config, Error, Extensions, Spanned};
+
+/// Checks the rules that a configuration names, and turns its rule lists into levels.
+///
+/// # Errors
+///
+/// Fails for an unknown rule, and for one that is both enabled and disabled.
+pub fn resolve_rules(
+    config: &mut Config,
+    extensions: &Extensions,
+    known: &[KnownRule<'_>],
+) -> Result<(), Error> {
+    let names: Vec<_> = known.iter().map(|rule| (rule.id, rule.name)).collect();
+    config.check_rules(&names)?;
+    (extensions.rules.apply(&mut config.rules, known)).map_err(|error| error.under_key("rules"))
+}
+
+/// Returns the configuration of each entrypoint that has settings of its own. `identify` maps a
+/// path as written to a key that all its spellings share.
+pub fn entrypoint_configs<K: PartialEq>(
+    shared: &Config,
+    extensions: &Extensions,
+    identify: impl Fn(&str) -> Option<K>,
+) -> Vec<(K, Config)> {
+    let mut configs: Vec<(K, Config)> = Vec::new();
+    for entrypoint in &extensions.entrypoints {
+        let Some(key) = identify(&entrypoint.path) else {
+            continue;
+        };
+        let earlier = configs.iter().position(|(known, _)| *known == key);
+        let mut config = earlier.map_or_else(|| shared.clone(), |at| configs.remove(at).1);
+        entrypoint.apply(&mut config);
+        configs.push((key, config));
+    }
+    configs
+}
+
+/// Returns `kyverno.command`, if it is set.
+pub fn kyverno_command(extensions: &Extensions) -> Option<&Spanned<String>> {
+    (extensions.kyverno.command.as_ref()).filter(|command| !command.is_empty())
+}
 
 /// Parses one of fluxlint's own files, and adds it to `sources`. Returns `None` if it is empty.
 ///
@@ -27,7 +69,7 @@ pub fn parse<T: DeserializeOwned>(
 }
 
 /// A list, for which a single value is accepted too.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, PartialEq)]
 pub struct Many<T>(pub Vec<T>);
 
 impl<T> Default for Many<T> {

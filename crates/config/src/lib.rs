@@ -19,10 +19,12 @@ mod file;
 mod images;
 #[doc(hidden)]
 pub mod internal;
+mod notices;
 mod policy;
 mod producers;
 mod reference;
 mod repo_source;
+mod rule_lists;
 mod rules;
 mod schema;
 mod sources;

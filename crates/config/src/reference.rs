@@ -2,14 +2,15 @@
 
 use std::fmt::Write;
 
-use serde_json::Value;
+use serde_json::{Map, Value};
 
 /// Renders the reference in `docs/configuration.md`: one section per type, with its description
-/// and a table of its keys.
+/// and its keys.
 pub fn markdown() -> String {
     let schema = crate::json_schema();
     let mut text = String::new();
-    section(&mut text, "Top-level keys", &schema);
+    let mut scalars = String::new();
+    section(&mut text, "Top-level keys", &schema, &schema);
     let mut todo = references(&schema);
     let mut done: Vec<String> = Vec::new();
     while !todo.is_empty() {
@@ -17,13 +18,34 @@ pub fn markdown() -> String {
         if done.contains(&name) {
             continue;
         }
-        if let Some(definition) = schema.get("$defs").and_then(|defs| defs.get(&name)) {
-            section(&mut text, &name, definition);
+        if let Some(definition) = definition(&schema, &name) {
+            if keys(definition).is_some() {
+                section(&mut text, &name, definition, &schema);
+            } else if values(definition).is_none() {
+                let meaning = description(definition).unwrap_or_default();
+                let _ = writeln!(scalars, "* {name}: {meaning}");
+            }
             todo.extend(references(definition));
         }
         done.push(name);
     }
-    text
+    format!("{text}### Other types\n\n{scalars}")
+}
+
+fn definition<'a>(root: &'a Value, name: &str) -> Option<&'a Value> {
+    root.get("$defs")?.get(name)
+}
+
+fn keys(schema: &Value) -> Option<&Map<String, Value>> {
+    long_form(schema).get("properties")?.as_object()
+}
+
+/// Lists the values of an enumeration.
+fn values(schema: &Value) -> Option<String> {
+    let values = schema.get("oneOf").or(schema.get("enum"))?.as_array()?;
+    let names = values.iter().map(|it| it.get("const").unwrap_or(it));
+    let names = names.filter_map(|name| Some(format!("`{}`", name.as_str()?)));
+    Some(Vec::from_iter(names).join(", "))
 }
 
 /// Names of the types that a schema refers to, in order.
@@ -53,30 +75,37 @@ fn reference_name(target: &str) -> Option<String> {
     target.strip_prefix("#/$defs/").map(str::to_owned)
 }
 
-fn section(text: &mut String, name: &str, schema: &Value) {
+fn section(text: &mut String, name: &str, schema: &Value, root: &Value) {
     let _ = writeln!(text, "### {name}\n");
-    if let Some(description) = description(schema) {
-        let _ = writeln!(text, "{description}\n");
+    let summary = description(schema);
+    if let Some(summary) = &summary {
+        let _ = writeln!(text, "{summary}\n");
     }
-    if let Some(keys) = long_form(schema)
-        .get("properties")
-        .and_then(Value::as_object)
-    {
-        let _ = writeln!(text, "| Key | Type | Description |\n|---|---|---|");
-        for (key, value) in keys {
-            let required = is_required(long_form(schema), key);
-            let kind = type_of(value) + if required { ", required" } else { "" };
-            let meaning = description(value).unwrap_or_default();
-            let _ = writeln!(text, "| `{key}` | {kind} | {meaning} |");
-        }
-        text.push('\n');
-    } else if let Some(values) = schema.get("oneOf").and_then(Value::as_array) {
-        for value in values {
-            let meaning = description(value).unwrap_or_default();
-            let _ = writeln!(text, "* {}: {meaning}", constant(value));
-        }
-        text.push('\n');
+    for (key, value) in keys(schema).into_iter().flatten() {
+        let required = is_required(long_form(schema), key);
+        let kind = type_of(value, root) + if required { "; required" } else { "" };
+        let _ = write!(text, "* `{key}` ({kind})");
+        // The section of a key's type may already start with the same words.
+        let types = references(value);
+        let summaries = types
+            .iter()
+            .filter_map(|it| description(definition(root, it)?));
+        let summaries = Vec::from_iter(summaries);
+        let is_new = |meaning: &String| {
+            let meaning = meaning.trim_end_matches('.');
+            !summaries.iter().any(|it| it.starts_with(meaning))
+        };
+        let _ = match description(value).filter(is_new) {
+            // The page explains patterns once, but an editor shows one key at a time.
+            Some(meaning) => writeln!(
+                text,
+                ": {}",
+                meaning.replace(" Supports `*` wildcards.", "")
+            ),
+            None => writeln!(text),
+        };
     }
+    text.push('\n');
 }
 
 /// Returns the mapping form of a type that also has a shorthand.
@@ -96,24 +125,24 @@ fn description(schema: &Value) -> Option<String> {
     Some(text.split_whitespace().collect::<Vec<_>>().join(" "))
 }
 
-fn constant(schema: &Value) -> String {
-    let value = schema.get("const").or_else(|| schema.get("enum")?.get(0));
-    value.map_or_else(String::new, |value| match value.as_str() {
-        Some(text) => format!("`{text}`"),
-        None => format!("`{value}`"),
-    })
-}
-
-/// Describes a value's type, with links to named types.
-fn type_of(schema: &Value) -> String {
+/// Describes a value's type, with links to sections.
+fn type_of(schema: &Value, root: &Value) -> String {
     if let Some(target) = schema.get("$ref").and_then(Value::as_str) {
         let name = reference_name(target).unwrap_or_default();
-        return format!("[{name}](#{})", name.to_lowercase());
+        let definition = definition(root, &name);
+        return match definition.and_then(keys) {
+            Some(_) => format!("[{name}](#{})", name.to_lowercase()),
+            None => definition.and_then(values).unwrap_or(name),
+        };
     }
-    for key in ["anyOf", "allOf", "oneOf"] {
+    if let Some(values) = values(schema) {
+        return values;
+    }
+    for key in ["anyOf", "allOf"] {
         if let Some(forms) = schema.get(key).and_then(Value::as_array) {
             let not_null = |form: &&Value| form.get("type").and_then(Value::as_str) != Some("null");
-            let forms: Vec<_> = forms.iter().filter(not_null).map(type_of).collect();
+            let forms = forms.iter().filter(not_null);
+            let forms: Vec<_> = forms.map(|form| type_of(form, root)).collect();
             return forms.join(" or ");
         }
     }
@@ -123,15 +152,15 @@ fn type_of(schema: &Value) -> String {
         _ => vec![],
     };
     let kinds = kinds.into_iter().filter(|kind| *kind != "null");
-    let words: Vec<_> = kinds.map(|kind| simple_type(kind, schema)).collect();
+    let words: Vec<_> = kinds.map(|kind| simple_type(kind, schema, root)).collect();
     words.join(" or ")
 }
 
-fn simple_type(kind: &str, schema: &Value) -> String {
+fn simple_type(kind: &str, schema: &Value, root: &Value) -> String {
     match kind {
         "array" => {
-            let items = schema.get("items").map(type_of).unwrap_or_default();
-            format!("list of {items}")
+            let items = schema.get("items").map(|items| type_of(items, root));
+            format!("{} list", items.unwrap_or_default())
         }
         "object" => "mapping".into(),
         other => other.into(),

@@ -6,11 +6,12 @@ use std::str::FromStr;
 
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::Deserialize;
-use serde::de::Deserializer;
+use serde::de::value::MapAccessDeserializer;
+use serde::de::{Deserializer, MapAccess, Visitor};
 
-use crate::Spanned;
+use crate::decode::TEXT_OR_MAP;
 use crate::internal::Many;
-use crate::values::from_text;
+use crate::{SourceKind, Spanned};
 
 /// A reference to a Flux source that points at this repository.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -99,9 +100,53 @@ impl fmt::Display for RepoSource {
     }
 }
 
+/// The mapping form of a source.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct Long {
+    /// Default: `GitRepository`.
+    kind: Option<SourceKind>,
+    /// Default: `flux-system`.
+    namespace: Option<String>,
+    /// Default: `flux-system`.
+    name: Option<String>,
+}
+
+impl From<Long> for RepoSource {
+    fn from(long: Long) -> Self {
+        let or_default = |part: Option<String>| {
+            (part.filter(|part| !part.is_empty())).unwrap_or_else(|| "flux-system".into())
+        };
+        let kind = long.kind.unwrap_or(SourceKind::GitRepository);
+        RepoSource::Object {
+            kind: Some(kind.as_str().into()),
+            namespace: Some(or_default(long.namespace)),
+            name: or_default(long.name),
+        }
+    }
+}
+
 impl<'de> Deserialize<'de> for RepoSource {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        from_text(deserializer)
+        struct Either;
+
+        impl<'de> Visitor<'de> for Either {
+            type Value = RepoSource;
+
+            fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+                f.write_str("a string, or a mapping with `name`")
+            }
+
+            fn visit_str<E: serde::de::Error>(self, text: &str) -> Result<RepoSource, E> {
+                text.parse().map_err(E::custom)
+            }
+
+            fn visit_map<A: MapAccess<'de>>(self, map: A) -> Result<RepoSource, A::Error> {
+                Long::deserialize(MapAccessDeserializer::new(map)).map(RepoSource::from)
+            }
+        }
+
+        deserializer.deserialize_newtype_struct(TEXT_OR_MAP, Either)
     }
 }
 
@@ -124,11 +169,12 @@ impl JsonSchema for RepoSource {
         "RepoSource".into()
     }
 
-    fn json_schema(_: &mut SchemaGenerator) -> Schema {
+    fn json_schema(generator: &mut SchemaGenerator) -> Schema {
+        let mut long = Long::json_schema(generator);
+        long.remove("description");
         json_schema!({
-            "description": "A source: `name`, `namespace/name`, `Kind/namespace/name`, or its URL.",
-            "type": "string",
-            "minLength": 1
+            "description": "A source: `name`, `namespace/name`, `Kind/namespace/name`, its URL, or a mapping.",
+            "anyOf": [{ "type": "string", "minLength": 1 }, long]
         })
     }
 }

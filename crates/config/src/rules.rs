@@ -41,7 +41,7 @@ impl Rules {
     pub(crate) fn check(&self, known: &[(&str, &str)]) -> Result<(), Error> {
         for (rule, _) in &self.0 {
             if !known.iter().any(|(id, name)| is_rule(rule, id, name)) {
-                return Err(unknown_rule(rule, known).under_key("rules"));
+                return Err(unknown_rule(rule, known));
             }
         }
         Ok(())
@@ -97,7 +97,7 @@ impl JsonSchema for Rules {
     fn json_schema(generator: &mut SchemaGenerator) -> Schema {
         let level = generator.subschema_for::<Level>();
         json_schema!({
-            "description": "A mapping of rule IDs or names to severity levels.",
+            "description": "A mapping of rule IDs or names to levels. It can also have these keys.",
             "type": "object",
             "additionalProperties": level
         })

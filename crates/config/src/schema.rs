@@ -1,22 +1,32 @@
 //! The JSON Schema of the file, for editors.
 
 use schemars::generate::SchemaSettings;
-use serde_json::Value;
+use serde_json::{Map, Value};
 
+use crate::extensions::SourceExtensions;
+use crate::rule_lists::RuleLists;
 use crate::{Config, Extensions};
 
 /// The JSON Schema (draft 2020-12) of `.fluxlint.yaml`.
 pub fn json_schema() -> Value {
     let mut schema = generate::<Config>(crate::FILE_NAME);
-    let extensions = generate::<Extensions>("");
-    for key in ["properties", "$defs"] {
-        if let (Some(Value::Object(all)), Some(Value::Object(more))) =
-            (schema.get_mut(key), extensions.get(key))
+    extend::<Extensions>(&mut schema, "");
+    extend::<RuleLists>(&mut schema, "/$defs/Rules");
+    extend::<SourceExtensions>(&mut schema, "/$defs/SourceSettings");
+    schema
+}
+
+/// Adds the keys of `T` to the mapping that `pointer` selects, and its types to the root.
+fn extend<T: schemars::JsonSchema>(schema: &mut Value, pointer: &str) {
+    let extension = generate::<T>("");
+    for (pointer, key) in [(pointer, "properties"), ("", "$defs")] {
+        if let (Some(Value::Object(target)), Some(Value::Object(more))) =
+            (schema.pointer_mut(pointer), extension.get(key))
+            && let Value::Object(all) = target.entry(key).or_insert(Map::new().into())
         {
             all.extend(more.clone());
         }
     }
-    schema
 }
 
 pub(crate) fn generate<T: schemars::JsonSchema>(title: &str) -> Value {

@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::{Duration, Spanned};
+use crate::{Duration, Error, Spanned};
 
 /// Settings of the timing analysis.
 #[derive(Clone, Debug, Default, PartialEq, Deserialize, JsonSchema)]
@@ -21,4 +21,20 @@ pub struct Timing {
     #[serde(default)]
     #[schemars(range(min = 0, max = 1))]
     pub dominant_share: Option<Spanned<f64>>,
+}
+
+impl Timing {
+    /// Rejects values that are out of range.
+    pub(crate) fn check(&self) -> Result<(), Error> {
+        match self.dominant_share {
+            Some(share) if !(0.0..=1.0).contains(&share.value) => Err(Error::new(format!(
+                "{} is not between 0 and 1",
+                share.value
+            ))
+            .at(share.span)
+            .under_key("dominantShare")
+            .under_key("timing")),
+            _ => Ok(()),
+        }
+    }
 }

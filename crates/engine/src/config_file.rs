@@ -3,6 +3,7 @@
 use std::fmt::Display;
 use std::path::{Path, PathBuf};
 
+use config::internal::{KnownRule, resolve_rules};
 use config::{Config, Extensions, FILE_NAME, FILE_NAMES};
 use ecow::EcoString;
 use lint::Notice;
@@ -91,14 +92,23 @@ impl ConfigFile {
         })
     }
 
-    /// Parses the file, adds it to `source_map` and checks the rule names in it.
+    /// Parses the file, adds it to `source_map` and resolves the rules that it names.
     pub fn parse(&self, source_map: &SourceMap) -> Result<(Config, Extensions), Error> {
         let rules: Vec<_> = lint::RULES
             .iter()
-            .map(|rule| (rule.id, rule.name))
+            .map(|rule| KnownRule {
+                id: rule.id,
+                name: rule.name,
+                opt_in: rule
+                    .is_opt_in()
+                    .then(|| lint::internal::default_level(rule)),
+            })
             .collect();
         Config::parse_with_extensions(&self.name, &self.text, source_map)
-            .and_then(|parsed| parsed.0.check_rules(&rules).map(|()| parsed))
+            .and_then(|(mut config, extensions)| {
+                resolve_rules(&mut config, &extensions, &rules)?;
+                Ok((config, extensions))
+            })
             .map_err(|error| invalid(&self.name, &error, source_map))
     }
 }

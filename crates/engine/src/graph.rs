@@ -103,7 +103,7 @@ impl Snapshot {
                 };
                 let rendered = (
                     entrypoint,
-                    inputs.snapshot.config(),
+                    inputs.snapshot.configs().of(&entrypoint.entrypoint),
                     inputs.snapshot.catalog(),
                 );
                 link::internal::link(rendered, options, validation, base.as_ref())

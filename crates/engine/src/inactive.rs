@@ -38,7 +38,6 @@ pub(crate) fn deletions(
         render(revisions[0], ordinary.base())?,
         render(revisions[1], ordinary.head())?,
     );
-    let config = ordinary.head().config();
     // These snapshots can have secrets that the ordinary ones lack.
     let redact = |text: &mut EcoString| {
         for snapshot in [complete.base(), complete.head()] {
@@ -51,6 +50,7 @@ pub(crate) fn deletions(
         let Some(all) = all.find(|all| all.head.entrypoint == known.head.entrypoint) else {
             return Vec::new();
         };
+        let config = ordinary.head().configs().of(&known.head.entrypoint);
         let mut found = inactive_deletions(
             (known, &forced_deletions(known, config)),
             (all, &forced_deletions(all, config)),

@@ -15,7 +15,6 @@ pub use crate::ide::{
     Completion, Cursor, Hover, Target, complete, definitions, hover, references, rendered,
 };
 pub use crate::import::{ImportOptions, Imported, import};
-pub use crate::kyverno::find as find_kyverno;
 pub use crate::manifests::skipped_files;
 pub use crate::network::defer_downloads;
 pub use crate::pool::on_own_threads;
@@ -41,6 +40,16 @@ pub fn read_files(host: &Host) -> Vec<ecow::EcoString> {
 /// Returns the number of files and results that a host keeps in memory.
 pub fn retained(host: &Host) -> usize {
     host.retained()
+}
+
+/// Whether the `kyverno` program of a snapshot is allowed and installed.
+pub fn can_run_kyverno(snapshot: &crate::Snapshot) -> bool {
+    snapshot
+        .configs()
+        .kyverno
+        .command()
+        .and_then(crate::kyverno::find)
+        .is_ok()
 }
 
 /// Returns the assumptions that a change adds; none without a base revision.

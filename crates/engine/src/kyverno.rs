@@ -8,30 +8,76 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 use std::{env, fs, thread};
 
+use config::Spanned;
 use model::internal::Lease;
 use source::Cancellation;
 use validation::KyvernoInvocation;
+use yaml::Span;
 
 use crate::analysis::Control;
 
 const TIMEOUT: Duration = Duration::from_secs(60);
 const MAX_OUTPUT_BYTES: u64 = 256 << 20;
 
-/// The standard output of earlier runs, by their files and standard input.
+const DEFAULT: &str = "kyverno";
+
+/// The reason why a program was not run. It omits the name, which an untrusted change can choose.
+pub(crate) const REFUSED: &str = "`kyverno.command` is not run, so Kyverno policies are not \
+    evaluated; if you trust the program, pass its name to --allow-program";
+
+/// The program that evaluates the policies.
+pub(crate) enum Program {
+    /// The default, or one that the user has named.
+    Allowed(String),
+    /// One that only the configuration names, at this location.
+    Refused(Span),
+}
+
+impl Program {
+    pub fn new(configured: Option<&Spanned<String>>, allowed: &[String]) -> Self {
+        match configured {
+            None => Program::Allowed(DEFAULT.into()),
+            Some(command) if command.value == DEFAULT || allowed.contains(&command.value) => {
+                Program::Allowed(command.value.clone())
+            }
+            Some(command) => Program::Refused(command.span),
+        }
+    }
+
+    /// Returns the name or path, or the reason why the program must not run.
+    pub fn command(&self) -> Result<&str, String> {
+        match self {
+            Program::Allowed(command) => Ok(command),
+            Program::Refused(_) => Err(REFUSED.into()),
+        }
+    }
+}
+
+/// The standard output of earlier runs, by their command, files and standard input.
 #[derive(Default)]
 pub(crate) struct Reports(Mutex<HashMap<Input, (String, Lease)>>);
 
-type Input = (Vec<(&'static str, String)>, String);
+type Input = (String, Vec<(&'static str, String)>, String);
 
 impl Reports {
     /// Returns the program's standard output, or the reason why there is no report.
-    pub fn get(&self, invocation: &KyvernoInvocation, control: &Control) -> Result<String, String> {
-        let input = (invocation.files.clone(), invocation.stdin.clone());
+    pub fn get(
+        &self,
+        program: &Program,
+        invocation: &KyvernoInvocation,
+        control: &Control,
+    ) -> Result<String, String> {
+        let command = program.command()?;
+        let input = (
+            command.to_owned(),
+            invocation.files.clone(),
+            invocation.stdin.clone(),
+        );
         if let Some((report, lease)) = self.lock().get_mut(&input) {
             lease.renew();
             return Ok(report.clone());
         }
-        let program = find().ok_or("the `kyverno` program is not on PATH")?;
+        let program = find(command)?;
         if control.skips_programs {
             return Err("the `kyverno` program was not run for this edit".into());
         }
@@ -56,13 +102,20 @@ impl Reports {
     }
 }
 
-/// Returns the location of the program.
-pub fn find() -> Option<PathBuf> {
-    env::split_paths(&env::var_os("PATH")?)
+/// Returns the absolute path of a program, or the reason why there is none.
+pub(crate) fn find(command: &str) -> Result<PathBuf, String> {
+    if command.contains(std::path::is_separator) {
+        // Like any path in a flag, it is relative to the current directory.
+        let file = std::path::absolute(command).ok();
+        return (file.filter(|file| file.is_file()))
+            .ok_or_else(|| format!("the program `{command}` does not exist"));
+    }
+    env::split_paths(&env::var_os("PATH").unwrap_or_default())
         // A relative directory could be inside the untrusted repository.
         .filter(|directory| directory.is_absolute())
-        .map(|directory| directory.join("kyverno"))
+        .map(|directory| directory.join(command))
         .find(|file| file.is_file())
+        .ok_or_else(|| format!("the `{command}` program is not on PATH"))
 }
 
 fn execute(

@@ -34,6 +34,7 @@ mod changes;
 mod checkout;
 mod comparison;
 mod config_file;
+mod configs;
 mod error;
 mod fix;
 mod focus;

@@ -106,14 +106,14 @@ impl Project {
         }];
         let fetcher = network.and_then(|options| network::fetcher(self, options));
         let mut notices = schemas::load(self, fetcher.as_deref(), &mut worlds)?;
-        notices.extend_from_slice(&self.notices);
+        notices.extend(self.notices());
         let statistics = fetcher.map(|fetcher| fetcher.statistics());
         Ok(Snapshot::new(
             Repository {
                 texts: source_map,
                 worlds,
             },
-            config.clone(),
+            self.configs(),
             true,
             statistics,
             notices,

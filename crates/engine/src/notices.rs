@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use config::Date;
 use config::contract::Contract;
+use config::{Config, Date, Override, Spanned};
 use ecow::EcoString;
 use lint::{Notice, Selection};
 
@@ -46,6 +46,28 @@ pub(crate) fn unused_contract(tree: &vfs::Tree, repository: &model::Repository) 
         .into(),
         span: None,
     })
+}
+
+/// Reports the overrides that replace no source, but would in another namespace.
+pub(crate) fn misplaced_overrides(config: &Config, repository: &model::Repository) -> Vec<Notice> {
+    let notice = |entry: &Spanned<Override>| {
+        let namespaces: BTreeSet<_> = (repository.worlds.iter())
+            .flat_map(|rendered| &rendered.sources)
+            .filter(|(key, ..)| key.kind == entry.kind.as_str() && key.name == entry.name.as_str())
+            .map(|(key, ..)| key.namespace.as_str())
+            .collect();
+        let other = namespaces.first()?;
+        (!namespaces.contains(entry.namespace.as_str())).then(|| Notice {
+            message: format!(
+                "this override applies only to `{}`, but the source is in `{other}`; set \
+                 `namespace: {other}`",
+                entry.namespace
+            )
+            .into(),
+            span: Some(entry.span),
+        })
+    };
+    config.sources.overrides.iter().filter_map(notice).collect()
 }
 
 /// Returns the notices that [`collect`] adds if no suppression is used.

@@ -10,7 +10,9 @@ use yaml::{SourceMap, Span};
 
 use crate::checkout::Checkout;
 use crate::config_file::ConfigFile;
+use crate::configs::Configs;
 use crate::host::Buffers;
+use crate::kyverno::Program;
 use crate::snapshot::format_location;
 use crate::{Error, revision, settings};
 
@@ -24,6 +26,8 @@ pub struct OpenOptions {
     pub revision: Option<String>,
     /// The configuration to use.
     pub config: ConfigSource,
+    /// The programs that the configuration may run, spelt as it names them.
+    pub allowed_programs: Vec<String>,
 }
 
 impl OpenOptions {
@@ -68,6 +72,7 @@ pub struct Project {
     pub(crate) config_file: Option<ConfigFile>,
     /// Notices about configuration files that are ignored.
     pub(crate) notices: Vec<Notice>,
+    allowed_programs: Vec<String>,
     /// Contains the configuration file only.
     source_map: Arc<SourceMap>,
 }
@@ -119,6 +124,7 @@ impl Project {
             root: Some(root),
             revision: options.revision.clone(),
             notices,
+            allowed_programs: options.allowed_programs.clone(),
             has_own_config: matches!(options.config, ConfigSource::Repository),
             ..Self::unconfigured(tree)
         }
@@ -155,6 +161,7 @@ impl Project {
             extensions: Extensions::default(),
             config_file: None,
             notices: Vec::new(),
+            allowed_programs: Vec::new(),
             source_map: SourceMap::new(),
         }
     }
@@ -284,6 +291,34 @@ impl Project {
     /// Returns the keys of the configuration that [`Config`] has no field for.
     pub fn extensions(&self) -> &Extensions {
         &self.extensions
+    }
+
+    /// Returns the configuration of each entrypoint.
+    pub(crate) fn configs(&self) -> Configs {
+        let identify = |path: &str| vfs::normalize(path).ok();
+        Configs {
+            shared: self.config.clone(),
+            own: config::internal::entrypoint_configs(&self.config, &self.extensions, identify),
+            kyverno: self.kyverno(),
+        }
+    }
+
+    fn kyverno(&self) -> Program {
+        let command = config::internal::kyverno_command(&self.extensions);
+        Program::new(command, &self.allowed_programs)
+    }
+
+    /// Returns the notices about the configuration.
+    pub(crate) fn notices(&self) -> impl Iterator<Item = Notice> {
+        let mut settings = config::internal::notices(&self.config, &self.extensions);
+        if let Program::Refused(span) = self.kyverno() {
+            settings.push((crate::kyverno::REFUSED.into(), span));
+        }
+        let settings = settings.into_iter().map(|(message, span)| Notice {
+            message: message.into(),
+            span: Some(span),
+        });
+        self.notices.iter().cloned().chain(settings)
     }
 
     /// Returns the content of the configuration file, if there is one.

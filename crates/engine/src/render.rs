@@ -101,7 +101,10 @@ impl Project {
         let progress = options.progress.unwrap_or(&|_| {});
         let args = self.config().controllers.effective_args();
         let cache = options.cache.clone().unwrap_or_default();
-        let mut config = self.config().clone();
+        let mut configs = self.configs();
+        let own_settings: Vec<_> = (configs.own.iter())
+            .map(|(path, config)| (path.clone(), Settings::from_config(config)))
+            .collect();
         let mut charts = flux::internal::Charts::default();
         let unstored = flux::internal::Unstored::default();
         let extras = flux::internal::Extras {
@@ -111,6 +114,7 @@ impl Project {
             is_cancelled: &|| options.cancellation.is_stopped(),
             builds_inactive: options.builds_inactive,
             is_shard: plan.as_ref().and_then(Plan::entrypoints).is_some(),
+            entrypoints: &own_settings,
         };
         let (mut repository, packages) = match &cluster_file {
             Some(file) => packages::render(
@@ -118,7 +122,7 @@ impl Project {
                 file,
                 &settings,
                 source_map,
-                &mut config,
+                &mut configs.shared,
                 extras,
                 progress,
             ),
@@ -133,7 +137,9 @@ impl Project {
                     extras,
                     progress,
                 );
-                packages::declare_awaited(&repository, &mut config.externals);
+                for config in configs.iter_mut() {
+                    packages::declare_awaited(&repository, &mut config.externals);
+                }
                 (repository, Packages::default())
             }),
         };
@@ -163,7 +169,13 @@ impl Project {
             return Err(no_entrypoint(self));
         }
         let mut notices = schemas::load(self, fetcher.as_deref(), &mut repository.worlds)?;
-        notices.extend_from_slice(&self.notices);
+        notices.extend(self.notices());
+        if shard.is_none() {
+            notices.extend(crate::notices::misplaced_overrides(
+                self.config(),
+                &repository,
+            ));
+        }
         if !settings.partial && shard.is_none() {
             notices.extend(crate::notices::unused_contract(self.tree(), &repository));
         }
@@ -175,7 +187,7 @@ impl Project {
         let statistics = fetcher.map(|fetcher| fetcher.statistics());
         let snapshot = Snapshot::new(
             repository,
-            config,
+            configs,
             settings.partial,
             statistics,
             notices,

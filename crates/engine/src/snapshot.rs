@@ -12,6 +12,7 @@ use source::Statistics;
 use yaml::{SourceMap, Span};
 
 use crate::cache::Results;
+use crate::configs::Configs;
 use crate::{Packages, ShardInfo};
 
 /// A rendered project with its configuration and source map. Immutable and cheap to clone.
@@ -27,7 +28,7 @@ pub struct Snapshot(
 
 struct Contents {
     repository: Repository,
-    config: Config,
+    configs: Configs,
     is_partial: bool,
     fetch_statistics: Option<Statistics>,
     notices: Vec<Notice>,
@@ -39,17 +40,20 @@ struct Contents {
 impl Snapshot {
     pub(crate) fn new(
         repository: Repository,
-        config: Config,
+        configs: Configs,
         is_partial: bool,
         fetch_statistics: Option<Statistics>,
         notices: Vec<Notice>,
         cache: Arc<Results>,
         packages: Packages,
     ) -> Self {
-        let redactor = Arc::new(crate::pool::install(|| Redactor::new(&repository, &config)));
+        let secrets = configs.with_all_secrets();
+        let redactor = Arc::new(crate::pool::install(|| {
+            Redactor::new(&repository, &secrets)
+        }));
         let contents = Contents {
             repository,
-            config,
+            configs,
             is_partial,
             fetch_statistics,
             notices,
@@ -106,9 +110,14 @@ impl Snapshot {
         &self.0.repository.worlds
     }
 
-    /// Returns the configuration that the snapshot was rendered with.
+    /// Returns the configuration that the snapshot was rendered with, without the `externals`,
+    /// `repoSource` and `timing` of single entrypoints. The configuration of a graph has them.
     pub fn config(&self) -> &Config {
-        &self.0.config
+        &self.0.configs.shared
+    }
+
+    pub(crate) fn configs(&self) -> &Configs {
+        &self.0.configs
     }
 
     /// Returns the diagnostics and derived dependencies of the cluster file, if one was rendered.

@@ -11,11 +11,12 @@ pub(crate) fn run(
     entrypoint: &RenderedEntrypoint,
     control: &Control,
 ) -> Validation {
-    let (config, cache) = (snapshot.config(), snapshot.cache());
+    let (configs, cache) = (snapshot.configs(), snapshot.cache());
+    let config = configs.of(&entrypoint.entrypoint);
     let mut validation = validation::internal::run_cancellable(
         entrypoint,
         config,
-        &|invocation| cache.kyverno.get(invocation, control),
+        &|invocation| cache.kyverno.get(&configs.kyverno, invocation, control),
         &cache.validation,
         &|| control.cancellation.is_stopped(),
     );

@@ -10,6 +10,7 @@ use yaml::Span;
 
 use crate::engine::Engine;
 use crate::mirror::Mirror;
+use crate::mirror::url::canonical_url;
 
 /// Render settings, from `.fluxlint.yaml`, command-line flags and the repository's origin.
 #[derive(Clone, Default)]
@@ -51,6 +52,16 @@ impl Settings {
         configured(entrypoint)
             .or_else(|| configured(""))
             .map(|(_, version)| version.as_str())
+    }
+
+    /// Whether a source is configured as pointing to this repository.
+    pub(crate) fn is_repo_source(&self, key: &SourceKey, url: Option<&str>) -> bool {
+        self.repo_source.iter().any(|source| match source {
+            RepoSource::Url(configured) => {
+                url.is_some_and(|url| canonical_url(configured) == canonical_url(url))
+            }
+            named => named.matches(&key.kind, &key.namespace, &key.name, url),
+        })
     }
 
     /// Creates settings from the configuration. The caller must fill in [`Settings::overrides`]

@@ -112,13 +112,16 @@ fn generated(object: &Arc<Object>) -> Option<Provider> {
 /// All ConfigMaps and Secrets of an entrypoint, by cluster and name.
 pub(crate) struct Values<'a> {
     settings: &'a Settings,
+    /// The substitutions of all entrypoints, which [`ValuesSource::External`] indexes.
+    substitutions: &'a [crate::ExternalSubstitution],
     known: FxHashMap<InCluster<Target>, ValuesSource>,
 }
 
 impl<'a> Values<'a> {
-    pub fn new(settings: &'a Settings) -> Self {
+    pub fn new(settings: &'a Settings, substitutions: &'a [crate::ExternalSubstitution]) -> Self {
         Values {
             settings,
+            substitutions,
             known: FxHashMap::default(),
         }
     }
@@ -166,12 +169,14 @@ impl<'a> Values<'a> {
         }
         let external = || {
             let entries = &self.settings.substitutions;
-            let found = entries.iter().position(|entry| {
+            let found = entries.iter().find(|entry| {
                 entry.kind == target.kind
                     && entry.name == target.name
                     && (entry.namespace.is_empty() || entry.namespace == target.namespace)
             });
-            found.map_or(ValuesSource::Missing, ValuesSource::External)
+            let index =
+                found.and_then(|found| self.substitutions.iter().position(|it| it == found));
+            index.map_or(ValuesSource::Missing, ValuesSource::External)
         };
         match self
             .known

@@ -84,7 +84,11 @@ pub(crate) struct OpenArtifacts {
 
 /// State shared by all entrypoints of a run.
 pub(crate) struct Workspace<'a> {
+    /// The settings of the run. Use [`Workspace::settings_of`] to find out what is external.
     pub settings: &'a Settings,
+    /// The settings of the entrypoints that are not in `entrypoint_settings`.
+    pub shared_settings: &'a Settings,
+    pub entrypoint_settings: &'a [(EcoString, Settings)],
     pub source_map: Arc<SourceMap>,
     pub controller_args: config::ControllerArgs,
     /// Whether components are built even if they are suspended or not applied.
@@ -111,6 +115,8 @@ impl<'a> Workspace<'a> {
     pub fn new(repository: Tree, source_map: Arc<SourceMap>, settings: &'a Settings) -> Self {
         Workspace {
             settings,
+            shared_settings: settings,
+            entrypoint_settings: &[],
             source_map,
             controller_args: config::ControllerArgs::default(),
             builds_inactive: false,
@@ -388,14 +394,11 @@ impl<'a> Workspace<'a> {
         })
     }
 
-    /// Whether a source is configured as pointing to this repository.
-    pub fn is_repo_source(&self, key: &SourceKey, url: Option<&str>) -> bool {
-        self.settings.repo_source.iter().any(|source| match source {
-            config::RepoSource::Url(configured) => {
-                url.is_some_and(|url| canonical_url(configured) == canonical_url(url))
-            }
-            named => named.matches(&key.kind, &key.namespace, &key.name, url),
-        })
+    /// Returns the settings with the externals and the `repo_source` of an entrypoint.
+    pub fn settings_of(&self, entrypoint: &str) -> &'a Settings {
+        let mut all = self.entrypoint_settings.iter();
+        all.find(|(path, _)| path == entrypoint)
+            .map_or(self.shared_settings, |(_, settings)| settings)
     }
 
     /// Whether a URL refers to this repository.

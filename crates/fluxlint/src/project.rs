@@ -32,6 +32,7 @@ pub fn open_options(args: &RepoArgs) -> OpenOptions {
     let mut options = OpenOptions::default();
     options.root = args.repo.clone();
     options.revision = args.rev.clone();
+    options.allowed_programs = args.network.allow_program.clone();
     options.config = args
         .config
         .clone()

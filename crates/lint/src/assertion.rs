@@ -32,7 +32,7 @@ pub(crate) fn evaluate<'a>(
     linked: &Linked<'a>,
     assertion: &Assertion,
 ) -> Result<Results<'a>, EcoString> {
-    let program = compile(&assertion.expr)?;
+    let (program, form) = compile(&assertion.expr)?;
     let mut results = Results::default();
     let mut steps = 0;
     for (at, component) in components(linked, assertion) {
@@ -45,7 +45,10 @@ pub(crate) fn evaluate<'a>(
             let (component, vars) = scope
                 .get_or_insert_with(|| {
                     (
-                        component_value(linked, component),
+                        match form {
+                            ComponentForm::Object => component_value(linked, component),
+                            ComponentForm::Key => Value::String(eco_format!("{}", component.key)),
+                        },
                         variables(linked, at, &assertion.expr),
                     )
                 })
@@ -96,7 +99,16 @@ fn without_values(message: &str, expression: &str) -> EcoString {
     }
 }
 
-fn compile(expression: &str) -> Result<Program, EcoString> {
+/// The value of `component` in an expression.
+#[derive(Clone, Copy)]
+enum ComponentForm {
+    Object,
+    /// The string `component.key`, as in the Go fluxlint.
+    Key,
+}
+
+/// Compiles an expression with the form of `component` that it uses.
+fn compile(expression: &str) -> Result<(Program, ComponentForm), EcoString> {
     let strings = ["key", "kind", "namespace", "name", "path", "entrypoint"]
         .map(|name| (name, Decl::string()));
     let component = Decl::object(
@@ -105,6 +117,31 @@ fn compile(expression: &str) -> Result<Program, EcoString> {
             .into_iter()
             .chain([("metadata", Decl::dynamic()), ("spec", Decl::dynamic())]),
     );
+    let as_object = compile_with(expression, component);
+    if (as_object.is_err() || compares_component(expression))
+        && let Ok(program) = compile_with(expression, Decl::string())
+    {
+        return Ok((program, ComponentForm::Key));
+    }
+    Ok((as_object?, ComponentForm::Object))
+}
+
+/// Whether `component` itself is an operand of `==`, `!=` or `in`. Against a field of `object`,
+/// that compiles in both forms, but only a string can ever be equal.
+fn compares_component(expression: &str) -> bool {
+    let is_name = |c: char| c.is_ascii_alphanumeric() || "_.'\"".contains(c);
+    expression.match_indices("component").any(|(at, name)| {
+        let (before, rest) = expression.split_at(at);
+        let after = rest.strip_prefix(name).unwrap_or_default();
+        let is_variable = !before.ends_with(is_name) && !after.starts_with(is_name);
+        let (before, after) = (before.trim_end(), after.trim_start());
+        is_variable
+            && (["==", "!="].iter().any(|it| before.ends_with(it))
+                || ["==", "!=", "in"].iter().any(|it| after.starts_with(it)))
+    })
+}
+
+fn compile_with(expression: &str, component: Decl) -> Result<Program, EcoString> {
     let env = Env::unrestricted()
         .variable("object", Decl::dynamic())
         .variable("component", component)

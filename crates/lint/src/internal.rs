@@ -7,6 +7,7 @@ pub use crate::key::{hashable, hashable_source};
 pub use crate::placement::{is_at_removed_line, origin, place};
 pub use crate::redact::{is_untyped_document, matcher, with_names_of};
 pub use crate::runner::{Scope, check_ungrouped};
+pub use crate::selection::default_level;
 
 /// The ID of the rule for lost data, which `review` enables.
 pub const DATA_LOSS: &str = "FL-D013";

@@ -170,6 +170,18 @@ fn report(
         );
     }
     let near = linked.near_match(&import.place);
+    let declared = (linked.config.externals.substitutions.iter()).find(|entry| {
+        entry.kind.as_str() == kind.as_str()
+            && entry.name == name.as_str()
+            && entry.namespace != namespace.as_str()
+    });
+    if let Some(entry) = declared {
+        let note = eco_format!(
+            "this entry applies only to `{}`; add one with `namespace: {namespace}`",
+            entry.namespace
+        );
+        report = report.detail_at(note, entry.span);
+    }
     let help: EcoString = match (other_namespaces.first(), near) {
         (Some((other, ..)), _) => eco_format!(
             "create {kind} `{name}` in namespace `{namespace}`, or move the {reader} to \

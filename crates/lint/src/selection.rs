@@ -67,21 +67,8 @@ impl Selection {
     pub fn opt_in(&self, config: &mut Config) {
         for rule in self.named.iter().filter(|rule| rule.is_opt_in()) {
             if config.rules.level(rule.id, rule.name).is_none() {
-                let span = yaml::Span::NONE;
-                config.rules.0.push((
-                    Spanned {
-                        value: rule.id.into(),
-                        span,
-                    },
-                    Spanned {
-                        value: match rule.severity {
-                            Severity::Error => Level::Error,
-                            Severity::Warning => Level::Warning,
-                            Severity::Info => Level::Info,
-                        },
-                        span,
-                    },
-                ));
+                let level = Spanned::detached(default_level(rule));
+                (config.rules.0).push((Spanned::detached(rule.id.into()), level));
             }
         }
     }
@@ -90,6 +77,15 @@ impl Selection {
     /// read their findings.
     pub fn retain(&self, findings: &mut Vec<Finding>) {
         findings.retain(|finding| self.contains(finding.rule));
+    }
+}
+
+/// Returns the level that corresponds to the default severity of a rule.
+pub fn default_level(rule: &Rule) -> Level {
+    match rule.severity {
+        Severity::Error => Level::Error,
+        Severity::Warning => Level::Warning,
+        Severity::Info => Level::Info,
     }
 }
 

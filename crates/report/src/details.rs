@@ -83,14 +83,18 @@ fn gaps(out: &mut String, coverage: &Coverage) {
 
 /// Writes the number of `externals` entries, and those that no entrypoint uses.
 fn externals(out: &mut String, results: &[EntrypointResult]) {
-    let Some((first, rest)) = results
-        .split_first()
-        .filter(|(first, _)| first.externals > 0)
+    let counts = results.iter().map(|result| result.externals);
+    let (Some((first, rest)), Some(fewest), Some(most @ 1..)) =
+        (results.split_first(), counts.clone().min(), counts.max())
     else {
         return;
     };
-    let entries = first.externals;
-    let noun = if entries == 1 { "entry" } else { "entries" };
+    // An entrypoint can have entries of its own.
+    let entries = match fewest == most {
+        true => most.to_string(),
+        false => format!("{fewest} to {most}"),
+    };
+    let noun = if most == 1 { "entry" } else { "entries" };
     let _ = write!(out, "externals: {entries} {noun} assumed to exist");
     let unused = first.unused_externals.iter();
     let unused: Vec<_> = unused

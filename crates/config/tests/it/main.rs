@@ -5,3 +5,4 @@
 mod contract;
 mod docs;
 mod parse;
+mod switching;

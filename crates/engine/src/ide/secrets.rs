@@ -63,7 +63,7 @@ impl<'a> Secrets<'a> {
             spans: values.filter(|it| !it.is_none()).collect(),
         };
         let mut declared = BTreeSet::new();
-        for source in &graph.snapshot().config().externals.substitutions {
+        for source in &graph.linked().config.externals.substitutions {
             let names = source
                 .variables
                 .0

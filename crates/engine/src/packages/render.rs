@@ -100,6 +100,7 @@ pub(crate) fn render(
     let extras = Extras {
         cache: (extras.cache.0, SecretValues::Required),
         builds_inactive: false,
+        entrypoints: &[],
         ..extras
     };
     let (mut repository, _) = pool::install(|| {

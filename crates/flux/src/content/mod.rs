@@ -71,6 +71,8 @@ impl Content {
 /// All sources of an entrypoint.
 pub(crate) struct SourceTable<'a> {
     pub workspace: &'a Workspace<'a>,
+    /// The settings of the entrypoint.
+    settings: &'a crate::Settings,
     pub root: &'a RootSource,
     /// Source objects by cluster and key.
     pub definitions: FxHashMap<InCluster<SourceKey>, SourceDefinition>,
@@ -85,11 +87,13 @@ pub(crate) struct SourceTable<'a> {
 impl<'a> SourceTable<'a> {
     pub fn new(
         workspace: &'a Workspace<'a>,
+        entrypoint: &str,
         root: &'a RootSource,
         composites: &'a mut Vec<CompositeArtifact>,
     ) -> Self {
         SourceTable {
             workspace,
+            settings: workspace.settings_of(entrypoint),
             root,
             definitions: FxHashMap::default(),
             outputs: FxHashMap::default(),
@@ -295,7 +299,7 @@ impl<'a> SourceTable<'a> {
             return true;
         }
         let url = definition.and_then(|d| d.url.as_deref());
-        if self.workspace.is_repo_source(key, url) {
+        if self.settings.is_repo_source(key, url) {
             return true;
         }
         let (Some(definition), Some(url)) = (definition, url) else {

@@ -39,10 +39,11 @@ impl Walk<'_> {
     /// Collects the APIs that components register, and the queried APIs in
     /// `externals.crdGroups`.
     pub(super) fn capabilities(&self) -> Round {
+        let settings = self.workspace.settings_of(&self.entrypoint.path);
         let mut apis = Apis::new(Some(&self.kube_version()));
         for slot in reachable(&self.slots) {
             apis.add(&slot.target_cluster, &confirmed_apis(slot));
-            let declared = (slot.api_queries).declared(&self.workspace.settings.crd_groups);
+            let declared = (slot.api_queries).declared(&settings.crd_groups);
             apis.add(&slot.target_cluster, &declared);
         }
         let releases = || reachable(&self.slots).filter(|slot| slot.key.kind.installs_chart());

@@ -26,7 +26,13 @@ impl Walk<'_> {
     pub(crate) fn finish(mut self) -> RenderedEntrypoint {
         let mut composites = std::mem::take(&mut self.composites);
         let root = &self.entrypoint.bootstrap.source;
-        let mut sources = sources(self.workspace, root, &self.slots, &mut composites);
+        let mut sources = sources(
+            self.workspace,
+            &self.entrypoint.path,
+            root,
+            &self.slots,
+            &mut composites,
+        );
         // Chart repositories and chart artifacts are not opened as trees.
         for slot in reachable(&self.slots) {
             if let Some(reference) = slot.spec.source()

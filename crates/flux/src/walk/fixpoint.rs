@@ -171,7 +171,13 @@ impl<'a> Walk<'a> {
         let capabilities = self.capabilities();
         let mut composites = std::mem::take(&mut self.composites);
         let root = &self.entrypoint.bootstrap.source;
-        let mut sources = sources(self.workspace, root, &self.slots, &mut composites);
+        let mut sources = sources(
+            self.workspace,
+            &self.entrypoint.path,
+            root,
+            &self.slots,
+            &mut composites,
+        );
         sources.register_auth(&values);
         prefetch(&self.slots, &sources);
         let fallbacks = self.source_fallbacks(&sources);
@@ -227,7 +233,8 @@ impl<'a> Walk<'a> {
 
     /// Indexes the ConfigMaps and Secrets of all components.
     pub(super) fn values(&self) -> Values<'a> {
-        let mut values = Values::new(self.workspace.settings);
+        let own = self.workspace.settings_of(&self.entrypoint.path);
+        let mut values = Values::new(own, &self.workspace.settings.substitutions);
         for slot in reachable(&self.slots) {
             for provider in &slot.definitions.values {
                 values.add(&slot.target_cluster, provider);
@@ -245,11 +252,12 @@ pub(crate) fn reachable(slots: &[Slot]) -> impl Iterator<Item = &Slot> {
 /// Indexes the sources of all components.
 pub(crate) fn sources<'a>(
     workspace: &'a Workspace<'a>,
+    entrypoint: &str,
     root: &'a RootSource,
     slots: &[Slot],
     composites: &'a mut Vec<CompositeArtifact>,
 ) -> SourceTable<'a> {
-    let mut sources = SourceTable::new(workspace, root, composites);
+    let mut sources = SourceTable::new(workspace, entrypoint, root, composites);
     for slot in reachable(slots) {
         sources.add(&slot.target_cluster, &slot.definitions);
     }

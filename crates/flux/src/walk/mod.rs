@@ -112,6 +112,8 @@ pub struct Extras<'a> {
     pub builds_inactive: bool,
     /// Whether other jobs render the remaining entrypoints.
     pub is_shard: bool,
+    /// The entrypoints whose externals and `repo_source` differ from the shared settings.
+    pub entrypoints: &'a [(EcoString, Settings)],
 }
 
 /// Like [`render_cached`], and also returns the means to render each release again.
@@ -124,7 +126,15 @@ pub fn render_with_charts(
     extras: Extras<'_>,
     progress: &(dyn Fn(Progress<'_>) + Sync),
 ) -> (Repository, Charts) {
-    let mut workspace = Workspace::new(tree.clone(), source_map, settings);
+    // Builds refer to a substitution by its index, so one list has those of all entrypoints.
+    let mut combined = settings.clone();
+    for (_, own) in extras.entrypoints {
+        let added = (own.substitutions.iter()).filter(|it| !settings.substitutions.contains(it));
+        combined.substitutions.extend(added.cloned());
+    }
+    let mut workspace = Workspace::new(tree.clone(), source_map, &combined);
+    workspace.shared_settings = settings;
+    workspace.entrypoint_settings = extras.entrypoints;
     workspace.controller_args = controller_args;
     workspace.builds_inactive = extras.builds_inactive;
     workspace.is_shard = extras.is_shard;

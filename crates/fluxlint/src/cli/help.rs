@@ -28,7 +28,7 @@ const HEADINGS: [(&str, &str); 6] = [
         "baseline no-baseline write-baseline update-baseline",
     ),
     ("Cluster", "kubeconfig context"),
-    ("Repository", "repo rev config entrypoint"),
+    ("Repository", "repo rev config allow-program entrypoint"),
     (
         "Network and cache",
         "offline refresh cache-dir no-cache build-cache-size no-private-network",

@@ -38,6 +38,10 @@ pub struct NetworkArgs {
     /// Refuse loopback and private addresses. Use it for untrusted changes.
     #[arg(long)]
     pub no_private_network: bool,
+
+    /// Let `kyverno.command` in the configuration run this program. Spell it the same way.
+    #[arg(long, value_name = "PROGRAM")]
+    pub allow_program: Vec<String>,
 }
 
 /// Writes charts, artifacts, Git trees, files and an index.json, for use as `sources.mirrors:

@@ -70,6 +70,7 @@ pub fn run(args: &ValidateArgs, quiet: bool) -> Result<Outcome, Error> {
 /// Reads the configuration and overrides it with the flags.
 fn open(args: &ValidateArgs) -> Result<Project, Error> {
     let mut options = OpenOptions::default();
+    options.allowed_programs = args.network.allow_program.clone();
     options.config = args
         .config
         .clone()

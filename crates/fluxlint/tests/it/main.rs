@@ -71,6 +71,7 @@ mod shard_formats;
 mod shards;
 mod short_report;
 mod sources;
+mod switching;
 mod template;
 mod timing;
 mod transitions;

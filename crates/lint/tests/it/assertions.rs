@@ -110,3 +110,28 @@ fn each_documented_assertion_passes_and_fails() {
         );
     }
 }
+
+#[test]
+fn component_is_a_string_where_it_is_used_as_one() {
+    let objects = "{apiVersion: v1, kind: Namespace, metadata: {name: a}, spec: {owner: flux-system/team-a, owners: [flux-system/team-a]}}";
+    for expression in [
+        "component == 'flux-system/team-a'",
+        "component.startsWith('flux-system/') && size(component) == 18",
+        "component in ['flux-system/team-a']",
+        "component.matches('-a$')",
+        "object.spec.owner == component",
+        "component in object.spec.owners",
+        "object.spec.owners.exists(owner, component == owner)",
+        "object.spec.owner == component.key",
+        "dyn(component).name == 'team-a'",
+    ] {
+        let count = |expression: &str| {
+            let config = format!(
+                "assertions: [{{name: a, match: {{kind: Namespace, name: a}}, expr: \"{expression}\"}}]"
+            );
+            findings(&config, objects).len()
+        };
+        let counts = [count(expression), count(&format!("!({expression})"))];
+        assert_eq!(counts, [0, 1], "{expression}");
+    }
+}

@@ -146,7 +146,7 @@ impl Unit {
                 || has_failed && occasion == Occasion::Save);
         let evaluates = occasion >= Occasion::Downloaded
             && background::unevaluated_policies(&analysis).next().is_some()
-            && engine::internal::find_kyverno().is_some();
+            && engine::internal::can_run_kyverno(analysis.snapshot());
         if !downloads && !evaluates {
             return;
         }
