@@ -42,9 +42,11 @@ fn is_json(text: &str) -> bool {
 
 /// Whether a line needs no closer look.
 fn is_inert(line: &str) -> bool {
+    // `:::` marks a related location, and no command is named `:`.
+    let is_command = |text: &str| text.starts_with("::") && !text.starts_with("::: ");
     line.bytes()
         .all(|byte| matches!(byte, b' '..=b'~') && byte != b'#')
-        && !line.trim_start().starts_with("::")
+        && !is_command(line.trim_start())
 }
 
 fn escape_lines(text: &str, syntax: Syntax, is_json: bool) -> String {
@@ -149,7 +151,7 @@ mod tests {
 
     #[test]
     fn other_text_is_unchanged() {
-        let text = "## Findings [1]\n\tfe80::1 #[x] ä\n: a\n";
+        let text = "## Findings [1]\n\tfe80::1 #[x] ä\n: a\n  ::: a.yaml:1:1: here\n";
         assert_eq!(escape(text, Syntax::Plain), text);
     }
 

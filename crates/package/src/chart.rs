@@ -128,6 +128,19 @@ impl Renderer<'_> {
     }
 }
 
+/// Whether a chart's version names one release, as opposed to a range or a tag such as `latest`.
+fn is_exact(version: &str) -> bool {
+    let release = version
+        .trim_start_matches('v')
+        .split(['-', '+', '_'])
+        .next();
+    let numbers = release
+        .unwrap_or_default()
+        .split('.')
+        .map(str::parse::<u64>);
+    version.starts_with("sha256:") || matches!(Vec::from_iter(numbers)[..], [Ok(_), Ok(_), Ok(_)])
+}
+
 fn replace_scalars(node: &mut Node, span: Span, change: fn(&Node) -> Node) {
     match &mut node.value {
         yaml::Value::Scalar(_) if node.span == span => *node = change(node),
@@ -309,6 +322,7 @@ impl<'a> Compiler<'a> {
                     .unwrap_or_default(),
             }),
         };
+        let is_floating = matches!(&source, ChartSource::Remote(it) if !is_exact(&it.version));
         let context = self.context;
         let tree = self.documents(scope.instance).tree().clone();
         let loaded = self
@@ -327,6 +341,14 @@ impl<'a> Compiler<'a> {
         let loaded = loaded
             .clone()
             .and_then(|package| helm::dependencies::check(package.chart()).map(|()| package));
+        if let (Ok(package), true) = (&loaded, is_floating) {
+            let version = package.chart().metadata.text_at("Version");
+            let span = chart.version.as_ref().map_or(span, |it| it.span);
+            let message =
+                "the chart's version is not pinned, so the same commit can build differently";
+            let warning = Diagnostic::warning("unpinned-chart", span, message);
+            self.report(warning.with_help(format!("write `version: {}`", version.escape_debug())));
+        }
         loaded.map_err(|reason| {
             let error = Diagnostic::error("chart-unavailable", span, format!("cannot load the chart: {reason}"));
             self.report(error.with_help("correct `chart`, or copy the chart with its dependencies into the package and set `path`"))

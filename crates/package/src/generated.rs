@@ -8,7 +8,7 @@ use packagespec::Diagnostic;
 use sealed::internal::generated::{
     MAX_RECIPES, Placeholder, RECIPES, Recipe, Recipes, placeholders, print_recipes,
 };
-use yaml::Node;
+use yaml::{Node, Span};
 
 pub(crate) use self::chart::Traced;
 use crate::compiler::{Compiler, Result};
@@ -51,8 +51,9 @@ impl Compiler<'_> {
                 let help = "write `password` or `password,token=64`, with lengths from 8 to 1024";
                 return Err(self.report(wrong_type(list.span, message, help)));
             }
-            let is_defined = |field| node.path(&[field, key]).is_some_and(|it| !it.is_null());
-            if is_defined("data") || is_defined("stringData") {
+            let defined = |field| node.path(&[field, key]).filter(|it| !it.is_null());
+            if let Some(value) = defined("data").or_else(|| defined("stringData")) {
+                self.report_constant(key, value.span);
                 continue;
             }
             self.charge(4 * limits::NODE_BYTES, list.span)?;
@@ -71,6 +72,18 @@ impl Compiler<'_> {
             manifest::set_default(node, &["data", key], Node::string(value).at(list.span));
         }
         Ok(())
+    }
+
+    /// Warns of a constant in place of a generated value. An expression is an intended override.
+    fn report_constant(&mut self, key: &str, span: Span) {
+        let file = self.context.sources.get(span.file);
+        let range = span.start as usize..span.end as usize;
+        let written = file.as_ref().and_then(|it| it.text.get(range));
+        if written.is_some_and(|it| !it.contains("${")) {
+            let message = format!("`{key}` is not generated, because the Secret sets it");
+            let help = format!("remove the value, or remove `{key}` from `{GENERATE}`");
+            self.report(Diagnostic::warning("not-generated", span, message).with_help(help));
+        }
     }
 
     /// Annotates each object with the recipes of its placeholders. This follows evaluation, so

@@ -273,10 +273,20 @@ impl Compiler<'_> {
             let provider = &self.resolved.instances[instance];
             match self.exported_as(instance, target, mention.output) {
                 Some(name) => output = name,
-                None => steps.push(format!(
-                    "add `{output}: {sibling}` to `out` of the package `{}`",
-                    provider.package.name
-                )),
+                None => {
+                    if output == "name" {
+                        let (first, rest) = self.objects[target].kind().split_at_checked(1)?;
+                        output = format!("{}{rest}Name", first.to_lowercase());
+                    }
+                    let caveat = match provider.package.spec.out {
+                        Some(_) => "",
+                        None => " (`out` replaces its default outputs, so also list those in use)",
+                    };
+                    steps.push(format!(
+                        "add `{output}: {sibling}` to `out` of the package `{}`{caveat}",
+                        provider.package.name
+                    ));
+                }
             }
             (Provider::Instance(instance), &provider.id)
         };

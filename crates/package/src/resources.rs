@@ -344,7 +344,11 @@ fn check_header(node: &Node, resource: &Resource) -> Option<Diagnostic> {
     for key in [MARK[2], HOOK, RELEASE, RECIPES] {
         if let Some(value) = node.path(&["metadata", "annotations", key]) {
             let message = format!("the annotation `{key}` is reserved");
-            return error(value.span, &message, "remove it");
+            let help = match key {
+                RECIPES => "did you mean `kix.run/generate`?",
+                _ => "remove it",
+            };
+            return error(value.span, &message, help);
         }
     }
     match node.str_at(&["kind"])? {

@@ -7,7 +7,7 @@ use yaml::{Entry, Node, Span, Text, Value};
 use crate::decode::{Decode, Errors, Fields, expect_mapping, invalid};
 use crate::diagnostic::MAX_SUGGESTIONS;
 use crate::load::{access, parent};
-use crate::{Str, lifecycle};
+use crate::{Diagnostic, Str, lifecycle};
 
 pub(crate) const KEY: &str = "extends";
 const MAX_FILES: usize = 32;
@@ -120,6 +120,14 @@ fn merge(base: &Node, patch: &Node, path: &[&str], errors: &mut Errors) -> Node 
                 continue;
             }
         }
+        if old.is_none()
+            && matches!(path[..], ["instances", _, _])
+            && errors.len() < MAX_SUGGESTIONS
+            && let Some(error) = misspelt_instance(&base, entry)
+        {
+            errors.push(error);
+            continue;
+        }
         entries.push(Entry {
             key: entry.key.clone(),
             value: merge(old.unwrap_or(&Node::null()), &entry.value, &path, errors),
@@ -133,6 +141,19 @@ fn merge(base: &Node, patch: &Node, path: &[&str], errors: &mut Errors) -> Node 
 /// Whether a key has no value at all, as opposed to a written `null`.
 fn is_blank(value: &Node) -> bool {
     value.text().is_some_and(Text::is_empty)
+}
+
+/// Returns the error for an instance without a package whose name resembles an inherited one.
+fn misspelt_instance(base: &Node, entry: &Entry) -> Option<Diagnostic> {
+    let name = entry
+        .value
+        .get("package")
+        .is_none()
+        .then(|| key_of(entry))?;
+    let message = format!("no base has the instance `{name}`");
+    let error = Diagnostic::error("invalid-file", entry.key.span, message);
+    Some(error.with_suggestion(name, base.entries().iter().map(key_of)))
+        .filter(|it| it.help.is_some())
 }
 
 /// Reports a null that is probably a mistake, because it would remove too much or nothing.

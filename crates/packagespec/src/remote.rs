@@ -125,7 +125,7 @@ pub(crate) fn fetch(
     };
     let (revision, tree) = fetch(source).map_err(|reason| {
         unavailable(span_of(&remote.r#ref), reason)
-            .with_help("check `url` and `ref`; to build offline, first run `fluxlint vendor` or one online build")
+            .with_help("check `url` and `ref`; to build offline, first build online, or run `fluxlint vendor DIR` and list DIR in `sources.mirrors`")
     })?;
     let directory = remote.path.as_ref().map_or("", |it| it.as_str());
     let directory = vfs::normalize(directory).unwrap_or_default();

@@ -1,7 +1,10 @@
 //! Compares a graph with the cluster, using server-side dry runs.
 
+use std::collections::BTreeMap;
+
 use futures_util::{StreamExt, stream};
 use kubeapi::internal::redact::{MASK, Matcher};
+use sealed::Node;
 
 use super::apply::{Applied, Attempt};
 use super::drift::content;
@@ -52,7 +55,13 @@ pub(super) async fn compare(
             )
         })
         .buffered(target.options.concurrency.max(1));
+    let mut missing = BTreeMap::new();
     while let Some((object, result, desired)) = results.next().await {
+        if let Ok(Attempt::Missing(_)) = result {
+            missing
+                .entry((&object.api_version, &object.kind))
+                .or_insert(object);
+        }
         let (applied, failure) = match result {
             Ok(Attempt::Applied(applied)) => (Some(*applied), None),
             // A dry run does not create the namespace or CRD that the object requires.
@@ -82,9 +91,27 @@ pub(super) async fn compare(
             None => {}
         }
     }
+    for object in missing.into_values() {
+        // Not a failure, because an operator of the graph may create the CRD.
+        if !defines_group(target, object.group()) && target.api.collection(object).await?.is_none()
+        {
+            observer.notice(&format!(
+                "{object} will fail unless something installs its CRD: neither the cluster nor the packages have it"
+            ));
+        }
+    }
     if !target.generated.values.is_empty() {
         let values = Matcher::exact(&target.generated.values, MASK);
         (preview.changes.iter_mut()).for_each(|change| generated::mask(change, &values));
     }
     Ok(preview)
+}
+
+/// Whether the deployment installs or awaits a CRD of an API group.
+fn defines_group(target: &Target<'_>, group: &str) -> bool {
+    target.graph.nodes().iter().any(|Node { object, .. }| {
+        let defined = object.name.split_once('.').map(|(_, group)| group);
+        object.kind == "CustomResourceDefinition" && defined == Some(group)
+            || object.is_package_instance() && object.group() == group
+    })
 }

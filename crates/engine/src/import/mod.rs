@@ -124,11 +124,14 @@ pub fn import(project: &Project, options: &ImportOptions<'_>) -> Result<Imported
     importer.adjust_charts()?;
     let text = importer.package_text();
     if source.redactor.contains_secret(&text) {
+        let line = text
+            .lines()
+            .position(|it| source.redactor.contains_secret(it));
+        let place = line.map_or_else(String::new, |at| format!("line {} of ", at + 1));
         importer.warn(
             "possible-secret",
             Span::NONE,
-            "the package contains text that its source also has in a Secret or as a credential"
-                .into(),
+            format!("{place}the package contains text that its source also has in a Secret or as a credential"),
             "review the package before you commit it, and move credentials to a Secret",
         );
     }

@@ -123,6 +123,7 @@ pub(super) fn read(project: &Project, options: &ImportOptions<'_>) -> Result<Sou
 }
 
 fn read_local(tree: &Tree, path: &str, source_map: &Arc<SourceMap>) -> Result<Local, Error> {
+    let is_chart = |path| vfs::join(path, "Chart.yaml").is_ok_and(|it| tree.probe(&it).is_some());
     let is_kustomization = |directory: &str| {
         let files = KUSTOMIZATION_FILES
             .iter()
@@ -139,6 +140,13 @@ fn read_local(tree: &Tree, path: &str, source_map: &Arc<SourceMap>) -> Result<Lo
             );
         }
         Some(Kind::File) if KUSTOMIZATION_FILES.contains(&name) => entries.push(parent.into()),
+        Some(Kind::Directory) if is_chart(path) && !is_kustomization(path) => {
+            return Err(
+                Error::new(format!("`{path}` is a Helm chart, which needs no import")).help(
+                    "copy it into a package, and list it as `{id: chart, chart: {path: DIR}}`",
+                ),
+            );
+        }
         Some(Kind::Directory) if !is_kustomization(path) => {
             let mut visit = |entry: &str, kind| {
                 let is_hidden = entry

@@ -313,3 +313,10 @@ fn a_release_needs_no_entrypoint() {
     ]);
     assert_contains(&import(&repo, &["apps"]).1, "1 object equals the source");
 }
+
+#[test]
+fn a_chart_directory_is_not_read_as_manifests() {
+    let repo = TempRepo::from_files(&[("c/Chart.yaml", "name: c"), ("c/templates/a.yaml", "{{ a")]);
+    let (passed, _, error) = run_in(&repo, &["import", "c"]);
+    assert!(!passed && error.contains("chart: {path: DIR}"), "{error}");
+}

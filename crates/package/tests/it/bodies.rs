@@ -109,9 +109,12 @@ fn remote_charts_come_from_the_loader() {
                 "- {{id: c, chart: {{repository: 'https://charts.example.org', name: c, version: {version}, releaseName: r}}}}"
             ),
             &files("remote/c-1.0.0", &secret("{{ .Release.Name }}", "`x`")),
+            &files("remote/c-1.x", ""),
         ])
     };
     assert_eq!(run("1.0.0").object("c/Secret/r").namespace(), "shop");
+    assert_eq!(run("1.0.0").report, "");
+    run("1.x").assert_reports(&["warning[unpinned-chart]", "write `version: 1.0.0`"]);
     run("2.0.0").assert_reports(&["error[chart-unavailable]"]);
 }
 

@@ -165,8 +165,23 @@ fn a_secret_lists_the_keys_to_generate() {
     assert_eq!(value(&outcome, "s", "a"), "randAlphaNum!(32)");
     assert_eq!(value(&outcome, "s", "b"), "randAlphaNum!(64)");
     assert_eq!(recipes(&outcome, "s").len(), 2);
+    outcome.assert_reports(&["`set` is not generated, because the Secret sets it"]);
     for keys in ["", "a b", "a=2", "a=x", "a,"] {
         run("Secret", keys).assert_reports(&["is not a list of keys"]);
     }
     run("ConfigMap", "a").assert_reports(&["is not on a Secret"]);
+}
+
+#[test]
+fn only_an_expression_may_override_a_generated_key_silently() {
+    let run = |annotation: &str| {
+        let fields = format!(
+            "stringData: {{a: '${{instance.name}}'}}, metadata: {{annotations: {{{annotation}: a}}}}"
+        );
+        app(&[&format!(
+            "- {{id: s, template: {{apiVersion: v1, kind: Secret, {fields}}}}}\n"
+        )])
+    };
+    assert_eq!(run("kix.run/generate").report, "");
+    run(RECIPES).assert_reports(&["is reserved", "did you mean `kix.run/generate`?"]);
 }

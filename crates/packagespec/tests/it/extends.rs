@@ -126,7 +126,7 @@ fn mistakes_are_errors() {
         (
             BASE,
             "instances: {a: {ap: {config: {}}}}",
-            "missing required key `package`",
+            "no base has the instance `ap`",
         ),
         (BASE, "instances:", "`instances` has no value"),
     ] {

@@ -104,7 +104,7 @@ impl Refusal {
             Self::Renamed { to } => format!("set `metadata.name: {to}` in the cluster file"),
             Self::Overtaken { .. } => "to replace that revision on purpose, deploy again".into(),
             Self::Foreign { .. } => {
-                "if this cluster was renamed, set `spec.lifecycle.renamedFrom` to its former name"
+                "check that --context selects the intended cluster; only if this one was renamed, set `spec.lifecycle.renamedFrom` to its former name"
                     .into()
             }
             Self::StillDefined { .. } => {

@@ -15,6 +15,7 @@ fn against_an_api_server() {
             "recreate",
             a_dry_run_ignores_the_fields_that_adoption_removes,
         ),
+        ("undefined", a_dry_run_reports_a_kind_that_nothing_defines),
         ("helm", adoption_spares_the_fields_of_controllers),
         ("set-env", additions_by_kubectl_are_drift),
         ("keys", added_keys_of_a_secret_stay),
@@ -59,6 +60,27 @@ fn preview(f: &Fixture, nodes: &[Node], adopt: bool) -> Preview {
     let preview = deploy::preview(&f.connect, &graph(nodes), &options, &mut Silent).unwrap();
     assert!(preview.failures.is_empty(), "{:?}", preview.failures);
     preview
+}
+
+fn a_dry_run_reports_a_kind_that_nothing_defines(f: &Fixture) {
+    struct Notices(Vec<String>);
+    impl deploy::Observer for Notices {
+        fn notice(&mut self, message: &str) {
+            self.0.push(message.into());
+        }
+    }
+    let notices = |nodes: &[Node]| {
+        let mut notices = Notices(Vec::new());
+        deploy::preview(&f.connect, &graph(nodes), &f.options, &mut notices).unwrap();
+        notices
+            .0
+            .concat()
+            .matches("will fail unless something installs its CRD")
+            .count()
+    };
+    let [crd, widget] = f.widget();
+    assert_eq!(notices(&[node(&widget, &[])]), 1);
+    assert_eq!(notices(&[node(&crd, &[]), node(&widget, &[&crd])]), 0);
 }
 
 fn adoption_takes_fields_over(f: &Fixture) {

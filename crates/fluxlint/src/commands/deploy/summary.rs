@@ -1,6 +1,6 @@
 //! The final output of `deploy`.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, HashMap};
 
 use cluster::deploy::{self, Effect, Report, Retained, Revision};
 use engine::Error;
@@ -115,6 +115,38 @@ pub fn check_failed() -> Summary {
     summary
 }
 
+/// Returns the remarks about objects that did not fail. A chart can have dozens of ready objects
+/// of one kind with the same remark, which share a line.
+fn remarks(graph: &Graph, report: &Report) -> Vec<String> {
+    let (mut lines, mut groups) = (Vec::new(), HashMap::new());
+    for (node, result) in graph.nodes().iter().zip(&report.nodes) {
+        let status = &result.status;
+        if status.phase == Phase::Failed || status.message.is_empty() {
+            continue;
+        }
+        let may_share = status.phase == Phase::Ready && node.object.kind != "Job";
+        let key = (
+            &node.object.kind,
+            &status.message,
+            (!may_share).then_some(&node.id),
+        );
+        let at = *groups.entry(key).or_insert(lines.len());
+        match lines.get_mut(at) {
+            Some((_, _, others)) => *others += 1,
+            None => lines.push((&node.object, status, 0)),
+        }
+    }
+    let lines = lines.into_iter().map(|(object, status, others)| {
+        let others = match others {
+            0 => String::new(),
+            _ => format!(" and {others} more"),
+        };
+        let message = output::redacted(&status.message);
+        format!("{} {object}{others}: {message}", status.phase.name())
+    });
+    lines.collect()
+}
+
 /// Summarises a deployment.
 pub fn deployment(graph: &Graph, report: &Report, quiet: bool) -> Summary {
     let mut summary = Summary::new("result", report.is_success());
@@ -134,16 +166,8 @@ pub fn deployment(graph: &Graph, report: &Report, quiet: bool) -> Summary {
     summary.json["criticalPath"] = path
         .map(|(object, seconds)| json!({"object": object, "seconds": seconds}))
         .collect();
-    for (node, result) in graph.nodes().iter().zip(&report.nodes) {
-        let status = &result.status;
-        if !quiet && status.phase != Phase::Failed && !status.message.is_empty() {
-            summary.lines.push(format!(
-                "{} {}: {}",
-                status.phase.name(),
-                node.object,
-                output::redacted(&status.message)
-            ));
-        }
+    if !quiet {
+        summary.lines.extend(remarks(graph, report));
     }
     summary.add_pruning(&report.deleted, &report.retained);
     summary.add_failures(&report.failures);
