@@ -54,7 +54,7 @@ inputs:
     description: Whether to write the findings to the job summary.
     default: "true"
   version:
-    description: Release tag to download. Defaults to the version in the Action's Cargo.toml. If there is no such release, or for the value source, the Action's source is built.
+    description: Release tag to download. Defaults to the version of the program in the Action's source. If there is no such release, or for the value source, the Action's source is built.
     default: ""
   download-from:
     description: URL of the repository that has the releases. On GitHub it defaults to the Action's repository.

@@ -11,7 +11,7 @@ trap 'rm -rf "$scratch"' EXIT
 sha256=(sha256sum)
 command -v sha256sum >/dev/null || sha256=(shasum -a 256)
 
-version="${INPUT_VERSION:-v$(awk -F '"' '/^version = / {print $2; exit}' "$FLUXLINT_SOURCE/Cargo.toml")}"
+version="${INPUT_VERSION:-v$(awk -F '"' '/^version = / {print $2; exit}' "$FLUXLINT_SOURCE/crates/fluxlint/Cargo.toml")}"
 
 # GitHub looks for an Action on the job's server first. Forgejo and Gitea, whose API is at /api/v1,
 # do not reveal where they found it, and on a guessed server the name could belong to a stranger.

@@ -60,6 +60,9 @@ pub use versions::Versions;
 /// Items that only the other crates of fluxlint use.
 #[doc(hidden)]
 pub mod internal {
+    /// The version of the program, which evidence and shard reports record.
+    pub const PROGRAM_VERSION: &str = "0.2.0";
+
     pub use crate::cluster_path::{
         are_peers, identifying_words, is_cluster_directory, is_cluster_name, is_shared, is_unused,
     };

@@ -15,7 +15,7 @@ pub fn binding(project: &Project) -> Binding {
         commit: commit.as_ref().map(|(_, commit)| commit.id().into()),
         tree: commit.and_then(|(git, commit)| git.tree_id(&commit)),
         config_digest: config.map(|text| Digest::of(text.as_bytes()).to_string()),
-        tool_version: env!("CARGO_PKG_VERSION").into(),
+        tool_version: model::internal::PROGRAM_VERSION.into(),
     }
 }
 

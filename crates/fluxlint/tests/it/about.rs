@@ -23,6 +23,11 @@ fluxlint [..]
 }
 
 #[test]
+fn the_libraries_record_the_version_of_the_program() {
+    assert_eq!(model::internal::PROGRAM_VERSION, env!("CARGO_PKG_VERSION"));
+}
+
+#[test]
 fn the_schema_is_json() {
     let output = fluxlint(&["config", "schema"]).assert().success();
     let schema: serde_json::Value = serde_json::from_slice(&output.get_output().stdout).unwrap();

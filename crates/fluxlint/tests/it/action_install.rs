@@ -25,9 +25,13 @@ struct Runner(TempRepo);
 
 impl Runner {
     fn new() -> Self {
-        let manifest = "[workspace.package]\nversion = \"1.2.3\"\nrust-version = \"1.95\"\n";
+        let manifest = "[workspace.package]\nversion = \"0.9.0\"\nrust-version = \"1.95\"\n";
         let files = tree(&[
             ("action/Cargo.toml", manifest),
+            (
+                "action/crates/fluxlint/Cargo.toml",
+                "[package]\nversion = \"1.2.3\"\n",
+            ),
             ("action/Cargo.lock", ""),
             ("action/crates/main.rs", ""),
             ("action/docs/rule.md", ""),

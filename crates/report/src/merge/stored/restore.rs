@@ -58,7 +58,7 @@ impl Restored {
     /// Returns the run for the renderers.
     pub fn run(&self) -> Run<'_> {
         Run {
-            version: env!("CARGO_PKG_VERSION"),
+            version: model::internal::PROGRAM_VERSION,
             elapsed: self.elapsed,
             repository: &self.repository,
             judged: self.results.clone(),
@@ -103,7 +103,7 @@ pub fn restore(merged: &MergedReport) -> Result<Restored, MergeError> {
         cause: Some(cause),
         ..MergeError::new("cannot merge the reports into this format", RUN_AGAIN)
     };
-    let (theirs, ours) = (&merged.version, env!("CARGO_PKG_VERSION"));
+    let (theirs, ours) = (&merged.version, model::internal::PROGRAM_VERSION);
     if theirs != ours {
         let cause = format!("they were written by fluxlint {theirs}, and this is {ours}");
         return Err(error(cause));
