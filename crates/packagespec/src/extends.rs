@@ -7,7 +7,7 @@ use yaml::{Entry, Node, Span, Text, Value};
 use crate::decode::{Decode, Errors, Fields, expect_mapping, invalid};
 use crate::diagnostic::MAX_SUGGESTIONS;
 use crate::load::{access, parent};
-use crate::{Diagnostic, Str, lifecycle};
+use crate::{Diagnostic, Str, lifecycle, remote};
 
 pub(crate) const KEY: &str = "extends";
 const MAX_FILES: usize = 32;
@@ -115,8 +115,8 @@ fn merge(base: &Node, patch: &Node, path: &[&str], errors: &mut Errors) -> Node 
         let old = inherited.remove(key_of(entry));
         if entry.value.is_null() {
             check_removal(&base, old, entry, &path, errors);
-            // A namespace without instances is a declaration too.
-            if old.is_some() || !is_blank(&entry.value) {
+            // A namespace without instances is a declaration too, and decoding reports a misspelt field.
+            if old.is_some() || !(is_blank(&entry.value) || is_field(&path)) {
                 continue;
             }
         }
@@ -138,9 +138,17 @@ fn merge(base: &Node, patch: &Node, path: &[&str], errors: &mut Errors) -> Node 
     merged
 }
 
-/// Whether a key has no value at all, as opposed to a written `null`.
-fn is_blank(value: &Node) -> bool {
-    value.text().is_some_and(Text::is_empty)
+/// Whether a null is not written at all. Its text cannot tell, because that may be canonical.
+fn is_blank(null: &Node) -> bool {
+    null.span.start == null.span.end
+}
+
+/// Whether a path ends with a field of a record, as opposed to a name that the user chooses.
+fn is_field(path: &[&str]) -> bool {
+    matches!(
+        path,
+        [_] | [lifecycle::KEY, _] | [remote::KEY, _, _] | ["instances" | "imports", _, _, _]
+    )
 }
 
 /// Returns the error for an instance without a package whose name resembles an inherited one.
@@ -167,7 +175,7 @@ fn check_removal(
     let (span, name) = (entry.key.span, path.join("."));
     let is_named = matches!(
         path,
-        ["instances" | "imports", _] | ["instances" | "imports", _, _]
+        ["instances" | "imports" | remote::KEY, _] | ["instances" | "imports", _, _]
     );
     match (old, is_blank(&entry.value)) {
         (Some(old), true) if !old.is_null() => errors.push(invalid(

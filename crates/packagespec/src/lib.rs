@@ -19,7 +19,6 @@ mod lifecycle;
 mod load;
 mod names;
 mod package;
-
 mod redact;
 mod remote;
 mod resolve;

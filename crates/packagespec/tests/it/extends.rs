@@ -35,7 +35,7 @@ fn mappings_merge_lists_replace_and_null_removes() {
   a:
     app: {config: {list: [3], map: {<<: {b: 3}, c: 4}, drop: null, absent: null}}
     cache: null
-    new: {package: plain}
+    new: {package: plain, config: null}
   b: null",
     )
     .is("");
@@ -129,6 +129,18 @@ fn mistakes_are_errors() {
             "no base has the instance `ap`",
         ),
         (BASE, "instances:", "`instances` has no value"),
+        (
+            BASE,
+            "instances:\n  a:\n    app:\n      config:\n        keep:",
+            "`instances.a.app.config.keep` has no value",
+        ),
+        (BASE, "instanses: null", "did you mean `instances`?"),
+        (
+            BASE,
+            "instances: {a: {app: {confg: null}}}",
+            "did you mean `config`?",
+        ),
+        (BASE, "remotePackages: {web: null}", "no base has it"),
     ] {
         let outcome = run(base, spec).prints(expected).prints(".yaml:");
         assert_eq!(
