@@ -323,7 +323,9 @@ impl<'a> Compiler<'a> {
             }),
         };
         let is_floating = matches!(&source, ChartSource::Remote(it) if !is_exact(&it.version));
-        let context = self.context;
+        // Loaded charts stay in memory, so none is added once the limit is exceeded.
+        self.charge(0, span)?;
+        let (context, is_new) = (self.context, !self.charts.contains_key(&source));
         let tree = self.documents(scope.instance).tree().clone();
         let loaded = self
             .charts
@@ -338,9 +340,12 @@ impl<'a> Compiler<'a> {
                     Ok(Arc::new(helm::Package::new(chart?)))
                 }
             });
-        let loaded = loaded
-            .clone()
-            .and_then(|package| helm::dependencies::check(package.chart()).map(|()| package));
+        let loaded = loaded.clone();
+        if is_new && let Ok(package) = &loaded {
+            self.charge(crate::limits::chart_size(package.chart()), span)?;
+        }
+        let loaded =
+            loaded.and_then(|package| helm::dependencies::check(package.chart()).map(|()| package));
         if let (Ok(package), true) = (&loaded, is_floating) {
             let version = package.chart().metadata.text_at("Version");
             let span = chart.version.as_ref().map_or(span, |it| it.span);

@@ -1,5 +1,6 @@
 //! Bounds on time and memory.
 
+use helm::Data;
 use packagespec::Diagnostic;
 use yaml::{Node, Span};
 
@@ -27,6 +28,29 @@ pub(crate) fn size(node: &Node) -> usize {
     NODE_BYTES
         + node.text().map_or(0, |text| text.len())
         + entries.chain(node.items()).map(size).sum::<usize>()
+}
+
+/// Returns the approximate size of a loaded chart, which may far exceed that of its files.
+pub(crate) fn chart_size(chart: &helm::Chart) -> usize {
+    let files = chart.templates.iter().chain(chart.files.iter());
+    let parsed = [&chart.metadata, &chart.lock, &chart.values];
+    (files.map(|file| NODE_BYTES + file.data.len()))
+        .chain(chart.schema.iter().map(|schema| schema.len()))
+        .chain(parsed.map(data_size))
+        .chain(chart.dependencies.iter().map(chart_size))
+        .sum()
+}
+
+fn data_size(data: &Data) -> usize {
+    NODE_BYTES
+        + match data {
+            Data::String(text) => text.len(),
+            Data::List(items) => items.iter().map(data_size).sum(),
+            Data::Map(entries) => (entries.iter())
+                .map(|(key, value)| key.len() + data_size(value))
+                .sum(),
+            _ => 0,
+        }
 }
 
 pub(crate) fn exceeded(span: Span, message: impl Into<String>) -> Diagnostic {

@@ -112,3 +112,18 @@ fn parts_reassemble_to_the_source() {
         assert_eq!(parts.iter().map(print).collect::<String>(), source);
     }
 }
+
+#[test]
+fn loaded_charts_count_against_the_limit() {
+    // The values of each chart expand to 30 MiB.
+    let values = format!("a: &a {}\nb: [{}]", "x".repeat(1 << 16), "*a,".repeat(480));
+    let (mut resources, mut files) = (String::new(), String::new());
+    for name in 'a'..='r' {
+        resources += &format!("- {{id: {name}, chart: {{path: {name}}}}}\n");
+        files += &format!(
+            "\n=== packages/app/{name}/Chart.yaml\n{{apiVersion: v2, name: {name}, version: 1.0.0}}\
+             \n=== packages/app/{name}/values.yaml\n{values}"
+        );
+    }
+    crate::support::app(&[&resources, &files]).assert_reports(&["more than 512 MiB"]);
+}
