@@ -132,6 +132,9 @@ impl Analysis {
     pub(crate) fn group(&mut self) {
         for result in &mut self.results {
             lint::internal::group_all(&mut result.findings);
+            if self.snapshot.packages().file.is_some() {
+                crate::packages::adapt_groups(&mut result.findings);
+            }
         }
     }
 
@@ -258,6 +261,8 @@ fn run_rules(
     );
     if graph.snapshot().packages().file.is_some() {
         crate::packages::adapt_findings(&mut outcome.findings, linked.world, source_map);
+        let trees = base.map(|(base, _)| base.linked().world).into_iter();
+        crate::packages::name_instances(&mut outcome.findings, trees.chain([linked.world]));
     }
     let snapshot = graph.snapshot();
     let compared =

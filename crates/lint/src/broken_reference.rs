@@ -396,6 +396,9 @@ impl<'a> Site<'a> {
     }
 }
 
+/// The start of the last sentence in the help for a missing object that can be declared external.
+pub const DECLARE_EXTERNAL: &str = "If it is created outside Git, list it under";
+
 /// Suggests the likeliest remedy for an object that nothing creates.
 fn help_for_missing(
     linked: &Linked<'_>,
@@ -426,7 +429,7 @@ fn help_for_missing(
     } else {
         "objects"
     };
-    eco_format!("{remedy} If it is created outside Git, list it under `externals.{section}`")
+    eco_format!("{remedy} {DECLARE_EXTERNAL} `externals.{section}`")
 }
 
 /// Groups the warnings of a rule, except for resources other than Secrets that Git does not manage.

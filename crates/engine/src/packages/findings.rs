@@ -10,7 +10,9 @@ use yaml::internal::Operation;
 const GENERATED: [&str; 4] = ["FL-T004", "FL-T005", "FL-T007", "FL-T008"];
 const ADD_DEPENDENCY: &str = "add the other instance to the package's `needs`, then read its \
     outputs or list it in the resource's `requires`";
-const ADD_IMPORT: &str = "if it is created elsewhere, add it to `imports` of the cluster file";
+const ADD_IMPORT: &str = "it is created elsewhere, add it to `imports` of the cluster file and to the package's `needs`, \
+    then list it in the resource's `requires`";
+const KEEP: &str = "kix.run/holds-data: \"true\"";
 
 /// Removes or replaces the advice that the author of a package cannot follow.
 pub(crate) fn adapt_findings(
@@ -27,9 +29,29 @@ pub(crate) fn adapt_findings(
             .or_else(|| object_help(finding))
             .or_else(|| change_help(finding).map(Into::into))
             .or_else(|| conversion_help(finding, entrypoint, source_map))
+            .or_else(|| finding.help.as_ref().map(with_package_settings))
         {
             finding.help = Some(help);
         }
+    }
+}
+
+/// Replaces the advice that findings on missing objects get when they are merged.
+pub(crate) fn adapt_groups(findings: &mut [Finding]) {
+    for finding in findings.iter_mut().filter(|it| is_generated(it)) {
+        let merged = finding.members.iter().filter(|it| it.first_note.is_some());
+        if matches!(finding.rule, "FL-R001" | "FL-R002") && merged.count() > 1 {
+            finding.help = Some(eco_format!("add each to `resources`; if {ADD_IMPORT}"));
+        }
+    }
+}
+
+/// Replaces the settings that several rules name, and keeps the rest of their advice.
+fn with_package_settings(help: &EcoString) -> EcoString {
+    let (key, value) = transition::internal::KEEP;
+    match help.split_once(lint::internal::DECLARE_EXTERNAL) {
+        Some((remedy, _)) => eco_format!("{remedy}If {ADD_IMPORT}"),
+        None => help.replace(&format!("`{key}: {value}`"), &format!("`{KEEP}`")),
     }
 }
 
@@ -79,9 +101,11 @@ fn object_help(finding: &Finding) -> Option<EcoString> {
     // A finding that suggests another name has no external, and keeps its advice.
     let is_external = finding.external.is_some();
     Some(match finding.rule {
-        "FL-G004" if is_external => eco_format!("add the Namespace to `resources`; {ADD_IMPORT}"),
+        "FL-G004" if is_external => {
+            eco_format!("add the Namespace to `resources`; if {ADD_IMPORT}")
+        }
         "FL-G004" => eco_format!(
-            "correct the spelling of the namespace, or add it to `resources`; {ADD_IMPORT}"
+            "correct the spelling of the namespace, or add it to `resources`; if {ADD_IMPORT}"
         ),
         "FL-G005" if is_external => {
             "add an instance of its operator; if the CRD is installed elsewhere, add a `crdRef` \
@@ -114,8 +138,8 @@ fn change_help(finding: &Finding) -> Option<&'static str> {
         }
         ("FL-D003", _) => {
             "for a renamed instance, add its former name to `lifecycle.renamed` of the cluster \
-             file; otherwise annotate the objects with `kustomize.toolkit.fluxcd.io/prune: \
-             disabled` in an earlier change"
+             file; otherwise annotate the objects with `kix.run/holds-data: \"true\"` in an \
+             earlier change"
         }
         ("FL-D012", _) => {
             "use `RollingUpdate`, delete the pods after the merge, or set `readyWhen` on the \

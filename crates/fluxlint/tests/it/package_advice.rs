@@ -122,3 +122,55 @@ fn advice_for_objects_names_the_fields_of_packages() {
     }
     assert!(!report.contains("parent Kustomization"), "{report}");
 }
+
+#[test]
+fn the_advice_for_a_missing_object_resolves_it() {
+    let repo = packages("");
+    let path = "packages/web/package.yaml";
+    let reader = "image: 'web:1', envFrom: [{configMapRef: {name: outside}}]";
+    repo.write(path, repo.read(path).replace("image: 'web:1'", reader));
+    let report = run(&repo, "check cluster.yaml", false);
+    assert_contains(
+        &report,
+        "`imports` of the cluster file and to the package's `needs`",
+    );
+    assert!(!report.contains("externals."), "{report}");
+    let import = "  imports: {shop: {outside: {configMap: outside}}}\n";
+    repo.write("cluster.yaml", [CLUSTER, import].concat());
+    let requires = "id: app\n      requires: [outside]";
+    let package = repo.read(path).replace("id: app", requires);
+    repo.write(path, package + "  needs: {outside: {}}\n");
+    run(&repo, "check cluster.yaml", true);
+}
+
+#[test]
+fn merged_findings_have_the_advice_for_packages() {
+    let repo = packages("");
+    let path = "packages/web/package.yaml";
+    let reader = "image: 'web:1', envFrom: [{secretRef: {name: one}}, {secretRef: {name: two}}]";
+    repo.write(path, repo.read(path).replace("image: 'web:1'", reader));
+    let report = run(&repo, "check cluster.yaml", true);
+    assert_contains(&report, "add each to `resources`");
+}
+
+#[test]
+fn a_removal_names_the_instance_and_the_annotation_of_packages() {
+    let repo = packages("");
+    let path = "packages/web/package.yaml";
+    let claim = "    - {id: data, template: {apiVersion: v1, kind: PersistentVolumeClaim, \
+        metadata: {annotations: {kix.run/holds-data: 'false'}}, \
+        spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}}\n  root: app\n";
+    repo.write(path, repo.read(path) + claim);
+    repo.commit();
+    repo.write("cluster.yaml", CLUSTER.replace("web: {package: web}, ", ""));
+    let report = run(&repo, "check cluster.yaml --base HEAD --format json", true);
+    for part in [
+        "`cluster.yaml` deletes instance `shop/web`",
+        "instance `shop/web` deletes PersistentVolumeClaim",
+        "annotate it with `kix.run/holds-data: \\\"true\\\"`",
+        "\"flux-system/shop.web\"",
+    ] {
+        assert_contains(&report, part);
+    }
+    assert!(!report.contains("`flux-system/shop.web`"), "{report}");
+}
