@@ -12,6 +12,16 @@ use crate::resources::Draft;
 use crate::template::Scope;
 use crate::{Edge, EdgeKind, Role, limits, manifest, unevaluated};
 
+/// Whether an error must not be printed, because kustomize quotes malformed literals and objects.
+pub fn may_quote_secret(error: &kustomize::Error, sources: &yaml::SourceMap) -> bool {
+    let file = error.span.and_then(|span| sources.get(span.file));
+    file.map_or(!error.is_of_files(), |file| {
+        ["Secret", "secretGenerator", "stringData"]
+            .iter()
+            .any(|word| file.text.contains(word))
+    })
+}
+
 impl Compiler<'_> {
     pub(crate) fn kustomization(
         &mut self,
@@ -26,19 +36,9 @@ impl Compiler<'_> {
         )
         .map_err(|error| {
             let span = error.span.unwrap_or(body.path.span);
-            // kustomize quotes malformed literals and whole objects.
-            let file = error
-                .span
-                .and_then(|span| self.context.sources.get(span.file));
-            let may_quote_secret = file.map_or(!error.is_of_files(), |file| {
-                ["Secret", "secretGenerator", "stringData"]
-                    .iter()
-                    .any(|word| file.text.contains(word))
-            });
-            let problem = if may_quote_secret {
-                "the cause is not printed, because it may quote a Secret"
-            } else {
-                &error.message
+            let problem = match may_quote_secret(&error, self.context.sources) {
+                true => "the cause is not printed, because it may quote a Secret",
+                false => &error.message,
             };
             let help = match error.remote {
                 Some(_) => "copy the remote base into the repository".to_owned(),

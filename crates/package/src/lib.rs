@@ -40,6 +40,7 @@ pub use compiler::{Context, compile};
 /// Items for the other fluxlint crates. They are not part of the API, and may change in any release.
 #[doc(hidden)]
 pub mod internal {
+    pub use crate::bodies::may_quote_secret;
     pub use crate::compiler::compile_with;
     pub use crate::hooks::{Mark, is_later_hook};
     pub use crate::literals::{Host, service_hosts};

@@ -9,6 +9,7 @@ mod proof;
 mod references;
 mod release;
 mod resources;
+mod secrets;
 mod source;
 mod spelling;
 mod variables;
@@ -18,7 +19,7 @@ use std::sync::Arc;
 
 use ecow::EcoString;
 use packagespec::{Diagnostic, has_errors};
-use yaml::{Node, SourceMap, Span};
+use yaml::{Node, Span};
 
 use crate::{Error, Project, RenderOptions, pool};
 use spelling::Speller;
@@ -59,9 +60,10 @@ pub struct Imported {
 /// An entry of `resources`.
 struct Resource {
     id: String,
-    /// The kind and name that the ID is derived from.
     kind: EcoString,
     name: EcoString,
+    /// The name that the ID is derived from, which has no secret part.
+    public_name: EcoString,
     /// The key of the body: `template`, `chart` or `secretRef`.
     field: &'static str,
     body: Node,
@@ -80,6 +82,7 @@ struct Importer<'a> {
     namespace: EcoString,
     other_namespaces: BTreeSet<EcoString>,
     speller: Speller<'a>,
+    secret_variables: BTreeSet<EcoString>,
     settings: Settings,
     resources: Vec<Resource>,
     diagnostics: Vec<Diagnostic>,
@@ -109,10 +112,12 @@ pub fn import(project: &Project, options: &ImportOptions<'_>) -> Result<Imported
         namespace: EcoString::new(),
         other_namespaces: BTreeSet::new(),
         speller: Speller::new(&source.source_map),
+        secret_variables: BTreeSet::new(),
         settings: Settings::default(),
         resources: Vec::new(),
         diagnostics: Vec::new(),
     };
+    importer.find_secret_variables();
     importer.convert();
     if importer.resources.is_empty() && !has_errors(&importer.diagnostics) {
         return Err(
@@ -136,17 +141,12 @@ pub fn import(project: &Project, options: &ImportOptions<'_>) -> Result<Imported
         );
     }
     let proof = importer.prove(&text)?;
-    let render = |diagnostics: &[Diagnostic], map: &SourceMap| {
-        let texts = diagnostics.iter().map(|it| it.render(map));
-        Vec::from_iter(texts.map(|text| source.redactor.message(&text).into_owned()))
-    };
-    let mut messages = source.messages.clone();
-    importer
-        .diagnostics
-        .sort_by_key(|it| std::cmp::Reverse(it.severity));
+    (importer.diagnostics).sort_by_key(|it| std::cmp::Reverse(it.severity));
     importer.diagnostics.dedup();
-    messages.extend(render(&importer.diagnostics, &source.source_map));
-    messages.extend(render(&proof.diagnostics, &proof.source_map));
+    let messages = (source.messages.iter().cloned())
+        .chain((importer.diagnostics.iter()).map(|it| it.render(&source.source_map)))
+        .chain((proof.diagnostics.iter()).map(|it| it.render(&proof.source_map)));
+    let messages = messages.map(|it| importer.redact(&it)).collect();
     Ok(Imported {
         package: (!importer.resources.is_empty()).then_some(text),
         instance: importer.instance_text(),

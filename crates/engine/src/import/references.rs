@@ -105,6 +105,10 @@ impl Importer<'_> {
         let (mut targets, mut services) = (BTreeMap::new(), BTreeMap::new());
         for (at, object) in self.objects().filter(|(_, it)| it.hook().is_none()) {
             let (resource, identity) = (&self.resources[at], &object.identity);
+            // The expression for an object of a chart spells out its name.
+            if resource.field == "chart" && self.has_required_value(&identity.name) {
+                continue;
+            }
             let namespace = self.namespace_of(identity);
             let target = |outputs| Target {
                 resource: at,

@@ -59,6 +59,20 @@ fn merge(values: &mut Node, stronger: &Node) {
     }
 }
 
+/// Sets the value of a `targetPath` in the inline mappings that the `earlier` values lack.
+/// helm-controller does not copy these, so the value survives its final merge.
+fn override_shared(inline: &mut Node, earlier: &Node, layer: &Node) {
+    for entry in layer.entries() {
+        let key = entry.key.text().map_or("", |it| it);
+        if let Some(own) = inline.get_mut(key).filter(|it| it.is_map()) {
+            match earlier.get(key).filter(|it| it.is_map()) {
+                Some(earlier) => override_shared(own, earlier, &entry.value),
+                None => merge(own, &entry.value),
+            }
+        }
+    }
+}
+
 /// Returns the values that a `targetPath` sets. Indexes into lists are not supported.
 fn nested(path: &str, value: Node) -> Option<Node> {
     let path = path.replace("\\.", "\0");
@@ -193,24 +207,31 @@ impl Importer<'_> {
             ));
         }
         let mut body = self.chart_location(release, component)?;
-        let name = match (spec("releaseName").and_then(Node::as_str), target) {
-            (Some(name), _) => name.to_owned(),
-            (None, Some(target)) => format!("{target}-{}", release.identity.name),
-            (None, None) => release.identity.name.to_string(),
+        let explicit = spec("releaseName").filter(|it| it.as_str().is_some());
+        let name = explicit.or(release.node.path(&["metadata", "name"]));
+        let name = self.public_text(name, applier).unwrap_or_default();
+        let name = match target.filter(|_| explicit.is_none()) {
+            Some(target) => format!("{target}-{name}"),
+            None => name.into(),
         };
         if name != self.options.name {
             body.insert("releaseName", Node::string(name));
         }
         let mut values = Node::map::<&str>([]);
+        let inline = spec("values").map(|it| self.template(it, applier));
+        let mut inline = inline.unwrap_or_else(Node::null);
         for entry in items(&release.node, &["spec", "valuesFrom"]) {
-            match self.values_from(release, entry) {
-                Some(layer) => merge(&mut values, &layer),
-                None => self.report_values_from(release, entry),
+            let Some(layer) = self.values_from(release, entry) else {
+                self.report_values_from(release, entry);
+                continue;
+            };
+            if entry.get("targetPath").is_some() {
+                override_shared(&mut inline, &values, &layer);
+                merge(&mut values, &inline);
             }
+            merge(&mut values, &layer);
         }
-        if let Some(inline) = spec("values") {
-            merge(&mut values, &self.template(inline, applier));
-        }
+        merge(&mut values, &inline);
         self.hide_secrets(&mut values, component);
         if !values.entries().is_empty() {
             body.insert("values", values);
@@ -237,7 +258,7 @@ impl Importer<'_> {
             let chart = vfs::normalize(chart).map_err(|error| error.to_string())?;
             return Ok(Node::map([("path", Node::string(format!("{up}{chart}")))]));
         }
-        let (source, _) = source.ok_or("its source is not in the repository")?;
+        let (source, applier) = source.ok_or("its source is not in the repository")?;
         let field = |path: &[&str]| source.node.str_at(&[&["spec"], path].concat());
         let url = field(&["url"]).unwrap_or_default().trim_end_matches('/');
         let (repository, name, requested) = match (&*source.identity.kind, url.rsplit_once('/')) {
@@ -275,6 +296,12 @@ impl Importer<'_> {
                 version
             }
         };
+        // An OCI URL ends with the name of the chart.
+        let public = self.public_text(source.node.path(&["spec", "url"]), applier);
+        let public = public.unwrap_or_default();
+        let repository = (public.trim_end_matches('/'))
+            .strip_suffix(&url[repository.len()..])
+            .ok_or("the name of its chart is secret")?;
         let fields = [
             ("repository", repository),
             ("name", name),

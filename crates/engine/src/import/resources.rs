@@ -9,6 +9,7 @@ use model::{ComponentId, Object};
 use packagespec::{Diagnostic, variable_name};
 use yaml::{Node, Span};
 
+use super::secrets::has_secret_content;
 use super::source::{builds_part_of, is_kustomization, is_release};
 use super::variables::is_field_name;
 use super::{Importer, Resource, describe, set_text};
@@ -28,11 +29,15 @@ pub(super) const SERVER_FIELDS: [&[&str]; 7] = [
     ],
 ];
 
-/// Returns the keys of a Secret.
-pub(super) fn keys(secret: &Node) -> Vec<EcoString> {
+fn key_nodes(secret: &Node) -> impl Iterator<Item = &Node> {
     let maps = ["data", "stringData"].map(|field| secret.get(field));
     let entries = maps.into_iter().flatten().flat_map(Node::entries);
-    entries.filter_map(|it| it.key.text().cloned()).collect()
+    entries.map(|it| &it.key)
+}
+
+/// Returns the keys of a Secret.
+pub(super) fn keys(secret: &Node) -> Vec<EcoString> {
+    key_nodes(secret).filter_map(Node::text).cloned().collect()
 }
 
 pub(super) fn is_core(object: &Object, kind: &str) -> bool {
@@ -54,7 +59,7 @@ impl Importer<'_> {
             } else if inputs.contains(&object.identity) && !self.is_mounted(object) {
                 let message = format!("{} is replaced by fields of the chart", describe(object));
                 self.note("merged-into-chart", span, message);
-            } else if is_core(object, "Secret") && !keys(&object.node).is_empty() {
+            } else if has_secret_content(object) {
                 self.add_secret(object, *applier);
             } else if self.is_encrypted(object) {
                 let message = format!("{} is left out, because it is encrypted", describe(object));
@@ -163,7 +168,9 @@ impl Importer<'_> {
     }
 
     pub(super) fn push(&mut self, object: &Arc<Object>, field: &'static str, body: Node) {
+        let public_name = self.public_name(object);
         self.resources.push(Resource {
+            public_name,
             id: String::new(),
             kind: object.identity.kind.clone(),
             name: object.identity.name.clone(),
@@ -239,7 +246,8 @@ impl Importer<'_> {
         self.warn("secret-not-copied", span, message, help);
         let name = secret.node.path(&["metadata", "name"]);
         let name = name.map_or_else(Node::null, |name| self.template(name, applier));
-        let mut keys = Node::seq(keys(&secret.node).into_iter().map(Node::string));
+        let keys = key_nodes(&secret.node).filter(|key| !self.is_secret(key));
+        let mut keys = Node::seq(keys.filter_map(Node::text).cloned().map(Node::string));
         keys.style = yaml::Style::Flow;
         self.push(
             secret,
@@ -314,7 +322,7 @@ impl Importer<'_> {
     fn assign_ids(&mut self) {
         let package = self.options.name;
         let stem = |resource: &Resource| {
-            let name = resource.name.as_str().to_ascii_lowercase();
+            let name = resource.public_name.as_str().to_ascii_lowercase();
             let words = name.split(|c: char| !c.is_ascii_alphanumeric());
             let name = Vec::from_iter(words.filter(|word| !word.is_empty())).join("-");
             // A generator appends a hash that changes with the content.

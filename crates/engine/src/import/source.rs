@@ -180,7 +180,7 @@ fn read_local(tree: &Tree, path: &str, source_map: &Arc<SourceMap>) -> Result<Lo
             manifest.skips_other_documents = entry != path;
             for decoded in manifests::read(&manifest, source_map) {
                 let fail = |(message, span): (EcoString, _)| {
-                    unreadable(&entry, &message, Some(span), source_map)
+                    unreadable(&entry, &kustomize::Error::new(message).at(span), source_map)
                 };
                 let object = Some(decoded.map_err(fail)?);
                 // Earlier imports may be in the same directory.
@@ -203,9 +203,8 @@ impl Local {
             leave_out_unavailable: true,
             ..kustomize::Options::default()
         };
-        let output = kustomize::build(documents, directory, &options).map_err(|error| {
-            unreadable(directory, &error.message, error.span, documents.sources())
-        })?;
+        let output = kustomize::build(documents, directory, &options)
+            .map_err(|error| unreadable(directory, &error, documents.sources()))?;
         self.has_remote_base |= !output.remotes.is_empty();
         let objects = output.objects().into_iter().filter_map(Object::new);
         self.objects.extend(objects.map(Arc::new));
@@ -213,27 +212,18 @@ impl Local {
     }
 }
 
-fn unreadable(entry: &str, cause: &str, span: Option<Span>, source_map: &SourceMap) -> Error {
-    let at = span.and_then(|span| crate::snapshot::format_location(source_map, span));
-    let file = span.and_then(|span| source_map.get(span.file));
-    let may_quote_secret = file.is_some_and(|file| {
-        [
-            "kind: Secret",
-            "\"Secret\"",
-            "secretGenerator",
-            "stringData",
-        ]
-        .iter()
-        .any(|word| file.text.contains(word))
-    });
+fn unreadable(entry: &str, error: &kustomize::Error, source_map: &SourceMap) -> Error {
+    let at = (error.span).and_then(|span| crate::snapshot::format_location(source_map, span));
     Error::new(format!(
         "cannot import `{}`",
         at.as_deref().unwrap_or(entry)
     ))
-    .because(match may_quote_secret {
-        true => "it is invalid; the cause is not printed, because it may quote a Secret",
-        false => cause,
-    })
+    .because(
+        match package::internal::may_quote_secret(error, source_map) {
+            true => "it is invalid; the cause is not printed, because it may quote a Secret",
+            false => error.message.as_str(),
+        },
+    )
     .help("correct the file, or pass a path without it")
 }
 

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeSet;
 
-use ecow::EcoString;
 use flux::envsubst::{self, Value};
 use model::{ComponentId, VariableScope};
 use yaml::{Node, Tag, unknown};
@@ -97,36 +96,23 @@ fn split_expression(expression: &str) -> (&str, &str) {
     inner.split_at(end.unwrap_or(inner.len()))
 }
 
-/// The variables of a Kustomization.
-#[derive(Clone, Copy)]
-struct Variables<'a> {
-    scope: &'a VariableScope,
-    /// Those that a Secret may define.
-    secret: &'a BTreeSet<EcoString>,
+/// Returns the name in each `${NAME…}` of a string.
+pub(super) fn variable_names(text: &str) -> impl Iterator<Item = &str> {
+    let names = text.split("${").skip(1).map(|it| split_expression(it).0);
+    names.filter(|name| !name.is_empty())
 }
 
 impl Importer<'_> {
     /// Converts a part of an applied object to a template that renders it again.
     pub(super) fn template(&mut self, node: &Node, applier: Option<ComponentId>) -> Node {
-        let source = self.source;
-        let component = applier.and_then(|id| source.entrypoint.component(id));
-        let secrets = (component.iter().flat_map(|it| &it.substitutes_from))
-            .filter(|it| it.kind == "Secret")
-            .filter_map(|it| source.find("Secret", &it.namespace, &it.name));
-        let secret = secrets.flat_map(|(it, _)| super::resources::keys(&it.node));
-        let secret = secret.collect();
-        let scope = applier.and_then(|id| source.entrypoint.variables.get(&id));
-        let variables = scope.map(|scope| Variables {
-            scope,
-            secret: &secret,
-        });
+        let variables = applier.and_then(|id| self.source.entrypoint.variables.get(&id));
         let mut node = node.clone();
         self.speller.restore(&mut node);
-        self.parameterize(&mut node, variables);
+        self.parameterize(&mut node, variables.map(|it| &**it));
         node
     }
 
-    fn parameterize(&mut self, node: &mut Node, variables: Option<Variables<'_>>) {
+    fn parameterize(&mut self, node: &mut Node, variables: Option<&VariableScope>) {
         if let Some(entries) = node.entries_mut() {
             for entry in entries.make_mut() {
                 self.parameterize(&mut entry.key, variables);
@@ -134,33 +120,28 @@ impl Importer<'_> {
             }
         } else if let Some(items) = node.items_mut() {
             (items.make_mut().iter_mut()).for_each(|it| self.parameterize(it, variables));
-        } else if let Some(text) = variables.and_then(|it| self.with_config(node, it)) {
+        } else if let Some(text) = self.with_config(node, variables) {
             set_text(node, text);
         } else if let Some(text) = node.as_str().filter(|text| text.contains("${")) {
-            let names = text.split("${").skip(1).map(|it| split_expression(it).0);
-            let names = names.filter(|name| variables.is_none() && !name.is_empty());
+            let names = variable_names(text).filter(|_| variables.is_none());
             (self.settings.literal_variables).extend(names.map(String::from));
             node.value = yaml::Value::Scalar(escape(text).into());
         }
     }
 
     /// Returns a scalar with config in place of the variables that it was substituted from.
-    fn with_config(&mut self, node: &Node, variables: Variables<'_>) -> Option<String> {
+    fn with_config(&mut self, node: &Node, variables: Option<&VariableScope>) -> Option<String> {
         let actual = node.text()?;
-        let originals = self.speller.originals(node);
+        let originals = variables.map(|_| self.speller.originals(node));
+        let originals = originals.unwrap_or_default();
         let mut texts = originals.iter();
-        if let Some(text) = texts.find_map(|it| self.unsubstitute(it, node, variables)) {
+        if let Some(text) = texts.find_map(|it| self.unsubstitute(it, node, variables?)) {
             return Some(text);
         }
         // Whatever was not recognised keeps its substituted value, which must not be a secret.
         let is_changed =
             !originals.contains(actual) && originals.iter().any(|it| it.contains("${"));
-        let mut values = variables.scope.values.iter();
-        let has_secret = values.any(|(name, value)| {
-            variables.secret.contains(name)
-                && (value.as_ref()).is_some_and(|it| !it.is_empty() && actual.contains(&**it))
-        });
-        if unknown::contains(actual) || (is_changed && has_secret) {
+        if unknown::contains(actual) || self.is_secret(node) {
             let origin = format!("the value at {}", self.location(node));
             return Some(self.settings.add("value", origin, node.clone(), true));
         }
@@ -181,12 +162,17 @@ impl Importer<'_> {
     }
 
     /// Converts `original`, unless substituting it does not give `node`.
-    fn unsubstitute(&mut self, original: &str, node: &Node, vars: Variables<'_>) -> Option<String> {
+    fn unsubstitute(
+        &mut self,
+        original: &str,
+        node: &Node,
+        scope: &VariableScope,
+    ) -> Option<String> {
         let actual = node.text()?.as_str();
         let placeholder = unknown::marker("");
-        let lookup = |name: &str, has_default: bool| match vars.scope.values.get(name) {
+        let lookup = |name: &str, has_default: bool| match scope.values.get(name) {
             Some(Some(value)) => Some(Value::known(value)),
-            None if !vars.scope.is_open || (has_default && !unknown::contains(actual)) => None,
+            None if !scope.is_open || (has_default && !unknown::contains(actual)) => None,
             _ => Some(Value {
                 text: placeholder.as_str().into(),
                 unknown: true,
@@ -223,7 +209,7 @@ impl Importer<'_> {
                 _ => Node::string(output),
             };
             let is_undefined = (expansion.undefined.iter()).any(|it| it.name == name);
-            let is_required = vars.secret.contains(name) || unknown::contains(output);
+            let is_required = self.secret_variables.contains(name) || unknown::contains(output);
             let config = self
                 .settings
                 .add(name, origin, value, is_required || is_undefined);

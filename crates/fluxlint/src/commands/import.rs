@@ -7,7 +7,6 @@ use engine::{Error, Project};
 
 use super::build::{path_below, real_path};
 use crate::cli::ImportArgs;
-
 use crate::output::{self, count};
 use crate::{Outcome, project};
 

@@ -320,3 +320,92 @@ fn a_chart_directory_is_not_read_as_manifests() {
     let (passed, _, error) = run_in(&repo, &["import", "c"]);
     assert!(!passed && error.contains("chart: {path: DIR}"), "{error}");
 }
+
+#[test]
+fn a_secret_variable_reaches_no_id_key_or_release_name() {
+    let objects = "---
+apiVersion: v1
+kind: Secret
+metadata:
+  name: ${TOKEN}-tls
+stringData:
+  ${TOKEN}: a
+  plain: b
+---
+apiVersion: v1
+kind: Pod
+metadata: {name: reader}
+spec:
+  containers:
+    - name: a
+      image: a:1
+      envFrom:
+        - configMapRef:
+            name: site-${TOKEN}
+";
+    let text = RELEASE.replace("releaseName: site", "releaseName: site-${TOKEN}") + objects;
+    let (package, _) = import(&release(&text), &["apps/web"]);
+    for part in [
+        "id: token-tls",
+        "keys: [plain]",
+        "releaseName: site-${config.token}",
+    ] {
+        assert_contains(&package, part);
+    }
+}
+
+#[test]
+fn a_secret_that_a_parent_passes_on_is_no_default() {
+    let child = "apiVersion: kustomize.toolkit.fluxcd.io/v1
+kind: Kustomization
+metadata: {name: child}
+spec:
+  path: ./child
+  sourceRef: {kind: GitRepository, name: flux-system, namespace: flux-system}
+  patches:
+    - target: {kind: ConfigMap}
+      patch: |
+        - op: add
+          path: /data/patched
+          value: x-${TOKEN}
+";
+    let variables = "  postBuild:\n    substitute:\n      KEY: key-${TOKEN}\n";
+    let map = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a, namespace: shop}\ndata:\n  a: ${KEY}\n";
+    for (variables, required) in [(variables, "[key, value]"), ("", "[value]")] {
+        let repo = release(&[child, variables].concat());
+        repo.write("child/a.yaml", map);
+        let (package, _) = import(&repo, &["child"]);
+        assert_contains(&package, &format!("required: {required}"));
+    }
+}
+
+#[test]
+fn a_secret_that_the_configuration_declares_is_no_default() {
+    let repo =
+        release("apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\ndata:\n  a: ${KEY}\n");
+    repo.write("cluster/apps.yaml", APPS.replace("ConfigMap", "Secret"));
+    repo.write(
+        ".fluxlint.yaml",
+        "externals: {substitutions: [{kind: Secret, namespace: flux-system, name: elsewhere, variables: {KEY: correct-horse}}]}",
+    );
+    assert_contains(&import(&repo, &["apps/web"]).0, "required: [key]");
+}
+
+#[test]
+fn a_secret_with_a_misspelt_field_is_not_copied() {
+    let repo = tree(&[("shop.yaml", &SHOP.replace("stringData", "stringdata"))]);
+    assert_contains(
+        &import(&repo, &["shop.yaml"]).0,
+        "secretRef:\n        name: login",
+    );
+}
+
+#[test]
+fn a_target_path_overrides_a_nested_inline_value() {
+    let entry = "{kind: ConfigMap, name: values, valuesKey: tag, targetPath: image.tag}";
+    let text = RELEASE
+        .replace("valuesFrom: [", &format!("valuesFrom: [{entry}, "))
+        .replace("  values:\n", "  values:\n    image: {tag: old}\n")
+        + "  tag: new\n";
+    assert_contains(&import(&release(&text), &["apps/web"]).0, "{tag: new}");
+}

@@ -1,0 +1,140 @@
+//! Finds the values that Flux substitutes from Secrets.
+
+use std::collections::BTreeSet;
+
+use ecow::EcoString;
+use flux::envsubst::{self, Value};
+use model::{ComponentId, Object, VariableScope};
+use yaml::{Node, unknown};
+
+use super::Importer;
+use super::resources::{is_core, keys};
+use super::variables::variable_names;
+
+/// The length below which a value would also match parts of ordinary words.
+const MIN_REDACTED: usize = 8;
+
+/// Whether an object is a Secret with content, even in a misspelt field.
+pub(super) fn has_secret_content(object: &Object) -> bool {
+    const PUBLIC: [&str; 5] = ["apiVersion", "kind", "metadata", "type", "immutable"];
+    let is_empty = |node: &Node| node.is_null() || (node.is_map() && node.entries().is_empty());
+    let mut entries = object.node.entries().iter();
+    is_core(object, "Secret")
+        && entries
+            .any(|it| !PUBLIC.contains(&it.key.as_str().unwrap_or("")) && !is_empty(&it.value))
+}
+
+/// Returns the variable and the result of each expression in a string.
+fn substitutions<'t>(text: &'t str, scope: &VariableScope) -> Vec<(&'t str, String)> {
+    let lookup = |name: &str, _| Some(Value::known(scope.values.get(name)?.as_ref()?));
+    let Ok(expansion) = envsubst::expand(text, &lookup) else {
+        return Vec::new();
+    };
+    let expressions = expansion.pieces.iter().filter(|it| it.expanded);
+    let pairs = expressions.filter_map(|piece| {
+        let name = variable_names(text.get(piece.input.clone())?).next()?;
+        Some((name, expansion.text.get(piece.output.clone())?.to_owned()))
+    });
+    pairs.collect()
+}
+
+impl Importer<'_> {
+    /// Collects the variables that any Secret defines, and those that are defined in terms of them.
+    /// A name counts everywhere, because a Kustomization also substitutes into its children.
+    pub(super) fn find_secret_variables(&mut self) {
+        let (source, mut definitions) = (self.source, Vec::new());
+        let declared = self.project.config().externals.substitutions.iter();
+        let declared = declared.filter(|it| it.kind == config::SubstitutionKind::Secret);
+        let mut names: BTreeSet<EcoString> = (declared.flat_map(|it| &it.variables.0))
+            .map(|(name, _)| name.as_str().into())
+            .collect();
+        for component in &source.entrypoint.components {
+            definitions.extend(
+                component
+                    .field(&["spec", "postBuild", "substitute"])
+                    .cloned(),
+            );
+            let references = component.substitutes_from.iter();
+            for (it, _) in references.flat_map(|it| source.find(&it.kind, &it.namespace, &it.name))
+            {
+                match is_core(&it, "Secret") {
+                    true => names.extend(keys(&it.node)),
+                    false => definitions.extend(it.node.get("data").cloned()),
+                }
+            }
+        }
+        while !names.is_empty() {
+            self.secret_variables.append(&mut names);
+            for entry in definitions.iter().flat_map(Node::entries) {
+                let name = (entry.key.text()).filter(|it| !self.secret_variables.contains(*it));
+                names.extend(name.filter(|_| self.is_secret(&entry.value)).cloned());
+            }
+        }
+    }
+
+    /// Whether a secret variable was substituted into a scalar.
+    pub(super) fn is_secret(&mut self, node: &Node) -> bool {
+        let Some(actual) = node.text().filter(|_| !self.secret_variables.is_empty()) else {
+            return false;
+        };
+        let originals = self.speller.originals(node);
+        let is_secret = |name: &str| self.secret_variables.contains(name);
+        let mut texts = (originals.iter()).filter(|it| variable_names(it).any(is_secret));
+        // The span of a generated node may cover more than its own text.
+        texts.any(|text| {
+            (self.source.entrypoint.variables.values())
+                .flat_map(|scope| substitutions(text, scope))
+                .any(|(name, value)| {
+                    is_secret(name) && !value.is_empty() && actual.contains(&value)
+                })
+        })
+    }
+
+    /// Returns the name of an object, but as it is written if a part of it is secret or unknown.
+    pub(super) fn public_name(&mut self, object: &Object) -> EcoString {
+        match object.node.path(&["metadata", "name"]) {
+            Some(name) if self.is_secret(name) || unknown::contains(&object.identity.name) => self
+                .speller
+                .originals(name)
+                .first()
+                .cloned()
+                .unwrap_or_default(),
+            _ => object.identity.name.clone(),
+        }
+    }
+
+    /// Returns the text of a scalar, but as a template if a part of it is secret or unknown.
+    pub(super) fn public_text(
+        &mut self,
+        node: Option<&Node>,
+        applier: Option<ComponentId>,
+    ) -> Option<EcoString> {
+        let node = node?;
+        match self.is_secret(node) || unknown::contains(node.text()?) {
+            true => self.template(node, applier).text().cloned(),
+            false => node.text().cloned(),
+        }
+    }
+
+    /// Returns the key and the value of the config that has no default.
+    fn required_values(&self) -> impl Iterator<Item = (&str, &str)> {
+        let required = self.settings.list.iter().filter(|it| it.is_required);
+        let pairs = required.filter_map(|it| Some((it.key.as_str(), it.value.text()?.as_str())));
+        pairs.filter(|(_, value)| !value.is_empty())
+    }
+
+    /// Whether a rendered name contains the value of config that has no default.
+    pub(super) fn has_required_value(&self, name: &str) -> bool {
+        self.required_values()
+            .any(|(_, value)| name.contains(value))
+    }
+
+    /// Redacts a message, including the names of objects, which the redactor spares.
+    pub(super) fn redact(&self, message: &str) -> String {
+        let values = (self.required_values()).filter(|(_, value)| value.len() >= MIN_REDACTED);
+        let message = values.fold(message.to_owned(), |message, (key, value)| {
+            message.replace(value, &format!("${{config.{key}}}"))
+        });
+        self.source.redactor.message(&message).into_owned()
+    }
+}
