@@ -90,36 +90,8 @@ fn parse_retry_after(value: &str) -> Option<Duration> {
     if let Ok(seconds) = value.parse::<u64>() {
         return Some(Duration::from_secs(seconds));
     }
-    let at = http_date(value)?;
-    let now = SystemTime::now()
-        .duration_since(SystemTime::UNIX_EPOCH)
-        .ok()?;
-    Some(Duration::from_secs(at).saturating_sub(now))
-}
-
-/// Parses a date such as `Sun, 06 Nov 1994 08:49:37 GMT` into Unix seconds.
-fn http_date(text: &str) -> Option<u64> {
-    const MONTHS: &str = "JanFebMarAprMayJunJulAugSepOctNovDec";
-    let mut words = text.split_once(", ")?.1.split(' ');
-    let day: u64 = words.next()?.parse().ok()?;
-    let month = MONTHS.find(words.next().filter(|name| name.len() == 3)?)? as u64 / 3;
-    let year: u64 = words.next()?.parse().ok()?;
-    let mut clock = words
-        .next()?
-        .split(':')
-        .map(|part| part.parse::<u64>().ok());
-    let (hours, minutes, seconds) = (clock.next()??, clock.next()??, clock.next()??);
-    if !(1970..10_000).contains(&year) || words.next() != Some("GMT") {
-        return None;
-    }
-    // Start the year in March so that the leap day comes last.
-    let (year, month) = match month {
-        0 | 1 => (year - 1, month + 10),
-        _ => (year, month - 2),
-    };
-    let days = 365 * year + year / 4 - year / 100 + year / 400 + (month * 306 + 5) / 10 + day;
-    let days = days.checked_sub(719_469)?;
-    Some(((days * 24 + hours) * 60 + minutes) * 60 + seconds)
+    let at = httpdate::parse_http_date(value).ok()?;
+    Some(at.duration_since(SystemTime::now()).unwrap_or_default())
 }
 
 #[cfg(test)]
@@ -128,16 +100,9 @@ mod tests {
 
     #[test]
     fn dates_and_seconds_are_read() {
-        assert_eq!(http_date("Thu, 01 Jan 1970 00:00:00 GMT"), Some(0));
-        assert_eq!(
-            http_date("Sun, 06 Nov 1994 08:49:37 GMT"),
-            Some(784_111_777)
-        );
-        assert_eq!(
-            http_date("Tue, 29 Feb 2028 23:59:59 GMT"),
-            Some(1_835_481_599)
-        );
-        assert_eq!(http_date("tomorrow"), None);
+        let century = Duration::from_hours(100 * 365 * 24);
+        assert!(parse_retry_after("Fri, 31 Dec 9999 23:59:59 GMT") > Some(century));
+        assert_eq!(parse_retry_after("tomorrow"), None);
         assert_eq!(parse_retry_after(" 120 "), Some(Duration::from_secs(120)));
         assert_eq!(
             parse_retry_after("Sun, 06 Nov 1994 08:49:37 GMT"),
