@@ -11,6 +11,8 @@
 mod constraint;
 mod defaults;
 mod fields;
+#[doc(hidden)]
+pub mod internal;
 pub mod kyverno;
 pub mod pod_security;
 pub mod policy;

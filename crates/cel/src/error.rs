@@ -4,11 +4,28 @@ use std::fmt;
 
 pub(crate) type Result<T, E = EvalError> = std::result::Result<T, E>;
 
+/// A common mistake, for which callers have a specific remedy.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Mistake {
+    /// The argument of `has` is not a field selection.
+    HasArgument,
+    /// `=` instead of `==`.
+    Assignment,
+    /// An unknown variable, function or message type.
+    Undeclared,
+}
+
+/// Classifies the first problem of an error.
+pub fn mistake(error: &CompileError) -> Option<Mistake> {
+    error.issues.first()?.mistake
+}
+
 /// One problem at a byte offset of the expression.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Issue {
     offset: usize,
     message: String,
+    mistake: Option<Mistake>,
     unsupported: bool,
     /// Whether cel-go finds it only when it instantiates the program, and so has no position.
     instantiation: bool,
@@ -19,9 +36,14 @@ impl Issue {
         Issue {
             offset,
             message: message.into(),
+            mistake: None,
             unsupported: false,
             instantiation: false,
         }
+    }
+
+    pub(crate) fn caused_by(self, mistake: Option<Mistake>) -> Self {
+        Issue { mistake, ..self }
     }
 
     pub(crate) fn syntax(offset: usize, message: impl fmt::Display) -> Self {

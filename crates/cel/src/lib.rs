@@ -25,6 +25,8 @@ mod error;
 mod estimate;
 mod eval;
 mod host;
+#[doc(hidden)]
+pub mod internal;
 mod library;
 mod limits;
 mod node;

@@ -12,6 +12,8 @@
 //! Go strings may be invalid UTF-8, so most functions take bytes. The `regexp` module requires the
 //! feature of that name; without it the crate has no dependencies. There is no time zone database.
 
+#[doc(hidden)]
+pub mod internal;
 pub mod path;
 #[cfg(feature = "regexp")]
 pub mod regexp;

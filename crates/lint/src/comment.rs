@@ -43,6 +43,11 @@ pub(crate) fn parse(line: &str) -> Option<Comment<'_>> {
     })
 }
 
+/// Returns the rule IDs or names in the suppression comment on a line.
+pub fn commented_rules(line: &str) -> Vec<&str> {
+    parse(line).map_or_else(Vec::new, |comment| comment.rules)
+}
+
 /// An invalid or unused suppression comment.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SuppressionError {

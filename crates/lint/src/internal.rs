@@ -1,6 +1,7 @@
 //! Items for the other fluxlint crates. They are not part of the API, and may change in any release.
 
 pub use crate::broken_reference::DECLARE_EXTERNAL;
+pub use crate::comment::commented_rules;
 pub use crate::deadlock::anchors as plan_anchors;
 pub use crate::fix::{Editors, Proposal, proposals, resolve as resolve_edit};
 pub use crate::grouping::group_all;

@@ -5,6 +5,7 @@ pub use crate::names::correction::{Correction, Site, Witnesses, is_only_match};
 pub use crate::names::dictionary::{Dictionary, is_slip};
 pub use crate::names::suggest::{Names, is_typo, nearest};
 pub use crate::names::survey::{Reference, Survey, UndeclaredField, has_outline, survey};
+use crate::violation::Constraint;
 use crate::{Options, Violation};
 
 /// The oldest and the newest minor release that a cluster may run.
@@ -36,4 +37,9 @@ pub fn with_correction(violation: Violation, correction: Option<Correction>) -> 
 /// Returns the correction that a violation suggests.
 pub fn correction(violation: &Violation) -> Option<&Correction> {
     violation.correction.as_deref()
+}
+
+/// Whether a violation is a null in a field that is not nullable.
+pub fn is_null(violation: &Violation) -> bool {
+    violation.constraint == Some(Constraint::NotNull)
 }

@@ -2,6 +2,7 @@
 
 use std::sync::{Arc, LazyLock, Mutex, OnceLock, PoisonError};
 
+use gostd::internal::{RegexpError, compile_regexp};
 use gostd::regexp::Regexp;
 use rustc_hash::FxHashMap;
 use yaml::Text;
@@ -10,7 +11,7 @@ use crate::context::Context;
 
 const MAX_CACHED: usize = 1_024;
 
-type Compiled = Arc<OnceLock<Result<Regexp, String>>>;
+type Compiled = Arc<OnceLock<Result<Regexp, RegexpError>>>;
 
 /// A few patterns, such as those of durations and quantities, recur in most CRDs.
 static CACHE: LazyLock<Mutex<FxHashMap<Text, Compiled>>> = LazyLock::new(Mutex::default);
@@ -31,7 +32,7 @@ impl Pattern {
     }
 
     /// Returns the expression or Go's error, or `None` if it is over a limit.
-    pub fn compile(&self, context: &mut Context) -> Option<&Result<Regexp, String>> {
+    pub fn compile(&self, context: &mut Context) -> Option<&Result<Regexp, RegexpError>> {
         let is_new = context.patterns.insert(self.source.clone());
         if !context.charge(if is_new {
             self.size.saturating_add(500)
@@ -47,9 +48,9 @@ impl Pattern {
             }
             cache.entry(self.source.clone()).or_default().clone()
         });
-        match cell.get_or_init(|| Regexp::new(&self.source)) {
-            Err(error) if error.contains("too large or not supported") => {
-                context.refuse(error.clone());
+        match cell.get_or_init(|| compile_regexp(&self.source)) {
+            Err(error) if error.is_unsupported => {
+                context.refuse(error.message.clone());
                 None
             }
             result => Some(result),

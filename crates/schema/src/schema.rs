@@ -15,6 +15,7 @@ use crate::rules::{Evaluator, Subject, is_blocking};
 use crate::shape::{Document, LazyShape};
 use crate::structure::Walk;
 use crate::table::{FLUX, KUBERNETES, Table};
+use crate::violation::Constraint;
 use crate::{
     Apply, Availability, FluxRelease, Options, Violation, ViolationKind, flux, formats, lists,
     normalize, values,
@@ -298,7 +299,11 @@ impl Schema {
                 violation.version_dependent |= match violation.kind {
                     _ if row.is_other_version => true,
                     ViolationKind::Type | ViolationKind::Duplicate => false,
-                    ViolationKind::Invalid if is_builtin || violation.is_duration => false,
+                    ViolationKind::Invalid
+                        if is_builtin || violation.constraint == Some(Constraint::Duration) =>
+                    {
+                        false
+                    }
                     ViolationKind::UnknownField if violation.suggestion.is_none() => true,
                     _ => !may_be_exact,
                 };

@@ -9,24 +9,21 @@ use crate::lists::{OldChildren, is_ratcheted};
 use crate::path::{Path, is_within};
 use crate::shape::{LazyShape, Shape, Size, is_meta_field, number, type_of};
 use crate::structure::{suggest_type, unknown_field};
-use crate::violation::display_value;
+use crate::violation::{Constraint, display_value};
 use crate::{Violation, ViolationKind, embedded, formats};
-
-const ALL_OF: &str = "must validate all the schemas (allOf)";
 
 /// Keeps one violation per cause. The API server also lists every constraint that a value of the
 /// wrong type fails, and both a junctor and the failure inside it.
 pub(crate) fn condense(violations: Vec<Violation>) -> Vec<Violation> {
     let mut kept: Vec<Violation> = Vec::new();
+    let mut omitted = Vec::new();
     for violation in violations {
         let is_cause = |earlier: &Violation| {
             earlier.kind == ViolationKind::Type && is_within(&violation.path, &earlier.path)
-                || earlier
-                    .suggestion
-                    .as_ref()
-                    .is_some_and(|text| text.contains(&violation.message))
         };
-        if !violation.message.contains(ALL_OF) && !kept.iter().any(is_cause) {
+        if violation.is_redundant {
+            omitted.push(violation.message);
+        } else if !omitted.contains(&violation.message) && !kept.iter().any(is_cause) {
             kept.push(violation);
         }
     }
@@ -63,6 +60,7 @@ pub(crate) fn check(
         let detail = format!("must be of type {}: \"{actual}\"", shape.types);
         let mut violation = invalid(path, &Node::string(actual).at(value.span), detail);
         violation.kind = ViolationKind::Type;
+        violation.constraint = (actual == "null").then_some(Constraint::NotNull);
         suggest_type(&mut violation, value, shape);
         context.report(violation);
     }
@@ -210,8 +208,8 @@ fn check_string(value: &Node, shape: &Shape, path: &Path, context: &mut Context)
         && let Some(Err(error)) = pattern.compile(context)
     {
         let detail = format!(
-            "should match '{}, but pattern is invalid: {error}'",
-            pattern.source
+            "should match '{}, but pattern is invalid: {}'",
+            pattern.source, error.message
         );
         // The fault is the schema's.
         context.refuse(invalid(path, value, detail).message);
@@ -223,7 +221,7 @@ fn check_string(value: &Node, shape: &Shape, path: &Path, context: &mut Context)
         let mut violation = invalid(path, value, format!("should match '{}'", pattern.source));
         let spellings = duration_spellings(text).into_iter().flatten();
         let is_duration = pattern.source.contains("|s|m");
-        violation.is_duration = is_duration;
+        violation.constraint = is_duration.then_some(Constraint::Duration);
         violation.suggestion = spellings
             .filter(|_| is_duration)
             .find(|text| !pattern.rejects(text, context))
@@ -232,9 +230,9 @@ fn check_string(value: &Node, shape: &Shape, path: &Path, context: &mut Context)
     }
     if formats::is_valid(&shape.format, text, context.options.release) == Some(false) {
         let detail = format!("must be of type {}: {}", shape.format, display_value(value));
-        context.report(
-            invalid(path, value, detail).with_version_dependent(shape.format.starts_with("k8s")),
-        );
+        let mut violation = invalid(path, value, detail);
+        violation.constraint = Some(Constraint::Format);
+        context.report(violation.with_version_dependent(shape.format.starts_with("k8s")));
     }
 }
 
@@ -302,6 +300,13 @@ fn unlocated(value: &Node, path: &Path, detail: &str) -> Violation {
     )
 }
 
+fn redundant(violation: Violation) -> Violation {
+    Violation {
+        is_redundant: true,
+        ..violation
+    }
+}
+
 fn check_all_of(value: &Node, shape: &Shape, path: &Path, context: &mut Context) {
     let mut failed = 0;
     for child in &shape.all_of {
@@ -315,11 +320,8 @@ fn check_all_of(value: &Node, shape: &Shape, path: &Path, context: &mut Context)
         } else {
             ""
         };
-        context.report(unlocated(
-            value,
-            path,
-            &format!("\"{path}\" {ALL_OF}{none}"),
-        ));
+        let detail = format!("\"{path}\" must validate all the schemas (allOf){none}");
+        context.report(redundant(unlocated(value, path, &detail)));
     }
 }
 
@@ -371,7 +373,7 @@ fn check_junctors(value: &Node, shape: &Shape, path: &Path, context: &mut Contex
         });
         context.report(violation);
         for found in closest {
-            context.report(found.clone());
+            context.report(redundant(found.clone()));
         }
     }
     if shape

@@ -45,6 +45,17 @@ impl ViolationKind {
     }
 }
 
+/// A constraint whose violation needs special treatment.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Constraint {
+    /// The pattern of a duration, whose syntax is the same in every release.
+    Duration,
+    /// The `format` of a string.
+    Format,
+    /// The field is not nullable.
+    NotNull,
+}
+
 /// A problem with one field of an object.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
@@ -63,8 +74,10 @@ pub struct Violation {
     pub needs_quotes: bool,
     /// Whether another release of Kubernetes or Flux may accept the field.
     pub version_dependent: bool,
-    /// Whether the value is not a duration, whose syntax is the same in every release.
-    pub(crate) is_duration: bool,
+    /// The failed constraint, if `kind` does not determine how to treat it.
+    pub(crate) constraint: Option<Constraint>,
+    /// Whether the violation of a junctor, or of a schema inside one, already reports the cause.
+    pub(crate) is_redundant: bool,
     /// The edit that the suggestion describes.
     pub(crate) correction: Option<Box<Correction>>,
 }
@@ -80,7 +93,8 @@ impl Violation {
             suggestion: None,
             needs_quotes: false,
             version_dependent: false,
-            is_duration: false,
+            constraint: None,
+            is_redundant: false,
             correction: None,
         }
     }

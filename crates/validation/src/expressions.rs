@@ -1,5 +1,6 @@
 //! FL-V012: compiles the CEL expressions of Flux objects as their controllers do.
 
+use cel::internal::{Mistake, mistake};
 use cel::{Decl, Env, Type};
 use config::Level;
 use kubeapi::internal::redact::Matcher;
@@ -197,7 +198,7 @@ impl Subject<'_> {
                 let diagnostic = report("does not compile")
                     .note(format!("ERROR: <input>:{line}:{column}: {detail}"));
                 self.terminal(diagnostic)
-                    .help(remedy(error.message(), signature))
+                    .help(remedy(mistake(&error), signature))
             }
             (Ok(program), Signature::Checked(_, expected)) => {
                 let actual = Some(program.result_type()).filter(|actual| *actual != expected)?;
@@ -284,13 +285,13 @@ fn environment(variables: &[&str]) -> Env {
     })
 }
 
-fn remedy(error: &str, signature: &Signature) -> String {
-    match signature {
-        _ if error.contains("has() macro") => {
+fn remedy(mistake: Option<Mistake>, signature: &Signature) -> String {
+    match (mistake, signature) {
+        (Some(Mistake::HasArgument), _) => {
             "pass a field to `has`, as in `has(status.conditions)`".into()
         }
-        _ if error.contains("error at: '=") => "compare with `==`".into(),
-        Signature::Checked(variables, _) if error.starts_with("undeclared") => format!(
+        (Some(Mistake::Assignment), _) => "compare with `==`".into(),
+        (Some(Mistake::Undeclared), Signature::Checked(variables, _)) => format!(
             "use the variables `{}`, and no Kubernetes library",
             variables.join("`, `")
         ),

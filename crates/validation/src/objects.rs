@@ -248,7 +248,7 @@ fn doubt(
     has_premise: bool,
 ) -> Option<String> {
     // The API server prunes nulls when it decodes the result of a mutation.
-    let is_null = fault.violation.message.contains("Invalid value: \"null\"");
+    let is_null = schema::internal::is_null(&fault.violation);
     if (is_null || concerns_absent_field(&fault.violation))
         && let Some(mutator) = cluster.mutator(applied)
     {

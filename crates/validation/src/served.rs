@@ -60,8 +60,9 @@ pub(crate) fn check(cluster: &Cluster<'_>) -> Vec<Diagnostic> {
         let Some(unserved) = unserved else { continue };
         let error = format!("no matches for kind \"{kind}\" in version \"{api_version}\"");
         let successor = successor(cluster, api_version, kind).filter(|_| !is_rendered);
+        let has_placeholder = api_version.contains("${") || kind.contains("${");
         for applied in objects {
-            if error.contains("${") && inputs::may_be_substituted(cluster, applied.component) {
+            if has_placeholder && inputs::may_be_substituted(cluster, applied.component) {
                 continue;
             }
             let span = applied

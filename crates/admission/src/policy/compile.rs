@@ -44,6 +44,8 @@ pub struct InvalidExpression {
     pub message: String,
     /// Whether it only exceeds a limit of fluxlint, so that the server may accept it.
     pub is_unsupported: bool,
+    /// Whether it compiles, but has no static type.
+    pub(crate) is_dynamic: bool,
 }
 
 impl<'a> Policy<'a> {
@@ -59,6 +61,7 @@ impl<'a> Policy<'a> {
                 span: extra.span,
                 message: format!("more than {MAX_VARIABLES} variables"),
                 is_unsupported: true,
+                is_dynamic: false,
             }]);
         }
         let mut compiler = Compiler {
@@ -189,6 +192,7 @@ impl<'a> Compiler<'a> {
         let Some(&Node { span, .. }) = node.filter(|_| !source.trim().is_empty()) else {
             return Expression::default();
         };
+        let mut is_dynamic = false;
         let (message, is_unsupported) = match env.compile(source.trim()) {
             Ok(program)
                 if types.is_empty()
@@ -202,6 +206,7 @@ impl<'a> Compiler<'a> {
                 };
             }
             Ok(program) => {
+                is_dynamic = *program.result_type() == Type::Dyn;
                 let names = Vec::from_iter(types.iter().map(Type::to_string))
                     .join(" ")
                     .replace("null", "null_type");
@@ -234,6 +239,7 @@ impl<'a> Compiler<'a> {
             span,
             message,
             is_unsupported,
+            is_dynamic,
         });
         Expression::default()
     }

@@ -5,7 +5,7 @@ mod unify;
 
 use ecow::EcoString;
 
-use crate::error::Issue;
+use crate::error::{Issue, Mistake};
 use crate::library::{Dialect, Patterns};
 use crate::syntax::{Access, Expr, Kind, Macro};
 use crate::{Env, Type};
@@ -45,10 +45,6 @@ struct Checker<'a> {
     issues: Vec<Issue>,
 }
 
-fn undeclared(name: &str) -> String {
-    format!("undeclared reference to '{name}' (in container '')")
-}
-
 fn mismatch(offset: usize, expected: &Type, found: &Type) -> Issue {
     Issue::new(
         offset,
@@ -67,6 +63,11 @@ impl Checker<'_> {
     fn check(&mut self, expr: &mut Expr) -> Type {
         self.resolve_qualified(expr);
         let children = &mut expr.children[..];
+        let mut mistake = None;
+        let mut undeclared = |name: &str| {
+            mistake = Some(Mistake::Undeclared);
+            format!("undeclared reference to '{name}' (in container '')")
+        };
         let result = match &expr.kind {
             Kind::Literal(value) => Ok(Type::named(value.type_name()).unwrap_or(Type::Dyn)),
             Kind::Ident(name) => self.identifier(name).ok_or_else(|| undeclared(name)),
@@ -77,7 +78,11 @@ impl Checker<'_> {
             Kind::Call { function, method } => {
                 let arguments: Vec<_> =
                     children.iter_mut().map(|child| self.check(child)).collect();
-                self.call(function, *method, &arguments)
+                let is_declared = self.env.dialect.overloads(function).next().is_some();
+                match is_declared {
+                    true => self.call(function, *method, &arguments),
+                    false => Err(undeclared(function)),
+                }
             }
             Kind::Logic { .. } => {
                 for child in children {
@@ -107,7 +112,9 @@ impl Checker<'_> {
         };
         match result {
             Ok(ty) => expr.ty = self.types.resolve(&ty),
-            Err(message) => self.issues.push(Issue::new(expr.offset, message)),
+            Err(message) => self
+                .issues
+                .push(Issue::new(expr.offset, message).caused_by(mistake)),
         }
         expr.ty.clone()
     }
@@ -194,10 +201,7 @@ impl Checker<'_> {
     }
 
     fn call(&mut self, function: &str, method: bool, arguments: &[Type]) -> Result<Type, String> {
-        let mut overloads = self.env.dialect.overloads(function).peekable();
-        if overloads.peek().is_none() {
-            return Err(undeclared(function));
-        }
+        let overloads = self.env.dialect.overloads(function);
         let mut result = None;
         for overload in overloads.filter(|overload| overload.accepts(method, arguments.len())) {
             let variables = [self.types.fresh(), self.types.fresh()];

@@ -2,6 +2,7 @@
 
 use std::sync::{Arc, Mutex, PoisonError};
 
+use gostd::internal::compile_regexp;
 use gostd::regexp::Regexp;
 use rustc_hash::FxHashMap;
 
@@ -25,12 +26,12 @@ impl Patterns {
         if cache.len() == MAX_CACHED {
             cache.clear();
         }
-        let compiled = Regexp::new(pattern).map(Arc::new).map_err(|message| {
+        let compiled = compile_regexp(pattern).map(Arc::new).map_err(|error| {
             // Go's limits on size are higher than those of the regex crate.
-            if message.contains("too large") {
+            if error.is_unsupported {
                 EvalError::Undecided
             } else {
-                failed(message)
+                failed(error.message)
             }
         });
         if matches!(compiled, Err(EvalError::Undecided)) {

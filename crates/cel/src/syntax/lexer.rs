@@ -1,7 +1,7 @@
 //! Splits an expression into tokens and decodes string literals.
 
 use crate::Value;
-use crate::error::Issue;
+use crate::error::{Issue, Mistake};
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(super) enum Class {
@@ -40,6 +40,7 @@ pub(super) fn tokenize(source: &str) -> Result<Vec<Token<'_>>, Issue> {
         let (class, length) = scan(rest.as_bytes()).map_err(|length| {
             let text = rest[..rest.ceil_char_boundary(length)].replace('\n', "\\n");
             Issue::syntax(offset, format!("token recognition error at: '{text}'"))
+                .caused_by(rest.starts_with('=').then_some(Mistake::Assignment))
         })?;
         tokens.push(Token {
             class,

@@ -1,7 +1,7 @@
 //! Recognises macros and namespaced functions among calls.
 
 use super::{Access, Expr, Kind, Macro};
-use crate::error::Issue;
+use crate::error::{Issue, Mistake};
 use crate::library::{Dialect, Library};
 
 /// Builds the node for `function(arguments)` or `receiver.function(arguments)`.
@@ -22,10 +22,10 @@ pub(super) fn call(
         }
         let argument = arguments.remove(0);
         let Kind::Select(field, Access::Required) = argument.kind else {
-            return Err(Issue::new(
-                argument.offset,
-                "invalid argument to has() macro",
-            ));
+            return Err(
+                Issue::new(argument.offset, "invalid argument to has() macro")
+                    .caused_by(Some(Mistake::HasArgument)),
+            );
         };
         return Expr::new(
             Kind::Select(field, Access::Presence),

@@ -56,6 +56,20 @@ pub struct Deferred {
     pub claims: BTreeSet<String>,
 }
 
+/// Whether the `ignore` entry or the comment at `span` names one of [`INCOMPLETE_RULES`].
+fn suppresses_incomplete_rule(snapshot: &Snapshot, span: Span) -> bool {
+    let file = snapshot.source_map().get(span.file);
+    let line = (file.as_ref()).and_then(|file| file.line(file.line_column(span.start).0));
+    let mut rules = Vec::new();
+    for entry in snapshot.config().ignore.iter().filter(|it| it.span == span) {
+        rules.push(entry.rule.value.as_str());
+    }
+    if rules.is_empty() {
+        rules = lint::internal::commented_rules(line.unwrap_or_default());
+    }
+    rules.iter().any(|rule| INCOMPLETE_RULES.contains(rule))
+}
+
 impl Analysis {
     /// Removes and returns the findings and notices that another shard may contradict. `options`
     /// are those of the analysis. Does nothing unless the snapshot is a shard.
@@ -91,15 +105,11 @@ impl Analysis {
             notice.message = snapshot.redactor().message(&notice.message).as_ref().into();
         }
         for notice in self.notices.extract_if(.., |one| undecided.contains(one)) {
+            let span = notice.span.unwrap_or(Span::NONE);
             // Shards can miss the findings, so these suppressions may still be needed.
-            if snapshot.entrypoints().is_empty()
-                || INCOMPLETE_RULES
-                    .iter()
-                    .any(|rule| notice.message.contains(rule))
-            {
+            if snapshot.entrypoints().is_empty() || suppresses_incomplete_rule(snapshot, span) {
                 continue;
             }
-            let span = notice.span.unwrap_or(Span::NONE);
             let subject = source_map
                 .get(span.file)
                 .filter(|file| {

@@ -1,6 +1,7 @@
 //! Go's `regexp`, on top of the `regex` crate. Both match leftmost-first in linear time, so
 //! only the pattern syntax needs translating.
 
+pub(crate) mod compile;
 mod syntax;
 
 use regex::bytes::Regex;
@@ -17,18 +18,7 @@ type Range = std::ops::Range<usize>;
 impl Regexp {
     /// Compiles a pattern in Go's syntax. The error is Go's message.
     pub fn new(pattern: &str) -> Result<Self, String> {
-        let translated = syntax::translate(pattern)
-            .map_err(|e| format!("error parsing regexp: {}: `{}`", e.reason, e.part))?;
-        regex::bytes::RegexBuilder::new(&translated)
-            .size_limit(50 << 20)
-            .nest_limit(500)
-            .build()
-            .map(Regexp)
-            .map_err(|_| {
-                format!(
-                    "error parsing regexp: expression is too large or not supported: `{pattern}`"
-                )
-            })
+        compile::compile_regexp(pattern).map_err(|error| error.message)
     }
 
     /// Whether `text` contains a match.

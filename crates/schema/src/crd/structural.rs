@@ -186,7 +186,10 @@ impl Walk {
             "pattern" if self.checks == CrdChecks::Full => {
                 if let Some(Err(error)) = Pattern::new(value.text().into()).compile(context) {
                     value.invalid(
-                        &format!("must be a valid regular expression, but isn't: {error}"),
+                        &format!(
+                            "must be a valid regular expression, but isn't: {}",
+                            error.message
+                        ),
                         context,
                     );
                 }

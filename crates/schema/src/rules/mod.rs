@@ -14,7 +14,7 @@ use crate::context::{Context, contains_unknown, is_unknown, key_of, weight};
 use crate::lists::{OldChildren, is_ratcheted};
 use crate::path::Path;
 use crate::shape::LazyShape;
-use crate::violation::{display_value, quote};
+use crate::violation::{Constraint, display_value, quote};
 use crate::{Violation, ViolationKind};
 
 const MAX_MESSAGE_BYTES: usize = 5 << 10;
@@ -43,7 +43,7 @@ pub(crate) fn is_blocking(violation: &Violation) -> bool {
     matches!(
         violation.kind,
         NotSupported | Required | TooLong | TooMany | Type
-    ) || violation.message.contains("in body must be of type")
+    ) || violation.constraint == Some(Constraint::Format)
 }
 
 impl Evaluator {

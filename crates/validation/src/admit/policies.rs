@@ -87,7 +87,7 @@ fn invalid<'a>(
     )
     .key(&error.path);
     let mut diagnostic = describe::rejected(cluster, policy, diagnostic, detail);
-    if error.message.ends_with("but got dyn") {
+    if admission::internal::is_dynamic(error) {
         diagnostic = diagnostic.help("fields have no static type: compare the value, as in `== true`, or convert it with `string()`");
     }
     let holds = |minor| Policy::compile(&policy.node, kubeapi::Release(minor)).is_err();
