@@ -2,6 +2,7 @@
 
 mod live;
 pub mod stand_in;
+pub mod steps;
 
 use serde_json::{Value, json};
 use testkit::TempRepo;

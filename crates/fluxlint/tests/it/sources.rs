@@ -43,8 +43,9 @@ pub fn chart_with(template: &str) -> Option<Vec<u8>> {
         .args(["-czf", "-", "app"])
         .current_dir(files.path())
         .output()
-        .ok()?;
-    done.status.success().then_some(done.stdout)
+        .unwrap();
+    assert!(done.status.success(), "{done:?}");
+    Some(done.stdout)
 }
 
 pub fn repository(port: u16, version: &str) -> testkit::TempRepo {

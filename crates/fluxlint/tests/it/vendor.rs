@@ -1,7 +1,6 @@
 //! `fluxlint vendor`.
 
 use std::path::Path;
-use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 
 use crate::common::tree;
@@ -28,8 +27,9 @@ fn chart(version: &str) -> Option<Vec<u8>> {
         .args(["-czf", "-", "app"])
         .current_dir(files.path())
         .output()
-        .ok()?;
-    done.status.success().then_some(done.stdout)
+        .unwrap();
+    assert!(done.status.success(), "{done:?}");
+    Some(done.stdout)
 }
 
 /// Charts of two versions and a file that a kustomization names.
@@ -201,17 +201,16 @@ fn a_directory_with_something_else_is_left_alone() {
 fn a_signal_leaves_nothing_half_written() {
     let Some(chart) = chart("1.2.0") else { return };
     let index = "apiVersion: v1\nentries:\n  app:\n  - version: 1.2.0\n    urls: [app.tgz]\n";
-    let slow = Arc::new(AtomicUsize::new(1));
-    let waits = slow.clone();
+    // The server withholds the chart while the test holds this lock.
+    let gate = Arc::new(Mutex::new(()));
+    let server_gate = gate.clone();
     let (sender, receiver) = std::sync::mpsc::channel();
     let sender = Mutex::new(sender);
     let server = Server::start(move |request| match request.path() {
         "/charts/index.yaml" => Response::ok(index.as_bytes()),
         "/charts/app.tgz" => {
             let _ = sender.lock().unwrap().send(());
-            if waits.load(Ordering::SeqCst) == 1 {
-                std::thread::sleep(std::time::Duration::from_secs(30));
-            }
+            drop(server_gate.lock());
             Response::ok(chart.clone())
         }
         _ => Response::ok(&b"apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: of-file\n"[..]),
@@ -223,6 +222,7 @@ fn a_signal_leaves_nothing_half_written() {
         let place = testkit::TempRepo::new();
         let (cache, copy) = (place.path().join("cache"), place.path().join("copy"));
         let copy = copy.to_str().unwrap();
+        let closed = gate.lock().unwrap();
         let mut child = std::process::Command::new(snapbox::cmd::cargo_bin!("fluxlint"))
             .args(["vendor", "--repo", repo, copy])
             .env_remove("FLUXLINT_OFFLINE")
@@ -231,7 +231,6 @@ fn a_signal_leaves_nothing_half_written() {
             .env("NO_PROXY", "127.0.0.1")
             .spawn()
             .unwrap();
-        slow.store(1, Ordering::SeqCst);
         receiver
             .recv_timeout(std::time::Duration::from_secs(60))
             .unwrap();
@@ -246,7 +245,7 @@ fn a_signal_leaves_nothing_half_written() {
             .flatten();
         assert_eq!(left.count(), 0, "{signal}");
         assert!(!Path::new(copy).exists(), "{signal}");
-        slow.store(0, Ordering::SeqCst);
+        drop(closed);
         let (status, _, printed) = run(&cache, false, &["vendor", "--repo", repo, copy]);
         assert_eq!(status, 0, "{printed}");
         while receiver.try_recv().is_ok() {}

@@ -160,7 +160,10 @@ mod tests {
                     let _permit = host.acquire();
                     let result: Result<(), Error> = host.try_reach(Trust::System, || {
                         attempt.fetch_add(1, Ordering::Relaxed);
-                        std::thread::sleep(Duration::from_millis(20));
+                        // The other slots are taken while this request is under way.
+                        while lock(&host.state).in_flight < 4 {
+                            std::thread::yield_now();
+                        }
                         Err(unreachable.clone())
                     });
                     assert_eq!(result, Err(unreachable.clone()));
@@ -191,13 +194,19 @@ mod tests {
     fn limits_concurrency() {
         let host = Host::new("h".into(), 2);
         let (now, peak) = (AtomicUsize::new(0), AtomicUsize::new(0));
+        let (started, pair) = (AtomicUsize::new(0), std::sync::Barrier::new(2));
         std::thread::scope(|scope| {
             for _ in 0..8 {
                 scope.spawn(|| {
+                    started.fetch_add(1, Ordering::SeqCst);
                     let _permit = host.acquire();
                     let in_flight = now.fetch_add(1, Ordering::SeqCst) + 1;
                     peak.fetch_max(in_flight, Ordering::SeqCst);
-                    std::thread::sleep(Duration::from_millis(5));
+                    // The first permits are held until every thread competes for one.
+                    while started.load(Ordering::SeqCst) < 8 {
+                        std::thread::yield_now();
+                    }
+                    pair.wait();
                     now.fetch_sub(1, Ordering::SeqCst);
                 });
             }

@@ -2,9 +2,8 @@
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::time::Duration;
 
-use crate::common::{Server, fetcher, offline, ok, options, serve, status};
+use crate::common::{Server, await_next_millisecond, fetcher, offline, ok, options, serve, status};
 use ecow::EcoString;
 use source::{Checkout, Error, Fetcher};
 
@@ -80,7 +79,7 @@ fn not_found_is_cached_for_offline_runs() {
         "no requests when offline"
     );
 
-    std::thread::sleep(Duration::from_millis(5));
+    await_next_millisecond();
     let later = fetcher(directory.path());
     assert_eq!(errors(&later, &server), output);
     assert!(server.requests().len() > request_count, "a new run retries");
@@ -116,7 +115,7 @@ fn finds_newly_published_items() {
     assert_eq!((server.count("index"), server.count("tags")), (1, 1));
 
     versions.store(2, Ordering::SeqCst);
-    std::thread::sleep(Duration::from_millis(5));
+    await_next_millisecond();
     let contents = |fetcher: &Fetcher| {
         fetcher.chart(&address, "app", "2.0.0").unwrap();
         fetcher.oci_tag(&app, "2.0.0", &second).unwrap();
@@ -139,7 +138,7 @@ fn finds_newly_published_items() {
         "served from the cache"
     );
 
-    std::thread::sleep(Duration::from_millis(5));
+    await_next_millisecond();
     let mut options = options(directory.path());
     options.refresh = true;
     let refreshed = Fetcher::new(options);
@@ -161,7 +160,7 @@ fn deleted_items_are_missing_offline() {
     let address = server.http("/file");
     fetcher(directory.path()).file(&address).unwrap();
     there.store(0, Ordering::SeqCst);
-    std::thread::sleep(Duration::from_millis(5));
+    await_next_millisecond();
     let mut options = options(directory.path());
     options.refresh = true;
     let error = Fetcher::new(options).file(&address).unwrap_err();

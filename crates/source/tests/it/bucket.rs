@@ -2,7 +2,8 @@
 #![cfg(feature = "bucket")]
 
 use crate::common::{
-    Body, Request, Response, Server, fetcher, offline, ok, options, serve, status,
+    Body, Request, Response, Server, await_next_millisecond, fetcher, offline, ok, options, serve,
+    status,
 };
 use source::{Access, Bucket, Error, Fetcher, Login};
 
@@ -72,8 +73,7 @@ fn objects_are_cached_for_offline_runs() {
             before => assert_eq!(server.requests().len(), before),
         }
     }
-    // An entry from the millisecond in which a run starts belongs to that run.
-    std::thread::sleep(std::time::Duration::from_millis(5));
+    await_next_millisecond();
     let mut fresh = options(directory.path());
     fresh.refresh = true;
     Fetcher::new(fresh)

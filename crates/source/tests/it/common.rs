@@ -3,7 +3,7 @@
 use std::ffi::OsString;
 use std::path::Path;
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 
 pub use loopback::testing::{any_file_contains, backend, ok, serve, status};
 pub use loopback::{Body, Request, Response, Server};
@@ -33,6 +33,16 @@ pub fn options(directory: &Path) -> Options {
 
 pub fn fetcher(directory: &Path) -> Fetcher {
     Fetcher::new(options(directory))
+}
+
+/// Waits for the clock to advance. A cache entry from the millisecond in which a run starts
+/// belongs to that run.
+pub fn await_next_millisecond() {
+    let now = || SystemTime::UNIX_EPOCH.elapsed().unwrap().as_millis();
+    let start = now();
+    while now() <= start {
+        std::thread::yield_now();
+    }
 }
 
 pub fn offline(directory: &Path) -> Fetcher {

@@ -195,8 +195,8 @@ fn authenticates_to_server() {
 
 #[test]
 fn connect_timeout_occurs_once_per_host() {
-    // The test needs a system with a bounded listen backlog.
     let Ok(full) = loopback::Full::start() else {
+        testkit::skip("the listen backlog of this system cannot be filled");
         return;
     };
     let directory = tempfile::tempdir().unwrap();

@@ -5,7 +5,8 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
 use crate::common::{
-    Body, Request, Response, Server, environment, fetcher, ok, options, serve, status,
+    Body, Request, Response, Server, await_next_millisecond, environment, fetcher, ok, options,
+    serve, status,
 };
 use source::cache::Digest;
 use source::{Access, Error, Fetcher, Login};
@@ -77,7 +78,7 @@ fn refreshes_only_mutable_items() {
     fetcher(directory.path())
         .chart(&address, "app", "1.2.0")
         .unwrap();
-    std::thread::sleep(Duration::from_millis(5));
+    await_next_millisecond();
     let mut options = options(directory.path());
     options.refresh = true;
     let fetcher = Fetcher::new(options);

@@ -261,6 +261,7 @@ fn redirects_do_not_lead_into_private_networks() {
 fn names_do_not_lead_into_private_networks() {
     use std::net::ToSocketAddrs;
     let Ok(name) = std::fs::read_to_string("/proc/sys/kernel/hostname") else {
+        testkit::skip("/proc/sys/kernel/hostname is missing");
         return;
     };
     let name = name.trim().to_lowercase();

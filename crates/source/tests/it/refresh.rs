@@ -2,9 +2,10 @@
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::time::Duration;
 
-use crate::common::{Response, Server, fetcher, ok, options, serve, status};
+use crate::common::{
+    Response, Server, await_next_millisecond, fetcher, ok, options, serve, status,
+};
 use source::Fetcher;
 use source::http::NetworkLimits;
 
@@ -54,8 +55,7 @@ fn unchanged_content_is_not_downloaded_again() {
         Fetcher::new(options)
     };
     let refreshed = || {
-        // An entry from the millisecond in which a run starts belongs to that run.
-        std::thread::sleep(Duration::from_millis(5));
+        await_next_millisecond();
         asking(true)
     };
     let first = ("1.1.0".to_owned(), "n: 1\n".to_owned());

@@ -87,7 +87,7 @@ fn only_breaking_changes_fail_to_compile() {
     assert!(run(directory, "rustdoc", "sample.rs -o ."));
     let document = super::read_document(&directory.join("sample.json")).unwrap();
     if document["format_version"] != program::FORMAT_VERSION {
-        eprintln!("skipped: this toolchain cannot record an API");
+        testkit::skip("the rustdoc of this toolchain writes another JSON format");
         return;
     }
     let program = program::generate(&[document]).unwrap();

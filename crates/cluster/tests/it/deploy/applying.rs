@@ -1,11 +1,16 @@
 //! Ownership, drift, errors and history.
 
+use std::sync::Mutex;
+
 use cluster::deploy::{self, Conflicts, DeployError, Effect};
 use rollout::Phase;
 use serde_json::{Value, json};
 use testkit::ApiServer;
 
 use super::fixture::{Fixture, OnPhase, Silent, graph, node, wait_for};
+
+/// Held by a scenario that acts as the unprivileged user, so that the audit log has only its requests.
+static AUDIT: Mutex<()> = Mutex::new(());
 
 fn grant(f: &Fixture, name: &str, resources: &[&str]) {
     let version = "rbac.authorization.k8s.io/v1";
@@ -16,6 +21,7 @@ fn grant(f: &Fixture, name: &str, resources: &[&str]) {
 }
 
 pub fn reports_permissions_and_converges_without_writes(f: &Fixture) {
+    let _audit = AUDIT.lock();
     let mut user = f.with(|_| ());
     user.connect.context = Some(ApiServer::UNPRIVILEGED.into());
     let container = json!({"name": "app", "image": "app", "ports": [{"containerPort": 80}]});
@@ -77,7 +83,22 @@ pub fn never_adopts_an_object_created_after_the_read(f: &Fixture) {
     let a = f.config_map("a", "1");
     let nodes = [node(&a, &[])];
     f.succeed(&nodes);
+    let _audit = AUDIT.lock();
+    let mut user = f.with(|_| ());
+    user.connect.context = Some(ApiServer::UNPRIVILEGED.into());
+    grant(f, "all", &["*"]);
+    wait_for(|| {
+        user.run(&nodes, &mut Silent)
+            .ok()
+            .filter(|report| report.is_success())
+    });
     f.delete(&a);
+    let offset = f.server.audit_log().len();
+    let awaits_lease = || {
+        let log = f.server.audit_log();
+        let (_, after_read) = log[offset..].split_once("/configmaps/a")?;
+        after_read.find("/leases/")
+    };
     // A run that only corrects drift waits for the Lease between its read and its write.
     std::thread::scope(|scope| {
         let mut creator = None;
@@ -89,14 +110,14 @@ pub fn never_adopts_an_object_created_after_the_read(f: &Fixture) {
                     json!({"spec": {"holderIdentity": "other", "leaseDurationSeconds": 60}}),
                 );
                 creator = Some(scope.spawn(|| {
-                    std::thread::sleep(std::time::Duration::from_secs(3));
+                    wait_for(awaits_lease);
                     let foreign = f.create(&a);
                     f.delete(&f.lease());
                     foreign
                 }));
             }
         });
-        let report = f.run(&nodes, &mut observer).unwrap();
+        let report = user.run(&nodes, &mut observer).unwrap();
         assert!(report.failures[0].contains("not owned"), "{report:?}");
         assert_eq!(f.get(&a), creator.unwrap().join().ok());
     });

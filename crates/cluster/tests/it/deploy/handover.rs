@@ -5,25 +5,18 @@ use sealed::Node;
 use serde_json::{Value, json};
 
 use super::fixture::{Fixture, Silent, graph, import, node};
-use super::scenarios;
 
-#[test]
-fn against_an_api_server() {
-    scenarios(&[
-        ("adoption", adoption_takes_fields_over),
-        (
-            "recreate",
-            a_dry_run_ignores_the_fields_that_adoption_removes,
-        ),
-        ("undefined", a_dry_run_reports_a_kind_that_nothing_defines),
-        ("helm", adoption_spares_the_fields_of_controllers),
-        ("set-env", additions_by_kubectl_are_drift),
-        ("keys", added_keys_of_a_secret_stay),
-        ("upgrade", earlier_versions_keep_additions_until_a_change),
-        ("aggregated", aggregated_roles_do_not_conflict),
-        ("replicas", replicas_are_handed_to_an_autoscaler),
-        ("restart", changed_configuration_restarts_its_readers),
-    ]);
+scenario_tests! {
+    "adoption" => handover::adoption_takes_fields_over,
+    "recreate" => handover::a_dry_run_ignores_the_fields_that_adoption_removes,
+    "undefined" => handover::a_dry_run_reports_a_kind_that_nothing_defines,
+    "helm" => handover::adoption_spares_the_fields_of_controllers,
+    "set-env" => handover::additions_by_kubectl_are_drift,
+    "keys" => handover::added_keys_of_a_secret_stay,
+    "upgrade" => handover::earlier_versions_keep_additions_until_a_change,
+    "aggregated" => handover::aggregated_roles_do_not_conflict,
+    "replicas" => handover::replicas_are_handed_to_an_autoscaler,
+    "restart" => handover::changed_configuration_restarts_its_readers,
 }
 
 pub fn deployment(f: &Fixture, name: &str, container: Value) -> Value {

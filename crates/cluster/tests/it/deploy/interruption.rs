@@ -48,6 +48,7 @@ pub fn lost_lease_stops_writes(f: &Fixture) {
     let [a, b, gate] = ["a", "b", "gate"].map(|name| f.config_map(name, "1"));
     let mut suspend = OnPhase(|index, phase| {
         if (index, phase) == (0, Phase::Ready) {
+            // Blocking the run for the duration of its Lease prevents the renewal.
             thread::sleep(Duration::from_secs(3));
         }
     });

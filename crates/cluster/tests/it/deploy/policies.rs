@@ -7,20 +7,16 @@ use serde_json::{Value, json};
 
 use super::fixture::{Fixture, OnPhase, node};
 use super::handover::deployment;
-use super::scenarios;
 
-#[test]
-fn against_an_api_server() {
-    scenarios(&[
-        ("union", a_failed_rollout_keeps_the_old_rules),
-        ("emptied", the_last_rule_is_removed_after_the_rollout),
-        ("new", a_new_policy_spares_running_pods),
-        ("direction", a_direction_is_open_until_both_have_it),
-        ("default-deny", a_default_deny_is_never_overridden),
-        ("pruned", a_pruned_policy_is_lifted_first),
-        ("relabelled", pods_with_the_old_label_stay_selected),
-        ("edited", added_rules_are_drift),
-    ]);
+scenario_tests! {
+    "union" => policies::a_failed_rollout_keeps_the_old_rules,
+    "emptied" => policies::the_last_rule_is_removed_after_the_rollout,
+    "new" => policies::a_new_policy_spares_running_pods,
+    "direction" => policies::a_direction_is_open_until_both_have_it,
+    "default-deny" => policies::a_default_deny_is_never_overridden,
+    "pruned" => policies::a_pruned_policy_is_lifted_first,
+    "relabelled" => policies::pods_with_the_old_label_stay_selected,
+    "edited" => policies::added_rules_are_drift,
 }
 
 /// Returns a policy for `web` that allows one port in each of the given directions. 0 is none.

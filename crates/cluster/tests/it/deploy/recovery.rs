@@ -10,18 +10,14 @@ use testkit::ApiServer;
 
 use super::fixture::{Fixture, Silent, graph, node, wait_for};
 use super::handover::deployment;
-use super::scenarios;
 
-#[test]
-fn against_an_api_server() {
-    scenarios(&[
-        ("immutable", an_immutable_change_recreates_on_request),
-        ("data", data_is_never_recreated),
-        ("declared", declared_data_is_never_recreated),
-        ("manager", a_foreign_manager_can_be_overridden),
-        ("unproven", unproven_readiness_fails_on_request),
-        ("denied", admission_is_not_a_missing_permission),
-    ]);
+scenario_tests! {
+    "immutable" => recovery::an_immutable_change_recreates_on_request,
+    "data" => recovery::data_is_never_recreated,
+    "declared" => recovery::declared_data_is_never_recreated,
+    "manager" => recovery::a_foreign_manager_can_be_overridden,
+    "unproven" => recovery::unproven_readiness_fails_on_request,
+    "denied" => recovery::admission_is_not_a_missing_permission,
 }
 
 fn uid(f: &Fixture, object: &Value) -> Value {

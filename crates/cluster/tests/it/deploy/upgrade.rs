@@ -10,19 +10,12 @@ use serde_json::{Value, json};
 
 use super::fixture::{Fixture, Silent, node};
 use super::policies::{allowed, policy, revision};
-use super::scenarios;
 
-#[test]
-fn against_an_api_server() {
-    scenarios(&[
-        ("job", a_finished_job_is_known_from_the_stored_graph),
-        (
-            "required",
-            an_instance_that_retained_data_requires_is_guarded,
-        ),
-        ("policy", a_policy_stays_until_it_is_named),
-        ("direction", isolation_stays_until_the_workload_changes),
-    ]);
+scenario_tests! {
+    "job" => upgrade::a_finished_job_is_known_from_the_stored_graph,
+    "required" => upgrade::an_instance_that_retained_data_requires_is_guarded,
+    "policy" => upgrade::a_policy_stays_until_it_is_named,
+    "direction" => upgrade::isolation_stays_until_the_workload_changes,
 }
 
 /// Removes from the state what the first release did not store.

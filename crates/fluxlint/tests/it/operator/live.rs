@@ -6,6 +6,7 @@ use testkit::ApiServer;
 use super::harness::{ACTIVATION, Cluster, Replica};
 use super::{BUILD, SETTINGS, objects, packages};
 use crate::reconcile::stand_in::{StandIn, eventually};
+use crate::reconcile::steps::steps_alone;
 
 const DEPLOYER: &str = "system:serviceaccount:team:deployer";
 const CONFIG_MAP: &str = "/api/v1/namespaces/shop/configmaps/web";
@@ -17,14 +18,7 @@ const IMPORT: &str = "{id: token, secretRef: {name: absent, keys: [token]}}";
 
 #[test]
 fn against_an_api_server() {
-    let Some(server) = ApiServer::start() else {
-        return;
-    };
-    let cluster = Cluster {
-        admin: StandIn::install(&server),
-        server,
-    };
-    installation(&cluster);
+    let Some(cluster) = installed() else { return };
     let mut first = cluster.start_operator();
     first.await_log("elected leader");
     let mut second = cluster.start_operator();
@@ -39,6 +33,54 @@ fn against_an_api_server() {
     missing_admission_policy(&cluster);
     deletion_keeps_objects(&cluster, &second);
     lost_lease(&cluster, &mut second);
+}
+
+steps_alone! {
+    only_installation => installed(),
+    only_missing_permissions => deployed(|_, _| ()),
+    only_author_needs_impersonation => deployed(|cluster, _| author_needs_impersonation(cluster)),
+    only_unchanged_run => deployed(|cluster, leader| unchanged_run(cluster, leader)),
+    only_drift => deployed(|cluster, leader| drift(cluster, leader)),
+    only_foreign_manager => deployed(|cluster, _| foreign_manager(cluster)),
+    only_takeover_during_rollout => deployed(|cluster, leader| {
+        takeover_during_rollout(cluster, leader, &cluster.start_operator());
+    }),
+    only_new_spec_cancels_and_prunes => deployed(|cluster, _| {
+        start_rollout(cluster);
+        new_spec_cancels_and_prunes(cluster);
+    }),
+    only_invalid_activation => deployed(|cluster, _| invalid_activation(cluster)),
+    only_missing_admission_policy => deployed(|cluster, _| {
+        start_rollout(cluster);
+        new_spec_cancels_and_prunes(cluster);
+        missing_admission_policy(cluster);
+    }),
+    only_deletion_keeps_objects => deployed(|cluster, leader| deletion_keeps_objects(cluster, leader)),
+    only_lost_lease => deployed(lost_lease),
+}
+
+/// Starts a cluster, and installs the operator's objects and an Activation.
+fn installed() -> Option<Cluster> {
+    let server = ApiServer::start()?;
+    let admin = StandIn::install(&server);
+    let cluster = Cluster { admin, server };
+    installation(&cluster);
+    Some(cluster)
+}
+
+/// Runs a step on a new cluster, once the operator has deployed the first revision.
+fn deployed(step: impl FnOnce(&Cluster, &mut Replica)) {
+    if let Some(cluster) = installed() {
+        let mut leader = cluster.start_operator();
+        missing_permissions(&cluster);
+        step(&cluster, &mut leader);
+    }
+}
+
+/// Starts a rollout that never finishes.
+fn start_rollout(cluster: &Cluster) {
+    cluster.activate(&[SETTINGS, IMPORT]);
+    cluster.await_status("Progressing", "shop/absent");
 }
 
 fn installation(cluster: &Cluster) {
@@ -185,8 +227,7 @@ fn foreign_manager(cluster: &Cluster) {
 }
 
 fn takeover_during_rollout(cluster: &Cluster, leader: &mut Replica, standby: &Replica) {
-    cluster.activate(&[SETTINGS, IMPORT]);
-    cluster.await_status("Progressing", "shop/absent");
+    start_rollout(cluster);
     assert_eq!(leader.metric("fluxlint_operator_leader"), Some(1));
     assert_eq!(standby.metric("fluxlint_operator_leader"), Some(0));
     assert_eq!(standby.metric("fluxlint_activation"), None);

@@ -9,6 +9,7 @@ use snapbox::cmd::cargo_bin;
 use testkit::ApiServer;
 
 use super::stand_in::{KUSTOMIZATION, SOURCE, StandIn, eventually, name};
+use super::steps::steps_alone;
 use super::{Fleet, assert_result, kustomization};
 
 #[test]
@@ -28,6 +29,35 @@ fn against_an_api_server() {
     expired_watch(&cluster);
     api_server_restart(&mut cluster);
     one_patch_per_component(&mut cluster);
+}
+
+steps_alone! {
+    only_missing_permissions => permitted(|_| ()),
+    only_wrong_cluster => permitted(|cluster| wrong_cluster(cluster)),
+    only_dependency_order => permitted(|cluster| dependency_order(cluster)),
+    only_interruption => repaired(|cluster| interruption(cluster)),
+    only_failed_reconciliation => repaired(|cluster| failed_reconciliation(cluster)),
+    only_newer_commit => repaired(|cluster| newer_commit(cluster)),
+    only_stopped_controller => repaired(|cluster| stopped_controller(cluster)),
+    only_expired_watch => repaired(|cluster| expired_watch(cluster)),
+    only_api_server_restart => repaired(api_server_restart),
+    only_one_patch_per_component => repaired(one_patch_per_component),
+}
+
+/// Runs a step on a new cluster, once the program has its permissions.
+fn permitted(step: impl FnOnce(&mut Cluster)) {
+    if let Some(mut cluster) = ApiServer::start().map(Cluster::new) {
+        missing_permissions(&cluster);
+        step(&mut cluster);
+    }
+}
+
+/// Like [`permitted`], without the broken Kustomization.
+fn repaired(step: impl FnOnce(&mut Cluster)) {
+    permitted(|cluster| {
+        cluster.remove_broken();
+        step(cluster);
+    });
 }
 
 fn missing_permissions(cluster: &Cluster) {
@@ -199,7 +229,7 @@ fn one_patch_per_component(cluster: &mut Cluster) {
     let after = cluster.requests();
     let sent: Vec<_> = after
         .iter()
-        .map(|(verb, count)| (verb.as_str(), count - before[verb]))
+        .map(|(verb, count)| (verb.as_str(), count - before.get(verb).unwrap_or(&0)))
         .collect();
     // The source needs one patch too. The GET requests are API discovery.
     // On a slow machine, each watch is renewed after a minute.
