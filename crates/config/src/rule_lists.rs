@@ -80,7 +80,7 @@ impl RuleLists {
     /// Adds the levels that the lists amount to. `rules` has the other keys of the section.
     pub(crate) fn apply(&self, rules: &mut Rules, known: &[KnownRule<'_>]) -> Result<(), Error> {
         self.check(known)?;
-        let levels = &self.severity.0;
+        let (levels, flat) = (&self.severity.0, rules.clone());
         for rule in known {
             let inherited = levels.iter().find(|(name, _)| rule.is_part_of(name));
             if let Some((_, level)) = inherited
@@ -101,7 +101,7 @@ impl RuleLists {
                         .at(name.span),
                 );
             }
-            let level = match self.runs(rule) {
+            let level = match self.runs(rule, flat.level(rule.id, rule.name).is_some()) {
                 false => Some(Level::Off),
                 true => (rule.opt_in).filter(|_| configured.is_none() && self.opts_in(rule, known)),
             };
@@ -111,8 +111,9 @@ impl RuleLists {
         Ok(())
     }
 
-    /// Whether a rule runs. The most specific entry decides, and `disable` wins a tie.
-    fn runs(&self, rule: &KnownRule<'_>) -> bool {
+    /// Whether a rule runs. The most specific entry decides, and `disable` wins a tie. A key of
+    /// `rules` with the rule's own level counts as an entry.
+    fn runs(&self, rule: &KnownRule<'_>, has_level: bool) -> bool {
         let decide = |names: &dyn Fn(&str) -> bool| {
             let lists = [(&self.disable, false), (&self.enable, true)];
             (lists.into_iter())
@@ -127,11 +128,14 @@ impl RuleLists {
                 is_rule(name, "FL-V003", "invalid-builtin")
                     || name.eq_ignore_ascii_case("validation")
             });
+        // `review` would call the loss of data safe, so only `disable` turns this rule off.
+        let guards_data = rule.id == "FL-D013";
         decide(&|name| rule.is(name))
+            .or(has_level.then_some(true))
             .or_else(|| decide(&|name| rule.is_part_of(name)))
             .or(guards_assertions.then_some(true))
             .or_else(|| decide(&|name| rule.is_in(name)))
-            .unwrap_or(self.default == Preset::All || completes_validation)
+            .unwrap_or(self.default == Preset::All || completes_validation || guards_data)
     }
 
     /// Whether `enable` names a rule, or a family that has only opt-in rules.

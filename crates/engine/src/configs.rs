@@ -19,6 +19,12 @@ impl Configs {
         own.map_or(&self.shared, |(_, config)| config)
     }
 
+    /// Like [`Configs::of`], for modification.
+    pub fn of_mut(&mut self, entrypoint: &str) -> &mut Config {
+        let own = self.own.iter_mut().find(|(path, _)| path == entrypoint);
+        own.map_or(&mut self.shared, |(_, config)| config)
+    }
+
     /// Iterates over all configurations for modification.
     pub fn iter_mut(&mut self) -> impl Iterator<Item = &mut Config> {
         let own = self.own.iter_mut().map(|(_, config)| config);

@@ -122,7 +122,7 @@ impl Project {
                 file,
                 &settings,
                 source_map,
-                &mut configs.shared,
+                configs.of_mut(file),
                 extras,
                 progress,
             ),

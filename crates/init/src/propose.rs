@@ -39,7 +39,8 @@ impl Proposal {
 ///
 /// # Errors
 ///
-/// Fails if the project cannot be rendered; see [`Project::render`].
+/// Fails if the project cannot be rendered (see [`Project::render`]), or if the proposal would lose
+/// the settings of an entrypoint.
 pub fn propose_for(project: &Project, options: &RenderOptions<'_>) -> Result<Proposal, Error> {
     let mut draft = Draft::default();
     // Configured entrypoints can have settings of their own, so they are kept unless stale.
@@ -49,6 +50,15 @@ pub fn propose_for(project: &Project, options: &RenderOptions<'_>) -> Result<Pro
         && configured.iter().all(|entrypoint| {
             vfs::normalize(&entrypoint.path).is_ok_and(|path| project.tree().probe(&path).is_some())
         });
+    let (shared, extensions) = (project.config(), project.extensions());
+    let own = config::internal::entrypoint_configs(shared, extensions, |it| Some(it.to_owned()));
+    if !draft.keeps_entrypoints
+        && let Some((path, _)) = own.iter().find(|(_, config)| config != shared)
+    {
+        let message = format!("replacing `entrypoints` would lose the settings of `{path}`");
+        return Err(Error::new(message)
+            .help("correct `entrypoints` in the configuration, and run `init` without paths"));
+    }
     draft.settings = print::settings(
         project.config_text().unwrap_or_default(),
         draft.keeps_entrypoints,

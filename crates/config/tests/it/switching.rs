@@ -44,13 +44,16 @@ fn the_most_specific_list_entry_decides() {
         ("disable: [timing], enable: [timing]", ".....oo.."),
         (
             "default: none, enable: [timing], disable: [FL-T007]",
-            "ooooo.ooo",
+            "ooo.o.ooo",
         ),
         (
             "disable: [prune], severity: {prune: error, FL-T007: info}",
             "..o...i..",
         ),
         ("FL-T001: warning, disable: [prune]", "..o..w..."),
+        ("FL-T001: warning, disable: [timing]", ".....wo.."),
+        ("FL-T001: error, default: none", "ooo.oeooo"),
+        ("default: none, disable: [transitions]", "ooooooooo"),
     ] {
         assert_eq!(levels(section), expected, "{section}");
     }
@@ -59,7 +62,7 @@ fn the_most_specific_list_entry_decides() {
 #[test]
 fn lists_include_the_rules_that_were_split_off() {
     for (section, expected) in [
-        ("default: none, enable: [FL-A001, FL-V003]", "..ooooo.."),
+        ("default: none, enable: [FL-A001, FL-V003]", "..o.ooo.."),
         ("disable: [invalid-builtin]", ".......oo"),
         ("disable: [invalid-builtin], enable: [FL-V009]", ".......o."),
         ("severity: {FL-V003: warning}", ".......ww"),

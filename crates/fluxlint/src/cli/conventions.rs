@@ -2,6 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
+use clap::error::ErrorKind;
 use clap::{Arg, ArgAction, ArgMatches, CommandFactory, FromArgMatches};
 
 use super::{Cli, Command, help};
@@ -32,6 +33,10 @@ pub fn definition() -> clap::Command {
 /// Parses the arguments of the process. Exits after `--help` or a usage error.
 pub fn parse() -> Cli {
     let mut root = definition();
+    if let Some(flag) = flag_with_one_dash(&root) {
+        let message = format!("long flags need two dashes; did you mean `-{flag}`?");
+        root.error(ErrorKind::UnknownArgument, message).exit();
+    }
     let matches = root.get_matches_mut();
     let mut cli = Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
     if let Some((name, matches)) = matches.subcommand() {
@@ -45,6 +50,18 @@ pub fn parse() -> Cli {
         }
     }
     cli
+}
+
+/// Returns an argument such as `-offline`, as Go programs take it. It would mean `-o ffline`.
+fn flag_with_one_dash(root: &clap::Command) -> Option<String> {
+    let mut words = std::env::args_os()
+        .skip(1)
+        .filter_map(|it| it.into_string().ok());
+    let command = words.find_map(|word| root.find_subcommand(word))?;
+    words.take_while(|word| word != "--").find(|word| {
+        let name = word.strip_prefix('-').and_then(|it| it.split('=').next());
+        name.is_some() && command.get_arguments().any(|it| it.get_long() == name)
+    })
 }
 
 impl Command {

@@ -102,6 +102,12 @@ fn select<'a>(
         let key_of =
             |name: &String| Some(&rendered.components[component::find(rendered, name)?].key);
         let keys = Vec::from_iter(names.iter().filter_map(key_of));
+        let is_ambiguous = |name: &&String| {
+            key_of(name).is_none() && rendered.components.iter().any(|it| it.key.name == **name)
+        };
+        if let Some(name) = names.iter().find(is_ambiguous) {
+            return Err(component::unknown(entrypoints, name));
+        }
         unknown.retain(|name| key_of(name).is_none());
         let components =
             (rendered.components.iter()).filter(|it| names.is_empty() || keys.contains(&&it.key));

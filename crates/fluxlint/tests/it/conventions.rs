@@ -62,3 +62,26 @@ fn an_extension_that_contradicts_the_format_gets_a_hint() {
         0
     );
 }
+
+#[test]
+fn a_long_flag_with_one_dash_writes_no_file() {
+    let repo = repository();
+    let (succeeded, _, error) = run_in(&repo, &["check", "cluster", "-offline"]);
+    assert!(
+        !succeeded && error.contains("did you mean `--offline`?"),
+        "{error}"
+    );
+    assert!(!repo.path().join("ffline").exists());
+}
+
+#[test]
+fn a_name_that_is_ambiguous_in_one_cluster_is_refused() {
+    let repo = repository();
+    let twin = ROOT.replacen("namespace: flux-system", "namespace: default", 1);
+    repo.write("other/twin.yaml", twin.replace("./cluster", "./none"));
+    let (succeeded, _, error) = run_in(&repo, &["render", "flux-system"]);
+    assert!(
+        !succeeded && error.contains("default/flux-system or"),
+        "{error}"
+    );
+}

@@ -146,3 +146,33 @@ spec:
     let (_, output, errors) = run_in(&repo, &["check", "--allow-program", "./tool"]);
     assert!(marker.exists() && !(output + &errors).contains("--allow-program"));
 }
+
+#[test]
+fn init_does_not_drop_the_settings_of_an_entrypoint() {
+    let config = "entrypoints: [{path: lab, externals: {namespaces: [shop]}}, live]\n";
+    let repo = fleet(config);
+    let (succeeded, _, error) = run_in(&repo, &["init", "--force", "lab", "live"]);
+    assert!(
+        !succeeded && error.contains("the settings of `lab`"),
+        "{error}"
+    );
+    assert_eq!(repo.read(".fluxlint.yaml"), config);
+}
+
+#[test]
+fn a_cluster_file_with_settings_keeps_its_imports() {
+    let repo = TempRepo::from_text(
+        "=== .fluxlint.yaml
+entrypoints: [{path: cluster.yaml, externals: {namespaces: [other]}}]
+=== cluster.yaml
+{apiVersion: kix.run/v1alpha1, kind: Cluster, metadata: {name: a}, spec: {instances: {a: {a: {package: a}}}}}
+=== packages/a/package.yaml
+apiVersion: kix.run/v1alpha1
+kind: Package
+metadata: {name: a}
+spec: {resources: [{id: token, secretRef: {name: token}}]}
+",
+    );
+    let (succeeded, report, _) = run_in(&repo, &["check", "cluster.yaml", "--strict"]);
+    assert!(succeeded, "{report}");
+}
