@@ -45,7 +45,7 @@ pub struct Diagnostic {
     pub code: &'static str,
     /// The problem, without a final period.
     pub message: String,
-    /// Related locations with their labels.
+    /// Related locations with their labels. Skip those that the source map cannot locate.
     pub related: Vec<(Span, String)>,
     /// Context and consequences.
     pub notes: Vec<String>,

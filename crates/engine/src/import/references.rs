@@ -45,11 +45,14 @@ impl Graph {
     }
 }
 
+/// The outputs of a Service, and the resources that its clients wait for.
+type Endpoint = (String, Vec<usize>);
+
 /// The objects that literals can refer to.
 struct Linker {
     targets: BTreeMap<Key, Target>,
-    /// By namespace and name, with their outputs and the resources that a client waits for.
-    services: BTreeMap<[EcoString; 2], (Service, (String, Vec<usize>))>,
+    /// By namespace and name.
+    services: BTreeMap<[EcoString; 2], (Service, Endpoint)>,
     graph: Graph,
     replaced: usize,
 }
