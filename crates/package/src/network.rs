@@ -46,7 +46,7 @@ impl Compiler<'_> {
     pub(crate) fn link_network(&mut self) -> Result<(Network, Vec<Connection>)> {
         let objects = 0..self.objects.len();
         // Of the objects that are only awaited, just a Service has content.
-        // The first version of a hook stands for the others.
+        // The first version of a hook represents the others.
         let content = |at: usize| match &self.objects[at] {
             object
                 if Mark::of(object).is_some() && self.managed.get(&object.key()) != Some(&at) =>

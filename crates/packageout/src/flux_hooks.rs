@@ -1,4 +1,4 @@
-//! Approximates Helm hooks in a Flux tree, which cannot tell an install from an upgrade.
+//! Approximates Helm hooks in a Flux tree, which cannot distinguish installs from upgrades.
 //!
 //! The tree has only the hooks of an install. A Job that also runs on upgrades is named after its
 //! whole release; any other Job or Pod is created once.

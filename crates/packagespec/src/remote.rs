@@ -155,7 +155,7 @@ pub(crate) fn fetch(
             );
         return Err(Box::new(error));
     }
-    // Twelve digits tell the versions apart, as in Git and Docker.
+    // Twelve digits distinguish the versions, as in Git and Docker.
     let digits = revision.find(':').map_or(0, |at| at + 1) + 12;
     let short = revision.get(..digits).unwrap_or(&revision);
     let prefix = format!("{}@{short}/{directory}", source.url.trim_end_matches('/'));

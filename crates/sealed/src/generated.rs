@@ -75,7 +75,7 @@ impl Placeholder {
         format!("{:.ID_LENGTH$}", content_hash([name]))
     }
 
-    /// Returns the text that stands for the value.
+    /// Returns the text that replaces the value in a manifest.
     pub fn text(&self) -> String {
         format!("{PREFIX}{}{}", self.id, self.part)
     }

@@ -204,7 +204,7 @@ async fn find(target: &Target<'_>, state: &State, release: &Release) -> Result<F
             differs |= !target.has_finished(index);
             continue;
         };
-        // Like Helm, check this before a hook changes what belongs to somebody else.
+        // Like Helm, check this before a hook changes objects of another owner.
         if owner(&live).is_none() && !target.options.adopt {
             return Err(DeployError::Unsafe {
                 problem: format!("{object} already exists and is not owned by this deployment"),

@@ -87,7 +87,7 @@ pub(super) async fn read(
     let mut target = Target::new(client.clone(), namespace, &graph, options)?;
     let hooks = Plan::observe(&client, namespace, &mut target, state).await?;
     let mut nodes = inspect_all(&target).await?;
-    // A pending operation that has no hook left is judged by its objects.
+    // A pending operation that has no hook left succeeds if its objects are ready.
     for (index, step) in hooks
         .steps
         .iter()

@@ -67,7 +67,7 @@ struct Resource {
     /// The key of the body: `template`, `chart` or `secretRef`.
     field: &'static str,
     body: Node,
-    /// The objects that it stands for, as the source renders them.
+    /// The objects that it replaces, as the source renders them.
     objects: Vec<Arc<model::Object>>,
     requires: Vec<String>,
     /// Its location in the source.

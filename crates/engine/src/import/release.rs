@@ -418,7 +418,7 @@ impl Importer<'_> {
         });
     }
 
-    /// Returns the patches that stand for post-renderers, `commonMetadata` and skipped CRDs.
+    /// Returns the patches that replace post-renderers, `commonMetadata` and skipped CRDs.
     fn patches(
         &mut self,
         release: &Object,

@@ -318,7 +318,7 @@ impl Importer<'_> {
         self.diagnostics.extend(warnings);
     }
 
-    /// Names each resource after its object. The kind is added only to tell objects apart.
+    /// Names each resource after its object. The kind is added only to distinguish objects.
     fn assign_ids(&mut self) {
         let package = self.options.name;
         let stem = |resource: &Resource| {

@@ -179,7 +179,7 @@ fn value_of(function: &str, results: &[String]) -> Value {
 
 /// Returns the results of a random function, in the shape of `sample`.
 fn markers(function: &str, sample: &str, seed: &str, is_again: bool) -> Vec<String> {
-    // The first character tells the runs apart, also after `lower` or `upper`, which both change
+    // The first character distinguishes the runs, also after `lower` or `upper`, which both change
     // one of them.
     let word = |purpose: &str, alphabet: &[u8], length: usize| -> String {
         let first: &[u8] = match (alphabet.contains(&b'Z'), is_again) {

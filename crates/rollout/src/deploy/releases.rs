@@ -79,7 +79,7 @@ pub struct Pending {
     pub operation: Operation,
     /// The digest of the release that it deploys.
     pub digest: String,
-    /// The revision that began it, which tells its hooks from those of earlier operations.
+    /// The revision that began it, which distinguishes its hooks from earlier ones.
     pub revision: u64,
     /// Whether it has changed an object. Until then, it can be withdrawn without hooks.
     pub has_written: bool,
@@ -235,7 +235,7 @@ impl Record {
     }
 
     /// Decides on a release that `graph` lacks. A hook may destroy what the workloads serve, so it
-    /// runs only if they all go. A release without workloads is judged by all its objects.
+    /// runs only if they all go. Without workloads, all objects of the release count.
     pub fn departure(
         &self,
         graph: &Graph,
