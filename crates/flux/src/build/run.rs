@@ -71,10 +71,10 @@ impl Builder<'_> {
     fn build(&mut self) -> Result<Vec<Node>, Outcome> {
         let documents = self.request.documents;
         let dir = self.directory()?;
+        self.usage.root_file = generate::root_file(documents, &dir);
         let generated = generate::generate(documents, &dir, self.request.object);
         let (kustomization, faults) =
             generated.map_err(|error| self.fail(error.message, error.span))?;
-        self.usage.root_file = generate::root_file(documents, &dir);
         for fault in faults {
             self.failed = true;
             let lost = self.missing_objects(fault.span);

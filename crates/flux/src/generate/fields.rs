@@ -1,7 +1,7 @@
 //! Emulates the controller's lenient decoding and re-encoding of a kustomization file.
 //!
 //! Unknown and empty fields are dropped, names are case-insensitive, and numbers and booleans
-//! in string fields become strings. Other type errors are left for the build to reject.
+//! in string fields become strings. Other type errors are kept, for the decoder to reject.
 
 use gostd::strconv::{FloatForm, format_float};
 use yaml::{Node, Tag};
@@ -279,6 +279,8 @@ impl FieldType {
             Bool => Some(value.clone()).filter(|value| value.as_bool() != Some(false)),
             Int => Some(value.clone()).filter(|value| value.as_i64() != Some(0)),
             Count | Any => Some(value.clone()),
+            StrList | Objects(_) if !value.is_seq() => Some(value.clone()),
+            StrMap if !value.is_map() => Some(value.clone()),
             StrList | Objects(_) => {
                 let mut list = value.clone();
                 for item in list.items_mut()?.make_mut() {

@@ -93,7 +93,7 @@ fn find(documents: &Documents, dir: &str) -> Result<Option<EcoString>, Error> {
 }
 
 /// Reads the root kustomization file. Unlike in bases, unknown fields are silently dropped and
-/// numbers are accepted as strings.
+/// numbers are accepted as strings. Other wrong types fail, even in a field that the spec overrides.
 fn from_file(documents: &Documents, path: &str) -> Result<Node, Error> {
     let (file, text) = documents.text(path)?;
     let parsed = yaml::manifest_to_json(&text, file, false).map_err(|error| {
@@ -102,6 +102,12 @@ fn from_file(documents: &Documents, path: &str) -> Result<Node, Error> {
     })?;
     let mut kustomization = empty();
     fields::copy_known(&parsed, &mut kustomization);
+    let is_object = parsed.is_map() || parsed.is_null();
+    if let Err(error) = Kustomization::decode(if is_object { &kustomization } else { &parsed })
+        && error.cause == kustomize::Cause::Kustomization
+    {
+        return Err(error.during("kustomize build failed").into());
+    }
     // Upstream sets this to prevent the "empty kustomization" error, overwriting the file's own
     // `buildMetadata`.
     if kustomization.get("resources").is_none() {

@@ -236,3 +236,22 @@ fn two_files_and_broken_files_are_errors() {
             .starts_with("error: error converting YAML to JSON")
     );
 }
+
+#[test]
+fn wrong_types_fail_even_if_the_spec_overrides_them() {
+    let spec = "  targetNamespace: shop\n  patches: [{patch: '[]'}]\n";
+    for (file, found) in [
+        ("resources:\n  a.yaml\n", "string"),
+        ("resources: ''\n", "string"),
+        ("patches: {path: p.yaml}\n", "object"),
+        ("commonAnnotations: []\n", "array"),
+        ("namespace: [a]\n", "array"),
+        ("configMapGenerator: [{name: a, literals: a=b}]\n", "string"),
+        ("buildMetadata: managedByLabel\n", "string"),
+        ("a.yaml\n", "string"),
+    ] {
+        let result = generated_yaml(&[("kustomization.yaml", file)], "", spec);
+        let expected = format!("json: cannot unmarshal {found} into Go");
+        assert!(result.contains(&expected), "{file}: {result}");
+    }
+}
