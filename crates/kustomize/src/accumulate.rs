@@ -485,9 +485,12 @@ fn load_file(
         )));
     }
     let kustomization = loader.documents().kustomization(&path)?;
-    let (file, _) = loader.documents().text(&path)?;
+    let (file, text) = loader.documents().text(&path)?;
     build.trace.borrow_mut().kustomizations.push(file);
-    check(&kustomization, loader)?;
+    check(&kustomization, loader).map_err(|error| match crate::syntax::json(&text, file) {
+        Ok(node) => error.at(kustomization.problem_span(&node)),
+        Err(_) => error,
+    })?;
     build
         .warnings
         .borrow_mut()

@@ -1,6 +1,6 @@
 //! Finds the typos in kustomization files that make builds fail.
 
-use ecow::EcoString;
+use ecow::{EcoString, eco_format};
 use model::{IgnoredReason, Problem};
 use schema::internal::is_only_match;
 use yaml::{Limits, Node, Span};
@@ -10,7 +10,7 @@ use crate::build::path;
 use crate::generate;
 use crate::workspace::Workspace;
 
-/// Returns the misspelt keys and paths at which a build fails.
+/// Returns the misspelt keys, types and paths at which a build fails.
 pub(super) fn typos<'a>(
     build: &'a Build<'a>,
     workspace: &Workspace<'_>,
@@ -40,7 +40,8 @@ fn typo_at(span: Span, workspace: &Workspace<'_>) -> Option<Ignored> {
     let documents = yaml::parse(&source.text, span.file, &Limits::MANIFEST).ok()?;
     let key = key(documents.first()?, span);
     let is_key = key.is_some();
-    let (name, intended) = key.or_else(|| entry(documents.first()?, span, directory, workspace))?;
+    let (name, intended) = (key.or_else(|| type_field(documents.first()?, span)))
+        .or_else(|| entry(documents.first()?, span, directory, workspace))?;
     let reason = IgnoredReason::Misspelt { intended, is_key };
     Some(Ignored { span, name, reason })
 }
@@ -51,6 +52,27 @@ fn key(kustomization: &Node, span: Span) -> Option<(EcoString, EcoString)> {
     let key = key.text()?;
     let intended = (known.iter()).find(|it| is_only_match(key, it, known.iter().copied()))?;
     Some((key.clone(), (*intended).into()))
+}
+
+/// Corrects the `kind`, or the version in `apiVersion`.
+fn type_field(kustomization: &Node, span: Span) -> Option<(EcoString, EcoString)> {
+    const KINDS: [&str; 2] = ["Kustomization", "Component"];
+    const GROUP: &str = "kustomize.config.k8s.io/";
+    let entry = (kustomization.entries().iter()).find(|it| it.value.span == span)?;
+    let written = entry.value.text()?;
+    let intended: EcoString = match entry.key.as_str()?.to_ascii_lowercase().as_str() {
+        "kind" => (KINDS
+            .into_iter()
+            .find(|it| is_only_match(written, it, KINDS))?)
+        .into(),
+        // With another group, the file is probably a manifest under a reserved name.
+        "apiversion" if written.starts_with(GROUP) => match kustomization.str_at(&["kind"]) {
+            Some("Component") => eco_format!("{GROUP}v1alpha1"),
+            _ => eco_format!("{GROUP}v1beta1"),
+        },
+        _ => return None,
+    };
+    (intended != *written).then(|| (written.clone(), intended))
 }
 
 fn entry(

@@ -124,17 +124,21 @@ fn report_further_entry(
         .done();
 }
 
-/// Corrects the key or path of a kustomization file at `span`, if it is misspelt.
+/// Corrects the key or value of a kustomization file at `span`, if it is misspelt.
 fn correct_typo<'s, 'a>(report: FindingBuilder<'s, 'a>, span: Span) -> FindingBuilder<'s, 'a> {
-    let inputs = report.linked().world.ignored_inputs.iter();
-    let correction = inputs.filter(|input| input.span == span).find_map(|input| {
+    let correction = typo_at(report.linked(), span);
+    report.correct(correction, [span])
+}
+
+fn typo_at(linked: &Linked<'_>, span: Span) -> Option<Correction> {
+    let inputs = linked.world.ignored_inputs.iter();
+    inputs.filter(|input| input.span == span).find_map(|input| {
         let IgnoredReason::Misspelt { intended, is_key } = &input.reason else {
             return None;
         };
         let site = if *is_key { Site::Key } else { Site::Value };
         Some(Correction::new(site, &input.name, intended))
-    });
-    report.correct(correction, [span])
+    })
 }
 
 /// Context reported along with the first error of a build.
@@ -194,11 +198,15 @@ fn report_failure(
         } => {
             let object = linked.component(at).and_then(|c| c.object.as_ref());
             let location = span.or(object.map(|object| object.node.span));
+            // The chain of bases adds nothing to a misspelt value in a kustomization file.
+            let error = match span.and_then(|span| typo_at(linked, span)) {
+                Some(typo) if typo.site == Site::Value && *fault != Fault::MissingEntry => {
+                    root_cause(message).unwrap_or(message).into()
+                }
+                _ => cause_first(message),
+            };
             let report = sink
-                .report(
-                    [at],
-                    eco_format!("`{name}` cannot be built: {}", cause_first(message)),
-                )
+                .report([at], eco_format!("`{name}` cannot be built: {error}"))
                 .key(name)
                 .key(legacy::quoted_in(message));
             let report = report.at(location.unwrap_or(Span::NONE));
