@@ -54,10 +54,12 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
             }
             _ => "the new pod stays Pending while the old one uses the claim",
         };
+        // `Recreate` conflicts with the defaulted `rollingUpdate` of an existing Deployment.
+        let help = "set `spec.strategy.rollingUpdate: {maxSurge: 0, maxUnavailable: 100%}`";
         sink.report_object(deployment, message)
             .at(span)
             .detail(note)
-            .help("set `spec.strategy.type: Recreate`")
+            .help(help)
             .done();
     }
 }
