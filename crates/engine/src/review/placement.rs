@@ -4,7 +4,7 @@ use std::cell::{LazyCell, OnceCell, RefCell};
 use std::collections::{BTreeSet, HashMap, HashSet};
 use std::rc::Rc;
 
-use ecow::EcoString;
+use ecow::{EcoString, eco_format};
 use lint::{EntrypointResult, Finding, Status};
 use model::{Component, ComponentKey, Identity, ObjectId, RenderedEntrypoint};
 use transition::Compared;
@@ -107,6 +107,8 @@ struct Gone<'a> {
     by_identity: HashMap<&'a Identity, ObjectId>,
     /// The first one of each owner.
     by_owner: HashMap<&'a ComponentKey, ObjectId>,
+    /// The first one with each [`Finding::cause`], and with each `KIND/NAMESPACE/NAME`.
+    by_key: HashMap<EcoString, ObjectId>,
     /// The first one with each name, or whose controller has created an object with that name.
     by_name: HashMap<EcoString, ObjectId>,
     /// The container of each object that stays in Git.
@@ -141,6 +143,13 @@ impl<'a> Gone<'a> {
             };
             gone.by_identity.entry(&object.identity).or_insert(id);
             gone.by_owner.entry(&owner.key).or_insert(id);
+            let it = &object.identity;
+            for key in [
+                eco_format!("{}", link::ResourceRef::of(it)),
+                eco_format!("{}/{}/{}", it.kind, it.namespace, it.name),
+            ] {
+                gone.by_key.entry(key).or_insert(id);
+            }
             let created = transition::internal::created_by(&transition.catalog, object);
             for name in
                 (created.into_iter().map(|one| one.name)).chain([object.identity.name.clone()])
@@ -163,9 +172,13 @@ impl<'a> Gone<'a> {
 
     /// Returns the object that a finding about a missing resource names.
     fn missed_by(&self, finding: &Finding) -> Option<ObjectId> {
-        finding.cause.as_ref()?;
-        let mut names = finding.key_names().into_iter();
-        names.find_map(|name| self.by_name.get(name.rsplit('/').next()?).copied())
+        let names = finding.key_names();
+        let mut keys = (finding.cause.as_deref().into_iter()).chain(names.first().copied());
+        keys.find_map(|key| self.by_key.get(key).copied())
+            .or_else(|| {
+                finding.cause.as_ref()?;
+                (names.iter()).find_map(|name| self.by_name.get(name.rsplit('/').next()?).copied())
+            })
     }
 }
 
@@ -206,13 +219,17 @@ impl<'a> Causes<'a> {
         }
         let name = object.node.path(&["metadata", "name"]);
         let span = name.map_or(object.node.span, |name| name.span);
-        let is_rendered_from_chart = object.template.is_some();
-        (self.entry(BASE, span).filter(|_| !is_rendered_from_chart))
-            .or_else(|| {
-                self.edits
-                    .near(BASE, span)
-                    .filter(|_| !is_rendered_from_chart)
-            })
+        // A transformer can set the name in another file, whose other changes are not the cause.
+        let manifest = Some(object.node.span)
+            .filter(|it| self.edits.path(BASE, *it) != self.edits.path(BASE, span));
+        let in_git = || {
+            (self.entry(BASE, object.node.span))
+                .or_else(|| self.entry(BASE, span))
+                .or_else(|| self.edits.at(BASE, span))
+                .or_else(|| self.edits.near(BASE, manifest?))
+                .or_else(|| self.edits.near(BASE, span))
+        };
+        (object.template.is_none().then(in_git).flatten())
             .or_else(|| self.of_component(BASE, base.components.get(owner)?, span))
     }
 

@@ -114,7 +114,9 @@ impl<'a> Change<'a> {
             transition,
         } = self.compared;
         let mut gaps = BTreeMap::new();
-        let mut uncompared = BTreeSet::new();
+        // The transition does not list a new component below one that the base cannot build.
+        let added = (transition.components.iter()).filter(|pair| pair.base.is_none());
+        let mut uncompared = BTreeSet::from_iter(added.filter_map(|pair| pair.head));
         for gap in &transition.uncompared {
             let old = base
                 .component(gap.component)

@@ -224,3 +224,22 @@ fn an_unrelated_edit_is_not_blamed_for_an_ignored_file() {
     let text = assert_review(&repo, &[], 1, "unsafe: deletes data");
     assert!(!text.contains("--> cluster/other.yaml"), "{text}");
 }
+
+#[test]
+fn a_missing_resource_points_at_its_own_entry_among_several() {
+    let volumes = "volumes: [{name: data, persistentVolumeClaim: {claimName: shop}}]";
+    let web = workload("Deployment", "web", "", "image: web:1")
+        .replace("containers:", &format!("{volumes}, containers:"));
+    let entries = "resources:\n  - web.yaml\n«  - a.yaml\n  - ns.yaml\n  - claim.yaml\n|»";
+    let parts = [
+        applications("  - base\n«  - extra.yaml\n|»namespace: shop\n"),
+        file("apps/extra.yaml", &config_map("extra")),
+        file("apps/base/kustomization.yaml", entries),
+        file("apps/base/web.yaml", &web),
+        file("apps/base/a.yaml", &config_map("shop")),
+        file("apps/base/ns.yaml", &namespace("shop")),
+        file("apps/base/claim.yaml", &claim("shop", "1Gi")),
+    ];
+    assert_eq!(line_of(&parts, "FL-G004"), "-- ns.yaml");
+    assert_eq!(line_of(&parts, "FL-R030"), "-- claim.yaml");
+}

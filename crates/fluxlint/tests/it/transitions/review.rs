@@ -473,3 +473,67 @@ fn removing_the_driver_of_a_storage_class_is_a_warning() {
     let repo = repository(&[class, removed(&driver)]);
     assert_review(&repo, &[], 0, "check: 1 new warning: suspicious-name");
 }
+
+#[test]
+fn a_repair_that_adds_an_unavailable_chart_is_not_proven() {
+    let release = remote_release("1.0.0", "");
+    let direct = [
+        applications("«    |  - »web.yaml\n"),
+        file("apps/web.yaml", &release),
+    ];
+    let nested = [
+        applications("  - «wbe|web»/ks.yaml\n"),
+        application("web", &release),
+    ];
+    for parts in [direct, nested] {
+        let gap = "not proven: cannot check HelmRelease/default/web";
+        assert_review(&repository(&parts), &[], 1, gap);
+    }
+}
+
+#[test]
+fn the_advice_for_a_single_writer_passes_on_an_existing_deployment() {
+    let advice = "rollingUpdate: {maxSurge: 0, maxUnavailable: 100%}";
+    for replicas in [1, 3] {
+        let spec = format!("replicas: {replicas}«|, strategy: {{{advice}}}»");
+        let volumes = "volumes: [{name: data, persistentVolumeClaim: {claimName: data}}]";
+        let web = workload("Deployment", "web", &spec, "image: web:1")
+            .replace("containers:", &format!("{volumes}, containers:"));
+        let repo = repository(&[web, claim("data", "1Gi")]);
+        assert_review(&repo, &[], 0, "safe: changes flux-system/flux-system");
+        assert!(!run(&repo, &[]).1.contains("FL-R020"));
+        repo.git(&["checkout", "-q", "."]);
+        assert!(run(&repo, &[]).1.contains(advice));
+    }
+}
+
+#[test]
+fn a_wrong_type_field_of_a_kustomization_file_is_reported_at_its_line() {
+    let version = "kustomize.config.k8s.io/v1";
+    for (directory, field, intended) in [
+        (
+            "apps/base",
+            "kind: kustomization".into(),
+            "Kustomization".into(),
+        ),
+        ("apps", "kind: Kustomisation".into(), "Kustomization".into()),
+        (
+            "apps/base",
+            format!("apiVersion: {version}"),
+            format!("{version}beta1"),
+        ),
+    ] {
+        let own = |it| if it == directory { field.as_str() } else { "" };
+        let base = format!("resources:\n  - a.yaml\n{}\n", own("apps/base"));
+        let repo = repository(&[
+            applications(&format!("  - base\n{}\n", own("apps"))),
+            file("apps/base/kustomization.yaml", &base),
+            file("apps/base/a.yaml", &config_map("a")),
+        ]);
+        let (status, text) = run(&repo, &[]);
+        let is_located = text.contains(&format!("--> {directory}/kustomization.yaml:3:"));
+        let has_help = text.contains(&format!("did you mean `{intended}`?"));
+        let is_short = !text.contains("accumulating");
+        assert!(status == 1 && is_located && has_help && is_short, "{text}");
+    }
+}
