@@ -55,7 +55,8 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
             _ => "the new pod stays Pending while the old one uses the claim",
         };
         // `Recreate` conflicts with the defaulted `rollingUpdate` of an existing Deployment.
-        let help = "set `spec.strategy.rollingUpdate: {maxSurge: 0, maxUnavailable: 100%}`";
+        let help = "set `spec.strategy.rollingUpdate: {maxSurge: 0, maxUnavailable: 100%}`, \
+                    or `type: Recreate` on a new Deployment";
         sink.report_object(deployment, message)
             .at(span)
             .detail(note)
