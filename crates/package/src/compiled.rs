@@ -170,7 +170,7 @@ impl Role {
 /// A dependency of an object.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Edge {
-    /// What must be ready first.
+    /// The dependencies that must be ready first.
     pub target: Target,
     /// The reason.
     pub kind: EdgeKind,

@@ -129,7 +129,7 @@ pub fn sealed_files(graph: &Graph, namespace: &str) -> Result<Vec<File>, Error> 
         .nodes()
         .par_iter()
         .enumerate()
-        // Whoever applies these files must not run the hooks of an upgrade or a removal.
+        // Applying these files must not run the hooks of an upgrade or a removal.
         .filter(|(_, node)| {
             let event = sealed::internal::release_of(node).and_then(|(_, event)| event);
             event.is_none_or(|event| event.ends_with("-install"))

@@ -285,7 +285,7 @@ impl Worker {
         is_visible.then_some(text)
     }
 
-    /// Creates and removes units, so that there is one for Flux and one per cluster file that is no base.
+    /// Creates and removes units, so that there is one for Flux and one per cluster file that nothing extends.
     fn follow_roles(&mut self) {
         let on_disk = (self.survey.files.iter())
             .filter(|(path, role)| **role != Role::Other && self.overlay(path).is_none())
