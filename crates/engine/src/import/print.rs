@@ -88,7 +88,7 @@ impl Importer<'_> {
     }
 
     /// Returns `instances` of a cluster file, with the required config set by `value`.
-    pub(super) fn instances(&self, value: impl Fn(&Setting) -> Node) -> Node {
+    pub(super) fn instances(&self, namespace: &str, value: impl Fn(&Setting) -> Node) -> Node {
         let mut instance = Node::map([("package", Node::string(self.options.name))]);
         let required = self.settings.list.iter().filter(|it| it.is_required);
         let config = Node::map(required.map(|it| (it.key.as_str(), value(it))));
@@ -97,11 +97,15 @@ impl Importer<'_> {
             false => instance.insert("config", config),
         }
         let named = Node::map([(self.options.name, instance)]);
-        Node::map([("instances", Node::map([(self.namespace.clone(), named)]))])
+        Node::map([("instances", Node::map([(namespace, named)]))])
     }
 
     pub(super) fn instance_text(&self) -> String {
+        let namespace = match self.is_namespace_secret {
+            true => "NAMESPACE",
+            false => &self.namespace,
+        };
         // Null counts as missing, so a build fails until the value is set.
-        indented(&self.instances(|_| Node::null()), 2)
+        indented(&self.instances(namespace, |_| Node::null()), 2)
     }
 }

@@ -42,7 +42,7 @@ impl Importer<'_> {
     fn compile(&self, text: &str) -> Result<Compilation, Error> {
         let fallback = format!("packages/{}", self.options.name);
         let directory = self.options.directory.unwrap_or(&fallback);
-        let mut spec = self.instances(|setting| setting.value.clone());
+        let mut spec = self.instances(&self.namespace, |setting| setting.value.clone());
         spec.insert(
             "packages",
             Node::seq([Node::string(format!("./{directory}"))]),

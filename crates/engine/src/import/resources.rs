@@ -165,6 +165,21 @@ impl Importer<'_> {
                 .push(note.with_help("pass another one with --namespace"));
             "default".into()
         });
+        if self.options.namespace.is_none() && self.is_secret_namespace(&self.namespace.clone()) {
+            self.is_namespace_secret = true;
+            let message = "the namespace contains a secret, so it is not printed";
+            let note = Diagnostic::info("secret-namespace", Span::NONE, message);
+            (self.diagnostics).push(note.with_help("replace `NAMESPACE` in the instance"));
+        }
+    }
+
+    /// Whether a secret variable was substituted into the name of a namespace.
+    fn is_secret_namespace(&mut self, name: &str) -> bool {
+        const FIELDS: [[&str; 2]; 2] = [["metadata", "namespace"], ["spec", "targetNamespace"]];
+        let objects = self.source.objects.iter();
+        let fields =
+            objects.flat_map(|(it, _)| FIELDS.iter().filter_map(|path| it.node.path(path)));
+        (fields.filter(|node| node.as_str() == Some(name))).any(|node| self.is_secret(node))
     }
 
     pub(super) fn push(&mut self, object: &Arc<Object>, field: &'static str, body: Node) {
@@ -192,12 +207,13 @@ impl Importer<'_> {
         let namespace = self.namespace_of(identity);
         if namespace.is_empty() || namespace == self.namespace {
             node.remove_path(NAMESPACE);
-        } else {
-            let message =
-                format!("objects in the namespace `{namespace}` do not move with the instance");
-            if self.other_namespaces.insert(namespace.clone()) {
-                self.note("other-namespace", span, message);
-            }
+        } else if self.other_namespaces.insert(namespace.clone()) {
+            let described = match self.is_secret_namespace(&namespace) {
+                true => "another namespace".to_owned(),
+                false => format!("the namespace `{namespace}`"),
+            };
+            let message = format!("objects in {described} do not move with the instance");
+            self.note("other-namespace", span, message);
         }
         let mut template = self.template(&node, applier);
         if namespace.is_empty() && kubeapi::scope(&identity.group, &identity.kind).is_none() {

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use ecow::EcoString;
 use flux::envsubst::{self, Value};
 use model::{ComponentId, Object, VariableScope};
-use yaml::{Node, unknown};
+use yaml::{FileId, Limits, Node, unknown};
 
 use super::Importer;
 use super::resources::{is_core, keys};
@@ -24,7 +24,10 @@ pub(super) fn has_secret_content(object: &Object) -> bool {
             .any(|it| !PUBLIC.contains(&it.key.as_str().unwrap_or("")) && !is_empty(&it.value))
 }
 
-/// Returns the variable and the result of each expression in a string.
+/// The fields of a kustomization that become part of names. The names keep their own spans.
+const AFFIXES: [&str; 2] = ["namePrefix", "nameSuffix"];
+
+/// Returns each expression in a string, with its result.
 fn substitutions<'t>(text: &'t str, scope: &VariableScope) -> Vec<(&'t str, String)> {
     let lookup = |name: &str, _| Some(Value::known(scope.values.get(name)?.as_ref()?));
     let Ok(expansion) = envsubst::expand(text, &lookup) else {
@@ -32,8 +35,8 @@ fn substitutions<'t>(text: &'t str, scope: &VariableScope) -> Vec<(&'t str, Stri
     };
     let expressions = expansion.pieces.iter().filter(|it| it.expanded);
     let pairs = expressions.filter_map(|piece| {
-        let name = variable_names(text.get(piece.input.clone())?).next()?;
-        Some((name, expansion.text.get(piece.output.clone())?.to_owned()))
+        let result = expansion.text.get(piece.output.clone())?;
+        Some((text.get(piece.input.clone())?, result.to_owned()))
     });
     pairs.collect()
 }
@@ -70,6 +73,33 @@ impl Importer<'_> {
                 names.extend(name.filter(|_| self.is_secret(&entry.value)).cloned());
             }
         }
+        for file in source.source_map.files() {
+            if !AFFIXES.iter().any(|field| file.text.contains(field)) {
+                continue;
+            }
+            let documents = yaml::parse(&file.text, FileId::NONE, &Limits::MANIFEST);
+            for document in documents.iter().flatten() {
+                let fields = document.get("spec").unwrap_or(document);
+                for affix in AFFIXES.iter().filter_map(|field| fields.str_at(&[field])) {
+                    self.secret_affixes.extend(self.secret_results(affix));
+                }
+            }
+        }
+    }
+
+    /// Whether an expression reads a secret variable, even in its default.
+    pub(super) fn reads_secret(&self, expression: &str) -> bool {
+        variable_names(expression).any(|name| self.secret_variables.contains(name))
+    }
+
+    /// Returns the results that the expressions with secret variables in a string can have.
+    fn secret_results(&self, text: &str) -> Vec<String> {
+        let scopes = self.source.entrypoint.variables.values();
+        (scopes.filter(|_| self.reads_secret(text)))
+            .flat_map(|scope| substitutions(text, scope))
+            .filter(|(expression, result)| self.reads_secret(expression) && !result.is_empty())
+            .map(|(_, result)| result)
+            .collect()
     }
 
     /// Whether a secret variable was substituted into a scalar.
@@ -78,16 +108,13 @@ impl Importer<'_> {
             return false;
         };
         let originals = self.speller.originals(node);
-        let is_secret = |name: &str| self.secret_variables.contains(name);
-        let mut texts = (originals.iter()).filter(|it| variable_names(it).any(is_secret));
         // The span of a generated node may cover more than its own text.
-        texts.any(|text| {
-            (self.source.entrypoint.variables.values())
-                .flat_map(|scope| substitutions(text, scope))
-                .any(|(name, value)| {
-                    is_secret(name) && !value.is_empty() && actual.contains(&value)
-                })
-        })
+        let mut results = originals.iter().flat_map(|text| self.secret_results(text));
+        results.any(|result| actual.contains(&result))
+            || self
+                .secret_affixes
+                .iter()
+                .any(|it| actual.contains(it.as_str()))
     }
 
     /// Returns the name of an object, but as it is written if a part of it is secret or unknown.

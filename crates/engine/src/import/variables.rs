@@ -209,7 +209,7 @@ impl Importer<'_> {
                 _ => Node::string(output),
             };
             let is_undefined = (expansion.undefined.iter()).any(|it| it.name == name);
-            let is_required = self.secret_variables.contains(name) || unknown::contains(output);
+            let is_required = self.reads_secret(expression) || unknown::contains(output);
             let config = self
                 .settings
                 .add(name, origin, value, is_required || is_undefined);

@@ -355,6 +355,27 @@ spec:
 }
 
 #[test]
+fn a_secret_in_a_default_an_affix_or_a_namespace_is_not_written() {
+    let map =
+        "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a, namespace: shop}\ndata:\n  a: b";
+    for (setting, value, expected) in [
+        ("", "-${MISSING:=${TOKEN}}", "required: [missing]"),
+        ("nameSuffix: -${TOKEN}", "", "{name: '${config.value}'}"),
+        ("namePrefix: ${TOKEN}-", "", "{name: '${config.value}'}"),
+        ("namespace: t-${TOKEN}", "", "NAMESPACE:"),
+    ] {
+        let repo = release(&[map, value].concat());
+        let apps = APPS.replace("  targetNamespace: shop\n", "");
+        let apps = apps.replace(", {kind: ConfigMap, name: elsewhere}", "");
+        repo.write("cluster/apps.yaml", apps);
+        let kustomization = format!("resources: [release.yaml]\n{setting}\n");
+        repo.write("apps/web/kustomization.yaml", kustomization);
+        let (package, printed) = import(&repo, &["apps/web"]);
+        assert_contains(&(package + &printed), expected);
+    }
+}
+
+#[test]
 fn a_secret_that_a_parent_passes_on_is_no_default() {
     let child = "apiVersion: kustomize.toolkit.fluxcd.io/v1
 kind: Kustomization
