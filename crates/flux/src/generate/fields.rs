@@ -1,7 +1,7 @@
 //! Emulates the controller's lenient decoding and re-encoding of a kustomization file.
 //!
 //! Unknown and empty fields are dropped, names are case-insensitive, and numbers and booleans
-//! in string fields become strings. Other type errors are kept, for the decoder to reject.
+//! in most string fields become strings. Other type errors are kept, for the decoder to reject.
 
 use gostd::strconv::{FloatForm, format_float};
 use yaml::{Node, Tag};
@@ -20,15 +20,22 @@ enum FieldType {
     Any,
     Object(&'static [Field]),
     Objects(&'static [Field]),
+    /// A field of an embedded struct. The decoder loses its type, and so coerces nothing in it.
+    Embedded(&'static FieldType),
 }
 
 type Field = (&'static str, FieldType);
 
-use FieldType::{Any, Bool, Count, Int, Object, Objects, OptionalStr, Str, StrList, StrMap};
+/// The conversion of a value for a string field.
+type Coercion = fn(&Node) -> Node;
+
+use FieldType::{
+    Any, Bool, Count, Embedded, Int, Object, Objects, OptionalStr, Str, StrList, StrMap,
+};
 
 const KUSTOMIZATION: &[Field] = &[
-    ("kind", Str),
-    ("apiVersion", Str),
+    ("kind", Embedded(&Str)),
+    ("apiVersion", Embedded(&Str)),
     ("metadata", Object(METADATA)),
     ("openapi", StrMap),
     ("namePrefix", Str),
@@ -80,9 +87,9 @@ const LABEL: &[Field] = &[
     (
         "fields",
         Objects(&[
-            ("group", Str),
-            ("version", Str),
-            ("kind", Str),
+            ("group", Embedded(&Str)),
+            ("version", Embedded(&Str)),
+            ("kind", Embedded(&Str)),
             ("path", Str),
             ("create", Bool),
         ]),
@@ -90,11 +97,11 @@ const LABEL: &[Field] = &[
 ];
 
 const SELECTOR: &[Field] = &[
-    ("group", Str),
-    ("version", Str),
-    ("kind", Str),
-    ("name", Str),
-    ("namespace", Str),
+    ("group", Embedded(&Str)),
+    ("version", Embedded(&Str)),
+    ("kind", Embedded(&Str)),
+    ("name", Embedded(&Str)),
+    ("namespace", Embedded(&Str)),
     ("annotationSelector", Str),
     ("labelSelector", Str),
 ];
@@ -124,30 +131,28 @@ const FIELD_OPTIONS: &[Field] = &[
     ("create", Bool),
 ];
 
+const SOURCE: &[Field] = &[
+    ("group", Str),
+    ("version", Str),
+    ("kind", Str),
+    ("name", Str),
+    ("namespace", Str),
+    ("fieldPath", Str),
+    ("options", Object(FIELD_OPTIONS)),
+];
+
+const TARGET: &[Field] = &[
+    ("select", Object(SELECTOR)),
+    ("reject", Objects(SELECTOR)),
+    ("fieldPaths", StrList),
+    ("options", Object(FIELD_OPTIONS)),
+];
+
 const REPLACEMENT: &[Field] = &[
     ("path", Str),
-    (
-        "source",
-        Object(&[
-            ("group", Str),
-            ("version", Str),
-            ("kind", Str),
-            ("name", Str),
-            ("namespace", Str),
-            ("fieldPath", Str),
-            ("options", Object(FIELD_OPTIONS)),
-        ]),
-    ),
-    ("sourceValue", OptionalStr),
-    (
-        "targets",
-        Objects(&[
-            ("select", Object(SELECTOR)),
-            ("reject", Objects(SELECTOR)),
-            ("fieldPaths", StrList),
-            ("options", Object(FIELD_OPTIONS)),
-        ]),
-    ),
+    ("source", Embedded(&Object(SOURCE))),
+    ("sourceValue", Embedded(&OptionalStr)),
+    ("targets", Embedded(&Objects(TARGET))),
 ];
 
 const VAR: &[Field] = &[
@@ -156,9 +161,9 @@ const VAR: &[Field] = &[
         "objref",
         Object(&[
             ("apiVersion", Str),
-            ("group", Str),
-            ("version", Str),
-            ("kind", Str),
+            ("group", Embedded(&Str)),
+            ("version", Embedded(&Str)),
+            ("kind", Embedded(&Str)),
             ("name", Str),
             ("namespace", Str),
         ]),
@@ -182,25 +187,25 @@ const GENERATOR_OPTIONS: &[Field] = &[
 ];
 
 const GENERATOR: &[Field] = &[
-    ("namespace", Str),
-    ("name", Str),
-    ("behavior", Str),
-    ("literals", StrList),
-    ("files", StrList),
-    ("envs", StrList),
-    ("env", Str),
-    ("options", Object(GENERATOR_OPTIONS)),
+    ("namespace", Embedded(&Str)),
+    ("name", Embedded(&Str)),
+    ("behavior", Embedded(&Str)),
+    ("literals", Embedded(&StrList)),
+    ("files", Embedded(&StrList)),
+    ("envs", Embedded(&StrList)),
+    ("env", Embedded(&Str)),
+    ("options", Embedded(&Object(GENERATOR_OPTIONS))),
 ];
 
 const SECRET_GENERATOR: &[Field] = &[
-    ("namespace", Str),
-    ("name", Str),
-    ("behavior", Str),
-    ("literals", StrList),
-    ("files", StrList),
-    ("envs", StrList),
-    ("env", Str),
-    ("options", Object(GENERATOR_OPTIONS)),
+    ("namespace", Embedded(&Str)),
+    ("name", Embedded(&Str)),
+    ("behavior", Embedded(&Str)),
+    ("literals", Embedded(&StrList)),
+    ("files", Embedded(&StrList)),
+    ("envs", Embedded(&StrList)),
+    ("env", Embedded(&Str)),
+    ("options", Embedded(&Object(GENERATOR_OPTIONS))),
     ("type", Str),
 ];
 
@@ -242,10 +247,10 @@ const OLD_HELM_CHART: &[Field] = &[
 
 /// Copies the known kustomization fields to `into`.
 pub(super) fn copy_known(input: &Node, into: &mut Node) {
-    copy_fields(input, KUSTOMIZATION, into);
+    copy_fields(input, KUSTOMIZATION, coerced, into);
 }
 
-fn copy_fields(input: &Node, known: &[Field], into: &mut Node) {
+fn copy_fields(input: &Node, known: &[Field], text: Coercion, into: &mut Node) {
     for entry in input.entries() {
         let Some(name) = entry.key.text() else {
             continue;
@@ -261,7 +266,7 @@ fn copy_fields(input: &Node, known: &[Field], into: &mut Node) {
         if entry.value.is_null() {
             continue;
         }
-        match field_type.read(&entry.value) {
+        match field_type.read(&entry.value, text) {
             Some(value) => into.insert(field, value),
             None => {
                 into.remove(field);
@@ -272,7 +277,7 @@ fn copy_fields(input: &Node, known: &[Field], into: &mut Node) {
 
 impl FieldType {
     /// Returns the re-encoded form of a non-null value, or `None` if it is omitted as empty.
-    fn read(&self, value: &Node) -> Option<Node> {
+    fn read(&self, value: &Node, text: Coercion) -> Option<Node> {
         match self {
             Str => Some(text(value)).filter(|text| text.as_str() != Some("")),
             OptionalStr => Some(text(value)),
@@ -284,7 +289,7 @@ impl FieldType {
             StrList | Objects(_) => {
                 let mut list = value.clone();
                 for item in list.items_mut()?.make_mut() {
-                    *item = self.item(item);
+                    *item = self.item(item, text);
                 }
                 (!list.items().is_empty()).then_some(list)
             }
@@ -295,43 +300,51 @@ impl FieldType {
                 }
                 (!pairs.entries().is_empty()).then_some(pairs)
             }
-            Object(fields) => Some(object(value, fields)),
+            Object(fields) => Some(object(value, fields, text)),
+            Embedded(inner) => inner.read(value, uncoerced),
         }
     }
 
-    fn item(&self, item: &Node) -> Node {
+    fn item(&self, item: &Node, text: Coercion) -> Node {
         match self {
             Objects(_) if item.is_null() => Node::map::<&str>([]).at(item.span),
-            Objects(fields) => object(item, fields),
+            Objects(fields) => object(item, fields, text),
             _ => text(item),
         }
     }
 }
 
-fn object(value: &Node, fields: &[Field]) -> Node {
+fn object(value: &Node, fields: &[Field], text: Coercion) -> Node {
     if !value.is_map() {
         return value.clone();
     }
     let mut object = Node::map::<&str>([]).at(value.span);
-    copy_fields(value, fields, &mut object);
+    copy_fields(value, fields, text, &mut object);
     object
 }
 
 /// Coerces a scalar to a string, as the Go decoder does.
-fn text(value: &Node) -> Node {
+fn coerced(value: &Node) -> Node {
     let Some(raw) = value.text() else {
         return value.clone();
     };
     let text = match value.tag {
-        Tag::Null => "".into(),
         Tag::Bool | Tag::Int => raw.clone(),
         Tag::Float => match raw.parse() {
             Ok(float) => format_float(float, FloatForm::General, None, false).into(),
             Err(_) => raw.clone(),
         },
-        _ => return value.clone(),
+        _ => return uncoerced(value),
     };
     Node::string(text).at(value.span)
+}
+
+/// Replaces only null, which leaves a Go string empty.
+fn uncoerced(value: &Node) -> Node {
+    match value.is_null() {
+        true => Node::string("").at(value.span),
+        false => value.clone(),
+    }
 }
 
 /// Returns each key that [`copy_known`] drops, with the fields that are valid in its place.
@@ -344,9 +357,12 @@ pub(crate) fn unknown_fields(input: &Node) -> Vec<(&Node, Vec<&'static str>)> {
             match known
                 .iter()
                 .find(|(field, _)| field.eq_ignore_ascii_case(name))
-            {
-                Some((_, Object(fields))) => pending.push((&entry.value, fields)),
-                Some((_, Objects(fields))) => {
+                .map(|(_, field_type)| match field_type {
+                    Embedded(inner) => *inner,
+                    other => other,
+                }) {
+                Some(Object(fields)) => pending.push((&entry.value, fields)),
+                Some(Objects(fields)) => {
                     pending.extend(entry.value.items().iter().map(|item| (item, *fields)))
                 }
                 Some(_) => {}

@@ -249,9 +249,16 @@ fn wrong_types_fail_even_if_the_spec_overrides_them() {
         ("configMapGenerator: [{name: a, literals: a=b}]\n", "string"),
         ("buildMetadata: managedByLabel\n", "string"),
         ("a.yaml\n", "string"),
+        (
+            "configMapGenerator: [{name: a, options: {labels: {a: 1}}}]\n",
+            "number",
+        ),
+        ("secretGenerator: [{name: true}]\n", "bool"),
+        ("patches: [{path: a, target: {name: 2048}}]\n", "number"),
+        ("replacements: [{sourceValue: 1}]\n", "number"),
     ] {
         let result = generated_yaml(&[("kustomization.yaml", file)], "", spec);
-        let expected = format!("json: cannot unmarshal {found} into Go");
+        let expected = format!("while decoding JSON: json: cannot unmarshal {found} into Go");
         assert!(result.contains(&expected), "{file}: {result}");
     }
 }

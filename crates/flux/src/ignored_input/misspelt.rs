@@ -60,13 +60,16 @@ fn type_field(kustomization: &Node, span: Span) -> Option<(EcoString, EcoString)
     const GROUP: &str = "kustomize.config.k8s.io/";
     let entry = (kustomization.entries().iter()).find(|it| it.value.span == span)?;
     let written = entry.value.text()?;
+    let mut entries = kustomization.entries().iter();
+    let kind =
+        entries.find(|it| (it.key.as_str()).is_some_and(|key| key.eq_ignore_ascii_case("kind")));
     let intended: EcoString = match entry.key.as_str()?.to_ascii_lowercase().as_str() {
         "kind" => (KINDS
             .into_iter()
             .find(|it| is_only_match(written, it, KINDS))?)
         .into(),
         // With another group, the file is probably a manifest under a reserved name.
-        "apiversion" if written.starts_with(GROUP) => match kustomization.str_at(&["kind"]) {
+        "apiversion" if written.starts_with(GROUP) => match kind.and_then(|it| it.value.as_str()) {
             Some("Component") => eco_format!("{GROUP}v1alpha1"),
             _ => eco_format!("{GROUP}v1beta1"),
         },
