@@ -55,6 +55,18 @@ pub use timings::PhaseTimes;
 pub mod internal {
     pub use crate::deferral::Deferral;
     pub use crate::http::link::next_page;
+
+    /// The `User-Agent` of every request. It has the program's version, not this crate's.
+    pub const USER_AGENT: &str = "fluxlint/0.2.0";
+
+    /// Runs the private parsers on a string, for fuzzing.
+    pub fn run_parsers(text: &str) {
+        crate::oci_auth::first_supported(text);
+        crate::auth::netrc::entries(text);
+        crate::git::refs::Refs::read(text);
+        crate::git::submodule::read(text);
+        drop(crate::Index::read(text));
+    }
 }
 
 /// Locks a mutex and ignores poisoning. No value in this crate is updated in several steps, so

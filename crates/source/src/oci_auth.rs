@@ -16,7 +16,7 @@ const MAX_TOKEN: u64 = 1 << 20;
 
 /// A parsed `WWW-Authenticate` header.
 #[derive(Debug, PartialEq, Eq)]
-enum Challenge {
+pub(crate) enum Challenge {
     Basic,
     Bearer {
         realm: String,
@@ -282,7 +282,7 @@ fn query<'a>(pairs: impl IntoIterator<Item = (&'a str, &'a str)>) -> String {
 }
 
 /// Returns the first `Basic` or `Bearer` challenge in a comma-separated list.
-fn first_supported(header: &str) -> Option<Challenge> {
+pub(crate) fn first_supported(header: &str) -> Option<Challenge> {
     const MAX_ITEMS: usize = 64;
     let mut is_quoted = false;
     let separators = header.match_indices(|c: char| {

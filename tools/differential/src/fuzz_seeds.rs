@@ -1,5 +1,5 @@
-//! `cargo xtask fuzz-seeds`: writes seeds from the random generators, the corpus and upstream's
-//! vectors, so that fuzzing gets past the parsers' first checks.
+//! `cargo xtask fuzz-seeds`: writes seeds from the random generators, the corpus, upstream's
+//! vectors and the project's examples, so that fuzzing gets past the parsers' first checks.
 
 use std::path::{Path, PathBuf};
 
@@ -13,7 +13,7 @@ use crate::diff_kustomize;
 use crate::diff_kustomize::fields::World;
 use crate::diff_kustomize::{objects, patches, replacements, style};
 use crate::diff_yaml;
-use crate::fuzz_charts;
+use crate::{fuzz_charts, fuzz_examples};
 
 /// Writes `--count N` (300) seeds of `--seed S` for each target below a directory,
 /// by default `fuzz/corpus`.
@@ -30,6 +30,7 @@ pub fn command(mut args: Args) -> Result<(), String> {
     let texts: Vec<Vec<u8>> = texts.into_iter().map(Into::into).collect();
     let charts = fuzz_charts::seeds(count)?;
     let expressions = fuzz_charts::texts("cel_spec_cases.jsonl", &["expr"])?;
+    let examples = fuzz_examples::seeds(count as usize)?;
     for (target, seeds) in [
         ("cel", &expressions),
         ("schema", &schemas()?),
@@ -42,6 +43,16 @@ pub fn command(mut args: Args) -> Result<(), String> {
         ("release", &charts.trees),
         ("values", &charts.trees),
         ("chart", &charts.archives),
+        ("archive", &charts.archives),
+        ("render", &examples.repositories),
+        ("apiserver", &examples.manifests),
+        ("ide", &examples.manifests),
+        ("scanners", &examples.manifests),
+        ("evidence", &examples.others),
+        ("config", &examples.configs),
+        ("catalog", &examples.catalogs),
+        ("packagespec", &examples.packages),
+        ("remote", &examples.remote),
     ] {
         write(&dir.join(target), seeds)?;
         println!("{target}: {}", seeds.len());

@@ -8,6 +8,7 @@ pub mod diff_template;
 pub mod diff_yaml;
 pub mod flux_case;
 mod fuzz_charts;
+mod fuzz_examples;
 pub mod fuzz_seeds;
 pub mod oracle_command;
 pub mod recorded;

@@ -25,6 +25,10 @@ fluxlint [..]
 #[test]
 fn the_libraries_record_the_version_of_the_program() {
     assert_eq!(model::internal::PROGRAM_VERSION, env!("CARGO_PKG_VERSION"));
+    assert_eq!(
+        source::internal::USER_AGENT,
+        concat!("fluxlint/", env!("CARGO_PKG_VERSION"))
+    );
 }
 
 #[test]

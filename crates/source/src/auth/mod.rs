@@ -7,7 +7,7 @@
 mod aws;
 mod docker;
 mod helm;
-mod netrc;
+pub(crate) mod netrc;
 mod pull_secret;
 mod ssh;
 

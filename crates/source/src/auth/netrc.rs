@@ -13,7 +13,7 @@ pub(super) struct Netrc {
 }
 
 #[derive(Default)]
-struct Entry {
+pub(crate) struct Entry {
     /// `None` for the `default` entry, which matches any host.
     host: Option<EcoString>,
     user: EcoString,
@@ -53,7 +53,7 @@ impl Netrc {
     }
 }
 
-fn entries(text: &str) -> Vec<Entry> {
+pub(crate) fn entries(text: &str) -> Vec<Entry> {
     let mut entries: Vec<Entry> = Vec::new();
     let words = without_macros(text);
     let mut words = words.iter();

@@ -6,11 +6,11 @@
 
 mod failure;
 mod program;
-mod refs;
+pub(crate) mod refs;
 mod secret_dir;
 mod settings;
 mod ssh;
-mod submodule;
+pub(crate) mod submodule;
 mod tree;
 mod watch;
 

@@ -3,7 +3,7 @@
 use ecow::{EcoString, eco_format};
 
 /// The parsed output of `git ls-remote`.
-pub(super) struct Refs(Vec<(EcoString, EcoString)>);
+pub(crate) struct Refs(Vec<(EcoString, EcoString)>);
 
 impl Refs {
     /// Parses lines of `<commit>\t<name>`. An annotated tag has a second line, with the suffix

@@ -4,7 +4,7 @@ use ecow::{EcoString, eco_format};
 
 /// A submodule declaration.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(super) struct Submodule {
+pub(crate) struct Submodule {
     /// The path in the parent repository.
     pub path: EcoString,
     /// The URL as written.
@@ -12,7 +12,7 @@ pub(super) struct Submodule {
 }
 
 /// Parses a `.gitmodules` file. Like Git, skips entries without a path or URL.
-pub(super) fn read(text: &str) -> Vec<Submodule> {
+pub(crate) fn read(text: &str) -> Vec<Submodule> {
     let mut found: Vec<Submodule> = Vec::new();
     for line in text.lines() {
         let line = line.trim();

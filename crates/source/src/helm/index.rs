@@ -48,7 +48,7 @@ impl Index {
     }
 
     /// Reads an `index.yaml`.
-    pub(super) fn read(text: &str) -> Result<Index, EcoString> {
+    pub(crate) fn read(text: &str) -> Result<Index, EcoString> {
         let mut reader = Reader::default();
         let mut visit = |path: &[Step<'_>], event: Event| reader.on_event(path, event);
         let streamed = yaml::events(text, FileId::NONE, &mut visit);

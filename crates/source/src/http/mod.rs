@@ -42,7 +42,6 @@ pub(crate) use tls::Verification;
 
 /// The maximum number of redirects per request.
 const MAX_REDIRECTS: usize = 10;
-const USER_AGENT: &str = concat!("fluxlint/", env!("CARGO_PKG_VERSION"));
 
 /// Timeouts, retries and concurrency.
 #[derive(Clone, Copy, Debug)]
@@ -422,7 +421,7 @@ impl Client {
             .http_status_as_error(false)
             .max_redirects(0)
             .max_redirects_will_error(false)
-            .user_agent(USER_AGENT)
+            .user_agent(crate::internal::USER_AGENT)
             .tls_config(tls::config(request.tls, verification, at)?)
             .proxy(proxy)
             .timeout_resolve(Some(self.limits.connect))
