@@ -149,9 +149,12 @@ async fn inspect(target: &Target<'_>, index: usize) -> Result<InstanceStatus, De
     let has_drifted = match live {
         None => true,
         Some(live) if target.is_unchanged(object, &desired, &live).await => false,
-        // The hash of an object is out of date if a dependency was deployed without it.
+        // The hash of an object is out of date if a dependency was deployed without it, and an
+        // apply may only change the owners of fields.
         Some(_) => match target.try_apply(object, &desired, None).await {
-            Ok(Attempt::Applied(it)) if it.effect == Effect::Configured => {
+            Ok(Attempt::Applied(it))
+                if matches!(it.effect, Effect::Configured | Effect::Drifted) =>
+            {
                 it.old.map(content) != Some(content(it.new))
             }
             Ok(Attempt::Applied(it)) => it.effect != Effect::Unchanged,

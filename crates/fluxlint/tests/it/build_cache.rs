@@ -319,7 +319,7 @@ fn damaged_entries_are_rebuilt() {
 fn concurrent_and_killed_runs_leave_a_usable_cache() {
     let fixture = Fixture::new();
     let expected = fixture.report(&["--no-cache"]);
-    (0..12).into_par_iter().for_each(|round| {
+    (0..12_usize).into_par_iter().for_each(|round| {
         let mut victim = Command::new(snapbox::cmd::cargo_bin!("fluxlint"))
             .args(["check", "--offline", "--cache-dir"])
             .arg(fixture.cache.path())
@@ -327,7 +327,9 @@ fn concurrent_and_killed_runs_leave_a_usable_cache() {
             .stdout(Stdio::null())
             .spawn()
             .unwrap();
-        std::thread::sleep(std::time::Duration::from_millis(round * 4));
+        while fixture.entries().len() < round % 4 && victim.try_wait().unwrap().is_none() {
+            std::thread::yield_now();
+        }
         victim.kill().unwrap();
         victim.wait().unwrap();
         assert_eq!(fixture.report(&[]), expected);

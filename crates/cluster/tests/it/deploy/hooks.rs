@@ -9,21 +9,17 @@ use sealed::{Dependency, DependencyKind, Graph, Node, ObjectRef};
 use serde_json::{Value, json};
 
 use super::fixture::{Deployer, Fixture, OnPhase, Silent, graph, node};
-use super::scenarios;
 
-#[test]
-fn against_an_api_server() {
-    scenarios(&[
-        ("events", each_hook_runs_on_its_event),
-        ("resume", a_failed_install_resumes_after_its_finished_hooks),
-        ("held", a_failed_hook_runs_once_per_attempt),
-        ("pod", a_pod_must_succeed),
-        ("existing", an_existing_release_is_not_installed),
-        ("prepared", an_object_created_ahead_is_no_release),
-        ("stuck", a_failed_delete_hook_prunes_nothing),
-        ("neighbour", a_neighbour_does_not_repeat_a_finished_job),
-        ("partial", a_partial_run_leaves_other_releases),
-    ]);
+scenario_tests! {
+    "events" => hooks::each_hook_runs_on_its_event,
+    "resume" => hooks::a_failed_install_resumes_after_its_finished_hooks,
+    "held" => hooks::a_failed_hook_runs_once_per_attempt,
+    "pod" => hooks::a_pod_must_succeed,
+    "existing" => hooks::an_existing_release_is_not_installed,
+    "prepared" => hooks::an_object_created_ahead_is_no_release,
+    "stuck" => hooks::a_failed_delete_hook_prunes_nothing,
+    "neighbour" => hooks::a_neighbour_does_not_repeat_a_finished_job,
+    "partial" => hooks::a_partial_run_leaves_other_releases,
 }
 
 fn member(f: &Fixture, version: &str) -> Value {
@@ -115,7 +111,7 @@ fn metadata(f: &Fixture, object: &Value, field: &str) -> Value {
     f.get(object).unwrap()["metadata"][field].take()
 }
 
-fn each_hook_runs_on_its_event(f: &Fixture) {
+pub fn each_hook_runs_on_its_event(f: &Fixture) {
     assert_eq!(ran(f, &release(f, "1")), "pre-install post-install");
     assert_eq!(f.get(&account(f)), None);
     let installed = job(f, "pre-install");
@@ -145,7 +141,7 @@ fn each_hook_runs_on_its_event(f: &Fixture) {
     assert_eq!(ran(f, &release(f, "2")), "pre-install post-install");
 }
 
-fn a_failed_install_resumes_after_its_finished_hooks(f: &Fixture) {
+pub fn a_failed_install_resumes_after_its_finished_hooks(f: &Fixture) {
     f.fail(
         &failing(release(f, "1"), "pre-install"),
         "the pre-install hook failed",
@@ -163,7 +159,7 @@ fn a_failed_install_resumes_after_its_finished_hooks(f: &Fixture) {
     assert_eq!(f.get(&job(f, "pre-install")), None);
 }
 
-fn a_failed_hook_runs_once_per_attempt(f: &Fixture) {
+pub fn a_failed_hook_runs_once_per_attempt(f: &Fixture) {
     let nodes = failing(release(f, "1"), "pre-install");
     let attempt = |name: &str| {
         let deployer = f.with(|options| options.attempt = Some(name.into()));
@@ -176,7 +172,7 @@ fn a_failed_hook_runs_once_per_attempt(f: &Fixture) {
     assert_ne!(attempt("b"), first);
 }
 
-fn a_pod_must_succeed(f: &Fixture) {
+pub fn a_pod_must_succeed(f: &Fixture) {
     f.create(&f.object("v1", "ServiceAccount", "default", json!({})));
     let annotations = json!({
         "kix.run/release": "r",
@@ -209,7 +205,7 @@ fn a_pod_must_succeed(f: &Fixture) {
     assert!(f.get(&pod).is_some());
 }
 
-fn an_existing_release_is_not_installed(f: &Fixture) {
+pub fn an_existing_release_is_not_installed(f: &Fixture) {
     let old = f.config_map("main", "1");
     f.create_as(&old, "helm");
     let error = f.run(&release(f, "1"), &mut Silent).unwrap_err();
@@ -221,7 +217,7 @@ fn an_existing_release_is_not_installed(f: &Fixture) {
     assert_eq!(ran(f, &release(f, "1")), "");
 }
 
-fn an_object_created_ahead_is_no_release(f: &Fixture) {
+pub fn an_object_created_ahead_is_no_release(f: &Fixture) {
     f.create(&f.config_map("main", "1"));
     let spec = json!({"schedule": "@daily", "jobTemplate": {"spec": f.expiring_job()["spec"]}});
     let body = json!({"metadata": member(f, "")["metadata"], "spec": spec});
@@ -231,7 +227,7 @@ fn an_object_created_ahead_is_no_release(f: &Fixture) {
     assert_eq!(ran(&adopting, &nodes), "pre-install post-install");
 }
 
-fn a_failed_delete_hook_prunes_nothing(f: &Fixture) {
+pub fn a_failed_delete_hook_prunes_nothing(f: &Fixture) {
     f.succeed(&failing(release(f, "1"), "pre-delete"));
     f.fail(
         &[],
@@ -253,7 +249,7 @@ fn within(instance: &str, nodes: impl IntoIterator<Item = Node>) -> Vec<Node> {
     nodes.into_iter().map(assign).collect()
 }
 
-fn a_neighbour_does_not_repeat_a_finished_job(f: &Fixture) {
+pub fn a_neighbour_does_not_repeat_a_finished_job(f: &Fixture) {
     let job = f.expiring_job();
     let nodes = |value| {
         let other = f.config_map("other", value);
@@ -269,7 +265,7 @@ fn a_neighbour_does_not_repeat_a_finished_job(f: &Fixture) {
     assert_eq!(f.get(&job), None);
 }
 
-fn a_partial_run_leaves_other_releases(f: &Fixture) {
+pub fn a_partial_run_leaves_other_releases(f: &Fixture) {
     let only = |latest| {
         let instances = ["a/b".into()].into();
         f.with(|options: &mut Options| options.selection = Some(Selection { instances, latest }))
