@@ -17,6 +17,7 @@ pub struct ContractArgs {
 #[derive(Subcommand)]
 pub enum ContractCommand {
     /// Validate a contract and attach it to an image, with the credentials of `docker login`.
+    #[command(mut_arg("allow_program", |arg| arg.hide(true)))]
     Push {
         /// The image, with a tag or digest.
         image: String,
@@ -29,6 +30,7 @@ pub enum ContractCommand {
         network: NetworkArgs,
     },
     /// Print the newest contract of an image.
+    #[command(mut_arg("allow_program", |arg| arg.hide(true)))]
     Pull {
         /// The image, with a tag or digest.
         image: String,

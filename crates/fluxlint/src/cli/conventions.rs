@@ -1,6 +1,7 @@
 //! The behaviour that the flags of all commands share.
 
-use std::path::{Path, PathBuf};
+use std::ffi::OsStr;
+use std::path::Path;
 
 use clap::error::ErrorKind;
 use clap::{Arg, ArgAction, ArgMatches, CommandFactory, FromArgMatches};
@@ -45,7 +46,7 @@ pub fn parse() -> Cli {
             entrypoints.extend(flags.cloned());
         }
         let command = root.find_subcommand(name);
-        if let Some(hint) = command.and_then(|it| format_hint(it, matches)) {
+        for hint in command.into_iter().flat_map(|it| format_hints(it, matches)) {
             output::eprint(&hint);
         }
     }
@@ -91,23 +92,39 @@ fn with_entrypoint_flag(command: clap::Command) -> clap::Command {
     command.arg((flag.action(ArgAction::Append)).help("Same as the argument ENTRYPOINT"))
 }
 
-/// Returns a warning if the extension of `--output` belongs to another format of the command.
-fn format_hint(command: &clap::Command, matches: &ArgMatches) -> Option<String> {
+/// Returns a warning for each output file whose extension belongs to another format of the command.
+fn format_hints(command: &clap::Command, matches: &ArgMatches) -> Vec<String> {
+    let flag = command.get_arguments().find(|it| it.get_id() == "format");
     // The file of `verdict` is the evidence, whatever the format of its report.
-    if command.get_name() == "verdict" || help::UPSTREAM.contains(&command.get_name()) {
-        return None;
-    }
-    let flag = command.get_arguments().find(|it| it.get_id() == "format")?;
-    let file: &Path = matches.try_get_one::<PathBuf>("output").ok()??;
-    let format = matches.get_raw("format")?.next()?.to_str()?;
-    let extension = file.extension()?;
-    let (_, fitting) = (EXTENSIONS.iter()).find(|it| extension.eq_ignore_ascii_case(it.0))?;
-    let offered = flag.get_possible_values();
-    let meant = (fitting.iter()).find(|name| offered.iter().any(|it| it.matches(name, false)))?;
-    (!fitting.contains(&format)).then(|| {
-        let file = file.display();
-        format!("warning: {file} is written as {format}; did you mean `--format {meant}`?")
-    })
+    let is_exempt = command.get_name() == "verdict" || help::UPSTREAM.contains(&command.get_name());
+    let Some(offered) = flag.filter(|_| !is_exempt).map(Arg::get_possible_values) else {
+        return Vec::new();
+    };
+    let values = |id| {
+        let raw = matches.try_get_raw(id).ok().flatten().into_iter().flatten();
+        raw.filter_map(OsStr::to_str)
+    };
+    let meant = |format: &str, file: &str| {
+        let extension = Path::new(file).extension()?;
+        let (_, fitting) = (EXTENSIONS.iter()).find(|it| extension.eq_ignore_ascii_case(it.0))?;
+        let mut names = fitting.iter().filter(|_| !fitting.contains(&format));
+        names.find(|name| offered.iter().any(|it| it.matches(name, false)))
+    };
+    let output = values("format").zip(values("output")).map(|it| (it, false));
+    let reports = values("reports").filter_map(|it| Some((it.split_once('=')?, true)));
+    let hints = output
+        .chain(reports)
+        .filter_map(|((format, file), is_report)| {
+            let meant = meant(format, file)?;
+            let flag = match is_report {
+                true => format!("--report {meant}={file}"),
+                false => format!("--format {meant}"),
+            };
+            Some(format!(
+                "warning: {file} is written as {format}; did you mean `{flag}`?"
+            ))
+        });
+    hints.collect()
 }
 
 #[cfg(test)]

@@ -55,6 +55,7 @@ fn an_extension_that_contradicts_the_format_gets_a_hint() {
     assert!(hint(&["check", "-o", "r.HTML"]).contains("`--format html`"));
     assert_eq!(hint(&["check", "-o", "r.json", "--format", "sarif"]), "");
     assert_eq!(hint(&["check", "-o", "r.txt"]), "");
+    assert!(hint(&["check", "--report", "json=r.md"]).contains("`--report markdown=r.md`"));
     assert_eq!(
         hint(&["verdict", "-o", "evidence.json"])
             .matches("--format")

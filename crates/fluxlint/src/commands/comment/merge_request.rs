@@ -43,7 +43,8 @@ impl MergeRequest {
             let notes = format!("projects/{project}/merge_requests/{number}/notes");
             (Service::GitLab, api, notes.clone(), notes)
         } else {
-            let api = required("GITHUB_API_URL")?;
+            let api = variable("GITHUB_API_URL")
+                .ok_or_else(|| outside_ci("neither CI_API_V4_URL nor GITHUB_API_URL is set"))?;
             let Some(number) = pull_request_number()? else {
                 return Ok(None);
             };
@@ -206,10 +207,11 @@ fn variable(name: &str) -> Option<String> {
 }
 
 fn required(name: &str) -> Result<String, Error> {
-    variable(name).ok_or_else(|| {
-        Error::new(format!("{name} is not set"))
-            .help("run this command in a CI job of GitHub, GitLab, Forgejo or Gitea")
-    })
+    variable(name).ok_or_else(|| outside_ci(&format!("{name} is not set")))
+}
+
+fn outside_ci(problem: &str) -> Error {
+    Error::new(problem).help("run this command in a CI job of GitHub, GitLab, Forgejo or Gitea")
 }
 
 fn failure() -> Error {
