@@ -25,6 +25,7 @@ pub struct AnalysisOptions {
     pub today: Option<Date>,
     /// Do not start `kyverno`. Its policies count as not evaluated, unless the cache has the
     /// result for the same input.
+    #[doc(hidden)]
     pub skips_programs: bool,
 }
 

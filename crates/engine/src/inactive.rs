@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 
 use ecow::EcoString;
-use transition::InactiveDeletion;
+use transition::internal::InactiveDeletion;
 use transition::internal::{inactive_deletions, is_inactive};
 use validation::internal::forced_deletions;
 

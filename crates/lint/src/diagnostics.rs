@@ -103,6 +103,7 @@ fn report_group(
         );
     }
     finding = finding.propose(crate::fix::Proposal::converting(first, linked.world));
+    finding.shared.has_placeholder = validation::internal::has_placeholder(first);
     if first.is_community {
         finding = finding.community();
     }
@@ -208,17 +209,14 @@ pub(crate) fn merge_into_causes(
         let Some(span) = span.and_then(|span| source_map.resolve(span)) else {
             continue;
         };
-        let quotes_placeholder = symptom
-            .details
-            .first()
-            .is_some_and(|note| note.message.contains("${"));
+        let has_placeholder = symptom.members.iter().any(|it| it.has_placeholder);
         let cause = causes.iter().find(|(index, inner)| {
             let cause = &findings[*index];
             let is_same_value = inner.file == span.file
                 && (span.start..span.end).contains(&inner.start)
                 && (*inner == span || is_scalar(span, source_map));
             // FL-S004 covers all placeholders of a component, but locates only some.
-            (is_same_value || cause.rule == "FL-S004" && quotes_placeholder)
+            (is_same_value || cause.rule == "FL-S004" && has_placeholder)
                 && symptom
                     .components
                     .iter()

@@ -158,11 +158,15 @@ pub struct Member {
     /// The index into [`Finding::details`] at which the notes of a merged finding start.
     pub first_note: Option<usize>,
     /// The relation to the base revision, if there is one.
+    #[doc(hidden)]
     pub status: Option<Status>,
     /// Whether it is a missing resource of a kind that Git leaves to something else.
+    #[doc(hidden)]
     pub is_external: bool,
     /// Whether it rests on a premise that is not certain.
     pub(crate) is_uncertain: bool,
+    /// Whether it is an invalid value that contains `${`.
+    pub(crate) has_placeholder: bool,
     /// The record of its finding's move to a changed line.
     pub(crate) placement: Option<crate::placement::Placement>,
     /// The fixes of its finding, if it is the first member.

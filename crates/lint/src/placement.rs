@@ -1,4 +1,4 @@
-//! The move of a finding to the line of a change that causes it.
+//! The move of a finding to another line, such as that of the change that causes it.
 
 use yaml::Span;
 
@@ -14,9 +14,10 @@ pub(crate) struct Placement {
     is_removed: bool,
 }
 
-/// Points a finding at a changed line. With `keeps_origin`, a note has its previous location.
+/// Points a finding at another line, and keeps its fingerprint. With `keeps_origin`, a note has its previous location.
 pub fn place(finding: &mut Finding, span: Span, is_removed: bool, keeps_origin: bool) {
-    let origin = finding.span.replace(span);
+    let origin = origin(finding);
+    let previous = finding.span.replace(span);
     for member in &mut finding.members {
         member.placement = Some(Placement { origin, is_removed });
     }
@@ -25,8 +26,8 @@ pub fn place(finding: &mut Finding, span: Span, is_removed: bool, keeps_origin: 
         span,
         component: None,
     };
-    if keeps_origin && origin.is_some() {
-        finding.details.push(note("it affects this line", origin));
+    if keeps_origin && previous.is_some() {
+        finding.details.push(note("it affects this line", previous));
     }
     finding
         .details

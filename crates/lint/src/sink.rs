@@ -128,6 +128,7 @@ impl<'a> Sink<'a> {
             sink: self,
             finding,
             shared: Member::default(),
+            shown_at: None,
         }
     }
 
@@ -167,6 +168,8 @@ pub struct FindingBuilder<'s, 'a> {
     finding: Finding,
     /// The status and premises of all members, and the fixes of the first.
     pub(crate) shared: Member,
+    /// The location to show, if it differs from the one that the fingerprint uses.
+    pub(crate) shown_at: Option<Span>,
 }
 
 impl<'a> FindingBuilder<'_, 'a> {
@@ -390,6 +393,7 @@ impl<'a> FindingBuilder<'_, 'a> {
             member.status = self.shared.status;
             member.is_external = self.shared.is_external;
             member.is_uncertain = self.shared.is_uncertain;
+            member.has_placeholder = self.shared.has_placeholder;
         }
         if let Some(first) = finding.members.first_mut() {
             first.proposals = self.shared.proposals;
@@ -402,6 +406,9 @@ impl<'a> FindingBuilder<'_, 'a> {
         }
         if finding.source == FindingSource::Catalog {
             finding.severity = finding.severity.min(Severity::Warning);
+        }
+        if let Some(span) = self.shown_at {
+            crate::placement::place(&mut finding, span, false, false);
         }
         self.sink.findings.push(finding);
     }

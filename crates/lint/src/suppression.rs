@@ -42,13 +42,15 @@ pub(crate) fn by_comment(
     used: &mut Vec<(EcoString, u32)>,
 ) {
     findings.retain(|finding| {
-        let location = finding.span.and_then(|span| source_map.location(span));
+        let spans = [finding.span, crate::placement::origin(finding)];
+        let locations = (spans.into_iter()).filter_map(|span| source_map.location(span?));
         // A remote file is named by its URL, and no normalised path has an empty segment.
-        let location = location.filter(|it| trusts_remote_files || !it.file.contains("://"));
-        let line = location.as_ref().and_then(|location| {
-            suppressing_line(finding.rule, finding.name, location, source_map)
+        let mut locations = locations.filter(|it| trusts_remote_files || !it.file.contains("://"));
+        let comment = locations.find_map(|location| {
+            let line = suppressing_line(finding.rule, finding.name, &location, source_map)?;
+            Some((location, line))
         });
-        match location.zip(line) {
+        match comment {
             Some((location, line)) => {
                 used.push((location.file, line));
                 false

@@ -63,6 +63,10 @@ pub mod internal {
     /// The version of the program, which evidence and shard reports record.
     pub const PROGRAM_VERSION: &str = "0.2.0";
 
+    /// The names of a kustomization file, in lookup order.
+    pub const KUSTOMIZATION_FILES: [&str; 3] =
+        ["kustomization.yaml", "kustomization.yml", "Kustomization"];
+
     pub use crate::cluster_path::{
         are_peers, identifying_words, is_cluster_directory, is_cluster_name, is_shared, is_unused,
     };

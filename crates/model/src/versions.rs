@@ -71,6 +71,7 @@ impl Versions {
     }
 
     /// Limits the guesses to ranges of minor releases. A specified release stays.
+    #[doc(hidden)]
     pub fn within(mut self, kubernetes: RangeInclusive<u16>, flux: RangeInclusive<u16>) -> Self {
         if self.kubernetes_is_guess {
             (self.oldest_kubernetes, self.kubernetes.0) = kubernetes.into_inner();

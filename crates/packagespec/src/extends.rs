@@ -138,7 +138,7 @@ fn merge(base: &Node, patch: &Node, path: &[&str], errors: &mut Errors) -> Node 
     merged
 }
 
-/// Whether a null is not written at all. Its text does not show that, because that may be canonical.
+/// Whether the key has no value, as opposed to an explicit `null`.
 fn is_blank(null: &Node) -> bool {
     null.span.start == null.span.end
 }

@@ -97,6 +97,9 @@ impl Walk {
             }
         };
         let mut violation = Violation::new(kind, path, value.span, message);
+        if value.is_scalar() && !self.secret {
+            violation = violation.rejecting(value);
+        }
         suggest_type(&mut violation, value, shape);
         Some(violation)
     }
@@ -155,11 +158,8 @@ impl Walk {
         }
         if is_associative {
             for (index, item) in lists::duplicates(value.items(), shape, context) {
-                let message = format!(
-                    "{}: duplicate entries for key {}",
-                    path.for_apply(),
-                    lists::display_key(item, shape)
-                );
+                let key = lists::display_key(item, shape);
+                let message = format!("{}: duplicate entries for key {key}", path.for_apply());
                 context.report(
                     Violation::new(
                         ViolationKind::Duplicate,
@@ -167,6 +167,7 @@ impl Walk {
                         item.span,
                         message,
                     )
+                    .rejecting(&Node::string(key))
                     .with_suggestion("remove one of the entries, or give it another key"),
                 );
             }

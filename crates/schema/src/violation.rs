@@ -80,6 +80,8 @@ pub struct Violation {
     pub(crate) is_redundant: bool,
     /// The edit that the suggestion describes.
     pub(crate) correction: Option<Box<Correction>>,
+    /// The rejected value, as JSON.
+    pub(crate) value: Option<Box<str>>,
 }
 
 impl Violation {
@@ -96,6 +98,7 @@ impl Violation {
             constraint: None,
             is_redundant: false,
             correction: None,
+            value: None,
         }
     }
 
@@ -137,7 +140,7 @@ impl Violation {
     /// `Invalid value`. The message quotes the value.
     pub fn invalid(path: impl Display, value: &Node, detail: impl Display) -> Self {
         let summary = format!("Invalid value: {}", display_value(value));
-        Self::field(ViolationKind::Invalid, path, value.span, summary, detail)
+        Self::field(ViolationKind::Invalid, path, value.span, summary, detail).rejecting(value)
     }
 
     /// `Duplicate value`.
@@ -149,6 +152,7 @@ impl Violation {
             "Duplicate value",
             display_value(value),
         )
+        .rejecting(value)
     }
 
     /// `Not found`.
@@ -160,6 +164,7 @@ impl Violation {
             "Not found",
             display_value(value),
         )
+        .rejecting(value)
     }
 
     /// `Unsupported value`, with the nearest supported value as the suggestion.
@@ -174,6 +179,7 @@ impl Violation {
             summary,
             detail,
         )
+        .rejecting(value)
         .with_correction(
             (value.as_str())
                 .and_then(|text| misspelt(Site::Value, text, supported.iter().copied())),
@@ -206,6 +212,11 @@ impl Violation {
     /// Sets whether another release may accept the field.
     pub fn with_version_dependent(mut self, version_dependent: bool) -> Self {
         self.version_dependent = version_dependent;
+        self
+    }
+
+    pub(crate) fn rejecting(mut self, value: &Node) -> Self {
+        self.value = Some(display_value(value).into());
         self
     }
 

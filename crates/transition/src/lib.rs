@@ -12,12 +12,13 @@ mod revision;
 mod risk;
 mod types;
 
+use types::{Doubt, InactiveDeletion};
+
 #[allow(deprecated)]
 pub use compat::holds_data;
 pub use policy::{is_crd, is_namespace, prunes_with_old_spec, reinstall_reason};
 pub use types::{
-    Cascade, Compared, ComponentPair, Doubt, Fate, InactiveDeletion, Pair, Removal, Retention,
-    Side, Transition, Uncompared,
+    Cascade, Compared, ComponentPair, Fate, Pair, Removal, Retention, Side, Transition, Uncompared,
 };
 
 /// Items for fluxlint's own crates. They are not part of the public API.
@@ -31,4 +32,5 @@ pub mod internal {
         removed_by_operator, renames_only_chart, unapplied_mark,
     };
     pub use crate::risk::{Risk, data_at_risk};
+    pub use crate::types::{Doubt, InactiveDeletion};
 }

@@ -26,9 +26,11 @@ pub struct Transition {
     /// The components whose changes are unknown.
     pub uncompared: Vec<Uncompared>,
     /// The objects of [`Transition::deleted`] that may stay after all.
+    #[doc(hidden)]
     pub doubts: BTreeMap<ObjectId, Doubt>,
     /// Possible deletions among the objects that suspension keeps from being rendered.
     /// [`Transition::new`] leaves this empty, because it takes a further rendering.
+    #[doc(hidden)]
     pub inactive: Vec<InactiveDeletion>,
     /// The changes to the values and charts of the head's releases. [`Transition::new`] leaves this
     /// empty too.

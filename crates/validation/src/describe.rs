@@ -55,6 +55,7 @@ pub(crate) fn violation(rule: RuleId, applied: &Applied<'_>, violation: &Violati
         .key(without_indices(path))
         .cause(without_indices(&violation.message));
     diagnostic.help = help(applied, violation);
+    diagnostic.has_placeholder = schema::internal::value_contains(violation, "${");
     diagnostic.conversion =
         (violation.needs_quotes).then_some(crate::diagnostic::Conversion::Quotes);
     let is_written = diagnostic.span != applied.node.span;
@@ -68,7 +69,7 @@ fn help(applied: &Applied<'_>, violation: &Violation) -> Option<String> {
     let owner = &applied.component.key;
     if owner.name.len() > MAX_LABEL_LEN
         && violation.path.starts_with("metadata.labels")
-        && violation.message.contains(owner.name.as_str())
+        && schema::internal::value_contains(violation, &owner.name)
     {
         return Some(format!(
             "shorten the name of the {} to {MAX_LABEL_LEN} characters: Flux copies it into a label of every object",

@@ -81,11 +81,14 @@ pub struct Diagnostic {
     pub is_silent: bool,
     /// Whether [`Diagnostic::uncertain`] turned it from an error into a warning.
     pub(crate) is_lowered: bool,
+    /// Whether the rejected value contains `${`.
+    pub(crate) has_placeholder: bool,
     /// The edit that the help describes, if the span is that of the word.
     pub(crate) correction: Option<Correction>,
     pub(crate) premise: Option<VersionPremise>,
     pub(crate) conversion: Option<Conversion>,
     /// The policies that it reports as not evaluated, unless they match no object.
+    #[doc(hidden)]
     pub skipped_policies: Vec<SkippedPolicy>,
 }
 
@@ -136,6 +139,7 @@ impl Diagnostic {
             is_community: false,
             is_silent: false,
             is_lowered: false,
+            has_placeholder: false,
             correction: None,
             premise: None,
             conversion: None,
@@ -206,6 +210,7 @@ impl Diagnostic {
     }
 
     /// Returns why the [skipped policies](Self::skipped_policies) were not evaluated.
+    #[doc(hidden)]
     pub fn skip_reason(&self) -> &str {
         self.notes.first().map_or("", |(reason, _)| reason)
     }

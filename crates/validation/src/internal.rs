@@ -5,7 +5,7 @@ pub use schema::internal::{
 };
 
 pub use crate::cache::{evict, retained};
-pub use crate::diagnostic::{Conversion, conversion};
+pub use crate::diagnostic::{Conversion, SkippedPolicy, conversion};
 pub use crate::pass::run_cancellable;
 pub use crate::secrets::{chart_secrets, is_in_names};
 pub use crate::update::{crd_skip_reason, forced_deletions};
@@ -13,4 +13,9 @@ pub use crate::update::{crd_skip_reason, forced_deletions};
 /// Returns the correction that the help of a diagnostic describes, which applies at its span.
 pub fn correction(diagnostic: &crate::Diagnostic) -> Option<&Correction> {
     diagnostic.correction.as_ref()
+}
+
+/// Whether the value that a diagnostic rejects contains `${`.
+pub fn has_placeholder(diagnostic: &crate::Diagnostic) -> bool {
+    diagnostic.has_placeholder
 }

@@ -34,7 +34,7 @@ pub use applier::Applied;
 pub use cache::ValidationCache;
 pub use cluster::{Cluster, clusters};
 pub use community::{MissingSchema, missing_schemas};
-pub use diagnostic::{Blocks, Diagnostic, RuleId, SkippedPolicy};
+pub use diagnostic::{Blocks, Diagnostic, RuleId};
 pub use locate::span as locate_field;
 pub use pass::Validation;
 pub use update::check_updates;

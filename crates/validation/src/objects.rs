@@ -294,7 +294,8 @@ pub(crate) fn trace(
         Kind::UnknownField | Kind::IgnoredField | Kind::NotValidated
     );
     let field = Field::at_span(node, violation.span);
-    let has_placeholder = violation.message.contains("${")
+    let has_placeholder = schema::internal::value_contains(violation, "${")
+        || violation.path.contains("${")
         || field
             .as_ref()
             .and_then(|field| field.value.text())

@@ -4,6 +4,7 @@ use std::collections::HashMap;
 
 use ecow::EcoString;
 use evidence::{RenderMode, Revision, Source};
+use model::internal::KUSTOMIZATION_FILES;
 use model::{Artifact, Component, RenderedEntrypoint, SourceKey};
 use supply::Content;
 use vfs::{Kind, Tree};
@@ -12,7 +13,6 @@ use crate::Options;
 use crate::attribution::Attribution;
 
 const SOURCE_GROUP: &str = "source.toolkit.fluxcd.io";
-const KUSTOMIZATION_FILES: [&str; 3] = ["kustomization.yaml", "kustomization.yml", "Kustomization"];
 
 /// A URL and a reference.
 type Address = (EcoString, EcoString);

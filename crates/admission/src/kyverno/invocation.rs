@@ -120,6 +120,7 @@ pub struct Report<'a> {
     /// The indices of the policies that the program skipped or failed to evaluate.
     pub incomplete: Vec<usize>,
     /// The other failures.
+    #[doc(hidden)]
     pub undecided: Vec<Failure<'a>>,
 }
 

@@ -63,6 +63,7 @@ impl<'a> Binding<'a> {
     }
 
     /// Whether the last call of [`Binding::validate`] left an expression undecided.
+    #[doc(hidden)]
     pub fn is_undecided(&self) -> bool {
         self.progress.is_undecided
     }

@@ -8,6 +8,7 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use ecow::{EcoString, eco_format};
+use model::internal::KUSTOMIZATION_FILES;
 use model::internal::ValuePath;
 use model::{Component, ComponentId, Object, RenderedEntrypoint};
 use yaml::{FileId, Node, SourceMap, Span};
@@ -373,9 +374,6 @@ impl<'a> Context<'a> {
         })
     }
 }
-
-pub(super) const KUSTOMIZATION_FILES: [&str; 3] =
-    ["kustomization.yaml", "kustomization.yml", "Kustomization"];
 
 pub(super) fn split_path(path: &str) -> (&str, &str) {
     path.rsplit_once('/').unwrap_or(("", path))

@@ -4,10 +4,11 @@ use std::collections::BTreeMap;
 
 use ecow::EcoString;
 use model::Artifact;
+use model::internal::KUSTOMIZATION_FILES;
 use vfs::Kind;
 
 use super::Target;
-use super::context::{Context, KUSTOMIZATION_FILES, split_path};
+use super::context::{Context, split_path};
 use crate::why::read;
 
 /// The fields of a kustomization file that are paths.

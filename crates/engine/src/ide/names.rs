@@ -9,9 +9,10 @@ use catalog::internal::{Catalog, pod_references};
 use ecow::EcoString;
 use link::{Cause, ClusterResourceRef, Export, Import, ProducedBy, Providers, ResourceRef};
 use model::Object;
+use model::internal::KUSTOMIZATION_FILES;
 use yaml::{Node, Span};
 
-use super::context::{Context, KUSTOMIZATION_FILES, Owner, split_path};
+use super::context::{Context, Owner, split_path};
 use super::outline::Field;
 use super::secrets::{self, Secrets};
 use crate::DependencyGraph;

@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use ecow::EcoString;
 use lint::Redactor;
+use model::internal::KUSTOMIZATION_FILES;
 use model::{
     Component, ComponentId, ComponentKind, Object, Problem, RenderedEntrypoint, Repository, Spec,
     State,
@@ -18,7 +19,6 @@ use super::{ImportOptions, describe};
 use crate::manifests::{self, Manifest};
 use crate::{Error, Project, RenderOptions};
 
-const KUSTOMIZATION_FILES: [&str; 3] = ["kustomization.yaml", "kustomization.yml", "Kustomization"];
 /// The entrypoint that applies an input which no other one does.
 const OWN_ENTRYPOINT: &str = "fluxlint-import/cluster";
 const OWN_INPUT: &str = "fluxlint-import/input";

@@ -3,10 +3,9 @@
 use std::collections::BTreeSet;
 
 use ecow::EcoString;
+use model::internal::KUSTOMIZATION_FILES;
 use model::{Artifact, Component, Object, RenderedEntrypoint};
 use vfs::{Kind, Tree};
-
-const KUSTOMIZATION_FILES: [&str; 3] = ["kustomization.yaml", "kustomization.yml", "Kustomization"];
 
 pub(super) fn parent(path: &str) -> &str {
     path.rsplit_once('/').map_or("", |(directory, _)| directory)

@@ -49,6 +49,7 @@ pub struct Deferred {
     /// The notices.
     pub notices: Vec<(Notice, Condition)>,
     /// The groups of unreached manifests, each with the index of its entrypoint.
+    #[doc(hidden)]
     pub unreached: Vec<(usize, Unreached, Condition)>,
     /// The subjects that this shard has seen.
     pub subjects: BTreeSet<String>,

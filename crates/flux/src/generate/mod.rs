@@ -15,9 +15,7 @@ use yaml::{FileId, Node, Span};
 
 pub(crate) use fields::unknown_fields;
 
-/// Kustomization file names, in lookup order.
-pub(crate) const FILE_NAMES: [&str; 3] =
-    ["kustomization.yaml", "kustomization.yml", "Kustomization"];
+pub(crate) use model::internal::KUSTOMIZATION_FILES as FILE_NAMES;
 
 /// An error producing the kustomization.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -106,7 +104,14 @@ fn from_file(documents: &Documents, path: &str) -> Result<Node, Error> {
     if let Err(error) = Kustomization::decode(if is_object { &kustomization } else { &parsed })
         && error.cause == kustomize::Cause::Kustomization
     {
-        return Err(error.during("kustomize build failed").into());
+        let message = eco_format!(
+            "error unmarshaling JSON: while decoding JSON: {}",
+            error.message
+        );
+        return Err(Error {
+            message,
+            ..error.into()
+        });
     }
     // Upstream sets this to prevent the "empty kustomization" error, overwriting the file's own
     // `buildMetadata`.

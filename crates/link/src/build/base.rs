@@ -5,7 +5,8 @@ use std::collections::BTreeMap;
 use ecow::{EcoString, eco_format};
 use model::{ObjectId, State};
 use rustc_hash::FxHashSet;
-use transition::{Doubt, Transition};
+use transition::Transition;
+use transition::internal::Doubt;
 use yaml::Span;
 
 use crate::build::linked::Linked;

@@ -3,6 +3,7 @@
 use std::sync::OnceLock;
 
 use ecow::{EcoString, eco_format};
+use model::internal::KUSTOMIZATION_FILES;
 use model::{Unreached, UnreachedFile};
 use rustc_hash::FxHashMap;
 use validation::internal::is_slip;
@@ -34,11 +35,9 @@ impl<'a> Kustomizations<'a> {
                     .get(id)
                     .filter(|file| file.origin.is_none())?;
                 let (directory, name) = split(&file.name);
-                matches!(
-                    name,
-                    "kustomization.yaml" | "kustomization.yml" | "Kustomization"
-                )
-                .then(|| (directory.into(), id))
+                KUSTOMIZATION_FILES
+                    .contains(&name)
+                    .then(|| (directory.into(), id))
             });
             files.collect()
         });

@@ -2,7 +2,7 @@
 
 use ecow::{EcoString, eco_format};
 use model::{Object, ObjectId};
-use transition::Doubt;
+use transition::internal::Doubt;
 use transition::internal::unapplied_mark;
 
 use super::annotate_command;

@@ -283,6 +283,7 @@ impl MergedReport {
     }
 
     /// Returns the line that counts what was not checked, unless everything was.
+    #[doc(hidden)]
     pub fn not_checked(&self) -> Option<String> {
         self.not_checked.line()
     }

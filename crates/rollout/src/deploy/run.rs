@@ -224,6 +224,7 @@ impl Run {
     }
 
     /// Shows why the request of a task is being repeated. A timeout then reports that reason.
+    #[doc(hidden)]
     pub fn note_retry(&mut self, index: usize, reason: &str) {
         if self.nodes[index].state == State::Requesting {
             self.transition(index, State::Requesting, reason.into());

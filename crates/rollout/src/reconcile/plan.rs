@@ -19,6 +19,7 @@ pub struct Plan {
     /// The path that the root must have in the cluster.
     pub root_path: String,
     /// Whether a Kustomization is declined for the verdict Fail.
+    #[doc(hidden)]
     pub has_failed_verdict: bool,
     pub(super) targets: BTreeMap<Key, Target>,
     /// The Kustomization that applies each source or Kustomization.

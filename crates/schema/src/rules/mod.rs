@@ -303,6 +303,10 @@ impl Subject<'_> {
             "FieldValueDuplicate" => format!("Duplicate value{value}"),
             _ => format!("Invalid value{value}: {message}"),
         };
-        Violation::field(ViolationKind::Rule, path, target.span, summary, "")
+        let violation = Violation::field(ViolationKind::Rule, path, target.span, summary, "");
+        match target.is_scalar() {
+            true => violation.rejecting(target),
+            false => violation,
+        }
     }
 }

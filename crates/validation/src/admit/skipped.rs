@@ -8,7 +8,8 @@ use model::ComponentId;
 use yaml::Node;
 
 use super::context::Context;
-use crate::{Applied, Diagnostic, RuleId, SkippedPolicy};
+use crate::diagnostic::SkippedPolicy;
+use crate::{Applied, Diagnostic, RuleId};
 
 /// A policy that was not fully evaluated.
 pub(super) struct Gap<'a> {

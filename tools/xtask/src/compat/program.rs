@@ -98,6 +98,12 @@ fn exports(document: &Value) -> Vec<(String, &Value)> {
     found
 }
 
+/// Whether a field or method is not part of the API: it is hidden, but not a deprecated alias.
+fn is_internal(item: &Value) -> bool {
+    item["deprecation"].is_null()
+        && list(&item["attrs"]).any(|attribute| attribute["other"] == "#[doc(hidden)]")
+}
+
 fn is_non_exhaustive(item: &Value) -> bool {
     list(&item["attrs"]).any(|attribute| attribute == "non_exhaustive")
 }
@@ -200,6 +206,9 @@ impl<'a> Library<'a> {
         };
         for member in list(&block["items"]) {
             let member = self.item(member);
+            if is_internal(member) {
+                continue;
+            }
             let name = text(&member["name"]);
             let path = format!("<{this}>::{name}");
             let line = match variant(&member["inner"]) {
@@ -347,6 +356,9 @@ fn arm(printer: Printer<'_>, path: &str, owner: &Value) -> String {
     let (mut names, mut bindings, mut checks) = (Vec::new(), Vec::new(), String::new());
     for (at, id) in list(ids).enumerate().filter(|(_, id)| !id.is_null()) {
         let field = item(printer.document, id);
+        if is_open && style != "tuple" && is_internal(field) {
+            continue;
+        }
         let ty = printer.ty(&field["inner"]["struct_field"]);
         let raw = if style == "tuple" { "" } else { "r#" };
         names.push(format!("{raw}{}: x{at}", text(&field["name"])));

@@ -13,10 +13,12 @@ mod private {
 }
 pub use private::Config;
 #[non_exhaustive]
-pub struct Options { pub jobs: u8 }
+pub struct Options { pub jobs: u8, #[doc(hidden)] pub extra: bool }
 pub struct Engine<'a>(&'a str, Option<u16>);
 impl Engine<'_> {
     pub fn name(&self, _prefix: &str) -> &str { self.0 }
+    #[doc(hidden)] pub fn peek(&self) {}
+    #[doc(hidden)] #[deprecated] pub fn former(&self) {}
 }
 pub enum Level { Low, High(u32) }
 #[non_exhaustive]
@@ -38,6 +40,7 @@ const BREAKING: &[(&str, &str)] = &[
     ("pub jobs: u8", "pub jobs: u16"),
     ("pub const LIMIT", "const LIMIT"),
     ("pub type Old", "type Old"),
+    ("pub fn former", "fn former"),
     ("_text: &str", "_text: &str, _strict: bool"),
     ("_text: &str", "_text: &'static str"),
     ("Option<i64>", "Option<i32>"),
@@ -61,6 +64,8 @@ const COMPATIBLE: &[(&str, &str)] = &[
     ("{ Text }", "{ Text, Json }"),
     ("fn get(&self);", "fn get(&self); fn put(&self) {}"),
     ("pub fn helper() {}", ""),
+    ("pub fn peek", "fn peek"),
+    ("pub extra: bool", "pub extra: u8"),
     ("pub fn parse", "#[deprecated] #[doc(hidden)] pub fn parse"),
     (
         "pub enum Level",

@@ -3,13 +3,12 @@
 use std::path::Path;
 
 use engine::Project;
+use model::internal::KUSTOMIZATION_FILES;
 use vfs::Kind;
 
 use super::path_in_repository;
 use crate::cli::BuildArgs;
 use crate::{definition_file, output};
-
-const KUSTOMIZATION_FILES: [&str; 3] = ["kustomization.yaml", "kustomization.yml", "Kustomization"];
 
 /// Prints the warnings. They are not errors, because the tree may be published in another layout.
 pub fn warn(args: &BuildArgs, project: &Project, directory: &Path) {
