@@ -16,6 +16,7 @@ fluxlint:
     GIT_DEPTH: "0"
     FLUXLINT_CACHE_DIR: $CI_PROJECT_DIR/.fluxlint-cache
     # Without --refresh, the cache pins branches, tags and version ranges.
+    # On a runner without network access, replace it with --offline.
     FLUXLINT_ARGS: --refresh
   cache:
     key: fluxlint
