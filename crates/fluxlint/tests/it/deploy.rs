@@ -224,8 +224,10 @@ fn deploys_one_instance() {
         fixture.deploy("--status", 1, &["Secret/spare/token: missing keys: value"]);
         fixture.deploy("--status --instance shop/web", 0, &["1 of 1 ready"]);
 
-        let metadata = json!({"name": "web", "namespace": "shop"});
-        admin.apply(&json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata, "data": {"colour": "pink"}}));
+        let edit = http::Request::patch("/api/v1/namespaces/shop/configmaps/web")
+            .header("content-type", "application/merge-patch+json")
+            .body(br#"{"data": {"colour": "pink"}}"#.into());
+        admin.try_send(edit.unwrap()).unwrap();
         fixture.deploy(
             "--status --instance shop/web",
             0,
