@@ -84,8 +84,8 @@ struct Importer<'a> {
     other_namespaces: BTreeSet<EcoString>,
     speller: Speller<'a>,
     secret_variables: BTreeSet<EcoString>,
-    /// The secret parts of name prefixes and suffixes.
-    secret_affixes: BTreeSet<String>,
+    /// The rendered names that contain the value of a secret variable.
+    secret_names: BTreeSet<EcoString>,
     settings: Settings,
     resources: Vec<Resource>,
     diagnostics: Vec<Diagnostic>,
@@ -117,7 +117,7 @@ pub fn import(project: &Project, options: &ImportOptions<'_>) -> Result<Imported
         other_namespaces: BTreeSet::new(),
         speller: Speller::new(&source.source_map),
         secret_variables: BTreeSet::new(),
-        secret_affixes: BTreeSet::new(),
+        secret_names: BTreeSet::new(),
         settings: Settings::default(),
         resources: Vec::new(),
         diagnostics: Vec::new(),

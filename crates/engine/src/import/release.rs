@@ -210,7 +210,8 @@ impl Importer<'_> {
         let explicit = spec("releaseName").filter(|it| it.as_str().is_some());
         let name = explicit.or(release.node.path(&["metadata", "name"]));
         let name = self.public_text(name, applier).unwrap_or_default();
-        let name = match target.filter(|_| explicit.is_none()) {
+        let prefix = spec("targetNamespace").filter(|_| target.is_some() && explicit.is_none());
+        let name = match self.public_text(prefix, applier) {
             Some(target) => format!("{target}-{name}"),
             None => name.into(),
         };

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use ecow::EcoString;
 use flux::envsubst::{self, Value};
 use model::{ComponentId, Object, VariableScope};
-use yaml::{FileId, Limits, Node, unknown};
+use yaml::{Node, unknown};
 
 use super::Importer;
 use super::resources::{is_core, keys};
@@ -13,6 +13,8 @@ use super::variables::variable_names;
 
 /// The length below which a value would also match parts of ordinary words.
 const MIN_REDACTED: usize = 8;
+/// The length from which a value is recognised in a name.
+const MIN_AFFIX: usize = 4;
 
 /// Whether an object is a Secret with content, even in a misspelt field.
 pub(super) fn has_secret_content(object: &Object) -> bool {
@@ -23,9 +25,6 @@ pub(super) fn has_secret_content(object: &Object) -> bool {
         && entries
             .any(|it| !PUBLIC.contains(&it.key.as_str().unwrap_or("")) && !is_empty(&it.value))
 }
-
-/// The fields of a kustomization that become part of names. The names keep their own spans.
-const AFFIXES: [&str; 2] = ["namePrefix", "nameSuffix"];
 
 /// Returns each expression in a string, with its result.
 fn substitutions<'t>(text: &'t str, scope: &VariableScope) -> Vec<(&'t str, String)> {
@@ -73,16 +72,25 @@ impl Importer<'_> {
                 names.extend(name.filter(|_| self.is_secret(&entry.value)).cloned());
             }
         }
-        for file in source.source_map.files() {
-            if !AFFIXES.iter().any(|field| file.text.contains(field)) {
+        self.find_secret_names();
+    }
+
+    /// Collects the names to which a prefix or suffix adds a secret. They keep their own spans.
+    fn find_secret_names(&mut self) {
+        for (object, applier) in &self.source.objects {
+            let scope = applier.and_then(|id| self.source.entrypoint.variables.get(&id));
+            let name = object.node.path(&["metadata", "name"]);
+            let (Some(scope), Some(name)) = (scope, name) else {
                 continue;
-            }
-            let documents = yaml::parse(&file.text, FileId::NONE, &Limits::MANIFEST);
-            for document in documents.iter().flatten() {
-                let fields = document.get("spec").unwrap_or(document);
-                for affix in AFFIXES.iter().filter_map(|field| fields.str_at(&[field])) {
-                    self.secret_affixes.extend(self.secret_results(affix));
-                }
+            };
+            let written = self.speller.written(name.span, true).and_then(Node::text);
+            let (actual, written) = (&object.identity.name, written.cloned().unwrap_or_default());
+            let mut values = (self.secret_variables.iter())
+                .filter_map(|variable| Some(scope.values.get(variable)?.as_ref()?.to_lowercase()));
+            if values
+                .any(|it| it.len() >= MIN_AFFIX && actual.contains(&*it) && !written.contains(&*it))
+            {
+                self.secret_names.insert(actual.clone());
             }
         }
     }
@@ -110,11 +118,7 @@ impl Importer<'_> {
         let originals = self.speller.originals(node);
         // The span of a generated node may cover more than its own text.
         let mut results = originals.iter().flat_map(|text| self.secret_results(text));
-        results.any(|result| actual.contains(&result))
-            || self
-                .secret_affixes
-                .iter()
-                .any(|it| actual.contains(it.as_str()))
+        results.any(|result| actual.contains(&result)) || self.secret_names.contains(actual)
     }
 
     /// Returns the name of an object, but as it is written if a part of it is secret or unknown.

@@ -34,7 +34,8 @@ impl<'a> Speller<'a> {
         }
     }
 
-    fn written(&mut self, span: Span, is_scalar: bool) -> Option<&Node> {
+    /// Returns the node that starts at a span.
+    pub fn written(&mut self, span: Span, is_scalar: bool) -> Option<&Node> {
         let file = self.source_map.get(span.file)?;
         let nodes = self.files.entry(span.file).or_insert_with(|| {
             let mut nodes = HashMap::new();

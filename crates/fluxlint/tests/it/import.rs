@@ -361,7 +361,7 @@ fn a_secret_in_a_default_an_affix_or_a_namespace_is_not_written() {
     for (setting, value, expected) in [
         ("", "-${MISSING:=${TOKEN}}", "required: [missing]"),
         ("nameSuffix: -${TOKEN}", "", "{name: '${config.value}'}"),
-        ("namePrefix: ${TOKEN}-", "", "{name: '${config.value}'}"),
+        ("nameprefix: ${TOKEN}-", "", "{name: '${config.value}'}"),
         ("namespace: t-${TOKEN}", "", "NAMESPACE:"),
     ] {
         let repo = release(&[map, value].concat());
@@ -373,6 +373,13 @@ fn a_secret_in_a_default_an_affix_or_a_namespace_is_not_written() {
         let (package, printed) = import(&repo, &["apps/web"]);
         assert_contains(&(package + &printed), expected);
     }
+}
+
+#[test]
+fn a_secret_target_namespace_is_not_in_the_release_name() {
+    let text = RELEASE.replace("releaseName: site", "targetNamespace: t-${TOKEN}");
+    let (package, _) = import(&release(&text), &["apps/web"]);
+    assert_contains(&package, "releaseName: t-${config.token}-");
 }
 
 #[test]
