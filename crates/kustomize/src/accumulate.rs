@@ -485,12 +485,9 @@ fn load_file(
         )));
     }
     let kustomization = loader.documents().kustomization(&path)?;
-    let (file, text) = loader.documents().text(&path)?;
+    let (file, _) = loader.documents().text(&path)?;
     build.trace.borrow_mut().kustomizations.push(file);
-    check(&kustomization, loader).map_err(|error| match crate::syntax::json(&text, file) {
-        Ok(node) => error.at(kustomization.problem_span(&node)),
-        Err(_) => error,
-    })?;
+    check(&kustomization, loader)?;
     build
         .warnings
         .borrow_mut()

@@ -65,10 +65,10 @@ pub fn build_traced(
     options: &Options,
     trace: &mut Trace,
 ) -> Result<Output, Error> {
-    let decoded = Arc::new(Kustomization::decode(&kustomization)?);
+    let kustomization = Kustomization::decode(&kustomization)?;
     let build = Build::new(options, documents.sources());
     build.trace.replace(std::mem::take(trace));
-    let result = run(documents, dir, Some((decoded, &kustomization)), &build);
+    let result = run(documents, dir, Some(Arc::new(kustomization)), &build);
     *trace = build.trace.take();
     result
 }
@@ -76,15 +76,15 @@ pub fn build_traced(
 fn run(
     documents: &Documents,
     dir: &str,
-    provided: Option<(Arc<Kustomization>, &Node)>,
+    provided: Option<Arc<Kustomization>>,
     build: &Build<'_>,
 ) -> Result<Output, Error> {
     let options = build.options;
     let loader = Loader::new(documents, dir, options)?;
-    if let Some((provided, node)) = &provided {
-        check(provided, &loader).map_err(|error| error.at(provided.problem_span(node)))?;
+    if let Some(provided) = &provided {
+        check(provided, &loader)?;
     }
-    let target = Target::root(build, loader, provided.map(|(decoded, _)| decoded))?;
+    let target = Target::root(build, loader, provided)?;
     // An exceeded limit has no upstream message, so it is reported without the chain of bases.
     let accumulator = target
         .accumulate(Accumulator::default())

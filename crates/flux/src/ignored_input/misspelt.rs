@@ -3,7 +3,7 @@
 use ecow::{EcoString, eco_format};
 use model::{IgnoredReason, Problem};
 use schema::internal::is_only_match;
-use yaml::{Limits, Node, Span};
+use yaml::{FileId, Limits, Node, Span};
 
 use super::{Build, Ignored};
 use crate::build::path;
@@ -22,7 +22,19 @@ pub(super) fn typos<'a>(
         _ => None,
     };
     let problems = build.component.problems.iter();
-    problems.take(MAX_PROBLEMS).filter_map(typo).collect()
+    let mut typos = Vec::from_iter(problems.take(MAX_PROBLEMS).filter_map(typo));
+    // The error for a wrong type is located at the entry that lists the file, if there is one.
+    let problems = build.component.problems.iter();
+    let failures = Vec::from_iter(problems.filter(|it| matches!(it, Problem::Build { .. })));
+    if let [Problem::Build { span, .. }] = failures[..] {
+        let file = match span {
+            None => build.usage.root_file,
+            Some(_) => build.usage.trace.kustomizations.last().copied(),
+        };
+        let file = file.filter(|file| span.is_none_or(|span| span.file != *file));
+        typos.extend(file.and_then(|file| Some((build, wrong_type(file, workspace)?))));
+    }
+    typos
 }
 
 /// The number of errors of a build that are examined. Each parses its file.
@@ -40,8 +52,7 @@ fn typo_at(span: Span, workspace: &Workspace<'_>) -> Option<Ignored> {
     let documents = yaml::parse(&source.text, span.file, &Limits::MANIFEST).ok()?;
     let key = key(documents.first()?, span);
     let is_key = key.is_some();
-    let (name, intended) = (key.or_else(|| type_field(documents.first()?, span)))
-        .or_else(|| entry(documents.first()?, span, directory, workspace))?;
+    let (name, intended) = key.or_else(|| entry(documents.first()?, span, directory, workspace))?;
     let reason = IgnoredReason::Misspelt { intended, is_key };
     Some(Ignored { span, name, reason })
 }
@@ -54,28 +65,45 @@ fn key(kustomization: &Node, span: Span) -> Option<(EcoString, EcoString)> {
     Some((key.clone(), (*intended).into()))
 }
 
-/// Corrects the `kind`, or the version in `apiVersion`.
-fn type_field(kustomization: &Node, span: Span) -> Option<(EcoString, EcoString)> {
+/// Corrects the `kind` of a kustomization file, or the version in its `apiVersion`.
+fn wrong_type(file: FileId, workspace: &Workspace<'_>) -> Option<Ignored> {
     const KINDS: [&str; 2] = ["Kustomization", "Component"];
     const GROUP: &str = "kustomize.config.k8s.io/";
-    let entry = (kustomization.entries().iter()).find(|it| it.value.span == span)?;
-    let written = entry.value.text()?;
-    let mut entries = kustomization.entries().iter();
-    let kind =
-        entries.find(|it| (it.key.as_str()).is_some_and(|key| key.eq_ignore_ascii_case("kind")));
-    let intended: EcoString = match entry.key.as_str()?.to_ascii_lowercase().as_str() {
-        "kind" => (KINDS
-            .into_iter()
-            .find(|it| is_only_match(written, it, KINDS))?)
-        .into(),
-        // With another group, the file is probably a manifest under a reserved name.
-        "apiversion" if written.starts_with(GROUP) => match kind.and_then(|it| it.value.as_str()) {
-            Some("Component") => eco_format!("{GROUP}v1alpha1"),
-            _ => eco_format!("{GROUP}v1beta1"),
-        },
-        _ => return None,
+    let source = workspace.source_map.get(file)?;
+    let documents = yaml::parse(&source.text, file, &Limits::MANIFEST).ok()?;
+    let field = |name: &str| {
+        let mut entries = documents.first()?.entries().iter();
+        let entry = entries.find(|it| {
+            it.key
+                .as_str()
+                .is_some_and(|key| key.eq_ignore_ascii_case(name))
+        })?;
+        Some((
+            entry.value.as_str().filter(|it| !it.is_empty())?,
+            entry.value.span,
+        ))
     };
-    (intended != *written).then(|| (written.clone(), intended))
+    let ((written, span), intended) = match field("kind") {
+        Some((kind, span)) if !KINDS.contains(&kind) => {
+            let intended = KINDS
+                .into_iter()
+                .find(|it| is_only_match(kind, it, KINDS))?;
+            ((kind, span), intended.into())
+        }
+        Some(("Component", _)) => (field("apiVersion")?, eco_format!("{GROUP}v1alpha1")),
+        _ => (field("apiVersion")?, eco_format!("{GROUP}v1beta1")),
+    };
+    // With another group, the file is probably a manifest under a reserved name.
+    let is_typo = intended != written && intended.starts_with(GROUP) == written.starts_with(GROUP);
+    let reason = IgnoredReason::Misspelt {
+        intended,
+        is_key: false,
+    };
+    is_typo.then(|| Ignored {
+        span,
+        name: written.into(),
+        reason,
+    })
 }
 
 fn entry(

@@ -76,20 +76,6 @@ impl Kustomization {
         }
         problems
     }
-
-    /// Returns the location of the first of the [`problems`](Self::problems) in the decoded node.
-    pub(crate) fn problem_span(&self, node: &Node) -> yaml::Span {
-        let span_of = |field: &str| {
-            let mut entries = node.entries().iter();
-            let entry = entries
-                .find(|it| (it.key.as_str()).is_some_and(|key| key.eq_ignore_ascii_case(field)))?;
-            Some(entry.value.span).filter(|span| !span.is_none())
-        };
-        let has_valid_kind = matches!(self.kind.as_str(), "Kustomization" | "Component");
-        (span_of("apiVersion").filter(|_| has_valid_kind))
-            .or_else(|| span_of("kind"))
-            .unwrap_or(yaml::Span::NONE)
-    }
 }
 
 fn required_version(kind: &str) -> &'static str {

@@ -535,15 +535,16 @@ fn a_wrong_type_field_of_a_kustomization_file_is_reported_at_its_line() {
         let has_help = text.contains(&format!("did you mean `{intended}`?"));
         let is_short = !text.contains("accumulating");
         assert!(status == 1 && is_located && has_help && is_short, "{text}");
-        // As in earlier releases, the fingerprint does not depend on the line.
-        let check = ["check", "--offline", "--baseline", "baseline.json"];
-        run_in(&repo, &[&check[..], &["--write-baseline"]].concat());
-        let path = format!("{directory}/kustomization.yaml");
-        repo.write(
-            &path,
-            repo.read(&path).replace(&field, &format!("{field}x")),
-        );
-        let (passed, report, _) = run_in(&repo, &check);
-        assert!(passed, "{report}");
+        // Released fingerprints and ignore comments use the entry that lists a base.
+        if directory == "apps/base" {
+            let path = "apps/kustomization.yaml";
+            repo.write(
+                path,
+                repo.read(path)
+                    .replace("- base", "- base # fluxlint: ignore FL-G008"),
+            );
+            let (passed, report, _) = run_in(&repo, &["check", "--offline"]);
+            assert!(passed, "{report}");
+        }
     }
 }

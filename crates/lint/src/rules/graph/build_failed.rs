@@ -4,10 +4,10 @@ use std::collections::BTreeMap;
 
 use ecow::{EcoString, eco_format};
 use link::{Cause, Import, Linked, Providers};
-use model::internal::{KUSTOMIZATION_FILES, ValueFault};
+use model::internal::ValueFault;
 use model::{Component, Exclusion, Fault, Identity, IgnoredReason, Problem};
 use validation::internal::is_slip;
-use yaml::{Limits, Node, SourceMap, Span};
+use yaml::Span;
 
 use crate::correction::{Correction, Site};
 use crate::sink::FindingBuilder;
@@ -130,6 +130,20 @@ fn correct_typo<'s, 'a>(report: FindingBuilder<'s, 'a>, span: Span) -> FindingBu
     report.correct(correction, [span])
 }
 
+/// Returns the location of a typo that fails a build, if its error has another location.
+fn typo_elsewhere(linked: &Linked<'_>, at: usize) -> Option<Span> {
+    let problems = &linked.component(at)?.problems;
+    let is_located = |typo: &Span| {
+        (problems.iter())
+            .any(|it| matches!(it, Problem::Build { span, .. } if *span == Some(*typo)))
+    };
+    let typos = linked.world.ignored_inputs.iter().filter(|input| {
+        matches!(input.reason, IgnoredReason::Misspelt { .. })
+            && input.components.iter().any(|id| id.index() == at)
+    });
+    typos.map(|it| it.span).find(|span| !is_located(span))
+}
+
 fn typo_at(linked: &Linked<'_>, span: Span) -> Option<Correction> {
     let inputs = linked.world.ignored_inputs.iter();
     inputs.filter(|input| input.span == span).find_map(|input| {
@@ -197,10 +211,9 @@ fn report_failure(
             ..
         } => {
             let object = linked.component(at).and_then(|c| c.object.as_ref());
-            // Released fingerprints locate a wrong `kind` or `apiVersion` at the Flux object.
-            let type_field = span.filter(|span| is_type_field(*span, sink.source_map));
-            let location =
-                (span.filter(|_| type_field.is_none())).or(object.map(|object| object.node.span));
+            let location = span.or(object.map(|object| object.node.span));
+            let elsewhere = typo_elsewhere(linked, at);
+            let span = elsewhere.or(*span);
             // The chain of bases adds nothing to a misspelt value in a kustomization file.
             let error = match span.and_then(|span| typo_at(linked, span)) {
                 Some(typo) if typo.site == Site::Value && *fault != Fault::MissingEntry => {
@@ -213,7 +226,7 @@ fn report_failure(
                 .key(name)
                 .key(legacy::quoted_in(message));
             let mut report = report.at(location.unwrap_or(Span::NONE));
-            report.shown_at = type_field;
+            report.shown_at = elsewhere;
             match fault {
                 // `validate` has no build for the help to refer to.
                 _ if linked.world.standalone => report,
@@ -273,21 +286,6 @@ fn report_failure(
     unresolved(report, linked, &build.unresolved)
         .blocks([link::Event::Component(at, link::Phase::Start)])
         .done();
-}
-
-/// Whether a span is that of the `kind` or `apiVersion` of a kustomization file.
-fn is_type_field(span: Span, source_map: Option<&SourceMap>) -> bool {
-    let file = source_map.and_then(|it| it.get(span.file)).filter(|file| {
-        let name = file.name.rsplit('/').next().unwrap_or_default();
-        KUSTOMIZATION_FILES.contains(&name)
-    });
-    let documents = file.and_then(|it| yaml::parse(&it.text, span.file, &Limits::MANIFEST).ok());
-    (documents.iter().flatten().flat_map(Node::entries)).any(|entry| {
-        let key = entry.key.as_str().unwrap_or_default().to_ascii_lowercase();
-        entry.value.span == span
-            && entry.value.as_str().is_some()
-            && matches!(key.as_str(), "kind" | "apiversion")
-    })
 }
 
 fn is_built_without_source(component: &Component) -> bool {
