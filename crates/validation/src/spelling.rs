@@ -180,7 +180,7 @@ impl<'a> Usage<'a> {
         }
         suggest(
             self.dictionary.correct(Site::Key, name)?,
-            format!("`{name}` contains a word that no known API uses"),
+            format!("`{name}` looks misspelt, compared with the fields of other APIs"),
         )
     }
 }

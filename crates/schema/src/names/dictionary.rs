@@ -84,6 +84,16 @@ impl Dictionary {
         .min()
     }
 
+    /// Whether a word is formed from a known one, as operators name their parts, such as `filer`.
+    fn is_agent_noun(&self, word: &str) -> bool {
+        let word = word.to_ascii_lowercase();
+        word.strip_suffix("er").is_some_and(|stem| {
+            let stems = [stem, &word[..=stem.len()]];
+            (stems.iter())
+                .any(|it| it.len() >= 4 && self.class(it).is_some_and(|it| it < Class::Field))
+        })
+    }
+
     /// Whether `name` has an unknown word that `other` lacks. `HTTP_PORT` and `HTTPS_PORT` have
     /// none, so both are probably meant.
     pub fn has_unknown_word(&self, name: &str, other: &str) -> bool {
@@ -104,6 +114,7 @@ impl Dictionary {
         }
         let found: Vec<_> = words(name)
             .filter(|word| self.class(&name[word.clone()]).is_none())
+            .filter(|word| !self.is_agent_noun(&name[word.clone()]))
             .flat_map(|word| corrections(name, word))
             .filter_map(|(slip, candidate)| {
                 let mut rank = None;
@@ -215,6 +226,8 @@ mod tests {
         let dictionary = Dictionary::default();
         for (written, intended) in [
             ("imge", "image"),
+            ("contaner", "container"),
+            ("cluser", "cluster"),
             ("volumeMounst", "volumeMounts"),
             ("kilnSecurtyContext", "kilnSecurityContext"),
             ("configMMap", "configMap"),
@@ -233,6 +246,8 @@ mod tests {
             "HASS_URL",
             "S3_PUID",
             "sourceIPs",
+            "filer",
+            "filerReplicas",
             "größe",
             "",
         ] {
