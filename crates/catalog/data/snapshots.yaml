@@ -20,7 +20,7 @@ kinds:
         field: parameters[csi.storage.k8s.io/snapshotter-secret-name]
         namespace: "{parameters[csi.storage.k8s.io/snapshotter-secret-namespace]}"
 installs:
-  - {projects: [snapshot-controller, external-snapshotter], groups: snapshot.storage.k8s.io}
+  - {projects: [snapshot-controller, external-snapshotter, openebs, zfs-localpv, lvm-localpv], groups: snapshot.storage.k8s.io}
 controllers:
   - name: snapshot-controller
     images: snapshot-controller

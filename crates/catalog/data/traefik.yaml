@@ -9,7 +9,7 @@ kinds:
     refers:
       - kind: [Service, traefik.io/TraefikService]
         field: [spec.routes|weighted|highestRandomWeight.services, spec.mirroring, spec.mirroring.mirrors, spec.errors.service]
-        effect: Traefik drops the route ("kubernetes service not found")
+        effect: Traefik drops the route ("kubernetes service not found" or "service port not found")
         fails:
           - when: >-
               target.spec.?type.orValue('') != 'ExternalName'
