@@ -178,8 +178,9 @@ pub struct CheckArgs {
     #[arg(long, value_name = "REF", conflicts_with = "write_baseline")]
     pub base: Option<String>,
 
-    /// Let the verdicts decide the exit status, and list Fail and NotProven. --baseline and --base
-    /// never improve a verdict. Default: `gate` in the configuration.
+    /// Let each Kustomization's verdict (see `fluxlint verdict`) decide the exit status, and list
+    /// those that fail or could not be checked. --baseline and --base never improve a verdict.
+    /// Default: `gate` in the configuration.
     #[arg(long, value_enum, conflicts_with = "write_baseline")]
     pub gate: Option<Gate>,
 

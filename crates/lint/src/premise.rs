@@ -79,7 +79,7 @@ impl FindingBuilder<'_, '_> {
                 .premise(doubt.clone().map(Premise::Unknown))
                 .detail(eco_format!("this change deletes it: `{owner}` provides it in the base"))
                 .external(None)
-                .help("keep it, or remove what needs it in the same change"),
+                .help("keep it, or update or remove what needs it in the same change"),
             Gap::Slip(Slip::Omitted(file)) => self.external(None).list_file(file).help(eco_format!(
                 "`{file}` defines it, but Flux does not apply that file: list it under `resources` \
                  of a kustomization.yaml, or declare it under `externals` if it is applied otherwise"

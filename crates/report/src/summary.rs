@@ -90,6 +90,7 @@ impl Summary<'_> {
         let timings = Vec::from_iter(results.iter().filter_map(|result| result.timing.as_ref()));
         let which = match timings.len() {
             0 => return None,
+            2 if results.len() == 2 => "both entrypoints".into(),
             number if number == results.len() => format!("all {all}"),
             number => format!("{number} of {all}"),
         };

@@ -68,11 +68,12 @@ impl Review {
 
     /// Names the version of fluxlint and the base.
     pub(super) fn provenance(&self) -> String {
-        let base = (self.base.as_ref()).map(|base| {
-            format!(
+        let base = (self.base.as_ref()).map(|base| match base.reference == base.commit {
+            true => format!(", compared with `{:.7}`", base.commit),
+            false => format!(
                 ", compared with `{}` at `{:.7}`",
                 base.reference, base.commit
-            )
+            ),
         });
         format!("fluxlint {}{}", self.version, base.unwrap_or_default())
     }

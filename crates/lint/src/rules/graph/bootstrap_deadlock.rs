@@ -73,7 +73,7 @@ fn report(linked: &Linked<'_>, deadlock: &Deadlock, advice: Option<&Advice>, sin
             _ => report.detail(wait.message.clone()),
         };
         if let Some(made) = wait.made {
-            report = report.detail_at("the resource in the previous note comes from here", made);
+            report = report.detail_at("the awaited resource comes from here", made);
         }
     }
     if !deadlock.others.is_empty() {
