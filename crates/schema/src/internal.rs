@@ -44,7 +44,7 @@ pub fn is_null(violation: &Violation) -> bool {
     violation.constraint == Some(Constraint::NotNull)
 }
 
-/// Whether the value that a violation rejects contains `text`.
+/// Whether the value that a violation quotes contains `text`.
 pub fn value_contains(violation: &Violation, text: &str) -> bool {
     (violation.value.as_ref()).is_some_and(|value| value.contains(text))
 }

@@ -97,7 +97,12 @@ impl Walk {
             }
         };
         let mut violation = Violation::new(kind, path, value.span, message);
-        if value.is_scalar() && !self.secret {
+        let is_quoted = match expected {
+            Some("map" | "list" | "boolean") => apply != Apply::ClientSide,
+            Some(_) => false,
+            None => shape.format == "date-time",
+        };
+        if is_quoted && value.is_scalar() && !self.secret {
             violation = violation.rejecting(value);
         }
         suggest_type(&mut violation, value, shape);

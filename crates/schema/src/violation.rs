@@ -80,7 +80,7 @@ pub struct Violation {
     pub(crate) is_redundant: bool,
     /// The edit that the suggestion describes.
     pub(crate) correction: Option<Box<Correction>>,
-    /// The rejected value, as JSON.
+    /// The rejected value as JSON, if the message quotes it.
     pub(crate) value: Option<Box<str>>,
 }
 

@@ -304,8 +304,8 @@ impl Subject<'_> {
             _ => format!("Invalid value{value}: {message}"),
         };
         let violation = Violation::field(ViolationKind::Rule, path, target.span, summary, "");
-        match target.is_scalar() {
-            true => violation.rejecting(target),
+        match context.options.release.0 >= 35 && self.value.is_scalar() {
+            true => violation.rejecting(self.value),
             false => violation,
         }
     }
