@@ -5,8 +5,7 @@
 use std::collections::BTreeMap;
 
 use ecow::EcoString;
-use transition::internal::InactiveDeletion;
-use transition::internal::{inactive_deletions, is_inactive};
+use transition::internal::{InactiveDeletion, inactive_deletions, is_inactive};
 use validation::internal::forced_deletions;
 
 use crate::{Comparison, Error, Project, RenderOptions, Snapshot};

@@ -14,7 +14,8 @@ pub(crate) struct Placement {
     is_removed: bool,
 }
 
-/// Points a finding at another line, and keeps its fingerprint. With `keeps_origin`, a note has its previous location.
+/// Points a finding at another line, and keeps its fingerprint. With `keeps_origin`, a note has
+/// its previous location.
 pub fn place(finding: &mut Finding, span: Span, is_removed: bool, keeps_origin: bool) {
     let origin = origin(finding);
     let previous = finding.span.replace(span);

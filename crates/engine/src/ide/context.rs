@@ -8,8 +8,7 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use ecow::{EcoString, eco_format};
-use model::internal::KUSTOMIZATION_FILES;
-use model::internal::ValuePath;
+use model::internal::{KUSTOMIZATION_FILES, ValuePath};
 use model::{Component, ComponentId, Object, RenderedEntrypoint};
 use yaml::{FileId, Node, SourceMap, Span};
 

@@ -23,7 +23,7 @@ pub(super) fn typos<'a>(
     };
     let problems = build.component.problems.iter();
     let mut typos = Vec::from_iter(problems.take(MAX_PROBLEMS).filter_map(typo));
-    // The error for a wrong type is located at the entry that lists the file, if there is one.
+    // The error for a wrong `kind` or `apiVersion` is located at the entry that lists the file, if any.
     let problems = build.component.problems.iter();
     let failures = Vec::from_iter(problems.filter(|it| matches!(it, Problem::Build { .. })));
     if let [Problem::Build { span, .. }] = failures[..] {

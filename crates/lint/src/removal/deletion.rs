@@ -2,8 +2,7 @@
 
 use ecow::{EcoString, eco_format};
 use model::{Object, ObjectId};
-use transition::internal::Doubt;
-use transition::internal::unapplied_mark;
+use transition::internal::{Doubt, unapplied_mark};
 
 use super::annotate_command;
 use crate::change::keep_annotation;
