@@ -188,6 +188,10 @@ impl Editor {
             return Ok(edited.clone());
         }
         let text = self.text.get(range.clone()).ok_or(Refusal::Missing)?;
+        // In the file this character is content, but the parser would skip it here.
+        if text.starts_with('\u{feff}') {
+            return Err(Refusal::Layout);
+        }
         let is_crlf = |text: &str| Some(text.get(..text.find('\n')?)?.ends_with('\r'));
         let is_crlf = is_crlf(text).or_else(|| is_crlf(&self.text)) == Some(true);
         Document::new(text, if is_crlf { "\r\n" } else { "\n" }).map(Arc::new)
@@ -216,7 +220,7 @@ fn document_around(text: &str, offset: usize) -> Option<Range<usize>> {
     let (before, after) = text.split_at_checked(offset)?;
     let start = match before.rfind("\n---") {
         Some(separator) => separator + 1,
-        None => text.len() - text.trim_start_matches('\u{feff}').len(),
+        None => text.len() - text.strip_prefix('\u{feff}').unwrap_or(text).len(),
     };
     let end = after.find("\n---").map_or(text.len(), |at| offset + at + 1);
     (start <= offset).then_some(start..end)

@@ -93,6 +93,7 @@ fn impossible_edits_are_refused() {
         ("k: &a 1\nb: *a\n", vec![], Operation::Quote, Refusal::Alias),
         ("k: 1 # why\nb: {}\n", vec![], Operation::Move(vec![Hop::Root, "b".into(), "k".into()]), Refusal::Layout),
         ("k: [\n", vec![], Operation::Remove, Refusal::Invalid),
+        ("\u{feff}\u{feff}k: 1\n", vec![], Operation::Remove, Refusal::Layout),
     ];
     for (text, path, operation, refusal) in cases {
         assert_eq!(
