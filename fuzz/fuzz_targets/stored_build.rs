@@ -11,7 +11,7 @@ use yaml::SourceMap;
 const REPOSITORY: &str = "\
 === cluster/kustomization.yaml
 resources: [release.yaml]
-patches: [{target: {name: app}, patch: '[{op: add, path: /spec/values, value: {a: [1, b]}}]'}]
+patches: [{target: {name: app}, patch: '- {op: add, path: /spec/values, value: {a: [1, b]}}'}]
 === cluster/release.yaml
 apiVersion: helm.toolkit.fluxcd.io/v2
 kind: HelmRelease
@@ -65,6 +65,7 @@ fuzz_target!(|edits: Vec<(u16, u8)>| {
     let mut entries = VALID.clone();
     let mut bytes: Vec<&mut u8> = entries.values_mut().flatten().collect();
     let length = bytes.len();
+    assert!(length > 0, "the repository must build, or nothing is stored");
     for (at, byte) in edits {
         *bytes[usize::from(at) % length] = byte;
     }
