@@ -250,7 +250,7 @@ pub(crate) fn cannot_unmarshal(actual: &str, target: &str) -> String {
     format!("json: cannot unmarshal {actual} into Go value of type {target}")
 }
 
-/// Returns the error of decoding a value into the Go type that its format stands for.
+/// Returns the error of decoding a value into the Go type of its format.
 fn decode_error(value: &Node, shape: &Shape, apply: Apply) -> Option<(ViolationKind, String)> {
     use ViolationKind::{Invalid, Type};
     let text = value.text().map_or("", |text| text);

@@ -39,7 +39,7 @@ const OF_PACKAGES: [&str; 6] = [
     "spec.resources.*.chart.path",
     "spec.resources.*.kustomize.path",
 ];
-/// The maximum number of manifests that stand for a directory without a kustomization file.
+/// The maximum number of manifests that are listed for a directory without a kustomization file.
 const MAX_FILES: usize = 20;
 
 fn is_yaml(name: &str) -> bool {
@@ -154,7 +154,7 @@ impl Context<'_> {
         )
     }
 
-    /// Returns the file that the value names, or the files that stand for its directory.
+    /// Returns the file that the value names, or the main files of its directory.
     pub(super) fn named_files(&self) -> Option<Vec<Target>> {
         let tree = self.cursor.project.tree();
         let path = vfs::join(

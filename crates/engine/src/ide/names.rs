@@ -125,7 +125,7 @@ fn import_spans(graph: &DependencyGraph, import: &Import) -> Option<Vec<Span>> {
 }
 
 impl<'a> Context<'a> {
-    /// Returns the namespaces in which the names at the cursor are looked up. Empty stands for any.
+    /// Returns the namespaces in which the names at the cursor are looked up. Empty means any.
     fn namespaces(&self) -> BTreeSet<&'a str> {
         let is_value = self.path.get(1).is_some_and(|it| it == "values");
         let of_object = |(owner, object): &(Owner<'a>, &'a Object)| {

@@ -34,8 +34,9 @@ use FieldType::{
 };
 
 const KUSTOMIZATION: &[Field] = &[
-    ("kind", Embedded(&Str)),
-    ("apiVersion", Embedded(&Str)),
+    // These are embedded too, but a number fails either way, and this keeps released fingerprints.
+    ("kind", Str),
+    ("apiVersion", Str),
     ("metadata", Object(METADATA)),
     ("openapi", StrMap),
     ("namePrefix", Str),
@@ -186,16 +187,8 @@ const GENERATOR_OPTIONS: &[Field] = &[
     ("immutable", Bool),
 ];
 
-const GENERATOR: &[Field] = &[
-    ("namespace", Embedded(&Str)),
-    ("name", Embedded(&Str)),
-    ("behavior", Embedded(&Str)),
-    ("literals", Embedded(&StrList)),
-    ("files", Embedded(&StrList)),
-    ("envs", Embedded(&StrList)),
-    ("env", Embedded(&Str)),
-    ("options", Embedded(&Object(GENERATOR_OPTIONS))),
-];
+/// The fields of a Secret's generator without the last one, `type`.
+const GENERATOR: &[Field] = SECRET_GENERATOR.split_at(SECRET_GENERATOR.len() - 1).0;
 
 const SECRET_GENERATOR: &[Field] = &[
     ("namespace", Embedded(&Str)),
