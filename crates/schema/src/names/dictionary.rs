@@ -84,13 +84,13 @@ impl Dictionary {
         .min()
     }
 
-    /// Whether a word is formed from a known one, as operators name their parts, such as `filer`.
+    /// Whether a word adds `r` to a common one that ends in `e`, as `filer` does. Adding `er` would
+    /// also accept `controler`.
     fn is_agent_noun(&self, word: &str) -> bool {
-        let word = word.to_ascii_lowercase();
-        word.strip_suffix("er").is_some_and(|stem| {
-            let stems = [stem, &word[..=stem.len()]];
-            (stems.iter())
-                .any(|it| it.len() >= 4 && self.class(it).is_some_and(|it| it < Class::Field))
+        word.strip_suffix(['r', 'R']).is_some_and(|stem| {
+            stem.len() >= 4
+                && stem.ends_with(['e', 'E'])
+                && self.class(stem).is_some_and(|it| it < Class::Field)
         })
     }
 
@@ -228,6 +228,7 @@ mod tests {
             ("imge", "image"),
             ("contaner", "container"),
             ("cluser", "cluster"),
+            ("controlerName", "controllerName"),
             ("volumeMounst", "volumeMounts"),
             ("kilnSecurtyContext", "kilnSecurityContext"),
             ("configMMap", "configMap"),
