@@ -6,6 +6,7 @@ mod syntax;
 #[cfg(test)]
 mod tests;
 
+use std::collections::HashSet;
 use std::path::{Path, PathBuf};
 
 use harness::args::Args;
@@ -46,8 +47,8 @@ pub fn run(mut args: Args) -> Result<(), String> {
 fn check() -> Result<(), String> {
     let arguments = ["build", "--workspace", "--test", "released_api"];
     process::output(cargo::command().current_dir(paths::root()).args(arguments))
-        .map_err(|e| format!("{e}; an error in api.rs means that a released item changed"))?;
-    println!("every public item of the last release is still usable");
+        .map_err(|e| format!("{e}; an error in released_api means that a released item changed"))?;
+    println!("every public item of every release is still usable");
     Ok(())
 }
 
@@ -67,10 +68,21 @@ fn record(directory: Option<PathBuf>) -> Result<(), String> {
         .map(|name| read_document(&directory.join(format!("{name}.json"))))
         .collect::<Result<Vec<_>, _>>()?;
     let program = program::generate(&documents)?;
+    let [latest, earlier] =
+        ["api.rs", "earlier.rs"].map(|name| root.join("tools/xtask/tests/released_api").join(name));
     write(
-        &root.join("tools/xtask/tests/released_api/api.rs"),
-        &program,
-    )
+        &earlier,
+        &(text(&earlier)? + &dropped_lines(&text(&latest)?, &program)),
+    )?;
+    write(&latest, &program)
+}
+
+/// Returns the checks of the previous record that a new one lacks. An item that moves to another
+/// crate is recorded only by its name, although its signature is still a promise.
+fn dropped_lines(previous: &str, program: &str) -> String {
+    let kept: HashSet<&str> = program.lines().collect();
+    let dropped = previous.lines().filter(|line| !kept.contains(line));
+    dropped.flat_map(|line| [line, "\n"]).collect()
 }
 
 /// Runs rustdoc and returns its output directory. The target directory is separate, because

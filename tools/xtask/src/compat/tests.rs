@@ -110,3 +110,9 @@ fn only_breaking_changes_fail_to_compile() {
         }
     }
 }
+
+#[test]
+fn a_new_record_keeps_the_checks_that_it_drops() {
+    let dropped = super::dropped_lines("header\nsignature\nkept\n", "header\nname\nkept\n");
+    assert_eq!(dropped, "signature\n");
+}
