@@ -1,25 +1,19 @@
 //! The files of a git commit, read from the object database.
 
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, OnceLock};
 
 use ecow::{EcoString, eco_format};
-use gix::objs::tree::EntryKind;
-use gix::{ObjectId, Repository, ThreadSafeRepository};
-use rustc_hash::FxHashMap;
+use gix::ObjectId;
 
 use crate::disk::MAX_FILE;
+use crate::entries::Entries;
 use crate::listing::Listing;
-use crate::path::child;
-use crate::{Backend, DirEntry, Error, Kind};
-
-/// The maximum number of entries. A few small tree objects can expand to arbitrarily many.
-const MAX_ENTRIES: usize = 1_000_000;
-/// The maximum length of a symlink target in bytes.
-const MAX_TARGET: u64 = 4096;
-/// The maximum directory depth.
-const MAX_DEPTH: usize = 200;
-/// The size in bytes of each reader's cache of delta base objects.
-const OBJECT_CACHE: usize = 4 << 20;
+use crate::modules::{self, Modules};
+use crate::objects::{Fetch, Objects, OpenError};
+use crate::path::below;
+use crate::submodules::Submodule;
+use crate::versioned::{self, GitView, MissingObjects, Versioned};
+use crate::{Backend, DirEntry, Error, GitRepository, Kind};
 
 /// The files of one commit. Like [`crate::WorkTree`], it omits symlinks, submodules and
 /// non-UTF-8 names.
@@ -29,45 +23,51 @@ const OBJECT_CACHE: usize = 4 << 20;
 pub struct Commit {
     id: ObjectId,
     listing: Listing,
-    blobs: FxHashMap<EcoString, ObjectId>,
-    links: Vec<(EcoString, ObjectId)>,
-    submodules: Vec<(EcoString, ObjectId)>,
-    readers: Readers,
+    entries: Entries,
+    objects: Objects,
+    submodules: OnceLock<Vec<Submodule>>,
     max_file: u64,
 }
 
+/// Like [`GitRepository::commit`], and in a partial clone gets the files below the repository's
+/// prefix with `fetch`. Without it, fails if files are missing that a run is likely to read.
+pub fn open_commit(
+    repository: &GitRepository,
+    revision: &str,
+    fetch: Option<Fetch>,
+) -> Result<Commit, OpenError> {
+    let commit = Commit::new(repository, revision, fetch)?;
+    let Entries { files, links, .. } = &commit.entries;
+    commit.objects.prefetch(files, links)?;
+    Ok(commit)
+}
+
 impl Commit {
-    /// The files below the tree object `tree` of the commit `id`.
     pub(crate) fn new(
-        shared: &Arc<ThreadSafeRepository>,
-        id: ObjectId,
-        tree: ObjectId,
-    ) -> Result<Self, Error> {
-        let readers = Readers::new(shared.clone());
-        let mut commit = Commit {
+        repository: &GitRepository,
+        revision: &str,
+        fetch: Option<Fetch>,
+    ) -> Result<Self, OpenError> {
+        let (id, tree) = repository.resolve(revision).map_err(OpenError::Revision)?;
+        let objects = Objects::new(repository.clone(), Some(id), fetch);
+        let mut entries = Entries::default();
+        entries.add_trees(&objects, vec![(EcoString::new(), tree)])?;
+        let mut listing = Listing::default();
+        for directory in entries.directories.keys() {
+            listing.add_dir(directory);
+        }
+        for file in entries.files.keys() {
+            listing.add_file(file);
+        }
+        listing.finish();
+        Ok(Commit {
             id,
-            listing: Listing::default(),
-            blobs: FxHashMap::default(),
-            links: Vec::new(),
-            submodules: Vec::new(),
-            readers,
+            listing,
+            entries,
+            objects,
+            submodules: OnceLock::new(),
             max_file: MAX_FILE,
-        };
-        commit.listing.add_dir("");
-        commit.readers.clone().with(|repository| {
-            let mut names = 0;
-            let mut open = vec![(EcoString::new(), tree, 0)];
-            while let Some((path, tree, depth)) = open.pop() {
-                if depth > MAX_DEPTH {
-                    return Err(Error::Io(path, "directories nest too deeply".into()));
-                }
-                let below = commit.directory(repository, &path, tree, &mut names)?;
-                open.extend(below.into_iter().map(|(path, id)| (path, id, depth + 1)));
-            }
-            Ok(())
-        })?;
-        commit.listing.finish();
-        Ok(commit)
+        })
     }
 
     /// Sets the maximum readable file size in bytes.
@@ -84,89 +84,28 @@ impl Commit {
     /// Returns the path and unresolved target of each symlink. Skips targets that are too long
     /// or not UTF-8.
     pub fn links(&self) -> Result<Vec<(EcoString, EcoString)>, Error> {
-        self.readers.with(|repository| {
-            let mut links = Vec::new();
-            for (path, id) in &self.links {
-                let header = repository.find_header(*id);
-                if header.map_err(|_| missing(path, *id))?.size() > MAX_TARGET {
-                    continue;
-                }
-                let object = find(repository, path, *id)?;
-                if let Ok(target) = std::str::from_utf8(&object.data) {
-                    links.push((path.clone(), target.into()));
-                }
-            }
-            Ok(links)
-        })
+        let mut links = Vec::new();
+        for (path, id) in &self.entries.links {
+            let target = self.objects.link_target(path, *id)?;
+            links.extend(target.map(|target| (path.clone(), target)));
+        }
+        links.sort_unstable();
+        Ok(links)
     }
 
     /// Returns the path and commit hash of each submodule.
     pub fn submodules(&self) -> Vec<(EcoString, EcoString)> {
-        let submodules = self.submodules.iter();
+        let submodules = self.entries.submodules.iter();
         submodules
             .map(|(path, id)| (path.clone(), eco_format!("{id}")))
             .collect()
     }
-
-    /// Adds a directory's entries and returns its subdirectories.
-    fn directory(
-        &mut self,
-        repository: &Repository,
-        path: &str,
-        tree: ObjectId,
-        names: &mut usize,
-    ) -> Result<Vec<(EcoString, ObjectId)>, Error> {
-        let mut directories = Vec::new();
-        let object = find(repository, path, tree)?;
-        for entry in gix::objs::TreeRefIter::from_bytes(&object.data, tree.kind()) {
-            let entry = entry.map_err(|error| broken(path, &error))?;
-            *names += 1;
-            if *names > MAX_ENTRIES {
-                let message = "too many files (more than 1,000,000)";
-                return Err(Error::Io(path.into(), message.into()));
-            }
-            let Some(name) = std::str::from_utf8(entry.filename).ok().filter(is_name) else {
-                continue;
-            };
-            let path = child(path, name);
-            match entry.mode.kind() {
-                EntryKind::Tree => {
-                    self.listing.add_dir(&path);
-                    directories.push((path, entry.oid.to_owned()));
-                }
-                EntryKind::Blob | EntryKind::BlobExecutable => {
-                    self.listing.add_file(&path);
-                    self.blobs.insert(path, entry.oid.to_owned());
-                }
-                EntryKind::Link => self.links.push((path, entry.oid.to_owned())),
-                EntryKind::Commit => self.submodules.push((path, entry.oid.to_owned())),
-            }
-        }
-        Ok(directories)
-    }
-}
-
-/// Whether git would check out this name. Tree objects are untrusted.
-fn is_name(name: &&str) -> bool {
-    !matches!(*name, "" | "." | ".." | ".git") && !name.contains('/')
 }
 
 impl Backend for Commit {
     fn read(&self, path: &str) -> Result<Arc<[u8]>, Error> {
         self.listing.check_file(path)?;
-        let id = self
-            .blobs
-            .get(path)
-            .ok_or_else(|| Error::NotFound(path.into()))?;
-        self.readers.with(|repository| {
-            let header = repository.find_header(*id);
-            let size = header.map_err(|_| missing(path, *id))?.size();
-            if size > self.max_file {
-                return Err(Error::TooLarge(path.into(), size));
-            }
-            let mut object = find(repository, path, *id)?;
-            Ok(std::mem::take(&mut object.data).into())
-        })
+        self.objects.read(path, &self.entries.files, self.max_file)
     }
 
     fn list(&self, path: &str) -> Result<Vec<DirEntry>, Error> {
@@ -176,52 +115,44 @@ impl Backend for Commit {
     fn probe(&self, path: &str) -> Option<Kind> {
         self.listing.probe(path)
     }
-}
 
-fn find<'r>(
-    repository: &'r Repository,
-    path: &str,
-    id: ObjectId,
-) -> Result<gix::Object<'r>, Error> {
-    match repository.try_find_object(id) {
-        Ok(Some(object)) => Ok(object),
-        Ok(None) => Err(missing(path, id)),
-        Err(error) => Err(broken(path, &error)),
+    fn git_object(&self, path: &str) -> Option<versioned::ObjectId> {
+        let Entries {
+            files, directories, ..
+        } = &self.entries;
+        let id = directories.get(path).or_else(|| files.get(path))?;
+        Some((*id).into())
+    }
+
+    fn git_view(&self) -> Option<GitView<'_>> {
+        Some(GitView::of(self))
     }
 }
 
-fn missing(path: &str, id: ObjectId) -> Error {
-    let message = eco_format!("git object {id} is not in the repository");
-    Error::Io(path.into(), message)
-}
-
-fn broken(path: &str, error: &dyn std::fmt::Display) -> Error {
-    Error::Io(path.into(), eco_format!("{error}"))
-}
-
-/// A pool of object database readers, which are single-threaded and costly to create.
-#[derive(Clone)]
-struct Readers(Arc<(Arc<ThreadSafeRepository>, Mutex<Vec<Repository>>)>);
-
-impl Readers {
-    fn new(shared: Arc<ThreadSafeRepository>) -> Self {
-        Readers(Arc::new((shared, Mutex::default())))
+impl Versioned for Commit {
+    fn link_objects(&self) -> Vec<(EcoString, versioned::ObjectId)> {
+        let links = self.entries.links.iter();
+        links
+            .map(|(path, id)| (path.clone(), (*id).into()))
+            .collect()
     }
 
-    fn with<T>(&self, read: impl FnOnce(&Repository) -> T) -> T {
-        let (shared, idle) = &*self.0;
-        let idle = || match idle.lock() {
-            Ok(idle) => idle,
-            Err(poisoned) => poisoned.into_inner(),
-        };
-        let known = idle().pop();
-        let repository = known.unwrap_or_else(|| {
-            let mut repository = shared.to_thread_local();
-            repository.object_cache_size_if_unset(OBJECT_CACHE);
-            repository
-        });
-        let result = read(&repository);
-        idle().push(repository);
-        result
+    fn open_submodules(&self) -> &[Submodule] {
+        self.submodules.get_or_init(|| {
+            let modules = Modules::parse(&self.read(modules::FILE).unwrap_or_default());
+            let prefix = self.objects.repository.prefix();
+            let recorded = self.entries.submodules.iter();
+            let mut found: Vec<Submodule> = recorded
+                .filter(|(path, _)| below(path, prefix).is_some())
+                .map(|(path, commit)| modules.at_commit(&self.objects, path, *commit))
+                .collect();
+            modules.add_unrecorded(&mut found, |path| self.listing.probe(path).is_none());
+            found
+        })
+    }
+
+    fn missing_objects(&self) -> Option<MissingObjects> {
+        let inner = || modules::missing_objects(self.submodules.get()?);
+        self.objects.missing().or_else(inner)
     }
 }

@@ -5,20 +5,36 @@
 //! root itself is the empty path. Nothing outside the root can be read.
 
 mod archive;
+mod changes;
 #[cfg(feature = "git")]
 mod commit;
+#[cfg(feature = "git")]
+mod convert;
 mod disk;
+#[cfg(feature = "git")]
+mod entries;
 mod filtered;
 mod gitindex;
+#[cfg(feature = "git")]
+mod index;
 mod links;
 mod listing;
 mod mapped;
 mod memory;
+#[cfg(feature = "git")]
+mod modules;
+#[cfg(feature = "git")]
+mod objects;
 mod overlay;
 mod path;
 mod record;
+mod replace;
 #[cfg(feature = "git")]
 mod repository;
+mod submodules;
+mod versioned;
+#[cfg(feature = "git")]
+mod working_copy;
 mod worktree;
 
 use std::sync::Arc;
@@ -40,11 +56,27 @@ pub use repository::{GitRepository, RevisionError};
 pub use worktree::WorkTree;
 
 /// Items for the other crates of fluxlint. They are not part of the supported API.
-#[cfg(feature = "git")]
 #[doc(hidden)]
 pub mod internal {
-    pub use crate::repository::{default_branch, messages};
+    pub use crate::changes::changed_paths;
+    pub use crate::path::below;
+    pub use crate::replace::{Change, is_stream, replace, replace_all};
+    pub use crate::submodules::{
+        Submodule, Unread, is_unread_submodule, submodules, with_submodules,
+    };
+    pub use crate::versioned::{
+        GitView, MissingObjects, ObjectId, Versioned, missing_objects, object_id, skipped_link,
+        untracked, with_smudged_files,
+    };
     pub use crate::worktree::scan_with_unsaved;
+    #[cfg(feature = "git")]
+    pub use crate::{
+        commit::open_commit,
+        convert::{has_crlf, to_lf},
+        objects::{Fetch, OpenError, Promisor},
+        repository::{commit_id, count_commits, default_branch, messages},
+        working_copy::{ReadOptions, WorkingCopy},
+    };
 }
 
 /// The type of an entry.
@@ -112,6 +144,16 @@ pub trait Backend: Send + Sync {
     /// Returns the path to show to users, which differs for files mapped from another tree.
     fn origin(&self, path: &str) -> EcoString {
         path.into()
+    }
+    /// Returns the object that Git stores or would store for a file or directory, if it is known.
+    #[doc(hidden)]
+    fn git_object(&self, _path: &str) -> Option<internal::ObjectId> {
+        None
+    }
+    /// Returns the commit or working tree that the files come from.
+    #[doc(hidden)]
+    fn git_view(&self) -> Option<internal::GitView<'_>> {
+        None
     }
 }
 

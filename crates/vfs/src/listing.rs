@@ -68,6 +68,31 @@ impl Listing {
         }
     }
 
+    /// Removes a file, or a directory with its contents.
+    #[cfg(feature = "git")]
+    pub(crate) fn remove(&mut self, path: &str) {
+        let (dir, name) = split(path);
+        if let Some(names) = self.dirs.get_mut(dir) {
+            names.retain(|entry| entry.name != name);
+        }
+        let mut pending = vec![EcoString::from(path)];
+        while let Some(dir) = pending.pop() {
+            let entries = self.dirs.remove(&dir).into_iter().flatten();
+            pending.extend(entries.map(|entry| crate::path::child(&dir, &entry.name)));
+        }
+    }
+
+    /// Returns the paths of all files, in no particular order.
+    #[cfg(feature = "git")]
+    pub(crate) fn files(&self) -> Vec<EcoString> {
+        let mut files = Vec::new();
+        for (dir, entries) in &self.dirs {
+            let names = entries.iter().filter(|entry| !entry.directory);
+            files.extend(names.map(|entry| crate::path::child(dir, &entry.name)));
+        }
+        files
+    }
+
     /// Lists a directory.
     pub(crate) fn list(&self, path: &str) -> Result<Vec<DirEntry>, Error> {
         match self.dirs.get(path) {

@@ -6,6 +6,7 @@ use ecow::EcoString;
 use rustc_hash::FxHashMap;
 
 use crate::listing::Listing;
+use crate::versioned::{GitView, ObjectId};
 use crate::{Backend, DirEntry, Error, Kind, Tree, normalize};
 
 /// One directory of a tree as a tree of its own. Nothing above it can be read.
@@ -50,6 +51,16 @@ impl Backend for Subtree {
 
     fn origin(&self, path: &str) -> EcoString {
         self.tree.0.origin(&self.full(path))
+    }
+
+    fn git_object(&self, path: &str) -> Option<ObjectId> {
+        self.tree.0.git_object(&self.full(path))
+    }
+
+    fn git_view(&self) -> Option<GitView<'_>> {
+        let view = self.tree.0.git_view()?;
+        let prefix = crate::join(&view.prefix, &self.root).ok()?;
+        Some(GitView { prefix, ..view })
     }
 }
 

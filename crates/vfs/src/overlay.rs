@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use ecow::EcoString;
 
+use crate::versioned::{GitView, ObjectId};
 use crate::{Backend, DirEntry, Error, Kind, Memory, Tree};
 
 /// In-memory files over another tree. Directories in both layers are merged. Otherwise an upper
@@ -72,6 +73,17 @@ impl Backend for Overlay {
 
     fn origin(&self, path: &str) -> EcoString {
         self.lower.0.origin(path)
+    }
+
+    fn git_object(&self, path: &str) -> Option<ObjectId> {
+        if self.upper.probe(path).is_some() || self.hidden(path) {
+            return None;
+        }
+        self.lower.0.git_object(path)
+    }
+
+    fn git_view(&self) -> Option<GitView<'_>> {
+        self.lower.0.git_view()
     }
 }
 

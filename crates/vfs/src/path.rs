@@ -47,6 +47,25 @@ pub(crate) fn child(dir: &str, name: &str) -> EcoString {
     }
 }
 
+/// Returns the rest of a path that is the directory `dir` or is in it. Both are normalized.
+pub fn below<'a>(path: &'a str, dir: &str) -> Option<&'a str> {
+    match path.strip_prefix(dir)? {
+        rest if rest.is_empty() || dir.is_empty() => Some(rest),
+        rest => rest.strip_prefix('/'),
+    }
+}
+
+/// Quotes a path for a command that the user may paste into a shell.
+pub(crate) fn shell_word(path: &str) -> EcoString {
+    let is_plain = |c: char| c.is_alphanumeric() || "/._-+@:".contains(c);
+    let start = if path.starts_with('-') { "./" } else { "" };
+    if path.chars().all(is_plain) {
+        ecow::eco_format!("{start}{path}")
+    } else {
+        ecow::eco_format!("'{start}{}'", path.replace('\'', r"'\''"))
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -5,6 +5,7 @@ use std::sync::{Arc, Mutex, MutexGuard};
 
 use ecow::EcoString;
 
+use crate::versioned::GitView;
 use crate::{Backend, DirEntry, Error, Kind, Tree};
 
 /// The accesses that a computation made. If they have the same results in another tree, so does
@@ -101,6 +102,10 @@ impl Backend for Recorder {
 
     fn origin(&self, path: &str) -> EcoString {
         self.tree.0.origin(path)
+    }
+
+    fn git_view(&self) -> Option<GitView<'_>> {
+        self.tree.0.git_view()
     }
 }
 

@@ -1,12 +1,13 @@
 //! Resolves Git revisions to file trees.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use ecow::{EcoString, eco_format};
 use gix::bstr::ByteSlice;
 use gix::{ObjectId, ThreadSafeRepository};
 
+use crate::objects::OpenError;
 use crate::{Commit, Error};
 
 /// A Git repository on disk, bare or with a working tree. User and system configuration is
@@ -14,6 +15,8 @@ use crate::{Commit, Error};
 #[derive(Clone)]
 pub struct GitRepository {
     shared: Arc<ThreadSafeRepository>,
+    /// The canonical root of the working tree, or Git directory, that was opened.
+    directory: PathBuf,
     /// The requested directory, relative to the root of the working tree.
     prefix: EcoString,
 }
@@ -57,6 +60,7 @@ impl GitRepository {
         let shared = options.open(dir).map_err(no_repository)?;
         Ok(GitRepository {
             shared: Arc::new(shared),
+            directory: dir.canonicalize().map_err(no_repository)?,
             prefix: EcoString::new(),
         })
     }
@@ -67,14 +71,23 @@ impl GitRepository {
         let mut cause = None;
         for above in dir.ancestors() {
             match GitRepository::open(above) {
-                Ok(mut found) => {
-                    found.prefix = below(above, &dir)?;
-                    return Ok(found);
-                }
+                Ok(found) => return Ok(found.with_prefix(below(above, &dir)?)),
                 Err(error) => cause = cause.or(Some(error)),
             }
         }
         Err(cause.unwrap_or_else(|| no_repository("no directory")))
+    }
+
+    pub(crate) fn with_prefix(self, prefix: EcoString) -> Self {
+        GitRepository { prefix, ..self }
+    }
+
+    pub(crate) fn directory(&self) -> &Path {
+        &self.directory
+    }
+
+    pub(crate) fn local(&self) -> gix::Repository {
+        self.shared.to_thread_local()
     }
 
     /// Returns the directory passed to [`GitRepository::around`], relative to the repository
@@ -100,8 +113,14 @@ impl GitRepository {
     /// Returns the files of a commit. `revision` uses `git rev-parse` syntax: a branch, a tag,
     /// a full or abbreviated hash, `HEAD~2` and so on.
     pub fn commit(&self, revision: &str) -> Result<Commit, RevisionError> {
-        let (id, tree) = self.resolve(revision)?;
-        Commit::new(&self.shared, id, tree).map_err(RevisionError::Broken)
+        Commit::new(self, revision, None).map_err(|error| match error {
+            OpenError::Revision(error) => error,
+            OpenError::Files(error) => RevisionError::Broken(error),
+            OpenError::Missing(missing) => {
+                let message = "its git object is not in the repository";
+                RevisionError::Broken(Error::Io(missing.path, message.into()))
+            }
+        })
     }
 
     /// Returns the hash of the tree object that a commit has at [`GitRepository::prefix`].
@@ -128,7 +147,8 @@ impl GitRepository {
         self.shared.to_thread_local().is_shallow().unwrap_or(false)
     }
 
-    fn resolve(&self, revision: &str) -> Result<(ObjectId, ObjectId), RevisionError> {
+    /// Returns the commit of a revision, and its tree.
+    pub(crate) fn resolve(&self, revision: &str) -> Result<(ObjectId, ObjectId), RevisionError> {
         let repository = self.shared.to_thread_local();
         let unknown = |error: gix::Error| {
             let cause = eco_format!("{error}");
@@ -172,6 +192,20 @@ pub fn default_branch(repository: &GitRepository) -> Option<String> {
     })
 }
 
+/// Returns the hash of the commit that a revision names.
+pub fn commit_id(repository: &GitRepository, revision: &str) -> Option<String> {
+    Some(repository.resolve(revision).ok()?.0.to_string())
+}
+
+/// Returns the number of commits that `head` has and `base` lacks.
+pub fn count_commits(repository: &GitRepository, base: &str, head: &str) -> Option<usize> {
+    let (base, _) = repository.resolve(base).ok()?;
+    let (head, _) = repository.resolve(head).ok()?;
+    let local = repository.local();
+    let commits = local.rev_walk([head]).with_hidden([base]).all().ok()?;
+    Some(commits.map_while(Result::ok).count())
+}
+
 /// Returns the messages of the commits that `head` has and `base` lacks.
 pub fn messages(
     repository: &GitRepository,
@@ -195,7 +229,7 @@ fn no_repository(error: impl std::fmt::Display) -> RevisionError {
     RevisionError::NoRepository(eco_format!("{error}"))
 }
 
-fn below(root: &Path, dir: &Path) -> Result<EcoString, RevisionError> {
+pub(crate) fn below(root: &Path, dir: &Path) -> Result<EcoString, RevisionError> {
     let rest = dir.strip_prefix(root).ok().and_then(Path::to_str);
     match rest.map(crate::normalize) {
         Some(Ok(path)) => Ok(path),

@@ -26,8 +26,11 @@ const MAX_DEPTH: usize = 200;
 /// omitted, as in Flux, and so are non-UTF-8 names. User and system ignore files do not apply.
 #[derive(Clone, Debug)]
 pub struct WorkTree {
-    root: PathBuf,
-    listing: Listing,
+    pub(crate) root: PathBuf,
+    pub(crate) listing: Listing,
+    /// The symlinks that Git would commit.
+    #[cfg_attr(not(feature = "git"), expect(dead_code))]
+    pub(crate) links: Vec<EcoString>,
     git: bool,
     max_file: u64,
 }
@@ -62,16 +65,18 @@ pub fn scan_with_unsaved<'a>(
         git: git.as_ref(),
         unsaved: Listing::from_files(unsaved),
         listing: Listing::default(),
+        links: Vec::new(),
         rules: git.iter().flat_map(|git| git.exclude.clone()).collect(),
         names: 0,
     };
     walk.listing.add_dir("");
     walk.directory("", false, 0)?;
-    let mut listing = walk.listing;
+    let (mut listing, links) = (walk.listing, walk.links);
     listing.finish();
     Ok(WorkTree {
         root,
         listing,
+        links,
         git: git.is_some(),
         max_file: MAX_FILE,
     })
@@ -107,11 +112,7 @@ impl Git {
         let Some(dir) = git_dir(root)? else {
             return Ok(None);
         };
-        // A linked working tree has its own index and shares everything else.
-        let common = match fs::read_to_string(dir.join("commondir")) {
-            Ok(text) => dir.join(text.trim_end()),
-            Err(_) => dir.clone(),
-        };
+        let common = common_dir(&dir);
         let tracked = tracked_files(&dir, &common)?;
         let mut tracked_dirs = FxHashSet::default();
         for path in &tracked {
@@ -132,8 +133,16 @@ impl Git {
     }
 }
 
+/// Returns the directory that a linked working tree shares. It has only its own index.
+pub(crate) fn common_dir(git_dir: &Path) -> PathBuf {
+    match fs::read_to_string(git_dir.join("commondir")) {
+        Ok(text) => git_dir.join(text.trim_end()),
+        Err(_) => git_dir.into(),
+    }
+}
+
 /// Returns the Git directory: `.git`, or the target of a `.git` file.
-fn git_dir(root: &Path) -> Result<Option<PathBuf>, Error> {
+pub(crate) fn git_dir(root: &Path) -> Result<Option<PathBuf>, Error> {
     let dot = root.join(".git");
     let Ok(metadata) = fs::metadata(&dot) else {
         return Ok(None);
@@ -153,8 +162,7 @@ fn git_dir(root: &Path) -> Result<Option<PathBuf>, Error> {
 }
 
 fn tracked_files(dir: &Path, common: &Path) -> Result<FxHashSet<EcoString>, Error> {
-    let config = fs::read_to_string(common.join("config")).unwrap_or_default();
-    let id_length = if uses_sha256(&config) { 32 } else { 20 };
+    let id_length = if uses_sha256(common) { 32 } else { 20 };
     let read = |name: &str| match fs::read(dir.join(name)) {
         Ok(bytes) => GitIndex::parse(&bytes, id_length)
             .ok_or_else(|| Error::Io(".git/index".into(), "not an index of version 2 to 4".into())),
@@ -170,7 +178,8 @@ fn tracked_files(dir: &Path, common: &Path) -> Result<FxHashSet<EcoString>, Erro
     Ok(files)
 }
 
-fn uses_sha256(config: &str) -> bool {
+pub(crate) fn uses_sha256(common: &Path) -> bool {
+    let config = fs::read_to_string(common.join("config")).unwrap_or_default();
     config.lines().any(|line| {
         line.split_once('=').is_some_and(|(key, value)| {
             key.trim().eq_ignore_ascii_case("objectformat")
@@ -199,6 +208,7 @@ struct Walk<'a> {
     git: Option<&'a Git>,
     unsaved: Listing,
     listing: Listing,
+    links: Vec<EcoString>,
     /// The rules that apply to the current directory, innermost last.
     rules: Vec<Gitignore>,
     names: usize,
@@ -210,7 +220,8 @@ impl Walk<'_> {
         if depth > MAX_DEPTH {
             return Err(Error::Io(dir.into(), "directories nest too deeply".into()));
         }
-        let names = self.names_in(dir)?;
+        let mut links = Vec::new();
+        let names = self.names_in(dir, &mut links)?;
         if depth > 0 && names.iter().any(|(name, _)| name == ".git") && !self.tracks_below(dir) {
             return Ok(());
         }
@@ -226,6 +237,11 @@ impl Walk<'_> {
         for (name, kind) in &names {
             if name != ".git" {
                 self.name(&child(dir, name), *kind, ignored, depth)?;
+            }
+        }
+        for path in links {
+            if self.tracks(&path) || !ignored && !self.is_ignored(&path, Kind::File) {
+                self.links.push(path);
             }
         }
         self.rules.truncate(known);
@@ -244,8 +260,12 @@ impl Walk<'_> {
         Ok(())
     }
 
-    /// Lists the regular files and directories in `dir`.
-    fn names_in(&mut self, dir: &str) -> Result<Vec<(EcoString, Kind)>, Error> {
+    /// Lists the regular files and directories in `dir`, and adds its symlinks to `links`.
+    fn names_in(
+        &mut self,
+        dir: &str,
+        links: &mut Vec<EcoString>,
+    ) -> Result<Vec<(EcoString, Kind)>, Error> {
         let fail = |error: std::io::Error| io_error(dir, &error);
         let path = self.root.join(dir);
         let unsaved = self.unsaved.list(dir).unwrap_or_default();
@@ -271,6 +291,10 @@ impl Walk<'_> {
             let kind = match entry.file_type().map_err(fail)? {
                 kind if kind.is_dir() => Kind::Directory,
                 kind if kind.is_file() => Kind::File,
+                kind if kind.is_symlink() => {
+                    links.extend(entry.file_name().to_str().map(|name| child(dir, name)));
+                    continue;
+                }
                 _ => continue,
             };
             if let Some(name) = entry.file_name().to_str() {
