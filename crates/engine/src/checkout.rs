@@ -6,7 +6,8 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use ecow::EcoString;
-use vfs::{Disk, Kind, MAX_FILE, Memory, Overlay, Tree};
+use vfs::internal::below;
+use vfs::{Backend, DirEntry, Disk, Kind, MAX_FILE, Memory, Overlay, Tree};
 
 use crate::host::Buffers;
 
@@ -25,6 +26,8 @@ pub(crate) struct Checkout {
     prefix: EcoString,
     /// The unsaved files that `tree` contains, by their path in the repository.
     buffers: Buffers,
+    /// The files of the project, if they include those that a sparse checkout omits.
+    working_tree: Option<Tree>,
 }
 
 /// The reason why a path is not read. It never quotes a link, whose target could be anything.
@@ -59,7 +62,19 @@ impl Checkout {
             prefix: slashed(root.strip_prefix(top).unwrap_or(Path::new(""))),
             top: Some(top.into()),
             buffers: Buffers::new(),
+            working_tree: None,
         })
+    }
+
+    /// Adds the files and links of the project that a sparse checkout omits.
+    pub fn with_skipped(mut self, working_tree: &Tree) -> Self {
+        self.tree = Tree::new(WithSkipped {
+            disk: self.tree,
+            project: working_tree.clone(),
+            prefix: self.prefix.clone(),
+        });
+        self.working_tree = Some(working_tree.clone());
+        self
     }
 
     /// Adds the unsaved files of the project. Saving a link would write to its target.
@@ -93,6 +108,7 @@ impl Checkout {
             top: root.and_then(|root| Some(root.ancestors().nth(depth)?.into())),
             prefix: prefix.into(),
             buffers: Buffers::new(),
+            working_tree: None,
         })
     }
 
@@ -104,6 +120,7 @@ impl Checkout {
             top: None,
             prefix: EcoString::new(),
             buffers: Buffers::new(),
+            working_tree: None,
         }
     }
 
@@ -191,7 +208,11 @@ impl Checkout {
     fn link(&self, path: &str) -> Option<PathBuf> {
         match &self.links {
             Some(links) => links.get(path).map(|target| target.as_str().into()),
-            None => self.top.as_ref()?.join(path).read_link().ok(),
+            None => self.top.as_ref()?.join(path).read_link().ok().or_else(|| {
+                let path = below(path, &self.prefix)?;
+                let target = vfs::internal::skipped_link(self.working_tree.as_ref()?, path)?;
+                Some(target.as_str().into())
+            }),
         }
     }
 
@@ -220,7 +241,11 @@ impl Checkout {
     /// credentials in such files.
     pub fn refuse_ignored(&self, name: &str, path: &str) -> Result<(), LinkError> {
         let is_followed = vfs::join(&self.prefix, name).is_ok_and(|own| own != path);
-        let top = (self.top.as_ref()).filter(|_| is_followed && self.links.is_none());
+        let is_on_disk = self.location(path).is_some_and(|file| file.exists());
+        let top = self
+            .top
+            .as_ref()
+            .filter(|_| is_followed && is_on_disk && self.links.is_none());
         match top.map(|top| vfs::WorkTree::new(top).map(Tree::new)) {
             Some(Ok(files)) if files.probe(path).is_none() => Err(LinkError::Ignored),
             _ => Ok(()),
@@ -230,6 +255,42 @@ impl Checkout {
     /// Returns the location of a resolved path in the working tree.
     pub fn location(&self, path: &str) -> Option<PathBuf> {
         Some(self.top.as_ref()?.join(path))
+    }
+}
+
+/// The disk, and the files of the project that only the index has.
+struct WithSkipped {
+    disk: Tree,
+    project: Tree,
+    prefix: EcoString,
+}
+
+impl WithSkipped {
+    /// Returns the path in the project of a file that is not checked out.
+    fn skipped<'a>(&self, path: &'a str) -> Option<&'a str> {
+        let inner = below(path, &self.prefix)?;
+        // An editor's list of files can still have one that was deleted, but Git has no object.
+        let is_skipped = self.disk.probe(path).is_none()
+            && vfs::internal::object_id(&self.project, inner).is_some();
+        is_skipped.then_some(inner)
+    }
+}
+
+impl Backend for WithSkipped {
+    fn read(&self, path: &str) -> Result<Arc<[u8]>, vfs::Error> {
+        match self.skipped(path) {
+            Some(inner) => self.project.read(inner),
+            None => self.disk.read(path),
+        }
+    }
+
+    fn list(&self, path: &str) -> Result<Vec<DirEntry>, vfs::Error> {
+        self.disk.list(path)
+    }
+
+    fn probe(&self, path: &str) -> Option<Kind> {
+        let skipped = || self.skipped(path).map(|_| Kind::File);
+        self.disk.probe(path).or_else(skipped)
     }
 }
 

@@ -5,7 +5,8 @@ use std::sync::Arc;
 
 use config::{Config, Extensions};
 use lint::Notice;
-use vfs::{Tree, WorkTree};
+use vfs::Tree;
+use vfs::internal::{Fetch, OpenError, ReadOptions, WorkingCopy};
 use yaml::{SourceMap, Span};
 
 use crate::checkout::Checkout;
@@ -28,6 +29,15 @@ pub struct OpenOptions {
     pub config: ConfigSource,
     /// The programs that the configuration may run, spelt as it names them.
     pub allowed_programs: Vec<String>,
+    /// Whether `git` may fetch the objects that a partial clone lacks.
+    #[doc(hidden)]
+    pub fetches_objects: bool,
+    /// Whether files keep the line endings that they have on disk, as positions in an editor need.
+    #[doc(hidden)]
+    pub keeps_line_endings: bool,
+    /// Whether the project is not rendered, so that a sparse, partial clone may lack its files.
+    #[doc(hidden)]
+    pub reads_only_settings: bool,
 }
 
 impl OpenOptions {
@@ -38,6 +48,19 @@ impl OpenOptions {
             ..Self::default()
         }
     }
+
+    pub(crate) fn read_options(&self) -> ReadOptions {
+        ReadOptions {
+            fetch: fetch(self.fetches_objects),
+            fetches_on_demand: self.reads_only_settings,
+            keeps_line_endings: self.keeps_line_endings,
+        }
+    }
+}
+
+fn fetch(is_allowed: bool) -> Option<Fetch> {
+    let fetch: Fetch = Arc::new(source::internal::fetch_objects);
+    is_allowed.then_some(fetch)
 }
 
 /// The origin of a project's configuration.
@@ -66,6 +89,8 @@ pub struct Project {
     pub(crate) applies_like_flux: bool,
     /// Whether the configuration is the repository's own, and so differs between revisions.
     has_own_config: bool,
+    /// Whether `git` may fetch the objects of a base that a partial clone lacks.
+    fetches_objects: bool,
     tree: Tree,
     config: Config,
     extensions: Extensions,
@@ -86,10 +111,11 @@ impl Project {
     pub fn open(options: &OpenOptions) -> Result<Self, Error> {
         let root = options.root.clone().map_or_else(find_root, Ok)?;
         let Some(revision) = &options.revision else {
-            let tree = WorkTree::new(&root).map_err(|error| unreadable(&root, error))?;
+            let tree = WorkingCopy::open(&root, [], &options.read_options())
+                .map_err(|error| unopened(&root, error))?;
             return Self::of_working_tree(root, options, Tree::new(tree), &Buffers::new());
         };
-        let (tree, checkout) = revision::tree(&root, revision)?;
+        let (tree, checkout) = revision::tree(&root, revision, fetch(options.fetches_objects))?;
         Self::of_checkout(root, options, tree, &checkout)
     }
 
@@ -100,7 +126,8 @@ impl Project {
         tree: Tree,
         buffers: &Buffers,
     ) -> Result<Self, Error> {
-        let checkout = Checkout::on_disk(&root).and_then(|disk| disk.with_buffers(buffers));
+        let checkout = Checkout::on_disk(&root)
+            .and_then(|disk| disk.with_skipped(&tree).with_buffers(buffers));
         let checkout = checkout.map_err(|error| unreadable(&root, error))?;
         Self::of_checkout(root, options, tree, &checkout)
     }
@@ -125,6 +152,7 @@ impl Project {
             revision: options.revision.clone(),
             notices,
             allowed_programs: options.allowed_programs.clone(),
+            fetches_objects: options.fetches_objects,
             has_own_config: matches!(options.config, ConfigSource::Repository),
             ..Self::unconfigured(tree)
         }
@@ -156,6 +184,7 @@ impl Project {
             upgrades_flux: false,
             applies_like_flux: false,
             has_own_config: false,
+            fetches_objects: false,
             tree,
             config: Config::default(),
             extensions: Extensions::default(),
@@ -194,13 +223,17 @@ impl Project {
     ///
     /// # Errors
     ///
-    /// Fails if `reference` is unknown, or the clone has no common ancestor.
+    /// Fails if `reference` is unknown, or the clone lacks a common ancestor or its files.
     pub fn base(&self, reference: &str) -> Result<Self, Error> {
         let root = self
             .root()
             .ok_or_else(|| Error::new("a project in memory has no Git history"))?;
-        let (hash, tree, checkout) =
-            revision::merge_base(root, reference, self.revision().unwrap_or("HEAD"))?;
+        let fetch = fetch(self.fetches_objects);
+        let (hash, mut tree, checkout) =
+            revision::merge_base(root, reference, self.revision().unwrap_or("HEAD"), fetch)?;
+        if self.revision.is_none() {
+            tree = vfs::internal::with_smudged_files(tree, &self.tree);
+        }
         let file = ConfigFile::find(&checkout)
             .ok()
             .and_then(|(file, _)| file)
@@ -210,12 +243,26 @@ impl Project {
             revision: Some(hash),
             ..self.clone()
         };
+        base.require_objects()?;
         let mut base = base.clone().configure(file).unwrap_or(base);
         base.config.rules = self.config.rules.clone();
         base.config.schemas = self.config.schemas.clone();
         base.config.sources = self.config.sources.clone();
         base.config.strict = self.config.strict;
         Ok(base)
+    }
+
+    /// Fails if a file could not be read because the clone lacks its object. A build reports that
+    /// like any other unreadable file, although Flux would succeed.
+    pub(crate) fn require_objects(&self) -> Result<(), Error> {
+        match vfs::internal::missing_objects(&self.tree) {
+            Some(missing) => Err(revision::incomplete(
+                self.root().unwrap_or(Path::new(".")),
+                self.revision(),
+                missing,
+            )),
+            None => Ok(()),
+        }
     }
 
     /// Restricts this project and `requested` to those entrypoints of `head` that it has.
@@ -378,7 +425,16 @@ pub fn root_around(path: &Path) -> Option<&Path> {
     })
 }
 
-pub(crate) fn unreadable(root: &Path, error: vfs::Error) -> Error {
+/// Describes a failure to scan a working tree.
+pub(crate) fn unopened(root: &Path, error: OpenError) -> Error {
+    match error {
+        OpenError::Missing(missing) => revision::incomplete(root, None, missing),
+        OpenError::Files(error) => unreadable(root, error),
+        OpenError::Revision(error) => unreadable(root, error),
+    }
+}
+
+fn unreadable(root: &Path, error: impl std::fmt::Display) -> Error {
     Error::new(format!("cannot read the repository {}", root.display()))
         .because(error)
         .help("pass the root directory of a repository with --repo")

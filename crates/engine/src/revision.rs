@@ -2,16 +2,17 @@
 
 use std::path::Path;
 
+use vfs::internal::{Fetch, MissingObjects, OpenError, open_commit};
 use vfs::{GitRepository, RevisionError, Tree};
 
 use crate::Error;
 use crate::checkout::Checkout;
 
 /// Returns the files of a commit below `root`, which is a Git repository or a directory in one.
-pub fn tree(root: &Path, revision: &str) -> Result<(Tree, Checkout), Error> {
+pub fn tree(root: &Path, revision: &str, fetch: Option<Fetch>) -> Result<(Tree, Checkout), Error> {
     let repository =
         GitRepository::around(root).map_err(|error| unreadable(root, revision, error))?;
-    let checkout = open(&repository, root, revision)?;
+    let checkout = open(&repository, root, revision, fetch)?;
     let tree = checkout.project_tree().map_err(|error| {
         Error::new(format!(
             "no directory `{}` in `{revision}`",
@@ -23,11 +24,46 @@ pub fn tree(root: &Path, revision: &str) -> Result<(Tree, Checkout), Error> {
     Ok((tree, checkout))
 }
 
-fn open(repository: &GitRepository, root: &Path, revision: &str) -> Result<Checkout, Error> {
-    let checkout = repository.commit(revision).and_then(|commit| {
-        Checkout::of_commit(commit, root, repository.prefix()).map_err(RevisionError::Broken)
+fn open(
+    repository: &GitRepository,
+    root: &Path,
+    revision: &str,
+    fetch: Option<Fetch>,
+) -> Result<Checkout, Error> {
+    let checkout = open_commit(repository, revision, fetch)
+        .and_then(|commit| Ok(Checkout::of_commit(commit, root, repository.prefix())?));
+    checkout.map_err(|error| match error {
+        OpenError::Revision(error) => unreadable(root, revision, error),
+        OpenError::Files(error) => unreadable(root, revision, RevisionError::Broken(error)),
+        OpenError::Missing(missing) => incomplete(root, Some(revision), missing),
+    })
+}
+
+/// Describes the objects that a clone lacks for a revision, or for its sparse working tree.
+pub(crate) fn incomplete(root: &Path, revision: Option<&str>, missing: MissingObjects) -> Error {
+    let root = root.display();
+    let error = Error::new(match revision {
+        Some(revision) => format!("cannot read the commit `{revision}` of {root}"),
+        None => format!("cannot read the files that are not checked out in {root}"),
     });
-    checkout.map_err(|error| unreadable(root, revision, error))
+    let what = match missing.path.as_str() {
+        "" => "its top directory",
+        path => path,
+    };
+    let Some(command) = missing.command else {
+        return error
+            .because(format!("the Git object of {what} is missing or corrupt"))
+            .help("run `git fsck` to find missing or corrupt objects");
+    };
+    let error = error.because(format!("this is a partial clone, which lacks {what}"));
+    match missing.cause {
+        Some(cause) => error
+            .because(format!("`git fetch` failed: {cause}"))
+            .help(format!(
+                "clone without `--filter`, or fetch the files with `{command}`"
+            )),
+        None => error.help(format!("fetch the files with `{command}`")),
+    }
 }
 
 fn unreadable(root: &Path, revision: &str, error: RevisionError) -> Error {
@@ -59,6 +95,7 @@ pub(crate) fn merge_base(
     root: &Path,
     base: &str,
     head: &str,
+    fetch: Option<Fetch>,
 ) -> Result<(String, Tree, Checkout), Error> {
     let repository = GitRepository::around(root).map_err(|error| unreadable(root, base, error))?;
     let is_shallow = repository.is_shallow();
@@ -80,7 +117,7 @@ pub(crate) fn merge_base(
             false => "pass the branch that this change will be merged into".to_owned(),
         })
     })?;
-    let checkout = open(&repository, root, &hash)?;
+    let checkout = open(&repository, root, &hash, fetch)?;
     let tree = checkout.project_tree().unwrap_or_else(|_| empty_tree());
     Ok((hash, tree, checkout))
 }

@@ -32,6 +32,7 @@ pub fn open_options(args: &RepoArgs) -> OpenOptions {
     let mut options = OpenOptions::default();
     options.root = args.repo.clone();
     options.revision = args.rev.clone();
+    options.fetches_objects = may_fetch_objects(&args.network);
     options.allowed_programs = args.network.allow_program.clone();
     options.config = args
         .config
@@ -39,6 +40,16 @@ pub fn open_options(args: &RepoArgs) -> OpenOptions {
         .map(ConfigSource::File)
         .unwrap_or_default();
     options
+}
+
+/// Whether `git` may complete a partial clone. It connects to any address that the clone names.
+pub fn may_fetch_objects(args: &NetworkArgs) -> bool {
+    !is_offline(args) && !args.no_private_network
+}
+
+fn is_offline(args: &NetworkArgs) -> bool {
+    let variable = std::env::var("FLUXLINT_OFFLINE").unwrap_or_default();
+    args.offline || !matches!(variable.as_str(), "" | "0" | "false")
 }
 
 /// Opens and renders the repository with the native renderers, for queries on its graphs.
@@ -99,9 +110,8 @@ fn print_diagnostics(diagnostics: &[Diagnostic], source_map: &SourceMap, least_s
 
 /// Converts flags and environment variables to options.
 pub fn render_options(args: &NetworkArgs, entrypoints: &[String]) -> RenderOptions<'static> {
-    let offline = std::env::var("FLUXLINT_OFFLINE").unwrap_or_default();
     let mut network = NetworkOptions::default();
-    network.offline = args.offline || !matches!(offline.as_str(), "" | "0" | "false");
+    network.offline = is_offline(args);
     network.refresh = args.refresh;
     network.cache_dir = args.cache_dir.clone();
     network.no_private_network = args.no_private_network;

@@ -54,6 +54,7 @@ pub use timings::PhaseTimes;
 #[doc(hidden)]
 pub mod internal {
     pub use crate::deferral::Deferral;
+    pub use crate::git::partial::fetch_objects;
     pub use crate::http::link::next_page;
 
     /// The `User-Agent` of every request. It has the program's version, not this crate's.

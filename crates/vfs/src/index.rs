@@ -112,12 +112,12 @@ impl Index {
                 self.links.push((path, entry.id));
             }
         }
-        // Git ignores the edits of a file after `git update-index --skip-worktree`. In a sparse
-        // checkout, it instead resumes tracking a file that appears.
-        let is_on_disk = |path: &str| self.top.join(path).symlink_metadata().is_ok();
         if !directories.is_empty() {
             skipped.add_trees(self.objects()?, directories)?;
         }
+        // Git ignores the edits of a file after `git update-index --skip-worktree`. In a sparse
+        // checkout, it instead resumes tracking a file that appears.
+        let is_on_disk = |path: &str| self.top.join(path).symlink_metadata().is_ok();
         let paths = skipped.files.keys().chain(skipped.links.keys());
         let present = Vec::from_iter(paths.filter(|path| is_on_disk(path)).cloned());
         if !present.is_empty() && self.conversions().is_sparse {
@@ -126,11 +126,17 @@ impl Index {
                 skipped.links.remove(path);
             }
         }
-        if !skipped.files.is_empty() || !skipped.links.is_empty() {
-            self.objects()?.prefetch(&skipped.files, &skipped.links)?;
-        }
         self.submodules.append(&mut skipped.submodules);
         self.skipped = skipped;
+        Ok(())
+    }
+
+    /// In a partial clone, fetches the files that are not checked out, and that a run may read.
+    pub fn prefetch(&self) -> Result<(), OpenError> {
+        let Entries { files, links, .. } = &self.skipped;
+        if !files.is_empty() || !links.is_empty() {
+            self.objects()?.prefetch(files, links)?;
+        }
         Ok(())
     }
 

@@ -21,6 +21,8 @@ use crate::{Backend, DirEntry, Error, Kind, WorkTree};
 pub struct ReadOptions {
     /// Gets the objects that a partial clone lacks.
     pub fetch: Option<Fetch>,
+    /// Gets the files that a sparse checkout omits only when they are read.
+    pub fetches_on_demand: bool,
     /// Leaves the line endings of files on disk as they are.
     pub keeps_line_endings: bool,
 }
@@ -46,6 +48,9 @@ impl WorkingCopy {
     ) -> Result<Self, OpenError> {
         let mut disk = scan_with_unsaved(root, unsaved)?;
         let index = Index::around(&disk.root, options.fetch.clone())?;
+        if let Some(index) = index.as_ref().filter(|_| !options.fetches_on_demand) {
+            index.prefetch()?;
+        }
         let link_files = match &index {
             Some(index) => adjust_listing(&mut disk, index),
             None => Vec::new(),

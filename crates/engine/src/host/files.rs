@@ -5,7 +5,8 @@ use std::path::Path;
 use std::sync::{Arc, PoisonError, RwLock};
 
 use ecow::EcoString;
-use vfs::{Backend, DirEntry, Error, Kind, MAX_FILE, Tree, WorkTree};
+use vfs::internal::{GitView, ObjectId, OpenError, ReadOptions, Versioned, WorkingCopy, has_crlf};
+use vfs::{Backend, DirEntry, Error, Kind, MAX_FILE, Tree};
 
 /// The contents of unsaved files, by their path in the project.
 pub(crate) type Buffers = BTreeMap<EcoString, Arc<[u8]>>;
@@ -13,7 +14,7 @@ pub(crate) type Buffers = BTreeMap<EcoString, Arc<[u8]>>;
 /// One state of the files. A change creates another, so that running renders are not affected.
 #[derive(Clone)]
 pub(super) struct Files {
-    listing: Arc<WorkTree>,
+    listing: Arc<WorkingCopy>,
     buffers: Buffers,
     contents: Arc<RwLock<Contents>>,
 }
@@ -22,9 +23,9 @@ pub(super) struct Files {
 type Contents = HashMap<EcoString, Option<Arc<[u8]>>>;
 
 impl Files {
-    pub fn scan(root: &Path, buffers: &Buffers) -> Result<Self, Error> {
+    pub fn scan(root: &Path, buffers: &Buffers, options: &ReadOptions) -> Result<Self, OpenError> {
         Ok(Files {
-            listing: scan(root, buffers)?,
+            listing: scan(root, buffers, options)?,
             buffers: buffers.clone(),
             contents: Arc::default(),
         })
@@ -36,18 +37,22 @@ impl Files {
         root: &Path,
         buffers: &Buffers,
         changed: &BTreeSet<EcoString>,
-    ) -> Result<Self, Error> {
+        options: &ReadOptions,
+    ) -> Result<Self, OpenError> {
         let is_listed_as_before = |path: &EcoString| {
             let is_file = match root.join(path.as_str()).symlink_metadata() {
                 Ok(metadata) if metadata.is_file() => true,
                 Ok(_) => return false,
                 Err(_) => buffers.contains_key(path),
             };
-            !selects_files(path) && self.listing.probe(path) == is_file.then_some(Kind::File)
+            !selects_files(path)
+                && !self.listing.is_in_submodule(path)
+                && self.listing.probe(path) == is_file.then_some(Kind::File)
         };
-        let listing = match changed.iter().all(is_listed_as_before) {
-            true => self.listing.clone(),
-            false => scan(root, buffers)?,
+        let listing = if changed.iter().all(is_listed_as_before) {
+            self.listing.clone()
+        } else {
+            scan(root, buffers, options)?
         };
         let is_changed = |path: &str| {
             let ancestors = path.match_indices('/').map(|(end, _)| &path[..end]);
@@ -60,14 +65,28 @@ impl Files {
             .clone();
         // Nobody reports the changes to a file that Git has started to ignore.
         let is_rescanned = !Arc::ptr_eq(&listing, &self.listing);
-        contents.retain(|path, _| {
-            !is_changed(path) && (!is_rescanned || listing.probe(path).is_some())
+        // The index and the attributes decide about sparse files and line endings.
+        let affects_contents = changed.iter().any(|path| selects_files(path));
+        let is_verbatim = |path: &str, bytes: &Option<Arc<[u8]>>| {
+            let on_disk = root.join(path).metadata().map(|metadata| metadata.len());
+            bytes.as_ref().is_some_and(|bytes| {
+                on_disk.is_ok_and(|length| length == bytes.len() as u64) && !has_crlf(bytes)
+            })
+        };
+        contents.retain(|path, bytes| {
+            let may_differ = affects_contents && !is_verbatim(path, bytes);
+            !is_changed(path) && !may_differ && (!is_rescanned || listing.probe(path).is_some())
         });
         Ok(Files {
             listing,
             buffers: buffers.clone(),
             contents: Arc::new(RwLock::new(contents)),
         })
+    }
+
+    /// Whether a read has failed because the clone lacks an object, which may since be fetched.
+    pub fn lacks_objects(&self) -> bool {
+        self.listing.missing_objects().is_some()
     }
 
     pub fn tree(&self) -> Tree {
@@ -81,14 +100,22 @@ impl Files {
     }
 }
 
-fn scan(root: &Path, buffers: &Buffers) -> Result<Arc<WorkTree>, Error> {
-    vfs::internal::scan_with_unsaved(root, buffers.keys().map(EcoString::as_str)).map(Arc::new)
+fn scan(
+    root: &Path,
+    buffers: &Buffers,
+    options: &ReadOptions,
+) -> Result<Arc<WorkingCopy>, OpenError> {
+    WorkingCopy::open(root, buffers.keys().map(EcoString::as_str), options).map(Arc::new)
 }
 
-/// Whether a path can change which other files are listed.
+/// Whether a path can change which other files are listed, or how they are read.
 fn selects_files(path: &str) -> bool {
-    path.split('/')
-        .any(|name| name == ".git" || name == ".gitignore")
+    path.split('/').any(|name| {
+        matches!(
+            name,
+            ".git" | ".gitignore" | ".gitattributes" | ".gitmodules"
+        )
+    })
 }
 
 impl Backend for Files {
@@ -97,7 +124,7 @@ impl Backend for Files {
         if let Some(buffer) = buffer.filter(|_| self.probe(path) == Some(Kind::File)) {
             return match buffer.len() as u64 {
                 size if size > MAX_FILE => Err(Error::TooLarge(path.into(), size)),
-                _ => Ok(buffer.clone()),
+                _ => Ok(self.listing.convert(path, buffer.clone())),
             };
         }
         let contents = self.contents.read().unwrap_or_else(PoisonError::into_inner);
@@ -123,5 +150,16 @@ impl Backend for Files {
 
     fn probe(&self, path: &str) -> Option<Kind> {
         self.listing.probe(path)
+    }
+
+    fn git_object(&self, path: &str) -> Option<ObjectId> {
+        if self.buffers.contains_key(path) {
+            return None;
+        }
+        self.listing.git_object(path)
+    }
+
+    fn git_view(&self) -> Option<GitView<'_>> {
+        self.listing.git_view()
     }
 }

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use ecow::EcoString;
 use source::Cancellation;
 
-use crate::project::{find_root, unreadable};
+use crate::project::{find_root, unopened};
 use crate::{Analysis, AnalysisOptions, ConfigSource, Error, OpenOptions, Project, RenderOptions};
 pub(crate) use files::Buffers;
 use files::Files;
@@ -95,12 +95,14 @@ impl Host {
         if options.revision.is_some() {
             return Project::open(&options);
         }
-        let files = match self.files.take().filter(|_| root.is_dir()) {
+        let reading = options.read_options();
+        let known = self.files.take();
+        let files = match known.filter(|files| root.is_dir() && !files.lacks_objects()) {
             Some(files) if changed.is_empty() => Ok(files),
-            Some(files) => files.update(&root, &self.buffers, &changed),
-            None => Files::scan(&root, &self.buffers),
+            Some(files) => files.update(&root, &self.buffers, &changed, &reading),
+            None => Files::scan(&root, &self.buffers, &reading),
         };
-        let files = files.map_err(|error| unreadable(&root, error))?;
+        let files = files.map_err(|error| unopened(&root, error))?;
         let tree = self.files.insert(files).tree();
         // The configuration is read every time, because it can be anywhere behind a link.
         Project::of_working_tree(root, &options, tree, &self.buffers)

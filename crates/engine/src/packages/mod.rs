@@ -86,7 +86,9 @@ impl Project {
             .cluster_file(path)
             .ok_or_else(|| missing_file(self, path))?;
         let mirrors = self.mirrors(options, self.fetcher(options))?;
-        Ok(compile(self, &file, &mirrors, self.new_source_map()?))
+        let compilation = compile(self, &file, &mirrors, self.new_source_map()?);
+        self.require_objects()?;
+        Ok(compilation)
     }
 }
 

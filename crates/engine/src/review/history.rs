@@ -1,6 +1,8 @@
-//! Reads the default branch of a repository, and the commit messages of a change.
+//! Reads what Git knows about a change: its base, its commits and its untracked files.
 
+use ecow::EcoString;
 use vfs::GitRepository;
+use vfs::internal::{commit_id, count_commits};
 
 use crate::{Error, Project};
 
@@ -63,4 +65,37 @@ pub fn messages(project: &Project, base: &str) -> Result<Vec<String>, Error> {
         .because(cause)
         .help("run `git fetch --unshallow` in a shallow clone, and otherwise `git fsck`")
     })
+}
+
+/// Returns the sorted files of a working tree that are not in its index, and that a commit would
+/// therefore lack. Empty for a revision, and without Git.
+pub fn untracked(project: &Project) -> Vec<EcoString> {
+    vfs::internal::untracked(project.tree())
+}
+
+/// Returns the number of commits that `reference` has beyond its merge base with `head`, unless
+/// there are none.
+pub fn base_has_moved(head: &Project, reference: &str) -> Option<usize> {
+    let revision = head.revision().unwrap_or("HEAD");
+    count_commits(&repository(head).ok()?, revision, reference).filter(|count| *count > 0)
+}
+
+/// Whether `base` is the commit of `head`, so that only uncommitted changes are compared.
+pub fn is_own_base(head: &Project, base: &Project) -> bool {
+    let (Ok(repository), Some(base)) = (repository(head), base.revision()) else {
+        return false;
+    };
+    let own = commit_id(&repository, head.revision().unwrap_or("HEAD"));
+    own.is_some() && own == commit_id(&repository, base)
+}
+
+/// Returns `before` if it is a better base than `branch`: a push has moved that branch from
+/// `before` to `after`, and `after` is checked out.
+pub fn base_of_push(head: &Project, branch: &str, before: &str, after: &str) -> Option<String> {
+    let repository = repository(head).ok()?;
+    let own = commit_id(&repository, head.revision().unwrap_or("HEAD"))?;
+    let merge_base = |other: &str| repository.merge_base(other, &own).ok().flatten();
+    let is_pushed = own == after && merge_base(branch)? == own;
+    // After a forced push, no ancestor is what the cluster ran.
+    (is_pushed && before != after && merge_base(before)? == before).then(|| before.into())
 }

@@ -49,6 +49,7 @@ pub fn run(args: &ValidateArgs, quiet: bool) -> Result<Outcome, Error> {
         shard: None,
         omitted: None,
         init: None,
+        offers_fixes: false,
         fails: analysis.fails(args.report.fail_on.severity()),
         started,
         verbose: args.verbose,
@@ -70,6 +71,8 @@ pub fn run(args: &ValidateArgs, quiet: bool) -> Result<Outcome, Error> {
 /// Reads the configuration and overrides it with the flags.
 fn open(args: &ValidateArgs) -> Result<Project, Error> {
     let mut options = OpenOptions::default();
+    options.reads_only_settings = true;
+    options.fetches_objects = project::may_fetch_objects(&args.network);
     options.allowed_programs = args.network.allow_program.clone();
     options.config = args
         .config

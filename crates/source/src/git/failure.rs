@@ -109,7 +109,7 @@ pub(super) fn is_transient(error: &Error, stderr: &str) -> bool {
 }
 
 /// Returns the most informative line, with URLs redacted.
-fn first_line(stderr: &str) -> EcoString {
+pub(super) fn first_line(stderr: &str) -> EcoString {
     let mut lines = stderr.lines().map(str::trim);
     let relevant = lines
         .clone()

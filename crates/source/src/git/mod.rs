@@ -5,6 +5,7 @@
 //! stores only a commit's files, never a repository.
 
 mod failure;
+pub(crate) mod partial;
 mod program;
 pub(crate) mod refs;
 mod secret_dir;

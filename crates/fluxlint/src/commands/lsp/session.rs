@@ -35,6 +35,7 @@ impl Session {
     /// Returns the options that open the repository in `root`.
     pub fn open_options(&self, root: &std::path::Path) -> OpenOptions {
         let mut options = OpenOptions::directory(root);
+        options.keeps_line_endings = true;
         options.allowed_programs = self.args.network.allow_program.clone();
         options.config = (self.args.config.clone().map(ConfigSource::File)).unwrap_or_default();
         options

@@ -23,7 +23,32 @@ pub fn reference(args: &ReviewArgs, head: &Project) -> Result<Option<String>, Er
         let value = std::env::var(name).ok().filter(|value| !value.is_empty());
         value.map(|value| format!("{prefix}{value}"))
     });
-    (target.map_or_else(|| engine::internal::default_base(head), Ok)).map(Some)
+    if target.is_some() {
+        return Ok(target);
+    }
+    let branch = engine::internal::default_base(head)?;
+    // After a push to the default branch, that branch is the change itself.
+    let before = pushed_range()
+        .and_then(|(before, after)| engine::internal::base_of_push(head, &branch, &before, &after));
+    Ok(Some(before.unwrap_or(branch)))
+}
+
+/// Returns the commits of the branch before and after the push that has started a CI job.
+fn pushed_range() -> Option<(String, String)> {
+    let variable = |name: &str| std::env::var(name).ok();
+    if variable("GITHUB_EVENT_NAME").is_some_and(|name| name == "push") {
+        let event = std::fs::read(std::env::var_os("GITHUB_EVENT_PATH")?).ok()?;
+        let event: serde_json::Value = serde_json::from_slice(&event).ok()?;
+        let commit = |key: &str| Some(event.get(key)?.as_str()?.to_owned());
+        return commit("before").zip(commit("after"));
+    }
+    variable("CI_COMMIT_BEFORE_SHA").zip(variable("CI_COMMIT_SHA"))
+}
+
+/// Whether the base is the target of a pull request on GitHub. Unlike GitLab's merge requests,
+/// that always has commits of its own.
+pub fn is_target(args: &ReviewArgs) -> bool {
+    args.base.is_none() && std::env::var("GITHUB_BASE_REF").is_ok_and(|name| !name.is_empty())
 }
 
 pub fn is_upgrade(args: &ReviewArgs) -> bool {

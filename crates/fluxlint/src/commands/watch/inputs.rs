@@ -6,6 +6,7 @@ use std::time::Instant;
 
 use engine::internal::unconfigured;
 use engine::{Error, Host, Project, RenderOptions};
+use vfs::internal::object_id;
 use vfs::{Kind, Tree, WorkTree};
 
 use super::Task;
@@ -90,6 +91,7 @@ impl Inputs {
                 )));
             }
             let mut is_stale = batch.is_incomplete
+                || batch.paths().any(|path| path.ends_with(".gitattributes"))
                 || batch.paths().any(|path| is_input(path))
                 || !batch.replaced.is_disjoint(&self.scan.directories);
             batch.paths().for_each(|path| self.invalidate(path));
@@ -100,7 +102,8 @@ impl Inputs {
                 let next = Scan::new(task, &mut self.host, &self.root);
                 let previous = std::mem::replace(&mut self.scan, next);
                 self.follow_scan(task)?;
-                is_stale |= self.scan.differs(&previous);
+                is_stale |= self.scan.differs(&previous)
+                    || self.scan.differs_in_index(&previous, &self.root, &read);
             }
             if is_stale {
                 return Ok(batch.started);
@@ -165,6 +168,13 @@ impl Scan {
 
     fn add_project(&mut self, project: &Project, root: &Path) {
         self.add_tree(project.tree(), root);
+        for submodule in vfs::internal::submodules(project.tree()) {
+            if let Ok(files) = &submodule.files {
+                let directory = root.join(submodule.path.as_str());
+                self.add_tree(files, &directory);
+                self.named_directories.push(directory);
+            }
+        }
         let (config, resolve) = (project.config(), |path: &str| {
             root.join(path).canonicalize().ok()
         });
@@ -243,6 +253,7 @@ impl Scan {
             || !batch.replaced.is_empty()
             || batch.modified.iter().any(|path| {
                 path.ends_with(".gitignore")
+                    || path.ends_with(".gitmodules")
                     || self.git.contains(path)
                     || self.named_files.contains(path)
             })
@@ -253,6 +264,16 @@ impl Scan {
         self.files != other.files
             || directories.any(|directory| !self.outputs.leads_to_cache(directory))
             || self.identity() != other.identity()
+    }
+
+    /// Whether one of the `read` files that a sparse checkout omits has changed.
+    fn differs_in_index(&self, other: &Scan, root: &Path, read: &HashSet<PathBuf>) -> bool {
+        let (Ok(new), Ok(old)) = (&self.revisions, &other.revisions) else {
+            return false;
+        };
+        let skipped = read.iter().filter(|path| !path.exists());
+        let mut names = skipped.filter_map(|path| path.strip_prefix(root).ok()?.to_str());
+        names.any(|name| object_id(new.head.tree(), name) != object_id(old.head.tree(), name))
     }
 
     /// Returns the configuration, the base commit and the commit messages, or the error.
