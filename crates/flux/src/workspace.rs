@@ -8,17 +8,21 @@ use ecow::{EcoString, eco_format};
 use kustomize::Documents;
 use model::{AttachedContract, Exclusion, SourceKey};
 use rustc_hash::FxHashMap;
-use vfs::{Backend, DirEntry, Error, Filtered, Kind, Subtree, Tree};
+use vfs::internal::Submodule;
+use vfs::{Backend, DirEntry, Error, Filtered, Kind, Recorder, Subtree, Tree};
 use yaml::SourceMap;
 
 use crate::cache::{BuildCache, CachedBuilder, SecretValues, Unstored};
 use crate::chart::{self, ChartCache, ChartRequest, LazyChart, LoadError};
 use crate::compose::effects::ReleaseLog;
+use crate::files::{FileLog, Reads};
 use crate::memo::lock;
 use crate::mirror::url::canonical_url;
 use crate::mirror::{BucketAddress, Checkout, Mirror, SourceRequest, lookup_failure};
 use crate::source::definition::{FileFilter, IgnoreRules};
+use crate::submodules::{self, Incomplete};
 use crate::usage::UsageLog;
+use crate::walk::StandIns;
 use crate::{Settings, SourceOverride, ignore};
 
 /// The origin of a source's files.
@@ -28,6 +32,8 @@ pub(crate) enum Origin {
     Repository,
     /// A directory of the repository.
     Subdirectory(EcoString),
+    /// The repository or one of its directories, with the files of its submodules.
+    WithSubmodules(EcoString),
     /// An entry of [`Settings::overrides`].
     Override(usize),
     /// A Git repository at a reference.
@@ -64,8 +70,8 @@ impl From<EcoString> for OpenError {
 /// Artifacts by origin and file filter. Each is opened outside the map's lock.
 type Artifacts = FxHashMap<(Origin, FileFilter), Arc<OnceLock<OpenResult>>>;
 
-/// The result of looking up a chart.
-pub(crate) type ChartResult = Result<Arc<LazyChart>, LoadError>;
+/// The result of looking up a chart, and the accesses to the files that contain it.
+pub(crate) type ChartResult = (Result<Arc<LazyChart>, LoadError>, Option<Reads>);
 
 /// Charts by request. Each is looked up outside the map's lock.
 type Charts = FxHashMap<ChartRequest, Arc<OnceLock<ChartResult>>>;
@@ -80,6 +86,7 @@ pub(crate) struct OpenArtifacts {
     pub source_map: Arc<SourceMap>,
     artifacts: Artifacts,
     checkouts: Vec<(Tree, Tree, FileFilter)>,
+    incomplete: Vec<Incomplete>,
 }
 
 /// State shared by all entrypoints of a run.
@@ -93,6 +100,8 @@ pub(crate) struct Workspace<'a> {
     pub controller_args: config::ControllerArgs,
     /// Whether components are built even if they are suspended or not applied.
     pub builds_inactive: bool,
+    /// The objects of components that cannot be built.
+    pub stand_ins: Option<&'a StandIns>,
     /// Whether other jobs render the remaining entrypoints.
     pub is_shard: bool,
     /// Whether the result is no longer needed.
@@ -104,10 +113,12 @@ pub(crate) struct Workspace<'a> {
     artifacts: Mutex<Artifacts>,
     /// The tree of each open artifact, with the checkout and the filter that produced it.
     checkouts: Mutex<Vec<(Tree, Tree, FileFilter)>>,
+    incomplete: Mutex<Vec<Incomplete>>,
     charts: Mutex<Charts>,
     contracts: Mutex<Contracts>,
     usage_log: Mutex<UsageLog>,
     release_log: Mutex<ReleaseLog>,
+    file_log: Mutex<FileLog>,
     overrides: Mutex<FxHashMap<usize, Arc<Documents>>>,
 }
 
@@ -120,6 +131,7 @@ impl<'a> Workspace<'a> {
             source_map,
             controller_args: config::ControllerArgs::default(),
             builds_inactive: false,
+            stand_ins: None,
             is_shard: false,
             is_cancelled: &|| false,
             cached: None,
@@ -127,10 +139,12 @@ impl<'a> Workspace<'a> {
             repository,
             artifacts: Mutex::default(),
             checkouts: Mutex::default(),
+            incomplete: Mutex::default(),
             charts: Mutex::default(),
             contracts: Mutex::default(),
             usage_log: Mutex::default(),
             release_log: Mutex::default(),
+            file_log: Mutex::default(),
             overrides: Mutex::default(),
         }
     }
@@ -160,6 +174,7 @@ impl<'a> Workspace<'a> {
         OpenArtifacts {
             artifacts: std::mem::take(&mut lock(&self.artifacts)),
             checkouts: std::mem::take(&mut lock(&self.checkouts)),
+            incomplete: std::mem::take(&mut lock(&self.incomplete)),
             repository: self.repository,
             source_map: self.source_map,
         }
@@ -171,6 +186,7 @@ impl<'a> Workspace<'a> {
         if is_same {
             self.artifacts = open.artifacts.clone().into();
             self.checkouts = open.checkouts.clone().into();
+            self.incomplete = open.incomplete.clone().into();
         }
         is_same
     }
@@ -230,12 +246,19 @@ impl<'a> Workspace<'a> {
                 .clone()
         };
         slot.get_or_init(|| {
-            let tree = self.tree(&origin)?;
+            let mut tree = self.tree(&origin)?;
+            let mut unread = Vec::new();
+            if let Origin::WithSubmodules(_) = origin {
+                unread = vfs::internal::submodules(&tree);
+                unread.retain(|submodule| submodule.files.is_err());
+                tree = vfs::internal::with_submodules(&tree);
+            }
             // An override may contain only the directories that are rendered.
             if !matches!(origin, Origin::Override(_)) {
                 check_sparse_checkout(&tree, filter)?;
             }
-            let artifact = select(&tree, filter)?;
+            let artifact = submodules::select_around(&tree, &unread, |tree| select(tree, filter))?;
+            self.record_unread(&artifact, unread);
             self.record_checkout(&artifact, tree, filter);
             Ok(self.open(artifact))
         })
@@ -245,6 +268,20 @@ impl<'a> Workspace<'a> {
     /// Records the files from which `filter` selected an artifact.
     pub fn record_checkout(&self, artifact: &Tree, checkout: Tree, filter: &FileFilter) {
         lock(&self.checkouts).push((artifact.clone(), checkout, filter.clone()));
+    }
+
+    /// Records the submodules whose files an artifact has in Flux, but lacks here.
+    pub fn record_unread(&self, artifact: &Tree, unread: Vec<Submodule>) {
+        if !unread.is_empty() {
+            lock(&self.incomplete).push((artifact.clone(), unread));
+        }
+    }
+
+    /// Returns the submodules whose files an artifact has in Flux, but lacks here.
+    pub fn unread_submodules(&self, artifact: &Tree) -> Vec<Submodule> {
+        let incomplete = lock(&self.incomplete);
+        let found = incomplete.iter().find(|(known, _)| known.is(artifact));
+        found.map(|(_, unread)| unread.clone()).unwrap_or_default()
     }
 
     /// Returns those of `paths` that an artifact lacks although its source has them.
@@ -266,7 +303,11 @@ impl<'a> Workspace<'a> {
             }
             IgnoreRules::None => None,
         });
+        let omitted = vfs::internal::submodules(&checkout);
         let explain = |path: EcoString| {
+            if let Some(submodule) = omitted.iter().find(|it| it.contains(&path)) {
+                return Some((submodule.path.clone(), Exclusion::Submodule));
+            }
             let kind = checkout
                 .probe(&path)
                 .filter(|_| artifact.probe(&path).is_none())?;
@@ -281,7 +322,9 @@ impl<'a> Workspace<'a> {
             };
             Some((path, exclusion))
         };
-        paths.into_iter().filter_map(explain).collect()
+        let mut found = Vec::from_iter(paths.into_iter().filter_map(explain));
+        found.dedup();
+        found
     }
 
     /// Returns the inputs that the finished entrypoints used.
@@ -294,6 +337,11 @@ impl<'a> Workspace<'a> {
         lock(&self.release_log)
     }
 
+    /// Returns the files of the finished entrypoints.
+    pub fn file_log(&self) -> MutexGuard<'_, FileLog> {
+        lock(&self.file_log)
+    }
+
     /// Wraps a tree in a document cache.
     pub fn open(&self, tree: Tree) -> Arc<Documents> {
         Arc::new(Documents::new(tree, self.source_map.clone()))
@@ -302,7 +350,7 @@ impl<'a> Workspace<'a> {
     fn tree(&self, origin: &Origin) -> Result<Tree, OpenError> {
         match origin {
             Origin::Repository => Ok(self.repository.clone()),
-            Origin::Subdirectory(directory) => {
+            Origin::Subdirectory(directory) | Origin::WithSubmodules(directory) => {
                 let part = Subtree::new(self.repository.clone(), directory);
                 part.map(Tree::new)
                     .map_err(|error| eco_format!("{error}").into())
@@ -371,8 +419,22 @@ impl<'a> Workspace<'a> {
             .entry(request.clone())
             .or_default()
             .clone();
-        slot.get_or_init(|| chart::locate(self.settings, &self.chart_cache, request))
-            .clone()
+        let locate = || {
+            let mut request = request.clone();
+            let recording = request.location.files_mut().map(|files| {
+                let artifact = files.tree().clone();
+                let recorder = Recorder::new(artifact.clone());
+                files.0 = self.open(recorder.tree());
+                (artifact, recorder)
+            });
+            let chart = chart::locate(self.settings, &self.chart_cache, &request);
+            let reads = recording.map(|(artifact, recorder)| Reads {
+                artifact,
+                accesses: Arc::new(recorder.trace()),
+            });
+            (chart, reads)
+        };
+        slot.get_or_init(locate).clone()
     }
 
     /// Returns the unfiltered files of a source override.

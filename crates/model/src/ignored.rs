@@ -111,4 +111,6 @@ pub enum Exclusion {
     SpecIgnore(EcoString),
     /// `spec.sparseCheckout`.
     SparseCheckout,
+    /// The path is a submodule, and the source does not set `spec.recurseSubmodules`.
+    Submodule,
 }

@@ -10,6 +10,7 @@ use gix::bstr::ByteSlice;
 use crate::commit::open_commit;
 use crate::entries::is_name;
 use crate::objects::{Objects, OpenError};
+use crate::repository::default_branch;
 use crate::submodules::{Submodule, Unread};
 use crate::versioned::{self, MissingObjects};
 use crate::working_copy::{ReadOptions, WorkingCopy};
@@ -96,13 +97,9 @@ impl Modules {
                 .resolve("HEAD")
                 .map_err(|_| Unread::NotCheckedOut)?
                 .0;
-            if head != recorded {
-                let base = repository.merge_base("HEAD", &recorded.to_string());
-                if base.map_or(true, |base| {
-                    base.is_none_or(|base| base == head.to_string())
-                }) {
-                    return Err(Unread::Behind);
-                }
+            if head != recorded && is_stale(&parent.repository, path, &repository, [head, recorded])
+            {
+                return Err(Unread::Stale);
             }
             let files = WorkingCopy::open(&directory, [], options).map_err(unread)?;
             Ok((eco_format!("{head}"), Tree::new(files)))
@@ -124,6 +121,32 @@ impl Modules {
                 .then_some(directory)
         })
     }
+}
+
+/// Whether a submodule is at `head` because it was not updated, and not because the user has moved
+/// it from the `recorded` commit. Reading it would then undo the change under review.
+fn is_stale(
+    parent: &GitRepository,
+    path: &str,
+    submodule: &GitRepository,
+    [head, recorded]: [ObjectId; 2],
+) -> bool {
+    let head_hash = head.to_string();
+    let base = submodule.merge_base(&head_hash, &recorded.to_string());
+    if base.ok().flatten().is_none_or(|base| base == head_hash) {
+        return true;
+    }
+    // A newer commit is left over if the change rolls the submodule back.
+    let local = parent.local();
+    let commit_in = |revision: &str| {
+        let tree = local.find_tree(parent.resolve(revision).ok()?.1).ok()?;
+        Some(tree.lookup_entry_by_path(path).ok()??.object_id())
+    };
+    let branch = default_branch(parent);
+    let mut earlier = ["HEAD", "HEAD~1", "HEAD@{1}"]
+        .into_iter()
+        .chain(branch.as_deref());
+    earlier.any(|revision| commit_in(revision) == Some(head))
 }
 
 /// Returns the directories that contain the Git directories of a repository's submodules.

@@ -27,9 +27,9 @@ pub enum Unread {
     NotCheckedOut,
     /// Its clone lacks the commit.
     CommitMissing,
-    /// It is checked out at an older commit than the index records. That is either a rollback,
+    /// It is checked out at a commit that the index no longer records. That is either a rollback,
     /// or a checkout that was not updated.
-    Behind,
+    Stale,
     /// Its Git directory is not in that of its superproject.
     Elsewhere,
     /// Any other failure, with its cause and remedy.
@@ -47,9 +47,9 @@ impl Submodule {
             Unread::CommitMissing => {
                 eco_format!("lacks a commit; run `git -C {word} fetch origin {commit}`")
             }
-            Unread::Behind => eco_format!(
-                "is behind the commit that Git records; run `{UPDATE}`, or `git add {word}` to \
-                 roll it back"
+            Unread::Stale => eco_format!(
+                "is not at the commit that Git records; run `{UPDATE}`, or `git add {word}` to \
+                 record its current one"
             ),
             Unread::Elsewhere => eco_format!(
                 "has its Git directory outside the repository; run `git submodule absorbgitdirs`"

@@ -64,7 +64,7 @@ pub(super) fn is_absent_entry(documents: &Documents, span: Span) -> bool {
 }
 
 /// Resolves the path at `span` relative to the file that contains it.
-fn entry(documents: &Documents, span: Span) -> Option<EcoString> {
+pub(super) fn entry(documents: &Documents, span: Span) -> Option<EcoString> {
     let span = documents.sources().resolve(span)?;
     let source = documents.sources().get(span.file)?;
     let text = source.text.get(span.start as usize..span.end as usize)?;

@@ -12,6 +12,7 @@ pub(crate) mod decode;
 mod missing_objects;
 pub(crate) mod path;
 mod run;
+pub(crate) mod submodules;
 
 use std::sync::Arc;
 

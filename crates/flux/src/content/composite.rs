@@ -11,6 +11,7 @@ use vfs::{Kind, Mapped, Tree};
 use crate::artifact_generator::GeneratedArtifact;
 use crate::content::{Content, SourceTable};
 use crate::source::definition::{Include, SourceDefinition};
+use crate::submodules;
 use crate::workspace::apply_ignore_rules;
 
 /// A cached artifact and the inputs it was assembled from.
@@ -44,7 +45,13 @@ impl SourceTable<'_> {
                 .find(|(alias, _)| *alias == copy.alias);
             let Some((_, key)) = source else { continue };
             match self.content_at(cluster, key, depth + 1) {
-                Content::Tree(documents, _) => parts.push(documents),
+                Content::Tree(documents, _) => {
+                    let unread = self.workspace.unread_submodules(documents.tree());
+                    if let Some(reason) = submodules::matching(&unread, &copy.from) {
+                        return Content::Unavailable(reason);
+                    }
+                    parts.push(documents);
+                }
                 Content::Unavailable(reason) | Content::Absent(reason) => {
                     return Content::Unavailable(eco_format!(
                         "its source {} is not available: {reason}",
@@ -80,10 +87,17 @@ impl SourceTable<'_> {
         let Content::Tree(base, artifact) = content else {
             return content;
         };
+        let unread = self.workspace.unread_submodules(base.tree());
         let mut parts = vec![base];
         for include in &definition.includes {
             match self.content_at(cluster, &include.source, depth + 1) {
-                Content::Tree(documents, _) => parts.push(documents),
+                Content::Tree(documents, _) => {
+                    let unread = self.workspace.unread_submodules(documents.tree());
+                    if let Some(reason) = submodules::overlapping(&unread, &include.from) {
+                        return Content::Unavailable(reason);
+                    }
+                    parts.push(documents);
+                }
                 Content::Unavailable(reason) | Content::Absent(reason) => {
                     let source = &include.source;
                     return Content::Unavailable(eco_format!(
@@ -114,7 +128,10 @@ impl SourceTable<'_> {
             }
             // The source's ignore rules also apply to included files.
             let checkout = mapped.into_tree();
-            let artifact = apply_ignore_rules(&checkout, &definition.filter)?;
+            let artifact = submodules::select_around(&checkout, &unread, |checkout| {
+                apply_ignore_rules(checkout, &definition.filter)
+            })?;
+            workspace.record_unread(&artifact, unread);
             workspace.record_checkout(&artifact, checkout, &definition.filter);
             Ok(artifact)
         });

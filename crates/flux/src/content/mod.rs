@@ -1,5 +1,6 @@
 //! Resolves source objects to files: this repository, parts of it, or a tree from a mirror.
 
+mod address;
 mod chart;
 mod composite;
 
@@ -7,7 +8,7 @@ use std::sync::Arc;
 
 use ecow::{EcoString, eco_format};
 use kustomize::Documents;
-use model::{Artifact, Problem, SourceKey};
+use model::{Artifact, SourceKey};
 use rustc_hash::FxHashMap;
 use yaml::Span;
 
@@ -235,7 +236,10 @@ impl<'a> SourceTable<'a> {
         let content = match (&definition, self.outputs.get(id)) {
             _ if self.is_repository(cluster, key, definition.as_ref()) => {
                 let directory = self.artifact_root(cluster, key, definition.as_ref());
-                self.tree(repository_at(directory), &filter)
+                self.tree(
+                    self.repository_origin(directory, definition.as_ref()),
+                    &filter,
+                )
             }
             (_, Some(output)) => {
                 let output = output.clone();
@@ -252,30 +256,20 @@ impl<'a> SourceTable<'a> {
         }
     }
 
-    /// Reports sources of this repository that set `recurseSubmodules`, because the checkout
-    /// does not include submodule files.
-    pub fn unsupported_submodules(&self) -> Vec<Problem> {
-        if self.workspace.repository_file(".gitmodules").is_none() {
-            return Vec::new();
+    /// Returns the origin of a source whose artifact is a directory of this repository.
+    fn repository_origin(&self, directory: &str, definition: Option<&SourceDefinition>) -> Origin {
+        // Only a GitRepository shows that its artifact lacks the submodules.
+        let omits_submodules = definition.is_some_and(|definition| {
+            definition.key.kind == "GitRepository"
+                && definition.options != SourceOptions::Submodules
+        });
+        if !omits_submodules && !vfs::internal::submodules(self.workspace.checkout()).is_empty() {
+            Origin::WithSubmodules(directory.into())
+        } else if directory.is_empty() {
+            Origin::Repository
+        } else {
+            Origin::Subdirectory(directory.into())
         }
-        let mut found: Vec<(&InCluster<SourceKey>, Span)> = self
-            .definitions
-            .iter()
-            .filter(|(InCluster { cluster, key }, definition)| {
-                definition.options == SourceOptions::Submodules
-                    && self.is_repository(cluster, key, Some(definition))
-            })
-            .filter_map(|(id, definition)| {
-                let field = definition.object.node.path(&["spec", "recurseSubmodules"]);
-                Some((id, field?.span))
-            })
-            .collect();
-        found.sort();
-        let gap = |span| Problem::RenderGap {
-            what: "files in Git submodules".into(),
-            span,
-        };
-        found.into_iter().map(|(_, span)| gap(span)).collect()
     }
 
     pub fn definition(&self, id: &InCluster<SourceKey>) -> Option<SourceDefinition> {
@@ -367,7 +361,9 @@ impl<'a> SourceTable<'a> {
 
     fn tree(&self, origin: Origin, filter: &FileFilter) -> Content {
         let artifact = match origin {
-            Origin::Repository | Origin::Subdirectory(_) => Artifact::Repository,
+            Origin::Repository | Origin::Subdirectory(_) | Origin::WithSubmodules(_) => {
+                Artifact::Repository
+            }
             _ => Artifact::Mirror,
         };
         match self.workspace.documents(origin, filter) {
@@ -448,14 +444,6 @@ impl<'a> SourceTable<'a> {
             ..definition.clone()
         };
         self.same_as_root(&any_revision, url)
-    }
-}
-
-/// Returns the origin for a directory of this repository.
-fn repository_at(directory: &str) -> Origin {
-    match directory {
-        "" => Origin::Repository,
-        directory => Origin::Subdirectory(directory.into()),
     }
 }
 

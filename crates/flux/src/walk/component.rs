@@ -9,13 +9,14 @@ use yaml::Node;
 
 use crate::content::{Content, ResolvedChart, SourceTable};
 use crate::extract::Definitions;
+use crate::files::Reads;
 use crate::usage::Usage;
 use crate::values::{Values, ValuesSource};
 use crate::walk::build::{self, Job};
 use crate::walk::fixpoint::ROOT;
 use crate::walk::helm_release;
 use crate::walk::plan::{ComponentInputs, KustomizationInputs, Plan};
-use crate::{apis, spec};
+use crate::{apis, spec, submodules};
 
 /// Maximum number of builds before a component is considered not to converge. Each link in a
 /// chain of substitution sources needs one more build.
@@ -55,6 +56,7 @@ pub(crate) struct Slot {
     pub state: State,
     pub problems: Vec<Problem>,
     pub usage: Usage,
+    pub reads: Option<Reads>,
     pub definitions: Arc<Definitions>,
 }
 
@@ -88,6 +90,7 @@ impl Slot {
             state: State::Opaque("not built yet".into()),
             problems: Vec::new(),
             usage: Usage::default(),
+            reads: None,
             definitions: Arc::default(),
         }
     }
@@ -196,6 +199,9 @@ impl Slot {
         }
         let chart = match sources.chart(&self.flux_cluster, &self.node, spec.source.as_ref()) {
             ResolvedChart::Chart(request) => {
+                if let Some(reason) = submodules::of_chart(sources.workspace, &request) {
+                    return skip(reason);
+                }
                 request.prefetch(&sources.workspace.settings.mirrors);
                 Ok(Arc::new(*request))
             }
@@ -290,6 +296,7 @@ impl Slot {
                 self.state = State::Opaque(reason);
                 self.problems = Vec::new();
                 self.usage = Usage::default();
+                self.reads = None;
                 self.definitions = Arc::default();
                 None
             }
@@ -331,6 +338,7 @@ impl Slot {
         self.state = built.state;
         self.problems = built.problems;
         self.usage = built.usage;
+        self.reads = built.reads;
         self.api_queries = built.api_queries;
         self.definitions = Arc::new(built.definitions);
     }
