@@ -6,7 +6,7 @@ use std::sync::Arc;
 use super::print::Printer;
 use super::splice::{self, Collection};
 use super::tree::{Child, Content, Item};
-use super::{Edit, Hop, Operation, Refusal, Replacement};
+use super::{Edit, Hop, Operation, Refusal, Replacement, comments};
 use crate::{Style, Tag, Text, plain_tag};
 
 /// A document with the edits so far.
@@ -15,6 +15,8 @@ pub(super) struct Document {
     /// The tree that anchors refer to.
     original: Arc<Item>,
     original_text: Arc<str>,
+    /// The index of `items`, if the document is a `List` whose items can be parsed alone.
+    list: Option<usize>,
     text: String,
     root: Item,
     printer: Printer,
@@ -49,6 +51,7 @@ impl Document {
             printer: Printer::new(text, &root, newline),
             original: root.clone().into(),
             original_text: text.into(),
+            list: independent_items(&root),
             text: text.into(),
             root,
             shifts: Vec::new(),
@@ -56,16 +59,42 @@ impl Document {
         })
     }
 
-    /// Returns the lines of the literal block scalar whose content contains an offset.
+    /// Returns the document inside this one that contains an offset: an item of a JSON `List`, or
+    /// the lines of a literal block scalar.
     pub fn embedded(&self, offset: usize) -> Option<Range<usize>> {
-        let mut found = None;
-        self.original.each(&mut |_, _, item| {
-            if item.style == Style::Literal && item.range.contains(&offset) {
-                let start = splice::next_line(&self.original_text, item.range.start);
-                found = (start.filter(|start| *start <= offset)).map(|start| start..item.range.end);
-            }
-        });
-        found
+        let items = self.list.and_then(|at| self.original.at(&[at]));
+        if let Some(item) = items.and_then(|items| items.child_at(offset))
+            && matches!(item.content, Content::Mapping(_))
+            && item.range.contains(&offset)
+        {
+            return Some(item.range.clone());
+        }
+        let item = self.original.leaf_at(offset);
+        if item.style != Style::Literal || !item.range.contains(&offset) {
+            return None;
+        }
+        let start = splice::next_line(&self.original_text, item.range.start)?;
+        (start <= offset).then_some(start..item.range.end)
+    }
+
+    /// Returns the range of the number or boolean that starts at an offset, if the document is
+    /// unedited, and quotes around it cannot affect anything else.
+    pub fn simple_scalar(&self, offset: usize) -> Option<Range<usize>> {
+        let item = self.original.leaf_at(offset);
+        let is_simple = |byte: u8| byte.is_ascii_alphanumeric() || b"+-._".contains(&byte);
+        let written = self.original_text.get(item.range.clone())?;
+        let is_bare = (item.start, item.range.start) == (offset, offset) && !written.is_empty();
+        let is_safe = is_bare && written.bytes().all(is_simple) && self.replacements.is_empty();
+        (is_safe && needs_quotes(item)).then(|| item.range.clone())
+    }
+
+    /// Returns the unedited document with quotes around some of its simple scalars.
+    pub fn with_quotes(&self, quotes: Vec<Replacement>) -> Result<Self, Refusal> {
+        let mut next = self.clone();
+        next.text = splice::apply(&self.text, &quotes);
+        next.root = Item::parse(&next.text)?;
+        next.replacements = quotes;
+        Ok(next)
     }
 
     /// Returns the document after an edit.
@@ -112,6 +141,17 @@ impl Document {
             (Operation::Prune, true) => next.prune(path),
             (Operation::Move(to), true) => next.relocate(path, &self.follow(&anchor, to)?),
         }?;
+        let lost = comments::lost((&self.text, &self.root), (&next.text, &next.root));
+        if lost.is_empty() {
+            return Ok(next);
+        }
+        // The comment of a moved value would describe whatever takes its place.
+        if matches!(edit.operation, Operation::Move(_)) {
+            return Err(Refusal::Comment);
+        }
+        let restored = comments::restore(&lost, &self.text, &next.text, self.printer);
+        next.commit(Some(vec![restored]))
+            .map_err(|_| Refusal::Comment)?;
         Ok(next)
     }
 
@@ -241,8 +281,7 @@ impl Document {
         if item.anchor.is_some() {
             return Err(Refusal::Alias);
         }
-        let is_string = |text: &Text| item.tag == Tag::Str && crate::is_string_in_1_1(text);
-        if item.style != Style::Plain || item.text().is_none_or(is_string) {
+        if !needs_quotes(item) {
             return Err(Refusal::Missing);
         }
         item.tag = Tag::Str;
@@ -316,7 +355,7 @@ impl Document {
         let mut value = self.root.at(path).ok_or(Refusal::Missing)?.clone();
         let text = self.collection(parent)?.value_text(*index);
         value.moved = text.filter(|_| is_item == list.is_some());
-        let (done, comments) = (self.shifts.len(), self.text.matches('#').count());
+        let done = self.shifts.len();
         if let Some(lines) = self
             .collection(parent)?
             .comments_above(*index)
@@ -333,11 +372,7 @@ impl Document {
             None => self.create(to, path, value)?,
         }
         let path = shifted(path.to_vec(), &self.shifts[done..]).ok_or(Refusal::Conflict)?;
-        self.prune(&path)?;
-        // Flow style has no place for the comments.
-        (self.text.matches('#').count() >= comments)
-            .then_some(())
-            .ok_or(Refusal::Layout)
+        self.prune(&path)
     }
 
     fn collection(&self, path: &[usize]) -> Result<Collection<'_>, Refusal> {
@@ -367,6 +402,25 @@ impl Document {
         self.root = (parsed.filter(|root| *root == self.root)).ok_or(Refusal::Layout)?;
         Ok(())
     }
+}
+
+/// Whether a node is a plain scalar that is not a string in every version of YAML.
+fn needs_quotes(item: &Item) -> bool {
+    let is_string = |text: &Text| item.tag == Tag::Str && crate::is_string_in_1_1(text);
+    item.style == Style::Plain && !item.text().is_none_or(is_string)
+}
+
+/// Returns the index of `items` in a `List` in flow style and without anchors.
+fn independent_items(root: &Item) -> Option<usize> {
+    let kind = root.at(&[root.position("kind")?])?.text()?;
+    if root.style != Style::Flow || !kind.ends_with("List") {
+        return None;
+    }
+    let mut has_anchor = false;
+    root.each(&mut |_, key, value| {
+        has_anchor |= key.into_iter().chain([value]).any(|it| it.anchor.is_some());
+    });
+    root.position("items").filter(|_| !has_anchor)
 }
 
 /// Gives a new node the anchor and the quotes of the one that it replaces.

@@ -1,20 +1,23 @@
 //! Edits that change one node and keep the rest of a file byte for byte.
 //!
 //! Each operation is performed on both the text and a tree of the document. The new text must
-//! parse to the new tree, or the edit is refused.
+//! parse to the new tree and keep all comments, or the edit is refused.
 
+mod comments;
 mod document;
+mod original;
 mod print;
 mod splice;
 mod tree;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::ops::Range;
 use std::sync::Arc;
 
 use crate::{Node, Span, Text};
 use document::Document;
+use original::Original;
 
 /// A step from one node of a document to another.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -115,6 +118,8 @@ pub enum Refusal {
     Conflict,
     /// The new text does not parse to the intended tree.
     Layout,
+    /// A comment has no place in the new text.
+    Comment,
 }
 
 impl fmt::Display for Refusal {
@@ -128,6 +133,7 @@ impl fmt::Display for Refusal {
             Refusal::Alias => "the value is shared through an anchor",
             Refusal::Conflict => "another fix changes the same lines",
             Refusal::Layout => "the edit would also change other parts of the document",
+            Refusal::Comment => "the edit would lose a comment",
         })
     }
 }
@@ -135,93 +141,119 @@ impl fmt::Display for Refusal {
 /// A range of bytes and its new text.
 pub type Replacement = (Range<usize>, String);
 
-/// Collects edits to one file. It parses only the documents that they concern, and is cheap to
-/// clone.
+/// Collects edits to one file. It parses only the documents that they concern, and its clones
+/// share the results.
 #[derive(Clone)]
 pub struct Editor {
-    text: Arc<str>,
-    /// The edited documents by their start in `text`, each with its end.
-    documents: BTreeMap<usize, (usize, Arc<Document>)>,
+    original: Arc<Original>,
+    /// The edited documents by their start in the original text.
+    drafts: BTreeMap<usize, Draft>,
+}
+
+/// An edited document.
+#[derive(Clone)]
+struct Draft {
+    /// Its end in the original text.
+    end: usize,
+    document: Arc<Document>,
+    /// The offsets of the quotes that `document` does not have yet. A document can need thousands,
+    /// and they cannot change its structure, so it is not parsed again for each.
+    quotes: BTreeSet<usize>,
+}
+
+impl Draft {
+    fn pending_quotes(&self) -> Vec<Replacement> {
+        self.quotes
+            .iter()
+            .map(|at| (*at..*at, "\"".into()))
+            .collect()
+    }
 }
 
 impl Editor {
     /// Starts editing a file.
     pub fn new(text: Arc<str>) -> Self {
         Editor {
-            text,
-            documents: BTreeMap::new(),
+            original: Original::new(text).into(),
+            drafts: BTreeMap::new(),
         }
     }
 
     /// Adds an edit, whose anchor refers to the original text. An anchor inside a literal block
-    /// scalar edits the YAML in that scalar.
+    /// scalar edits the YAML in that scalar, and one in an item of a JSON `List` edits that item.
     ///
     /// # Errors
     ///
     /// Fails without any effect if the edit is impossible.
     pub fn apply(&mut self, edit: &Edit) -> Result<(), Refusal> {
         let (start, end) = (edit.anchor.start as usize, edit.anchor.end as usize);
-        let mut range = document_around(&self.text, start).ok_or(Refusal::Missing)?;
-        let mut document = self.document(&range)?;
+        let mut range = self
+            .original
+            .document_around(start)
+            .ok_or(Refusal::Missing)?;
+        let mut document = self.original.document(&range)?;
         while !matches!(edit.operation, Operation::Respell(..))
             && let Some(inner) = document.embedded(start - range.start)
         {
             range = range.start + inner.start..range.start + inner.end;
-            document = self.document(&range)?;
+            document = self.original.document(&range)?;
         }
-        let mut others = self.documents.range(..range.end);
-        if (others.next_back())
-            .is_some_and(|(start, (end, _))| *end > range.start && (*start..*end) != range)
+        if let Some((start, draft)) = self.drafts.range(..range.end).next_back()
+            && draft.end > range.start
         {
-            return Err(Refusal::Conflict);
+            if (*start..draft.end) != range {
+                return Err(Refusal::Conflict);
+            }
+            document = draft.document.clone();
         }
         let anchor = start - range.start..end.max(start) - range.start;
-        let edited = document.edited(anchor, edit)?;
-        self.documents
-            .insert(range.start, (range.end, edited.into()));
-        Ok(())
-    }
-
-    fn document(&self, range: &Range<usize>) -> Result<Arc<Document>, Refusal> {
-        if let Some((_, edited)) = (self.documents.get(&range.start)).filter(|it| it.0 == range.end)
+        let draft = |document| Draft {
+            end: range.end,
+            document,
+            quotes: BTreeSet::new(),
+        };
+        if edit.operation == Operation::Quote
+            && edit.path.is_empty()
+            && let Some(scalar) = document.simple_scalar(anchor.start)
         {
-            return Ok(edited.clone());
+            let draft = self.drafts.entry(range.start).or_insert(draft(document));
+            let is_new = draft.quotes.insert(scalar.start) && draft.quotes.insert(scalar.end);
+            return is_new.then_some(()).ok_or(Refusal::Missing);
         }
-        let text = self.text.get(range.clone()).ok_or(Refusal::Missing)?;
-        // In the file this character is content, but the parser would skip it here.
-        if text.starts_with('\u{feff}') {
-            return Err(Refusal::Layout);
+        if let Some(draft) = self
+            .drafts
+            .get(&range.start)
+            .filter(|it| !it.quotes.is_empty())
+        {
+            document = document.with_quotes(draft.pending_quotes())?.into();
         }
-        let is_crlf = |text: &str| Some(text.get(..text.find('\n')?)?.ends_with('\r'));
-        let is_crlf = is_crlf(text).or_else(|| is_crlf(&self.text)) == Some(true);
-        Document::new(text, if is_crlf { "\r\n" } else { "\n" }).map(Arc::new)
+        self.original.count_parsed(range.len());
+        let edited = document.edited(anchor, edit)?;
+        self.drafts.insert(range.start, draft(edited.into()));
+        Ok(())
     }
 
     /// Returns the changes to the original text, in order and without overlaps.
     pub fn replacements(&self) -> Vec<Replacement> {
-        let documents = self.documents.iter();
-        documents
-            .flat_map(|(offset, (_, document))| {
-                (document.replacements.iter()).map(move |(range, new)| {
-                    (range.start + offset..range.end + offset, new.clone())
-                })
-            })
-            .collect()
+        let mut all = Vec::new();
+        for (offset, draft) in &self.drafts {
+            // A document with pending quotes has no other changes.
+            let own = draft.document.replacements.iter().cloned();
+            for (range, new) in own.chain(draft.pending_quotes()) {
+                all.push((range.start + offset..range.end + offset, new));
+            }
+        }
+        all
     }
 
     /// Returns the edited text.
     pub fn text(&self) -> String {
-        splice::apply(&self.text, &self.replacements())
+        splice::apply(&self.original.text, &self.replacements())
     }
-}
 
-/// Returns the text between the separator lines around an offset, without a byte order mark.
-fn document_around(text: &str, offset: usize) -> Option<Range<usize>> {
-    let (before, after) = text.split_at_checked(offset)?;
-    let start = match before.rfind("\n---") {
-        Some(separator) => separator + 1,
-        None => text.len() - text.strip_prefix('\u{feff}').unwrap_or(text).len(),
-    };
-    let end = after.find("\n---").map_or(text.len(), |at| offset + at + 1);
-    (start <= offset).then_some(start..end)
+    /// Returns the total size of the documents that this editor and its clones have parsed, or
+    /// parsed again after an edit.
+    pub fn parsed_bytes(&self) -> usize {
+        self.original.parsed_bytes()
+    }
 }

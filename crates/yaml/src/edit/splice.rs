@@ -37,7 +37,8 @@ impl Collection<'_> {
             return Some(vec![(start..start, first.into()), (lines, rest.into())]);
         }
         let last = line_end(text, end);
-        Some(vec![(start..end, first.into()), (last..last, rest.into())])
+        let first = first.to_owned() + header_comment(text, old);
+        Some(vec![(start..end, first), (last..last, rest.into())])
     }
 
     /// Adds a child after the one before `index`. Only an empty collection has none.
@@ -173,13 +174,21 @@ impl Collection<'_> {
     }
 }
 
-fn line_start(text: &str, offset: usize) -> usize {
+/// Returns the comment after the `|` or `>` of a block scalar, with the spaces before it.
+fn header_comment<'t>(text: &'t str, item: &Item) -> &'t str {
+    let header = text.get(item.range.start..line_end(text, item.range.start));
+    let header = header.filter(|_| matches!(item.style, Style::Literal | Style::Folded));
+    let comment = header.and_then(|it| it.get(it.find([' ', '\t'])?..));
+    comment.filter(|it| it.contains('#')).unwrap_or_default()
+}
+
+pub(super) fn line_start(text: &str, offset: usize) -> usize {
     let before = text.as_bytes().get(..offset).unwrap_or_default();
     memchr::memrchr(b'\n', before).map_or(0, |at| at + 1)
 }
 
 /// Returns the offset of the next line break, or the end of the text.
-fn line_end(text: &str, offset: usize) -> usize {
+pub(super) fn line_end(text: &str, offset: usize) -> usize {
     let after = text.as_bytes().get(offset..).unwrap_or_default();
     memchr::memchr2(b'\r', b'\n', after).map_or(text.len(), |at| offset + at)
 }

@@ -167,6 +167,18 @@ impl Item {
         })
     }
 
+    /// Returns the value of the last child that starts at or before an offset.
+    pub fn child_at(&self, offset: usize) -> Option<&Item> {
+        let start = |child: &Child| child.key.as_ref().unwrap_or(&child.value).start;
+        let next = self.children().partition_point(|it| start(it) <= offset);
+        Some(&self.children()[..next].last()?.value)
+    }
+
+    /// Returns the deepest value that [`Item::child_at`] leads to.
+    pub fn leaf_at(&self, offset: usize) -> &Item {
+        self.child_at(offset).map_or(self, |it| it.leaf_at(offset))
+    }
+
     /// Calls `visit` with the path, the key and the value of each node, parents first.
     pub fn each<'a>(&'a self, visit: &mut impl FnMut(&[usize], Option<&'a Item>, &'a Item)) {
         visit(&[], None, self);

@@ -48,11 +48,15 @@ fn operations_follow_the_style_of_the_file() {
         ("é: 1\n'tpyo': 2\n", "2", vec![], Rename("tpyo".into(), "typo".into()), "é: 1\n'typo': 2\n"),
         ("a: ${FO} ${FOO}\n", "a", vec![], Replace("${FO".into(), "${FOO".into()), "a: ${FOO} ${FOO}\n"),
         ("a:\n  b: db-x\n  c: db\n", "a", vec![], Replace("db".into(), "pg".into()), "a:\n  b: db-x\n  c: pg\n"),
-        ("# head\na: 1 # gone\nb: 2\n", "1", vec![], Remove, "# head\nb: 2\n"),
+        ("# head\na: 1 # own\nb: 2\n", "1", vec![], Remove, "# head\n# own\nb: 2\n"),
+        ("a: 1\nb: ['#x'] # own", "b", vec![], Remove, "a: 1\n# own"),
+        ("- |- # why\n  a: 1 # text\n", "|", vec![], Set(node("patch: \"a: 1 # text\\nb: 2\"")), "- patch: |- # why\n    a: 1 # text\n    b: 2\n"),
+        ("- >- # why\n  a.yaml\n- b\n", ">", vec![], Set(node("path: a.yaml")), "# why\n- path: a.yaml\n- b\n"),
+        ("{\"kind\": \"List\", \"items\": [{\"i\": 1}, {}]}", "\"i\"", beside("r"), Insert(text("x")), "{\"kind\": \"List\", \"items\": [{\"i\": 1, \"r\": \"x\"}, {}]}"),
         ("a: 1.10 # tag\n", "a", vec![], Quote, "a: \"1.10\" # tag\n"),
         ("b:\n- x: 1 # why\n  z: 2\nr:\n  - y\n", "x: 1 # why\n  z: 2", vec![], Move(vec![Hop::Root, "r".into()]), "r:\n  - y\n  - x: 1 # why\n    z: 2\n"),
         ("b: # old\n  # keep\n  - x\nr:\n- y\n", "x", vec![], Move(vec![Hop::Root, "r".into()]), "# old\nr:\n- y\n# keep\n- x\n"),
-        ("d: # why\n  # first\n  - x # gone\ne: 1\n", "x", vec![], Prune, "# why\n  # first\ne: 1\n"),
+        ("d: # why\n  # first\n  - x # own\ne: 1\n", "x", vec![], Prune, "# own\n# why\n  # first\ne: 1\n"),
         ("- a: 1\n  b: 2\n", "a", vec![], Remove, "- b: 2\n"),
         ("a: 1\nb: 2", "b", vec![], Remove, "a: 1"),
         ("l: [a, b, c]\n", "b", vec![], Remove, "l: [a, c]\n"),
@@ -91,7 +95,7 @@ fn impossible_edits_are_refused() {
         ("a: &a {l: [2]}\nk: {<<: *a}\n", key("l"), Operation::Append(one()), Refusal::Alias),
         ("k: &a 1\nb: *a\n", vec![], Operation::Remove, Refusal::Layout),
         ("k: &a 1\nb: *a\n", vec![], Operation::Quote, Refusal::Alias),
-        ("k: 1 # why\nb: {}\n", vec![], Operation::Move(vec![Hop::Root, "b".into(), "k".into()]), Refusal::Layout),
+        ("k: 1 # why\nb: {}\n", vec![], Operation::Move(vec![Hop::Root, "b".into(), "k".into()]), Refusal::Comment),
         ("k: [\n", vec![], Operation::Remove, Refusal::Invalid),
         ("\u{feff}\u{feff}k: 1\n", vec![], Operation::Remove, Refusal::Layout),
     ];
@@ -134,6 +138,42 @@ fn later_edits_see_earlier_ones() {
     ];
     let edited = edit("a: 1\ni: 2\nz: 3\n", edits);
     assert_eq!(edited.as_deref(), Ok("i: 2\nd:\n  - one\n  - two\nz: 4\n"));
+}
+
+#[test]
+fn quotes_and_other_edits_combine_in_any_order() {
+    let quote = |anchor| (anchor, vec![], Operation::Quote);
+    let edits = vec![quote("1"), ("b", vec![], Operation::Remove), quote("on")];
+    let (text, expected) = ("a: 1\nb: 2\nc: [on]\n", "a: \"1\"\nc: [\"on\"]\n");
+    assert_eq!(edit(text, edits.clone()).as_deref(), Ok(expected));
+    assert_eq!(
+        edit(text, edits.into_iter().rev().collect()).as_deref(),
+        Ok(expected)
+    );
+    assert_eq!(
+        edit(text, vec![quote("1"), quote("1")]),
+        Err(Refusal::Missing)
+    );
+}
+
+#[test]
+fn many_edits_do_not_parse_a_large_document_each() {
+    let repeat = |item: &str| vec![item; 1000].join(",");
+    let numbers = String::from_iter((0..1000).map(|_| "- 7\n"));
+    let list = format!(r#"{{"kind":"List","items":[{}]}}"#, repeat(r#"{"a":7}"#));
+    for (text, operation, new) in [
+        (&numbers, Operation::Quote, "\"7\""),
+        (&list, Operation::Quote, "\"7\""),
+        (&list, Operation::Set(Node::int(8)), "8"),
+    ] {
+        let mut editor = Editor::new(text.as_str().into());
+        for (at, _) in text.match_indices('7') {
+            let anchor = Span::new(FileId(0), at, at + 1);
+            editor.apply(&Edit::new(anchor, operation.clone())).unwrap();
+        }
+        assert_eq!(editor.text(), text.replace('7', new));
+        assert!(editor.parsed_bytes() <= 3 * text.len());
+    }
 }
 
 /// Writes random YAML in which every key, scalar and comment is unique.
@@ -347,13 +387,7 @@ fn random_edits_change_exactly_the_intended_node() {
             .skip(1)
             .filter_map(|rest| rest.lines().next())
         {
-            let line = text[..text.find(comment).unwrap()].lines().count();
-            let first = text[..span.start as usize].lines().count();
-            let is_own = destroys && (first.saturating_sub(3)..=first + own + 1).contains(&line);
-            assert!(
-                is_own || after.contains(comment),
-                "{comment} in {context}\n{after}"
-            );
+            assert!(after.contains(comment), "{comment} in {context}\n{after}");
         }
         edited += 1;
     }
