@@ -9,6 +9,7 @@ use std::sync::{Arc, PoisonError, RwLock};
 use engine::{Error, Snapshot};
 use lint::Redactor;
 
+use crate::interrupt;
 use crate::job_log::{self, Syntax};
 
 /// The redactors of the snapshots that this process has rendered.
@@ -83,49 +84,48 @@ pub fn write_verbatim(text: &str, to: Option<&Path>) -> Result<(), Error> {
     let Some(path) = to else {
         return check(std::io::stdout().lock().write_all(text.as_bytes()));
     };
+    refuse_definition(path)?;
+    replace(path, text.as_bytes())
+}
+
+/// Writes several files of redacted input for another program, or none.
+pub fn write_all_data(mut files: Vec<(PathBuf, String)>) -> Result<(), Error> {
+    for (path, text) in &mut files {
+        refuse_definition(path)?;
+        *text = redact(text, Redactor::document);
+    }
+    replace_all(&files)
+}
+
+fn refuse_definition(path: &Path) -> Result<(), Error> {
     if crate::definition_file::exists_at(path) {
-        return Err(Error::new(format!("cannot write {}", path.display()))
+        return Err(cannot_write(path)
             .because("it defines a cluster or a package")
             .help("pass another file with --output"));
     }
-    replace(path, text.as_bytes())
-        .map_err(|error| Error::new(format!("cannot write {}", path.display())).because(error))
+    Ok(())
 }
 
-/// Replaces a file atomically, so that an interrupted job leaves no partial report. Devices and
-/// pipes are written directly.
-pub fn replace(path: &Path, content: &[u8]) -> std::io::Result<()> {
-    if path.metadata().is_ok_and(|existing| !existing.is_file()) {
-        return std::fs::write(path, content);
-    }
-    // Replace the target of a symbolic link, not the link.
-    let target = path.canonicalize().unwrap_or_else(|_| path.to_path_buf());
-    let temporary = temporary_path(&target);
-    let written = std::fs::write(&temporary, content)
-        .and_then(|()| match target.metadata() {
-            Ok(existing) => std::fs::set_permissions(&temporary, existing.permissions()),
-            Err(_) => Ok(()),
-        })
-        .and_then(|()| std::fs::rename(&temporary, &target));
-    match written {
-        Ok(()) => Ok(()),
-        Err(error) => {
-            let _ = std::fs::remove_file(&temporary);
-            // A read-only directory can still contain a writable file.
-            match target.is_file() {
-                true => std::fs::write(&target, content),
-                false => Err(error),
-            }
-        }
-    }
+/// Replaces a file. A failure or an interruption leaves no partial one.
+pub fn replace(path: &Path, content: &[u8]) -> Result<(), Error> {
+    // Writing to a pipe can block until the user interrupts it.
+    let _delay = (!vfs::internal::is_stream(path)).then(interrupt::delay);
+    vfs::internal::replace(path, content).map_err(|error| cannot_write(path).because(error))
 }
 
-/// Returns a temporary path in the same directory.
-pub fn temporary_path(path: &Path) -> PathBuf {
-    let mut name = std::ffi::OsString::from(".");
-    name.push(path.file_name().unwrap_or_default());
-    name.push(format!(".{}.tmp", std::process::id()));
-    path.with_file_name(name)
+/// Replaces all files or none, and creates their directories.
+pub fn replace_all(files: &[(PathBuf, impl AsRef<[u8]>)]) -> Result<(), Error> {
+    let has_stream = files.iter().any(|(path, _)| vfs::internal::is_stream(path));
+    let _delay = (!has_stream).then(interrupt::delay);
+    let changes = files
+        .iter()
+        .map(|(path, new)| (path.clone(), Some(new.as_ref())));
+    vfs::internal::replace_all(&Vec::from_iter(changes))
+        .map_err(|(path, error)| cannot_write(&path).because(error))
+}
+
+fn cannot_write(path: &Path) -> Error {
+    Error::new(format!("cannot write {}", path.display()))
 }
 
 /// Like [`write`], but strips colours unless the output is a terminal.

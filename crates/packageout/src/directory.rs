@@ -114,7 +114,7 @@ impl<'a> DirectoryUpdate<'a> {
     ///
     /// # Errors
     ///
-    /// Fails before any change if the disk is full. The next update completes an interrupted one.
+    /// Fails without any change if the disk is full. The next update completes an interrupted one.
     pub fn apply(&self) -> Result<()> {
         let root = self.root;
         // Ownership is recorded first, so that an interruption leaves no unlisted file.
@@ -125,26 +125,21 @@ impl<'a> DirectoryUpdate<'a> {
                 .or_default()
                 .extend(hashes.iter().cloned());
         }
-        let first = (INVENTORY, both.text());
-        let writes: Vec<_> = std::iter::once(&first).chain(&self.writes).collect();
-        fs::create_dir_all(root)?;
-        let staging = tempfile::Builder::new()
-            .prefix(INVENTORY)
-            .tempdir_in(root)?;
-        let staged = |index: usize| staging.path().join(index.to_string());
-        for (index, (_, text)) in writes.iter().enumerate() {
-            fs::write(staged(index), text)?;
+        let (both, current) = (both.text(), self.current.text());
+        let writes = self.writes.iter().map(|(path, text)| (*path, Some(text)));
+        let removals = self.removed.iter().map(|path| (path.as_str(), None));
+        let changes = std::iter::once((INVENTORY, Some(&both)))
+            .chain(writes)
+            .chain(removals)
+            .chain([(INVENTORY, Some(&current))])
+            .map(|(path, text)| (root.join(path), text.map(String::as_bytes)));
+        vfs::internal::replace_all(&Vec::from_iter(changes)).map_err(|(path, error)| {
+            Error::new(error.kind(), format!("{}: {error}", path.display()))
+        })?;
+        for path in &self.removed {
+            remove_empty_parents(root, path);
         }
-        fs::write(staged(writes.len()), self.current.text())?;
-        for (index, (path, _)) in writes.iter().enumerate() {
-            let target = root.join(path);
-            fs::create_dir_all(target.parent().unwrap_or(root))?;
-            fs::rename(staged(index), target)?;
-        }
-        self.removed
-            .iter()
-            .try_for_each(|path| remove(root, path))?;
-        fs::rename(staged(writes.len()), root.join(INVENTORY))
+        Ok(())
     }
 }
 
@@ -192,17 +187,11 @@ fn check_path(root: &Path, path: &str) -> Result<bool> {
     full.is_file().then_some(true).ok_or_else(invalid)
 }
 
-/// Removes a file, and the directories that become empty.
-fn remove(root: &Path, path: &str) -> Result<()> {
-    if let Err(error) = fs::remove_file(root.join(path))
-        && error.kind() != ErrorKind::NotFound
-    {
-        return Err(error);
-    }
+/// Removes the directories of a removed file that have become empty.
+fn remove_empty_parents(root: &Path, path: &str) {
     for parent in Path::new(path).ancestors().skip(1) {
         if parent.as_os_str().is_empty() || fs::remove_dir(root.join(parent)).is_err() {
             break;
         }
     }
-    Ok(())
 }

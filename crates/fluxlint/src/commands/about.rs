@@ -1,5 +1,7 @@
 //! Commands that describe the program: version, schema, completions and manual.
 
+use std::path::{Path, PathBuf};
+
 use engine::Error;
 
 use crate::Outcome;
@@ -35,14 +37,13 @@ pub fn completions(args: &CompletionsArgs) -> Result<Outcome, Error> {
 pub fn man(args: &ManArgs) -> Result<Outcome, Error> {
     let mut cli = cli::definition().disable_help_subcommand(true);
     let failed = |error: std::io::Error| Error::new("cannot generate the manual").because(error);
-    if let Some(dir) = &args.output {
-        std::fs::create_dir_all(dir)
-            .and_then(|()| clap_mangen::generate_to(cli, dir))
-            .map_err(failed)?;
-        return Ok(Outcome::Clean);
-    }
     // Building resolves the full names of the subcommands.
     cli.build();
+    if let Some(directory) = &args.output {
+        let mut pages = Vec::new();
+        add_pages(&cli, directory, &mut pages).map_err(failed)?;
+        return output::replace_all(&pages).map(|()| Outcome::Clean);
+    }
     let page = match &args.command {
         None => cli,
         Some(name) => match cli.find_subcommand(name) {
@@ -55,6 +56,21 @@ pub fn man(args: &ManArgs) -> Result<Outcome, Error> {
         .render(&mut text)
         .map_err(failed)?;
     output::write_data(&String::from_utf8_lossy(&text), None).map(|()| Outcome::Clean)
+}
+
+/// Renders the manual pages of a command and its subcommands.
+fn add_pages(
+    command: &clap::Command,
+    directory: &Path,
+    pages: &mut Vec<(PathBuf, Vec<u8>)>,
+) -> std::io::Result<()> {
+    for subcommand in command.get_subcommands().filter(|it| !it.is_hide_set()) {
+        add_pages(subcommand, directory, pages)?;
+    }
+    let (page, mut text) = (clap_mangen::Man::new(command.clone()), Vec::new());
+    page.render(&mut text)?;
+    pages.push((directory.join(page.get_filename()), text));
+    Ok(())
 }
 
 fn no_command(name: &str, cli: &clap::Command) -> Error {

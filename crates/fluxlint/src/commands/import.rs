@@ -71,9 +71,7 @@ pub fn run(args: &ImportArgs, quiet: bool) -> Result<Outcome, Error> {
         );
         return Ok(Outcome::Findings);
     };
-    std::fs::create_dir_all(&directory)
-        .and_then(|()| output::replace(&file, text.as_bytes()))
-        .map_err(|error| Error::new(format!("cannot write {}", file.display())).because(error))?;
+    output::replace_all(&[(file.clone(), text)])?;
     if !quiet {
         output::eprint(&format!(
             "wrote {}: {} the source{}, {}\nAdd the instance to `spec` of a cluster file:",

@@ -1,7 +1,5 @@
 //! `fluxlint init`: creates a configuration.
 
-use std::fs::File;
-use std::io::{ErrorKind, Write};
 use std::path::Path;
 
 use engine::{ConfigSource, Error, OpenOptions, Project};
@@ -14,6 +12,7 @@ use crate::{output, project};
 pub fn run(args: &InitArgs, quiet: bool) -> Result<Outcome, Error> {
     let mut open_options = OpenOptions::default();
     open_options.root = args.repo.clone();
+    open_options.fetches_objects = project::may_fetch_objects(&args.network);
     open_options.config = args
         .config
         .clone()
@@ -71,19 +70,11 @@ fn summary(path: &Path, proposal: &init::Proposal) -> String {
 
 /// Writes the file. An existing one is overwritten only with `force`.
 fn write(path: &Path, text: &str, force: bool) -> Result<(), Error> {
-    let mut options = File::options();
-    options.write(true);
-    match force {
-        true => options.create(true).truncate(true),
-        false => options.create_new(true),
-    };
-    let written = options
-        .open(path)
-        .and_then(|mut file| file.write_all(text.as_bytes()));
-    written.map_err(|error| match error.kind() {
-        ErrorKind::AlreadyExists => exists(path),
-        _ => Error::new(format!("cannot write {}", path.display())).because(error),
-    })
+    // It may have appeared while the repository was rendered.
+    if !force && path.symlink_metadata().is_ok() {
+        return Err(exists(path));
+    }
+    output::replace(path, text.as_bytes())
 }
 
 fn exists(path: &Path) -> Error {

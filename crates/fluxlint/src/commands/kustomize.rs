@@ -88,6 +88,7 @@ fn build(directory: &Path, args: &KustomizeArgs) -> Result<Output, Error> {
 /// Writes one file per object, with kustomize's file names.
 fn write_each(built: &Output, directory: &Path) -> Result<(), Error> {
     let namespaces: BTreeSet<_> = built.resources.iter().filter_map(namespace).collect();
+    let mut files = Vec::new();
     for resource in &built.resources {
         let name = match namespace(resource) {
             Some(namespace) if namespaces.len() > 1 => {
@@ -99,10 +100,9 @@ fn write_each(built: &Output, directory: &Path) -> Result<(), Error> {
         if name.contains(['/', '\\']) {
             return Err(Error::new(format!("`{name}` is not a valid file name")));
         }
-        let text = yaml::emit_v2(resource.node());
-        output::write_data(&text, Some(&directory.join(name)))?;
+        files.push((directory.join(name), yaml::emit_v2(resource.node())));
     }
-    Ok(())
+    output::write_all_data(files)
 }
 
 /// Returns the namespace of a namespaced object.

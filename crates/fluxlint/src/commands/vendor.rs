@@ -68,9 +68,10 @@ pub fn run(args: &VendorArgs, quiet: bool) -> Result<Outcome, Error> {
         }
     }
     let copy = Bundle::of(&entries, &|path, bytes| directory.is_taken(path, bytes));
-    let written = copy
-        .map_err(|error| to_error(&error))
-        .and_then(|copy| directory.write(&copy).map_err(|error| to_error(&error)))?;
+    let written = copy.map_err(|error| to_error(&error)).and_then(|copy| {
+        let _delay = crate::interrupt::delay();
+        directory.write(&copy).map_err(|error| to_error(&error))
+    })?;
     if !quiet {
         output::write(&summary(&entries, &written, &args.directory), None)?;
     }

@@ -11,7 +11,7 @@ use rollout::internal::{Observed, Refusal, check_plan};
 use sealed::internal::Lifecycle;
 
 use crate::cli::{BuildArgs, BuildFormat};
-use crate::{Outcome, output};
+use crate::{Outcome, interrupt, output};
 
 /// The files of a build, and their origin.
 pub struct Build<'a> {
@@ -81,7 +81,9 @@ pub fn update(
                 .help(remedy(&refusal, build))
         })?;
     }
+    let delay = interrupt::delay();
     update.apply().map_err(|error| failure().because(error))?;
+    drop(delay);
     if !quiet {
         for path in update.edited() {
             print_file("discarded the edits of", directory, path);

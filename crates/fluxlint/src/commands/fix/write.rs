@@ -1,8 +1,8 @@
-//! Replaces files atomically, unless one has changed since it was checked.
+//! Replaces the fixed files, unless one has changed since it was checked.
 
 use std::fs::{self, File};
-use std::io::{self, Write};
-use std::path::{Path, PathBuf};
+use std::io;
+use std::path::Path;
 
 use engine::internal::{ChangedFile, Fixed};
 use engine::{Error, Project};
@@ -37,40 +37,29 @@ pub fn skipping_changed<T>(
 pub fn all(project: &Project, files: &[ChangedFile]) -> Result<(), Error> {
     let root = (project.resolve(".").canonicalize())
         .map_err(|error| Error::new("cannot read the repository").because(error))?;
-    let failed = |file: &ChangedFile, error: io::Error| {
-        Error::new(format!("cannot fix {}", file.path)).because(error)
-    };
-    let mut staged = Vec::new();
-    let prepared = (files.iter())
-        .try_for_each(|file| stage(&root, file, &mut staged).map_err(|error| failed(file, error)))
-        .map_err(|error| error.help("no file was changed; run the command again"));
-    let written = prepared.and_then(|()| {
-        (files.iter().zip(&staged)).try_for_each(|(file, temporary)| {
-            fs::rename(temporary, root.join(file.path.as_str()))
-                .map_err(|error| failed(file, error))
-        })
-    });
-    if written.is_err() {
-        staged.iter().for_each(|it| drop(fs::remove_file(it)));
+    let mut changes = Vec::new();
+    for file in files {
+        let path = root.join(file.path.as_str());
+        require_replaceable(&path, file).map_err(|error| {
+            Error::new(format!("cannot fix {}", file.path))
+                .because(error)
+                .help("no file was changed; run the command again")
+        })?;
+        changes.push((path, &file.new));
     }
-    written
+    output::replace_all(&changes)
 }
 
-/// Writes the new contents beside a file, and adds their path to `staged`. `root` is canonical.
-fn stage(root: &Path, file: &ChangedFile, staged: &mut Vec<PathBuf>) -> io::Result<()> {
-    let path = root.join(file.path.as_str());
+/// Requires that a file is the one that was checked, and writable. `path` has a canonical root.
+fn require_replaceable(path: &Path, file: &ChangedFile) -> io::Result<()> {
     if path.canonicalize()? != path {
         return Err(io::Error::other("its path contains a symbolic link"));
     }
-    if *fs::read(&path)? != *file.old {
+    if *fs::read(path)? != *file.old {
         return Err(io::Error::other("it changed while it was checked"));
     }
-    let temporary = output::temporary_path(&path);
-    // The repository could contain a link with this name.
-    let mut new = File::create_new(&temporary)?;
-    staged.push(temporary);
-    new.set_permissions(path.metadata()?.permissions())?;
-    new.write_all(&file.new)
+    // Renaming over another user's file would succeed, and change its owner.
+    File::options().write(true).open(path).map(drop)
 }
 
 #[cfg(test)]
@@ -106,6 +95,9 @@ spec: {interval: 1m, path: ./c, prune: true, sourceRef: {kind: GitRepository, na
             };
             let options = FixOptions {
                 allows_unsafe: false,
+                deserves_guess: &|_| false,
+                budget: Default::default(),
+                writes_files: true,
                 busy,
                 analyse,
             };

@@ -285,6 +285,7 @@ fn print(args: &TemplateArgs, rendered: &Output, name: &str) -> Result<(), Templ
         for (path, text) in manifests.chain(hooks) {
             files.add(below, path, text)?;
         }
+        files.write()?;
         return Ok(output::write_data("\n", None)?);
     }
     let crds = rendered.crds.iter().filter(|_| args.include_crds);

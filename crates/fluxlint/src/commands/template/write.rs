@@ -1,30 +1,32 @@
 //! `--output-dir`: one file per template.
 
-use std::collections::BTreeSet;
-use std::fs::{File, OpenOptions, create_dir_all};
-use std::io::Write;
+use std::collections::BTreeMap;
 use std::path::{Component, Path, PathBuf};
 
 use engine::Error;
 
 use super::document;
+use crate::output;
 
 /// The output files. Documents of the same template are appended to one file.
 pub struct Files<'d> {
     directory: &'d Path,
-    written: BTreeSet<PathBuf>,
+    contents: BTreeMap<PathBuf, String>,
+    /// A line for each document, as Helm prints it.
+    log: String,
 }
 
 impl<'d> Files<'d> {
-    /// Starts writing into `directory`, which is created if needed.
+    /// Collects files for `directory`, which is created if needed.
     pub fn below(directory: &'d Path) -> Self {
         Files {
             directory,
-            written: BTreeSet::new(),
+            contents: BTreeMap::new(),
+            log: String::new(),
         }
     }
 
-    /// Writes a document of a template.
+    /// Adds a document of a template.
     pub fn add(&mut self, below: Option<&str>, path: &str, text: &str) -> Result<(), Error> {
         let directory = match below {
             Some(name) => self.directory.join(name),
@@ -38,22 +40,14 @@ impl<'d> Files<'d> {
             )));
         }
         let target = directory.join(path);
-        let is_new = self.written.insert(target.clone());
-        let written = append(&target, is_new, &document(path, text));
-        written.map_err(|error| {
-            Error::new(format!("cannot write {}", target.display())).because(error)
-        })?;
-        crate::output::write(&format!("wrote {}\n", target.display()), None)
+        self.log += &format!("wrote {}\n", target.display());
+        *self.contents.entry(target).or_default() += &document(path, text);
+        Ok(())
     }
-}
 
-fn append(target: &Path, is_new: bool, text: &str) -> std::io::Result<()> {
-    if let Some(directory) = target.parent() {
-        create_dir_all(directory)?;
+    /// Writes all files, or none.
+    pub fn write(self) -> Result<(), Error> {
+        output::replace_all(&Vec::from_iter(self.contents))?;
+        output::write(&self.log, None)
     }
-    let mut file = match is_new {
-        true => File::create(target)?,
-        false => OpenOptions::new().append(true).open(target)?,
-    };
-    file.write_all(text.as_bytes())
 }

@@ -5,11 +5,10 @@ use std::path::{Path, PathBuf};
 use engine::Project;
 
 use super::Flags;
-use crate::output;
 
 /// The files and directories that a check writes.
 pub struct Outputs {
-    /// The reports and their temporary files.
+    /// The reports.
     files: Vec<PathBuf>,
     caches: Vec<PathBuf>,
 }
@@ -27,14 +26,18 @@ impl Outputs {
             // A cache such as `/tmp` must not hide the repository.
             .filter(|directory| !root.starts_with(directory));
         Outputs {
-            files: (files.flat_map(|file| [output::temporary_path(&file), file])).collect(),
+            files: files.collect(),
             caches: caches.collect(),
         }
     }
 
     /// Whether a check writes to a path.
     pub fn contains(&self, path: &Path) -> bool {
-        self.files.iter().any(|file| file == path)
+        // A report is first written to a temporary file beside it.
+        let is_temporary = path.extension().is_some_and(|it| it == "tmp");
+        self.files
+            .iter()
+            .any(|file| file == path || is_temporary && file.parent() == path.parent())
             || self.caches.iter().any(|cache| path.starts_with(cache))
     }
 
