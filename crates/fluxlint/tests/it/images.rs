@@ -102,6 +102,16 @@ impl Client {
             );
             assert_eq!(self.run(&["contract", "pull", image], 0), contract);
         }
+        #[cfg(unix)]
+        {
+            let args = format!("contract pull {image} -o fluxlint-contract.yaml");
+            let (repo, cache) = (&self.repository, self.home.join("cache"));
+            let mut pull = crate::writes::after_script("ulimit -f 0", repo, &cache, &args);
+            pull.env("FLUXLINT_OFFLINE", "0")
+                .env("HOME", self.home.path())
+                .env("DOCKER_CONFIG", self.home.path());
+            crate::writes::assert_loses_nothing(repo, &mut pull, 2);
+        }
         for flag in ["--refresh", "--offline"] {
             self.expect(&["check", flag], 1, "requires Secret `default/database`");
         }

@@ -140,6 +140,30 @@ fn a_vendored_directory_replaces_the_network() {
     assert!(!place.path().join("copy/.fluxlint-vendor").exists());
 }
 
+#[cfg(unix)]
+#[test]
+fn a_full_disk_keeps_the_vendored_files() {
+    let Some(server) = server() else { return };
+    let (place, cache) = (testkit::TempRepo::new(), testkit::TempRepo::new());
+    let [old, new] = ["1.2.0", "1.10.0"].map(|version| repository(&server, version));
+    let [old, new] = [&old, &new].map(|it| it.path().to_str().unwrap());
+    let copy = place.join("copy");
+    assert_eq!(
+        run(
+            cache.path(),
+            false,
+            &["vendor", "--repo", old, copy.to_str().unwrap()]
+        )
+        .0,
+        0
+    );
+    // This fills the cache, which the full disk would prevent.
+    run(cache.path(), false, &["check", "--repo", new]);
+    let args = format!("vendor --repo {new} copy");
+    let mut vendor = crate::writes::after_script("ulimit -f 0", &place, cache.path(), &args);
+    crate::writes::assert_loses_nothing(&place, &mut vendor, 2);
+}
+
 #[test]
 fn unavailable_sources_are_listed() {
     let Some(server) = server() else { return };
