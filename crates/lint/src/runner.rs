@@ -161,9 +161,9 @@ pub fn check_ungrouped(
     suppress(&mut findings);
     diagnostics::merge_into_causes(&mut findings, config, source_map);
     whitespace::explain(&mut findings, source_map);
-    (findings.par_iter_mut())
-        .filter(|it| !crate::fix::repeats_value(it))
-        .for_each(|finding| crate::fix::derive(finding, source_map));
+    findings
+        .par_iter_mut()
+        .for_each(|finding| crate::fix::complete(finding, source_map));
     if let Some(state) = state {
         let observed = Observed {
             state,

@@ -7,13 +7,14 @@ use std::collections::BTreeMap;
 use std::sync::{Mutex, PoisonError};
 
 use ecow::{EcoString, eco_format};
+use link::ResourceRef;
 use model::RenderedEntrypoint;
 use validation::Diagnostic;
 use validation::internal::{Conversion, conversion};
 use yaml::internal::{Edit, Editor, Hop, Operation};
 use yaml::{FileId, Origin, SourceMap, Span};
 
-use crate::{Finding, FindingBuilder, Fix, Member};
+use crate::{Finding, FindingBuilder, Fix, Member, Severity};
 pub(crate) use api_version::migrate;
 pub(crate) use resources::{Kustomizations, entries};
 
@@ -34,6 +35,20 @@ pub struct Proposal {
     /// For the edits of a plan, the components that the rule may report until its other steps are
     /// done. A plan is made for one entrypoint.
     pub plan: Option<Vec<model::ComponentKey>>,
+    /// The missing resource, if the fix makes Flux apply its manifest.
+    pub provides: Option<ResourceRef>,
+}
+
+/// The best fix of a finding, before any proof.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Fixability {
+    /// It has none that can be written.
+    #[default]
+    None,
+    /// It needs `--unsafe-fixes`.
+    Unsafe,
+    /// `--fix` tries it.
+    Safe,
 }
 
 impl Proposal {
@@ -45,6 +60,7 @@ impl Proposal {
             repeats_value: false,
             edits: edits.into_iter().collect(),
             plan: None,
+            provides: None,
         }
     }
 
@@ -149,7 +165,7 @@ pub fn proposals(member: &Member) -> &[Proposal] {
 }
 
 /// Whether reports must leave out the edits of a finding.
-pub(crate) fn repeats_value(finding: &Finding) -> bool {
+fn repeats_value(finding: &Finding) -> bool {
     let mut proposals = finding.members.iter().flat_map(proposals);
     proposals.any(|proposal| proposal.repeats_value)
 }
@@ -168,6 +184,12 @@ impl Editors {
         let mut edited = BTreeMap::new();
         for edit in &proposal.edits {
             let edit = resolve(edit, source_map).ok_or("the value is not written in a file")?;
+            // A single edit needs no copy to fall back to, which grows with the earlier edits.
+            if let ([_], Some(editor)) = (&proposal.edits[..], self.0.get_mut(&edit.anchor.file)) {
+                return editor
+                    .apply(&edit)
+                    .map_err(|refusal| eco_format!("{refusal}"));
+            }
             let id = edit.anchor.file;
             let editor = match edited.remove(&id).or_else(|| self.0.get(&id).cloned()) {
                 Some(editor) => editor,
@@ -216,21 +238,56 @@ pub fn resolve(edit: &Edit, source_map: &SourceMap) -> Option<Edit> {
     })
 }
 
+/// An editor without edits, unless the file is generated. All fixes share what it parses.
+struct Unedited(Option<Editor>);
+
 fn open(id: FileId, source_map: &SourceMap) -> Result<Editor, EcoString> {
     let file = source_map.get(id).ok_or("the file is unknown")?;
-    let header = file.text.lines().take(HEADER_LINES);
-    let mut comments =
-        header.filter(|line| line.trim_start_matches(['\u{feff}', ' ']).starts_with('#'));
-    if comments
+    let unedited = yaml::internal::derived(&file, || {
+        Unedited((!is_generated(&file.text)).then(|| Editor::new(file.text.clone())))
+    });
+    let editor = unedited.0.clone();
+    editor.ok_or_else(|| eco_format!("{} is generated", file.name))
+}
+
+fn is_generated(text: &str) -> bool {
+    text.lines()
+        .take(HEADER_LINES)
+        .filter(|line| line.trim_start_matches(['\u{feff}', ' ']).starts_with('#'))
         .any(|line| line.to_lowercase().contains("do not edit") || line.contains("@generated"))
-    {
-        return Err(eco_format!("{} is generated", file.name));
+}
+
+/// Completes the fixes of a finding whose severity is final.
+pub(crate) fn complete(finding: &mut Finding, source_map: &SourceMap) {
+    // A manifest may be left out on purpose, such as a Job that restores a backup.
+    if finding.severity < Severity::Error {
+        for member in &mut finding.members {
+            member.proposals.retain(|it| it.provides.is_none());
+        }
     }
-    Ok(Editor::new(file.text.clone()))
+    let is_private = repeats_value(finding);
+    if !is_private {
+        derive(finding, source_map);
+    }
+    if is_private || !finding.fix.is_empty() {
+        for member in &mut finding.members {
+            member.fixability = fixability(&member.proposals);
+        }
+    }
+}
+
+fn fixability(proposals: &[Proposal]) -> Fixability {
+    if proposals.iter().any(|it| it.is_safe) {
+        Fixability::Safe
+    } else if proposals.is_empty() {
+        Fixability::None
+    } else {
+        Fixability::Unsafe
+    }
 }
 
 /// Derives [`Finding::fix`] from the proposals of its members, if it has any.
-pub(crate) fn derive(finding: &mut Finding, source_map: &SourceMap) {
+fn derive(finding: &mut Finding, source_map: &SourceMap) {
     let mut seen = rustc_hash::FxHashMap::default();
     // Components that share a patch propose the same edit.
     let distinct = Vec::from_iter(
@@ -329,6 +386,7 @@ pub(crate) fn drop_secret(finding: &mut Finding, is_secret: impl Fn(&str) -> boo
     let mut is_shown = finding.fix.iter().any(|fix| is_secret(&fix.text));
     for member in &mut finding.members {
         is_shown |= member.proposals.extract_if(.., |it| shows(it)).count() > 0;
+        member.fixability = member.fixability.min(fixability(&member.proposals));
     }
     if is_shown {
         finding.fix.clear();

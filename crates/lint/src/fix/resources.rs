@@ -1,14 +1,15 @@
-//! Lists an unreached manifest in the nearest kustomization file.
+//! Lists the manifest of a missing resource in the nearest kustomization file.
 
 use std::sync::OnceLock;
 
 use ecow::{EcoString, eco_format};
+use link::Import;
 use model::internal::KUSTOMIZATION_FILES;
-use model::{Unreached, UnreachedFile};
+use model::{Provision, RenderedEntrypoint, Unreached, UnreachedFile};
 use rustc_hash::FxHashMap;
 use validation::internal::is_slip;
 use yaml::internal::{Edit, Operation};
-use yaml::{FileId, Limits, Node, SourceMap};
+use yaml::{FileId, Limits, Node, SourceMap, Span};
 
 use super::Proposal;
 use crate::{FindingBuilder, phrases};
@@ -82,28 +83,58 @@ impl<'a> Kustomizations<'a> {
 }
 
 impl FindingBuilder<'_, '_> {
-    /// Proposes to list a group of unreached files.
-    pub(crate) fn list_unreached(self, group: &Unreached) -> Self {
-        let proposal = self.kustomizations().and_then(|files| files.list(group));
-        self.propose(proposal)
-    }
-
-    /// Proposes to list an unreached file, or the unreached directory that contains it.
-    pub(crate) fn list_file(self, path: &str) -> Self {
-        let mut groups = self.linked().world.unreached.iter();
-        let Some(mut group) = groups
-            .find(|it| it.files.iter().any(|it| it.path == path))
-            .cloned()
-        else {
-            return self;
+    /// Advises to list the unreached file that defines what `imports` need, or the unreached
+    /// directory that contains it. That is a fix only if Flux would apply no other object with it.
+    pub(crate) fn list_file(self, path: &str, imports: &[&Import]) -> Self {
+        let group = group_of(self.linked().world, path);
+        let objects = group.files.iter().flat_map(|it| &it.kinds);
+        let has_others = objects.count() > 1;
+        let condition = if has_others {
+            " if the objects beside it should be applied too"
+        } else {
+            ""
         };
-        // A directory without a kustomization file can be listed in part.
-        let is_listed_alone = !group.whole || entries(&group).any(|entry| entry == path);
-        group
-            .files
-            .retain(|file| !is_listed_alone || file.path == path);
-        self.list_unreached(&group)
+        let files = self.kustomizations().filter(|_| !has_others);
+        let proposal = files.and_then(|files| {
+            Some(Proposal {
+                provides: Some(imports.first()?.place.item.clone()),
+                ..files.list(&group)?
+            })
+        });
+        self.propose(proposal).help(eco_format!(
+            "`{path}` defines it, but Flux does not apply that file: list it under `resources` of \
+             a kustomization.yaml{condition}, or declare it under `externals` if it is applied \
+             otherwise"
+        ))
     }
+}
+
+/// Returns the unreached files that are listed together with one.
+fn group_of(rendered: &RenderedEntrypoint, path: &str) -> Unreached {
+    let has_file = |group: &&Unreached| group.files.iter().any(|file| file.path == path);
+    let Some(mut group) = rendered.unreached.iter().find(has_file).cloned() else {
+        // Only one entrypoint has each group, but all know the objects of the file.
+        let facts = rendered.bootstrap_facts.iter().filter(|it| it.file == path);
+        let kinds = facts.filter_map(|fact| match &fact.provides {
+            Provision::Object { kind, .. } => Some(kind.clone()),
+            _ => None,
+        });
+        let file = UnreachedFile {
+            path: path.into(),
+            kinds: kinds.collect(),
+            span: Span::NONE,
+        };
+        return Unreached {
+            directory: split(path).0.into(),
+            whole: false,
+            files: vec![file],
+        };
+    };
+    // A directory without a kustomization file can be listed in part.
+    if !group.whole || entries(&group).any(|entry| entry == path) {
+        group.files.retain(|file| file.path == path);
+    }
+    group
 }
 
 /// Returns the paths that a kustomization file must list to include a group: its directory if that

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use ecow::{EcoString, eco_format};
 use link::Linked;
 use model::internal::{are_peers, is_cluster_directory, is_unused};
-use model::{Component, RenderedEntrypoint, State, Unreached, UnreachedFile};
+use model::{RenderedEntrypoint, Unreached, UnreachedFile};
 
 use crate::fix::entries;
 use crate::{Evidence, FindingKey, FindingSource, Rule, Severity, Sink, legacy, phrases};
@@ -65,17 +65,18 @@ fn look(
     let (place, help) = match (whole, files.as_slice()) {
         (true, _) => (
             eco_format!("the manifests under `{directory}`"),
-            "add the directory to `resources` in a kustomization.yaml, use it as `spec.path` of \
-             a Kustomization, or delete it",
+            "if Flux should apply them, add the directory to `resources` in a kustomization.yaml, \
+             or use it as `spec.path` of a Kustomization",
         ),
         (false, [one]) => (
             eco_format!("`{}`", one.path),
-            "add the file to `resources` in the directory's kustomization.yaml, or delete it",
+            "if Flux should apply it, add the file to `resources` in the directory's \
+             kustomization.yaml",
         ),
         (false, several) => (
             eco_format!("{} files in {}", several.len(), shown(directory)),
-            "add the files to `resources` in the directory's kustomization.yaml, or delete \
-             them",
+            "if Flux should apply them, add the files to `resources` in the directory's \
+             kustomization.yaml",
         ),
     };
     let key = match (whole, files.as_slice()) {
@@ -102,7 +103,10 @@ fn look(
         Some(Some(list)) => {
             let prefix = list.rfind('/').map_or(0, |slash| slash + 1);
             let entries = Vec::from_iter(entries(unreached).filter_map(|path| path.get(prefix..)));
-            eco_format!("add {} to `resources` in `{list}`", phrases::list(&entries))
+            eco_format!(
+                "if Flux should apply this, add {} to `resources` in `{list}`",
+                phrases::list(&entries)
+            )
         }
         _ => help.into(),
     };
@@ -116,18 +120,10 @@ fn look(
                 "add it to `entrypoints` in .fluxlint.yaml; if it has a `gotk-sync.yaml`, check \
                  its `spec.path`",
             ),
-        // An old directory usually has another purpose, and a failed build may have been meant
-        // to read the files.
-        None if *whole && added.is_none() || rendered.components.iter().any(is_broken) => {
-            report.help(help)
-        }
-        None => report.list_unreached(unreached).help(help),
+        // There is no fix, because the files may be left out on purpose.
+        None => report.help(help),
     }
     .done();
-}
-
-fn is_broken(component: &Component) -> bool {
-    matches!(component.state, State::Failed(_)) && !component.key.kind.installs_chart()
 }
 
 /// Returns the first unreached directory that looks like a cluster: it has a bootstrap manifest,

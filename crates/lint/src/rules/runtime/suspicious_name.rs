@@ -97,9 +97,6 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
             let identity = object(suspect).map(|object| &object.identity);
             report = report.member(suspect.component, identity, target_key(target));
         }
-        if let Suspicion::Slip(Slip::Omitted(file)) = &first.suspicion {
-            report = report.list_file(file);
-        }
         report.help(help).propose(fix).done();
     }
 }
