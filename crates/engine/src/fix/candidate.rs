@@ -4,22 +4,25 @@ use std::collections::{HashMap, HashSet};
 
 use ecow::EcoString;
 use lint::internal::{Editors, Proposal, proposals, resolve_edit};
-use lint::{Finding, Selection};
-use model::ComponentKey;
+use lint::{Finding, Selection, Severity};
+use model::{ComponentKey, Identity};
 use validation::internal::is_typo;
 use yaml::internal::{Hop, Operation};
 
-use super::{Decision, State, files};
+use super::{Decision, FixOptions, State};
 use crate::Analysis;
 
 /// Identifies a fix across analyses, in which its lines may move.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Id {
     files: Vec<EcoString>,
     rule: &'static str,
     title: EcoString,
     component: Option<ComponentKey>,
     key: EcoString,
+    object: Option<Identity>,
+    /// The number of earlier fixes that agree in everything else, as for the items of a list.
+    repetition: usize,
 }
 
 /// A fix with all the findings that propose it, as in each cluster that uses a base.
@@ -67,6 +70,8 @@ pub(super) fn collect(analysis: &Analysis) -> Vec<Candidate> {
                     title: proposal.title.clone(),
                     component: member.component.clone(),
                     key: member.key.clone(),
+                    object: member.object.clone(),
+                    repetition: 0,
                 },
                 decision: Decision {
                     rule: finding.rule,
@@ -83,6 +88,12 @@ pub(super) fn collect(analysis: &Analysis) -> Vec<Candidate> {
                 findings: vec![own],
             });
         }
+    }
+    let mut repetitions: HashMap<Id, usize> = HashMap::new();
+    for candidate in &mut candidates {
+        let count = repetitions.entry(candidate.id.clone()).or_default();
+        candidate.id.repetition = *count;
+        *count += 1;
     }
     // A key that is only misspelt must not be added beside the user's own value.
     let edits = candidates.iter().flat_map(|it| &it.proposal.edits);
@@ -121,37 +132,50 @@ pub fn select_findings(analysis: &mut Analysis, rules: &Selection) {
 }
 
 impl Candidate {
-    /// Returns the reason if the edits cannot be made or written.
-    pub fn check(&self, state: &State, busy: &[EcoString]) -> Result<(), String> {
-        let (source_map, mut editors) = (
-            state.analyses.selected.snapshot().source_map(),
-            Editors::default(),
-        );
-        for edit in &self.proposal.edits {
-            files::on_disk(&state.project, source_map, edit.anchor.file)?;
-        }
-        for file in &self.decision.files {
-            if busy.contains(file) {
-                return Err(format!("{file} changed while it was checked"));
-            }
-            let metadata = state.project.resolve(file).metadata();
-            if metadata.is_ok_and(|it| it.permissions().readonly()) {
-                return Err(format!("{file} is read-only"));
-            }
-        }
-        super::plan::require_no_bystander(self, &state.analyses)?;
-        Ok(editors.apply(&self.proposal, source_map)?)
+    pub fn is_allowed(&self, options: &FixOptions<'_>) -> bool {
+        options.allows_unsafe || self.proposal.is_safe
     }
 
-    /// Returns the position in the order of guesses. A fix that adds a missing key must not precede
-    /// the one that corrects its spelling.
-    pub fn stage(&self) -> u8 {
-        match self.proposal.edits.first().map(|edit| &edit.operation) {
-            _ if self.proposal.is_safe => 2,
+    /// Returns the reason if the files must not be edited.
+    pub fn check(&self, state: &State) -> Result<(), String> {
+        let mut edits = self.proposal.edits.iter();
+        match edits.find_map(|edit| state.unwritable.get(&edit.anchor.file)) {
+            Some(reason) => Err(reason.clone()),
+            None => super::plan::require_no_bystander(self, &state.analyses),
+        }
+    }
+
+    /// Like [`Candidate::check`], and also makes the edits without those of other fixes.
+    pub fn check_alone(&self, state: &State) -> Result<(), String> {
+        self.check(state)?;
+        let source_map = state.analyses.selected.snapshot().source_map();
+        Ok(Editors::default().apply(&self.proposal, source_map)?)
+    }
+
+    /// Returns the position in the order of batches. Guesses come first, and of those the misspelt
+    /// keys and then words, because an error that they correct can be the reason for other findings.
+    /// A guess for a warning is never tried with one for an error, which may add objects.
+    pub fn stage(&self) -> (u8, bool) {
+        let stage = match self.proposal.edits.first().map(|edit| &edit.operation) {
+            _ if self.proposal.is_safe => return (3, false),
             Some(Operation::Rename(..)) => 0,
             Some(Operation::Replace(..) | Operation::Respell(..)) => 1,
             _ => 2,
-        }
+        };
+        (stage, !self.is_for_error())
+    }
+
+    pub fn is_for_error(&self) -> bool {
+        self.findings
+            .iter()
+            .any(|it| it.severity == Severity::Error)
+    }
+
+    pub fn only_quotes(&self) -> bool {
+        self.proposal
+            .edits
+            .iter()
+            .all(|it| it.operation == Operation::Quote)
     }
 
     /// Whether the fix is for one of these components.
@@ -159,11 +183,5 @@ impl Candidate {
         self.findings.iter().any(|own| {
             own.entrypoint == entrypoint && own.components.iter().any(|it| components.contains(it))
         })
-    }
-
-    /// Whether one of the findings has the rule and a component of this fix.
-    pub fn resolves_one_of(&self, findings: &[Finding]) -> bool {
-        (findings.iter())
-            .any(|it| it.rule == self.id.rule && self.concerns(&it.entrypoint, &it.components))
     }
 }

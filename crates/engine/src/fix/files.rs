@@ -5,11 +5,12 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use ecow::EcoString;
-use lint::Finding;
-use lint::internal::{Editors, proposals};
+use lint::internal::{Editors, Fixability, proposals};
+use lint::{Finding, Fix};
 use yaml::{FileId, SourceMap};
 
-use crate::{Analysis, Project, Snapshot};
+use super::FixOptions;
+use crate::{Analysis, Project, Snapshot, line_endings};
 
 /// A file of the project, before and after all fixes.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -77,28 +78,88 @@ pub fn fixes(project: &Project, snapshot: &Snapshot, finding: &Finding) -> Vec<Q
     fixes
 }
 
-/// Makes each [`Finding::fix`] refer to the bytes of the project's files, which may start with a
-/// byte order mark, and removes those that concern other files.
+/// Makes each [`Finding::fix`] refer to the bytes of the project's files, and removes those that
+/// concern other files.
 pub fn align_fixes(project: &Project, analysis: &mut Analysis) {
-    let (snapshot, mut marks) = (analysis.snapshot().clone(), HashMap::new());
-    let mut mark = |file| {
-        let read = || on_disk(project, snapshot.source_map(), file).ok();
-        *marks.entry(file).or_insert_with(|| Some(read()?.1 as u32))
-    };
+    let (snapshot, mut layouts) = (analysis.snapshot().clone(), HashMap::new());
     for finding in analysis.results.iter_mut().flat_map(|it| &mut it.findings) {
-        if finding.fix.iter().any(|fix| mark(fix.span.file).is_none()) {
+        let aligned = finding.fix.iter_mut().try_for_each(|fix| {
+            let read = || Layout::of(project, snapshot.source_map(), fix.span.file);
+            let layout = layouts.entry(fix.span.file).or_insert_with(read).as_ref()?;
+            layout.align(fix);
+            Some(())
+        });
+        if aligned.is_none() {
             finding.fix.clear();
-        }
-        for span in finding.fix.iter_mut().map(|fix| &mut fix.span) {
-            let length = mark(span.file).unwrap_or_default();
-            (span.start, span.end) = (span.start + length, span.end + length);
+            for member in &mut finding.members {
+                member.fixability = Fixability::None;
+            }
         }
     }
 }
 
+/// The bytes that a file has on disk in addition to the analysed text.
+struct Layout {
+    /// The length of the byte order mark.
+    mark: usize,
+    /// The offsets of the line feeds, from the start of the mark, from which Git strips a CR.
+    converted: Vec<usize>,
+}
+
+impl Layout {
+    fn of(project: &Project, source_map: &SourceMap, id: FileId) -> Option<Self> {
+        let (bytes, mark) = on_disk(project, source_map, id).ok()?;
+        let path = &source_map.get(id)?.name;
+        let mut converted = Vec::new();
+        if line_endings::is_converted(project, path)
+            && let Ok(saved) = std::fs::read(project.resolve(path))
+            && *vfs::internal::to_lf(&saved) == *bytes
+        {
+            let breaks = saved
+                .windows(2)
+                .enumerate()
+                .filter(|(_, pair)| pair == b"\r\n");
+            converted.extend(breaks.enumerate().map(|(earlier, (at, _))| at - earlier));
+        }
+        Some(Layout { mark, converted })
+    }
+
+    fn align(&self, fix: &mut Fix) {
+        for offset in [&mut fix.span.start, &mut fix.span.end] {
+            let marked = *offset as usize + self.mark;
+            *offset = (marked + self.converted.partition_point(|at| *at < marked)) as u32;
+        }
+        if !self.converted.is_empty() {
+            fix.text = fix.text.replace("\n", "\r\n");
+        }
+    }
+}
+
+/// Returns the reason if `--fix` must not replace a file.
+pub(super) fn require_writable(
+    project: &Project,
+    source_map: &SourceMap,
+    id: FileId,
+    options: &FixOptions<'_>,
+) -> Result<(), String> {
+    on_disk(project, source_map, id)?;
+    let file = source_map
+        .get(id)
+        .map(|it| it.name.clone())
+        .unwrap_or_default();
+    if options.busy.contains(&file) {
+        return Err(format!("{file} changed while it was checked"));
+    }
+    let metadata = project.resolve(&file).metadata();
+    if options.writes_files && metadata.is_ok_and(|it| it.permissions().readonly()) {
+        return Err(format!("{file} is read-only"));
+    }
+    Ok(())
+}
+
 /// Returns the bytes of an analysed file and the length of their byte order mark, or the reason
 /// why the file cannot be written.
-pub(super) fn on_disk(
+fn on_disk(
     project: &Project,
     source_map: &SourceMap,
     id: FileId,
@@ -108,6 +169,9 @@ pub(super) fn on_disk(
     let bytes = project.tree().read(&file.name).map_err(|_| foreign())?;
     if project.tree().real(&file.name) != file.name {
         return Err("the file is a symbolic link".into());
+    }
+    if line_endings::is_skipped(project, &file.name) {
+        return Err(format!("{} is not checked out", file.name));
     }
     match bytes.strip_suffix(file.text.as_bytes()).map(<[u8]>::len) {
         Some(mark @ (0 | 3)) => Ok((bytes, mark)),

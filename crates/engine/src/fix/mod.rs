@@ -1,27 +1,49 @@
 //! Applies the fixes of findings in memory, and keeps those that a new analysis confirms.
 
+mod additions;
 mod candidate;
+mod equivalence;
 mod files;
+mod objection;
 mod plan;
 mod proof;
+mod queue;
+mod readers;
 
-use std::collections::{BTreeMap, HashMap, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
+use std::time::{Duration, Instant};
 
 use ecow::EcoString;
+use lint::Finding;
 use lint::internal::Editors;
+use yaml::FileId;
 
 use crate::{Analysis, Error, Host, Project};
+use candidate::Candidate;
 pub use candidate::select_findings;
-use candidate::{Candidate, Id};
 use files::Buffers;
 pub use files::{ChangedFile, FileEdit, QuickFix, align_fixes, fixes};
-use proof::Objection;
+use objection::Objection;
+use queue::Queue;
 
-/// The maximum number of analyses in one run.
-const MAX_TRIALS: usize = 500;
+/// The work after which no further fix is tried. It starts after the first analysis, which may
+/// download sources.
+#[derive(Clone, Copy, Debug)]
+pub struct Budget {
+    /// The number of analyses.
+    pub analyses: usize,
+    /// The time. The edits so far are still analysed.
+    pub time: Duration,
+}
 
-/// The maximum number of times in a row that fixes may reveal further fixable errors.
-const MAX_REVEALED: usize = 8;
+impl Default for Budget {
+    fn default() -> Self {
+        Budget {
+            analyses: 200,
+            time: Duration::from_secs(60),
+        }
+    }
+}
 
 /// The analyses of one state of a project.
 pub struct Analyses {
@@ -46,6 +68,12 @@ pub fn unfiltered(project: &Project) -> Option<Project> {
 pub struct FixOptions<'a> {
     /// Whether to apply guesses too.
     pub allows_unsafe: bool,
+    /// Whether a finding is important enough for a guess.
+    pub deserves_guess: &'a dyn Fn(&Finding) -> bool,
+    /// The limit on the work.
+    pub budget: Budget,
+    /// Whether the result is for the files on disk, so that those must be writable.
+    pub writes_files: bool,
     /// The files that something else is editing. Their fixes are refused.
     pub busy: &'a [EcoString],
     /// Analyses a state of the host's project.
@@ -77,8 +105,8 @@ pub struct Fixed {
     pub decisions: Vec<Decision>,
     /// The number of guesses that were not tried.
     pub skipped_unsafe: usize,
-    /// Whether no further fix applies. Otherwise the limit of analyses was reached.
-    pub is_complete: bool,
+    /// The number of fixes that were left when the budget ran out, by rule.
+    pub untried: BTreeMap<&'static str, usize>,
 }
 
 /// A project with some fixes applied.
@@ -87,6 +115,8 @@ struct State {
     project: Project,
     analyses: Analyses,
     candidates: Vec<Candidate>,
+    /// The files of the candidates that cannot be written, each with the reason.
+    unwritable: HashMap<FileId, String>,
 }
 
 struct Fixer<'a> {
@@ -94,12 +124,10 @@ struct Fixer<'a> {
     options: &'a FixOptions<'a>,
     /// The files that the host has buffers for.
     buffered: Buffers,
-    trials: usize,
-    applied: Vec<Decision>,
-    /// The refused fixes, each with the number of fixes that had been applied by then.
-    refused: BTreeMap<Id, (usize, Decision)>,
-    /// The fixes that probably made a batch fail, and are therefore tried alone.
-    suspects: HashSet<Id>,
+    /// The number of analyses since `started`.
+    analyses: usize,
+    started: Instant,
+    queue: Queue,
 }
 
 /// Fixes the host's project until nothing changes. The result remains in the host's buffers.
@@ -111,67 +139,99 @@ struct Fixer<'a> {
 ///
 /// Fails if the unchanged project cannot be analysed.
 pub fn fix(host: &mut Host, options: &FixOptions<'_>) -> Result<(Fixed, Analysis), Error> {
+    let mut state = State::new(host.project()?, Buffers::new(), options)?;
     let mut fixer = Fixer {
         host,
         options,
         buffered: Buffers::new(),
-        trials: 0,
-        applied: Vec::new(),
-        refused: BTreeMap::new(),
-        suspects: HashSet::new(),
+        analyses: 0,
+        started: Instant::now(),
+        queue: Queue::default(),
     };
-    let mut state = fixer.analyse(Buffers::new())?;
-    let (mut limit, mut is_complete) = (usize::MAX, false);
+    let mut decisions = Vec::new();
     let mut visited = HashSet::from([Buffers::new()]);
-    while !is_complete && fixer.trials < MAX_TRIALS {
-        let batch = fixer.batch(&state, limit);
-        if batch.is_empty() {
-            // Later fixes may have removed the reason for a refusal.
-            let (refused, applied) = (fixer.refused.len(), fixer.applied.len());
-            fixer.refused.retain(|_, (then, _)| *then == applied);
-            (limit, is_complete) = (usize::MAX, fixer.refused.len() == refused);
-            continue;
+    loop {
+        let batch = fixer.queue.next_batch(&state.allowed(options));
+        if batch.is_empty() || fixer.is_exhausted() {
+            break;
         }
         let (buffers, batch) = fixer.edit(&state, batch);
         if batch.is_empty() {
             continue;
         }
-        let result = match visited.contains(&buffers) {
-            true => Err(Objection::all("it changes nothing, or undoes another fix")),
-            false => fixer.prove(&state, buffers, &batch),
+        let result = if visited.contains(&buffers) {
+            Err(Objection::all("it changes nothing, or undoes another fix"))
+        } else {
+            fixer.prove(&state, buffers, &batch)
         };
         match result {
-            Ok((next, mut decisions)) => {
-                fixer.applied.append(&mut decisions);
+            Ok(Some((next, applied))) => {
+                decisions.extend(applied);
                 visited.insert(next.buffers.clone());
-                // While a batch is bisected, its faulty fix is in the other half.
-                limit = if limit == 1 || limit == usize::MAX {
-                    usize::MAX
-                } else {
-                    limit.div_ceil(2)
-                };
+                fixer.queue.accept();
                 state = next;
             }
-            Err(objection) => limit = fixer.reject(&batch, objection),
+            Ok(None) => break,
+            Err(objection) => fixer.queue.reject(&batch, &objection),
         }
     }
     fixer.load(&state.buffers);
-    let skipped = (state.candidates.iter()).filter(|it| !fixer.is_allowed(it));
-    let current: HashSet<&Id> = state.candidates.iter().map(|it| &it.id).collect();
-    let refused = fixer.refused.iter().filter(|(id, _)| current.contains(id));
-    let refused = Vec::from_iter(refused.map(|(_, (_, decision))| decision.clone()));
+    let mut untried = BTreeMap::new();
+    for candidate in state.allowed(options) {
+        match fixer.queue.refusal(candidate) {
+            Some(reason) => decisions.push(Decision {
+                refusal: Some(reason.to_owned()),
+                ..candidate.decision.clone()
+            }),
+            None => *untried.entry(candidate.decision.rule).or_default() += 1,
+        }
+    }
+    let is_skipped = |it: &&Candidate| !it.is_allowed(options) && it.check_alone(&state).is_ok();
     let fixed = Fixed {
-        skipped_unsafe: skipped
-            .filter(|it| it.check(&state, options.busy).is_ok())
-            .count(),
+        skipped_unsafe: state.candidates.iter().filter(is_skipped).count(),
         files: state.buffers.into_values().collect(),
-        decisions: [fixer.applied, refused].concat(),
-        is_complete,
+        decisions,
+        untried,
     };
     Ok((fixed, state.analyses.selected))
 }
 
+impl State {
+    fn new(project: Project, buffers: Buffers, options: &FixOptions<'_>) -> Result<Self, Error> {
+        let analyses = (options.analyse)(&project)?;
+        let mut candidates = candidate::collect(&analyses.selected);
+        candidates
+            .retain(|it| it.proposal.is_safe || it.findings.iter().any(options.deserves_guess));
+        let source_map = analyses.selected.snapshot().source_map();
+        let edits = candidates.iter().flat_map(|it| &it.proposal.edits);
+        let edited: HashSet<FileId> = edits.map(|edit| edit.anchor.file).collect();
+        let unwritable = edited.into_iter().filter_map(|id| {
+            let reason = files::require_writable(&project, source_map, id, options).err()?;
+            Some((id, reason))
+        });
+        Ok(State {
+            unwritable: unwritable.collect(),
+            candidates,
+            buffers,
+            project,
+            analyses,
+        })
+    }
+
+    fn allowed(&self, options: &FixOptions<'_>) -> Vec<&Candidate> {
+        self.candidates
+            .iter()
+            .filter(|it| it.is_allowed(options))
+            .collect()
+    }
+}
+
 impl Fixer<'_> {
+    fn is_exhausted(&self) -> bool {
+        let budget = self.options.budget;
+        self.analyses >= budget.analyses || self.started.elapsed() >= budget.time
+    }
+
     fn load(&mut self, buffers: &Buffers) {
         for (path, file) in &self.buffered {
             if !buffers.contains_key(path) {
@@ -186,57 +246,35 @@ impl Fixer<'_> {
         self.buffered.clone_from(buffers);
     }
 
-    fn analyse(&mut self, buffers: Buffers) -> Result<State, Error> {
+    fn analyse(&mut self, buffers: Buffers) -> Result<State, Objection> {
         self.load(&buffers);
-        self.trials += 1;
-        let project = self.host.project()?;
-        let analyses = (self.options.analyse)(&project)?;
-        Ok(State {
-            candidates: candidate::collect(&analyses.selected),
-            buffers,
-            project,
-            analyses,
-        })
-    }
-
-    fn is_allowed(&self, candidate: &Candidate) -> bool {
-        self.options.allows_unsafe || candidate.proposal.is_safe
-    }
-
-    /// Selects the next fixes. Guesses come first if they are allowed, and of those the misspelt
-    /// keys and then words, because an error that they correct can be the reason for other findings.
-    fn batch<'s>(&self, state: &'s State, limit: usize) -> Vec<&'s Candidate> {
-        let mut groups: HashMap<_, Vec<_>> = HashMap::new();
-        for candidate in &state.candidates {
-            if self.is_allowed(candidate) && !self.refused.contains_key(&candidate.id) {
-                let rank = (
-                    candidate.proposal.is_safe,
-                    candidate.stage(),
-                    self.suspects.contains(&candidate.id),
-                );
-                groups.entry(rank).or_default().push(candidate);
-            }
-        }
-        let first = groups.into_iter().min_by_key(|(rank, _)| *rank);
-        let ((.., is_suspect), mut batch) = first.unwrap_or_default();
-        batch.truncate(if is_suspect { 1 } else { limit });
-        batch
+        self.analyses += 1;
+        let project = self.host.project();
+        let state = project.and_then(|project| State::new(project, buffers, self.options));
+        state.map_err(|error| Objection::all(format!("the check then fails: {error}")))
     }
 
     /// Returns the files after a batch, and those of its fixes that they contain.
     fn edit<'s>(
         &mut self,
         state: &State,
-        batch: Vec<&'s Candidate>,
+        mut batch: Vec<&'s Candidate>,
     ) -> (Buffers, Vec<&'s Candidate>) {
         let source_map = state.analyses.selected.snapshot().source_map();
         let (mut editors, mut edited) = (Editors::default(), Vec::new());
+        // Quotes are cheap as long as a document has no other edits.
+        batch.sort_by_key(|it| !it.only_quotes());
         for candidate in batch {
-            match candidate.check(state, self.options.busy) {
-                Err(reason) => self.refuse(candidate, reason),
-                // A fix that conflicts with an earlier one is proposed again by the next analysis.
-                Ok(()) if editors.apply(&candidate.proposal, source_map).is_err() => {}
-                Ok(()) => edited.push(candidate),
+            if candidate.check(state).is_ok()
+                && editors.apply(&candidate.proposal, source_map).is_ok()
+            {
+                edited.push(candidate);
+            } else if let Err(reason) = candidate.check_alone(state) {
+                // Otherwise it conflicts with an earlier fix, and is proposed again.
+                self.queue.refuse(candidate, reason);
+            }
+            if self.is_exhausted() {
+                break;
             }
         }
         let buffers = files::edited(&state.buffers, &state.project, source_map, &editors);
@@ -244,71 +282,52 @@ impl Fixer<'_> {
     }
 
     /// Analyses the files after a batch. An error that the batch reveals is accepted if its own
-    /// fix removes it, as for the second typo in a file that failed to build.
+    /// fix removes it, as for the second typo in a file that failed to build. Returns `None` if the
+    /// budget runs out before that.
     fn prove(
         &mut self,
         before: &State,
         buffers: Buffers,
         batch: &[&Candidate],
-    ) -> Result<(State, Vec<Decision>), Objection> {
-        let failed = |error: Error| Objection::all(format!("the check then fails: {error}"));
-        let mut after = self.analyse(buffers).map_err(failed)?;
+    ) -> Result<Option<(State, Vec<Decision>)>, Objection> {
+        let mut after = self.analyse(buffers)?;
         let mut decisions = Vec::from_iter(batch.iter().map(|it| it.decision.clone()));
         proof::require_effect(batch, &before.analyses, &after.analyses)?;
-        for round in 0.. {
+        let known: HashSet<_> = before.candidates.iter().map(|it| &it.id).collect();
+        let mut visited = HashSet::new();
+        loop {
             let new = proof::regressions(batch, &before.analyses, &after.analyses);
-            let Some(first) = new.first() else { break };
-            let objection = Objection::new_finding(first, &new, batch);
+            if new.is_empty() {
+                let revealed = decisions[batch.len()..]
+                    .iter()
+                    .flat_map(|it| it.files.clone());
+                let revealed = Vec::from_iter(BTreeSet::from_iter(revealed));
+                readers::require_rendered(batch, &revealed, before, &after)?;
+                return Ok(Some((after, decisions)));
+            }
+            if self.is_exhausted() {
+                return Ok(None);
+            }
+            let objection = || Objection::new_findings(&new, batch);
+            let mut more = after.allowed(self.options);
             // Another rule may explain the error, as for a misspelt value of a chart.
-            let is_revealed = |fix: &Candidate| {
-                new.iter()
-                    .any(|it| fix.concerns(&it.entrypoint, &it.components))
-                    && !before.candidates.iter().any(|it| it.id == fix.id)
-            };
-            let is_wanted = |it: &&Candidate| {
-                self.is_allowed(it) && (it.resolves_one_of(&new) || is_revealed(it))
-            };
-            let more = after.candidates.iter().filter(is_wanted).collect();
+            more.retain(|fix| {
+                new.iter().any(|(finding, _)| {
+                    fix.concerns(&finding.entrypoint, &finding.components)
+                        && (fix.decision.rule == finding.rule || !known.contains(&fix.id))
+                })
+            });
             let (buffers, more) = self.edit(&after, more);
-            if more.is_empty() || round == MAX_REVEALED {
-                return Err(objection);
+            if more.is_empty() || !visited.insert(buffers.clone()) {
+                return Err(objection());
             }
             decisions.extend(more.iter().map(|it| it.decision.clone()));
-            let next = self.analyse(buffers).map_err(failed)?;
+            let next = self.analyse(buffers)?;
             // Two clusters may need opposite edits of a file that they share.
             proof::require_gone(batch, &before.analyses, &next.analyses)
                 .and_then(|()| proof::require_effect(&more, &after.analyses, &next.analyses))
-                .map_err(|_| objection)?;
+                .map_err(|_| objection())?;
             after = next;
         }
-        Ok((after, decisions))
-    }
-
-    /// Records why a batch failed, and returns the maximum size of the next one.
-    fn reject(&mut self, batch: &[&Candidate], objection: Objection) -> usize {
-        let blamed = batch.iter().filter(|it| objection.blames(it));
-        let blamed: Vec<&Candidate> = match batch {
-            [only] => vec![only],
-            _ => blamed.copied().collect(),
-        };
-        if batch.len() > 1 && !objection.is_certain {
-            if blamed.is_empty() || blamed.len() > batch.len().div_ceil(2) {
-                return batch.len() / 2;
-            }
-            self.suspects.extend(blamed.iter().map(|it| it.id.clone()));
-            return usize::MAX;
-        }
-        for candidate in blamed {
-            self.refuse(candidate, objection.reason.clone());
-        }
-        usize::MAX
-    }
-
-    fn refuse(&mut self, candidate: &Candidate, reason: String) {
-        let decision = Decision {
-            refusal: Some(reason),
-            ..candidate.decision.clone()
-        };
-        (self.refused).insert(candidate.id.clone(), (self.applied.len(), decision));
     }
 }

@@ -1,6 +1,8 @@
 //! The fixes of findings as code actions.
 
-use engine::internal::{self, Analyses, FixOptions, QuickFix};
+use std::time::Duration;
+
+use engine::internal::{self, Analyses, Budget, FixOptions, QuickFix};
 use engine::{AnalysisOptions, Error, Host, Project};
 use lint::Finding;
 use lsp_types::{CodeAction, CodeActionKind, Diagnostic, TextEdit};
@@ -12,6 +14,12 @@ use super::repository::{Analysed, State};
 use super::text::{Shift, without_bom};
 
 pub const ALL: CodeActionKind = CodeActionKind::new("source.fixAll.fluxlint");
+
+/// Editors wait for [`ALL`] before they save a file.
+const BUDGET: Budget = Budget {
+    analyses: 20,
+    time: Duration::from_secs(10),
+};
 
 fn of_problem(analysed: &Analysed, problem: &Problem) -> Vec<QuickFix> {
     let fixes = || {
@@ -105,6 +113,9 @@ pub fn all(context: &Context, state: &State) -> Option<CodeAction> {
     }
     let options = FixOptions {
         allows_unsafe: false,
+        deserves_guess: &|_| false,
+        budget: BUDGET,
+        writes_files: false,
         busy: &[],
         analyse: &|project| analyse(context, analysed, project),
     };
