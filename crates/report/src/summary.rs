@@ -1,4 +1,4 @@
-//! The last lines of the text report: the result, what was not checked, and the next command.
+//! The last lines of the text report: the result, what was not checked, the fixes and the next command.
 
 use std::fmt::Write;
 
@@ -29,13 +29,20 @@ pub(crate) struct Summary<'a> {
     pub last_error: Option<&'static str>,
     /// Whether a warning was printed without its notes and help.
     pub has_brief_warnings: bool,
+    /// The line about the findings with a fix.
+    pub fixable: Option<String>,
 }
 
 impl Summary<'_> {
-    /// Renders at most three lines.
+    /// Renders at most four lines.
     pub fn render(&self) -> String {
         let next = self.next().map(|next| format!("next: {next}"));
-        let lines = [Some(self.result()), self.not_checked(), next];
+        let lines = [
+            Some(self.result()),
+            self.not_checked(),
+            self.fixable.clone(),
+            next,
+        ];
         lines
             .into_iter()
             .flatten()

@@ -130,6 +130,7 @@ pub fn render(
         assumptions: assumptions.len(),
         last_error: printer.last_error,
         has_brief_warnings,
+        fixable: crate::fixable::line(&groups, view, &run.repository.texts),
     };
     printer.out + &summary.render()
 }

@@ -24,6 +24,15 @@ pub struct View<'a> {
     pub omitted: Option<&'a str>,
     /// The declarations that `fluxlint init` would add, if there are any.
     pub init: Option<InitOffer>,
+    /// Set if the summary counts the findings that `check --fix` would try to fix.
+    pub fixes: Option<FixOffer>,
+}
+
+/// The settings that decide which findings `check --fix` would try to fix.
+#[derive(Clone, Copy, Debug, serde::Serialize, serde::Deserialize)]
+pub struct FixOffer {
+    /// Whether `--only` names the rules of all findings.
+    pub names_rules: bool,
 }
 
 /// The declarations that `fluxlint init` would add.
@@ -82,6 +91,13 @@ impl View<'_> {
             Severity::Warning if self.is_unrequested_advice(finding) => Some(Fold::Advice),
             _ => None,
         }
+    }
+
+    /// Whether `--unsafe-fixes` applies to a finding: it is a listed warning or error, or `--only`
+    /// names its rule.
+    pub fn allows_guess(&self, finding: &Finding) -> bool {
+        self.fixes.is_some_and(|offer| offer.names_rules)
+            || finding.severity >= Severity::Warning && self.fold(finding).is_none()
     }
 
     pub(crate) fn is_unrequested_advice(&self, finding: &Finding) -> bool {

@@ -3,11 +3,11 @@
 use std::sync::Arc;
 use std::time::Instant;
 
-use engine::internal::{Analyses, FixOptions, Fixed, Focus};
+use engine::internal::{Analyses, Budget, FixOptions, Fixed, Focus};
 use engine::{Analysis, AnalysisOptions, Comparison, Error, Host, Project, RenderOptions};
 use init::internal::Benefit;
 use lint::{Finding, Notice, Selection, Severity};
-use report::internal::{self as formats, InitOffer, View};
+use report::internal::{self as formats, FixOffer, InitOffer, View};
 use report::{MapPath, Run, ShardResult};
 use upstream::{Engine, Role};
 use yaml::Text;
@@ -76,15 +76,20 @@ impl Check<'_> {
         let mut host = Host::new(options, self.render_options.clone());
         self.render_options = host.options().clone();
         let original = self.revisions(host.project()?)?;
+        let view = selection_view(&self.args.report, self.args.verbose, original.head.config());
         let options = FixOptions {
             allows_unsafe: self.args.unsafe_fixes,
+            deserves_guess: &|finding| view.allows_guess(finding),
+            budget: Budget::default(),
+            writes_files: !self.args.dry_run,
             busy,
             analyse: &|project| {
                 let head = original.head.with_tree(project.tree().clone());
                 self.analyse_for_fixes(&head, original.base.as_ref())
             },
         };
-        let (fixed, remaining) = engine::internal::fix(&mut host, &options)?;
+        let (mut fixed, remaining) = engine::internal::fix(&mut host, &options)?;
+        engine::internal::restore_line_endings(&original.head, &mut fixed.files);
         if let Some(network) = &mut self.render_options.network {
             network.refresh = false;
         }
@@ -249,6 +254,8 @@ impl Task for Check<'_> {
             shard: None,
             omitted,
             init: offers_init.then_some(head),
+            // After `--fix`, its own summary explains the fixes that remain.
+            offers_fixes: !args.fix && head.revision().is_none(),
             fails,
             started,
             verbose: args.verbose,
@@ -281,6 +288,25 @@ pub fn fails(analysis: &Analysis, gates: Option<&Gates>, threshold: Severity) ->
     }
 }
 
+/// Returns the settings that decide which findings are listed, and which are fixed.
+fn selection_view(args: &ReportArgs, verbose: bool, config: &config::Config) -> View<'static> {
+    let selected = args.only.iter().filter_map(|name| lint::find(name));
+    let configured = lint::RULES
+        .iter()
+        .filter(|rule| config.rules.level(rule.id, rule.name).is_some());
+    View {
+        verbose,
+        requested_advice: selected
+            .map(|rule| rule.id)
+            .chain(configured.map(|rule| rule.id))
+            .collect(),
+        fixes: Some(FixOffer {
+            names_rules: !args.only.is_empty(),
+        }),
+        ..View::default()
+    }
+}
+
 /// The settings of the reports of one analysis.
 pub struct Reports<'a> {
     pub args: &'a ReportArgs,
@@ -290,6 +316,8 @@ pub struct Reports<'a> {
     pub omitted: Option<String>,
     /// The project, if the summary may recommend `fluxlint init`.
     pub init: Option<&'a Project>,
+    /// Whether the summary counts the findings that `--fix` would try to fix.
+    pub offers_fixes: bool,
     /// Whether the exit status is 1.
     pub fails: bool,
     pub started: Instant,
@@ -364,20 +392,16 @@ impl Reports<'_> {
 
     /// Returns the settings of the text, Markdown and HTML reports.
     fn view<'a>(&'a self, analysis: &'a Analysis, format: ReportFormat) -> View<'a> {
-        let levels = &analysis.snapshot().config().rules;
-        let selected = self.args.only.iter().filter_map(|name| lint::find(name));
-        let configured = (lint::RULES.iter())
-            .filter(|rule| levels.level(rule.id, rule.name).is_some())
-            .map(|rule| rule.id);
+        let view = selection_view(self.args, self.verbose, analysis.snapshot().config());
         View {
-            verbose: self.verbose,
-            requested_advice: selected.map(|rule| rule.id).chain(configured).collect(),
+            fixes: view.fixes.filter(|_| self.offers_fixes),
             new_assumptions: engine::internal::new_assumptions(analysis),
             omitted: self.omitted.as_deref(),
             init: match format {
                 ReportFormat::Text => self.init_offer(analysis),
                 _ => None,
             },
+            ..view
         }
     }
 

@@ -6,11 +6,11 @@ use testkit::TempRepo;
 use crate::common::{ROOT, run_in, tree};
 use crate::values;
 
-const CONFIG_MAP: &str =
+pub const CONFIG_MAP: &str =
     "{apiVersion: v1, kind: ConfigMap, metadata: {name: a, namespace: default}}\n";
 
 /// Returns a Kustomization without `retryInterval` for the directory `apps`.
-fn apps(spec: &str) -> String {
+pub fn apps(spec: &str) -> String {
     format!(
         "apiVersion: kustomize.toolkit.fluxcd.io/v1
 kind: Kustomization
@@ -30,7 +30,7 @@ fn with_retry(text: &str) -> String {
 }
 
 /// Creates a cluster that applies the files in `apps`.
-fn repository(files: &[(&str, &str)]) -> TempRepo {
+pub fn repository(files: &[(&str, &str)]) -> TempRepo {
     let apps = with_retry(&apps(""));
     tree(
         &[
@@ -42,7 +42,7 @@ fn repository(files: &[(&str, &str)]) -> TempRepo {
 }
 
 /// Runs `--fix`, requires that a second run changes nothing, and returns the first one's summary.
-fn fix(repo: &TempRepo, flags: &[&str]) -> String {
+pub fn fix(repo: &TempRepo, flags: &[&str]) -> String {
     let args = [&["check", "--fix"], flags].concat();
     let (_, _, summary) = run_in(repo, &args);
     let (_, patch, again) = run_in(repo, &[args, vec!["--dry-run"]].concat());
@@ -104,6 +104,53 @@ fn files_keep_their_bytes_in_every_form_of_a_fix() {
         );
         assert_eq!(repo.read("cluster/apps.yaml"), after);
     }
+}
+
+#[test]
+fn line_endings_that_git_converts_stay_on_disk() {
+    let saved = |text: &str| text.replace('\n', "\r\n").replacen("\r\n", "\n", 1);
+    let (before, after) = (saved(&apps("")), saved(&with_retry(&apps(""))));
+    let repo = repository(&[
+        (".gitattributes", "*.yaml text\n"),
+        ("cluster/apps.yaml", &before),
+        ("apps/a.yaml", CONFIG_MAP),
+    ]);
+    repo.commit();
+    let (_, report, _) = run_in(&repo, &["check", "--only", "FL-T007", "--format", "json"]);
+    let report: Value = report.parse().unwrap();
+    let edit = &report["entrypoints"][0]["findings"][0]["fix"][0];
+    let [start, end] = ["start", "end"].map(|key| edit[key].as_u64().unwrap() as usize);
+    assert_eq!(
+        [
+            &before[..start],
+            edit["text"].as_str().unwrap(),
+            &before[end..]
+        ]
+        .concat(),
+        after
+    );
+    fix(&repo, &[]);
+    assert_eq!(repo.read("cluster/apps.yaml"), after);
+}
+
+#[test]
+fn a_read_only_file_gets_a_patch_but_is_not_written() {
+    let repo = repository(&[
+        ("cluster/apps.yaml", &apps("")),
+        ("apps/a.yaml", CONFIG_MAP),
+    ]);
+    let path = repo.join("cluster/apps.yaml");
+    let mut permissions = path.metadata().unwrap().permissions();
+    permissions.set_readonly(true);
+    std::fs::set_permissions(path, permissions).unwrap();
+    let (_, patch, _) = run_in(&repo, &["check", "--fix", "--dry-run"]);
+    assert!(patch.contains("+  retryInterval: 1m"), "{patch}");
+    let (_, _, summary) = run_in(&repo, &["check", "--fix"]);
+    assert!(
+        summary.contains("cluster/apps.yaml is read-only"),
+        "{summary}"
+    );
+    assert_eq!(repo.read("cluster/apps.yaml"), apps(""));
 }
 
 #[test]
@@ -176,21 +223,29 @@ patches:
     assert_eq!(repo.read("base/apps.yaml"), with_retry(&apps("")));
 }
 
+/// Returns a ConfigMap in a namespace.
+pub fn settings_in(namespace: &str) -> String {
+    CONFIG_MAP.replace("default", namespace)
+}
+
+pub fn namespace(name: &str, rest: &str) -> String {
+    format!("apiVersion: v1\nkind: Namespace\nmetadata: {{name: {name}}}\n{rest}")
+}
+
 #[test]
 fn a_fix_that_adds_an_error_is_refused_and_the_others_are_kept() {
-    let named = |name: &str| CONFIG_MAP.replace("name: a", &format!("name: {name}"));
-    let list = |name: &str| format!("resources:\n  - ./{name}.yaml\n  # - ./off.yaml\n");
+    let list = "resources:\n  - ./a.yaml\n  # - ./off.yaml\n";
     let repo = repository(&[
         ("apps/kustomization.yaml", "resources: [one, two, three]\n"),
-        ("apps/one/kustomization.yaml", &list("a")),
-        ("apps/one/a.yaml", &named("a")),
-        ("apps/one/new.yaml", &named("new")),
-        ("apps/two/kustomization.yaml", &list("b")),
-        ("apps/two/b.yaml", &named("b")),
-        ("apps/two/copy.yaml", &named("b")),
-        ("apps/three/kustomization.yaml", &list("c")),
-        ("apps/three/c.yaml", &named("c")),
-        ("apps/three/off.yaml", &named("off")),
+        ("apps/one/kustomization.yaml", list),
+        ("apps/one/a.yaml", &settings_in("shop")),
+        ("apps/one/new.yaml", &namespace("shop", "")),
+        ("apps/two/kustomization.yaml", list),
+        ("apps/two/a.yaml", &settings_in("mail")),
+        ("apps/two/bad.yaml", &namespace("mail", "spec: []\n")),
+        ("apps/three/kustomization.yaml", list),
+        ("apps/three/a.yaml", &settings_in("wiki")),
+        ("apps/three/off.yaml", &namespace("wiki", "")),
     ]);
     assert_eq!(
         fix(&repo, &[]),
@@ -198,13 +253,13 @@ fn a_fix_that_adds_an_error_is_refused_and_the_others_are_kept() {
     );
     let summary = fix(&repo, &["--unsafe-fixes"]);
     assert!(
-        summary.contains("add `copy.yaml` to `resources`; it leads to FL-G008"),
+        summary.contains("add `bad.yaml` to `resources`; it leads to FL-V003"),
         "{summary}"
     );
-    let listed = list("a").replace("a.yaml\n", "a.yaml\n  - ./new.yaml\n");
+    let listed = list.replace("a.yaml\n", "a.yaml\n  - ./new.yaml\n");
     assert_eq!(repo.read("apps/one/kustomization.yaml"), listed);
-    assert_eq!(repo.read("apps/two/kustomization.yaml"), list("b"));
-    assert_eq!(repo.read("apps/three/kustomization.yaml"), list("c"));
+    assert_eq!(repo.read("apps/two/kustomization.yaml"), list);
+    assert_eq!(repo.read("apps/three/kustomization.yaml"), list);
 }
 
 #[test]
@@ -257,6 +312,32 @@ patchesJson6902:
         "{summary}"
     );
     assert_eq!(repo.read("base/kustomization.yaml"), ordered);
+}
+
+#[test]
+fn every_conversion_keeps_the_comments() {
+    let patch = "{apiVersion: v1, kind: ConfigMap, metadata: {name: a, namespace: default}}";
+    for old in [
+        format!("patchesStrategicMerge: # one\n  - |- # two\n    {patch}\n"),
+        format!("patchesStrategicMerge:\n  - # one\n    > # two\n    {patch}\n"),
+        "patches: [] # one\npatchesStrategicMerge:\n  - p.yaml # two\n".into(),
+        "bases: [] # one\n# two\n".into(),
+        "labels: [\n  # one\n]\ncommonLabels: {} # two".into(),
+        "images:\n  # one\nimageTags:\n  - {name: a, newTag: b} # two\n".into(),
+    ] {
+        let repo = repository(&[
+            (
+                "apps/kustomization.yaml",
+                &format!("resources: [a.yaml]\n{old}"),
+            ),
+            ("apps/a.yaml", CONFIG_MAP),
+            ("apps/p.yaml", patch),
+        ]);
+        let summary = fix(&repo, &[]);
+        let new = repo.read("apps/kustomization.yaml");
+        assert!(summary.starts_with("fixed FL-V015"), "{old}{summary}");
+        assert!(new.contains("# one") && new.contains("# two"), "{new}");
+    }
 }
 
 #[test]
@@ -351,11 +432,8 @@ fn a_disabled_rule_still_refuses_a_fix() {
     let repo = repository(&[
         (".fluxlint.yaml", "rules: {FL-V003: off}\n"),
         ("apps/kustomization.yaml", "resources: [a.yaml]\n"),
-        ("apps/a.yaml", CONFIG_MAP),
-        (
-            "apps/b.yaml",
-            &CONFIG_MAP.replace("metadata: {name: a", "data: [], metadata: {name: b"),
-        ),
+        ("apps/a.yaml", &settings_in("shop")),
+        ("apps/b.yaml", &namespace("shop", "spec: []\n")),
     ]);
     let summary = fix(&repo, &["--unsafe-fixes"]);
     assert!(summary.contains("it leads to FL-V003"), "{summary}");

@@ -11,6 +11,7 @@ mod sources;
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
+use lint::internal::Fixability;
 use lint::{Evidence, FindingSource, Severity};
 use serde::{Deserialize, Serialize};
 
@@ -18,6 +19,7 @@ pub use record::Recorder;
 pub use restore::{Restored, restore};
 
 use crate::excerpt::Excerpt;
+use crate::view::FixOffer;
 
 /// The analysis of one shard.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -30,6 +32,7 @@ pub(crate) struct StoredRun {
     requested_advice: Vec<String>,
     new_assumptions: Vec<AssumedResource>,
     init: Option<InitOffer>,
+    fixes: Option<FixOffer>,
 }
 
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
@@ -182,6 +185,16 @@ struct Member {
     status: Option<Status>,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     is_external: bool,
+    #[serde(default, with = "FixabilityName")]
+    fixability: Fixability,
+}
+
+#[derive(Serialize, Deserialize)]
+#[serde(remote = "Fixability")]
+enum FixabilityName {
+    None,
+    Unsafe,
+    Safe,
 }
 
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]

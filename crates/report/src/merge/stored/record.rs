@@ -123,6 +123,7 @@ impl<'a> Recorder<'a> {
             .iter()
             .map(|one| self.assumed(one))
             .collect();
+        self.run.fixes = view.fixes;
         self.run.init = view.init.map(|offer| InitOffer {
             resolves_error: offer.resolves_error,
             has_config: offer.has_config,
@@ -207,6 +208,7 @@ impl<'a> Recorder<'a> {
                     first_note: member.first_note,
                     status: member.status.map(status),
                     is_external: member.is_external,
+                    fixability: member.fixability,
                 })
                 .collect(),
             status: finding.status.map(status),

@@ -22,7 +22,7 @@ use crate::Run;
 use crate::coverage::Coverage;
 use crate::document::directory;
 use crate::merge::{MergeError, MergedReport, ShardRun, entrypoint};
-use crate::view::{InitOffer, View};
+use crate::view::{FixOffer, InitOffer, View};
 
 /// The maximum number of objects in a fleet, which keeps a damaged count from exhausting memory.
 const MAX_OBJECTS: u64 = 1 << 27;
@@ -45,6 +45,7 @@ pub struct Restored {
     requested_advice: BTreeSet<String>,
     new_assumptions: Vec<link::Assumption>,
     init: Option<InitOffer>,
+    fixes: Option<FixOffer>,
 }
 
 /// The properties, other than the severity, that decide whether a finding fails a run.
@@ -74,6 +75,7 @@ impl Restored {
             new_assumptions: &self.new_assumptions,
             omitted: None,
             init: self.init,
+            fixes: self.fixes,
         }
     }
 
@@ -146,6 +148,7 @@ fn rebuild(merged: &MergedReport, runs: &[StoredRun]) -> Option<Restored> {
             .collect(),
         new_assumptions: assumptions(runs.iter().flat_map(|run| &run.new_assumptions))?,
         init: init_offer(runs),
+        fixes: runs.iter().find_map(|run| run.fixes),
     };
     let mut by_path = HashMap::new();
     for (run, shard) in runs.iter().zip(&merged.shards) {
@@ -319,6 +322,7 @@ impl Builder<'_> {
             member.first_note = one.first_note.map(|index| index.min(stored.details.len()));
             member.status = one.status.map(status);
             member.is_external = one.is_external;
+            member.fixability = one.fixability;
             member
         });
         let mut finding = lint::Finding {
