@@ -9,11 +9,22 @@ use model::internal::{ValuePath, display_path, without_placeholders};
 use model::{Component, ComponentId, Object, RenderedEntrypoint};
 use yaml::{Limits, Location, Node, Span};
 
-use super::{edit, read, render_edited, variables};
+use super::{Unseen, edit, read, render_edited, unseen, variables};
 use crate::{Error, Project, RenderOptions, Snapshot};
 
 /// The maximum number of patches that are peeled off a field.
 const MAX_OVERRIDDEN: usize = 8;
+
+/// The maximum number of components that an error names.
+const MAX_NAMED: usize = 3;
+
+/// The sources of a field in all clusters.
+pub struct Origins {
+    /// The sources in each rendered object.
+    pub found: Vec<Origin>,
+    /// What may also apply the object, but is not rendered.
+    pub unseen: BTreeSet<Unseen>,
+}
 
 /// The sources of a field in one cluster. All text is redacted.
 pub struct Origin {
@@ -65,9 +76,9 @@ pub fn origins(
     project: &Project,
     options: &RenderOptions<'_>,
     (name, field): (&str, &str),
-) -> Result<(Snapshot, Vec<Origin>), Error> {
+) -> Result<(Snapshot, Origins), Error> {
     let snapshot = project.render(options)?;
-    let (mut origins, mut failure) = (Vec::new(), None);
+    let (mut found, mut matches, mut failure) = (Vec::new(), Vec::new(), None);
     for entrypoint in snapshot.entrypoints() {
         let tracer = Tracer {
             project,
@@ -78,8 +89,9 @@ pub fn origins(
         for (id, component) in entrypoint.iter() {
             let objects = component.objects().iter();
             for object in objects.filter(|it| it.identity.to_string().eq_ignore_ascii_case(name)) {
+                matches.push((component, &**object));
                 match resolve(&object.node, field, Vec::new()) {
-                    Ok(path) => origins.extend(tracer.origin((id, component), object, &path)),
+                    Ok(path) => found.extend(tracer.origin((id, component), object, &path)),
                     Err(help) => {
                         let help = snapshot.redactor().message(&help).into_owned();
                         failure = Some(
@@ -91,10 +103,13 @@ pub fn origins(
             }
         }
     }
-    match origins.is_empty() {
-        true => Err(failure.unwrap_or_else(|| unknown_object(&snapshot, name))),
-        false => Ok((snapshot, origins)),
+    if found.is_empty() {
+        return Err(failure.unwrap_or_else(|| unknown_object(&snapshot, name)));
     }
+    let steps = found.iter().flat_map(|origin| &origin.steps);
+    let files = steps.filter_map(|step| Some(step.location.clone()?.0));
+    let unseen = unseen::of_objects(project, &snapshot, &matches, files.collect());
+    Ok((snapshot, Origins { found, unseen }))
 }
 
 fn unknown_object(snapshot: &Snapshot, name: &str) -> Error {
@@ -124,15 +139,25 @@ fn unknown_object(snapshot: &Snapshot, name: &str) -> Error {
     let near = namesake
         .map(String::as_str)
         .or_else(|| link::nearest(name, names.iter().map(String::as_str)));
-    let help = match (near, components().filter(|it| !it.is_rendered()).count()) {
-        (Some(near), _) => format!("did you mean {near}?"),
-        (None, 0) => {
-            "write an object as Kind/namespace/name, or Kind/name without a namespace".into()
+    let unrendered = components().filter(|it| !it.is_rendered());
+    let unrendered = BTreeSet::from_iter(unrendered.map(|it| format!("`{}`", it.key)));
+    let mut hints = Vec::from_iter(near.map(|near| format!("did you mean {near}?")));
+    if !unrendered.is_empty() {
+        let mut names = Vec::from_iter(unrendered.iter().take(MAX_NAMED).cloned()).join(", ");
+        if unrendered.len() > MAX_NAMED {
+            names += &format!(" and {} more", unrendered.len() - MAX_NAMED);
         }
-        (None, count) => format!(
-            "it may belong to one of the {count} components that are not rendered; `fluxlint check -v` lists them"
-        ),
-    };
+        let subject = if hints.is_empty() { "it" } else { "It" };
+        hints.push(format!(
+            "{subject} may belong to a component that is not rendered: {names}; `fluxlint check -v` shows why"
+        ));
+    }
+    if hints.is_empty() {
+        hints.push(
+            "write an object as Kind/namespace/name, or Kind/name without a namespace".into(),
+        );
+    }
+    let help = hints.join(" ");
     Error::new(format!("no component renders {name}")).help(snapshot.redactor().message(&help))
 }
 

@@ -1,11 +1,11 @@
 //! Finds what one line of a file affects.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use model::{Object, RenderedEntrypoint};
 use yaml::{Entry, Node};
 
-use super::{edit, input, read, render_edited};
+use super::{Unseen, edit, input, read, render_edited, unseen};
 use crate::{Error, Project, RenderOptions, Snapshot};
 
 /// The effects of a line. All text is redacted.
@@ -16,6 +16,8 @@ pub struct Effects {
     /// The components for which that is not known: they are not rendered, before or after the
     /// change, or the file is encrypted.
     pub unknown: Vec<String>,
+    /// What may read the file, but is not rendered.
+    pub unseen: BTreeSet<Unseen>,
 }
 
 /// An object that changes with a line.
@@ -89,6 +91,7 @@ pub fn effects(
     best.unknown.extend(readers_of_encrypted(&snapshot, &file));
     best.unknown.sort();
     best.unknown.dedup();
+    best.unseen = unseen::of_files(project, &snapshot, [file.as_str()]);
     Ok((snapshot, best))
 }
 

@@ -6,10 +6,12 @@
 mod edit;
 mod field;
 mod line;
+mod unseen;
 pub(crate) mod variables;
 
-pub use field::{Origin, Role, Step, origins};
+pub use field::{Origin, Origins, Role, Step, origins};
 pub use line::{Affected, Effects, effects};
+pub use unseen::Unseen;
 
 use model::{Component, Reference, RenderedEntrypoint};
 use vfs::{Memory, Overlay, Tree};

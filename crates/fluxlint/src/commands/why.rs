@@ -1,8 +1,9 @@
 //! `fluxlint why`: connects the fields of rendered objects with the lines of files.
 
+use std::collections::BTreeSet;
 use std::fmt::Write;
 
-use engine::internal::{Affected, Effects, Origin, Role, Step, effects, origins};
+use engine::internal::{Affected, Effects, Origin, Role, Step, Unseen, effects, origins};
 use engine::{Error, Project};
 use report::clean;
 use serde_json::{Value, json};
@@ -15,6 +16,7 @@ const VERSION: u32 = 1;
 /// The number of objects of a cluster, and of fields of an object, that text lists.
 const MAX_OBJECTS: usize = 20;
 const MAX_FIELDS: usize = 3;
+const MAX_UNSEEN: usize = 10;
 const MAX_TEXT_LEN: usize = 100;
 
 /// Explains a field or a line.
@@ -28,17 +30,23 @@ pub fn run(args: &WhyArgs, quiet: bool) -> Result<Outcome, Error> {
         options.cache.get_or_insert_default();
         match (&args.field, line) {
             (Some(field), _) => {
-                let (snapshot, all) = origins(&project, &options, (&args.subject, field))?;
-                let text = origins_text(&format!("{} {field}", args.subject), &all);
-                let all = Vec::from_iter(all.iter().map(origin_json));
+                let (snapshot, origins) = origins(&project, &options, (&args.subject, field))?;
+                let text = origins_text(&format!("{} {field}", args.subject), &origins.found)
+                    + &unseen_text(
+                        "\nnot known, because they may apply it but are not rendered",
+                        &origins.unseen,
+                    );
+                let all = Vec::from_iter(origins.found.iter().map(origin_json));
                 let json = json!({"version": VERSION, "object": args.subject, "field": field, "origins": all});
+                let json = with_unknown(json, &[], &origins.unseen);
                 Ok((snapshot, text, json))
             }
             (None, Some((file, line))) => {
                 let file = in_repository(&project, file);
                 let (snapshot, found) = effects(&project, &options, (&file, line))?;
                 let all = Vec::from_iter(found.affected.iter().map(affected_json));
-                let json = json!({"version": VERSION, "file": file, "line": line, "affects": all, "unknown": found.unknown});
+                let json = json!({"version": VERSION, "file": file, "line": line, "affects": all});
+                let json = with_unknown(json, &found.unknown, &found.unseen);
                 Ok((
                     snapshot,
                     effects_text(&format!("{file}:{line}"), &found),
@@ -97,6 +105,44 @@ fn origin_json(origin: &Origin) -> Value {
 
 fn affected_json(one: &Affected) -> Value {
     json!({"entrypoint": one.entrypoint, "component": one.component, "object": one.object, "fields": one.fields})
+}
+
+/// Adds the names of everything that the answer says nothing about, and the known causes.
+fn with_unknown(mut answer: Value, components: &[String], unseen: &BTreeSet<Unseen>) -> Value {
+    let name = |it: &Unseen| {
+        it.component
+            .clone()
+            .unwrap_or_else(|| cluster(&it.entrypoint))
+    };
+    let names = components.iter().cloned().chain(unseen.iter().map(name));
+    let cause = |it: &Unseen| json!({"entrypoint": it.entrypoint, "component": it.component, "reason": it.reason});
+    answer["unknown"] = json!(BTreeSet::from_iter(names));
+    answer["unrendered"] = unseen.iter().map(cause).collect();
+    answer
+}
+
+fn unseen_text(heading: &str, unseen: &BTreeSet<Unseen>) -> String {
+    if unseen.is_empty() {
+        return String::new();
+    }
+    let mut text = format!("{heading}:\n");
+    for one in unseen.iter().take(MAX_UNSEEN) {
+        let owner = match &one.component {
+            Some(component) => format!("{} in", clean(component)),
+            None => "the cluster".into(),
+        };
+        let _ = writeln!(
+            text,
+            "  {owner} {}  {}",
+            cluster(&one.entrypoint),
+            shortened(&one.reason)
+        );
+    }
+    if unseen.len() > MAX_UNSEEN {
+        let more = unseen.len() - MAX_UNSEEN;
+        let _ = writeln!(text, "  and {more} more (--format json lists them)");
+    }
+    text
 }
 
 fn shortened(text: &str) -> String {
@@ -186,7 +232,7 @@ fn effects_text(subject: &str, effects: &Effects) -> String {
             );
         }
     }
-    if effects.affected.is_empty() && effects.unknown.is_empty() {
+    if effects.affected.is_empty() && effects.unknown.is_empty() && effects.unseen.is_empty() {
         let _ = writeln!(text, "{} affects no rendered object", clean(subject));
     }
     if !effects.unknown.is_empty() {
@@ -196,5 +242,9 @@ fn effects_text(subject: &str, effects: &Effects) -> String {
             "not known, because the value is encrypted or they do not render with it or without it: {names}"
         );
     }
-    text
+    let heading = format!(
+        "not known, because they may read {} but are not rendered",
+        clean(subject)
+    );
+    text + &unseen_text(&heading, &effects.unseen)
 }

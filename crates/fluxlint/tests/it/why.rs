@@ -4,6 +4,8 @@ use serde_json::Value;
 use testkit::TempRepo;
 
 use crate::common::{ROOT, run_in};
+use crate::fix_limits::{two_clusters, with_data};
+use crate::packages::{assert_contains, run};
 use crate::values::{release, repository};
 
 /// Returns the value of a field, and `role file:line text` for each step.
@@ -178,4 +180,53 @@ fn a_wrong_question_gets_a_remedy() {
             "{args:?}: {stderr}"
         );
     }
+}
+
+#[test]
+fn what_is_not_rendered_is_named() {
+    let (settings, left_out) = (with_data("data: {k: v}"), "entrypoints: [clusters/a]\n");
+    for (spec, config, name, line) in [
+        (
+            "  suspend: true\n",
+            "",
+            "flux-system/apps",
+            "  flux-system/apps in clusters/b  suspended",
+        ),
+        (
+            "",
+            left_out,
+            "clusters/b",
+            "  the cluster clusters/b  `entrypoints`",
+        ),
+    ] {
+        let repo = two_clusters(
+            spec,
+            &[(".fluxlint.yaml", config), ("apps/a.yaml", &settings)],
+        );
+        for question in ["why apps/a.yaml:1", "why ConfigMap/default/a data.k"] {
+            assert_contains(&run(&repo, question, true), line);
+            let answer: Value = run(&repo, &format!("{question} --format json"), true)
+                .parse()
+                .unwrap();
+            assert_eq!(answer["unknown"], serde_json::json!([name]));
+            assert_eq!(answer["unrendered"][0]["entrypoint"], "clusters/b");
+        }
+        assert!(!run(&repo, "why clusters/a/apps.yaml:6", true).contains("not known"));
+    }
+}
+
+#[test]
+fn a_suspended_manifest_of_the_same_object_is_named() {
+    let settings = with_data("data: {k: v}");
+    let repo = two_clusters(
+        "  suspend: true\n",
+        &[("apps/a.yaml", &settings), ("own/a.yaml", &settings)],
+    );
+    crate::packages::edit(&repo, "clusters/b/apps.yaml", "./apps", "./own");
+    let answer = run(&repo, "why ConfigMap/default/a data.k", true);
+    assert_contains(&answer, "flux-system/apps in clusters/b");
+    assert_contains(
+        &run(&repo, "why Secret/default/other type", false),
+        "not rendered: `flux-system/apps`",
+    );
 }
