@@ -43,7 +43,9 @@ fn check(manifests: &str, text: &str) {
     let files = FILES.map(|path| (path, text)).into_iter();
     let files = files.chain([("cluster/root.yaml", manifests)]);
     let files = files.map(|(path, text)| (path.to_owned(), text.as_bytes().to_vec()));
-    let project = engine::Project::unconfigured(Tree::new(Memory::new(files).unwrap()));
+    let tree = Tree::new(Memory::new(files).unwrap());
+    flux::internal::publications(&tree);
+    let project = engine::Project::unconfigured(tree);
     // The default options disable the network.
     if let Ok(snapshot) = project.render(&engine::RenderOptions::default()) {
         snapshot.analyse(&engine::AnalysisOptions::default());

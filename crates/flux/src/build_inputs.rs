@@ -12,7 +12,7 @@ use vfs::Kind;
 use yaml::Node;
 
 use crate::generate::FILE_NAMES;
-use crate::spec::{KUSTOMIZE_GROUP, text};
+use crate::spec::{HELM_GROUP, KUSTOMIZE_GROUP, text};
 
 /// Maximum number of directories visited per artifact.
 const MAX_DIRECTORIES: usize = 100_000;
@@ -98,12 +98,56 @@ impl BuildInputs {
                 return;
             }
             for file in new {
-                for object in flux_kustomizations(&self.documents, &file) {
+                for object in flux_objects(&self.documents, &file, KUSTOMIZE_GROUP, "Kustomization")
+                {
                     self.add_unresolved(&object);
                 }
                 seen.insert(file);
             }
         }
+    }
+
+    /// Adds the inputs of a Kustomization, or the chart of a release that takes it from files.
+    pub fn add_component(&mut self, object: &Node) {
+        if is_of(object, KUSTOMIZE_GROUP, "Kustomization") {
+            return self.add_kustomization(object);
+        }
+        let Some(spec) = object.path(&["spec", "chart", "spec"]) else {
+            return;
+        };
+        if spec.str_at(&["sourceRef", "kind"]) == Some("HelmRepository") {
+            return;
+        }
+        let values = spec.get("valuesFiles").map_or(&[][..], Node::items);
+        for path in values.iter().chain(spec.get("chart")) {
+            let Some(Ok(path)) = path.as_str().map(vfs::normalize) else {
+                continue;
+            };
+            match self.documents.probe(&path) {
+                Some(Kind::File) => self.add_path(&path),
+                // The root of a repository is more often the chart in another source.
+                Some(Kind::Directory) if !path.is_empty() => self.add_all_under(&path),
+                _ => {}
+            }
+        }
+    }
+
+    /// Like [`Self::add_nested_except`], and also adds the charts of the releases in the files.
+    pub fn add_descendants_except(&mut self, seen: FxHashSet<EcoString>) {
+        self.add_nested_except(seen.clone());
+        let files: Vec<_> = self.files.difference(&seen).cloned().collect();
+        for file in files {
+            for release in flux_objects(&self.documents, &file, HELM_GROUP, "HelmRelease") {
+                self.add_component(&release);
+            }
+        }
+    }
+
+    /// Adds a file, or the inputs of a directory's build.
+    pub fn add_path(&mut self, path: &str) {
+        let mut directories = Vec::new();
+        self.add_entries("", [path].into_iter(), &mut directories);
+        directories.iter().for_each(|it| self.add_directory(it));
     }
 
     /// Adds the inputs of a directory's build.
@@ -245,21 +289,22 @@ pub(crate) fn is_yaml(path: &str) -> bool {
     path.ends_with(".yaml") || path.ends_with(".yml")
 }
 
-/// Returns the Flux Kustomizations in a file.
-fn flux_kustomizations(documents: &Documents, file: &str) -> Vec<Node> {
+/// Returns the objects of one of Flux's kinds in a file.
+fn flux_objects(documents: &Documents, file: &str, group: &str, kind: &str) -> Vec<Node> {
     if !is_yaml(file) {
         return Vec::new();
     }
-    let mentions_flux = documents
+    let mentions_group = documents
         .utf8_bytes(file)
-        .is_ok_and(|bytes| memmem::find(&bytes, KUSTOMIZE_GROUP.as_bytes()).is_some());
-    let objects = match mentions_flux.then(|| documents.objects(file)) {
-        Some(Ok(objects)) => objects,
-        _ => return Vec::new(),
+        .is_ok_and(|bytes| memmem::find(&bytes, group.as_bytes()).is_some());
+    let Some(Ok(objects)) = mentions_group.then(|| documents.objects(file)) else {
+        return Vec::new();
     };
-    let is_kustomization = |node: &&Node| {
-        node.str_at(&["kind"]) == Some("Kustomization")
-            && (node.str_at(&["apiVersion"]).unwrap_or_default()).starts_with(KUSTOMIZE_GROUP)
-    };
-    objects.iter().filter(is_kustomization).cloned().collect()
+    let matching = objects.iter().filter(|node| is_of(node, group, kind));
+    matching.cloned().collect()
+}
+
+fn is_of(object: &Node, group: &str, kind: &str) -> bool {
+    let api_version = object.str_at(&["apiVersion"]).unwrap_or_default();
+    object.str_at(&["kind"]) == Some(kind) && api_version.starts_with(group)
 }

@@ -22,6 +22,7 @@ mod entrypoint;
 pub mod envsubst;
 mod evidence;
 mod extract;
+mod files;
 mod flux_version;
 mod generate;
 mod helmfile;
@@ -39,6 +40,7 @@ mod settings;
 mod sops;
 mod source;
 mod spec;
+mod submodules;
 mod substitute;
 mod unreached;
 mod usage;
@@ -76,5 +78,6 @@ pub mod internal {
         Charts, Derived, Layer, Probe, Setting, TemplateLine, field_at,
     };
     pub use crate::entrypoint::owners::{Scanned, owners};
-    pub use crate::walk::{Extras, render_with_charts};
+    pub use crate::files::{Address, ComponentFiles, FileLog, Listings, Publication, publications};
+    pub use crate::walk::{Extras, StandIns, render_with_charts};
 }

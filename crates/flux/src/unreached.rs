@@ -130,15 +130,35 @@ fn candidates(documents: &Documents) -> Vec<EcoString> {
             Kind::File => {}
             Kind::Directory => {
                 let chart = vfs::join(path, "Chart.yaml").ok();
-                return !name.starts_with('.')
-                    && (!EXCLUDED_DIRECTORIES.contains(&name)
-                        || layout::is_cluster_directory(path))
+                return !is_excluded(path)
                     && chart.is_none_or(|chart| tree.probe(&chart).is_none());
             }
         }
         false
     });
     files
+}
+
+/// Whether the name of a directory shows that Flux is not meant to apply it.
+pub(crate) fn is_excluded(directory: &str) -> bool {
+    let name = directory.rsplit('/').next().unwrap_or(directory);
+    name.starts_with('.')
+        || EXCLUDED_DIRECTORIES.contains(&name) && !layout::is_cluster_directory(directory)
+}
+
+/// Whether a file has objects to apply. A file with a syntax error counts if it looks like one.
+pub(crate) fn has_objects(documents: &Documents, path: &str) -> bool {
+    if !is_yaml(path) && !path.ends_with(".json") {
+        return false;
+    }
+    let bytes = documents.utf8_bytes(path).unwrap_or_default();
+    let has = |text: &str| memmem::find(&bytes, text.as_bytes()).is_some();
+    has("apiVersion")
+        && has("kind")
+        && match documents.objects(path) {
+            Ok(objects) => objects.iter().any(|node| applied_kind(node).is_some()),
+            Err(_) => has("metadata:") && !TOOL_CONFIG_GROUPS.iter().any(|group| has(group)),
+        }
 }
 
 /// Describes a file, if it contains or lists resources to apply.

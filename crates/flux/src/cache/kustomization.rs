@@ -26,7 +26,7 @@ pub(super) struct Entry {
 
 /// The reads of a build, which must have the same results for it to be valid.
 struct Conditions {
-    accesses: Trace,
+    accesses: Arc<Trace>,
     /// The digest of the results of `accesses`.
     contents: Digest,
     remote_files: Vec<(EcoString, Digest)>,
@@ -78,14 +78,14 @@ impl Entry {
 
 impl CachedBuilder<'_> {
     /// Like [`build_with_usage`]. `documents` is the request's artifact, and `values` are the
-    /// sources of the variables in `env`.
+    /// sources of the variables in `env`. Also returns the accesses to the artifact.
     pub fn kustomization(
         &self,
         request: &Request<'_>,
         env: &dyn Env,
         documents: &Arc<Documents>,
         values: &[ValuesSource],
-    ) -> (Built, Usage) {
+    ) -> (Built, Usage, Arc<Trace>) {
         let (inputs, input_files) = self.digest(request.key, request.object, values);
         let key = Digest::of(("build", inputs, request.strict, request.no_remote_bases));
         let sources = Sources {
@@ -103,15 +103,15 @@ impl CachedBuilder<'_> {
                 files: self.hold(files, &input_files),
             })
         };
-        let (built, mut usage) = self.cache.kustomizations.with(key, |entries| {
+        let ((built, mut usage), accesses) = self.cache.kustomizations.with(key, |entries| {
             let load = || persistence?.find(key, decode);
             let found = entries.find(|entry| entry.conditions.hold(request), load);
             self.cache.count(found.is_some());
             if let Some(entry) = found {
                 self.source_map.include(&entry.files.added);
-                return entry.result.clone();
+                return (entry.result.clone(), entry.conditions.accesses.clone());
             }
-            let (result, entry) = self.build(request, env, documents, &input_files);
+            let (result, accesses, entry) = self.build(request, env, documents, &input_files);
             if let Some(entry) = entry {
                 if let Some(persistence) = persistence
                     && let Some(pending) = entry.encode(key, sources)
@@ -120,11 +120,11 @@ impl CachedBuilder<'_> {
                 }
                 entries.add(entry);
             }
-            result
+            (result, accesses)
         });
         // Contracts are read from these directories after the build.
         set_artifact(&mut usage, documents.tree());
-        (built, usage)
+        (built, usage, accesses)
     }
 
     /// Runs a build. Also returns its entry if all its inputs could be recorded.
@@ -134,7 +134,7 @@ impl CachedBuilder<'_> {
         env: &dyn Env,
         documents: &Arc<Documents>,
         input_files: &[FileId],
-    ) -> ((Built, Usage), Option<Entry>) {
+    ) -> ((Built, Usage), Arc<Trace>, Option<Entry>) {
         let files = self.source_map.with_pool(&self.cache.files);
         let recorder = Recorder::new(Tree::new(CachedFiles(documents.clone())));
         let view = documents.view(recorder.tree(), files.clone());
@@ -149,22 +149,22 @@ impl CachedBuilder<'_> {
         };
         let mut result = build_with_usage(&recorded, env);
         self.source_map.include(&files);
+        let accesses = Arc::new(recorder.trace());
         if view.has_remote_bases() || remote.is_incomplete.load(Ordering::Relaxed) {
-            return (result, None);
+            return (result, accesses, None);
         }
         // An entry must not keep the artifact of its revision alive.
         set_artifact(&mut result.1, &Tree::new(Memory::default()));
-        let accesses = recorder.trace();
         let entry = Entry {
             conditions: Conditions {
                 contents: replay(&accesses, documents),
-                accesses,
+                accesses: accesses.clone(),
                 remote_files: lock(&remote.files).clone(),
             },
             result: result.clone(),
             files: self.hold(files, input_files),
         };
-        (result, Some(entry))
+        (result, accesses, Some(entry))
     }
 }
 

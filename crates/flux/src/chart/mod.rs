@@ -99,6 +99,18 @@ pub(crate) enum ChartLocation {
     Single(SharedTree),
 }
 
+impl ChartLocation {
+    /// Returns the files that contain the chart, unless it is in a registry.
+    pub fn files_mut(&mut self) -> Option<&mut SharedTree> {
+        match self {
+            Self::Override { tree: files, .. }
+            | Self::Files { files, .. }
+            | Self::Single(files) => Some(files),
+            Self::Repository { .. } | Self::Artifact { .. } => None,
+        }
+    }
+}
+
 /// The revision of an OCI artifact. `digest` takes precedence over `range`, and `range` over
 /// `tag`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]

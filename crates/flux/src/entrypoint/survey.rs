@@ -59,6 +59,18 @@ impl Survey {
         entrypoints.map(|found| found.path.clone()).collect()
     }
 
+    /// Returns the files that the kustomization files of an entrypoint lead to.
+    #[doc(hidden)]
+    pub fn files_of(&self, entrypoint: &str) -> Vec<EcoString> {
+        let Some(documents) = &self.documents else {
+            return Vec::new();
+        };
+        let mut inputs = BuildInputs::new(documents.clone());
+        self.add_entrypoints(&mut inputs, |path| path == entrypoint);
+        inputs.add_descendants_except(FxHashSet::default());
+        inputs.origins().collect()
+    }
+
     /// Whether rendering may show that a guessed entrypoint is part of another one. That never
     /// happens among the subdirectories of one directory.
     pub fn may_be_nested(&self) -> bool {

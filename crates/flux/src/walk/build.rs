@@ -13,6 +13,7 @@ use yaml::{Node, SourceMap};
 use crate::apis;
 use crate::build::{self, Env, Outcome, Request};
 use crate::extract::{Definitions, extract};
+use crate::files::Reads;
 use crate::mirror::{Checkout, LookupFailure, Mirror, SourceRequest, lookup_failure};
 use crate::usage::Usage;
 use crate::values::ValuesSource;
@@ -45,6 +46,8 @@ pub(crate) struct JobResult {
     pub usage: Usage,
     /// The chart's API queries.
     pub api_queries: apis::ApiQueries,
+    /// The accesses to the files of its source. A Kustomization records them only with a cache.
+    pub reads: Option<Reads>,
 }
 
 /// Builds a component. The objects of a failed build are still followed, so that they can be
@@ -107,6 +110,7 @@ fn unbuilt(reason: &str) -> JobResult {
         definitions: Definitions::default(),
         usage: Usage::default(),
         api_queries: apis::ApiQueries::default(),
+        reads: None,
     }
 }
 
@@ -123,12 +127,21 @@ fn kustomization(workspace: &Workspace<'_>, job: &KustomizationJob<'_>) -> JobRe
         engine: settings.engine.as_deref(),
     };
     let env = BuildEnv { job, settings };
-    let (mut built, mut usage) = match &workspace.cached {
+    let (mut built, mut usage, accesses) = match &workspace.cached {
         Some(cached) => {
-            cached.kustomization(&request, &env, &job.inputs.documents, &job.inputs.values)
+            let (built, usage, accesses) =
+                cached.kustomization(&request, &env, &job.inputs.documents, &job.inputs.values);
+            (built, usage, Some(accesses))
         }
-        None => build::build_with_usage(&request, &env),
+        None => {
+            let (built, usage) = build::build_with_usage(&request, &env);
+            (built, usage, None)
+        }
     };
+    let unread = workspace.unread_submodules(request.documents.tree());
+    build::submodules::account_for(&unread, request.documents, &mut built, || {
+        accessed_paths(&request, &env)
+    });
     if built.outcome == Outcome::Failed && built.problems.iter().any(may_lack_a_file) {
         usage.exclusions =
             workspace.exclusions(job.inputs.documents.tree(), accessed_paths(&request, &env));
@@ -158,6 +171,10 @@ fn kustomization(workspace: &Workspace<'_>, job: &KustomizationJob<'_>) -> JobRe
         problems: built.problems,
         usage,
         api_queries: apis::ApiQueries::default(),
+        reads: accesses.map(|accesses| Reads {
+            artifact: tree.clone(),
+            accesses,
+        }),
     }
 }
 

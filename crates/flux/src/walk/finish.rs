@@ -13,6 +13,7 @@ use yaml::Span;
 
 use crate::content::SourceTable;
 use crate::entrypoint::{BootstrapOrigin, OtherRoot};
+use crate::files::ComponentFiles;
 use crate::flux_version;
 use crate::in_cluster::InCluster;
 use crate::values::ValuesSource;
@@ -74,7 +75,6 @@ impl Walk<'_> {
             .usage_log()
             .insert(self.entrypoint.path.clone(), usages);
         if let Some(root) = components.first_mut() {
-            root.problems.extend(sources.unsupported_submodules());
             self.report_stale_path(root);
         }
         let slots = (0..)
@@ -85,6 +85,18 @@ impl Walk<'_> {
             Some(((self.entrypoint.path.clone(), id), inputs))
         });
         self.workspace.release_log().extend(releases);
+        let files = slots.clone().map(|(id, slot)| {
+            let declared = slot.spec.source().map(SourceKey::from);
+            let key = declared.or_else(|| (id.index() == ROOT).then(|| sources.root.key.clone()));
+            ComponentFiles {
+                source: key.and_then(|key| sources.address(&slot.flux_cluster, &key)),
+                node: slot.node.clone(),
+                reads: slot.reads.clone(),
+            }
+        });
+        let files = files.collect();
+        let path = self.entrypoint.path.clone();
+        self.workspace.file_log().0.insert(path, files);
         RenderedEntrypoint {
             entrypoint: self.entrypoint.path.clone(),
             bootstrap_facts: self.unbuilt_facts(slots.clone(), &components),

@@ -137,6 +137,7 @@ impl<'a> Walk<'a> {
         plans: Vec<(usize, Plan)>,
         progress: &(dyn Fn(Progress<'_>) + Sync),
     ) -> usize {
+        let planned: Vec<usize> = plans.iter().map(|(index, _)| *index).collect();
         let jobs = plans
             .into_iter()
             .filter_map(|(index, plan)| Some((index, self.slots.get_mut(index)?.schedule(plan)?)));
@@ -156,6 +157,13 @@ impl<'a> Walk<'a> {
             defined += outcome.definitions.components.len();
             if let Some(slot) = self.slots.get_mut(index) {
                 slot.set_result(outcome);
+            }
+        }
+        if let Some(stand_ins) = workspace.stand_ins {
+            for index in planned {
+                if let Some(slot) = self.slots.get_mut(index) {
+                    stand_ins.apply(&self.entrypoint.path, slot);
+                }
             }
         }
         defined

@@ -57,7 +57,12 @@ pub(crate) fn build(
     inputs: &ReleaseInputs,
 ) -> JobResult {
     let request = inputs.chart.clone().map_err(LoadError::Rejected);
-    let chart = request.and_then(|request| Ok((workspace.chart(&request)?, request)));
+    let mut reads = None;
+    let chart = request.and_then(|request| {
+        let chart;
+        (chart, reads) = workspace.chart(&request);
+        Ok((chart?, request))
+    });
     let rendered = (chart.clone())
         .and_then(|(chart, _)| render(workspace, key, (object, spec), inputs, &chart));
     let Rendered {
@@ -126,6 +131,7 @@ pub(crate) fn build(
         problems: release.problems,
         usage,
         api_queries: release.api_queries,
+        reads,
     }
 }
 

@@ -19,6 +19,7 @@ mod resource_set;
 mod root;
 mod secret_values;
 mod source_facts;
+mod stand_ins;
 mod unbuilt;
 mod undefined_source;
 mod versions;
@@ -37,10 +38,12 @@ use crate::cache::Unstored;
 use crate::compose::effects::Charts;
 use crate::entrypoint::discovery::Evidence;
 use crate::entrypoint::owners::Scanned;
+use crate::files::FileLog;
 use crate::walk::fixpoint::Walk;
 use crate::workspace::Workspace;
 use crate::{BuildCache, Progress, SecretValues, Settings};
 use crate::{evidence, helmfile, unreached};
+pub use stand_ins::StandIns;
 
 /// Renders all components of all entrypoints in a repository.
 ///
@@ -110,13 +113,16 @@ pub struct Extras<'a> {
     pub scanned: Option<&'a Scanned>,
     /// Whether to build the components that are suspended or not applied.
     pub builds_inactive: bool,
+    /// The objects of components that cannot be built.
+    pub stand_ins: Option<&'a StandIns>,
     /// Whether other jobs render the remaining entrypoints.
     pub is_shard: bool,
     /// The entrypoints whose externals and `repo_source` differ from the shared settings.
     pub entrypoints: &'a [(EcoString, Settings)],
 }
 
-/// Like [`render_cached`], and also returns the means to render each release again.
+/// Like [`render_cached`], and also returns the means to render each release again, and the files
+/// that each component reads.
 pub fn render_with_charts(
     tree: Tree,
     source_map: Arc<SourceMap>,
@@ -125,7 +131,7 @@ pub fn render_with_charts(
     directories: &[EcoString],
     extras: Extras<'_>,
     progress: &(dyn Fn(Progress<'_>) + Sync),
-) -> (Repository, Charts) {
+) -> (Repository, Charts, FileLog) {
     // Builds refer to a substitution by its index, so one list has those of all entrypoints.
     let mut combined = settings.clone();
     for (_, own) in extras.entrypoints {
@@ -137,6 +143,7 @@ pub fn render_with_charts(
     workspace.entrypoint_settings = extras.entrypoints;
     workspace.controller_args = controller_args;
     workspace.builds_inactive = extras.builds_inactive;
+    workspace.stand_ins = extras.stand_ins;
     workspace.is_shard = extras.is_shard;
     workspace.is_cancelled = extras.is_cancelled;
     workspace.use_cache(extras.cache.0, extras.unstored, extras.cache.1);
@@ -152,7 +159,7 @@ fn render_workspace(
     scanned: Option<&Scanned>,
     directories: &[EcoString],
     progress: &(dyn Fn(Progress<'_>) + Sync),
-) -> (Repository, Charts) {
+) -> (Repository, Charts, FileLog) {
     let (settings, source_map) = (workspace.settings, workspace.source_map.clone());
     // An unreadable tree has no entrypoints.
     let own = scanned
@@ -164,7 +171,7 @@ fn render_workspace(
             texts: source_map,
             worlds: Vec::new(),
         };
-        return (repository, Charts::default());
+        return (repository, Charts::default(), FileLog::default());
     };
     let (entrypoints, requested) = evidence
         .discovery()
@@ -200,6 +207,7 @@ fn render_workspace(
         &source_map,
     );
     crate::ignored_input::record(&workspace, &mut worlds);
+    let files = std::mem::take(&mut *workspace.file_log());
     workspace.drop_in_background();
     rayon::spawn(move || drop(own));
     if let Some(scanned) = scanned {
@@ -209,5 +217,5 @@ fn render_workspace(
         texts: source_map,
         worlds,
     };
-    (repository, charts)
+    (repository, charts, files)
 }

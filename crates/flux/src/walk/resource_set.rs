@@ -46,6 +46,7 @@ pub(super) fn build(object: &Node, providers: &[Arc<Node>], source_map: &SourceM
         state: state(generated.outcome, generated.objects),
         problems: generated.problems,
         api_queries: ApiQueries::default(),
+        reads: None,
         usage: Usage {
             dropped: generated.dropped,
             ..Usage::default()

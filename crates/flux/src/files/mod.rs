@@ -1,0 +1,100 @@
+//! The files of the repository that each component reads.
+//!
+//! A build records what it reads. For a component that is not built to the end, [`Listings`]
+//! follows the kustomization files instead.
+
+mod listings;
+mod published;
+
+use std::sync::Arc;
+
+use ecow::EcoString;
+use model::ComponentId;
+use rustc_hash::FxHashMap;
+use vfs::{Trace, Tree};
+use yaml::Node;
+
+pub use listings::Listings;
+pub use published::{Publication, publications};
+
+/// The accesses of one build to the artifact of its source.
+#[derive(Clone)]
+pub(crate) struct Reads {
+    pub artifact: Tree,
+    pub accesses: Arc<Trace>,
+}
+
+/// The location of a source's content.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Address {
+    /// The normalised URL, without credentials. Empty if the source has no manifest.
+    pub url: EcoString,
+    /// The fully qualified revision. Empty for the default.
+    pub reference: EcoString,
+    /// The directory at the root of the artifact, if the source is this repository.
+    pub directory: Option<EcoString>,
+}
+
+impl Address {
+    /// Whether the revision is a digest or a version, whose content is not expected to change.
+    pub fn is_pinned(&self) -> bool {
+        self.reference.starts_with("sha256:") || crate::version_range::is_exact(&self.reference)
+    }
+}
+
+/// The source and the recorded reads of one component.
+pub struct ComponentFiles {
+    /// The address of its source, unless that is undefined or has none.
+    pub source: Option<Address>,
+    /// The effective Flux object.
+    pub(crate) node: Arc<Node>,
+    pub(crate) reads: Option<Reads>,
+}
+
+impl ComponentFiles {
+    /// Whether a build was started on the files of a source.
+    pub fn has_record(&self) -> bool {
+        self.reads.is_some()
+    }
+
+    /// Returns the files that the build read, by their original paths.
+    pub fn read(&self) -> impl Iterator<Item = EcoString> {
+        self.reads.iter().flat_map(|reads| {
+            let paths = reads.accesses.read.iter();
+            paths.map(|path| reads.artifact.origin(path))
+        })
+    }
+
+    /// Returns the paths that the build looked for without reading them. It may read them once
+    /// it gets further.
+    pub fn probed(&self) -> impl Iterator<Item = EcoString> {
+        self.reads.iter().flat_map(|reads| {
+            let paths = reads.accesses.probed.keys();
+            paths.map(|path| reads.artifact.origin(path))
+        })
+    }
+
+    /// Returns the name of the chart, if the release follows the newest version in a range.
+    pub fn floating_chart(&self) -> Option<&str> {
+        if let Some(spec) = self.node.path(&["spec", "chart", "spec"]) {
+            let version = spec.str_at(&["version"]).unwrap_or_default();
+            let is_packaged = spec.str_at(&["sourceRef", "kind"]) == Some("HelmRepository");
+            let floats = is_packaged && !crate::version_range::is_exact(version);
+            return spec.str_at(&["chart"]).filter(|_| floats);
+        }
+        self.node.path(&["spec", "chartRef"])?;
+        let source = self.source.as_ref().filter(|it| !it.is_pinned())?;
+        source.url.rsplit('/').next()
+    }
+}
+
+/// The files of each component, by entrypoint path.
+#[derive(Default)]
+pub struct FileLog(pub(crate) FxHashMap<EcoString, Vec<ComponentFiles>>);
+
+impl FileLog {
+    /// Returns the files of a component.
+    pub fn of(&self, entrypoint: &str, id: ComponentId) -> Option<&ComponentFiles> {
+        self.0.get(entrypoint)?.get(id.index())
+    }
+}

@@ -1,0 +1,120 @@
+//! Objects from another revision that take the place of those which cannot be rendered.
+
+use std::sync::Arc;
+
+use ecow::EcoString;
+use model::{Component, ComponentKey, Object, Rendered, State};
+use rustc_hash::{FxHashMap, FxHashSet};
+use yaml::Span;
+
+use crate::extract::{Definitions, extract};
+use crate::walk::component::Slot;
+
+/// The stand-ins of components, by entrypoint, cluster and key.
+///
+/// The objects of another revision have no spans, because each revision has its own source map.
+#[derive(Clone, Default)]
+pub struct StandIns(FxHashMap<(EcoString, EcoString, ComponentKey), StandIn>);
+
+#[derive(Clone)]
+enum StandIn {
+    /// The objects that complete an unavailable component. It remains partial.
+    Unavailable(Vec<Arc<Object>>),
+    /// The result that replaces a failed build, or `None` for the objects that are known despite it.
+    Failed(Option<State>),
+}
+
+impl StandIns {
+    /// Whether there are none.
+    pub fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    /// Lets a component provide what it provides in the `other` revision, if it is unavailable.
+    pub fn if_unavailable(&mut self, entrypoint: &EcoString, other: &Component) {
+        self.insert(
+            entrypoint,
+            other,
+            StandIn::Unavailable(detached(other.objects())),
+        );
+    }
+
+    /// Replaces the failed build of a component with the result of an `earlier` one. Without that,
+    /// the objects that the failed build found count as applied.
+    pub fn if_failed(
+        &mut self,
+        entrypoint: &EcoString,
+        failed: &Component,
+        earlier: Option<&State>,
+    ) {
+        let objects = |rendered: &Rendered| Rendered {
+            objects: detached(&rendered.objects),
+        };
+        let state = match earlier {
+            Some(State::Rendered(all)) => Some(State::Rendered(objects(all))),
+            Some(State::Partial(some, reason)) => {
+                Some(State::Partial(objects(some), reason.clone()))
+            }
+            _ => None,
+        };
+        self.insert(entrypoint, failed, StandIn::Failed(state));
+    }
+
+    fn insert(&mut self, entrypoint: &EcoString, component: &Component, stand_in: StandIn) {
+        let id = (
+            entrypoint.clone(),
+            component.home.clone(),
+            component.key.clone(),
+        );
+        self.0.insert(id, stand_in);
+    }
+
+    /// Completes or replaces the latest result of a component.
+    pub(super) fn apply(&self, entrypoint: &EcoString, slot: &mut Slot) {
+        let id = (
+            entrypoint.clone(),
+            slot.flux_cluster.clone(),
+            slot.key.clone(),
+        );
+        let state = match (self.0.get(&id), &slot.state) {
+            _ if slot.skip_reason().is_some() => return,
+            (Some(StandIn::Unavailable(others)), State::Opaque(reason)) => {
+                State::Partial(completed(&[], others), reason.clone())
+            }
+            (Some(StandIn::Unavailable(others)), State::Partial(own, reason)) => {
+                State::Partial(completed(&own.objects, others), reason.clone())
+            }
+            (Some(StandIn::Failed(earlier)), State::Failed(own)) => {
+                slot.problems.clear();
+                earlier
+                    .clone()
+                    .unwrap_or_else(|| State::Rendered(own.clone()))
+            }
+            _ => return,
+        };
+        if let State::Rendered(all) | State::Partial(all, _) = &state {
+            slot.definitions = Arc::new(Definitions {
+                release: slot.definitions.release.clone(),
+                ..extract(&all.objects)
+            });
+        }
+        slot.state = state;
+    }
+}
+
+fn detached(objects: &[Arc<Object>]) -> Vec<Arc<Object>> {
+    let detach = |object: &Arc<Object>| {
+        let mut object = Object::clone(object);
+        Arc::make_mut(&mut object.node).each_span(&mut |span| *span = Span::NONE);
+        Arc::new(object)
+    };
+    objects.iter().map(detach).collect()
+}
+
+fn completed(own: &[Arc<Object>], others: &[Arc<Object>]) -> Rendered {
+    let known: FxHashSet<_> = own.iter().map(|object| &object.identity).collect();
+    let missing = others.iter().filter(|it| !known.contains(&it.identity));
+    Rendered {
+        objects: own.iter().chain(missing).cloned().collect(),
+    }
+}
