@@ -27,14 +27,20 @@ pub(crate) const FILES: &[(&str, &str)] = include!(concat!(env!("OUT_DIR"), "/fi
 static BUILT_IN: LazyLock<Catalog> = LazyLock::new(|| {
     let sources = SourceMap::new();
     let files = FILES.iter().map(|(name, text)| parse(name, text, &sources));
-    Catalog(vec![Arc::new(AssertUnwindSafe(
-        files.flatten().flatten().collect(),
-    ))])
+    let layer = files.flatten().flatten().collect();
+    Catalog {
+        layers: vec![Arc::new(AssertUnwindSafe(layer))],
+        revisions: Vec::new(),
+    }
 });
 
 /// The behaviour of kinds. Cheap to clone. The default has the built-in entries.
 #[derive(Clone)]
-pub struct Catalog(Vec<Arc<AssertUnwindSafe<Layer>>>);
+pub struct Catalog {
+    layers: Vec<Arc<AssertUnwindSafe<Layer>>>,
+    /// The catalogs that a union consists of.
+    pub(crate) revisions: Vec<Catalog>,
+}
 
 /// The contents of several files.
 #[derive(Default)]
@@ -137,29 +143,29 @@ impl Catalog {
         self.with(layer)
     }
 
-    /// Adds the entries of another revision, for objects that only that revision has.
+    /// Adds the entries of another revision, for objects that only that revision has. An object
+    /// holds data if either revision says so.
     pub fn union(&self, other: &Catalog) -> Catalog {
-        let is_own = |layer: &&Arc<_>| !self.0.iter().any(|known| Arc::ptr_eq(known, layer));
-        Catalog(
-            other
-                .0
-                .iter()
-                .filter(is_own)
-                .chain(&self.0)
-                .cloned()
-                .collect(),
-        )
+        let is_own = |layer: &&Arc<_>| !self.layers.iter().any(|known| Arc::ptr_eq(known, layer));
+        let layers = other.layers.iter().filter(is_own).chain(&self.layers);
+        Catalog {
+            layers: layers.cloned().collect(),
+            revisions: vec![self.clone(), other.clone()],
+        }
     }
 
     /// Adds a layer that takes precedence.
     fn with(&self, layer: Layer) -> Catalog {
         let mut layers = vec![Arc::new(AssertUnwindSafe(layer))];
-        layers.extend_from_slice(&self.0);
-        Catalog(layers)
+        layers.extend_from_slice(&self.layers);
+        Catalog {
+            layers,
+            revisions: Vec::new(),
+        }
     }
 
     pub(crate) fn layers(&self) -> impl Iterator<Item = &Layer> {
-        self.0.iter().map(|layer| &layer.0)
+        self.layers.iter().map(|layer| &layer.0)
     }
 
     /// Iterates over the entries of a kind, regardless of their conditions.

@@ -21,6 +21,13 @@ pub enum Persistence {
 impl Catalog {
     /// Classifies an object.
     pub fn persistence(&self, object: Resource<'_>) -> Persistence {
+        // A change must not be able to declare the data that it deletes as disposable.
+        let mut revisions = self.revisions.iter().map(|it| it.persistence(object));
+        if let Some(kept) =
+            revisions.find(|it| matches!(it, Persistence::Data | Persistence::Secret))
+        {
+            return kept;
+        }
         let declared = self.entries(object, true, |it| it.data.is_some() || it.describes_storage);
         let declared = declared.map(|entry| entry.data).next();
         match declared {
