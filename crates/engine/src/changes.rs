@@ -2,41 +2,35 @@
 
 use impact::internal::Row;
 use impact::{Changes, EntrypointDiff, Impact, Revision};
-use link::Linked;
 use rayon::prelude::*;
 
-use crate::{Analysis, Comparison, DependencyGraph, pool};
-
-/// Returns the changes of each entrypoint of the head, grouped for a review.
-pub fn rows(comparison: &Comparison, analysis: &Analysis) -> Vec<Vec<Row>> {
-    comparison.map_changes(analysis.graphs(), |changes, _| {
-        impact::internal::rows(changes)
-    })
-}
+use crate::{Comparison, DependencyGraph, pool};
 
 impl Comparison {
     /// Returns the redacted differences of each entrypoint of the head. Report
     /// [`Comparison::uncompared`] with them.
     pub fn diff(&self) -> Vec<EntrypointDiff> {
-        self.map_changes(&self.head().graphs(), |changes, linked| {
-            changes.diff(linked)
-        })
+        let graphs = self.head().graphs();
+        self.map_changes(|changes, index| changes.diff(graphs[index].linked()))
     }
 
     pub(crate) fn impacts(&self, graphs: &[DependencyGraph]) -> Vec<Impact> {
-        self.map_changes(graphs, |changes, linked| changes.impact(linked))
+        self.map_changes(|changes, index| changes.impact(graphs[index].linked()))
     }
 
-    fn map_changes<T: Send>(
-        &self,
-        graphs: &[DependencyGraph],
-        query: fn(&Changes<'_>, &Linked<'_>) -> T,
-    ) -> Vec<T> {
-        let entrypoints = Vec::from_iter(self.entrypoints().zip(graphs));
+    /// Returns the changes of each entrypoint of the head, grouped for a review.
+    pub(crate) fn rows(&self) -> Vec<Vec<Row>> {
+        self.map_changes(|changes, _| impact::internal::rows(changes))
+    }
+
+    /// Calls `query` with the changes and the index of each entrypoint of the head.
+    fn map_changes<T: Send>(&self, query: impl Fn(&Changes<'_>, usize) -> T + Sync) -> Vec<T> {
+        let entrypoints = Vec::from_iter(self.entrypoints());
         pool::install(|| {
             entrypoints
                 .par_iter()
-                .map(|(compared, graph)| {
+                .enumerate()
+                .map(|(index, compared)| {
                     let (old, new) = (self.base(), self.head());
                     let redactors = [
                         old.redactor_beside(new, compared.head),
@@ -51,7 +45,7 @@ impl Comparison {
                         });
                     let changes = Changes::new(*compared, base, head)
                         .with_locations(self.head().packages().file.is_some());
-                    query(&changes, graph.linked())
+                    query(&changes, index)
                 })
                 .collect()
         })

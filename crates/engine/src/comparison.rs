@@ -11,6 +11,7 @@ use transition::{Compared, Side, Transition};
 use vfs::{Kind, Tree};
 
 use crate::analysis::Base;
+use crate::review::Repair;
 use crate::{
     Analysis, AnalysisOptions, Error, Project, RenderOptions, Snapshot, inactive, pool, review,
 };
@@ -28,6 +29,10 @@ pub struct Comparison {
     empty: RenderedEntrypoint,
     /// The files of the base and the head, if they are known.
     trees: Option<Arc<AssertUnwindSafe<[Tree; 2]>>>,
+    /// In a review, the components whose base does not build.
+    pub(crate) repairs: Vec<Repair>,
+    /// In a review, the same comparison with every suspended component resumed, if there is one.
+    pub(crate) resumed: Option<Arc<Comparison>>,
 }
 
 impl Project {
@@ -45,26 +50,62 @@ impl Project {
         options.cache.get_or_insert_default();
         // A digest depends on all inputs of its release, so it does not show whether a value changed.
         options.allow_secret_digests = false;
-        let head = self.render(&options)?;
-        let head_options = options.clone();
-        if let Some(shard) = head.shard() {
+        let head = Revision::render(self.clone(), options.clone())?;
+        if let Some(shard) = head.snapshot.shard() {
             options.head_entrypoints.clone_from(&shard.entrypoints);
         }
         let base = base.as_base_of(self, &mut options.entrypoints);
-        let mut comparison = Comparison::of_trees(
-            base.render(&options)?,
-            head,
-            Some([base.tree(), self.tree()]),
-        );
-        let found = inactive::deletions(&comparison, [(&base, &options), (self, &head_options)])?;
-        for ((_, transition), found) in comparison.transitions.iter_mut().zip(found) {
-            transition.inactive = found;
+        let mut revisions = [Revision::render(base, options)?, head];
+        let mut comparison = Comparison::of_revisions(&mut revisions)?;
+        if revisions.iter().any(|it| inactive::exists(&it.snapshot)) {
+            for revision in &mut revisions {
+                revision.options.builds_inactive = true;
+                if inactive::exists(&revision.snapshot) {
+                    revision.render_again()?;
+                }
+            }
+            let complete = Comparison::of_revisions(&mut revisions)?;
+            let found = inactive::deletions(&comparison, &complete);
+            for ((_, transition), found) in comparison.transitions.iter_mut().zip(found) {
+                transition.inactive.extend(found);
+            }
+            if revisions[1].options.is_review {
+                comparison.repairs.extend_from_slice(&complete.repairs);
+                comparison.resumed = Some(Arc::new(complete.resume()));
+            }
         }
-        drop(head_options);
-        if let Some(cache) = options.cache {
+        let [base, head] = revisions;
+        drop(head);
+        if let Some(cache) = base.options.cache {
             cache.drop_in_background();
         }
         Ok(comparison)
+    }
+}
+
+/// One side of a comparison, with the means to render it again.
+pub(crate) struct Revision<'a> {
+    pub project: Project,
+    pub options: RenderOptions<'a>,
+    pub snapshot: Snapshot,
+}
+
+impl<'a> Revision<'a> {
+    pub fn render(project: Project, mut options: RenderOptions<'a>) -> Result<Self, Error> {
+        options.fetcher = project.fetcher(&options);
+        let snapshot = project.render(&options)?;
+        // Further renders reuse nearly all builds.
+        options.progress = None;
+        Ok(Revision {
+            project,
+            options,
+            snapshot,
+        })
+    }
+
+    pub fn render_again(&mut self) -> Result<(), Error> {
+        self.snapshot = self.project.render(&self.options)?;
+        Ok(())
     }
 }
 
@@ -72,6 +113,44 @@ impl Comparison {
     /// Pairs the entrypoints of two snapshots by their directory, and compares them.
     pub fn new(base: Snapshot, head: Snapshot) -> Self {
         Self::of_trees(base, head, None)
+    }
+
+    fn of_revisions(revisions: &mut [Revision<'_>; 2]) -> Result<Self, Error> {
+        let mut repairs = Vec::new();
+        if revisions[1].options.is_review {
+            repairs = review::restore_failed(revisions)?;
+            review::carry_unavailable(revisions)?;
+        }
+        let [base, head] = revisions;
+        let trees = [base.project.tree(), head.project.tree()];
+        let mut comparison =
+            Self::of_trees(base.snapshot.clone(), head.snapshot.clone(), Some(trees));
+        for (rendered, (_, transition)) in head
+            .snapshot
+            .entrypoints()
+            .iter()
+            .zip(&mut comparison.transitions)
+        {
+            let own = repairs
+                .iter()
+                .filter(|it| it.entrypoint == rendered.entrypoint);
+            transition
+                .inactive
+                .extend(own.flat_map(|it| it.lost.clone()));
+        }
+        Ok(Comparison {
+            repairs,
+            ..comparison
+        })
+    }
+
+    /// Compares the same snapshots as if nothing were suspended. A component that the change
+    /// deletes is never resumed.
+    fn resume(&self) -> Self {
+        let remains =
+            |entrypoint: &str, old: &Component| self.head.counterpart(entrypoint, old).is_some();
+        let (base, head) = (self.base.resuming(remains), self.head.resuming(|_, _| true));
+        Self::of_trees(base, head, self.trees())
     }
 
     fn of_trees(base: Snapshot, head: Snapshot, trees: Option<[&Tree; 2]>) -> Self {
@@ -114,11 +193,19 @@ impl Comparison {
             transitions,
             empty,
             trees: trees.map(|trees| Arc::new(AssertUnwindSafe(trees.map(Tree::clone)))),
+            repairs: Vec::new(),
+            resumed: None,
         }
     }
 
     pub(crate) fn trees(&self) -> Option<[&Tree; 2]> {
         Some(self.trees.as_ref()?.each_ref())
+    }
+
+    /// Removes the secrets of both revisions from a text.
+    pub(crate) fn redact(&self, text: &str) -> String {
+        let text = self.base.redactor().message(text);
+        self.head.redactor().message(&text).into_owned()
     }
 
     /// Returns the snapshot before the change. It may have no entrypoints.
@@ -167,7 +254,7 @@ impl Comparison {
         let bases: Vec<_> = (self.transitions.iter())
             .map(|(index, transition)| Some((old_graphs.get((*index)?)?, transition)))
             .collect();
-        let (before, mut analysis) = pool::install(|| {
+        let (mut before, mut analysis) = pool::install(|| {
             rayon::join(
                 || {
                     self.base
@@ -181,6 +268,8 @@ impl Comparison {
                 },
             )
         });
+        review::drop_borrowed_findings(&mut before);
+        review::drop_borrowed_findings(&mut analysis);
         let source_map = self.head.source_map();
         for (result, (index, _)) in analysis.results.iter_mut().zip(&self.transitions) {
             let old = index.map_or(&[][..], |index| &before.results()[index].findings);
@@ -248,11 +337,10 @@ impl Comparison {
                 old.entrypoint
             )
         });
-        let (base, head) = (self.base.redactor(), self.head.redactor());
         components
             .chain(entrypoints)
             .chain(inactive::postponed(self))
-            .map(|text| head.message(&base.message(&text)).into_owned())
+            .map(|text| self.redact(&text))
             .collect()
     }
 }

@@ -6,6 +6,7 @@ use ecow::EcoString;
 use crate::kyverno::Program;
 
 /// The shared configuration, and those of the entrypoints with settings of their own.
+#[derive(Clone)]
 pub(crate) struct Configs {
     pub shared: Config,
     pub own: Vec<(EcoString, Config)>,

@@ -8,42 +8,19 @@ use ecow::EcoString;
 use transition::internal::{InactiveDeletion, inactive_deletions, is_inactive};
 use validation::internal::forced_deletions;
 
-use crate::{Comparison, Error, Project, RenderOptions, Snapshot};
+use crate::{Comparison, Snapshot};
 
 /// The maximum number of objects that a notice names.
 const MAX_LISTED: usize = 20;
 
-/// Returns the redacted deletions of each entrypoint of the head, or nothing if all components
-/// are active. `revisions` has the project and the options that rendered the base and the head.
+/// Returns the redacted deletions of each entrypoint of the head that only the `complete`
+/// comparison shows.
 pub(crate) fn deletions(
     ordinary: &Comparison,
-    revisions: [(&Project, &RenderOptions<'_>); 2],
-) -> Result<Vec<Vec<InactiveDeletion>>, Error> {
-    if !has_inactive(ordinary.base()) && !has_inactive(ordinary.head()) {
-        return Ok(Vec::new());
-    }
-    let render =
-        |(project, options): (&Project, &RenderOptions<'_>), known: &Snapshot| match has_inactive(
-            known,
-        ) {
-            false => Ok(known.clone()),
-            true => project.render(&RenderOptions {
-                builds_inactive: true,
-                progress: None,
-                ..options.clone()
-            }),
-        };
-    let complete = Comparison::new(
-        render(revisions[0], ordinary.base())?,
-        render(revisions[1], ordinary.head())?,
-    );
+    complete: &Comparison,
+) -> Vec<Vec<InactiveDeletion>> {
     // These snapshots can have secrets that the ordinary ones lack.
-    let redact = |text: &mut EcoString| {
-        for snapshot in [complete.base(), complete.head()] {
-            let redacted = snapshot.redactor().message(text).into_owned();
-            *text = redacted.into();
-        }
-    };
+    let redact = |text: &mut EcoString| *text = complete.redact(text).into();
     let found = ordinary.entrypoints().map(|known| {
         let mut all = complete.entrypoints();
         let Some(all) = all.find(|all| all.head.entrypoint == known.head.entrypoint) else {
@@ -68,10 +45,11 @@ pub(crate) fn deletions(
         }
         found
     });
-    Ok(found.collect())
+    found.collect()
 }
 
-fn has_inactive(snapshot: &Snapshot) -> bool {
+/// Whether a snapshot has a component that is suspended or not applied.
+pub(crate) fn exists(snapshot: &Snapshot) -> bool {
     let mut entrypoints = snapshot.entrypoints().iter();
     entrypoints.any(|entrypoint| entrypoint.components.iter().any(is_inactive))
 }

@@ -26,6 +26,7 @@ pub(crate) const REFUSED: &str = "`kyverno.command` is not run, so Kyverno polic
     evaluated; if you trust the program, pass its name to --allow-program";
 
 /// The program that evaluates the policies.
+#[derive(Clone)]
 pub(crate) enum Program {
     /// The default, or one that the user has named.
     Allowed(String),

@@ -44,6 +44,15 @@ pub struct RenderOptions<'a> {
     /// Renders only this share of the entrypoints. Call [`crate::Analysis::defer`] before
     /// reporting its analysis.
     pub shard: Option<Shard>,
+    /// Makes [`Project::compare`] fill in what a revision cannot render, for a review.
+    #[doc(hidden)]
+    pub is_review: bool,
+    /// The objects of components that cannot be built.
+    pub(crate) stand_ins: flux::internal::StandIns,
+    /// The earlier revisions that some of `stand_ins` come from.
+    pub(crate) earlier: Vec<Snapshot>,
+    /// The fetcher of an earlier render, which knows the hosts that have failed.
+    pub(crate) fetcher: Option<Arc<source::Fetcher>>,
     /// The entrypoints of all shards in the head, while the base of a comparison is rendered.
     pub(crate) head_entrypoints: Vec<EcoString>,
     /// Also builds the components that are suspended or not applied.
@@ -105,7 +114,7 @@ impl Project {
         let own_settings: Vec<_> = (configs.own.iter())
             .map(|(path, config)| (path.clone(), Settings::from_config(config)))
             .collect();
-        let mut charts = flux::internal::Charts::default();
+        let (mut charts, mut files) = Default::default();
         let unstored = flux::internal::Unstored::default();
         let extras = flux::internal::Extras {
             cache: (cache.builds(), self.secret_values(options)),
@@ -113,6 +122,7 @@ impl Project {
             scanned: options.scanned.as_deref(),
             is_cancelled: &|| options.cancellation.is_stopped(),
             builds_inactive: options.builds_inactive,
+            stand_ins: Some(&options.stand_ins).filter(|it| !it.is_empty()),
             is_shard: plan.as_ref().and_then(Plan::entrypoints).is_some(),
             entrypoints: &own_settings,
         };
@@ -128,7 +138,7 @@ impl Project {
             ),
             None => pool::install(|| {
                 let repository;
-                (repository, charts) = flux::internal::render_with_charts(
+                (repository, charts, files) = flux::internal::render_with_charts(
                     tree,
                     source_map,
                     &settings,
@@ -184,6 +194,7 @@ impl Project {
             fetcher.as_deref(),
             &mut repository,
         ));
+        self.require_objects()?;
         let statistics = fetcher.map(|fetcher| fetcher.statistics());
         let snapshot = Snapshot::new(
             repository,
@@ -195,10 +206,12 @@ impl Project {
             packages,
         )
         .with_shard(shard)
-        .with_charts(charts)
+        .with_builds(charts, files)
+        .with_secrets_of(&options.earlier)
         .with_catalog(catalog);
         let redactor = snapshot.redactor();
-        if cluster_file.is_none() {
+        // The origin of a stand-in's values is unknown, and may be a Secret.
+        if cluster_file.is_none() && options.stand_ins.is_empty() {
             let is_secret = |text: &str| redactor.contains_secret(text);
             pool::install(|| unstored.persist(cache.builds(), &is_secret));
         }
@@ -231,7 +244,8 @@ impl Project {
     }
 
     pub(crate) fn fetcher(&self, options: &RenderOptions<'_>) -> Option<Arc<source::Fetcher>> {
-        network::fetcher(self, options.network.as_ref()?)
+        let fresh = || network::fetcher(self, options.network.as_ref()?);
+        options.fetcher.clone().or_else(fresh)
     }
 
     /// Returns the providers of remote content, in lookup order.

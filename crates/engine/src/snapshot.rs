@@ -4,10 +4,10 @@ use std::panic::AssertUnwindSafe;
 use std::sync::Arc;
 
 use config::Config;
-use flux::internal::{Charts, Probe};
+use flux::internal::{Charts, ComponentFiles, FileLog, Probe};
 use link::internal::Catalog;
 use lint::{Notice, Redactor};
-use model::{ComponentId, RenderedEntrypoint, Repository};
+use model::{Component, ComponentId, RenderedEntrypoint, Repository};
 use source::Statistics;
 use yaml::{SourceMap, Span};
 
@@ -19,13 +19,14 @@ use crate::{Packages, ShardInfo};
 ///
 /// Each snapshot has its own source map, so a span is valid only in the snapshot it came from.
 #[derive(Clone)]
-pub struct Snapshot(
-    Arc<Contents>,
-    Option<Arc<ShardInfo>>,
-    Arc<AssertUnwindSafe<Charts>>,
-    Catalog,
-);
+pub struct Snapshot {
+    contents: Arc<Contents>,
+    shard: Option<Arc<ShardInfo>>,
+    builds: Arc<AssertUnwindSafe<(Charts, FileLog)>>,
+    catalog: Catalog,
+}
 
+#[derive(Clone)]
 struct Contents {
     repository: Repository,
     configs: Configs,
@@ -61,24 +62,72 @@ impl Snapshot {
             cache,
             packages,
         };
-        Snapshot(Arc::new(contents), None, Arc::default(), Catalog::default())
+        Snapshot {
+            contents: Arc::new(contents),
+            shard: None,
+            builds: Arc::default(),
+            catalog: Catalog::default(),
+        }
     }
 
     pub(crate) fn with_shard(self, shard: Option<ShardInfo>) -> Self {
-        Snapshot(self.0, shard.map(Arc::new), self.2, self.3)
+        let shard = shard.map(Arc::new);
+        Snapshot { shard, ..self }
     }
 
-    pub(crate) fn with_charts(self, charts: Charts) -> Self {
-        Snapshot(self.0, self.1, Arc::new(AssertUnwindSafe(charts)), self.3)
+    pub(crate) fn with_builds(self, charts: Charts, files: FileLog) -> Self {
+        let builds = Arc::new(AssertUnwindSafe((charts, files)));
+        Snapshot { builds, ..self }
     }
 
     pub(crate) fn with_catalog(self, catalog: Catalog) -> Self {
-        Snapshot(self.0, self.1, self.2, catalog)
+        Snapshot { catalog, ..self }
+    }
+
+    /// Also redacts the secrets of earlier revisions, from which some objects were taken.
+    pub(crate) fn with_secrets_of(mut self, earlier: &[Snapshot]) -> Self {
+        if !earlier.is_empty() {
+            let mut all = self.repository().clone();
+            let entrypoints = earlier.iter().flat_map(Snapshot::entrypoints);
+            all.worlds.extend(entrypoints.cloned());
+            let secrets = self.configs().with_all_secrets();
+            let redactor = crate::pool::install(|| Redactor::new(&all, &secrets));
+            Arc::make_mut(&mut self.contents).redactor = Arc::new(redactor);
+        }
+        self
+    }
+
+    /// Returns the same snapshot, in which the selected components are not suspended.
+    pub(crate) fn resuming(&self, selects: impl Fn(&str, &Component) -> bool) -> Self {
+        let mut resumed = self.clone();
+        for rendered in &mut Arc::make_mut(&mut resumed.contents).repository.worlds {
+            for component in &mut rendered.components {
+                component.suspended =
+                    component.suspended && !selects(&rendered.entrypoint, component);
+            }
+        }
+        resumed
+    }
+
+    /// Returns the source and the recorded reads of a component.
+    pub(crate) fn files(&self, entrypoint: &str, id: ComponentId) -> Option<&ComponentFiles> {
+        self.builds.0.1.of(entrypoint, id)
+    }
+
+    /// Looks up an entrypoint by its directory.
+    pub(crate) fn entrypoint(&self, path: &str) -> Option<&RenderedEntrypoint> {
+        self.entrypoints().iter().find(|it| it.entrypoint == path)
+    }
+
+    /// Looks up a component of another revision in this one.
+    pub(crate) fn counterpart(&self, entrypoint: &str, other: &Component) -> Option<&Component> {
+        let mut components = self.entrypoint(entrypoint)?.components.iter();
+        components.find(|own| own.key == other.key && own.home == other.home)
     }
 
     /// Returns the catalog, with the entries of the repository.
     pub(crate) fn catalog(&self) -> &Catalog {
-        &self.3
+        &self.catalog
     }
 
     /// Returns a release that can be rendered again, unless its chart is unavailable.
@@ -87,66 +136,66 @@ impl Snapshot {
         entrypoint: &RenderedEntrypoint,
         id: ComponentId,
     ) -> Option<Probe<'_>> {
-        self.2.release(&entrypoint.entrypoint, id)
+        self.builds.0.0.release(&entrypoint.entrypoint, id)
     }
 
     /// Returns the snapshot's place among the shards, if one was requested.
     pub fn shard(&self) -> Option<&ShardInfo> {
-        self.1.as_deref()
+        self.shard.as_deref()
     }
 
     /// Returns the redactor that everything printed or stored about this snapshot must pass.
     pub fn redactor(&self) -> &Arc<Redactor> {
-        &self.0.redactor
+        &self.contents.redactor
     }
 
     /// Returns the rendered repository, including its secrets.
     pub fn repository(&self) -> &Repository {
-        &self.0.repository
+        &self.contents.repository
     }
 
     /// Returns the rendered entrypoints. Only a shard or the base of a comparison can have none.
     pub fn entrypoints(&self) -> &[RenderedEntrypoint] {
-        &self.0.repository.worlds
+        &self.contents.repository.worlds
     }
 
     /// Returns the configuration that the snapshot was rendered with, without the `externals`,
     /// `repoSource` and `timing` of single entrypoints. The configuration of a graph has them.
     pub fn config(&self) -> &Config {
-        &self.0.configs.shared
+        &self.contents.configs.shared
     }
 
     pub(crate) fn configs(&self) -> &Configs {
-        &self.0.configs
+        &self.contents.configs
     }
 
     /// Returns the diagnostics and derived dependencies of the cluster file, if one was rendered.
     pub fn packages(&self) -> &Packages {
-        &self.0.packages
+        &self.contents.packages
     }
 
     /// Returns the source files that spans point into.
     pub fn source_map(&self) -> &SourceMap {
-        &self.0.repository.texts
+        &self.contents.repository.texts
     }
 
     /// Whether the caller selected the entrypoints, so that the repository may have others.
     pub fn is_partial(&self) -> bool {
-        self.0.is_partial
+        self.contents.is_partial
     }
 
     /// Returns the download and cache statistics, if the cache was enabled.
     pub fn fetch_statistics(&self) -> Option<&Statistics> {
-        self.0.fetch_statistics.as_ref()
+        self.contents.fetch_statistics.as_ref()
     }
 
     /// Returns the notices about inputs that could not be loaded.
     pub(crate) fn notices(&self) -> &[Notice] {
-        &self.0.notices
+        &self.contents.notices
     }
 
     pub(crate) fn cache(&self) -> &Results {
-        &self.0.cache
+        &self.contents.cache
     }
 
     /// Formats a span as `file:line:column`.

@@ -29,6 +29,8 @@ pub struct Row {
     pub relabelled: usize,
     /// Whether a revision does not render it, so that its objects are not compared.
     pub is_uncompared: bool,
+    /// Whether the changes take effect only when a suspended component is resumed.
+    pub is_postponed: bool,
     /// The number of objects that leave Git, but stay in the cluster.
     pub orphaned: usize,
     /// The number of workloads whose pods are replaced.
@@ -125,6 +127,7 @@ impl Row {
             relabelled: 0,
             orphaned: 0,
             is_uncompared: false,
+            is_postponed: false,
             restarts: 0,
         }
     }

@@ -1,6 +1,6 @@
 //! Deletions below the components that an ordinary rendering leaves out.
 
-use model::{Component, ObjectId};
+use model::{Component, Identity, ObjectId};
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::deletion::deleted_with;
@@ -46,6 +46,17 @@ pub fn inactive_deletions(
             })
         })
         .collect()
+}
+
+/// Returns the possible deletion of an object with data, whose manifest a failed build has.
+pub fn unbuilt_deletion(object: Identity, owner: &Component) -> InactiveDeletion {
+    InactiveDeletion {
+        object,
+        owner: owner.key.clone(),
+        cause: owner.key.clone(),
+        holds_data: true,
+        is_postponed: false,
+    }
 }
 
 /// Describes a deletion as a clause without a subject.

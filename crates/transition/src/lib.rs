@@ -26,7 +26,7 @@ pub use types::{
 pub mod internal {
     pub use crate::build::{IsEdited, compare};
     pub use crate::deletion::deleted_with;
-    pub use crate::inactive::{inactive_deletions, inactive_risk, is_inactive};
+    pub use crate::inactive::{inactive_deletions, inactive_risk, is_inactive, unbuilt_deletion};
     pub use crate::policy::{
         KEEP, created_by, forces, hides_data, keeps_pruning, may_hold_data, may_recreate,
         removed_by_operator, renames_only_chart, unapplied_mark,

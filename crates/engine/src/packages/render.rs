@@ -1,6 +1,6 @@
 //! Renders the Flux tree of a cluster file in memory, with spans that lead to the package files.
 
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
 
 use config::Config;
@@ -12,7 +12,7 @@ use model::{Fault, Problem, Rendered, Repository, State};
 use packageout::{FluxDependency, FluxOptions};
 use packagespec::{Diagnostic, Severity};
 use rayon::prelude::*;
-use vfs::{Memory, Tree};
+use vfs::{Memory, Recorder, Tree};
 use yaml::{Origin, SourceMap, Span};
 
 use super::{compile, externals};
@@ -33,9 +33,18 @@ pub struct Packages {
     pub dependencies: Vec<FluxDependency>,
     /// The connections between the workloads.
     pub network: Option<netpol::Network>,
+    /// The files that the compiler read.
+    pub(crate) read: BTreeSet<EcoString>,
 }
 
 impl Packages {
+    /// Returns the error about a remote package or chart that could not be loaded, if any.
+    pub(crate) fn unavailable(&self) -> Option<&str> {
+        let is_remote =
+            |it: &&Diagnostic| ["package-unavailable", "chart-unavailable"].contains(&it.code);
+        Some(&self.diagnostics.iter().find(is_remote)?.message)
+    }
+
     /// Returns the errors and warnings.
     pub(crate) fn problems(&self) -> Vec<PackageProblem> {
         let convert = |diagnostic: &Diagnostic| {
@@ -68,7 +77,13 @@ pub(crate) fn render(
     extras: Extras<'_>,
     progress: RenderObserver<'_>,
 ) -> (Repository, Packages) {
-    let compilation = compile(project, file, &settings.mirrors, source_map);
+    let recorder = Recorder::new(project.tree().clone());
+    let compilation = compile(
+        &project.with_tree(recorder.tree()),
+        file,
+        &settings.mirrors,
+        source_map,
+    );
     let mut options = FluxOptions::default();
     options.path = DIRECTORY.into();
     let tree = compilation.cluster.as_ref().map(|cluster| {
@@ -100,10 +115,11 @@ pub(crate) fn render(
     let extras = Extras {
         cache: (extras.cache.0, SecretValues::Required),
         builds_inactive: false,
+        stand_ins: None,
         entrypoints: &[],
         ..extras
     };
-    let (mut repository, _) = pool::install(|| {
+    let (mut repository, ..) = pool::install(|| {
         flux::internal::render_with_charts(
             Tree::new(memory.unwrap_or_default()),
             compilation.source_map,
@@ -141,6 +157,7 @@ pub(crate) fn render(
         repository,
         Packages {
             file: Some(file.clone()),
+            read: recorder.trace().read,
             diagnostics: compilation.diagnostics,
             dependencies: tree.dependencies,
             network: compilation.cluster.map(|cluster| cluster.network),

@@ -5,15 +5,22 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use ecow::{EcoString, eco_format};
+use model::internal::KUSTOMIZATION_FILES;
 use vfs::Tree;
 use yaml::{FileId, SourceFile, SourceMap, Span};
-
-use super::inputs::is_kustomization;
 
 /// The index of the base in a pair of revisions.
 pub(super) const BASE: usize = 0;
 /// The index of the head.
 pub(super) const HEAD: usize = 1;
+
+pub(super) fn is_kustomization(path: &str) -> bool {
+    KUSTOMIZATION_FILES.contains(&path.rsplit('/').next().unwrap_or(path))
+}
+
+pub(super) fn parent(path: &str) -> &str {
+    path.rsplit_once('/').map_or("", |(directory, _)| directory)
+}
 
 /// A line with content that the change adds to the head, or removes from the base.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]

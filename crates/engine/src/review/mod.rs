@@ -1,14 +1,17 @@
 //! Relates the results of a comparison to the lines and files that the change touches.
 
 mod edits;
-mod history;
-mod inputs;
+pub(crate) mod history;
 mod placement;
 mod quote;
+mod repairs;
+mod resumed;
+mod unavailable;
 mod unlisted;
-mod unproven;
 
 pub use history::{default_base, messages};
 pub(crate) use placement::place_findings;
+pub(crate) use repairs::{MAX_COMMITS, Repair, restore_failed};
+pub use resumed::{analyse_resumed, rows};
+pub(crate) use unavailable::{carry_unavailable, drop_borrowed_findings};
 pub(crate) use unlisted::unlisted_files;
-pub use unproven::{Gap, gaps};

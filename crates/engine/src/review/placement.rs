@@ -5,6 +5,7 @@ use std::collections::{BTreeSet, HashMap, HashSet};
 use std::rc::Rc;
 
 use ecow::{EcoString, eco_format};
+use flux::internal::Listings;
 use lint::{EntrypointResult, Finding, Status};
 use model::{Component, ComponentKey, Identity, ObjectId, RenderedEntrypoint};
 use transition::Compared;
@@ -12,10 +13,9 @@ use vfs::Tree;
 use yaml::Span;
 use yaml::internal::{Edit, Hop, Operation};
 
-use super::edits::{BASE, Edits, HEAD, Hunk, Line};
-use super::inputs::{files_of, files_of_component, is_kustomization, paths_in};
+use super::edits::{BASE, Edits, HEAD, Hunk, Line, is_kustomization, parent};
 use super::quote::Quoter;
-use crate::Comparison;
+use crate::{Comparison, Snapshot};
 
 /// Places the findings of each entrypoint. One stays if no changed line can be related to it.
 pub(crate) fn place_findings(comparison: &Comparison, results: &mut [EntrypointResult]) {
@@ -32,7 +32,7 @@ pub(crate) fn place_findings(comparison: &Comparison, results: &mut [EntrypointR
     for (result, compared) in results.iter_mut().zip(comparison.entrypoints()) {
         let causes = Causes {
             compared,
-            trees,
+            snapshots: [comparison.base(), comparison.head()],
             edits: &edits,
             entries: &entries,
             gone: Gone::new(compared),
@@ -82,9 +82,19 @@ type Files = Rc<BTreeSet<EcoString>>;
 /// A changed line of a kustomization file, and the files that it includes.
 type Entry = (Line, BTreeSet<EcoString>);
 
+/// Returns the existing paths that a line of a kustomization file names.
+fn paths_in(tree: &Tree, file: &str, line: &str) -> Vec<EcoString> {
+    let line = line.split('#').next().unwrap_or_default();
+    line.split(|c: char| c.is_whitespace() || "[]{},=\"'".contains(c))
+        .filter(|word| !matches!(*word, "" | "-" | "." | "/") && !word.ends_with(':'))
+        .filter_map(|word| vfs::join(parent(file), word).ok())
+        .filter(|path| tree.probe(path).is_some())
+        .collect()
+}
+
 /// Returns the paths that only one side lists in its kustomization files.
 fn changed_entries(edits: &Edits<'_>, tree: &Tree, side: usize) -> Vec<Entry> {
-    let mut entries = Vec::new();
+    let (mut entries, listings) = (Vec::new(), Listings::new(tree));
     for (file, hunks) in edits.files.iter().filter(|(it, _)| is_kustomization(it)) {
         let lines = |side: usize| hunks.iter().flat_map(move |hunk: &Hunk| &hunk.lines[side]);
         let kept: BTreeSet<_> = (lines(1 - side))
@@ -93,7 +103,7 @@ fn changed_entries(edits: &Edits<'_>, tree: &Tree, side: usize) -> Vec<Entry> {
         for (_, text, span) in lines(side) {
             let mut paths = paths_in(tree, file, text);
             paths.retain(|path| !kept.contains(path));
-            entries.push((Line { side, span: *span }, files_of(tree, paths)));
+            entries.push((Line { side, span: *span }, listings.of_entries(&paths)));
         }
     }
     // The entry that includes the most is the outermost.
@@ -185,7 +195,7 @@ impl<'a> Gone<'a> {
 /// The search for changed lines in one entrypoint.
 struct Causes<'a> {
     compared: Compared<'a>,
-    trees: [&'a Tree; 2],
+    snapshots: [&'a Snapshot; 2],
     edits: &'a Edits<'a>,
     entries: &'a [Vec<Entry>; 2],
     gone: Gone<'a>,
@@ -316,7 +326,11 @@ impl<'a> Causes<'a> {
         let files = (self.inputs.borrow_mut())
             .entry((side, component))
             .or_insert_with(|| {
-                files_of_component(self.trees[side], self.side(side), component).into()
+                let rendered = self.side(side);
+                let own = rendered.iter().find(|(_, it)| std::ptr::eq(*it, component));
+                let files =
+                    own.and_then(|(id, _)| self.snapshots[side].files(&rendered.entrypoint, id));
+                Rc::new(files.iter().flat_map(|it| it.read()).collect())
             })
             .clone();
         let closeness = |path: &str| {

@@ -4,11 +4,19 @@ use std::collections::BTreeMap;
 
 use ecow::EcoString;
 use model::RenderedEntrypoint;
-use model::internal::is_unused;
-use vfs::Tree;
+use model::internal::{KUSTOMIZATION_FILES, is_unused};
+use vfs::{Kind, Tree};
 use yaml::SourceMap;
 
-use super::inputs::{kustomization_in, parent};
+use super::edits::parent;
+
+/// Returns the path of the kustomization file in a directory.
+fn kustomization_in(tree: &Tree, directory: &str) -> Option<EcoString> {
+    let mut paths = KUSTOMIZATION_FILES
+        .iter()
+        .flat_map(|name| vfs::join(directory, name));
+    paths.find(|path| tree.probe(path) == Some(Kind::File))
+}
 
 /// Maps each new file that is evidently meant to be applied, but is not reached, to the nearest
 /// kustomization file that could list it.

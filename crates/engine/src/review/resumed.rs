@@ -1,0 +1,81 @@
+//! The effects of a change on suspended components, once they are resumed.
+
+use impact::internal::Row;
+use model::{Component, ComponentId};
+use transition::internal::is_inactive;
+use transition::{Compared, Side};
+
+use crate::{Analysis, AnalysisOptions, Comparison, Snapshot};
+
+/// Whether an ordinary rendering has none of a component's objects because of a suspension.
+fn is_hidden(ordinary: &Snapshot, entrypoint: &str, component: &Component) -> bool {
+    ordinary
+        .counterpart(entrypoint, component)
+        .is_none_or(is_inactive)
+}
+
+/// Analyses the change as if nothing were suspended, if it affects what is. Otherwise an
+/// application that was switched off would keep others from changing.
+pub fn analyse_resumed(
+    comparison: &Comparison,
+    options: &AnalysisOptions,
+    touches_all: bool,
+) -> Option<(Comparison, Analysis)> {
+    let resumed = comparison.resumed.as_deref()?;
+    let affects_hidden = |compared: Compared<'_>| {
+        let transition = compared.transition;
+        let changed = transition.paired.iter().filter(|pair| pair.is_changed);
+        let new = changed
+            .map(|pair| pair.head)
+            .chain(transition.added.clone());
+        let old = transition.removed.iter().map(|removal| removal.object);
+        let mut touched: Vec<(Side, ComponentId)> =
+            new.map(|id| (Side::Head, id.component())).collect();
+        touched.extend(old.map(|id| (Side::Base, id.component())));
+        touched.extend(
+            transition
+                .uncompared
+                .iter()
+                .map(|gap| (gap.side, gap.component)),
+        );
+        touched.dedup();
+        let path = &compared.head.entrypoint;
+        touched.into_iter().any(|(side, id)| {
+            let (own, other) = match side {
+                Side::Base => (compared.base, resumed.head()),
+                Side::Head => (compared.head, resumed.base()),
+            };
+            own.component(id).is_some_and(|component| {
+                let is_paired = other.counterpart(path, component).is_some();
+                let hides = |snapshot| is_hidden(snapshot, path, component);
+                (is_paired || side == Side::Base) && hides(comparison.base())
+                    || (is_paired || side == Side::Head) && hides(comparison.head())
+            })
+        })
+    };
+    (touches_all || resumed.entrypoints().any(affects_hidden))
+        .then(|| (resumed.clone(), resumed.analyse(options)))
+}
+
+/// Returns the changes of each entrypoint of the head by its directory, grouped for a review.
+pub fn rows(comparison: &Comparison) -> Vec<(String, Vec<Row>)> {
+    let view = comparison.resumed.as_deref().unwrap_or(comparison);
+    let mut all = Vec::new();
+    for (rendered, mut rows) in view.head().entrypoints().iter().zip(view.rows()) {
+        let path = &rendered.entrypoint;
+        for row in rows.iter_mut().filter(|_| comparison.resumed.is_some()) {
+            let is_named = |it: &&Component| {
+                row.name.split_once('/') == Some((&it.key.namespace, &it.key.name))
+            };
+            let mut named = rendered.components.iter().filter(is_named).peekable();
+            // The edit that suspends a component takes effect at once.
+            let is_postponed = named.peek().is_some()
+                && named.all(|it| {
+                    is_hidden(comparison.head(), path, it) && is_hidden(comparison.base(), path, it)
+                });
+            row.is_postponed = is_postponed;
+        }
+        all.push((path.to_string(), rows));
+    }
+    all
+}
