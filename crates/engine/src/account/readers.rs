@@ -1,0 +1,198 @@
+//! The components that read each file of one revision, or may do so.
+
+use std::cell::LazyCell;
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+
+use ecow::{EcoString, eco_format};
+use flux::internal::Listings;
+use model::{ComponentKey, RenderedEntrypoint};
+use vfs::Tree;
+
+/// A component or a cluster that may read files, although they are not rendered for it.
+#[derive(Clone, Debug)]
+pub(crate) struct Reader {
+    /// The directory of the cluster.
+    pub entrypoint: EcoString,
+    /// The component, or `None` for a cluster that is left out.
+    pub component: Option<ComponentKey>,
+    /// The cause as a clause, not redacted.
+    pub reason: EcoString,
+    pub obstacle: Obstacle,
+}
+
+/// The kind of reason why a reader's files are not rendered.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Obstacle {
+    /// Its build fails.
+    Failure,
+    /// It is suspended, or something that it needs is unavailable or unknown.
+    Unrendered,
+    /// It reads an artifact that is built from the repository.
+    Published,
+    /// `entrypoints` in the configuration leaves out the cluster.
+    Configuration,
+    /// The command line does.
+    CommandLine,
+}
+
+impl fmt::Display for Reader {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let cluster = if self.entrypoint.is_empty() {
+            "."
+        } else {
+            &self.entrypoint
+        };
+        match &self.component {
+            Some(key) => write!(f, "`{key}` in {cluster} ({})", self.reason),
+            None => write!(f, "the cluster {cluster} ({})", self.reason),
+        }
+    }
+}
+
+/// The files that a reader may read, beyond those that it lists.
+#[derive(Clone, PartialEq, Eq)]
+pub(super) enum Reach {
+    /// Any file that is meant for a cluster, because it is unknown what the reader lists.
+    Deployable,
+    /// The directories of manifests that no Kustomization in the repository names. Its source may
+    /// define one that does.
+    Unexplained,
+    /// The files of the chart with this name.
+    Chart(EcoString),
+}
+
+/// The readers of the files of one revision.
+pub(crate) struct Unrendered {
+    tree: Tree,
+    pub(super) listings: Listings,
+    /// The files that rendered builds read, each with the directories of their clusters.
+    rendered: BTreeMap<EcoString, BTreeSet<EcoString>>,
+    readers: Vec<Reader>,
+    /// The files that each reader lists, with its index and whether it is known to read them from
+    /// this repository.
+    listed: BTreeMap<EcoString, Vec<(usize, bool)>>,
+    reaches: Vec<(usize, Reach)>,
+    /// The directories for [`Reach::Unexplained`].
+    unexplained: Vec<EcoString>,
+}
+
+/// Iterates over the values of a path, and of those below it. A link or a submodule changes as a
+/// whole.
+fn at_or_below<'a, T>(map: &'a BTreeMap<EcoString, T>, path: &str) -> impl Iterator<Item = &'a T> {
+    let below = map.range(eco_format!("{path}/")..eco_format!("{path}0"));
+    map.get(path)
+        .into_iter()
+        .chain(below.map(|(_, value)| value))
+}
+
+impl Unrendered {
+    /// Creates an index without readers.
+    pub(super) fn new(tree: &Tree, entrypoints: &[RenderedEntrypoint]) -> Self {
+        let groups = entrypoints.iter().flat_map(|it| &it.unreached);
+        let unexplained = groups.filter(|group| {
+            let mut kinds = group.files.iter().flat_map(|file| &file.kinds);
+            group.whole && !kinds.any(|kind| kind == "Kustomization")
+        });
+        Unrendered {
+            tree: tree.clone(),
+            listings: Listings::new(tree),
+            rendered: BTreeMap::new(),
+            readers: Vec::new(),
+            listed: BTreeMap::new(),
+            reaches: Vec::new(),
+            unexplained: unexplained.map(|group| group.directory.clone()).collect(),
+        }
+    }
+
+    /// Whether a rendered build reads this very file.
+    pub(super) fn is_rendered(&self, path: &str) -> bool {
+        self.rendered.contains_key(path)
+    }
+
+    /// Returns what may read a file without being rendered.
+    pub fn of(&self, path: &str) -> Vec<Reader> {
+        let is_read = self.clusters_of(path).next().is_some();
+        let claims = self.claims(path, is_read).into_iter();
+        claims.map(|(reader, _)| reader.clone()).collect()
+    }
+
+    /// Iterates over the directories of the clusters in which a rendered build reads a file.
+    pub(super) fn clusters_of(&self, path: &str) -> impl Iterator<Item = &EcoString> {
+        at_or_below(&self.rendered, path).flatten()
+    }
+
+    /// Returns the readers of a file, each with whether it is known to list it. The others are
+    /// mere possibilities, and count only if no rendered build reads the file.
+    pub(super) fn claims(&self, path: &str, is_read: bool) -> Vec<(&Reader, bool)> {
+        let mut claims: BTreeMap<usize, bool> = BTreeMap::new();
+        for (index, is_known) in at_or_below(&self.listed, path).flatten() {
+            if *is_known || !is_read {
+                *claims.entry(*index).or_default() |= *is_known;
+            }
+        }
+        // A reader that lists the file explains it.
+        if claims.is_empty() && !is_read {
+            let is_deployable = LazyCell::new(|| {
+                self.listings.is_deployable(path)
+                    || vfs::internal::is_unread_submodule(&self.tree, path)
+            });
+            let chart = LazyCell::new(|| self.listings.chart_of(path));
+            let is_inside = |directory: &EcoString| path.starts_with(&format!("{directory}/"));
+            for (index, reach) in &self.reaches {
+                let is_reached = match reach {
+                    Reach::Deployable => true,
+                    Reach::Unexplained => self.unexplained.iter().any(is_inside),
+                    Reach::Chart(name) => chart.as_ref() == Some(name),
+                };
+                if is_reached && *is_deployable {
+                    claims.insert(*index, false);
+                }
+            }
+        }
+        let claims = claims.into_iter();
+        claims
+            .map(|(index, is_known)| (&self.readers[index], is_known))
+            .collect()
+    }
+
+    /// Returns a path, and the file that it leads to if it has a link.
+    fn resolved(&self, path: EcoString) -> impl Iterator<Item = EcoString> + use<> {
+        let real = Some(self.tree.real(&path)).filter(|real| *real != path);
+        real.into_iter().chain([path])
+    }
+
+    pub(super) fn add_rendered(
+        &mut self,
+        entrypoint: &EcoString,
+        paths: impl IntoIterator<Item = EcoString>,
+    ) {
+        for path in paths {
+            for path in self.resolved(path) {
+                self.rendered
+                    .entry(path)
+                    .or_default()
+                    .insert(entrypoint.clone());
+            }
+        }
+    }
+
+    /// Adds a reader, which the following calls of `lists` and `reaches` refer to.
+    pub(super) fn add(&mut self, reader: Reader) -> &mut Self {
+        self.readers.push(reader);
+        self
+    }
+
+    pub(super) fn lists(&mut self, paths: impl IntoIterator<Item = EcoString>, is_known: bool) {
+        let index = self.readers.len() - 1;
+        for path in paths {
+            for path in self.resolved(path) {
+                self.listed.entry(path).or_default().push((index, is_known));
+            }
+        }
+    }
+
+    pub(super) fn reaches(&mut self, reach: Reach) {
+        self.reaches.push((self.readers.len() - 1, reach));
+    }
+}
