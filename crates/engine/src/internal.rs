@@ -4,23 +4,25 @@ use std::path::Path;
 
 use config::{Spanned, Version};
 
-pub use crate::changes::rows;
+pub use crate::account::{Account, ClusterAccount, Gap, Reviewed, Weight, account};
 use crate::checkout::Checkout;
 pub use crate::fix::{
-    Analyses, ChangedFile, Decision, FileEdit, FixOptions, Fixed, QuickFix, align_fixes, fix,
-    fixes, select_findings, unfiltered,
+    Analyses, Budget, ChangedFile, Decision, FileEdit, FixOptions, Fixed, QuickFix, align_fixes,
+    fix, fixes, select_findings, unfiltered,
 };
 pub use crate::focus::Focus;
 pub use crate::ide::{
     Completion, Cursor, Hover, Target, complete, definitions, hover, references, rendered,
 };
 pub use crate::import::{ImportOptions, Imported, import};
+pub use crate::line_endings::restore_line_endings;
 pub use crate::manifests::skipped_files;
 pub use crate::network::defer_downloads;
 pub use crate::pool::on_own_threads;
 pub use crate::project::root_around;
-pub use crate::review::{Gap, default_base, gaps, messages};
-pub use crate::why::{Affected, Effects, Origin, Role, Step, effects, origins};
+pub use crate::review::history::{base_has_moved, base_of_push, is_own_base, untracked};
+pub use crate::review::{analyse_resumed, default_base, messages, rows};
+pub use crate::why::{Affected, Effects, Origin, Origins, Role, Step, Unseen, effects, origins};
 use crate::{Analysis, ConfigSource, Error, Host, Project};
 
 /// Returns the files of a host with the default configuration, for when its own is invalid.

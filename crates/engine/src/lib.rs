@@ -26,6 +26,7 @@
 //! # Ok::<(), engine::Error>(())
 //! ```
 
+mod account;
 mod analysis;
 mod build_store;
 mod cache;
@@ -47,6 +48,7 @@ mod inactive;
 #[doc(hidden)]
 pub mod internal;
 mod kyverno;
+mod line_endings;
 mod manifests;
 mod network;
 mod notices;

@@ -1,0 +1,229 @@
+//! Accounts for the encrypted values that a change edits.
+//!
+//! The same marker represents such a value in both revisions, so the objects that it reaches look
+//! unchanged. That is harmless only in a Secret, whose content no rule reads.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use ecow::EcoString;
+use kubeapi::internal::redact::decode;
+use model::{Component, Identity, Object, Reference, RenderedEntrypoint};
+use vfs::Tree;
+use yaml::{Node, SourceMap, unknown};
+
+use super::{Gap, Weight};
+
+/// The changed files that may have encrypted values.
+pub(super) struct Ciphertexts {
+    /// Their texts in the base. A value may have moved from one to another.
+    old: Vec<String>,
+    new: BTreeMap<EcoString, String>,
+}
+
+impl Ciphertexts {
+    /// Reads the changed files that builds have read. A partial clone need not have the others.
+    pub fn new(trees: [&Tree; 2], source_maps: [&SourceMap; 2], changed: &[EcoString]) -> Self {
+        let [old, new] = [0, 1].map(|side| {
+            let tree = vfs::internal::with_submodules(trees[side]);
+            let names: BTreeSet<_> = source_maps[side]
+                .files()
+                .iter()
+                .map(|it| it.name.clone())
+                .collect();
+            // A link has the name that the kustomization lists.
+            let is_changed = |name: &EcoString| {
+                [name.clone(), tree.real(name)]
+                    .iter()
+                    .any(|it| changed.binary_search(it).is_ok())
+            };
+            let read = |name: EcoString| {
+                let text = String::from(config::decode_text(&tree.read(&name).ok()?).ok()?);
+                // The `data` of a Secret can hold an encrypted file in base64.
+                (text.contains("ENC[") || text.contains("Secret")).then_some((name, text))
+            };
+            BTreeMap::from_iter(names.into_iter().filter(is_changed).filter_map(read))
+        });
+        Ciphertexts {
+            old: old.into_values().collect(),
+            new,
+        }
+    }
+
+    /// Lists the components in which a new ciphertext reaches anything but a Secret.
+    pub fn gaps(&self, head: &RenderedEntrypoint, source_map: &SourceMap) -> Vec<Gap> {
+        let mut flow = Flow {
+            head,
+            seen: BTreeSet::new(),
+            exposed: BTreeMap::new(),
+        };
+        for component in head.components.iter().filter(|_| !self.new.is_empty()) {
+            for object in component
+                .objects()
+                .iter()
+                .filter(|it| it.template.is_none())
+            {
+                let mut values = Vec::new();
+                unknown_values(&object.node, "", &mut values);
+                for (key, value) in values {
+                    if let Some(marker) =
+                        value.text().filter(|_| self.is_new(key, value, source_map))
+                    {
+                        let origin = format!("the encrypted `{key}` of `{}`", object.identity);
+                        flow.follow(component, object, marker, &origin);
+                    }
+                }
+            }
+        }
+        let gap = |(key, reason)| {
+            Gap::new(Weight::NotVerified, key, reason)
+                .with_help("look at the decrypted value, which cannot be checked")
+        };
+        flow.exposed.into_iter().map(gap).collect()
+    }
+
+    /// Whether an unknown value is a ciphertext that the base does not have.
+    fn is_new(&self, key: &str, value: &Node, source_map: &SourceMap) -> bool {
+        let ciphertext = || {
+            let span = source_map.resolve(value.span)?;
+            let file = source_map.get(span.file)?;
+            let raw = self.new.get(&file.name)?.as_str();
+            if unknown::contains(&file.text) {
+                // This is the simulated decryption of a patch, or of a generator's input.
+                let mut lines = raw.lines();
+                let entry =
+                    lines.find(|line| line.split_once('=').is_some_and(|(name, _)| name == key));
+                return Some(entry.unwrap_or(raw).to_owned());
+            }
+            let text = file.text.get(span.start as usize..span.end as usize)?;
+            let text = text.trim().trim_matches(['"', '\'']);
+            (text.contains("ENC[") || !text.contains('$')).then(|| text.to_owned())
+        };
+        ciphertext().is_some_and(|text| !self.old.iter().any(|old| old.contains(&text)))
+    }
+}
+
+/// Collects the unknown scalars of a tree, each with the nearest key.
+fn unknown_values<'a>(node: &'a Node, key: &'a str, found: &mut Vec<(&'a str, &'a Node)>) {
+    if node.text().is_some_and(|text| unknown::contains(text)) {
+        found.push((key, node));
+    }
+    for item in node.items() {
+        unknown_values(item, key, found);
+    }
+    for entry in node.entries() {
+        unknown_values(&entry.value, entry.key.as_str().unwrap_or(key), found);
+    }
+}
+
+/// Whether a tree has a marker, in clear or in base64.
+fn holds(node: &Node, marker: &str) -> bool {
+    let is_in = |text: &str| {
+        text.contains(marker) || node.unknown && decode(text).is_some_and(|it| it.contains(marker))
+    };
+    node.text().is_some_and(|text| is_in(text))
+        || node.items().iter().any(|item| holds(item, marker))
+        || node
+            .entries()
+            .iter()
+            .any(|it| holds(&it.key, marker) || holds(&it.value, marker))
+}
+
+fn names(reference: &Reference, identity: &Identity) -> bool {
+    (&reference.kind, &reference.namespace, &reference.name)
+        == (&identity.kind, &identity.namespace, &identity.name)
+}
+
+/// The way of changed values through variables and Helm values.
+struct Flow<'a> {
+    head: &'a RenderedEntrypoint,
+    seen: BTreeSet<(&'a EcoString, &'a Identity, EcoString)>,
+    /// The reason for each component that a value reaches outside a Secret.
+    exposed: BTreeMap<&'a model::ComponentKey, String>,
+}
+
+impl<'a> Flow<'a> {
+    /// Follows a marker that an object of `owner` holds. `origin` describes the encrypted value.
+    fn follow(&mut self, owner: &'a Component, object: &'a Object, marker: &str, origin: &str) {
+        let identity = &object.identity;
+        if !self.seen.insert((&owner.cluster, identity, marker.into())) {
+            return;
+        }
+        let readers = self.head.iter().filter(|(_, it)| it.home == owner.cluster);
+        if identity.kind != "Secret" {
+            let is_value = object
+                .node
+                .path(&["spec", "values"])
+                .is_some_and(|it| holds(it, marker));
+            let mut releases = readers.map(|(_, it)| it).filter(|_| is_value);
+            match releases.find(|it| {
+                it.object
+                    .as_ref()
+                    .is_some_and(|own| own.identity == *identity)
+            }) {
+                Some(release) => self.through(release, marker, origin),
+                None => self.expose(owner, format!("{origin} changes, and reaches `{identity}`")),
+            }
+            return;
+        }
+        let sections = ["data", "stringData"]
+            .into_iter()
+            .filter_map(|it| object.node.get(it));
+        let entries = sections
+            .flat_map(Node::entries)
+            .filter(|it| holds(&it.value, marker));
+        let keys: Vec<&str> = entries.filter_map(|it| it.key.as_str()).collect();
+        for (id, reader) in readers {
+            if reader
+                .variable_sources()
+                .iter()
+                .any(|it| names(&it.reference, identity))
+            {
+                let scope = self.head.variables.get(&id);
+                // Without a scope, the build did not get far enough to show what it uses.
+                let is_used = |key: &&&str| {
+                    scope.is_none_or(|it| {
+                        it.resolved.contains(**key) && it.values.get(**key) == Some(&None)
+                    })
+                };
+                for key in keys.iter().filter(is_used) {
+                    self.through(
+                        reader,
+                        &unknown::marker(&format!("{identity}#{key}")),
+                        origin,
+                    );
+                }
+            }
+            let entries = reader
+                .field(&["spec", "valuesFrom"])
+                .map_or(&[][..], Node::items);
+            let mut entries = entries.iter().zip(reader.value_sources());
+            let reads_key = |entry: &Node| {
+                keys.contains(&entry.str_at(&["valuesKey"]).unwrap_or("values.yaml"))
+            };
+            if entries.any(|(entry, source)| names(&source.reference, identity) && reads_key(entry))
+            {
+                self.through(reader, marker, origin);
+            }
+        }
+    }
+
+    /// Follows a marker that is an input of a build.
+    fn through(&mut self, component: &'a Component, marker: &str, origin: &str) {
+        let objects = component.objects().iter();
+        let holders: Vec<&Object> = objects
+            .filter(|it| holds(&it.node, marker))
+            .map(AsRef::as_ref)
+            .collect();
+        // A build can transform a value, or branch on it.
+        if holders.is_empty() || !component.is_rendered() {
+            self.expose(component, format!("it reads {origin}, which changes"));
+        }
+        for object in holders {
+            self.follow(component, object, marker, origin);
+        }
+    }
+
+    fn expose(&mut self, component: &'a Component, reason: String) {
+        self.exposed.entry(&component.key).or_insert(reason);
+    }
+}
