@@ -207,6 +207,18 @@ fn shortens_a_long_report_between_blocks() {
 }
 
 #[test]
+fn a_change_that_reaches_no_cluster_only_updates_a_comment() {
+    let service = Service::start(false);
+    let inert = "### safe\n<!-- fluxlint: reaches no cluster -->\n";
+    let before = service.bodies();
+    service.comment(inert).assert().success();
+    assert_eq!(service.bodies(), before);
+    service.comment("### unsafe\n").assert().success();
+    service.comment(inert).assert().success();
+    assert!(service.bodies().last().unwrap().contains("### safe"));
+}
+
+#[test]
 fn posts_nothing_for_a_push() {
     for is_gitlab in [false, true] {
         let service = Service::start(is_gitlab);

@@ -27,10 +27,10 @@ impl Review {
                 github_message(&self.description(item).join("\n"))
             );
         }
-        for gap in self.gaps() {
+        for (label, gap) in self.labelled_gaps() {
             let _ = writeln!(
                 out,
-                "::warning title=not proven::{}",
+                "::warning title={label}::{}",
                 github_message(&clean(&gap))
             );
         }
@@ -69,14 +69,20 @@ impl Review {
                 item.location.as_ref(),
             )
         });
-        let gaps = self.gaps().into_iter().enumerate().map(|(at, gap)| {
+        let gaps = self.labelled_gaps().enumerate().map(|(at, (label, gap))| {
+            let check = label.replace(' ', "-");
             // Names can contain secrets, so they are not hashed.
-            let print = digest(["not-proven", &at.to_string()].into_iter());
+            let print = digest([&check, &at.to_string()].into_iter().map(String::as_str));
+            let severity = if check == "not-proven" {
+                "major"
+            } else {
+                "minor"
+            };
             issue(
-                format!("not proven: {}", clean(&gap)),
-                "not-proven",
+                format!("{label}: {}", clean(&gap)),
+                &check,
                 &print,
-                "major",
+                severity,
                 None,
             )
         });
@@ -107,16 +113,20 @@ impl Review {
         rules.dedup();
         let mut log = sarif::log(&self.version, &rules, results.collect());
         let gaps = self
-            .gaps()
-            .into_iter()
-            .map(|gap| format!("not proven: {gap}"));
-        let notifications = gaps.chain(self.notices.clone());
+            .labelled_gaps()
+            .map(|(label, gap)| format!("{label}: {gap}"));
+        let notifications = gaps.chain(self.notices.clone()).chain(self.omissions());
         let notifications = notifications
             .map(|text| json!({ "level": "warning", "message": { "text": sarif::plain(&text) } }));
         let run = &mut log["runs"][0];
         run["invocations"][0]["toolExecutionNotifications"] = Value::from_iter(notifications);
         run["properties"] = json!({ "verdict": self.verdict, "summary": clean(&self.summary) });
         serde_json::to_string_pretty(&log).unwrap_or_default() + "\n"
+    }
+
+    fn labelled_gaps(&self) -> impl Iterator<Item = (&'static str, String)> {
+        let lists = self.gaps().into_iter();
+        lists.flat_map(|list| list.lines.into_iter().map(move |line| (list.label, line)))
     }
 
     /// Returns a file and a line for formats that require them, or else the first entrypoint.

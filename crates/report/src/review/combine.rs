@@ -3,6 +3,7 @@
 use std::collections::{BTreeSet, HashMap};
 use std::hash::Hash;
 
+use super::account::Account;
 use super::document::{Base, Item, Level, Review, Shard, Verdict};
 use super::{Part, wording};
 use crate::fingerprint::digest;
@@ -11,11 +12,7 @@ impl Review {
     /// Combines the parts of all entrypoints, in their order. `notices` must be redacted.
     pub fn new(version: &str, base: Option<Base>, parts: &[Part], notices: Vec<String>) -> Self {
         let strings = |of: fn(&Part) -> &[String]| distinct(parts.iter().flat_map(of).cloned());
-        let not_proven = merge(
-            parts.iter().flat_map(|part| part.not_proven.clone()),
-            |gap| (gap.component.clone(), gap.reason.clone()),
-            |first, other| unite(&mut first.entrypoints, other.entrypoints),
-        );
+        let account = Account::new(parts);
         let mut changes = merge(
             parts.iter().flat_map(|part| part.changes.clone()),
             |change| (change.action, change.name.clone(), change.summary.clone()),
@@ -38,8 +35,9 @@ impl Review {
             schema_version: 1,
             verdict: match findings.iter().map(|item| item.severity).min() {
                 Some(Level::Error) => Verdict::Unsafe,
-                _ if !not_proven.is_empty() => Verdict::NotProven,
+                _ if !account.not_proven.is_empty() => Verdict::NotProven,
                 Some(Level::Warning) => Verdict::Check,
+                None if !account.not_verified.is_empty() => Verdict::Check,
                 None => Verdict::Safe,
             },
             summary: String::new(),
@@ -48,10 +46,18 @@ impl Review {
             entrypoints: strings(|part| std::slice::from_ref(&part.entrypoint)),
             findings,
             accepted: strings(|part| &part.accepted),
-            not_proven,
+            not_proven: account.not_proven,
+            not_verified: account.not_verified,
+            not_validated: strings(|part| &part.not_validated),
+            silenced: merge(
+                parts.iter().flat_map(|part| part.silenced.clone()),
+                Clone::clone,
+                |_, _| {},
+            ),
+            checked: account.checked,
             changes,
             existing_findings: strings(|part| &part.existing).len(),
-            notices: [notices, strings(|part| &part.notices)].concat(),
+            notices: [notices, strings(|part| &part.notices), account.notices].concat(),
             shard: None,
         };
         review.summary = wording::summary(&review);
@@ -143,7 +149,7 @@ fn distinct(items: impl IntoIterator<Item = String>) -> Vec<String> {
     merge(items, String::clone, |_, _| {})
 }
 
-fn unite(list: &mut Vec<String>, others: Vec<String>) {
+pub(super) fn unite(list: &mut Vec<String>, others: Vec<String>) {
     for other in others {
         if !list.contains(&other) {
             list.push(other);

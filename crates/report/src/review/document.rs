@@ -33,6 +33,15 @@ pub struct Review {
     pub(super) accepted: Vec<String>,
     /// The touched components that could not be rendered or evaluated.
     pub(super) not_proven: Vec<Unproven>,
+    /// The parts of the change that could not be followed to the end, and need a look.
+    pub(super) not_verified: Vec<Unproven>,
+    /// The changed objects that have no schema.
+    pub(super) not_validated: Vec<String>,
+    /// The new findings that the change hides by editing the configuration, the baseline, the
+    /// catalog or suppression comments.
+    pub(super) silenced: Vec<Silenced>,
+    /// The changed files, by how they were accounted for.
+    pub(super) checked: Checked,
     /// The changed applications.
     pub(super) changes: Vec<Change>,
     /// The number of errors and warnings that the base has too.
@@ -49,9 +58,9 @@ pub struct Review {
 #[derive(Clone, Copy, PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub(super) enum Verdict {
-    /// The change causes no error or warning.
+    /// The change was checked, and causes no error or warning.
     Safe,
-    /// It causes a warning.
+    /// It causes a warning, or a part of it could not be verified.
     Check,
     /// A component that it touches could not be rendered or evaluated.
     NotProven,
@@ -66,6 +75,9 @@ pub struct Base {
     pub reference: String,
     /// The hash of its merge base with the change.
     pub commit: String,
+    /// The number of later commits of `reference`, which the reviewed tree lacks.
+    #[serde(default, rename = "newerCommits")]
+    pub newer_commits: usize,
 }
 
 /// A problem that a change causes.
@@ -128,12 +140,42 @@ pub(super) struct Line {
 /// A part of a change that was not checked.
 #[derive(Clone, Serialize, Deserialize, JsonSchema)]
 pub(super) struct Unproven {
-    /// The component, or an entrypoint that only the base has.
+    /// The component, the source, or an entrypoint as a whole.
     pub component: String,
     /// The cause.
     pub reason: String,
     /// The affected clusters.
     pub entrypoints: Vec<String>,
+    /// The changed files that it may read.
+    #[serde(default)]
+    pub files: Vec<String>,
+    /// What would settle it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub help: Option<String>,
+}
+
+/// A new finding that an edit to the settings hides.
+#[derive(Clone, PartialEq, Eq, Hash, Serialize, Deserialize, JsonSchema)]
+pub(super) struct Silenced {
+    /// The rule's ID.
+    pub rule: String,
+    /// The severity.
+    pub severity: Level,
+    /// The problem, with names in backticks.
+    pub message: String,
+}
+
+/// The numbers of changed files. A gap names those that are in neither group.
+#[derive(Clone, Default, Serialize, JsonSchema)]
+pub(super) struct Checked {
+    /// All of them.
+    pub changed: usize,
+    /// Those that rendered builds read.
+    pub compared: usize,
+    /// The number of clusters in which they do.
+    pub clusters: usize,
+    /// Those that reach no cluster.
+    pub unreached: usize,
 }
 
 /// The changes of a component, and of those that are added or removed with it.
@@ -220,6 +262,7 @@ impl Review {
     pub fn fails(&self, threshold: Severity, allows_unproven: bool) -> bool {
         (self.findings.iter()).any(|item| item.severity() >= threshold)
             || !allows_unproven && !self.not_proven.is_empty()
+            || !allows_unproven && !self.not_verified.is_empty() && threshold <= Severity::Warning
     }
 }
 

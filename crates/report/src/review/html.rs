@@ -3,7 +3,6 @@
 use std::fmt::Write;
 
 use super::document::{Item, Review};
-use super::wording::UNPROVEN_HELP;
 use crate::diff::html::diff_block;
 use crate::escape::{html as escape, xml};
 use crate::text::severity_name;
@@ -27,12 +26,23 @@ impl Review {
             escape(&self.summary),
         );
         out.extend(self.problems(true).iter().map(|item| self.card(item)));
-        let gaps = self.gaps();
-        if !gaps.is_empty() {
-            out += "<section class=\"warning\">\n<h2>Not proven</h2>\n<ul>\n";
-            out.extend(gaps.iter().map(|gap| format!("<li>{}</li>\n", escape(gap))));
-            let help = escape(UNPROVEN_HELP);
-            let _ = writeln!(out, "<li><b>help</b>: {help}</li>\n</ul>\n</section>");
+        for gaps in self.gaps() {
+            let _ = writeln!(
+                out,
+                "<section class=\"warning\">\n<h2>{}</h2>\n<ul>",
+                gaps.title()
+            );
+            out.extend(
+                gaps.lines
+                    .iter()
+                    .map(|gap| format!("<li>{}</li>\n", escape(gap))),
+            );
+            out.extend(
+                gaps.help
+                    .iter()
+                    .map(|it| format!("<li><b>help</b>: {}</li>\n", escape(it))),
+            );
+            out += "</ul>\n</section>\n";
         }
         for (change, row) in self.changes.iter().zip(self.rows(false)) {
             let has_fields = change.objects.iter().any(|object| !object.diff.is_empty());

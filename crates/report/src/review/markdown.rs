@@ -3,13 +3,21 @@
 use std::fmt::Write;
 
 use super::document::{Item, Level, Review};
-use super::wording::{MAX_LISTED, UNPROVEN_HELP};
+use super::wording::MAX_LISTED;
 use crate::escape::{code, code_block, fenced, markdown as escape};
 use crate::format::{abridge, count};
 use crate::markdown::MAX_BYTES;
 
 /// The marker by which a CI job finds its previous comment.
 const COMMENT_MARKER: &str = "<!-- fluxlint review -->";
+
+/// The last line of a review that is not worth a new comment.
+const INERT_MARKER: &str = "<!-- fluxlint: reaches no cluster -->";
+
+/// Whether a Markdown report is the review of a change that reaches no cluster.
+pub fn reaches_no_cluster(markdown: &str) -> bool {
+    markdown.lines().next_back() == Some(INERT_MARKER)
+}
 
 /// The size budget of the findings. The other parts are bounded by their number of lines.
 const MAX_FINDING_BYTES: usize = MAX_BYTES / 3;
@@ -38,12 +46,12 @@ impl Review {
             shown += 1;
         }
         out.extend(more(problems.len(), shown, "more finding"));
-        let gaps = self.gaps();
-        if !gaps.is_empty() {
-            let _ = writeln!(out, "\n⚠️ **Not proven**: {}", escape(UNPROVEN_HELP));
-            let lines = gaps.iter().take(MAX_LISTED);
+        for gaps in self.gaps() {
+            let help = escape(&gaps.help.join("; or "));
+            let _ = writeln!(out, "\n⚠️ **{}**: {help}", gaps.title());
+            let lines = gaps.lines.iter().take(MAX_LISTED);
             out.extend(lines.map(|gap| format!("* {}\n", escape(&abridge(gap)))));
-            out.extend(more(gaps.len(), MAX_LISTED, "more gap"));
+            out.extend(more(gaps.lines.len(), MAX_LISTED, "more gap"));
         }
         let rows = self.rows(true);
         if rows.len() > 1 {
@@ -63,7 +71,9 @@ impl Review {
         remarks.push(escape(&abridge(&self.provenance())));
         let footer = format!("\n<sub>{}</sub>\n", remarks.join(" · "));
         out += &self.folded_diff(MAX_BYTES.saturating_sub(out.len() + footer.len()));
-        out + &footer
+        out += &footer;
+        out.extend(self.is_inert().then(|| format!("{INERT_MARKER}\n")));
+        out
     }
 
     /// Names the version of fluxlint and the base.

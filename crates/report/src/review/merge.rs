@@ -82,6 +82,10 @@ pub fn merge(files: &[(String, String)]) -> Result<(Review, bool), MergeError> {
     notices.retain(|notice| {
         (all.iter()).all(|(_, it)| it.notices.contains(notice) || it.shard.unused.contains(notice))
     });
+    // The parts yield their own notices again.
+    let repeated = Review::new(&first.version, None, &parts, Vec::new()).notices;
+    let own = Review::new(&first.version, None, &first.shard.parts, Vec::new()).notices;
+    notices.retain(|notice| !repeated.contains(notice) && !own.contains(notice));
     let review = Review::new(&first.version, first.base.clone(), &parts, notices);
     Ok((review, first.shard.inputs.contains_key("--allow-unproven")))
 }

@@ -3,6 +3,7 @@
 //! Each entrypoint yields a [`Part`]. A [`Review`] combines them, whether they come from one run or
 //! from the reports of shards, and is the only input of the formats.
 
+mod account;
 mod ci;
 mod combine;
 mod document;
@@ -15,5 +16,6 @@ mod text;
 mod wording;
 
 pub use document::{Base, Review, Shard};
+pub use markdown::reaches_no_cluster;
 pub use merge::{is_review, merge};
-pub use part::{Part, Reader};
+pub use part::{Condition, Gap, Part, Reader, Weight};

@@ -8,7 +8,7 @@ use model::RenderedEntrypoint;
 use serde::{Deserialize, Serialize};
 use yaml::SourceMap;
 
-use super::document::{Change, Item, Level, Line, Unproven};
+use super::document::{Change, Item, Level, Line, Silenced, Unproven};
 use crate::MapPath;
 use crate::document::directory;
 use crate::excerpt::Excerpts;
@@ -17,12 +17,62 @@ use crate::group::Group;
 use crate::order::LocatedFinding;
 use crate::text::format_note;
 
+/// The effect of a gap on the answer.
+#[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Weight {
+    /// The answer is `not proven`.
+    NotProven,
+    /// It is `check`.
+    NotVerified,
+    /// The gap is only named.
+    Notice,
+}
+
+/// The files for which a gap holds.
+#[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Condition {
+    /// All, or the gap is not about files.
+    Always,
+    /// Those that no entrypoint has compared.
+    UnlessRead,
+}
+
+/// A part of a change that was not checked. Its strings must be redacted.
+pub struct Gap {
+    /// Its effect on the answer.
+    pub weight: Weight,
+    /// The files for which it holds.
+    pub condition: Condition,
+    /// The component, the source, or an entrypoint as a whole.
+    pub subject: String,
+    /// The cause, as a clause.
+    pub reason: String,
+    /// The changed files that the subject may read.
+    pub files: Vec<String>,
+    /// What would settle it.
+    pub help: Option<String>,
+}
+
 /// The results of one entrypoint.
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub struct Part {
     pub(super) entrypoint: String,
     pub(super) findings: Vec<Item>,
     pub(super) not_proven: Vec<Unproven>,
+    /// The other gaps, and those that another entrypoint can settle.
+    #[serde(default)]
+    pub(super) gaps: Vec<(Weight, Condition, Unproven)>,
+    /// The number of files that differ in the whole repository.
+    #[serde(default)]
+    pub changed_files: usize,
+    /// Those that a rendered build of this entrypoint reads.
+    #[serde(default)]
+    pub compared: Vec<String>,
+    /// The changed objects that have no schema.
+    #[serde(default)]
+    pub not_validated: Vec<String>,
+    #[serde(default)]
+    pub(super) silenced: Vec<Silenced>,
     pub(super) changes: Vec<Change>,
     /// The digests of the existing findings, which are equal in all entrypoints.
     pub(super) existing: Vec<String>,
@@ -43,12 +93,44 @@ impl Part {
         }
     }
 
-    /// Records a component that was not checked.
-    pub fn add_gap(&mut self, component: String, reason: String) {
-        self.not_proven.push(Unproven {
-            component,
-            reason,
-            entrypoints: vec![self.entrypoint.clone()],
+    /// Whether this is the part of an entrypoint.
+    pub fn is_of(&self, entrypoint: &str) -> bool {
+        self.entrypoint == directory(entrypoint)
+    }
+
+    /// Records a gap of this entrypoint.
+    pub fn add_gap(&mut self, gap: Gap) {
+        self.push_gap(gap, vec![self.entrypoint.clone()]);
+    }
+
+    /// Records a gap that concerns no reviewed entrypoint in particular.
+    pub fn add_general_gap(&mut self, gap: Gap) {
+        self.push_gap(gap, Vec::new());
+    }
+
+    fn push_gap(&mut self, gap: Gap, entrypoints: Vec<String>) {
+        let entry = Unproven {
+            component: gap.subject,
+            reason: gap.reason,
+            entrypoints,
+            files: gap.files,
+            help: gap.help,
+        };
+        match (gap.weight, gap.condition) {
+            (Weight::NotProven, Condition::Always) => self.not_proven.push(entry),
+            (weight, condition) => self.gaps.push((weight, condition, entry)),
+        }
+    }
+
+    /// Records a new error or warning that the change's own settings hide.
+    pub fn add_silenced(&mut self, finding: &Finding) {
+        self.silenced.push(Silenced {
+            rule: finding.rule.into(),
+            severity: match finding.severity {
+                Severity::Error => Level::Error,
+                Severity::Warning | Severity::Info => Level::Warning,
+            },
+            message: finding.message.to_string(),
         });
     }
 

@@ -34,6 +34,7 @@ pub(super) fn change(row: &Row, entrypoint: &str) -> Change {
     );
     let restarts = || format!("restarts {}", count(row.restarts, "workload"));
     parts.extend((row.restarts > 0).then(restarts));
+    parts.extend(row.is_postponed.then(|| "once it is resumed".into()));
     let object = |object: &ObjectDiff| {
         let mut title = heading(object);
         let mut diff = Vec::new();
@@ -56,7 +57,7 @@ pub(super) fn change(row: &Row, entrypoint: &str) -> Change {
             None => row.name.clone(),
         },
         summary: parts.join(", "),
-        restarts: row.restarts,
+        restarts: if row.is_postponed { 0 } else { row.restarts },
         entrypoints: vec![entrypoint.into()],
         objects: row.objects.iter().map(object).collect(),
     }

@@ -5,7 +5,7 @@ use std::fmt::Write;
 use anstyle::{AnsiColor, Style};
 
 use super::document::{Action, Item, Review, Verdict};
-use super::wording::{MAX_LISTED, UNPROVEN_HELP};
+use super::wording::MAX_LISTED;
 use crate::TextOptions;
 use crate::diff::text::{colour, plain};
 use crate::format::{abridge, clean, count};
@@ -46,14 +46,16 @@ impl Review {
         let findings = problems.iter().take(limit);
         blocks.extend(findings.map(|item| self.finding(item, options.verbose)));
         blocks.extend(more(problems.len(), "more finding"));
-        let (gaps, mut block) = (self.gaps(), String::new());
         let style = AnsiColor::Yellow.on_default().bold();
-        for gap in gaps.iter().take(limit) {
-            let _ = writeln!(block, "{style}not proven{style:#}: {}", abridge(gap));
+        for gaps in self.gaps() {
+            let (label, mut block) = (gaps.label, String::new());
+            for gap in gaps.lines.iter().take(limit) {
+                let _ = writeln!(block, "{style}{label}{style:#}: {}", abridge(gap));
+            }
+            block.extend(more(gaps.lines.len(), "more gap"));
+            block.extend(gaps.help.iter().map(|help| footer(2, "help", &clean(help))));
+            blocks.push(block);
         }
-        block.extend(more(gaps.len(), "more gap"));
-        block.extend((!gaps.is_empty()).then(|| footer(2, "help", UNPROVEN_HELP)));
-        blocks.push(block);
         if !options.quiet {
             let (rows, mut block) = (self.rows(!options.verbose), String::new());
             let widths = rows.iter().take(limit).map(|row| row.names.chars().count());

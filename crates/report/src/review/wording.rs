@@ -18,15 +18,12 @@ const MAX_NOTES: usize = 6;
 /// The maximum number of findings, gaps or rows in a short format.
 pub(super) const MAX_LISTED: usize = 15;
 
-/// The remedy for a review that is not proven.
-pub(super) const UNPROVEN_HELP: &str = "check this in another way, then pass `--allow-unproven`";
-
 /// Describes the worst effect of a change.
 pub(super) fn summary(review: &Review) -> String {
     let of = |level| Vec::from_iter(review.findings.iter().filter(|it| it.severity == level));
     let (errors, warnings) = (of(Level::Error), of(Level::Warning));
     let (losses, others): (Vec<&Item>, Vec<&Item>) = errors.iter().partition(|it| it.loses_data());
-    let effect = match review.verdict {
+    let mut effect = match review.verdict {
         Verdict::Unsafe if losses.is_empty() => findings(review, &others, "new error"),
         Verdict::Unsafe => {
             let errors = (!others.is_empty()).then(|| count(others.len(), "new error"));
@@ -41,9 +38,18 @@ pub(super) fn summary(review: &Review) -> String {
             let names = name_or_count(names, "component");
             format!("cannot check {names}{}", warnings.unwrap_or_default())
         }
+        Verdict::Check if warnings.is_empty() => {
+            let names = review.not_verified.iter().map(|gap| &gap.component);
+            format!("cannot verify {}", name_or_count(names, "component"))
+        }
         Verdict::Check => findings(review, &warnings, "new warning"),
         Verdict::Safe => changes(review),
     };
+    effect.extend(
+        review
+            .silenced_count()
+            .map(|count| format!("; silences {count}")),
+    );
     match review.upgrade.as_slice() {
         [] => effect,
         versions if versions.len() <= 2 => format!("{effect} ({})", versions.join(", ")),
@@ -109,7 +115,7 @@ fn name_or_count<'a>(names: impl Iterator<Item = &'a String>, noun: &str) -> Str
     }
 }
 
-fn list(names: &[impl AsRef<str>]) -> String {
+pub(super) fn list(names: &[impl AsRef<str>]) -> String {
     let shown = Vec::from_iter(names.iter().take(MAX_NAMES).map(AsRef::as_ref)).join(", ");
     match names.len().saturating_sub(MAX_NAMES) {
         0 => shown,
@@ -165,25 +171,6 @@ impl Review {
         items.into_iter().map(|(_, item)| item).collect()
     }
 
-    /// Returns one line for each reason why components were not checked.
-    pub(super) fn gaps(&self) -> Vec<String> {
-        let gaps = (self.not_proven.iter()).map(|gap| (gap, vec![format!("`{}`", gap.component)]));
-        let gaps = merge(
-            gaps,
-            |(gap, _)| (gap.reason.clone(), gap.entrypoints.clone()),
-            |(_, names), (_, others)| names.extend(others),
-        );
-        (gaps.into_iter())
-            .map(|(gap, names)| {
-                let mut clusters = self.clusters(&gap.entrypoints);
-                if gap.entrypoints.contains(&gap.component) {
-                    clusters.clear();
-                }
-                format!("{}{clusters}: {}", list(&names), gap.reason)
-            })
-            .collect()
-    }
-
     /// Returns the changes. With `is_short`, many components with equal changes share a row.
     pub(super) fn rows(&self, is_short: bool) -> Vec<Row> {
         let shares = is_short && self.changes.len() > MAX_LISTED;
@@ -224,9 +211,11 @@ impl Review {
         };
         let notices = self.notices.iter().cloned();
         notices
+            .chain(self.omissions())
             .chain(accepted)
             .chain(versions)
             .chain(existing)
+            .chain([self.checked_line()])
             .collect()
     }
 }

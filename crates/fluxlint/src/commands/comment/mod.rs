@@ -6,6 +6,7 @@ mod merge_request;
 use std::path::Path;
 
 use engine::Error;
+use report::internal::review::reaches_no_cluster;
 
 use crate::cli::CommentArgs;
 use crate::{Outcome, output};
@@ -35,6 +36,9 @@ fn publish(request: &MergeRequest, id: &str, reports: &[String]) -> Result<&'sta
         Some(id) => request
             .update_comment(id, &body)
             .map(|()| "updated the comment"),
+        None if reports.iter().all(|it| reaches_no_cluster(it)) => {
+            Ok("no comment: the change reaches no cluster")
+        }
         None => request
             .create_comment(&body)
             .map(|()| "created the comment"),
