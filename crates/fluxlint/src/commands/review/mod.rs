@@ -2,16 +2,21 @@
 
 mod accept;
 mod base;
+mod checkout;
+mod outcome;
+mod settings;
+mod silenced;
 
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::time::Instant;
 
-use engine::internal::Focus;
+use engine::internal::{Account, Focus, Reviewed};
 use engine::{Analysis, AnalysisOptions, Comparison, Error, Project, RenderOptions};
 use lint::{Finding, Selection, Severity};
+use model::RenderedEntrypoint;
 use report::TextOptions;
-use report::internal::review::{Base, Part, Reader, Review, Shard};
+use report::internal::review::{Base, Condition, Gap, Part, Reader, Review, Shard, Weight};
 
 use crate::cli::{BaselineArgs, ReviewArgs, ReviewFormat};
 use crate::commands::watch::{self, Flags, Task};
@@ -20,6 +25,7 @@ use crate::job_log::Syntax;
 use crate::project::Revisions;
 use crate::{Outcome, output, project};
 use accept::Accepted;
+use outcome::Findings;
 
 /// Reviews a change and writes the reports.
 pub fn run(args: &ReviewArgs, quiet: bool) -> Result<Outcome, Error> {
@@ -31,11 +37,18 @@ pub fn run(args: &ReviewArgs, quiet: bool) -> Result<Outcome, Error> {
     }
     let mut render_options = project::render_options(&args.repo.network, &args.entrypoints);
     render_options.shard = args.shard;
+    render_options.is_review = true;
     watch::run(Reviewer {
         args,
         render_options,
         quiet,
     })
+}
+
+/// Switches on the rule about lost data, which `check` leaves off.
+fn report_data_loss(project: &mut Project) {
+    let rule = Selection::from_names(&[lint::internal::DATA_LOSS.into()]);
+    rule.unwrap_or_default().opt_in(project.config_mut());
 }
 
 /// The settings of a review, which `--watch` runs many times.
@@ -66,8 +79,7 @@ impl Task for Reviewer<'_> {
 
     fn revisions(&self, mut head: Project) -> Result<Revisions, Error> {
         baseline::path(&self.baseline(), &head)?;
-        let data_loss = Selection::from_names(&[lint::internal::DATA_LOSS.into()]);
-        data_loss.unwrap_or_default().opt_in(head.config_mut());
+        report_data_loss(&mut head);
         let (base, messages) = match base::reference(self.args, &head)? {
             Some(name) => (head.base(&name)?, engine::internal::messages(&head, &name)?),
             None => (head.clone(), Vec::new()),
@@ -150,25 +162,6 @@ impl Reviewer<'_> {
         shard::inputs(revisions, &self.baseline(), flags)
     }
 
-    /// Returns a notice if the change edits the files that decide what its own review reports.
-    fn edited_settings(&self, revisions: &Revisions) -> Result<Option<String>, Error> {
-        let (head, base) = (
-            &revisions.head,
-            revisions.base.as_ref().unwrap_or(&revisions.head),
-        );
-        let baseline = baseline::path(&self.baseline(), head)?;
-        let root = head.resolve("");
-        let baseline =
-            (baseline.as_ref()).and_then(|it| it.strip_prefix(&root).unwrap_or(it).to_str());
-        let configs = config::FILE_NAMES
-            .into_iter()
-            .filter(|_| self.args.repo.config.is_none());
-        let is_edited = |name: &&str| head.tree().read(name).ok() != base.tree().read(name).ok();
-        let edited = Vec::from_iter(configs.chain(baseline).filter(is_edited)).join("` and `");
-        let notice = || format!("the change edits `{edited}`, which can hide its own findings");
-        Ok((!edited.is_empty()).then(notice))
-    }
-
     /// Collects the new findings, the gaps and the changes of each entrypoint.
     fn review(
         &self,
@@ -177,13 +170,23 @@ impl Reviewer<'_> {
         analysis: &mut Analysis,
     ) -> Result<Review, Error> {
         let (args, head) = (self.args, &revisions.head);
+        let projects = [revisions.base.as_ref().unwrap_or(head), head];
         let reference = base::reference(args, head)?;
         let accepted = Accepted::new(&args.accept, &revisions.messages);
-        let gaps = engine::internal::gaps(comparison, analysis, base::is_upgrade(args));
         let deferred = analysis.defer(&AnalysisOptions::default());
+        let (analysis, is_upgrade) = (&*analysis, base::is_upgrade(args));
+        let findings = Findings::new((comparison, analysis), head, &self.baseline(), is_upgrade)?;
+        let account = engine::internal::account(&Reviewed {
+            projects,
+            comparison,
+            analysed: findings.complete(),
+            touches_all: is_upgrade,
+        })?;
         let (snapshot, paths) = (comparison.head(), project::git_paths(head));
-        let mut reader = Reader::new(snapshot.source_map(), &paths);
-        let mut add = |part: &mut Part, index: usize, finding: &Finding| {
+        let add = |reader: &mut Reader<'_>,
+                   part: &mut Part,
+                   rendered: &RenderedEntrypoint,
+                   finding: &Finding| {
             // Timing advice counts only if the configuration sets its severity.
             let counts = finding.is_existing() || analysis.is_failure(finding, Severity::Warning);
             match accepted.object(finding) {
@@ -199,26 +202,64 @@ impl Reviewer<'_> {
                             .into(),
                     );
                 }
-                None if counts => reader.add(part, &snapshot.entrypoints()[index], finding),
+                None if counts => reader.add(part, rendered, finding),
                 None => {}
             }
         };
-        let entrypoints = (snapshot.entrypoints().iter()).chain(comparison.removed_entrypoints());
+        let entrypoints = snapshot
+            .entrypoints()
+            .iter()
+            .chain(comparison.removed_entrypoints());
         let mut parts = Vec::from_iter(entrypoints.map(|it| Part::new(&it.entrypoint)));
-        let rows = engine::internal::rows(comparison, analysis);
-        for (index, compared) in comparison.entrypoints().enumerate() {
-            let part = &mut parts[index];
+        let mut reader = Reader::new(snapshot.source_map(), &paths);
+        for ((part, compared), result) in parts
+            .iter_mut()
+            .zip(comparison.entrypoints())
+            .zip(analysis.results())
+        {
             let file = snapshot.packages().file.iter();
             part.accepted
                 .extend(file.flat_map(|file| accept::declared(revisions, file)));
             part.upgrade = base::describe_upgrade(args, compared.base);
-            rows[index].iter().for_each(|row| part.add_row(row));
-            (analysis.results()[index].findings.iter()).for_each(|it| add(part, index, it));
+            for finding in &result.findings {
+                add(&mut reader, part, compared.head, finding);
+            }
         }
-        for (part, gaps) in parts.iter_mut().zip(gaps) {
-            (gaps.into_iter()).for_each(|gap| part.add_gap(gap.subject, gap.reason));
+        let (resumed, postponed) = (findings.complete().0.head(), findings.postponed());
+        let mut resumed_reader = Reader::new(resumed.source_map(), &paths);
+        for rendered in resumed.entrypoints() {
+            let own = postponed
+                .iter()
+                .filter(|it| it.entrypoint == rendered.entrypoint);
+            if let Some(part) = parts
+                .iter_mut()
+                .find(|part| part.is_of(&rendered.entrypoint))
+            {
+                own.for_each(|finding| add(&mut resumed_reader, part, rendered, finding));
+            }
         }
-        let lost = Vec::from_iter(analysis.findings().filter_map(accept::lost_object));
+        for (entrypoint, rows) in engine::internal::rows(comparison) {
+            if let Some(part) = parts.iter_mut().find(|part| part.is_of(&entrypoint)) {
+                rows.iter().for_each(|row| part.add_row(row));
+            }
+        }
+        record(&account, &paths, &mut parts);
+        if let (Some(reference), Some(first)) = (&reference, parts.first_mut()) {
+            let compared = account.clusters.values().flat_map(|it| &it.compared);
+            checkout::untracked_files(projects, &Vec::from_iter(compared), first);
+            if account.changed.is_empty()
+                && !is_upgrade
+                && engine::internal::is_own_base(head, projects[0])
+            {
+                checkout::own_base(reference, base::is_target(args), first);
+            }
+        }
+        let settings = self.edited_settings(projects, &account.changed, &findings, &mut parts)?;
+        let lost = analysis
+            .findings()
+            .chain(&postponed)
+            .filter_map(accept::lost_object);
+        let lost = Vec::from_iter(lost);
         let (unknown, unused) = (accepted.unknown(comparison, &lost), accepted.unused(&lost));
         let shard = snapshot.shard().map(|info| Shard {
             index: info.shard.index(),
@@ -234,7 +275,12 @@ impl Reviewer<'_> {
             deferred: (deferred.findings.into_iter())
                 .map(|(index, finding, condition)| {
                     let mut part = Part::new(&finding.entrypoint);
-                    add(&mut part, index, &finding);
+                    add(
+                        &mut reader,
+                        &mut part,
+                        &snapshot.entrypoints()[index],
+                        &finding,
+                    );
                     (condition.claim, condition.subjects, part)
                 })
                 .collect(),
@@ -246,13 +292,56 @@ impl Reviewer<'_> {
             (None, Some(name)) => return Err(accept::refuse(name, &lost)),
             (None, None) => unused,
         };
-        notices.extend(self.edited_settings(revisions)?);
+        notices.extend(settings);
         let commit = revisions.base.as_ref().and_then(Project::revision);
         let base = reference.zip(commit).map(|(reference, commit)| Base {
+            newer_commits: engine::internal::base_has_moved(head, &reference).unwrap_or(0),
             reference,
             commit: commit.into(),
         });
         Ok(Review::new(env!("CARGO_PKG_VERSION"), base, &parts, notices).with_shard(shard))
+    }
+}
+
+/// Enters the account of the change into the parts. `paths` makes a path relative to the root of Git.
+fn record(account: &Account, paths: &dyn Fn(&str) -> String, parts: &mut [Part]) {
+    let convert = |gap: &engine::internal::Gap| Gap {
+        weight: match gap.weight {
+            engine::internal::Weight::NotProven => Weight::NotProven,
+            engine::internal::Weight::NotVerified => Weight::NotVerified,
+            engine::internal::Weight::Notice => Weight::Notice,
+        },
+        condition: if gap.unless_read {
+            Condition::UnlessRead
+        } else {
+            Condition::Always
+        },
+        subject: gap.subject.clone(),
+        reason: gap.reason.clone(),
+        files: gap.files.iter().map(|file| paths(file)).collect(),
+        help: gap.help.map(String::from),
+    };
+    for (entrypoint, own) in &account.clusters {
+        // A suspended component can hide that a guessed entrypoint is part of another.
+        let at = parts
+            .iter()
+            .position(|part| part.is_of(entrypoint))
+            .unwrap_or(0);
+        let Some(part) = parts.get_mut(at) else {
+            continue;
+        };
+        part.compared
+            .extend(own.compared.iter().map(|file| paths(file)));
+        part.not_validated.extend_from_slice(&own.unvalidated);
+        part.notices.extend_from_slice(&own.notices);
+        own.gaps.iter().for_each(|gap| part.add_gap(convert(gap)));
+    }
+    if let Some(first) = parts.first_mut() {
+        first.changed_files = account.changed.len();
+        account
+            .others
+            .iter()
+            .for_each(|gap| first.add_general_gap(convert(gap)));
     }
 }
 

@@ -1,0 +1,66 @@
+//! The ways in which a checkout differs from the commit that will be merged.
+
+use ecow::EcoString;
+use engine::Project;
+use report::internal::review::{Condition, Gap, Part, Weight};
+
+/// The maximum number of files that a notice names.
+const MAX_NAMED: usize = 3;
+
+/// Reports the files that builds read although Git does not track them. `compared` lists the
+/// changed files that builds read.
+pub fn untracked_files([base, head]: [&Project; 2], compared: &[&EcoString], part: &mut Part) {
+    let all = engine::internal::untracked(head);
+    let read: Vec<_> = all.iter().filter(|path| compared.contains(path)).collect();
+    if read.is_empty() {
+        return;
+    }
+    // Once everything else is committed, these files were forgotten and are not work in progress.
+    let committed = head
+        .base("HEAD")
+        .ok()
+        .filter(|it| it.revision() != base.revision());
+    let pending =
+        committed.and_then(|it| vfs::internal::changed_paths(it.tree(), head.tree()).ok());
+    if pending.is_some_and(|paths| paths.iter().all(|path| all.contains(path))) {
+        for path in read {
+            part.add_general_gap(Gap {
+                weight: Weight::NotVerified,
+                condition: Condition::Always,
+                subject: path.to_string(),
+                reason: "a build reads this, but the commit lacks it".into(),
+                files: Vec::new(),
+                help: Some(
+                    "commit it with `git add`, or review the commit with `--rev HEAD`".into(),
+                ),
+            });
+        }
+        return;
+    }
+    let names = read.iter().take(MAX_NAMED).map(|path| format!("`{path}`"));
+    let more = (read.len() > MAX_NAMED).then(|| format!("{} more", read.len() - MAX_NAMED));
+    let names = Vec::from_iter(names.chain(more)).join(", ");
+    part.notices.push(format!(
+        "the review includes untracked files, which need `git add`: {names}"
+    ));
+}
+
+/// Reports that the base is the reviewed commit itself. `is_target` tells whether CI named it as
+/// the target of a pull request.
+pub fn own_base(reference: &str, is_target: bool, part: &mut Part) {
+    if is_target {
+        part.add_general_gap(Gap {
+            weight: Weight::NotProven,
+            condition: Condition::Always,
+            subject: reference.into(),
+            reason: "the job has checked out this target of the pull request, and not its change"
+                .into(),
+            files: Vec::new(),
+            help: Some("check out the head of the pull request, or pass it with `--rev`".into()),
+        });
+    } else {
+        part.notices.push(format!(
+            "the base `{reference}` is the reviewed commit itself; to review the last commit, pass `--base HEAD~1`"
+        ));
+    }
+}
