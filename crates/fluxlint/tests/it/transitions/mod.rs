@@ -1,11 +1,15 @@
 //! `check --base` and `diff`.
 
+mod account;
 mod consequences;
 mod deletions;
 mod diff;
 mod impact;
+mod knowing_less;
+mod own_settings;
 mod placement;
 mod protection;
+mod repairs;
 mod reports;
 mod review;
 mod review_base;
@@ -108,7 +112,12 @@ fn widget(group: &str, metadata: &str, fields: &str) -> String {
 }
 
 fn file(path: &str, content: &str) -> String {
-    format!("=== {path}\n{content}")
+    let end = if content.ends_with(['\n', '»']) {
+        ""
+    } else {
+        "\n"
+    };
+    format!("=== {path}\n{content}{end}")
 }
 
 fn removed(text: &str) -> String {
@@ -183,6 +192,49 @@ fn application(name: &str, manifests: &str) -> String {
     );
     file(&format!("apps/{name}/ks.yaml"), &own)
         + &file(&format!("apps/{name}/app/all.yaml"), manifests)
+}
+
+/// Returns a Secret with SOPS metadata. Each value is the text of its ciphertext.
+fn encrypted_secret(name: &str, values: &[(&str, &str)]) -> String {
+    let entries = values.iter().map(|(key, value)| {
+        format!("  {key}: ENC[AES256_GCM,data:{value},iv:aXY=,tag:dGFn,type:str]\n")
+    });
+    let fields = format!(
+        "stringData:\n{}sops: {{mac: x, version: 3.9.0}}",
+        String::from_iter(entries)
+    );
+    object("v1", "Secret", name, &fields)
+}
+
+/// Returns the root's manifests, with decryption.
+fn decrypting_root() -> String {
+    file(
+        "cluster/root.yaml",
+        &ROOT.replace(
+            "  prune: true\n",
+            "  prune: true\n  decryption: {provider: sops}\n",
+        ),
+    )
+}
+
+/// Returns a Kustomization whose source is an unavailable OCI artifact, and that source.
+fn from_artifact(name: &str, tag: &str, path: &str) -> String {
+    let spec = format!(
+        "spec: {{interval: 5m, url: 'oci://registry.example.org/fleet/{name}', ref: {{tag: {tag}}}}}"
+    );
+    object(
+        "source.toolkit.fluxcd.io/v1",
+        "OCIRepository",
+        &format!("{name}, namespace: flux-system"),
+        &spec,
+    ) + &kustomization(
+        name,
+        &format!("prune: true, retryInterval: 1m, path: {path}"),
+    )
+    .replace(
+        "GitRepository, name: flux-system",
+        &format!("OCIRepository, name: {name}"),
+    )
 }
 
 /// Returns a Kustomization for `apps`, whose kustomization file has the entries.

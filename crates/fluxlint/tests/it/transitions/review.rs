@@ -46,6 +46,7 @@ error[FL-D013] data-loss: PersistentVolumeClaim `default/docs` (50Gi) is deleted
 removed  flux-system/docs  4 objects
 
 1 existing finding is not shown (fluxlint check)
+checked: 1 file in 1 cluster
 ";
     assert_eq!(text, expected);
 }
@@ -78,7 +79,12 @@ fn a_flag_a_trailer_or_the_configuration_accepts_lost_data() {
     let repo = removal();
     let entry = "ignore: [{rule: data-loss, object: '*/docs', reason: retired}]";
     repo.write(".fluxlint.yaml", entry);
-    let text = assert_review(&repo, &[], 0, "safe: removes flux-system/docs");
+    let text = assert_review(
+        &repo,
+        &[],
+        0,
+        "safe: removes flux-system/docs; silences 1 new error",
+    );
     assert!(
         text.contains("edits .fluxlint.yaml, which can hide"),
         "{text}"
@@ -259,7 +265,7 @@ fn a_hidden_value_shows_its_variables_and_not_their_values() {
     );
 }
 
-fn remote_release(version: &str, fields: &str) -> String {
+pub fn remote_release(version: &str, fields: &str) -> String {
     let source = "spec: {interval: 1h, url: 'https://charts.example.org'}";
     let chart = format!(
         "chart: {{spec: {{chart: web, version: {version}, sourceRef: {{kind: HelmRepository, name: charts}}}}}}"
@@ -292,31 +298,25 @@ fn only_a_touched_component_that_is_not_rendered_is_not_proven() {
 }
 
 #[test]
-fn an_edit_below_a_kustomization_that_is_not_built_is_not_proven() {
-    let edited = file("shared/all.yaml", &(config_map("a") + "data: {a: «x|z»}\n"));
-    let list = file("shared/kustomization.yaml", "resources: [all.yaml]\n");
-    for (fields, entry) in [("suspend: true", ""), ("", "  - missing.yaml\n")] {
-        let owner = applications(&format!("{entry}  - ../shared\n"))
-            .replace("./apps", &format!("./apps, {fields}"));
-        let repo = repository(&[owner, edited.clone(), list.clone()]);
-        assert_review(&repo, &[], 1, "not proven: cannot check flux-system/apps");
-    }
-}
-
-#[test]
-fn suspending_resuming_and_repairing_can_pass() {
+fn suspending_and_resuming_can_pass() {
     let app = file("apps/a.yaml", &config_map("a"));
-    for owner in [
-        applications("  - a.yaml\n").replace("./apps", "./apps, suspend: «false|true»"),
-        applications("  - a.yaml\n").replace("./apps", "./apps, suspend: «true|false»"),
-        applications("  - «b|a».yaml\n"),
-    ] {
-        let (status, text) = review(&repository(&[owner, app.clone()]), &[]);
+    for values in ["«false|true»", "«true|false»"] {
+        let owner =
+            applications("  - a.yaml\n").replace("./apps", &format!("./apps, suspend: {values}"));
+        let text = assert_review(
+            &repository(&[owner, app.clone()]),
+            &[],
+            0,
+            "safe: changes flux-system/apps",
+        );
         assert!(
-            status == 0 && text.starts_with("safe: ") && !text.contains("no cluster"),
+            text.contains("spec.suspend") && !text.contains("not compared"),
             "{text}"
         );
     }
+    let release = remote_release("1.0.0", "«|suspend: true»");
+    let (status, text) = review(&repository(&[release]), &[]);
+    assert!(status == 0 && text.starts_with("safe: "), "{text}");
 }
 
 #[test]
@@ -413,28 +413,6 @@ fn the_manifests_of_a_directory_are_one_finding_with_the_largest_volume_first() 
         is_first && text.matches("FL-D013").count() == 1 && text.contains("/default/cache"),
         "{text}"
     );
-}
-
-#[test]
-fn an_edit_to_the_child_of_a_suspended_kustomization_is_not_proven() {
-    let parent = applications("  - db/ks.yaml\n").replace("./apps", "./apps, suspend: true");
-    let child = application("db", &(config_map("db") + "data: {a: «x|[z»}\n"));
-    assert_review(
-        &repository(&[parent, child]),
-        &[],
-        1,
-        "not proven: cannot check flux-system/apps",
-    );
-}
-
-#[test]
-fn a_repair_that_drops_a_claim_is_not_proven() {
-    let repo = repository(&[
-        applications("  - a.yaml\n«  - missing.yaml\n  - claim.yaml\n|»"),
-        file("apps/a.yaml", &config_map("a")),
-        file("apps/claim.yaml", &claim("data", "1Gi")),
-    ]);
-    assert_review(&repo, &[], 1, "not proven: cannot check flux-system/apps");
 }
 
 #[test]
