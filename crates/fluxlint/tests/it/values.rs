@@ -152,6 +152,74 @@ fn keys_that_the_chart_knows_or_copies_are_not_reported() {
 }
 
 #[test]
+fn an_anchor_excuses_only_a_key_that_holds_nothing_else() {
+    for values in [
+        "x-image: {repository: &name shop, note: text}, image: {repository: *name}",
+        ".ingress: &route {host: a}, labels: *route",
+        "anchors: {level: &level debug, spare: [&spare a]}, logLevel: *level",
+        "images: &shared {repository: a}, image: *shared",
+        "host: &host a, banner: *host",
+    ] {
+        assert_finds(&repository(&format!("values: {{{values}}}")), &[], &[]);
+    }
+    for (values, intended) in [
+        (
+            "ingres: {enabled: true, host: &host a}, banner: *host",
+            "`ingress`?",
+        ),
+        ("ingres: {host: &host a}, banner: *host", "`ingress`?"),
+        ("ingres: &route {host: a}, labels: *route", "`ingress`?"),
+        ("loglevel: &level debug, banner: *level", "`logLevel`?"),
+        (
+            "service: &ports {port: '443'}, labels: *ports",
+            "`controller.service`?",
+        ),
+    ] {
+        let repo = repository(&format!("values: {{{values}}}"));
+        assert_finds(&repo, &[], &[&["warning", intended]]);
+    }
+    // A new key that resembles no setting still loses what is beside its anchor.
+    let repo = repository("values: {ingress: {enabled: true, host: &host a}, banner: *host}");
+    repo.commit();
+    repo.write(
+        "cluster/shop.yaml",
+        repo.read("cluster/shop.yaml").replace("ingress", "routing"),
+    );
+    assert_finds(&repo, BASE, &[&["warning", "`routing`"]]);
+    assert!(
+        run_in(&repo, &["review", "--base", "HEAD"])
+            .1
+            .starts_with("check")
+    );
+}
+
+#[test]
+fn anchors_are_found_in_patches_and_generated_values() {
+    for (key, expected) in [("shared", &[][..]), ("loglevel", &[&["`logLevel`?"][..]])] {
+        let values = format!("{key}: &level debug\nbanner: *level\n");
+        let patched = repository("values: {}");
+        let patch = format!(
+            "apiVersion: helm.toolkit.fluxcd.io/v2\nkind: HelmRelease\n\
+            metadata: {{name: shop, namespace: flux-system}}\nspec:\n  values:\n    {}",
+            values.trim().replace('\n', "\n    ")
+        );
+        patched.write(
+            "cluster/kustomization.yaml",
+            format!(
+                "resources: [root.yaml, shop.yaml]\npatches:\n- patch: |\n    {}\n",
+                patch.replace('\n', "\n    ")
+            ),
+        );
+        assert_finds(&patched, &[], expected);
+        let generated = repository("valuesFrom: [{kind: ConfigMap, name: shop}]");
+        generated.write("cluster/values.yaml", values);
+        generated.write("cluster/kustomization.yaml", "resources: [root.yaml, shop.yaml]\nconfigMapGenerator:\n\
+            - {name: shop, namespace: flux-system, files: [values.yaml], options: {disableNameSuffixHash: true}}\n");
+        assert_finds(&generated, &[], expected);
+    }
+}
+
+#[test]
 fn reads_survive_a_library_chart_that_serialises_values() {
     let repo = repository("values: {pods: {web: {imgae: a, ports: {http: 80}}, job: {image: b}}}");
     repo.write(

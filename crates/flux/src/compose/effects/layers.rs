@@ -1,9 +1,11 @@
 //! The files in which a release's values are set.
 
-use ecow::{EcoString, eco_format};
+use ecow::EcoString;
 use helm::Data;
+use model::internal::ValueProblem;
 use yaml::{FileId, Node, SourceMap, Span};
 
+use super::anchors;
 use super::path::{field_at, index};
 use crate::chart::{ChartLocation, ChartRequest, data};
 use crate::compose::values::provided_text;
@@ -262,23 +264,28 @@ impl<'a> Layers<'a> {
         Some(file.text.get(from.start as usize..to.end as usize)?.into())
     }
 
-    /// Whether a key holds a YAML anchor that its file uses. That is then its purpose.
-    pub fn holds_anchor(&self, setting: &Setting) -> bool {
-        let Some(at) = self.source_map.location(setting.key) else {
+    /// Whether an unread key exists only for the YAML anchors in it, in the strongest layer that
+    /// sets it.
+    pub fn is_anchor_holder(&self, problem: &ValueProblem) -> bool {
+        let found = self.documents.iter().find_map(|document| {
+            Some((document, field_at(&document.node, &problem.path)?.0?.span))
+        });
+        let Some((document, key)) = found else {
             return false;
         };
-        let Some(file) = self.source_map.get(at.span.file) else {
-            return false;
+        // A key beside the one that it resembles is not that one misspelt.
+        let intended = problem.intended.as_deref();
+        let intended = intended.filter(|path| field_at(&document.node, path).is_none());
+        let is_holder = |text: &str, key: Span| {
+            anchors::is_holder(text, key.start as usize, &problem.path, intended)
         };
-        let is_below = |line: &&str| {
-            line.trim().is_empty() || line.len() - line.trim_start().len() >= at.column as usize
-        };
-        let mut lines = (at.line..).map_while(|number| file.line(number));
-        let first = lines.next();
-        (first.into_iter().chain(lines.take_while(is_below)))
-            .flat_map(|line| line.split([' ', ',', '[', '{']))
-            .filter_map(|word| word.strip_prefix('&').filter(|name| !name.is_empty()))
-            .any(|name| file.text.contains(&*eco_format!("*{name}")))
+        match &document.text {
+            Some((text, _)) => is_holder(text, key),
+            None => self.source_map.resolve(key).is_some_and(|key| {
+                let file = self.source_map.get(key.file);
+                file.is_some_and(|file| is_holder(&file.text, key))
+            }),
+        }
     }
 }
 

@@ -2,6 +2,7 @@
 //!
 //! The record only selects candidates. A key has no effect if the chart renders the same without it.
 
+mod anchors;
 mod derived;
 mod experiment;
 mod knowledge;

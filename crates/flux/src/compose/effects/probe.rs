@@ -61,7 +61,7 @@ impl Inputs {
             }
             let setting = layers.nearest(&problem.path);
             let span = match (&problem.fault, setting) {
-                (ValueFault::Unread, Some(setting)) if layers.holds_anchor(&setting) => {
+                (ValueFault::Unread, _) if layers.is_anchor_holder(problem) => {
                     return false;
                 }
                 (ValueFault::Renumbered | ValueFault::Truthy, Some(setting)) => setting.value,
