@@ -2,12 +2,13 @@
 
 use config::{Config, Date, Level};
 use link::Linked;
-use model::RenderedEntrypoint;
+use model::{ComponentId, RenderedEntrypoint};
 use rustc_hash::FxHashMap;
+use validation::internal::{consumed_secrets, secret_values};
 use validation::{Diagnostic, Validation};
 use yaml::SourceMap;
 
-use crate::{Finding, FindingKey, Severity, Sink, Status, phrases, suppression};
+use crate::{Finding, FindingKey, Severity, Sink, Status, former, phrases, suppression};
 
 /// The maximum number of further objects listed in notes.
 const MAX_LISTED: usize = 5;
@@ -60,15 +61,20 @@ fn report_all(
             None => groups.push(vec![diagnostic]),
         }
     }
+    let mut consumed = Consumed::default();
     for group in groups {
-        report_group(linked, &group, status, sink);
+        report_group(linked, &group, status, &mut consumed, sink);
     }
 }
+
+/// The Secret values that reach each component.
+type Consumed = FxHashMap<ComponentId, Vec<String>>;
 
 fn report_group(
     linked: &Linked<'_>,
     group: &[&Diagnostic],
     status: Option<Status>,
+    consumed: &mut Consumed,
     sink: &mut Sink<'_>,
 ) {
     let Some((first, others)) = group.split_first() else {
@@ -101,6 +107,11 @@ fn report_group(
             object.map(|object| &object.identity),
             member.key.join("\n"),
         );
+        let own = object.map(secret_values).unwrap_or_default();
+        let read = consumed
+            .entry(member.component)
+            .or_insert_with(|| consumed_secrets(linked.world, member.component));
+        finding = finding.formerly(former::of_diagnostic(&member.key, read.iter().chain(&own)));
     }
     finding = finding.propose(crate::fix::Proposal::converting(first, linked.world));
     finding.shared.has_placeholder = validation::internal::has_placeholder(first);

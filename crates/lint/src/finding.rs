@@ -163,10 +163,17 @@ pub struct Member {
     /// Whether it is a missing resource of a kind that Git leaves to something else.
     #[doc(hidden)]
     pub is_external: bool,
+    /// The best fix of its finding, if it is the first member.
+    #[doc(hidden)]
+    pub fixability: crate::fix::Fixability,
     /// Whether it rests on a premise that is not certain.
     pub(crate) is_uncertain: bool,
+    /// The guess that satisfies it, if it is a need that the change adds.
+    pub(crate) guess: Option<EcoString>,
     /// Whether it is an invalid value that contains `${`.
     pub(crate) has_placeholder: bool,
+    /// Its identity in the baselines of earlier releases, if that differs.
+    pub(crate) former: Option<crate::former::Former>,
     /// The record of its finding's move to a changed line.
     pub(crate) placement: Option<crate::placement::Placement>,
     /// The fixes of its finding, if it is the first member.

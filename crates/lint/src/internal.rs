@@ -3,7 +3,8 @@
 pub use crate::broken_reference::DECLARE_EXTERNAL;
 pub use crate::comment::commented_rules;
 pub use crate::deadlock::anchors as plan_anchors;
-pub use crate::fix::{Editors, Proposal, proposals, resolve as resolve_edit};
+pub use crate::fix::{Editors, Fixability, Proposal, proposals, resolve as resolve_edit};
+pub use crate::former::{FirstError, Former, former};
 pub use crate::grouping::group_all;
 pub use crate::key::{hashable, hashable_source};
 pub use crate::placement::{is_at_removed_line, origin, place};

@@ -136,7 +136,7 @@ pub(crate) fn names_in(phrase: &str) -> EcoString {
     }
 }
 
-fn quoted(text: &str) -> Vec<&str> {
+pub(crate) fn quoted(text: &str) -> Vec<&str> {
     text.split('`').skip(1).step_by(2).collect()
 }
 

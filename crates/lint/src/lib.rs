@@ -20,6 +20,7 @@ mod failures;
 mod field_type;
 mod finding;
 mod fix;
+mod former;
 mod grouping;
 mod installed;
 #[doc(hidden)]

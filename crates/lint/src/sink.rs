@@ -10,6 +10,7 @@ use yaml::{SourceMap, Span};
 
 use crate::cluster::Observed;
 use crate::fix::Kustomizations;
+use crate::former::Former;
 use crate::premise::Premise;
 use crate::{
     Change, Detail, Evidence, External, Finding, FindingKey, FindingSource, Fix, Member, Rule,
@@ -274,6 +275,17 @@ impl<'a> FindingBuilder<'_, 'a> {
         self
     }
 
+    /// Appends a sentence to the suggested remedy.
+    pub(crate) fn extend_help(self, sentence: Option<EcoString>) -> Self {
+        let help = match (&self.finding.help, sentence) {
+            (Some(help), Some(more)) if help.ends_with('?') => eco_format!("{help} {more}"),
+            (Some(help), Some(more)) => eco_format!("{help}. {more}"),
+            (None, Some(more)) => more,
+            (_, None) => return self,
+        };
+        self.help(help)
+    }
+
     /// Adds a replacement that reports show. `check --fix` does not apply it.
     pub fn fix(mut self, span: Span, text: impl Into<EcoString>) -> Self {
         if !span.is_none() {
@@ -344,6 +356,14 @@ impl<'a> FindingBuilder<'_, 'a> {
         self
     }
 
+    /// Sets the identity that the last member had in earlier releases.
+    pub(crate) fn formerly(mut self, former: Option<Former>) -> Self {
+        if let Some(member) = self.finding.members.last_mut() {
+            member.former = former;
+        }
+        self
+    }
+
     /// Adds the members that the finding has by default, so that others can follow.
     pub(crate) fn default_members(mut self) -> Self {
         let members = self.finding.default_members();
@@ -393,6 +413,10 @@ impl<'a> FindingBuilder<'_, 'a> {
             member.status = self.shared.status;
             member.is_external = self.shared.is_external;
             member.is_uncertain = self.shared.is_uncertain;
+            member.guess.clone_from(&self.shared.guess);
+            if member.former.is_none() {
+                member.former.clone_from(&self.shared.former);
+            }
             member.has_placeholder = self.shared.has_placeholder;
         }
         if let Some(first) = finding.members.first_mut() {

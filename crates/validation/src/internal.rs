@@ -7,7 +7,9 @@ pub use schema::internal::{
 pub use crate::cache::{evict, retained};
 pub use crate::diagnostic::{Conversion, SkippedPolicy, conversion};
 pub use crate::pass::run_cancellable;
-pub use crate::secrets::{chart_secrets, is_in_names};
+pub use crate::secrets::{
+    chart_secrets, consumed as consumed_secrets, is_in_names, values as secret_values,
+};
 pub use crate::update::{crd_skip_reason, forced_deletions};
 
 /// Returns the correction that the help of a diagnostic describes, which applies at its span.

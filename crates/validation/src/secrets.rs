@@ -105,7 +105,7 @@ pub fn is_in_names(component: &Component, value: &str) -> bool {
 
 /// Returns the values of the Secrets that can reach a component's objects, directly or through
 /// the components that apply its inputs.
-pub(crate) fn consumed(entrypoint: &RenderedEntrypoint, id: ComponentId) -> Vec<String> {
+pub fn consumed(entrypoint: &RenderedEntrypoint, id: ComponentId) -> Vec<String> {
     let (mut secrets, mut seen) = (Vec::new(), BTreeSet::new());
     let mut pending = Vec::from_iter(entrypoint.component(id));
     while let Some(component) = pending.pop() {
@@ -134,7 +134,7 @@ pub(crate) fn consumed(entrypoint: &RenderedEntrypoint, id: ComponentId) -> Vec<
 }
 
 /// Returns a Secret's values: as written, decoded, and the scalars that they parse as.
-fn values(object: &Object) -> Vec<String> {
+pub fn values(object: &Object) -> Vec<String> {
     let mut secrets = Vec::new();
     if object.identity.kind == "Secret" {
         for (written, text) in inputs::data(object) {

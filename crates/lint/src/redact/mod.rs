@@ -32,7 +32,11 @@ pub fn redact_findings(mut findings: Vec<Finding>, source_map: &SourceMap) -> Ve
             let Some(secret_span) = secret_span(span, source_map, &mut masks) else {
                 continue;
             };
-            let secrets = Matcher::exact(secrets(finding, &secret_span), MASK);
+            let secrets = secrets(finding, &secret_span);
+            for member in &mut finding.members {
+                crate::former::redact(member, &secrets);
+            }
+            let secrets = Matcher::exact(secrets, MASK);
             redact(finding, &secrets.sparing(subjects(finding)));
         }
     }

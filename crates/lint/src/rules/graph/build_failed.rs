@@ -10,6 +10,8 @@ use validation::internal::is_slip;
 use yaml::Span;
 
 use crate::correction::{Correction, Site};
+use crate::former::{FirstError, Former};
+use crate::key::{object_name, quoted};
 use crate::sink::FindingBuilder;
 use crate::values::{self, Located};
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, legacy, phrases};
@@ -44,22 +46,55 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
     for (at, component) in linked.world.components.iter().enumerate() {
         let mut errors = component.problems.iter().filter(|p| fails_build(p));
         let first = errors.next();
+        let former = first.and_then(|first| former_identity(component, first));
         if let (Some(Problem::Build { message, .. }), Some(values)) = (first, rejected.get(&at)) {
-            report_rejected_values(at, &linked.name(at), message, values, sink);
+            report_rejected_values(at, &linked.name(at), message, values, &former, sink);
         } else if let Some(first) = first {
             let (missing_entries, others): (Vec<_>, _) =
                 errors.partition(|error| missing_entry(error).is_some());
             let build = Build {
                 name: linked.name(at),
                 others,
+                former,
                 unresolved: unresolved.remove(&at).unwrap_or_default(),
             };
             report_failure(linked, at, first, &build, sink);
             for (message, span) in missing_entries.into_iter().filter_map(missing_entry) {
-                report_further_entry(at, &build.name, message, span, sink);
+                report_further_entry(at, &build, message, span, sink);
             }
         }
     }
+}
+
+/// Returns what identified all errors of a build when they were one finding without members.
+fn former_identity(component: &Component, first: &Problem) -> Option<Former> {
+    let name = eco_format!("{}", component.key);
+    let (span, object, mut names, message) = match first {
+        Problem::PathMissing { path, span, .. } => {
+            (Some(*span), None, vec![path.clone(), name], "")
+        }
+        Problem::Build { message, span, .. } => {
+            let own = component.object.as_ref().map(|object| object.node.span);
+            (span.or(own), None, vec![name], message.as_str())
+        }
+        Problem::SubstitutedTextInvalid {
+            message,
+            object,
+            span,
+        } => (
+            *span,
+            Some(object.clone()),
+            vec![object_name(object), name],
+            message.as_str(),
+        ),
+        _ => return None,
+    };
+    names.extend(quoted(message).into_iter().map(EcoString::from));
+    Some(Former::Build(Box::new(FirstError {
+        span,
+        object,
+        names,
+    })))
 }
 
 /// Reports each value that a chart's schema rejects. `error` is Helm's message about all of them.
@@ -68,6 +103,7 @@ fn report_rejected_values(
     name: &EcoString,
     error: &str,
     rejected: &[Located<'_>],
+    former: &Option<Former>,
     sink: &mut Sink<'_>,
 ) {
     for (index, (input, problem)) in rejected.iter().enumerate() {
@@ -79,7 +115,8 @@ fn report_rejected_values(
             key => eco_format!("`{key}`"),
         };
         let message = eco_format!("the chart of `{name}` rejects {subject}: {cause}");
-        let report = sink.report([at], message).key(name).at(input.span);
+        let mut report = sink.report([at], message).key(name).at(input.span);
+        report.shared.former.clone_from(former);
         let report = match index {
             0 => report
                 .key(legacy::quoted_in(error))
@@ -108,17 +145,19 @@ fn missing_entry(problem: &Problem) -> Option<(&str, Span)> {
 /// Reports a missing entry after the first error, which must not hide it in a base or baseline.
 fn report_further_entry(
     at: usize,
-    name: &EcoString,
+    build: &Build<'_>,
     message: &str,
     span: Span,
     sink: &mut Sink<'_>,
 ) {
+    let name = &build.name;
     let cause = root_cause(message).unwrap_or(message);
     let message = eco_format!("`{name}` cannot be built: {}", cause_first(message));
     correct_typo(sink.report([at], message), span)
         .key(name)
         .key(cause)
         .member_at(at, Some(span), cause)
+        .formerly(build.former.clone())
         .at(span)
         .detail("Flux reports this once the earlier errors of the build are fixed")
         .done();
@@ -160,6 +199,7 @@ struct Build<'a> {
     name: EcoString,
     /// Further errors of the same build.
     others: Vec<&'a Problem>,
+    former: Option<Former>,
     /// References to objects that are missing because the build failed.
     unresolved: Vec<&'a Import>,
 }
@@ -278,6 +318,7 @@ fn report_failure(
         None => report.default_members(),
     };
     let mut report = further_errors(exclusions(report, linked, at), at, name, &build.others);
+    report.shared.former.clone_from(&build.former);
     if linked.component(at).is_some_and(is_built_without_source) {
         report = report.detail(
             "its source is not defined, so the files of this repository were checked instead",
@@ -414,6 +455,10 @@ fn describe_exclusion(path: &str, exclusion: &Exclusion) -> Option<(EcoString, E
         Exclusion::SpecIgnore(pattern) => (
             eco_format!("the rule `{pattern}` in `spec.ignore`"),
             eco_format!("add `!/{path}` at the end of `spec.ignore` of the source"),
+        ),
+        Exclusion::Submodule => (
+            "it is a submodule, and Flux".into(),
+            "set `spec.recurseSubmodules: true` in the GitRepository".into(),
         ),
         Exclusion::SparseCheckout => (
             "`spec.sparseCheckout`".into(),

@@ -1,0 +1,99 @@
+//! The identities that findings had up to release c7460bf, where they differ from today's.
+//!
+//! Baselines of that time are matched with them. They are only hashed, and never stored or shown.
+
+use std::cmp::Reverse;
+
+use ecow::EcoString;
+use kubeapi::internal::redact::MASK;
+use model::Identity;
+use yaml::Span;
+
+use crate::Member;
+
+/// Shorter secrets were replaced only as whole words.
+const MIN_SUBSTRING_LEN: usize = 4;
+
+/// The former identity of a member.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Former {
+    /// Its key, which had asterisks for anything that equals a secret, even in a public name.
+    Key(EcoString),
+    /// The first error of its build, which stood for all errors.
+    Build(Box<FirstError>),
+}
+
+/// What the fingerprint of a failed build hashed, besides its component.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct FirstError {
+    /// The location of the error.
+    pub span: Option<Span>,
+    /// The affected object.
+    pub object: Option<Identity>,
+    /// The names of the key.
+    pub names: Vec<EcoString>,
+}
+
+/// Returns the former identity of a member, if it had another.
+pub fn former(member: &Member) -> Option<&Former> {
+    member.former.as_ref()
+}
+
+/// Returns the former key of a diagnostic that can quote `secrets`, if it had another.
+pub(crate) fn of_diagnostic<'a>(
+    key: &[String],
+    secrets: impl Iterator<Item = &'a String>,
+) -> Option<Former> {
+    // The escaped form of a secret has a backslash.
+    let may_occur = |secret: &&String| {
+        key.iter()
+            .any(|name| name.contains(secret.trim()) || name.contains('\\'))
+    };
+    let mut secrets: Vec<_> = secrets.filter(may_occur).collect();
+    secrets.sort_by_key(|secret| Reverse(secret.len()));
+    let mut masked = key.to_vec();
+    for name in &mut masked {
+        for secret in &secrets {
+            mask(name, secret.trim());
+        }
+    }
+    (masked != key).then(|| Former::Key(masked.join("\n").into()))
+}
+
+/// Replaces a secret, as written and as escaped in a quotation.
+fn mask(text: &mut String, secret: &str) {
+    if secret.is_empty() {
+        return;
+    }
+    let quoted = format!("{secret:?}");
+    for form in [quoted.get(1..quoted.len() - 1).unwrap_or(secret), secret] {
+        let starts: Vec<_> = text.match_indices(form).map(|(start, _)| start).collect();
+        for start in starts.into_iter().rev() {
+            let end = start + form.len();
+            let is_word = !text[..start].ends_with(|c: char| c.is_alphanumeric() || c == '[')
+                && !text[end..].starts_with(char::is_alphanumeric);
+            if is_word || form.len() >= MIN_SUBSTRING_LEN {
+                text.replace_range(start..end, "***");
+            }
+        }
+    }
+}
+
+/// Masks the secrets that a member's finding points at in its former identity. Call it before they
+/// are redacted from its key.
+pub(crate) fn redact(member: &mut Member, secrets: &[String]) {
+    let mut secrets: Vec<_> = secrets.iter().collect();
+    secrets.sort_by_key(|secret| Reverse(secret.len()));
+    let texts = match member
+        .former
+        .get_or_insert_with(|| Former::Key(member.key.clone()))
+    {
+        Former::Key(key) => std::slice::from_mut(key),
+        Former::Build(first) => &mut first.names,
+    };
+    for text in texts {
+        for secret in &secrets {
+            *text = text.replace(secret, MASK);
+        }
+    }
+}
