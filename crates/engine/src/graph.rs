@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use link::internal::History;
 use link::{Linked, Options};
 use model::{Durations, RenderedEntrypoint};
 use rayon::prelude::*;
@@ -106,7 +107,12 @@ impl Snapshot {
                     inputs.snapshot.configs().of(&entrypoint.entrypoint),
                     inputs.snapshot.catalog(),
                 );
-                link::internal::link(rendered, options, validation, base.as_ref())
+                let history = match &base {
+                    Some(base) => History::Applied(base),
+                    None if index < bases.len() => History::NewCluster,
+                    None => History::Unknown,
+                };
+                link::internal::link(rendered, options, validation, history)
             })))
         };
         pool::install(|| validations.into_par_iter().enumerate().map(link).collect())

@@ -6,7 +6,7 @@ use ecow::EcoString;
 use model::RenderedEntrypoint;
 use validation::Validation;
 
-pub use crate::build::base::Base;
+pub use crate::build::base::{Base, History};
 pub use crate::build::events::graph_with_likely_edges;
 pub use crate::build::preexisting::is_declarable;
 pub use crate::build::readiness::Waiters;
@@ -14,7 +14,7 @@ pub use crate::query::retry_budget::fails_installation;
 use crate::types::KindKey;
 pub use crate::types::broken_reference::Declared;
 pub use crate::types::fields::has_value;
-pub use crate::types::missing::{Gap, Missing, Slip, Suspect, Suspicion};
+pub use crate::types::missing::{Gap, Guess, Missing, Slip, Suspect, Suspicion};
 pub use crate::types::runtime::{Escalation, MissingKey, Stall, Unhealthy};
 pub use crate::types::stored::stored_assumption;
 pub use crate::types::timing::QueueRemedy;
@@ -23,14 +23,14 @@ use crate::{
     ProviderEvidence,
 };
 
-/// Like [`Linked::validated`], for a cluster that has applied `base`.
+/// Like [`Linked::validated`], for a cluster with a history.
 pub fn link<'a>(
     inputs: (&'a RenderedEntrypoint, &'a Config, &Catalog),
     options: Options<'a>,
     validate: impl FnOnce() -> Validation + Send,
-    base: Option<&Base<'_>>,
+    history: History<'_, '_>,
 ) -> Linked<'a> {
-    Linked::after(inputs, options, validate, base)
+    Linked::after(inputs, options, validate, history)
 }
 
 /// Like [`Linked::network`], for evaluating policies. It misses the workloads with unknown clients.
@@ -41,6 +41,16 @@ pub fn connections<'a>(linked: &Linked<'a>) -> crate::InferredNetwork<'a> {
 /// Returns the decision on an import for which [`Linked::is_missing`] holds.
 pub fn missing(linked: &Linked<'_>, import: &Import) -> Option<Missing> {
     linked.missing(import)
+}
+
+/// Returns the guess that defines an undefined variable of a component, if the change adds it.
+pub fn guessed_variable(linked: &Linked<'_>, component: usize, name: &EcoString) -> Option<Guess> {
+    let is_new = linked.new_variables.contains(&(component, name.clone()));
+    linked
+        .assumed_variables
+        .get(&component)
+        .filter(|_| is_new)?
+        .guess()
 }
 
 /// Returns the awaited objects that do not become healthy.

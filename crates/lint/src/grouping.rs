@@ -1,7 +1,7 @@
 //! Merges findings that have the same cause in many components, so that they do not hide other
 //! findings. This runs after suppression, so a comment affects only its own location.
 
-use ecow::EcoString;
+use ecow::{EcoString, eco_format};
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::rules::REGISTRY;
@@ -21,18 +21,50 @@ pub(crate) struct Grouping {
     pub keeps_member_help: bool,
 }
 
+/// The number of a rule's findings with the same guess from which they are merged.
+const MIN_SHARED_GUESS: usize = 4;
+
+/// The grouping of new needs that the same guess satisfies, such as those of a new cluster.
+const GUESSES: Grouping = Grouping {
+    group_by: |finding| finding.members.first()?.guess.clone(),
+    message: |count, _| eco_format!("{count} new needs rely on the same guess"),
+    key: |first| first.key.clone(),
+    help: Some(|first| eco_format!("{first}; likewise for the others")),
+    keeps_member_help: false,
+};
+
 /// Merges the findings of the rules that have a grouping. New and existing findings stay apart.
 pub fn group_all(findings: &mut Vec<Finding>) {
     for entry in REGISTRY {
-        if let Some(grouping) = entry.grouping {
-            group(findings, entry.rule.id, grouping);
+        match entry.grouping {
+            Some(grouping) => group(findings, entry.rule.id, grouping, grouping.group_by),
+            None => group_guesses(findings, entry.rule.id),
         }
+    }
+}
+
+fn group_guesses(findings: &mut Vec<Finding>, rule: &str) {
+    let mut counts: FxHashMap<EcoString, usize> = FxHashMap::default();
+    let own = findings.iter().filter(|finding| finding.rule == rule);
+    for guess in own.filter_map(GUESSES.group_by) {
+        *counts.entry(guess).or_default() += 1;
+    }
+    counts.retain(|_, count| *count >= MIN_SHARED_GUESS);
+    if !counts.is_empty() {
+        group(findings, rule, &GUESSES, |finding| {
+            (GUESSES.group_by)(finding).filter(|guess| counts.contains_key(guess))
+        });
     }
 }
 
 /// Replaces each group of a rule's findings with one finding, at the position of its first
 /// member.
-fn group(findings: &mut Vec<Finding>, rule: &str, grouping: &Grouping) {
+fn group(
+    findings: &mut Vec<Finding>,
+    rule: &str,
+    grouping: &Grouping,
+    group_by: impl Fn(&Finding) -> Option<EcoString>,
+) {
     if !findings.iter().any(|finding| finding.rule == rule) {
         return;
     }
@@ -40,11 +72,10 @@ fn group(findings: &mut Vec<Finding>, rule: &str, grouping: &Grouping) {
     let mut groups: FxHashMap<_, (usize, Vec<Finding>)> = FxHashMap::default();
     let mut slots: Vec<Option<Finding>> = Vec::with_capacity(findings.len());
     for finding in std::mem::take(findings) {
-        let group_by = match finding.rule == rule {
-            true => (grouping.group_by)(&finding),
-            false => None,
-        };
-        match group_by {
+        match Some(&finding)
+            .filter(|it| it.rule == rule)
+            .and_then(&group_by)
+        {
             Some(group_by) => {
                 groups
                     .entry((group_by, finding.status))

@@ -1,8 +1,8 @@
 //! The premises of findings, and the severity that follows from them.
 
 use ecow::{EcoString, eco_format};
-use link::internal::{self, Gap, Slip};
-use link::{Import, Linked};
+use link::internal::{self, Gap, Guess, Slip};
+use link::{AssumptionBasis, Import, Linked};
 
 use crate::{FindingBuilder, Severity, Status};
 
@@ -42,6 +42,33 @@ impl FindingBuilder<'_, '_> {
         }
     }
 
+    /// Makes the finding a new warning about a need that only a guess satisfies. Call it after
+    /// [`Self::help`], which it extends.
+    pub(crate) fn guessed(mut self, guess: &Guess) -> Self {
+        let remedy: Option<EcoString> = match (guess.basis, guess.producer) {
+            (_, Some(at)) => Some(eco_format!(
+                "If `{}` creates it, this warning ends once that component is rendered",
+                self.linked().name(at)
+            )),
+            (AssumptionBasis::Operator, _) => {
+                Some("If an operator creates it, describe that in `.fluxlint/catalog/`".into())
+            }
+            (AssumptionBasis::Webhook, _) => {
+                Some("If the webhook defines it, suppress this finding".into())
+            }
+            _ => None,
+        };
+        self.shared.is_uncertain = true;
+        self.shared.status = Some(Status::New);
+        self.shared.guess = Some(guess.reason.clone());
+        // The name may be right, so nothing may edit it.
+        self.shared.proposals.clear();
+        self.extend_help(remedy).detail(eco_format!(
+            "this need is new, and only a guess satisfies it: {}",
+            guess.reason
+        ))
+    }
+
     /// Takes the severity, the status and the fix for a typo from the decision on the missing resource that `imports` need.
     pub(crate) fn need(mut self, imports: &[&Import]) -> Self {
         let linked = self.linked();
@@ -77,24 +104,31 @@ impl FindingBuilder<'_, '_> {
         match &worst.gap {
             Gap::Removed(owner, doubt) => self
                 .premise(doubt.clone().map(Premise::Unknown))
-                .detail(eco_format!("this change deletes it: `{owner}` provides it in the base"))
+                .detail(eco_format!(
+                    "this change deletes it: `{owner}` provides it in the base"
+                ))
                 .external(None)
                 .help("keep it, or update or remove what needs it in the same change"),
-            Gap::Slip(Slip::Omitted(file)) => self.external(None).list_file(file).help(eco_format!(
-                "`{file}` defines it, but Flux does not apply that file: list it under `resources` \
-                 of a kustomization.yaml, or declare it under `externals` if it is applied otherwise"
-            )),
+            Gap::Slip(Slip::Omitted(file)) => self.external(None).list_file(file, imports),
             // The rules suggest the rendered names, with the edit that fits their field.
             Gap::Slip(Slip::Typo(name))
-                if imports.iter().all(|import| linked.near_match(&import.place).is_none()) =>
+                if imports
+                    .iter()
+                    .all(|import| linked.near_match(&import.place).is_none()) =>
             {
-                self.external(None).help(eco_format!("did you mean `{name}`?"))
+                self.external(None)
+                    .help(eco_format!("did you mean `{name}`?"))
             }
             Gap::Slip(_) | Gap::Unmanaged => self,
             Gap::Unreadable(at) => self.premise(Premise::Unknown(eco_format!(
                 "`{}` comes first and may create it, but its source is not available",
                 linked.name(*at)
             ))),
+            Gap::Permitted(at) => self.premise(Premise::Unknown(eco_format!(
+                "a workload of `{}` has permission to create it, but does not mention its name",
+                linked.name(*at)
+            ))),
+            Gap::Guessed(guess) => self.guessed(guess),
             Gap::Unexplained => self.premise(worst.is_error.then_some(Premise::Entrypoint)),
         }
     }

@@ -439,3 +439,254 @@ fn an_omitted_generator_of_a_secret_is_a_slip() {
     );
     assert_finds(&repo, &[], &["error FL-R001"]);
 }
+
+/// Returns a Deployment with permission to create ConfigMaps and Secrets in `default`. `fields`
+/// continue its container, and `names` are those that its Role lists.
+fn operator(name: &str, fields: &str, names: &str) -> String {
+    let (rbac, path) = ("rbac.authorization.k8s.io/v1", format!("default/{name}"));
+    let rules = format!(
+        "rules:\n- {{apiGroups: [''], resources: [secrets, configmaps], verbs: [create]}}\n\
+         - {{apiGroups: [''], resources: [secrets], verbs: [update], resourceNames: [{names}]}}"
+    );
+    let binding = format!(
+        "roleRef: {{apiGroup: rbac.authorization.k8s.io, kind: Role, name: {name}}}\n\
+         subjects: [{{kind: ServiceAccount, name: {name}}}]"
+    );
+    let spec = format!(
+        "spec: {{selector: {{matchLabels: {{app: b}}}}, template: {{metadata: {{labels: {{app: b}}}}, \
+         spec: {{serviceAccountName: {name}, containers: [{{name: b, image: b, {fields}}}]}}}}}}"
+    );
+    core("ServiceAccount", &path)
+        + &object(rbac, "Role", &path, &rules)
+        + &object(rbac, "RoleBinding", &path, &binding)
+        + &object("apps/v1", "Deployment", &path, &spec)
+}
+
+/// Returns the verdict of a review of the uncommitted changes.
+fn verdict(repo: &TempRepo) -> String {
+    let review = run(repo, &["review", "--base", "HEAD", "--format", "json"]);
+    let review: Value = serde_json::from_str(&review).unwrap();
+    review["verdict"].as_str().unwrap().into()
+}
+
+#[test]
+fn a_permission_covers_only_the_names_that_its_workload_knows() {
+    let settings = object(
+        "v1",
+        "ConfigMap",
+        "default/settings",
+        "data: {config: 'write: default/login'}",
+    );
+    for provider in [
+        operator("vault", "args: [--secret=login]", ""),
+        operator("vault", "env: [{name: TARGET, value: login}]", ""),
+        operator("vault", "envFrom: [{configMapRef: {name: settings}}]", "") + &settings,
+        operator("vault", "", "login"),
+        operator("login-operator", "", ""),
+    ] {
+        let repo = cluster(&(provider + &reader("default/web", "secretRef", "login")));
+        assert_finds(&repo, &[], &[]);
+    }
+    // The name may be in its program, so even a ConfigMap is not proven to be missing.
+    let stranger = operator("vault", "args: [--login-timeout=1]", "other") + &settings;
+    for field in ["secretRef", "configMapRef"] {
+        let repo = cluster(&(stranger.clone() + &reader("default/web", field, "login")));
+        assert_finds(&repo, &[], &["warning FL-R001"]);
+        assert_finds(&repo, &["--strict"], &["error FL-R001"]);
+    }
+}
+
+#[test]
+fn a_new_need_that_only_a_guess_satisfies_is_a_warning() {
+    let decrypts = "decryption: {provider: sops, secretRef: {name: age}}";
+    let reads = "postBuild: {substituteFrom: [{kind: ConfigMap, name: cache-settings}]}";
+    let source = object(
+        "volsync.backube/v1alpha1",
+        "ReplicationSource",
+        "default/a",
+        "",
+    );
+    let login = reader("default/web", "secretRef", "vault-login");
+    for (provider, need, rule, guess) in [
+        (
+            operator("vault", "", ""),
+            login.clone(),
+            "FL-R001",
+            "may create Secrets",
+        ),
+        (release("default/cache"), login, "FL-R001", "default/cache"),
+        (
+            release("default/volsync"),
+            source,
+            "FL-G005",
+            "default/volsync",
+        ),
+        (
+            release("flux-system/cache"),
+            kustomization("mail", reads),
+            "FL-S002",
+            "flux-system/cache",
+        ),
+        (
+            remote("billing"),
+            core("ConfigMap", "billing/a"),
+            "FL-G004",
+            "flux-system/billing",
+        ),
+        (
+            remote("billing"),
+            kustomization("mail", "dependsOn: [{name: billing-db}]"),
+            "FL-G001",
+            "flux-system/billing",
+        ),
+        (
+            String::new(),
+            kustomization("mail", decrypts),
+            "FL-R014",
+            "decryption keys",
+        ),
+    ] {
+        let repo = cluster(&core("ConfigMap", "default/other"));
+        repo.write("cluster/provider.yaml", provider);
+        repo.write("mail/all.yaml", core("ConfigMap", "default/mail"));
+        repo.commit();
+        repo.write("shop/need.yaml", need);
+        let is_own = |finding: &Value| finding["rule"] == rule;
+        assert!(!findings(&repo, &[]).iter().any(is_own), "{rule}");
+        let found: Vec<_> = findings(&repo, BASE).into_iter().filter(is_own).collect();
+        let [finding] = &found[..] else {
+            panic!("{rule}: {found:#?}");
+        };
+        let text = finding.to_string();
+        assert!(
+            text.contains("only a guess") && text.contains(guess),
+            "{text}"
+        );
+        assert_eq!(
+            [&finding["severity"], &finding["file"]],
+            ["warning", "shop/need.yaml"]
+        );
+        // The schema of a new kind is unavailable too.
+        let answer = if rule == "FL-G005" {
+            "not-proven"
+        } else {
+            "check"
+        };
+        assert_eq!(verdict(&repo), answer, "{rule}");
+        repo.commit();
+        assert!(!findings(&repo, BASE).iter().any(is_own), "{rule}");
+    }
+}
+
+#[test]
+fn an_exact_provider_is_no_guess() {
+    for (path, text) in [
+        (
+            "up.sh",
+            "kubectl -n default create secret generic login\n".into(),
+        ),
+        (
+            ".fluxlint.yaml",
+            "externals: {secrets: [{namespace: default, name: login}]}".into(),
+        ),
+        ("cluster/login.yaml", release("default/login")),
+    ] {
+        let repo = cluster(&release("default/cache"));
+        repo.write(path, text);
+        repo.commit();
+        repo.write("shop/web.yaml", reader("default/web", "secretRef", "login"));
+        assert_eq!(verdict(&repo), "safe", "{path}");
+    }
+}
+
+#[test]
+fn a_chart_that_has_its_workload_create_an_object_is_no_guess() {
+    for (fields, values, expected) in [
+        ("args: [--secret=login]", "{}", "safe"),
+        ("envFrom: [{secretRef: {name: login}}]", "{}", "check"),
+        (
+            "args: ['{{ .Values.flag }}']",
+            "{flag: --secret=login}",
+            "check",
+        ),
+    ] {
+        let repo = crate::values::repository(&format!("values: {values}"));
+        let template = operator("vault", fields, "") + &reader("default/web", "secretRef", "login");
+        repo.write("chart/templates/all.yaml", template);
+        let release = repo.read("cluster/shop.yaml");
+        repo.write("cluster/shop.yaml", "");
+        repo.commit();
+        repo.write("cluster/shop.yaml", release);
+        assert_eq!(verdict(&repo), expected, "{fields}");
+    }
+}
+
+#[test]
+fn a_guess_that_the_base_relies_on_is_not_new() {
+    let uses = |name: &str| {
+        let path = format!("default/{name}");
+        reader(&path, "secretRef", "login")
+            + &object("volsync.backube/v1alpha1", "ReplicationSource", &path, "")
+    };
+    let repo = cluster(&(release("default/volsync") + &uses("web")));
+    repo.commit();
+    repo.write("cluster/mail.yaml", uses("mail"));
+    assert!(!run(&repo, &["review", "--base", "HEAD"]).contains("only a guess"));
+}
+
+#[test]
+fn a_new_variable_that_only_a_webhook_may_define_is_a_warning() {
+    let hook = "webhooks: [{name: a.example.org, sideEffects: None, admissionReviewVersions: [v1], \
+        failurePolicy: Ignore, clientConfig: {url: 'https://example.org'}, rules: [{operations: [CREATE], \
+        apiGroups: [kustomize.toolkit.fluxcd.io], apiVersions: [v1], resources: [kustomizations]}]}]";
+    let uses = |path: &str, name: &str| {
+        object(
+            "v1",
+            "ConfigMap",
+            path,
+            &format!("data: {{a: 'x${{{name}}}'}}"),
+        )
+    };
+    let repo = cluster(&uses("default/web", "REGION"));
+    repo.write(
+        "cluster/shop.yaml",
+        kustomization("shop", "postBuild: {substitute: {A: b}}"),
+    );
+    repo.write(
+        "cluster/hook.yaml",
+        object(
+            "admissionregistration.k8s.io/v1",
+            "MutatingWebhookConfiguration",
+            "variables",
+            hook,
+        ),
+    );
+    repo.commit();
+    repo.write("shop/more.yaml", uses("default/mail", "REGION"));
+    assert_finds(&repo, BASE, &[]);
+    repo.write("shop/more.yaml", uses("default/mail", "DOMAIN"));
+    assert_finds(&repo, &[], &[]);
+    assert_finds(&repo, BASE, &["warning FL-S001"]);
+}
+
+#[test]
+fn a_new_cluster_has_one_warning_per_guess() {
+    let teams = ["red", "green", "blue", "white", "black"];
+    let needs = teams.map(|team| core("ConfigMap", &format!("billing-{team}/a")));
+    let repo = cluster(&needs.concat());
+    repo.write("cluster/billing.yaml", remote("billing"));
+    repo.commit();
+    for file in ["flux-system/gotk-sync.yaml", "shop.yaml", "billing.yaml"] {
+        let text = repo.read(&format!("cluster/{file}"));
+        repo.write(
+            format!("annex/{file}"),
+            text.replace("./cluster", "./annex"),
+        );
+    }
+    let review = run(&repo, &["review", "--base", "HEAD"]);
+    assert_eq!(review.matches("warning[FL-G004]").count(), 1, "{review}");
+    assert!(
+        review.contains("5 new needs rely on the same guess"),
+        "{review}"
+    );
+}

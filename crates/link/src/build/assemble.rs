@@ -12,7 +12,7 @@ use rustc_hash::FxHashMap;
 use schedule::Graph;
 use validation::Validation;
 
-use crate::build::base::Base;
+use crate::build::base::History;
 use crate::build::contracts::Contracts;
 use crate::build::controllers::Controllers;
 
@@ -55,17 +55,18 @@ impl<'a> Linked<'a> {
             (world, config, Catalog::built_in()),
             options,
             || validation,
-            None,
+            History::Unknown,
         )
     }
 
-    /// Builds the dependency graph for a cluster that has applied `base`, or for an empty one.
+    /// Builds the dependency graph for a cluster with a history.
     pub(crate) fn after(
         (world, config, catalog): (&'a RenderedEntrypoint, &'a Config, &Catalog),
         options: Options<'a>,
         validate: impl FnOnce() -> Validation + Send,
-        base: Option<&Base<'_>>,
+        history: History<'_, '_>,
     ) -> Self {
+        let base = history.base();
         let components = world.components.iter().enumerate();
         let ranked = if world.standalone {
             Vec::new()
@@ -137,6 +138,7 @@ impl<'a> Linked<'a> {
             missing: BTreeMap::new(),
             additions: Default::default(),
             assumed_variables: BTreeMap::new(),
+            new_variables: Default::default(),
             assumptions: Vec::new(),
             broken_references: Vec::new(),
             declared,
@@ -149,7 +151,7 @@ impl<'a> Linked<'a> {
             ranges,
             is_incomplete,
         };
-        linked.assume_variables();
+        linked.assume_variables(history);
         if let Some(base) = base {
             linked.additions = base.additions(&linked);
         }
@@ -161,7 +163,7 @@ impl<'a> Linked<'a> {
         );
         // The decisions depend on the declared order of components, which they do not change.
         let is_stale =
-            linked.decide_needs(base) | linked.assume_in_deadlocks() | linked.check_references();
+            linked.decide_needs(history) | linked.assume_in_deadlocks() | linked.check_references();
         let ((graph, suspects), (assumptions, runtime)) = rayon::join(
             || {
                 (

@@ -15,6 +15,26 @@ use crate::types::{ClusterResourceRef, Export, Missing, ProducedBy, ProviderEvid
 /// The kinds whose Secrets stay when they are deleted, because cert-manager sets no owner.
 const LEAVE_SECRETS: [&str; 3] = ["Certificate", "Gateway", "Ingress"];
 
+/// What a cluster ran before the revision that is linked.
+#[derive(Clone, Copy)]
+pub enum History<'a, 'b> {
+    /// There is no base revision.
+    Unknown,
+    /// The change adds the cluster.
+    NewCluster,
+    /// The cluster has applied this revision.
+    Applied(&'b Base<'a>),
+}
+
+impl<'a, 'b> History<'a, 'b> {
+    pub(crate) fn base(self) -> Option<&'b Base<'a>> {
+        match self {
+            History::Applied(base) => Some(base),
+            History::Unknown | History::NewCluster => None,
+        }
+    }
+}
+
 /// The revision that the cluster has applied.
 pub struct Base<'a> {
     pub(crate) linked: &'a Linked<'a>,

@@ -10,9 +10,10 @@ use rustc_hash::FxHashSet;
 
 use crate::build::component_index::{Topic, content, words};
 use crate::build::linked::Linked;
+use crate::build::permitted::Names;
 use crate::types::{
-    AssumptionBasis, Cause, ClusterResourceRef, Event, Import, KindKey, NameKey, Need, Phase,
-    ProviderEvidence, ResourceRef, component_key, has_value, is_custom,
+    AssumptionBasis, Cause, ClusterResourceRef, Event, Import, NameKey, Need, Phase,
+    ProviderEvidence, ResourceRef, component_key, has_value,
 };
 
 /// Words that do not relate one name to another.
@@ -62,7 +63,7 @@ impl Linked<'_> {
             Some(AssumptionBasis::GuessedRoot.because(reason, import.span))
         };
         let by_workload = || {
-            let operator = self.component(self.creating_workload(need)?)?;
+            let operator = self.component(self.creating_workload(need, Names::Mentioned)?)?;
             let kind = need.item.kind();
             let reason = eco_format!("a workload of `{}` may create {kind}s", operator.key);
             Some(AssumptionBasis::Operator.because(reason, operator.span()))
@@ -74,6 +75,10 @@ impl Linked<'_> {
             .or_else(|| self.custom_resource(need).map(ProviderEvidence::of_object))
             .or_else(|| {
                 Some(self.evidence_of(self.unrendered_provider(need)?, "is a likely provider"))
+            })
+            .map(|evidence| ProviderEvidence {
+                is_guess: !self.is_created_by_own_chart(need),
+                ..evidence
             })
     }
 
@@ -120,64 +125,6 @@ impl Linked<'_> {
                 Cause::DependsOn { .. } => is_on_platform && !self.given.has_bootstrap(&home),
                 _ => false,
             }
-    }
-
-    /// Returns the component of an operator that is known to create a CRD or the namespace, or of a
-    /// workload with permission to create the object.
-    fn creating_workload(&self, need: Need<'_>) -> Option<usize> {
-        let home = match need.item.kind() {
-            "Namespace" => need.name,
-            _ => need.namespace,
-        };
-        let projects: Vec<&str> = self.exports.catalog.namespace_creators(home).collect();
-        let is_project = |name| projects.iter().any(|it| contains_words(name, it));
-        let crd_creators =
-            |name: &str| (self.exports.permissions).possible_crd_creators(need.cluster, name);
-        match need.item {
-            item if !item.is_flux() && !projects.is_empty() => (self.ranked.iter().copied())
-                .find(|at| self.names(&self.world.components[*at]).any(is_project)),
-            ResourceRef::Crd { group, kind } => {
-                crd_creators(&format!("{}.{group}", plural_of(kind)))
-                    .into_iter()
-                    .find(|at| self.is_related(&self.world.components[*at], need.item))
-            }
-            item if item.defined_group().is_some() => crd_creators(need.name).pop(),
-            ResourceRef::Object { group, .. } if group.is_empty() || is_custom(group) => {
-                self.permitted_workload(need, group)
-            }
-            _ => None,
-        }
-    }
-
-    /// Looks for a workload that may create an object: in the consumer's component, or through a
-    /// Role in the object's namespace.
-    fn permitted_workload(&self, need: Need<'_>, group: &str) -> Option<usize> {
-        let consumers = || need.imports.iter().map(|import| import.component);
-        // A name in the values refers to an object that the user provides.
-        let is_input = (consumers().map(|at| &self.world.components[at]))
-            .any(|consumer| consumer.key.name != need.name && values_name(consumer, need.name));
-        // An operator does not create what its resources give it as input.
-        let readers: FxHashSet<_> = (need.readers().filter_map(|id| self.world.object(id)))
-            .map(|it| KindKey::new(need.cluster, &it.identity.group, &it.identity.kind))
-            .collect();
-        let operators: Vec<_> = (readers.iter())
-            .flat_map(|kind| self.exports.controllers_of(kind))
-            .map(|export| (export.component, export.object))
-            .collect();
-        let plural = plural_of(need.item.kind());
-        let mut creators = (self.exports.permissions).creators(need.cluster, group, &plural);
-        let (workload, _) = creators.find(|(workload, grant)| {
-            let at = workload.component;
-            let is_near = match &grant.namespace {
-                Some(namespace) => namespace == need.namespace,
-                None => consumers().any(|consumer| consumer == at),
-            };
-            !is_input
-                && is_near
-                && !operators.contains(&(at, Some(workload.object)))
-                && self.is_in_time(at, need)
-        })?;
-        Some(workload.component)
     }
 
     /// Operators name the objects that they create after the custom resource, or as it specifies.
@@ -327,7 +274,7 @@ impl Linked<'_> {
     }
 
     /// Returns the names of a component, its chart or path, its source and its unavailable bases.
-    fn names<'s>(&'s self, component: &'s Component) -> impl Iterator<Item = &'s str> {
+    pub(crate) fn names<'s>(&'s self, component: &'s Component) -> impl Iterator<Item = &'s str> {
         let own = [
             Some(&component.key.name),
             component.chart(),
@@ -369,22 +316,8 @@ impl Linked<'_> {
     }
 }
 
-/// Returns the conventional resource name of a kind.
-fn plural_of(kind: &str) -> EcoString {
-    let singular = kind.to_lowercase();
-    match singular.strip_suffix('y') {
-        Some(stem) => eco_format!("{stem}ies"),
-        None => eco_format!("{singular}s"),
-    }
-}
-
 fn is_flux_object(object: &Object) -> bool {
     kubeapi::is_flux(&object.identity.group)
-}
-
-/// Whether a name occurs in the inline values of a release.
-pub(crate) fn values_name(component: &Component, name: &str) -> bool {
-    (component.field(&["spec", "values"])).is_some_and(|values| has_value(values, name))
 }
 
 fn distinctive(name: &str) -> impl Iterator<Item = &str> {

@@ -149,6 +149,8 @@ fn from_fact(fact: &BootstrapFact) -> ProviderEvidence {
     };
     ProviderEvidence {
         location: EvidenceLocation::Line(fact.file.clone(), fact.line, fact.origin),
+        // A script computes a part of the name.
+        is_guess: matches!(&fact.provides, Provision::Object { name, .. } if name.contains('*')),
         ..AssumptionBasis::Bootstrap.because(reason, Span::NONE)
     }
 }

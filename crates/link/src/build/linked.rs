@@ -78,6 +78,8 @@ pub struct Linked<'a> {
     pub(crate) additions: FxHashSet<ClusterResourceRef>,
     /// The components whose undefined variables are assumed to be defined.
     pub(crate) assumed_variables: BTreeMap<usize, ProviderEvidence>,
+    /// The assumed variables that the change adds, each with its component.
+    pub(crate) new_variables: FxHashSet<(usize, EcoString)>,
     pub(crate) assumptions: Vec<Assumption>,
     pub(crate) broken_references: Vec<BrokenReference>,
     /// The imports that only the catalog describes, by index.

@@ -24,6 +24,7 @@ pub(crate) mod links;
 pub(crate) mod namespaces;
 pub(crate) mod needs;
 pub(crate) mod order;
+pub(crate) mod permitted;
 pub(crate) mod preexisting;
 pub(crate) mod quota;
 pub(crate) mod rbac;

@@ -11,9 +11,10 @@ use model::Provision;
 use rustc_hash::FxHashMap;
 use schedule::Producer;
 
-use crate::build::base::{Base, InBase};
+use crate::build::base::{History, InBase};
 use crate::build::component_index::Topic;
 use crate::build::linked::Linked;
+use crate::build::permitted::Names;
 use crate::build::resolve::Providers;
 use crate::build::suspects::is_one_edit;
 use crate::types::{
@@ -52,7 +53,15 @@ impl Linked<'_> {
 
     /// Whether a rule must report the import as missing.
     pub fn is_missing(&self, import: &Import) -> bool {
-        self.is_checked(import) && matches!(self.state(import), ImportState::Missing)
+        self.is_checked(import)
+            && (matches!(self.state(import), ImportState::Missing) || self.is_new_guess(import))
+    }
+
+    /// Whether the change adds a need that only a guess satisfies. It is reported, and the graph
+    /// continues as if the guess were right.
+    pub(crate) fn is_new_guess(&self, import: &Import) -> bool {
+        self.missing.contains_key(&import.place)
+            && matches!(self.state(import), ImportState::Assumed(_))
     }
 
     /// Returns the decision on an import that a rule must report.
@@ -118,7 +127,8 @@ impl Linked<'_> {
     }
 
     /// Decides each resource without a producer. Returns whether there are any.
-    pub(crate) fn decide_needs(&mut self, base: Option<&Base<'_>>) -> bool {
+    pub(crate) fn decide_needs(&mut self, history: History<'_, '_>) -> bool {
+        let base = history.base();
         let mut needs: BTreeMap<&ClusterResourceRef, Vec<&Import>> = BTreeMap::new();
         for import in &self.imports {
             let is_unresolved = || match self.providers_of(import) {
@@ -138,7 +148,7 @@ impl Linked<'_> {
             let decision = self.decide(need, &in_base);
             *outside.entry(family(need)).or_default() += usize::from(match &decision {
                 Ok(found) => !found.is_in_git() && found.basis != AssumptionBasis::Credentials,
-                Err(gap) => !matches!(gap, Gap::Slip(_) | Gap::Removed(..)),
+                Err(gap) => !matches!(gap, Gap::Slip(_) | Gap::Removed(..) | Gap::Permitted(_)),
             });
             decided.push((need, in_base, decision));
         }
@@ -146,6 +156,19 @@ impl Linked<'_> {
         for (need, in_base, decision) in decided {
             let gap = match (decision, &in_base) {
                 (Ok(evidence), _) => {
+                    // A running cluster shows that its needs are met somehow. Nothing shows that
+                    // for a need that the change adds.
+                    let is_new = matches!(history, History::NewCluster)
+                        || self.additions.contains(need.resource);
+                    if let Some(guess) = evidence.guess().filter(|_| is_new) {
+                        let decision = Missing {
+                            gap: Gap::Guessed(guess),
+                            is_error: false,
+                            is_existing: false,
+                            is_live: false,
+                        };
+                        missing.insert(need.resource.clone(), decision);
+                    }
                     assumed.insert(need.resource.clone(), evidence);
                     continue;
                 }
@@ -216,7 +239,12 @@ impl Linked<'_> {
             return Err(Gap::Slip(slip));
         }
         close.ok_or_else(|| {
-            (self.unreadable_dependency(need)).map_or(Gap::Unexplained, Gap::Unreadable)
+            // The name may be in the workload's program, so its absence is not proven.
+            let permitted = || self.creating_workload(need, Names::Any).filter(|_| assumes);
+            self.unreadable_dependency(need)
+                .map(Gap::Unreadable)
+                .or_else(|| permitted().map(Gap::Permitted))
+                .unwrap_or(Gap::Unexplained)
         })
     }
 
@@ -228,7 +256,11 @@ impl Linked<'_> {
             && matches!(item, ResourceRef::Object { group, kind, .. } if kubeapi::is_builtin(group) || kind.ends_with("Class"));
         match gap {
             Gap::Removed(_, None) | Gap::Slip(_) => true,
-            Gap::Removed(_, Some(_)) | Gap::Unreadable(_) | Gap::Unmanaged => false,
+            Gap::Removed(_, Some(_))
+            | Gap::Unreadable(_)
+            | Gap::Permitted(_)
+            | Gap::Guessed(_)
+            | Gap::Unmanaged => false,
             Gap::Unexplained if is_often_external && !self.config.strict => false,
             Gap::Unexplained if is_pod_secret && !self.config.strict => {
                 self.is_known(&import.place.cluster) && !self.config.externals.is_empty()

@@ -42,6 +42,11 @@ impl Grant {
             })
     }
 
+    /// Whether `resourceNames` has a name.
+    pub(crate) fn lists(&self, name: &str) -> bool {
+        self.names.iter().any(|known| known == name)
+    }
+
     /// Whether the rule allows creating objects of a resource.
     fn may_create(&self, group: &str, plural: &str) -> bool {
         self.creates
@@ -73,7 +78,8 @@ pub(crate) struct Workload {
     pub object: usize,
     /// The location of its `serviceAccountName`.
     pub span: Span,
-    grants: Vec<Grant>,
+    /// The permissions of its ServiceAccount.
+    pub grants: Vec<Grant>,
 }
 
 impl Workload {

@@ -58,6 +58,7 @@ impl Linked<'_> {
                 import: at,
                 usage,
                 is_certain: match declared {
+                    _ if self.is_new_guess(import) => false,
                     Some(declared) if declared.is_tolerated => false,
                     Some(declared) if declared.failure.is_some() => true,
                     _ => self.is_certain(import, usage, &defect),

@@ -143,7 +143,7 @@ impl SearchIndex {
             && !target.item.is_flux()
         {
             let reason = "a name with an unknown variable may expand to it";
-            let evidence = AssumptionBasis::Unrendered.because(reason, span);
+            let evidence = AssumptionBasis::Unrendered.because(reason, span).guessed();
             let pattern = (
                 yaml::unknown::replace(name, "*").into(),
                 ANY_NAMESPACE.into(),

@@ -2,11 +2,13 @@
 
 use ecow::eco_format;
 use model::{Component, Problem, State};
+use rustc_hash::FxHashSet;
 use validation::Diagnostic;
 use yaml::{Node, Span};
 
-use crate::build::close_provider::values_name;
+use crate::build::base::History;
 use crate::build::linked::Linked;
+use crate::build::permitted::values_name;
 use crate::types::{
     AssumptionBasis, Cause, Deployed, ProviderEvidence, ResourceRef, has_value, items_at,
 };
@@ -51,7 +53,7 @@ impl Linked<'_> {
 
     /// Assumes the variables that a mutating webhook may add to Kustomizations, and drops the
     /// violations of values that contain them.
-    pub(crate) fn assume_variables(&mut self) {
+    pub(crate) fn assume_variables(&mut self, history: History<'_, '_>) {
         if self.config.strict {
             return;
         }
@@ -68,12 +70,28 @@ impl Linked<'_> {
             let component = &world.components[*at];
             let names = Some(&names[*at])
                 .filter(|it| !it.is_empty() && component.supports_substitution())?;
-            Some((*at, self.webhook_evidence(component, names)?))
+            Some((*at, self.webhook_evidence(component, names)?.guessed()))
         });
         self.assumed_variables = assumed.collect();
         self.validation.diagnostics.retain(|it| {
             !self.assumed_variables.contains_key(&it.component.index()) || variable(it).is_none()
         });
+        let before = match history {
+            History::Unknown => return,
+            History::NewCluster => &[][..],
+            History::Applied(base) => &base.linked.world.components,
+        };
+        let known: FxHashSet<_> = before
+            .iter()
+            .flat_map(|old| undefined(old).map(|name| (&old.home, name)))
+            .collect();
+        for at in self.assumed_variables.keys() {
+            let component = &world.components[*at];
+            let added =
+                undefined(component).filter(|name| !known.contains(&(&component.home, *name)));
+            self.new_variables
+                .extend(added.map(|name| (*at, name.into())));
+        }
     }
 
     /// Looks for a webhook that mutates Kustomizations, or for an unrendered release whose values

@@ -113,9 +113,10 @@ impl Linked<'_> {
             return (Vec::new(), Vec::new());
         };
         let candidates = self.possible_producers_of(found);
-        match self.is_missing(found) {
-            true => (Vec::new(), candidates),
-            false => (candidates, Vec::new()),
+        if self.is_missing(found) && !self.is_new_guess(found) {
+            (Vec::new(), candidates)
+        } else {
+            (candidates, Vec::new())
         }
     }
 }

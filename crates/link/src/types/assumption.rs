@@ -4,6 +4,7 @@ use ecow::{EcoString, eco_format};
 use model::{FactOrigin, Object};
 use yaml::{SourceMap, Span};
 
+use crate::types::missing::Guess;
 use crate::types::resource::{ClusterResourceRef, ResourceRef};
 
 /// Something that the analysis relies on although no rendered component provides it in time.
@@ -34,6 +35,8 @@ pub struct ProviderEvidence {
     pub(crate) is_stopped: bool,
     /// The unrendered component that is the likely provider.
     pub(crate) producer: Option<usize>,
+    /// Whether the provider is only likely, because it does not name the resource.
+    pub(crate) is_guess: bool,
 }
 
 #[derive(Clone, Debug)]
@@ -48,6 +51,23 @@ impl ProviderEvidence {
     pub(crate) fn of_object(object: &Object) -> Self {
         let reason = eco_format!("{} is a likely provider", ResourceRef::of(&object.identity));
         AssumptionBasis::Operator.because(reason, object.node.span)
+    }
+
+    /// Marks the provider as only likely.
+    pub(crate) fn guessed(self) -> Self {
+        ProviderEvidence {
+            is_guess: true,
+            ..self
+        }
+    }
+
+    /// Returns the guess that the evidence rests on, if the provider is only likely.
+    pub(crate) fn guess(&self) -> Option<Guess> {
+        self.is_guess.then(|| Guess {
+            basis: self.basis,
+            reason: self.reason.clone(),
+            producer: self.producer,
+        })
     }
 
     /// Whether the provider is a component or one of its objects.
@@ -105,6 +125,7 @@ impl AssumptionBasis {
             location: EvidenceLocation::Span(span),
             is_stopped: false,
             producer: None,
+            is_guess: false,
         }
     }
 

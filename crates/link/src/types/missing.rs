@@ -6,7 +6,7 @@ use ecow::EcoString;
 use rustc_hash::FxHashMap;
 use yaml::Span;
 
-use crate::types::ClusterResourceRef;
+use crate::types::{AssumptionBasis, ClusterResourceRef};
 
 /// The evidence in Git about a resource that nothing provides.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -17,10 +17,25 @@ pub enum Gap {
     Slip(Slip),
     /// Its consumers depend on this component, whose source is unavailable.
     Unreadable(usize),
+    /// A workload of this component has permission to create its kind, but does not mention it.
+    Permitted(usize),
+    /// The change adds the need, and only a likely provider satisfies it.
+    Guessed(Guess),
     /// Git manages nothing of its kind, or it belongs to the platform.
     Unmanaged,
     /// Nothing.
     Unexplained,
+}
+
+/// The reason to assume something that no provider names exactly.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Guess {
+    /// The category of the evidence.
+    pub basis: AssumptionBasis,
+    /// The evidence as a clause.
+    pub reason: EcoString,
+    /// The unrendered component that is the likely provider.
+    pub producer: Option<usize>,
 }
 
 /// A mistake that explains a missing resource.

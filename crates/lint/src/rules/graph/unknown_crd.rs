@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use ecow::{EcoString, eco_format};
+use link::internal::{self, Gap};
 use link::{Cause, Import, Linked, ResourceRef};
 use rustc_hash::FxHashSet;
 
@@ -34,25 +35,27 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
         .filter(|deadlock| !is_reported_elsewhere(linked, deadlock))
         .flat_map(|deadlock| deadlock.imports.iter().copied())
         .collect();
-    let mut groups: BTreeMap<Group<'_>, Vec<&Import>> = BTreeMap::new();
+    let mut groups: BTreeMap<(Group<'_>, bool), Vec<&Import>> = BTreeMap::new();
     for (at, import) in linked.imports.iter().enumerate() {
         let ResourceRef::Crd { group, .. } = &import.place.item else {
             continue;
         };
         if import.cause == Cause::CustomResource
             && !reported.contains(&at)
-            && linked.is_missing(import)
+            && let Some(missing) = internal::missing(linked, import)
         {
             let cluster = &import.place.cluster;
             let partly = !linked.exports.kinds_of_group(cluster, group).is_empty();
+            // A new kind that a guess satisfies must not share the status or severity of others.
+            let is_guessed = matches!(missing.gap, Gap::Guessed(_));
             groups
-                .entry((cluster, group, partly))
+                .entry(((cluster, group, partly), is_guessed))
                 .or_default()
                 .push(import);
         }
     }
-    for ((cluster, group, partly), imports) in groups {
-        report(linked, (cluster, group, partly), &imports, sink);
+    for ((group, _), imports) in groups {
+        report(linked, group, &imports, sink);
     }
 }
 

@@ -4,6 +4,7 @@ use std::cell::LazyCell;
 use std::collections::BTreeMap;
 
 use ecow::{EcoString, eco_format};
+use link::internal::guessed_variable;
 use link::{Linked, Providers, ResourceRef};
 use model::{Component, ComponentId, Identity, Problem};
 use yaml::{Node, Span};
@@ -52,10 +53,10 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
                 });
             }
         }
-        for (name, uses) in variables
-            .into_iter()
-            .filter(|_| !linked.assumes_variables(at))
-        {
+        if linked.assumes_variables(at) {
+            variables.retain(|name, _| guessed_variable(linked, at, name).is_some());
+        }
+        for (name, uses) in variables {
             report(linked, at, component, name, &uses, &spellings, sink);
         }
         for problem in &component.problems {
@@ -140,16 +141,20 @@ fn report(
          `$${{{variable}}}` or annotate the object with \
          `kustomize.toolkit.fluxcd.io/substitute: disabled`"
     );
-    if first.strict && is_certain {
+    let guess = guessed_variable(linked, at, &variable.into());
+    if first.strict && is_certain && guess.is_none() {
         report = report.blocks([link::Event::Component(at, link::Phase::Start)]);
     }
-    report
+    report = report
         .premise(Premise::Entrypoint)
         .cause(variable)
         .help(help)
         .correct(correction, spans)
-        .external(external.flatten())
-        .done();
+        .external(external.flatten());
+    match guess {
+        Some(guess) => report.guessed(&guess).done(),
+        None => report.done(),
+    }
 }
 
 /// Finds a source outside Git that may define the variable: one declared external, or an
