@@ -2,7 +2,7 @@
 
 use std::fmt::Write;
 
-use lint::internal::{hashable, hashable_source};
+use lint::internal::{FirstError, Former, former, hashable, hashable_source};
 use lint::{Finding, Member};
 use sha2::{Digest, Sha256};
 use yaml::{SourceMap, Span};
@@ -30,6 +30,42 @@ pub(crate) fn member_fingerprint(
     source_map: &SourceMap,
 ) -> String {
     Secrets::Replaced.member(finding, member, source_map)
+}
+
+/// Returns the fingerprints that earlier releases may have given to a member.
+pub(crate) fn former_fingerprints(
+    finding: &Finding,
+    member: &Member,
+    source_map: &SourceMap,
+) -> Vec<String> {
+    let mut all = vec![Secrets::Hashed.member(finding, member, source_map)];
+    if let Some(Former::Key(key)) = former(member) {
+        let mut masked = member.clone();
+        masked.key = key.clone();
+        all.push(Secrets::Hashed.member(finding, &masked, source_map));
+    }
+    all
+}
+
+/// Returns the fingerprints that earlier releases gave to the failed build of a finding: as a
+/// member, and as an entry without members.
+pub(crate) fn build_fingerprints(
+    finding: &Finding,
+    first: &FirstError,
+    source_map: &SourceMap,
+) -> [String; 2] {
+    let names: Vec<&str> = first.names.iter().map(|name| name.as_str()).collect();
+    let (subject, joined) = (subject(first.span, source_map), names.join("\n"));
+    [vec![joined.as_str()], names].map(|names| {
+        let names = subject.as_deref().map_or(names, |text| vec![text]);
+        hash(
+            finding,
+            finding.components.first(),
+            first.object.as_ref(),
+            &names,
+            Secrets::Hashed,
+        )
+    })
 }
 
 /// The treatment of secret values in a fingerprint.

@@ -12,6 +12,9 @@ use crate::fingerprint::{fingerprint, member_fingerprint};
 /// The version of the format. Version 1 has no members.
 const VERSION: u32 = 2;
 
+/// The rule for failed builds.
+pub(crate) const BUILD_FAILED: &str = "FL-G008";
+
 /// A set of recorded findings.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Baseline {
@@ -35,10 +38,29 @@ pub(crate) struct Entry {
     #[serde(default)]
     pub message: String,
     pub fingerprint: String,
-    #[serde(default = "one", skip_serializing_if = "is_one")]
-    pub count: usize,
+    /// The number of findings, by default one.
+    ///
+    /// An entry of a failed build states it to show that the baseline lists every error of that
+    /// build. Earlier releases recorded only the first, and they reject any new key.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub count: Option<usize>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub members: Vec<Member>,
+    /// Whether this run has added errors of the build to an entry that recorded only the first.
+    #[serde(skip)]
+    pub had_unlisted_errors: bool,
+}
+
+impl Entry {
+    pub fn count(&self) -> usize {
+        self.count.unwrap_or(1)
+    }
+
+    /// Sets the count, once `members` has everything that the entry stands for.
+    pub fn set_count(&mut self, count: usize) {
+        let lists_errors = self.rule == BUILD_FAILED && !self.members.is_empty();
+        self.count = (count != 1 || lists_errors).then_some(count);
+    }
 }
 
 /// A recorded [`lint::Member`].
@@ -62,14 +84,6 @@ pub(crate) fn members(finding: &Finding, source_map: &SourceMap) -> Vec<Member> 
             fingerprint: member_fingerprint(finding, member, source_map),
         })
         .collect()
-}
-
-fn one() -> usize {
-    1
-}
-
-fn is_one(count: &usize) -> bool {
-    *count == 1
 }
 
 /// The recorded severity.
@@ -143,7 +157,7 @@ impl Baseline {
             entries
                 .entry((new.fingerprint.clone(), new.severity))
                 .and_modify(|entry| {
-                    entry.count += 1;
+                    entry.set_count(entry.count() + 1);
                     entry.members.extend_from_slice(&new.members);
                 })
                 .or_insert(new);
@@ -194,7 +208,7 @@ impl Baseline {
 
     /// Returns the number of recorded findings.
     pub fn len(&self) -> usize {
-        self.entries.iter().map(|entry| entry.count).sum()
+        self.entries.iter().map(Entry::count).sum()
     }
 
     /// Whether no findings are recorded.
@@ -206,7 +220,7 @@ impl Baseline {
 fn entry(finding: &Finding, source_map: &SourceMap) -> Entry {
     let at = finding.span.and_then(|span| source_map.location(span));
     let component = finding.components.first().map(ToString::to_string);
-    Entry {
+    let mut entry = Entry {
         entrypoint: directory(&finding.entrypoint),
         rule: finding.rule.into(),
         component: component.unwrap_or_default(),
@@ -215,9 +229,12 @@ fn entry(finding: &Finding, source_map: &SourceMap) -> Entry {
         severity: finding.severity.into(),
         message: finding.message.to_string(),
         fingerprint: fingerprint(finding, source_map),
-        count: 1,
+        count: None,
         members: members(finding, source_map),
-    }
+        had_unlisted_errors: false,
+    };
+    entry.set_count(1);
+    entry
 }
 
 /// Returns the entrypoint's path, with `.` for the repository root.

@@ -40,6 +40,7 @@ pub(crate) fn group_size(entry: &Entry) -> usize {
     count.and_then(|count| count.parse().ok()).unwrap_or(1)
 }
 
-fn quoted(entry: &Entry) -> impl Iterator<Item = &str> {
+/// Iterates over the names in an entry's message.
+pub(crate) fn quoted(entry: &Entry) -> impl Iterator<Item = &str> {
     entry.message.split('`').skip(1).step_by(2)
 }

@@ -77,14 +77,16 @@ fn different_findings_are_new_and_fixed_ones_are_stale() {
 }
 
 #[test]
-fn a_finding_that_got_worse_is_new() {
+fn a_finding_that_got_worse_is_new_and_its_entry_is_not_stale() {
     let baseline = record(&[("clusters/main/settings.yaml", LOST)]);
     let milder = baseline.text().replace("\"error\"", "\"warning\"");
     let milder = Baseline::parse(&milder).unwrap();
-    assert_eq!(
-        compare(&milder, &[("clusters/main/settings.yaml", LOST)]),
-        (1, 0, 1)
-    );
+    let (mut findings, source_map) = check(&[("clusters/main/settings.yaml", LOST)]);
+    let mut matching = Matching::new(&milder);
+    matching.suppress(&mut findings, &source_map);
+    assert!(findings[0].details[0].message.contains("severity rose"));
+    let stale = matching.stale(|_| true, |_| true);
+    assert_eq!((stale.gone, stale.rest), (0, milder));
 }
 
 #[test]

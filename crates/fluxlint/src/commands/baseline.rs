@@ -52,8 +52,8 @@ pub fn write(path: &Path, analysis: &Analysis) -> Result<(), Error> {
     )
 }
 
-/// Suppresses the recorded findings. Stale entries are removed from the file with
-/// `--update-baseline`, and are otherwise returned as a notice.
+/// Suppresses the recorded findings. `--update-baseline` removes stale entries from the file, and
+/// migrates those of earlier releases. Without it, a notice names what it would change.
 pub fn apply(
     args: &BaselineArgs,
     project: &Project,
@@ -70,14 +70,19 @@ pub fn apply(
         _ => read(path)?,
     };
     let stale = analysis.apply_shard_baseline(&baseline, rules);
-    match (stale.gone, args.update_baseline) {
-        (0, _) => Ok(None),
-        (_, true) => output::write_verbatim(&stale.rest.text(), Some(path)).map(|()| None),
-        (_, false) => {
-            let name = configured.map_or(path.as_path(), Path::new);
-            Ok(Some(stale_notice(name, &stale)))
+    if args.update_baseline {
+        if stale.rest != baseline {
+            output::write_verbatim(&stale.rest.text(), Some(path))?;
         }
+        return Ok(None);
     }
+    let name = configured.map_or(path.as_path(), Path::new);
+    let parts = [stale_entries(name, &stale), unlisted_errors(name, &stale)];
+    let parts: Vec<_> = parts.into_iter().flatten().collect();
+    Ok((!parts.is_empty()).then(|| Notice {
+        message: parts.join("; ").into(),
+        span: None,
+    }))
 }
 
 /// Keeps concurrent shards from overwriting each other's entries, where the file system has
@@ -91,21 +96,35 @@ fn lock(path: &Path) -> Option<File> {
     directory.lock().ok().map(|()| directory)
 }
 
-fn stale_notice(path: &Path, stale: &Stale) -> Notice {
-    let (listed, rest) = stale.names.split_at(stale.names.len().min(MAX_LISTED));
-    let more = match rest.len() {
-        0 => String::new(),
-        more => format!(" and {more} more"),
-    };
-    let message = format!(
-        "{} recorded in {} and no longer found ({}{more}); --update-baseline removes stale entries",
-        count(stale.gone, "finding is", "findings are"),
-        path.display(),
-        listed.join(", ")
-    );
-    Notice {
-        message: message.into(),
-        span: None,
+fn stale_entries(path: &Path, stale: &Stale) -> Option<String> {
+    (stale.gone > 0).then(|| {
+        format!(
+            "{} recorded in {} and no longer found ({}); --update-baseline removes stale entries",
+            count(stale.gone, "finding is", "findings are"),
+            path.display(),
+            list(&stale.names)
+        )
+    })
+}
+
+/// Names the entries that cannot tell a new error of their build from an old one.
+fn unlisted_errors(path: &Path, stale: &Stale) -> Option<String> {
+    let builds = baseline::internal::builds_with_unlisted_errors(stale);
+    let builds: Vec<_> = builds.map(|name| format!("`{name}`")).collect();
+    (!builds.is_empty()).then(|| {
+        format!(
+            "{} suppresses any error after the first in the build of {}; --update-baseline records the current ones",
+            path.display(),
+            list(&builds)
+        )
+    })
+}
+
+fn list(names: &[String]) -> String {
+    let (listed, rest) = names.split_at(names.len().min(MAX_LISTED));
+    match rest.len() {
+        0 => listed.join(", "),
+        more => format!("{} and {more} more", listed.join(", ")),
     }
 }
 

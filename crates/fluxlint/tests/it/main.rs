@@ -16,6 +16,8 @@ mod build_output;
 mod capabilities;
 mod catalog;
 mod check;
+#[cfg(unix)]
+mod checkouts;
 mod comment;
 mod common;
 mod conventions;
@@ -31,6 +33,7 @@ mod environments;
 mod examples;
 mod failed_builds;
 mod fix;
+mod fix_limits;
 mod formats;
 #[cfg(unix)]
 mod gitea;
@@ -50,6 +53,7 @@ mod moved_cluster;
 mod needs;
 mod netpol;
 mod observed;
+mod old_baselines;
 #[cfg(feature = "cluster")]
 mod operator;
 mod package_advice;
@@ -84,3 +88,5 @@ mod verify;
 mod watch;
 mod why;
 mod workflows;
+#[cfg(unix)]
+mod writes;
