@@ -8,7 +8,7 @@ pub use crate::account::{Account, ClusterAccount, Gap, Reviewed, Weight, account
 use crate::checkout::Checkout;
 pub use crate::fix::{
     Analyses, Budget, ChangedFile, Decision, FileEdit, FixOptions, Fixed, QuickFix, align_fixes,
-    fix, fixes, select_findings, unfiltered,
+    fix, fixes, other_cluster_files, select_findings, unfiltered,
 };
 pub use crate::focus::Focus;
 pub use crate::ide::{

@@ -18,6 +18,7 @@ mod entry;
 mod escape;
 mod excerpt;
 mod fingerprint;
+mod fixable;
 mod format;
 mod gantt;
 mod github;
@@ -62,13 +63,16 @@ pub mod internal {
     pub use crate::text::headlines;
     pub use crate::text::render as text;
     pub use crate::timing::render as timing_text;
-    pub use crate::view::{InitOffer, View};
+    pub use crate::view::{FixOffer, InitOffer, View};
     pub use crate::wrap::wrap;
     pub use impact::Impact;
 
     /// The review of a change.
     pub mod review {
-        pub use crate::review::{Base, Part, Reader, Review, Shard, is_review, merge};
+        pub use crate::review::{
+            Base, Condition, Gap, Part, Reader, Review, Shard, Weight, is_review, merge,
+            reaches_no_cluster,
+        };
     }
 }
 

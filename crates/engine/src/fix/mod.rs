@@ -25,6 +25,7 @@ use files::Buffers;
 pub use files::{ChangedFile, FileEdit, QuickFix, align_fixes, fixes};
 use objection::Objection;
 use queue::Queue;
+pub use readers::other_cluster_files;
 
 /// The work after which no further fix is tried. It starts after the first analysis, which may
 /// download sources.

@@ -8,6 +8,29 @@ use super::State;
 use super::candidate::Candidate;
 use super::objection::{Objection, Symptom};
 use crate::account::{Reader, unrendered_readers};
+use crate::{Project, Snapshot};
+
+/// Returns the other cluster files of the repository, if `snapshot` is that of one. They may use the
+/// same packages, and are not discovered like entrypoints.
+pub fn other_cluster_files(project: &Project, snapshot: &Snapshot) -> Vec<String> {
+    let (Some(own), tree) = (&snapshot.packages().file, project.tree()) else {
+        return Vec::new();
+    };
+    let mut found = Vec::new();
+    // The walk fails only for a tree that could not have been rendered.
+    let _ = tree.walk("", &mut |path, _| {
+        if path != own
+            && [".yaml", ".yml"].iter().any(|end| path.ends_with(end))
+            && tree
+                .read(path)
+                .is_ok_and(|bytes| packagespec::is_cluster_file(&bytes))
+        {
+            found.push(path.to_owned());
+        }
+        true
+    });
+    found
+}
 
 /// Checks the files of a batch, and those of the fixes that it has revealed. The readers are those
 /// after all edits, so a component that they repair is no obstacle.
@@ -20,7 +43,7 @@ pub(super) fn require_rendered(
     let snapshots = Vec::from_iter(after.analyses.complete.iter().map(|it| it.snapshot()));
     let accounts = snapshots
         .iter()
-        .map(|it| unrendered_readers(&after.project, it));
+        .map(|it| (it.packages(), unrendered_readers(&after.project, it)));
     let accounts = Vec::from_iter(accounts);
     // One analysis may have the clusters that another leaves out.
     let is_rendered = |reader: &Reader| {
@@ -31,7 +54,11 @@ pub(super) fn require_rendered(
     };
     let reason = |files: &[EcoString], fixes: &[&Candidate]| {
         files.iter().find_map(|file| {
-            let mut readers = accounts.iter().flat_map(|account| account.of(file));
+            // A broken cluster file must not prevent the fixes of an unrelated one.
+            let related = accounts
+                .iter()
+                .filter(|(packages, _)| packages.file.is_none() || packages.read.contains(file));
+            let mut readers = related.flat_map(|(_, account)| account.of(file));
             let reader = readers
                 .find(|it| !is_rendered(it) && !fixes.iter().any(|fix| repairs(fix, it, before)))?;
             Some(format!(

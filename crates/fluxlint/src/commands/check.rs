@@ -119,6 +119,11 @@ impl Check<'_> {
             // This fails if no entrypoint can be discovered. A fix must not change whether it does.
             complete.extend(analyse(unfiltered.as_ref().unwrap_or(head), options).ok());
         }
+        for file in engine::internal::other_cluster_files(head, selected.snapshot()) {
+            let mut options = self.render_options.clone();
+            options.entrypoints = vec![file];
+            complete.extend(analyse(unfiltered.as_ref().unwrap_or(head), options).ok());
+        }
         baseline::apply(&self.args.baseline, head, &mut selected, &self.rules)?;
         engine::internal::select_findings(&mut selected, &self.rules);
         focus.narrow(&mut selected);

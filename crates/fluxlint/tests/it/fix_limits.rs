@@ -190,6 +190,41 @@ fn a_failing_build_can_be_repaired_from_one_cluster() {
     );
 }
 
+#[test]
+fn a_package_is_fixed_only_if_that_suits_every_cluster_file() {
+    let package = "apiVersion: kix.run/v1alpha1
+kind: Package
+metadata: {name: storefront}
+spec:
+  version: 1.0.0
+  resources: [{id: settings, template: {apiVersion: v1, kind: ConfigMap}}]
+  root: setings
+";
+    let cluster = |instance: &str| {
+        format!(
+            "apiVersion: kix.run/v1alpha1\nkind: Cluster\nmetadata: {{name: main}}\n\
+             spec: {{packages: [packages], instances: {{shop: {{web: {instance}}}}}}}\n"
+        )
+    };
+    let (path, good) = (
+        "packages/storefront/package.yaml",
+        cluster("{package: storefront}"),
+    );
+    for (other, is_fixed) in [
+        (good.clone(), true),
+        (good.replace("[packages]", "[absent]"), true),
+        (
+            cluster("{package: storefront, config: {unknown: 1}}"),
+            false,
+        ),
+    ] {
+        let repo = tree(&[(path, package), ("a.yaml", &good), ("b.yaml", &other)]);
+        let summary = fix(&repo, &["a.yaml", "--unsafe-fixes"]);
+        assert_eq!(repo.read(path) != package, is_fixed, "{other}{summary}");
+        assert_eq!(summary.contains("b.yaml"), !is_fixed, "{summary}");
+    }
+}
+
 pub fn with_data(data: &str) -> String {
     CONFIG_MAP.replace("}}", &format!("}}, {data}}}"))
 }
