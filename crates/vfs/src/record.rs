@@ -100,6 +100,10 @@ impl Backend for Recorder {
         kind
     }
 
+    fn real(&self, path: &str) -> EcoString {
+        self.tree.0.real(path)
+    }
+
     fn origin(&self, path: &str) -> EcoString {
         self.tree.0.origin(path)
     }
