@@ -50,6 +50,11 @@ impl BuildInputs {
         self.files.iter().map(|path| tree.origin(path))
     }
 
+    /// Whether a build reads this path of the artifact.
+    pub fn contains(&self, path: &str) -> bool {
+        self.files.contains(path)
+    }
+
     /// Returns the paths of the files in the artifact.
     pub fn files(&self) -> impl Iterator<Item = &EcoString> {
         self.files.iter()
@@ -111,6 +116,17 @@ impl BuildInputs {
     pub fn add_component(&mut self, object: &Node) {
         if is_of(object, KUSTOMIZE_GROUP, "Kustomization") {
             return self.add_kustomization(object);
+        }
+        // The templates of a ResourceSet often have literal paths.
+        for resource in object
+            .path(&["spec", "resources"])
+            .map_or(&[][..], Node::items)
+        {
+            match resource.str_at(&["kind"]) {
+                Some("Kustomization") => self.add_unresolved(resource),
+                Some("HelmRelease") => self.add_component(resource),
+                _ => {}
+            }
         }
         let Some(spec) = object.path(&["spec", "chart", "spec"]) else {
             return;

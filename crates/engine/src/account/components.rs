@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use ecow::{EcoString, eco_format};
 use flux::internal::Address;
 use lint::{EntrypointResult, Severity};
-use model::{Component, ComponentId, ComponentKey, RenderedEntrypoint, State};
+use model::{Component, ComponentId, ComponentKey, Object, RenderedEntrypoint, State};
 use transition::{Compared, Side};
 
 use super::{BUILD_FAILS, Gap, Weight, compile_failure};
@@ -26,7 +26,15 @@ pub(super) fn explained_failures(analysis: &Analysis) -> Explained<'_> {
 /// Returns the kind, namespace and name of each added, changed or removed object.
 fn changed_objects(compared: Compared<'_>) -> BTreeSet<[&str; 3]> {
     let transition = compared.transition;
-    let changed = transition.paired.iter().filter(|pair| pair.is_changed);
+    let changed = transition.paired.iter().filter(|pair| {
+        let versions = || {
+            compared
+                .base
+                .object(pair.base)
+                .zip(compared.head.object(pair.head))
+        };
+        pair.is_changed && !versions().is_some_and(|(old, new)| has_same_artifact(old, new))
+    });
     let current = changed
         .map(|pair| pair.head)
         .chain(transition.added.clone());
@@ -39,6 +47,17 @@ fn changed_objects(compared: Compared<'_>) -> BTreeSet<[&str; 3]> {
     identities
         .map(|it| [&*it.kind, &it.namespace, &it.name])
         .collect()
+}
+
+/// Whether two versions of a source differ only in settings that do not select its content.
+fn has_same_artifact(old: &Object, new: &Object) -> bool {
+    let selection = |source: &Object| {
+        let mut spec = source.node.get("spec")?.clone();
+        spec.remove("interval");
+        spec.remove("timeout");
+        Some(spec)
+    };
+    new.identity.group == "source.toolkit.fluxcd.io" && selection(old) == selection(new)
 }
 
 /// Whether the source, the values, the variables or the inputs of a component are among `changed`.
@@ -127,7 +146,11 @@ pub(super) fn unrendered(
             .and_then(|pair| base.component(pair.base?));
         let is_touched =
             touched.contains(&id) && !old.is_some_and(|old| only_suspends(old, component));
-        if touches_all || is_touched || reads_changed(component, &changed) {
+        let files = comparison.head().files(&head.entrypoint, id);
+        let mut behind = files.iter().flat_map(|it| &it.ingredients.sources);
+        let has_new_source =
+            behind.any(|it| changed.contains(&[&*it.kind, &it.namespace, &it.name]));
+        if touches_all || is_touched || has_new_source || reads_changed(component, &changed) {
             gaps.insert(&component.key, reason);
         }
     }
@@ -136,18 +159,20 @@ pub(super) fn unrendered(
         .collect()
 }
 
-/// Returns the address of a component's source, if that is read from the repository's own tree.
+/// Returns the address of a component's source, if the same directory is read for any address:
+/// the repository itself, or an override.
 fn own_source<'a>(
     snapshot: &'a Snapshot,
     rendered: &RenderedEntrypoint,
     id: ComponentId,
 ) -> Option<&'a Address> {
     let address = snapshot.files(&rendered.entrypoint, id)?.source.as_ref()?;
-    (address.directory.is_some() && !address.url.is_empty()).then_some(address)
+    ((address.directory.is_some() || address.is_overridden) && !address.url.is_empty())
+        .then_some(address)
 }
 
-/// Lists the sources of this repository that the change points at other content than the tree
-/// which was read for them.
+/// Lists the sources that the change points at other content than the directory which was read
+/// for them.
 pub(super) fn replaced_sources(comparison: &Comparison, compared: Compared<'_>) -> Vec<Gap> {
     let Compared {
         base,
@@ -176,7 +201,10 @@ pub(super) fn replaced_sources(comparison: &Comparison, compared: Compared<'_>) 
                 )
             }
             // A new cluster, or another name of the repository, is taken to follow this branch.
-            None if !known.is_empty() && known.iter().all(|old| old.reference != new.reference) => {
+            None if !new.is_overridden
+                && !known.is_empty()
+                && known.iter().all(|old| old.reference != new.reference) =>
+            {
                 format!(
                     "it follows `{}`, unlike the cluster's other sources",
                     revision(new)

@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use ecow::EcoString;
 use kubeapi::internal::redact::decode;
 use model::{Component, Identity, Object, Reference, RenderedEntrypoint};
+use transition::Compared;
 use vfs::Tree;
 use yaml::{Node, SourceMap, unknown};
 
@@ -17,7 +18,9 @@ use super::{Gap, Weight};
 pub(super) struct Ciphertexts {
     /// Their texts in the base. A value may have moved from one to another.
     old: Vec<String>,
-    new: BTreeMap<EcoString, String>,
+    new: BTreeSet<EcoString>,
+    /// The files of the base and the head.
+    trees: [Tree; 2],
 }
 
 impl Ciphertexts {
@@ -45,35 +48,54 @@ impl Ciphertexts {
         });
         Ciphertexts {
             old: old.into_values().collect(),
-            new,
+            new: new.into_keys().collect(),
+            trees: trees.map(vfs::internal::with_submodules),
         }
     }
 
     /// Lists the components in which a new ciphertext reaches anything but a Secret.
-    pub fn gaps(&self, head: &RenderedEntrypoint, source_map: &SourceMap) -> Vec<Gap> {
+    pub fn gaps(&self, compared: Compared<'_>, source_maps: [&SourceMap; 2]) -> Vec<Gap> {
+        let Compared {
+            base,
+            head,
+            transition,
+        } = compared;
         let mut flow = Flow {
             head,
             seen: BTreeSet::new(),
             exposed: BTreeMap::new(),
         };
-        for component in head.components.iter().filter(|_| !self.new.is_empty()) {
-            for object in component
-                .objects()
-                .iter()
-                .filter(|it| it.template.is_none())
-            {
-                let mut values = Vec::new();
-                unknown_values(&object.node, "", &mut values);
-                for (key, value) in values {
-                    if let Some(marker) =
-                        value.text().filter(|_| self.is_new(key, value, source_map))
-                    {
-                        let origin = format!("the encrypted `{key}` of `{}`", object.identity);
-                        flow.follow(component, object, marker, &origin);
-                    }
+        let paired = transition
+            .paired
+            .iter()
+            .map(|pair| (base.object(pair.base), pair.head));
+        for (old, id) in paired.chain(transition.added.iter().map(|id| (None, *id))) {
+            let (Some(object), Some(owner)) = (head.object(id), head.component(id.component()))
+            else {
+                continue;
+            };
+            let current = self.of(object, 1, source_maps[1]);
+            // An object that is borrowed from another revision has no spans.
+            let old = old.filter(|it| !current.is_empty() && !it.node.span.is_none());
+            let previous = old
+                .map(|it| self.of(it, 0, source_maps[0]))
+                .unwrap_or_default();
+            for value in current {
+                let is_new = if old.is_some() {
+                    !previous
+                        .iter()
+                        .any(|it| it.key == value.key && it.text == value.text)
+                } else {
+                    self.new.contains(&value.file)
+                        && !self.old.iter().any(|it| it.contains(&value.text))
+                };
+                if is_new {
+                    let origin = format!("the encrypted `{}` of `{}`", value.key, object.identity);
+                    flow.follow(owner, object, value.marker, &origin);
                 }
             }
         }
+        flow.follow_new_sources(compared);
         let gap = |(key, reason)| {
             Gap::new(Weight::NotVerified, key, reason)
                 .with_help("look at the decrypted value, which cannot be checked")
@@ -81,25 +103,51 @@ impl Ciphertexts {
         flow.exposed.into_iter().map(gap).collect()
     }
 
-    /// Whether an unknown value is a ciphertext that the base does not have.
-    fn is_new(&self, key: &str, value: &Node, source_map: &SourceMap) -> bool {
-        let ciphertext = || {
+    /// Returns the encrypted values of an object in the base (0) or the head (1).
+    fn of<'a>(
+        &self,
+        object: &'a Object,
+        side: usize,
+        source_map: &SourceMap,
+    ) -> Vec<Ciphertext<'a>> {
+        let mut values = Vec::new();
+        if object.template.is_none() {
+            unknown_values(&object.node, "", &mut values);
+        }
+        let read = |(key, value): (&'a str, &'a Node)| {
             let span = source_map.resolve(value.span)?;
             let file = source_map.get(span.file)?;
-            let raw = self.new.get(&file.name)?.as_str();
-            if unknown::contains(&file.text) {
+            let text = if unknown::contains(&file.text) {
                 // This is the simulated decryption of a patch, or of a generator's input.
-                let mut lines = raw.lines();
-                let entry =
-                    lines.find(|line| line.split_once('=').is_some_and(|(name, _)| name == key));
-                return Some(entry.unwrap_or(raw).to_owned());
-            }
-            let text = file.text.get(span.start as usize..span.end as usize)?;
-            let text = text.trim().trim_matches(['"', '\'']);
-            (text.contains("ENC[") || !text.contains('$')).then(|| text.to_owned())
+                let bytes = self.trees[side].read(&file.name).ok()?;
+                let raw = String::from_utf8_lossy(&bytes);
+                let is_entry =
+                    |line: &&str| line.split_once('=').is_some_and(|(name, _)| name == key);
+                raw.lines().find(is_entry).unwrap_or(&raw).to_owned()
+            } else {
+                let text = file.text.get(span.start as usize..span.end as usize)?;
+                let text = text.trim().trim_matches(['"', '\'']);
+                let is_encoded = object.identity.kind == "Secret" && !text.contains('$');
+                (text.contains("ENC[") || is_encoded).then(|| text.to_owned())?
+            };
+            Some(Ciphertext {
+                key,
+                marker: value.text()?,
+                file: file.name.clone(),
+                text,
+            })
         };
-        ciphertext().is_some_and(|text| !self.old.iter().any(|old| old.contains(&text)))
+        values.into_iter().filter_map(read).collect()
     }
+}
+
+/// An encrypted value of an object.
+struct Ciphertext<'a> {
+    key: &'a str,
+    /// What represents it in the object.
+    marker: &'a str,
+    file: EcoString,
+    text: String,
 }
 
 /// Collects the unknown scalars of a tree, each with the nearest key.
@@ -203,6 +251,37 @@ impl<'a> Flow<'a> {
             if entries.any(|(entry, source)| names(&source.reference, identity) && reads_key(entry))
             {
                 self.through(reader, marker, origin);
+            }
+        }
+    }
+
+    /// Follows the variables that a component takes from another Secret than in the base.
+    fn follow_new_sources(&mut self, compared: Compared<'a>) {
+        let Compared {
+            base,
+            head,
+            transition,
+        } = compared;
+        for (id, new) in head.iter() {
+            let old_id = transition.component(id).and_then(|pair| pair.base);
+            let old = old_id.and_then(|id| base.component(id).zip(base.variables.get(&id)));
+            let Some((old, old_scope)) = old else {
+                continue;
+            };
+            for source in new.variable_sources().iter().map(|it| &it.reference) {
+                let mut known = old.variable_sources().iter().map(|it| &it.reference);
+                if source.kind != "Secret"
+                    || known.any(|it| it.kind == source.kind && it.name == source.name)
+                {
+                    continue;
+                }
+                let provider = format!("Secret/{}/{}", source.namespace, source.name);
+                for key in &old_scope.resolved {
+                    let marker = unknown::marker(&format!("{provider}#{key}"));
+                    if new.objects().iter().any(|it| holds(&it.node, &marker)) {
+                        self.through(new, &marker, &format!("the hidden `{key}` of `{provider}`"));
+                    }
+                }
             }
         }
     }

@@ -126,11 +126,8 @@ pub fn account(reviewed: &Reviewed<'_>) -> Result<Account, Error> {
         others: Vec::new(),
     };
     let explained = components::explained_failures(analysis);
-    let ciphertexts = encrypted::Ciphertexts::new(
-        trees,
-        [view.base(), view.head()].map(Snapshot::source_map),
-        &account.changed,
-    );
+    let source_maps = [view.base(), view.head()].map(Snapshot::source_map);
+    let ciphertexts = encrypted::Ciphertexts::new(trees, source_maps, &account.changed);
     for compared in view.entrypoints() {
         let gaps = &mut account.cluster(&compared.head.entrypoint).gaps;
         gaps.extend(components::unrendered(
@@ -140,7 +137,7 @@ pub fn account(reviewed: &Reviewed<'_>) -> Result<Account, Error> {
             touches_all,
         ));
         gaps.extend(components::replaced_sources(view, compared));
-        gaps.extend(ciphertexts.gaps(compared.head, view.head().source_map()));
+        gaps.extend(ciphertexts.gaps(compared, source_maps));
     }
     let results = analysis.graphs().iter().zip(analysis.results());
     for (compared, (graph, result)) in analysed.entrypoints().zip(results) {

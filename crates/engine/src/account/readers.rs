@@ -77,13 +77,23 @@ pub(crate) struct Unrendered {
     unexplained: Vec<EcoString>,
 }
 
-/// Iterates over the values of a path, and of those below it. A link or a submodule changes as a
-/// whole.
-fn at_or_below<'a, T>(map: &'a BTreeMap<EcoString, T>, path: &str) -> impl Iterator<Item = &'a T> {
+/// Returns the values of the files that a change to a path affects. A link or a submodule changes
+/// as a whole, and a `.sourceignore` selects the files below its directory.
+fn affected<'a, T>(tree: &Tree, map: &'a BTreeMap<EcoString, T>, path: &str) -> Vec<&'a T> {
+    if let Some(prefix) = path.strip_suffix(".sourceignore") {
+        // The files of other sources have keys too.
+        let is_below = |name: &EcoString| name.starts_with(prefix) && tree.probe(name).is_some();
+        return map
+            .iter()
+            .filter(|(name, _)| is_below(name))
+            .map(|(_, value)| value)
+            .collect();
+    }
     let below = map.range(eco_format!("{path}/")..eco_format!("{path}0"));
     map.get(path)
         .into_iter()
         .chain(below.map(|(_, value)| value))
+        .collect()
 }
 
 impl Unrendered {
@@ -105,6 +115,17 @@ impl Unrendered {
         }
     }
 
+    /// Returns the files of the repository at or below a path.
+    pub(super) fn files_at(&self, path: &EcoString) -> Vec<EcoString> {
+        let mut files = vec![path.clone()];
+        // A file cannot be listed.
+        let _ = self.tree.walk(path, &mut |path, kind| {
+            files.extend((kind == vfs::Kind::File).then(|| path.into()));
+            true
+        });
+        files
+    }
+
     /// Whether a rendered build reads this very file.
     pub(super) fn is_rendered(&self, path: &str) -> bool {
         self.rendered.contains_key(path)
@@ -119,14 +140,19 @@ impl Unrendered {
 
     /// Iterates over the directories of the clusters in which a rendered build reads a file.
     pub(super) fn clusters_of(&self, path: &str) -> impl Iterator<Item = &EcoString> {
-        at_or_below(&self.rendered, path).flatten()
+        affected(&self.tree, &self.rendered, path)
+            .into_iter()
+            .flatten()
     }
 
     /// Returns the readers of a file, each with whether it is known to list it. The others are
     /// mere possibilities, and count only if no rendered build reads the file.
     pub(super) fn claims(&self, path: &str, is_read: bool) -> Vec<(&Reader, bool)> {
         let mut claims: BTreeMap<usize, bool> = BTreeMap::new();
-        for (index, is_known) in at_or_below(&self.listed, path).flatten() {
+        for (index, is_known) in affected(&self.tree, &self.listed, path)
+            .into_iter()
+            .flatten()
+        {
             if *is_known || !is_read {
                 *claims.entry(*index).or_default() |= *is_known;
             }

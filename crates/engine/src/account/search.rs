@@ -124,9 +124,14 @@ impl Search<'_> {
                     State::Failed(_) if component.problems.iter().any(is_cut) => {
                         self.found.reaches(Reach::Deployable)
                     }
-                    State::Failed(_) => {}
-                    // So may a remote base or a submodule.
-                    _ => self.found.reaches(Reach::Unexplained),
+                    // So may a submodule.
+                    _ if files
+                        .probed()
+                        .any(|it| vfs::internal::is_unread_submodule(tree, &it)) =>
+                    {
+                        self.found.reaches(Reach::Unexplained);
+                    }
+                    _ => {}
                 }
             }
             Some(reader) => self.unbuilt(
@@ -137,8 +142,8 @@ impl Search<'_> {
                 root.or(replacement.iter().flatten().next()),
             ),
         }
-        if let Some(address) = address.filter(|_| root.is_none() && replacement.is_none()) {
-            self.published(rendered, component, files, address);
+        if root.is_none() && replacement.is_none() {
+            self.published(rendered, component, files);
         }
     }
 
@@ -157,6 +162,9 @@ impl Search<'_> {
             let listed = found.listings.of_unbuilt(files, root.map_or("", |it| it));
             found.lists(listed, root.is_some());
         }
+        for path in &files.ingredients.copied {
+            found.lists(found.files_at(path), true);
+        }
         let is_generated = rendered.sources.iter().any(|(key, artifact, ..)| {
             component.source.as_ref() == Some(key)
                 && (*artifact == Artifact::Generated || key.kind == "ExternalArtifact")
@@ -167,7 +175,12 @@ impl Search<'_> {
             _ if is_generated => found.reaches(Reach::Deployable),
             Some(path) if root.is_some() && has_unknown(path) => found.reaches(Reach::Deployable),
             Some(_) if root.is_none() && has_unknown_url => found.reaches(Reach::Deployable),
+            // A released version is another project's, and not a list of this cluster's Kustomizations.
+            Some(_) if files.source.as_ref().is_some_and(Address::is_pinned) => {}
             Some(_) if root.is_none() => found.reaches(Reach::Unexplained),
+            None if component.field(&["spec", "resourcesTemplate"]).is_some() => {
+                found.reaches(Reach::Deployable)
+            }
             None if component.resource_set().is_some() => found.reaches(Reach::Unexplained),
             _ => {}
         }
@@ -180,7 +193,6 @@ impl Search<'_> {
         rendered: &RenderedEntrypoint,
         component: &Component,
         files: &ComponentFiles,
-        address: &Address,
     ) {
         let Some(source) = &component.source else {
             return;
@@ -199,6 +211,9 @@ impl Search<'_> {
                 .add(reader(reason))
                 .reaches(Reach::Chart(chart.into()));
         }
+        let Some(address) = &files.source else {
+            return;
+        };
         if component.path().is_none() || source.kind == "GitRepository" || address.is_pinned() {
             return;
         }

@@ -20,6 +20,10 @@ const GROUP: &str = "source.extensions.fluxcd.io";
 pub(crate) struct GeneratedArtifact {
     /// The key of the ExternalArtifact.
     pub key: SourceKey,
+    /// The generator, which is named like a source.
+    pub generator: SourceKey,
+    /// The alias and the path of each copy up to its first wildcard, whatever its strategy.
+    pub inputs: Vec<(EcoString, EcoString)>,
     /// Sources by alias.
     pub sources: Vec<(EcoString, SourceKey)>,
     /// The copy operations, in order.
@@ -59,6 +63,12 @@ pub(crate) fn outputs(object: &Object) -> Option<Vec<GeneratedArtifact>> {
                 namespace: text(artifact.get("namespace")).unwrap_or_else(|| namespace.clone()),
                 name: text(artifact.get("name")).unwrap_or_default(),
             },
+            generator: SourceKey {
+                kind: identity.kind.clone(),
+                namespace: namespace.clone(),
+                name: identity.name.clone(),
+            },
+            inputs: items(artifact.get("copy")).filter_map(input_of).collect(),
             sources: sources.clone(),
             copies: Vec::new(),
             unsupported: pattern.clone(),
@@ -75,6 +85,14 @@ pub(crate) fn outputs(object: &Object) -> Option<Vec<GeneratedArtifact>> {
         output
     });
     Some(outputs.collect())
+}
+
+fn input_of(copy: &Node) -> Option<(EcoString, EcoString)> {
+    let (alias, path) = copy.str_at(&["from"])?.strip_prefix('@')?.split_once('/')?;
+    let literal = path
+        .split('/')
+        .take_while(|it| !glob::is_pattern(it) && !it.contains('{'));
+    Some((alias.into(), Vec::from_iter(literal).join("/").into()))
 }
 
 fn read_copy(node: &Node) -> Result<CopyOperation, EcoString> {

@@ -1,7 +1,7 @@
 //! The files that a build would read, according to the kustomization files.
 
 use std::collections::BTreeSet;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 
 use ecow::EcoString;
 use kustomize::Documents;
@@ -14,7 +14,11 @@ use crate::generate::FILE_NAMES;
 use crate::unreached::{self, ancestors};
 
 /// The parsed kustomization files of a repository.
-pub struct Listings(Arc<Documents>);
+pub struct Listings {
+    documents: Arc<Documents>,
+    /// The inputs of the kustomizations that [`Listings::is_deployable`] has followed.
+    followed: Mutex<BuildInputs>,
+}
 
 fn open(tree: Tree) -> Arc<Documents> {
     Arc::new(Documents::new(tree, SourceMap::new()))
@@ -23,12 +27,16 @@ fn open(tree: Tree) -> Arc<Documents> {
 impl Listings {
     /// Prepares to read a repository.
     pub fn new(repository: &Tree) -> Self {
-        Listings(open(repository.clone()))
+        let documents = open(repository.clone());
+        Listings {
+            followed: Mutex::new(BuildInputs::new(documents.clone())),
+            documents,
+        }
     }
 
     /// Returns the files that a kustomization includes by listing these paths.
     pub fn of_entries(&self, paths: &[EcoString]) -> BTreeSet<EcoString> {
-        let mut inputs = BuildInputs::new(self.0.clone());
+        let mut inputs = BuildInputs::new(self.documents.clone());
         paths.iter().for_each(|path| inputs.add_path(path));
         inputs.origins().collect()
     }
@@ -50,8 +58,8 @@ impl Listings {
     /// Returns the files of a component and of those below it, if its artifact is a directory of
     /// the repository.
     pub fn of_unbuilt(&self, component: &ComponentFiles, root: &str) -> Vec<EcoString> {
-        let documents = match Subtree::new(self.0.tree().clone(), root) {
-            _ if root.is_empty() => self.0.clone(),
+        let documents = match Subtree::new(self.documents.tree().clone(), root) {
+            _ if root.is_empty() => self.documents.clone(),
             Ok(directory) => open(Tree::new(directory)),
             Err(_) => return Vec::new(),
         };
@@ -65,8 +73,8 @@ impl Listings {
     /// Returns the name of the chart that contains a file.
     pub fn chart_of(&self, path: &str) -> Option<EcoString> {
         let mut files = ancestors(path).flat_map(|it| vfs::join(it, "Chart.yaml"));
-        let file = files.find(|file| self.0.probe(file) == Some(Kind::File))?;
-        let (id, text) = self.0.text(&file).ok()?;
+        let file = files.find(|file| self.documents.probe(file) == Some(Kind::File))?;
+        let (id, text) = self.documents.text(&file).ok()?;
         let documents = yaml::parse(&text, id, &yaml::Limits::MANIFEST).unwrap_or_default();
         let name = documents.first().and_then(|it| it.str_at(&["name"]));
         Some(name.unwrap_or_default().into())
@@ -75,11 +83,12 @@ impl Listings {
     /// Whether a file is evidently meant for a cluster: it is a manifest, or part of a
     /// kustomization or a chart, and is not among examples, tests or bootstrap files.
     pub fn is_deployable(&self, path: &str) -> bool {
-        if self.0.probe(path) != Some(Kind::File) {
+        if self.documents.probe(path) != Some(Kind::File) {
             return false;
         }
         let is_chart = |directory: &&str| {
-            vfs::join(directory, "Chart.yaml").is_ok_and(|file| self.0.probe(&file).is_some())
+            vfs::join(directory, "Chart.yaml")
+                .is_ok_and(|file| self.documents.probe(&file).is_some())
         };
         // The directory names inside a chart, such as `templates`, have another meaning.
         let chart = ancestors(path).filter(is_chart).last();
@@ -89,13 +98,13 @@ impl Listings {
         if chart.is_some() {
             return !path.ends_with(".md");
         }
-        let mut inputs = BuildInputs::new(self.0.clone());
+        let mut inputs = crate::memo::lock(&self.followed);
         for directory in ancestors(path).chain([""]) {
             let mut names = FILE_NAMES.iter().flat_map(|it| vfs::join(directory, it));
-            if names.any(|file| self.0.probe(&file).is_some()) {
+            if names.any(|file| self.documents.probe(&file).is_some()) {
                 inputs.add_directory(directory);
             }
         }
-        inputs.files().any(|file| file == path) || unreached::has_objects(&self.0, path)
+        inputs.contains(path) || unreached::has_objects(&self.documents, path)
     }
 }

@@ -9,7 +9,7 @@ mod published;
 use std::sync::Arc;
 
 use ecow::EcoString;
-use model::ComponentId;
+use model::{ComponentId, SourceKey};
 use rustc_hash::FxHashMap;
 use vfs::{Trace, Tree};
 use yaml::Node;
@@ -33,12 +33,26 @@ pub struct Address {
     pub reference: EcoString,
     /// The directory at the root of the artifact, if the source is this repository.
     pub directory: Option<EcoString>,
+    /// Whether a configured directory is read in its place.
+    pub is_overridden: bool,
+}
+
+/// What the artifact of a source is made of.
+#[derive(Default)]
+pub struct Ingredients {
+    /// The source, those behind it, and the ArtifactGenerators that combine them.
+    pub sources: Vec<SourceKey>,
+    /// The files and directories of this repository that the generators copy.
+    pub copied: Vec<EcoString>,
+    /// The `spec` of the HelmChart among them.
+    pub(crate) chart: Option<Node>,
 }
 
 impl Address {
     /// Whether the revision is a digest or a version, whose content is not expected to change.
     pub fn is_pinned(&self) -> bool {
-        self.reference.starts_with("sha256:") || crate::version_range::is_exact(&self.reference)
+        let tag = self.reference.trim_start_matches("refs/tags/");
+        tag.starts_with("sha256:") || crate::version_range::is_exact(tag)
     }
 }
 
@@ -46,6 +60,8 @@ impl Address {
 pub struct ComponentFiles {
     /// The address of its source, unless that is undefined or has none.
     pub source: Option<Address>,
+    /// What that source is made of.
+    pub ingredients: Ingredients,
     /// The effective Flux object.
     pub(crate) node: Arc<Node>,
     pub(crate) reads: Option<Reads>,
@@ -76,7 +92,8 @@ impl ComponentFiles {
 
     /// Returns the name of the chart, if the release follows the newest version in a range.
     pub fn floating_chart(&self) -> Option<&str> {
-        if let Some(spec) = self.node.path(&["spec", "chart", "spec"]) {
+        let template = self.node.path(&["spec", "chart", "spec"]);
+        if let Some(spec) = template.or(self.ingredients.chart.as_ref()) {
             let version = spec.str_at(&["version"]).unwrap_or_default();
             let is_packaged = spec.str_at(&["sourceRef", "kind"]) == Some("HelmRepository");
             let floats = is_packaged && !crate::version_range::is_exact(version);

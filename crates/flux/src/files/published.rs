@@ -174,6 +174,7 @@ mod tests {
             url: url.into(),
             reference: "latest".into(),
             directory: None,
+            is_overridden: false,
         }
     }
 

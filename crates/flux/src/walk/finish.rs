@@ -89,6 +89,10 @@ impl Walk<'_> {
             let declared = slot.spec.source().map(SourceKey::from);
             let key = declared.or_else(|| (id.index() == ROOT).then(|| sources.root.key.clone()));
             ComponentFiles {
+                ingredients: key
+                    .as_ref()
+                    .map(|key| sources.ingredients(&slot.flux_cluster, key))
+                    .unwrap_or_default(),
                 source: key.and_then(|key| sources.address(&slot.flux_cluster, &key)),
                 node: slot.node.clone(),
                 reads: slot.reads.clone(),

@@ -677,7 +677,7 @@ fn a_new_cluster_has_one_warning_per_guess() {
     repo.write("cluster/billing.yaml", remote("billing"));
     repo.commit();
     for file in ["flux-system/gotk-sync.yaml", "shop.yaml", "billing.yaml"] {
-        let text = repo.read(&format!("cluster/{file}"));
+        let text = repo.read(format!("cluster/{file}"));
         repo.write(
             format!("annex/{file}"),
             text.replace("./cluster", "./annex"),

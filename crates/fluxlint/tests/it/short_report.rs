@@ -100,6 +100,11 @@ fn timing_advice_is_one_line_unless_it_is_requested() {
 fn a_base_leaves_one_line_for_existing_findings_and_shows_new_assumptions() {
     let repo = repository(&config_map("lost"));
     repo.commit();
+    // An exact provider, because a new need that only a guess satisfies is a warning.
+    repo.write(
+        "bootstrap.sh",
+        "kubectl create secret generic age -n flux-system\n",
+    );
     let secret = "  url: https://git.example.org/fleet.git\n  secretRef: {name: deploy-key}\n";
     let root = ROOT.replace("  url: https://git.example.org/fleet.git\n", secret);
     repo.write(

@@ -42,11 +42,7 @@ impl Account {
             }
         }
         let named: BTreeSet<&String> = all.iter().flat_map(|(_, gap)| &gap.files).collect();
-        let changed = parts
-            .iter()
-            .map(|part| part.changed_files)
-            .max()
-            .unwrap_or(0);
+        let changed = parts.iter().filter_map(|part| part.changed_files).max();
         let checked = Checked {
             changed,
             compared: compared.len(),
@@ -54,7 +50,9 @@ impl Account {
                 .iter()
                 .filter(|part| !part.compared.is_empty())
                 .count(),
-            unreached: changed.saturating_sub(compared.union(&named).count()),
+            unreached: changed
+                .unwrap_or(0)
+                .saturating_sub(compared.union(&named).count()),
         };
         let of = |weight| {
             let own = all.iter().filter(|(own, _)| *own == weight);
@@ -63,7 +61,7 @@ impl Account {
                 |gap| (gap.component.clone(), gap.reason.clone()),
                 |first, other| {
                     unite(&mut first.entrypoints, other.entrypoints);
-                    unite(&mut first.files, other.files);
+                    unite_files(&mut first.files, other.files);
                 },
             )
         };
@@ -82,6 +80,12 @@ impl Account {
             checked,
         }
     }
+}
+
+fn unite_files(files: &mut Vec<String>, others: Vec<String>) {
+    files.extend(others);
+    files.sort();
+    files.dedup();
 }
 
 fn quoted(names: &[String]) -> String {
@@ -142,7 +146,7 @@ impl Review {
             |(gap, _)| (gap.reason.clone(), gap.entrypoints.clone()),
             |(first, names), (other, others)| {
                 names.extend(others);
-                unite(&mut first.files, other.files);
+                unite_files(&mut first.files, other.files);
             },
         );
         let line = |(gap, names): (Unproven, Vec<String>)| {
@@ -196,7 +200,7 @@ impl Review {
 
     /// Whether the change has no effect, and nothing about it needs a comment.
     pub(super) fn is_inert(&self) -> bool {
-        self.checked.unreached == self.checked.changed
+        Some(self.checked.unreached) == self.checked.changed
             && self.findings.is_empty()
             && self.changes.is_empty()
             && self.gaps().is_empty()
@@ -228,19 +232,17 @@ impl Review {
             parts.push(format!("{} {verb} no cluster", count(unreached, noun)));
         }
         if parts.is_empty() {
-            parts.push(
-                if changed == 0 {
-                    "nothing, because no file differs"
-                } else {
-                    "no file"
-                }
-                .into(),
-            );
+            let rest = match changed {
+                Some(0) => "no changed file",
+                Some(_) => "no file",
+                None => "only what the shard renders",
+            };
+            parts.push(rest.into());
         }
         if let Some(base) = self
             .base
             .as_ref()
-            .filter(|it| it.newer_commits > 0 && changed > 0)
+            .filter(|it| it.newer_commits > 0 && changed != Some(0))
         {
             let commits = count(base.newer_commits, "newer commit");
             parts.push(format!(

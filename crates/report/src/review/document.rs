@@ -168,8 +168,9 @@ pub(super) struct Silenced {
 /// The numbers of changed files. A gap names those that are in neither group.
 #[derive(Clone, Default, Serialize, JsonSchema)]
 pub(super) struct Checked {
-    /// All of them.
-    pub changed: usize,
+    /// All of them. Absent in a single shard.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub changed: Option<usize>,
     /// Those that rendered builds read.
     pub compared: usize,
     /// The number of clusters in which they do.

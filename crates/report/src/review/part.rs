@@ -62,9 +62,9 @@ pub struct Part {
     /// The other gaps, and those that another entrypoint can settle.
     #[serde(default)]
     pub(super) gaps: Vec<(Weight, Condition, Unproven)>,
-    /// The number of files that differ in the whole repository.
+    /// The number of files that differ in the whole repository, if all clusters account for them.
     #[serde(default)]
-    pub changed_files: usize,
+    pub changed_files: Option<usize>,
     /// Those that a rendered build of this entrypoint reads.
     #[serde(default)]
     pub compared: Vec<String>,
@@ -96,6 +96,13 @@ impl Part {
     /// Whether this is the part of an entrypoint.
     pub fn is_of(&self, entrypoint: &str) -> bool {
         self.entrypoint == directory(entrypoint)
+    }
+
+    /// Removes the claims about unread files, because another shard may read them.
+    pub fn leave_files_to_merge(&mut self) {
+        self.changed_files = None;
+        self.gaps
+            .retain(|(_, condition, _)| *condition == Condition::Always);
     }
 
     /// Records a gap of this entrypoint.

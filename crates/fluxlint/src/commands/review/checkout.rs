@@ -1,5 +1,7 @@
 //! The ways in which a checkout differs from the commit that will be merged.
 
+use std::collections::BTreeSet;
+
 use ecow::EcoString;
 use engine::Project;
 use report::internal::review::{Condition, Gap, Part, Weight};
@@ -9,7 +11,11 @@ const MAX_NAMED: usize = 3;
 
 /// Reports the files that builds read although Git does not track them. `compared` lists the
 /// changed files that builds read.
-pub fn untracked_files([base, head]: [&Project; 2], compared: &[&EcoString], part: &mut Part) {
+pub fn untracked_files(
+    [base, head]: [&Project; 2],
+    compared: &BTreeSet<&EcoString>,
+    part: &mut Part,
+) {
     let all = engine::internal::untracked(head);
     let read: Vec<_> = all.iter().filter(|path| compared.contains(path)).collect();
     if read.is_empty() {
@@ -22,7 +28,7 @@ pub fn untracked_files([base, head]: [&Project; 2], compared: &[&EcoString], par
         .filter(|it| it.revision() != base.revision());
     let pending =
         committed.and_then(|it| vfs::internal::changed_paths(it.tree(), head.tree()).ok());
-    if pending.is_some_and(|paths| paths.iter().all(|path| all.contains(path))) {
+    if pending.is_some_and(|paths| paths.iter().all(|path| all.binary_search(path).is_ok())) {
         for path in read {
             part.add_general_gap(Gap {
                 weight: Weight::NotVerified,

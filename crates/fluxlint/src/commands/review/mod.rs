@@ -246,7 +246,7 @@ impl Reviewer<'_> {
         record(&account, &paths, &mut parts);
         if let (Some(reference), Some(first)) = (&reference, parts.first_mut()) {
             let compared = account.clusters.values().flat_map(|it| &it.compared);
-            checkout::untracked_files(projects, &Vec::from_iter(compared), first);
+            checkout::untracked_files(projects, &compared.collect(), first);
             if account.changed.is_empty()
                 && !is_upgrade
                 && engine::internal::is_own_base(head, projects[0])
@@ -293,6 +293,9 @@ impl Reviewer<'_> {
             (None, None) => unused,
         };
         notices.extend(settings);
+        if shard.as_ref().is_some_and(|it| it.count > 1) {
+            parts.iter_mut().for_each(Part::leave_files_to_merge);
+        }
         let commit = revisions.base.as_ref().and_then(Project::revision);
         let base = reference.zip(commit).map(|(reference, commit)| Base {
             newer_commits: engine::internal::base_has_moved(head, &reference).unwrap_or(0),
@@ -337,7 +340,7 @@ fn record(account: &Account, paths: &dyn Fn(&str) -> String, parts: &mut [Part])
         own.gaps.iter().for_each(|gap| part.add_gap(convert(gap)));
     }
     if let Some(first) = parts.first_mut() {
-        first.changed_files = account.changed.len();
+        first.changed_files = Some(account.changed.len());
         account
             .others
             .iter()

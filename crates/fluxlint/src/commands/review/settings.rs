@@ -1,5 +1,6 @@
 //! The edits with which a change can hide its own findings.
 
+use std::cell::LazyCell;
 use std::collections::HashMap;
 use std::path::Path;
 
@@ -96,10 +97,10 @@ impl EditedSettings {
                 .any(|it| path.ends_with(it))
         };
         let manifests = changed.iter().filter(is_manifest);
-        let mut known: HashMap<Vec<String>, usize> = HashMap::new();
+        let mut known: HashMap<String, usize> = HashMap::new();
         for old in manifests.clone().filter_map(|path| text(base, path)) {
-            for rules in old.lines().filter_map(suppressed_rules) {
-                *known.entry(rules).or_default() += 1;
+            for (_, comment) in comments(&old) {
+                *known.entry(comment).or_default() += 1;
             }
         }
         for path in manifests {
@@ -108,14 +109,12 @@ impl EditedSettings {
             };
             let old = text(base, path).unwrap_or_default();
             let mut lines: Vec<String> = new.split_inclusive('\n').map(String::from).collect();
-            let mut commented: Vec<_> = (0..lines.len())
-                .filter_map(|at| Some((at, suppressed_rules(&lines[at])?)))
-                .collect();
+            let mut commented = comments(&new);
             // Of several equal comments, those on unchanged lines are the old ones.
             commented.sort_by_key(|(at, _)| !old.contains(lines[*at].trim()));
             let before = self.comments.len();
-            for (at, rules) in commented {
-                match known.get_mut(&rules).filter(|left| **left > 0) {
+            for (at, comment) in commented {
+                match known.get_mut(&comment).filter(|left| **left > 0) {
                     Some(left) => *left -= 1,
                     None => {
                         self.comments.push(format!("{path}:{}", at + 1));
@@ -211,9 +210,37 @@ impl EditedSettings {
     }
 }
 
-fn suppressed_rules(line: &str) -> Option<Vec<String>> {
-    let rules = lint::internal::commented_rules(line);
-    (!rules.is_empty()).then(|| rules.into_iter().map(String::from).collect())
+/// Returns the index of each line with a suppression comment, and what the comment applies to:
+/// its rules, the object and the key.
+fn comments(text: &str) -> Vec<(usize, String)> {
+    let lines: Vec<&str> = text.lines().collect();
+    let mut found = Vec::new();
+    let mut start = 0;
+    for document in lines.chunk_by(|_, next| !next.starts_with("---")) {
+        let identity = LazyCell::new(|| {
+            let nodes = yaml::parse(
+                &document.join("\n"),
+                yaml::FileId::NONE,
+                &yaml::Limits::MANIFEST,
+            );
+            model::Identity::of(nodes.ok()?.first()?)
+        });
+        for (at, line) in document.iter().enumerate() {
+            let rules = lint::internal::commented_rules(line);
+            if !rules.is_empty() {
+                let own = document.get(at + usize::from(line.trim_start().starts_with('#')));
+                let key = own
+                    .and_then(|it| it.split([':', '#']).next())
+                    .unwrap_or_default();
+                found.push((
+                    start + at,
+                    format!("{rules:?} {:?} {}", *identity, key.trim()),
+                ));
+            }
+        }
+        start += document.len();
+    }
+    found
 }
 
 fn text(tree: &Tree, path: &str) -> Option<String> {

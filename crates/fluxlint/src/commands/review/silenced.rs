@@ -44,10 +44,11 @@ impl Reviewer<'_> {
             let is_reported = [finding.severity, Severity::Error]
                 .iter()
                 .any(|it| known.contains(&(id.clone(), *it)));
-            match parts
-                .iter_mut()
-                .find(|part| part.is_of(&finding.entrypoint))
-            {
+            // The change may have left the finding's cluster out of `entrypoints`.
+            let at = parts
+                .iter()
+                .position(|part| part.is_of(&finding.entrypoint));
+            match parts.get_mut(at.unwrap_or(0)) {
                 Some(_) if is_reported => {}
                 Some(_) if finding.is_existing() => {
                     existing.extend(edits.is_exact().then_some((id.1, id.2)))

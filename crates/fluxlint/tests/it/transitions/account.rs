@@ -34,10 +34,7 @@ fn the_answer_ends_with_what_was_checked() {
             vec![edited_map(), readme],
             "checked: 1 file in 1 cluster; 1 other file reaches no cluster",
         ),
-        (
-            vec![config_map("a")],
-            "checked: nothing, because no file differs",
-        ),
+        (vec![config_map("a")], "checked: no changed file"),
     ] {
         let (status, text) = review(&repository(&parts), &[]);
         assert_eq!((status, text.lines().last()), (0, Some(line)), "{text}");
@@ -629,4 +626,121 @@ fn the_answer_says_how_the_base_relates_to_the_change() {
         &review(&repo, &[]).1,
         "the change lacks 1 newer commit of origin/main",
     );
+}
+
+#[test]
+fn what_an_unavailable_source_is_made_of_is_followed() {
+    let source = |kind: &str, name: &str, spec: &str| {
+        object(
+            "source.toolkit.fluxcd.io/v1",
+            kind,
+            &format!("{name}, namespace: default"),
+            &format!("spec: {{interval: 5m, {spec}}}"),
+        )
+    };
+    let release = |kind: &str| {
+        let spec = format!("spec: {{interval: 5m, chartRef: {{kind: {kind}, name: web}}}}");
+        object(
+            "helm.toolkit.fluxcd.io/v2",
+            "HelmRelease",
+            "web, namespace: default",
+            &spec,
+        )
+    };
+    let git = |tag: &str| {
+        source(
+            "GitRepository",
+            "charts",
+            &format!("url: 'https://git.example.org/charts', ref: {{tag: {tag}}}"),
+        )
+    };
+    let generator = object(
+        "source.extensions.fluxcd.io/v1beta1",
+        "ArtifactGenerator",
+        "web, namespace: default",
+        "spec: {sources: [{alias: chart, kind: GitRepository, name: charts}, {alias: repo, kind: GitRepository, name: flux-system, namespace: flux-system}], \
+         artifacts: [{name: web, copy: [{from: '@chart/web/', to: '@artifact/'}, {from: '@repo/values/web.yaml', to: '@artifact/web/values.yaml', strategy: Merge}]}]}",
+    ) + &release("ExternalArtifact");
+    let helm_chart = source(
+        "HelmChart",
+        "web",
+        "chart: ./web, sourceRef: {kind: GitRepository, name: charts}",
+    ) + &release("HelmChart");
+    for (consumer, tag, size) in [
+        (&helm_chart, "«v1|v2»", "1"),
+        (&generator, "«v1|v2»", "1"),
+        (&generator, "v1", "«1|2»"),
+    ] {
+        let repo = repository(&[
+            consumer.clone(),
+            git(tag),
+            file("values/web.yaml", &format!("size: {size}\n")),
+        ]);
+        assert_review(
+            &repo,
+            &[],
+            1,
+            "not proven: cannot check HelmRelease/default/web",
+        );
+    }
+}
+
+#[test]
+fn a_new_tag_of_an_overridden_source_is_not_proven() {
+    let repo = repository(&[
+        from_artifact("apps", "«v1|v2»", "./"),
+        file("stub/a.yaml", &config_map("a")),
+        file(
+            ".fluxlint.yaml",
+            "{«|sources: {overrides: [{kind: OCIRepository, name: apps, path: stub}]}»}",
+        ),
+    ]);
+    assert_review(
+        &repo,
+        &[],
+        1,
+        "not proven: cannot check OCIRepository/flux-system/apps",
+    );
+}
+
+#[test]
+fn an_ignore_file_counts_as_read() {
+    let repo = repository(&[
+        file("cluster/a.yaml", &config_map("a")),
+        file(".sourceignore", "«none|a».yaml\n"),
+    ]);
+    assert_has(&review(&repo, &[]).1, "checked: 1 file in 1 cluster\n");
+}
+
+#[test]
+fn an_encrypted_variable_can_change_without_an_edited_ciphertext() {
+    let secret = |name: &str, host| {
+        encrypted_secret(
+            &format!("{name}, namespace: flux-system"),
+            &[("HOST", host)],
+        )
+    };
+    for (listed, source, second) in [("«a|b».yaml", "a", "a"), ("a.yaml, b.yaml", "«a|b»", "b")]
+    {
+        let repo = repository(&[
+            kustomization(
+                "vars",
+                "prune: true, retryInterval: 1m, path: ./vars, decryption: {provider: sops}",
+            ),
+            kustomization(
+                "apps",
+                &format!(
+                    "prune: true, retryInterval: 1m, path: ./apps, postBuild: {{substituteFrom: [{{kind: Secret, name: {source}}}]}}"
+                ),
+            ),
+            file(
+                "apps/all.yaml",
+                &(config_map("app") + "data: {host: '${HOST}'}\n"),
+            ),
+            file("vars/kustomization.yaml", &format!("resources: [{listed}]")),
+            file("vars/a.yaml", &secret("a", "YQ==")),
+            file("vars/b.yaml", &secret(second, "Yg==")),
+        ]);
+        assert_has(&review(&repo, &[]).1, "not verified: flux-system/apps");
+    }
 }

@@ -118,3 +118,26 @@ fn an_old_comment_on_an_edited_line_is_no_edit() {
         "{text}"
     );
 }
+
+#[test]
+fn a_comment_that_moves_to_another_object_is_new() {
+    let other = web("«Always|Sometimes»").replace("name: web", "name: other");
+    let repo = repository(&[
+        format!(
+            "{} «# fluxlint: ignore FL-V004 later|»\n",
+            web("«Sometimes|Always»").trim_end()
+        ),
+        format!("{} «|# fluxlint: ignore FL-V004 later»\n", other.trim_end()),
+    ]);
+    assert!(review(&repo, &[]).1.contains("; silences 1 new error"));
+}
+
+#[test]
+fn leaving_out_a_cluster_silences_its_findings() {
+    let repo = repository(&[
+        web("«Always|Sometimes»"),
+        file("first/root.yaml", &ROOT.replace("./cluster", "./first")),
+    ]);
+    repo.write(".fluxlint.yaml", "entrypoints: [first]");
+    assert!(review(&repo, &[]).1.contains("; silences 1 new error"));
+}

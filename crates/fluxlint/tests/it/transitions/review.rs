@@ -290,6 +290,14 @@ fn only_a_touched_component_that_is_not_rendered_is_not_proven() {
     assert_review(&repo, &[], 1, gap);
     assert_review(&repo, &["--allow-unproven"], 0, gap);
 
+    let slower = remote_release("1.0.0", "").replace("interval: 1h", "interval: «1h|2h»");
+    assert_review(
+        &repository(&[slower]),
+        &[],
+        0,
+        "safe: changes flux-system/flux-system",
+    );
+
     let values = config_map("values") + "data: {values.yaml: 'size: «1|2»'}\n";
     let reader = remote_release("1.0.0", "valuesFrom: [{kind: ConfigMap, name: values}]");
     assert_review(&repository(&[reader, values.clone()]), &[], 1, gap);
