@@ -217,9 +217,9 @@ impl Objects {
         let (Some(promisor), Some(fetch)) = (&promisor, fetch) else {
             return Err(failure(None));
         };
-        if is_embedded(&promisor.directory) {
+        if is_bare(&promisor.directory) {
             return Err(failure(Some(
-                "the clone is part of another repository".into(),
+                "fluxlint does not fetch into a bare repository".into(),
             )));
         }
         let mut hashes = Vec::from_iter(lacking.iter().map(|(_, id)| id.to_string()));
@@ -272,13 +272,10 @@ impl Objects {
     }
 }
 
-/// Whether a directory is a Git directory among the files of a working tree. A commit can contain
-/// one, with a configuration that makes `git` run programs.
-fn is_embedded(directory: &Path) -> bool {
-    let is_working_tree = |directory: &Path| directory.join(".git").exists();
-    !is_working_tree(directory)
-        && !directory.iter().any(|name| name == ".git")
-        && directory.ancestors().any(is_working_tree)
+/// Whether a directory is a Git directory without a working tree. A commit or an archive can
+/// contain one, with a configuration that makes `git` run programs.
+fn is_bare(directory: &Path) -> bool {
+    !directory.join(".git").exists() && !directory.iter().any(|name| name == ".git")
 }
 
 fn extension(path: &str) -> String {

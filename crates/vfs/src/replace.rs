@@ -275,8 +275,12 @@ fn open_to_write(path: &Path) -> io::Result<File> {
     File::options().read(true).write(true).open(path)
 }
 
-/// Returns the path that a symbolic link leads to, which need not exist.
+/// Returns the path that a symbolic link leads to.
 fn follow_links(path: &Path) -> io::Result<PathBuf> {
+    // A link without a target is replaced itself, so that a commit cannot choose where a file is created.
+    if path.is_symlink() && !path.exists() {
+        return Ok(path.to_owned());
+    }
     let mut path = path.to_path_buf();
     for _ in 0..MAX_LINKS {
         let Ok(target) = fs::read_link(&path) else {

@@ -258,3 +258,12 @@ fn a_temporary_name_that_is_in_use_or_a_link_is_left_alone() {
         ["old\n", "half"]
     );
 }
+
+#[test]
+fn a_link_without_a_target_creates_no_file_elsewhere() {
+    let repo = testkit::TempRepo::from_files(&[("cluster/root.yaml", crate::common::ROOT)]);
+    std::os::unix::fs::symlink("elsewhere.txt", repo.join("report.txt")).unwrap();
+    crate::common::run_in(&repo, &["check", "-o", "report.txt"]);
+    assert!(!repo.read("report.txt").is_empty());
+    assert!(!repo.join("elsewhere.txt").exists());
+}
