@@ -227,18 +227,16 @@ impl<'a> Flow<'a> {
                 .any(|it| names(&it.reference, identity))
             {
                 let scope = self.head.variables.get(&id);
-                // Without a scope, the build did not get far enough to show what it uses.
-                let is_used = |key: &&&str| {
-                    scope.is_none_or(|it| {
-                        it.resolved.contains(**key) && it.values.get(**key) == Some(&None)
-                    })
-                };
-                for key in keys.iter().filter(is_used) {
-                    self.through(
-                        reader,
-                        &unknown::marker(&format!("{identity}#{key}")),
-                        origin,
-                    );
+                for key in &keys {
+                    let variable = unknown::marker(&format!("{identity}#{key}"));
+                    // Without a scope, the build did not get far enough to show what it uses.
+                    let is_listed = scope.is_none_or(|it| {
+                        it.resolved.contains(*key) && it.values.get(*key) == Some(&None)
+                    });
+                    // The scope omits the uses in CRDs.
+                    if is_listed || reader.objects().iter().any(|it| holds(&it.node, &variable)) {
+                        self.through(reader, &variable, origin);
+                    }
                 }
             }
             let entries = reader

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use link::{Linked, ResourceRef};
-use model::{Component, Object, State};
+use model::{Component, Object, RenderedEntrypoint, State};
 use transition::Compared;
 use yaml::Node;
 
@@ -41,9 +41,10 @@ pub(super) fn record(compared: Compared<'_>, linked: &Linked<'_>, account: &mut 
             .entry((&owner.cluster, &identity.group, &identity.kind))
             .or_insert_with(|| unavailable_provider(linked, owner, new));
         let addition = match old {
-            Some(old) if old.identity.version == identity.version => {
-                new_field(old, new).map(|field| format!("the new field `{field}` of `{identity}`"))
-            }
+            // A chart writes the same fields for each release, and the cluster has accepted them.
+            _ if new.template.is_some() && is_familiar(base, new) => None,
+            Some(old) if old.identity.version == identity.version => new_field([old], new)
+                .map(|field| format!("the new field `{field}` of `{identity}`")),
             _ => Some(format!("the new `{identity}`")),
         };
         match provider.zip(addition) {
@@ -90,15 +91,26 @@ fn unavailable_provider<'a>(
     assumed.or_else(|| installers.find(|it| matches!(it.state, State::Opaque(_))))
 }
 
-/// Returns the path of a field that only the new version of an object has. The API server checks
-/// `metadata` without a schema.
-fn new_field(old: &Object, new: &Object) -> Option<String> {
-    let [old, new] = [old, new].map(|object| {
-        let mut paths = BTreeSet::new();
-        add_paths(&object.node, "", &mut paths);
-        paths
-    });
-    let mut added = new.difference(&old);
+/// Whether the base has each field of an object in others of its kind and version.
+fn is_familiar(base: &RenderedEntrypoint, object: &Object) -> bool {
+    let type_of = |it: &Object| {
+        [&it.identity.group, &it.identity.version, &it.identity.kind].map(Clone::clone)
+    };
+    let all = base.components.iter().flat_map(Component::objects);
+    let wanted = type_of(object);
+    let peers = all.map(AsRef::as_ref).filter(|it| type_of(it) == wanted);
+    new_field(peers, object).is_none()
+}
+
+/// Returns the path of a field that an object has, and none of the `known` ones. The API server
+/// checks `metadata` without a schema.
+fn new_field<'a>(known: impl IntoIterator<Item = &'a Object>, new: &Object) -> Option<String> {
+    let (mut old, mut own) = (BTreeSet::new(), BTreeSet::new());
+    for object in known {
+        add_paths(&object.node, "", &mut old);
+    }
+    add_paths(&new.node, "", &mut own);
+    let mut added = own.difference(&old);
     added.find(|path| !path.starts_with("metadata.")).cloned()
 }
 

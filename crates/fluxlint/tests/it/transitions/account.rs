@@ -744,3 +744,44 @@ fn an_encrypted_variable_can_change_without_an_edited_ciphertext() {
         assert_has(&review(&repo, &[]).1, "not verified: flux-system/apps");
     }
 }
+
+#[test]
+fn a_chart_may_add_an_object_whose_fields_the_cluster_has_accepted() {
+    let issuer = |name: &str, spec: &str| {
+        object(
+            "cert-manager.io/v1",
+            "ClusterIssuer",
+            name,
+            &format!("spec: {spec}"),
+        )
+    };
+    for (spec, is_proven) in [("{selfSigned: {}}", true), ("{selfSignde: {}}", false)] {
+        let repo = repository(&[
+            remote_release("1.0.0", "").replace("web", "cert-manager"),
+            release("web", ""),
+            chart(
+                "web",
+                &(issuer("a", "{selfSigned: {}}") + &added(&issuer("b", spec))),
+            ),
+        ]);
+        let (_, text) = review(&repo, &[]);
+        assert_eq!(!text.contains("not proven"), is_proven, "{text}");
+    }
+}
+
+#[test]
+fn an_encrypted_variable_is_followed_into_a_crd() {
+    let repo = repository(&[
+        encrypted_secret("vars, namespace: flux-system", &[("TYPE", "«YQ==|Yg==»")]),
+        kustomization(
+            "apps",
+            "prune: true, retryInterval: 1m, path: ./apps, postBuild: {substituteFrom: [{kind: Secret, name: vars}]}",
+        ),
+        file(
+            "apps/crd.yaml",
+            &crd("example.org", "spec: {type: '${TYPE}'}"),
+        ),
+        decrypting_root(),
+    ]);
+    assert_has(&review(&repo, &[]).1, "not verified: flux-system/apps");
+}
