@@ -8,7 +8,6 @@ use yaml::{FileId, Limits, Node};
 
 use crate::chart::{ChartLocation, ChartRequest};
 use crate::spec::items;
-use crate::workspace::Workspace;
 
 /// An artifact, and the submodules whose files it lacks.
 pub(crate) type Incomplete = (Tree, Vec<Submodule>);
@@ -50,11 +49,14 @@ pub(crate) fn matching(unread: &[Submodule], pattern: &str) -> Option<EcoString>
 }
 
 /// Returns the reason why a chart, a local dependency or a values file is unknown.
-pub(crate) fn of_chart(workspace: &Workspace<'_>, request: &ChartRequest) -> Option<EcoString> {
+pub(crate) fn of_chart(
+    request: &ChartRequest,
+    unread_in: impl FnOnce(&Tree) -> Vec<Submodule>,
+) -> Option<EcoString> {
     let ChartLocation::Files { files, path } = &request.location else {
         return None;
     };
-    let unread = workspace.unread_submodules(files.tree());
+    let unread = unread_in(files.tree());
     if unread.is_empty() {
         return None;
     }

@@ -22,7 +22,6 @@ use crate::mirror::{BucketAddress, Checkout, Mirror, SourceRequest, lookup_failu
 use crate::source::definition::{FileFilter, IgnoreRules};
 use crate::submodules::{self, Incomplete};
 use crate::usage::UsageLog;
-use crate::walk::StandIns;
 use crate::{Settings, SourceOverride, ignore};
 
 /// The origin of a source's files.
@@ -100,8 +99,6 @@ pub(crate) struct Workspace<'a> {
     pub controller_args: config::ControllerArgs,
     /// Whether components are built even if they are suspended or not applied.
     pub builds_inactive: bool,
-    /// The objects of components that cannot be built.
-    pub stand_ins: Option<&'a StandIns>,
     /// Whether other jobs render the remaining entrypoints.
     pub is_shard: bool,
     /// Whether the result is no longer needed.
@@ -131,7 +128,6 @@ impl<'a> Workspace<'a> {
             source_map,
             controller_args: config::ControllerArgs::default(),
             builds_inactive: false,
-            stand_ins: None,
             is_shard: false,
             is_cancelled: &|| false,
             cached: None,

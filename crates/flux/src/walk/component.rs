@@ -199,7 +199,8 @@ impl Slot {
         }
         let chart = match sources.chart(&self.flux_cluster, &self.node, spec.source.as_ref()) {
             ResolvedChart::Chart(request) => {
-                if let Some(reason) = submodules::of_chart(sources.workspace, &request) {
+                let unread_in = |tree: &_| sources.workspace.unread_submodules(tree);
+                if let Some(reason) = submodules::of_chart(&request, unread_in) {
                     return skip(reason);
                 }
                 request.prefetch(&sources.workspace.settings.mirrors);

@@ -16,7 +16,7 @@ use crate::values::Values;
 use crate::walk::capabilities::ClusterCapabilities;
 use crate::walk::component::{Cluster, Slot};
 use crate::walk::plan::{ComponentInputs, Plan};
-use crate::walk::{build, job_order};
+use crate::walk::{StandIns, build, job_order};
 use crate::workspace::Workspace;
 use crate::{Progress, controllers, flux_version, spec};
 
@@ -43,6 +43,8 @@ pub(crate) struct Walk<'a> {
     pub over_limit: FxHashMap<usize, EcoString>,
     /// The number of components that were created by recursion.
     pub recursive: usize,
+    /// The objects of components that cannot be built.
+    pub stand_ins: Option<&'a StandIns>,
 }
 
 /// The root component's slot.
@@ -78,6 +80,7 @@ impl<'a> Walk<'a> {
             possible_versions: None,
             over_limit: FxHashMap::default(),
             recursive: 0,
+            stand_ins: None,
             inferred: entrypoint.bootstrap.origin != BootstrapOrigin::Implied,
             entrypoint,
         };
@@ -159,7 +162,7 @@ impl<'a> Walk<'a> {
                 slot.set_result(outcome);
             }
         }
-        if let Some(stand_ins) = workspace.stand_ins {
+        if let Some(stand_ins) = self.stand_ins {
             for index in planned {
                 if let Some(slot) = self.slots.get_mut(index) {
                     stand_ins.apply(&self.entrypoint.path, slot);

@@ -80,7 +80,7 @@ pub fn render_with_args(
 ) -> Repository {
     let mut workspace = Workspace::new(tree.clone(), source_map, settings);
     workspace.controller_args = controller_args;
-    render_workspace(tree, workspace, None, directories, progress).0
+    render_workspace(tree, workspace, (None, None), directories, progress).0
 }
 
 /// Like [`render_with_args`], and reuses the builds in `cache` whose inputs are unchanged.
@@ -98,7 +98,7 @@ pub fn render_cached(
     let mut workspace = Workspace::new(tree.clone(), source_map, settings);
     workspace.controller_args = controller_args;
     workspace.use_cache(cache, &cache.unstored, secret_values);
-    render_workspace(tree, workspace, None, directories, progress).0
+    render_workspace(tree, workspace, (None, None), directories, progress).0
 }
 
 /// Further options of [`render_with_charts`].
@@ -143,12 +143,17 @@ pub fn render_with_charts(
     workspace.entrypoint_settings = extras.entrypoints;
     workspace.controller_args = controller_args;
     workspace.builds_inactive = extras.builds_inactive;
-    workspace.stand_ins = extras.stand_ins;
     workspace.is_shard = extras.is_shard;
     workspace.is_cancelled = extras.is_cancelled;
     workspace.use_cache(extras.cache.0, extras.unstored, extras.cache.1);
     let scanned = (extras.scanned).filter(|scanned| workspace.adopt(&scanned.artifacts));
-    let rendered = render_workspace(tree, workspace, scanned, directories, progress);
+    let rendered = render_workspace(
+        tree,
+        workspace,
+        (scanned, extras.stand_ins),
+        directories,
+        progress,
+    );
     crate::cache::keep_files(extras.cache.0, &rendered.0.texts);
     rendered
 }
@@ -156,7 +161,7 @@ pub fn render_with_charts(
 fn render_workspace(
     tree: Tree,
     workspace: Workspace<'_>,
-    scanned: Option<&Scanned>,
+    (scanned, stand_ins): (Option<&Scanned>, Option<&StandIns>),
     directories: &[EcoString],
     progress: &(dyn Fn(Progress<'_>) + Sync),
 ) -> (Repository, Charts, FileLog) {
@@ -180,7 +185,9 @@ fn render_workspace(
         .into_par_iter()
         .map(|entrypoint| {
             progress(Progress::Entrypoint(&entrypoint.path));
-            Walk::new(&workspace, entrypoint, &evidence.provisioning.pins).run(progress)
+            let mut walk = Walk::new(&workspace, entrypoint, &evidence.provisioning.pins);
+            walk.stand_ins = stand_ins;
+            walk.run(progress)
         })
         .unzip();
     guesses::drop_nested(&mut worlds, &source_map, &requested);

@@ -14,6 +14,8 @@ const LAYERS: &[&str] = &[
     "extract",
     "provisioning",
     "workspace",
+    "files",
+    "submodules",
     "evidence",
     "unreached",
     "build_inputs",
