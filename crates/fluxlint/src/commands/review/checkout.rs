@@ -9,6 +9,19 @@ use report::internal::review::{Condition, Gap, Part, Weight};
 /// The maximum number of files that a notice names.
 const MAX_NAMED: usize = 3;
 
+/// Counts the changed files. An untracked one that no build reads, such as a cache or the report of
+/// an earlier run, is not part of the change.
+pub fn count_changed(
+    head: &Project,
+    changed: &[EcoString],
+    compared: &BTreeSet<&EcoString>,
+) -> usize {
+    let untracked = engine::internal::untracked(head);
+    let is_part =
+        |path: &&EcoString| untracked.binary_search(path).is_err() || compared.contains(path);
+    changed.iter().filter(is_part).count()
+}
+
 /// Reports the files that builds read although Git does not track them. `compared` lists the
 /// changed files that builds read.
 pub fn untracked_files(

@@ -244,12 +244,18 @@ impl Reviewer<'_> {
             }
         }
         record(&account, &paths, &mut parts);
+        let compared = account
+            .clusters
+            .values()
+            .flat_map(|it| &it.compared)
+            .collect();
+        let changed_files = checkout::count_changed(head, &account.changed, &compared);
+        if let Some(first) = parts.first_mut() {
+            first.changed_files = Some(changed_files);
+        }
         if let (Some(reference), Some(first)) = (&reference, parts.first_mut()) {
-            let compared = account.clusters.values().flat_map(|it| &it.compared);
-            checkout::untracked_files(projects, &compared.collect(), first);
-            if account.changed.is_empty()
-                && !is_upgrade
-                && engine::internal::is_own_base(head, projects[0])
+            checkout::untracked_files(projects, &compared, first);
+            if changed_files == 0 && !is_upgrade && engine::internal::is_own_base(head, projects[0])
             {
                 checkout::own_base(reference, base::is_target(args), first);
             }
@@ -340,7 +346,6 @@ fn record(account: &Account, paths: &dyn Fn(&str) -> String, parts: &mut [Part])
         own.gaps.iter().for_each(|gap| part.add_gap(convert(gap)));
     }
     if let Some(first) = parts.first_mut() {
-        first.changed_files = Some(account.changed.len());
         account
             .others
             .iter()

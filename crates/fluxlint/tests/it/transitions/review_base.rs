@@ -43,6 +43,7 @@ fn the_target_of_a_merge_request_takes_precedence() {
         "CI_MERGE_REQUEST_DIFF_BASE_SHA",
     );
     repo.write("README.md", "edited");
+    repo.git(&["add", "README.md"]);
     for (variables, status) in [
         (vec![("GITHUB_BASE_REF", "topic")], 0),
         (vec![("GITHUB_BASE_REF", "")], 1),
