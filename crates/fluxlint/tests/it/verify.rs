@@ -6,6 +6,7 @@ use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 
 use crate::common::{fluxlint, tree};
+use crate::writes::{after_script, assert_loses_nothing};
 use snapbox::cmd::Command;
 use snapbox::str;
 use testkit::TempRepo;
@@ -76,6 +77,15 @@ fn equal_components_are_counted() {
 helm is not on PATH: HelmReleases are not compared
 
 "#]]);
+}
+
+#[test]
+fn a_failed_write_keeps_the_output() {
+    let (repo, made, cache) = (fleet(), programs(""), TempRepo::new());
+    repo.write("out/in-the-way", "old\n");
+    let script = format!("PATH='{}'", made.path().display());
+    let mut command = after_script(&script, &repo, cache.path(), "verify cluster -o out");
+    assert_loses_nothing(&repo, &mut command, 2);
 }
 
 #[test]
