@@ -8,6 +8,7 @@ use serde_json::{Value, json};
 use testkit::TempRepo;
 
 use crate::common::{ROOT, fluxlint, tree};
+use crate::writes::{after_script, assert_loses_nothing};
 
 /// A committed repository, and a directory beside it for the evidence.
 struct Fleet {
@@ -122,6 +123,18 @@ fn a_dry_run_declines_only_the_broken_component() {
         role.contains("[gitrepositories]") && !role.contains("buckets"),
         "{role}"
     );
+}
+
+#[test]
+fn a_full_disk_keeps_the_observed_durations() {
+    let (fleet, cache) = (Fleet::new(), TempRepo::new());
+    fleet.repo.write("durations", "old\n");
+    fleet.repo.commit();
+    // Without evidence nothing is triggered, so no cluster is needed.
+    let args = "reconcile --evidence missing --save-observed durations";
+    let mut command = after_script("ulimit -f 0", &fleet.repo, cache.path(), args);
+    command.env("KUBECONFIG", fleet.path("kubeconfig"));
+    assert_loses_nothing(&fleet.repo, &mut command, 2);
 }
 
 #[test]
