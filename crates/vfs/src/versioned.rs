@@ -1,4 +1,4 @@
-//! What Git records about a tree, besides the names and contents of its files.
+//! The Git metadata of a tree, besides the names and contents of its files.
 
 use std::sync::Arc;
 

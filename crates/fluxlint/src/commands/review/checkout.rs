@@ -12,11 +12,10 @@ const MAX_NAMED: usize = 3;
 /// Counts the changed files. An untracked one that no build reads, such as a cache or the report of
 /// an earlier run, is not part of the change.
 pub fn count_changed(
-    head: &Project,
     changed: &[EcoString],
+    untracked: &[EcoString],
     compared: &BTreeSet<&EcoString>,
 ) -> usize {
-    let untracked = engine::internal::untracked(head);
     let is_part =
         |path: &&EcoString| untracked.binary_search(path).is_err() || compared.contains(path);
     changed.iter().filter(is_part).count()
@@ -26,11 +25,14 @@ pub fn count_changed(
 /// changed files that builds read.
 pub fn untracked_files(
     [base, head]: [&Project; 2],
+    untracked: &[EcoString],
     compared: &BTreeSet<&EcoString>,
     part: &mut Part,
 ) {
-    let all = engine::internal::untracked(head);
-    let read: Vec<_> = all.iter().filter(|path| compared.contains(path)).collect();
+    let read: Vec<_> = untracked
+        .iter()
+        .filter(|path| compared.contains(path))
+        .collect();
     if read.is_empty() {
         return;
     }
@@ -41,7 +43,11 @@ pub fn untracked_files(
         .filter(|it| it.revision() != base.revision());
     let pending =
         committed.and_then(|it| vfs::internal::changed_paths(it.tree(), head.tree()).ok());
-    if pending.is_some_and(|paths| paths.iter().all(|path| all.binary_search(path).is_ok())) {
+    if pending.is_some_and(|paths| {
+        paths
+            .iter()
+            .all(|path| untracked.binary_search(path).is_ok())
+    }) {
         for path in read {
             part.add_general_gap(Gap {
                 weight: Weight::NotVerified,

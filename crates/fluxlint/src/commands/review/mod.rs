@@ -249,12 +249,13 @@ impl Reviewer<'_> {
             .values()
             .flat_map(|it| &it.compared)
             .collect();
-        let changed_files = checkout::count_changed(head, &account.changed, &compared);
+        let untracked = engine::internal::untracked(head);
+        let changed_files = checkout::count_changed(&account.changed, &untracked, &compared);
         if let Some(first) = parts.first_mut() {
             first.changed_files = Some(changed_files);
         }
         if let (Some(reference), Some(first)) = (&reference, parts.first_mut()) {
-            checkout::untracked_files(projects, &compared, first);
+            checkout::untracked_files(projects, &untracked, &compared, first);
             if changed_files == 0 && !is_upgrade && engine::internal::is_own_base(head, projects[0])
             {
                 checkout::own_base(reference, base::is_target(args), first);
