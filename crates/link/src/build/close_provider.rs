@@ -69,6 +69,7 @@ impl Linked<'_> {
             Some(AssumptionBasis::Operator.because(reason, operator.span()))
         };
         (need.imports.iter().find_map(by_person))
+            .or_else(|| self.platform_provider(need))
             .or_else(by_root)
             .or_else(by_workload)
             .or_else(|| self.search_index().possible_creator(need.resource, true))

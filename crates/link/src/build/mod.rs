@@ -25,6 +25,7 @@ pub(crate) mod namespaces;
 pub(crate) mod needs;
 pub(crate) mod order;
 pub(crate) mod permitted;
+pub(crate) mod platform;
 pub(crate) mod preexisting;
 pub(crate) mod quota;
 pub(crate) mod rbac;
