@@ -9,3 +9,17 @@
   always_run: true
   pass_filenames: false
   require_serial: true
+  # Otherwise pre-commit hides the output of a hook that passes, such as what was not checked.
+  verbose: true
+
+- id: fluxlint-review
+  name: fluxlint review
+  description: Stop a push that adds an error or deletes data.
+  entry: packaging/pre-push.sh
+  language: script
+  stages: [pre-push]
+  minimum_pre_commit_version: 3.2.0
+  always_run: true
+  pass_filenames: false
+  require_serial: true
+  verbose: true

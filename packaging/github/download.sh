@@ -5,8 +5,6 @@ set -euo pipefail
 
 bin="${RUNNER_TEMP:-$(mktemp -d)}/fluxlint-bin"
 mkdir -p "$bin"
-scratch="$(mktemp -d)"
-trap 'rm -rf "$scratch"' EXIT
 
 sha256=(sha256sum)
 command -v sha256sum >/dev/null || sha256=(shasum -a 256)
@@ -20,38 +18,17 @@ if [[ -z $repository && -n ${FLUXLINT_REPOSITORY:-} && ${GITHUB_API_URL:-} != */
   repository="${GITHUB_SERVER_URL%/}/$FLUXLINT_REPOSITORY"
 fi
 
-# Requests are anonymous, so that no token can reach another server.
-fetch() {
-  curl --fail --silent --show-error --location --proto '=http,https' --retry 3 --connect-timeout 20 --max-time 300 \
-    --output "$scratch/$1" --url "${repository%/}/releases/download/$version/$1"
-}
-
 download() {
-  local archive
-  case "$(uname -s)-$(uname -m)" in
-    Linux-x86_64 | Linux-aarch64) archive="fluxlint-$(uname -m)-unknown-linux-musl.tar.gz" ;;
-    *)
-      echo "fluxlint has no releases for this platform"
-      return 1
-      ;;
-  esac
   [ "$version" != source ] || return 1
   if [ -z "$repository" ]; then
     echo "the Action's repository is unknown; to download a release, set the input download-from"
     return 1
   fi
-  # A server that requires a login responds with a web page.
-  if ! fetch "$archive" || ! gzip -t "$scratch/$archive"; then
-    echo "cannot download $archive of release $version"
-    return 1
-  fi
-  if ! fetch "$archive.sha256"; then
-    echo "::warning::release $version has no checksum for $archive"
-  elif ! (cd "$scratch" && "${sha256[@]}" -c "$archive.sha256"); then
-    echo "::error::$archive of release $version does not match its checksum"
-    exit 2
-  fi
-  tar xzf "$scratch/$archive" -C "$bin" fluxlint
+  local status=0
+  "$(dirname "$0")/../fetch.sh" "$repository" "$version" "$bin" || status=$?
+  # A wrong checksum is no reason to compile instead.
+  [ "$status" -ne 2 ] || exit 2
+  return "$status"
 }
 
 # A compiled binary depends on the sources, which include the docs, and on the system's C library.

@@ -10,7 +10,7 @@ build() {
     echo "::error::fluxlint was not downloaded (see the previous step); install Rust so that it can be built from source"
     exit 2
   }
-  echo "building fluxlint from source"
+  echo "::warning::compiling fluxlint, which takes many minutes, because no release was downloaded (see the step \"Download fluxlint\")"
   # Cargo and rustup read configuration from the working directory, which is the checked repository.
   cd "$FLUXLINT_SOURCE"
   # The runner's toolchain may be older than the minimum supported Rust version.
