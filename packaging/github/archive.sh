@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Writes the release archive and checksum that download.sh downloads.
+# Writes the release archive and checksum that fetch.sh downloads.
 set -euo pipefail
 
 if [ $# -ne 3 ]; then
@@ -16,5 +16,8 @@ cp "$root/LICENSE" "$staging"
 (cd "$root" && find crates -name NOTICE | sort | xargs tail -n +1) >"$staging/NOTICE"
 mkdir -p "$output"
 cd "$output"
-tar czf "$archive" -C "$staging" fluxlint LICENSE NOTICE
-sha256sum "$archive" >"$archive.sha256"
+# On macOS, tar would add a second entry with the extended attributes of each file.
+COPYFILE_DISABLE=1 tar czf "$archive" -C "$staging" fluxlint LICENSE NOTICE
+sha256=(sha256sum)
+command -v sha256sum >/dev/null || sha256=(shasum -a 256)
+"${sha256[@]}" "$archive" >"$archive.sha256"
