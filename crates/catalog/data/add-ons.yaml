@@ -9,6 +9,10 @@ kinds:
   - {group: k8s.cni.cncf.io, kind: "*", complete: true}
   - {group: nfd.k8s-sigs.io, kind: "*", complete: true}
   - {group: monitoring.giantswarm.io, kind: Silence, complete: true}
+  - {group: kro.run, kind: ResourceGraphDefinition, defines: [{groups: [kro.run, "{spec.schema.group}"], kinds: "{spec.schema.kind}"}]}
+  - {group: templates.gatekeeper.sh, kind: ConstraintTemplate, defines: [{groups: constraints.gatekeeper.sh, kinds: "{spec.crd.spec.names.kind}"}]}
+  - {group: operator.knative.dev, kind: [KnativeEventing, KnativeServing], defines: [{groups: knative.dev}]}
+  - {group: operator.tekton.dev, kind: "*", defines: [{groups: tekton.dev}]}
 # The NVIDIA GPU operator and KubeVirt create these.
 preexisting:
   - {kind: node.k8s.io/RuntimeClass, names: [nvidia-cdi, nvidia-legacy]}
@@ -22,3 +26,4 @@ installs:
   - {projects: [multus, network-attachment-definition-client], groups: k8s.cni.cncf.io}
   - {projects: [node-feature-discovery, gpu-operator], groups: nfd.k8s-sigs.io}
   - {projects: contour, groups: projectcontour.io}
+  - {projects: authentik, objects: [{kind: Service, names: "ak-outpost-*"}]}

@@ -35,8 +35,17 @@ kinds:
     kind: Gateway
     creates:
       - {kind: Service, name: "cilium-gateway-{metadata.name}", when: object.spec.gatewayClassName == 'cilium'}
-installs:
-  - {groups: cilium.io, platform: true}
+platforms:
+  - name: Cilium
+    files: [cilium install, cilium upgrade, helm.cilium.io, cilium/charts, "cni: cilium"]
+    provides:
+      - groups: cilium.io
+        kinds: [CiliumBGPAdvertisement, CiliumBGPClusterConfig, CiliumBGPNodeConfigOverride, CiliumBGPPeerConfig, CiliumBGPPeeringPolicy,
+          CiliumCIDRGroup, CiliumClusterwideEnvoyConfig, CiliumClusterwideNetworkPolicy, CiliumEgressGatewayPolicy, CiliumEnvoyConfig,
+          CiliumGatewayClassConfig, CiliumL2AnnouncementPolicy, CiliumLoadBalancerIPPool, CiliumLocalRedirectPolicy, CiliumNetworkPolicy,
+          CiliumNodeConfig, CiliumPodIPPool]
+      - {kind: ServiceAccount, namespace: kube-system, names: [cilium, cilium-envoy, cilium-operator, hubble-relay, hubble-ui]}
+      - {kind: Service, namespace: kube-system, names: [hubble-metrics, hubble-peer, hubble-relay, hubble-ui]}
 controllers:
   - name: Cilium
     images: [cilium/operator, cilium/operator-alibabacloud, cilium/operator-aws, cilium/operator-azure, cilium/operator-generic]

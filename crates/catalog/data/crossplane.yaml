@@ -13,6 +13,13 @@ kinds:
       - {kind: pkg.crossplane.io/DeploymentRuntimeConfig, field: spec.runtimeConfigRef, effect: the package does not become healthy}
       - {kind: pkg.crossplane.io/ControllerConfig, field: spec.controllerConfigRef, effect: the package does not become healthy}
       - {kind: Secret, field: spec.packagePullSecrets, effect: the package is not pulled}
+  - {group: pkg.crossplane.io, kind: Provider, defines: [{project: "{spec.package}", groups: [crossplane.io, upbound.io]}]}
+  # A configuration installs the providers that it depends on.
+  - {group: pkg.crossplane.io, kind: Configuration, defines: [{project: "{spec.package}"}, {groups: upbound.io}]}
+  - group: apiextensions.crossplane.io
+    kind: CompositeResourceDefinition
+    defines:
+      - {groups: "{spec.group}", kinds: ["{spec.names.kind}", "{spec.claimNames.kind}"]}
   - group: pkg.crossplane.io
     kind: DeploymentRuntimeConfig
     mayCreate:
@@ -25,3 +32,4 @@ preexisting:
   - {kind: rbac.authorization.k8s.io/ClusterRole, names: "crossplane:*"}
 installs:
   - {projects: crossplane, groups: upbound.io}
+  - {projects: provider-terraform, groups: [tf.upbound.io, tf.m.upbound.io]}

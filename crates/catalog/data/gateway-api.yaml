@@ -56,7 +56,7 @@ kinds:
       - {field: spec.to}
 
 preexisting:
-  - {kind: gateway.networking.k8s.io/GatewayClass, names: [azure-alb-external, cilium, "gke-*", traefik]}
+  - {kind: gateway.networking.k8s.io/GatewayClass, names: [azure-alb-external, cilium, traefik]}
 conventions:
   - {kind: gateway.networking.k8s.io/Gateway, lists: parentRefs}
   - {kind: gateway.networking.k8s.io/GatewayClass, names: gatewayClassName}

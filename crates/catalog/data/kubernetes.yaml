@@ -165,14 +165,18 @@ kinds:
       - {kind: flowcontrol.apiserver.k8s.io/PriorityLevelConfiguration, field: spec.priorityLevelConfiguration}
 
 preexisting:
-  - {kind: rbac.authorization.k8s.io/ClusterRole, names: [admin, cluster-admin, edit, view, "system:*", "eks:*", "gce:*", cluster-reader]}
+  - {kind: ServiceAccount, names: default}
+  # CA bundles that are published in every namespace.
+  - {kind: ConfigMap, names: [kube-root-ca.crt, istio-ca-root-cert, openshift-service-ca.crt]}
+  - {kind: ConfigMap, namespace: kube-system, names: extension-apiserver-authentication}
+  - {kind: Service, namespace: default, names: kubernetes}
+  - {kind: Service, namespace: kube-system, names: kube-dns}
+  - {kind: rbac.authorization.k8s.io/ClusterRole, names: [admin, cluster-admin, edit, view, "system:*"]}
   - {kind: rbac.authorization.k8s.io/Role, names: [extension-apiserver-authentication-reader, "system:*"]}
   - {kind: scheduling.k8s.io/PriorityClass, names: [system-cluster-critical, system-node-critical]}
-  # Distributions and cloud providers.
-  - kind: storage.k8s.io/StorageClass
-    names: [azurefile, "azurefile-*", default, do-block-storage, gp2, gp3, hcloud-volumes, hostpath, "linode-block-storage*", local-path,
-      managed, "managed-*", microk8s-hostpath, oci-bv, standard, "standard-rw*", "premium-rw*", "enterprise-rw*", zonal-rwx]
-  - {kind: networking.k8s.io/IngressClass, names: [alb, azure-application-gateway, gce, gce-internal, openshift-default, public, traefik]}
+  # Names that too many platforms and charts use to suggest any of them.
+  - {kind: storage.k8s.io/StorageClass, names: [default, hostpath, local-path, standard]}
+  - {kind: networking.k8s.io/IngressClass, names: [alb, public, traefik]}
   - {kind: node.k8s.io/RuntimeClass, names: [crun, gvisor, nvidia]}
 
 conventions:

@@ -15,8 +15,9 @@ use crate::controllers::Controller;
 use crate::expression::{Scope, applies};
 use crate::format::{
     ANY, Convention, Creation, Destination, Entry, File, Group, Installation, Kind, KindName,
-    Preexisting,
+    Platform, Preexisting,
 };
+use crate::ineffective::Review;
 use crate::path::Template;
 use crate::types::{GroupKind, Resource};
 
@@ -48,6 +49,8 @@ pub(crate) struct Layer {
     by_group: FxHashMap<String, Vec<Entry>>,
     pub installs: Vec<Installation>,
     pub preexisting: Vec<Preexisting>,
+    pub platforms: Vec<Platform>,
+    pub review: Review,
     pub conventions: Vec<Convention>,
     pub adds_keys: Vec<String>,
     pub controllers: Vec<Controller>,
@@ -67,10 +70,18 @@ impl FromIterator<File> for Layer {
     fn from_iter<I: IntoIterator<Item = File>>(files: I) -> Self {
         let mut layer = Layer::default();
         for file in files {
-            layer.add(file.kinds);
+            layer.add(file.kinds.into_iter().map(|it| it.value));
             layer.controllers.extend(file.controllers);
-            layer.installs.extend(file.installs);
-            layer.preexisting.extend(file.preexisting);
+            for installation in file.installs {
+                layer.platforms.extend(Platform::of(&installation));
+                layer.installs.push(installation.value);
+            }
+            layer
+                .preexisting
+                .extend(file.preexisting.into_iter().map(|it| it.value));
+            layer
+                .platforms
+                .extend(file.platforms.into_iter().map(|it| it.value));
             layer.conventions.extend(file.conventions);
             layer.adds_keys.extend(file.adds_keys.0);
         }
@@ -106,14 +117,17 @@ impl Catalog {
         sources: &SourceMap,
     ) -> Result<Catalog, Error> {
         let (mut parsed, budget) = (Vec::new(), Arc::default());
+        let mut review = Review::default();
         for (name, text) in files {
             if let Some(mut file) = parse::<File>(name, text, sources)? {
                 file.check(&budget)?;
+                review.add(&file, sources);
                 parsed.push(file);
             }
         }
         Ok(BUILT_IN.with(Layer {
             budget,
+            review,
             ..parsed.into_iter().collect()
         }))
     }
@@ -247,5 +261,9 @@ mod tests {
             .map(|error| format!("{:?}: {error}", error.location(&sources)))
             .collect();
         assert_eq!(errors, [""; 0]);
+        let catalog = Catalog::parse(FILES.iter().copied(), &sources).unwrap();
+        let mut ineffective = catalog.ineffective_entries(&Default::default());
+        ineffective.retain(|it| !it.contains("`files`"));
+        assert_eq!(ineffective, [""; 0]);
     }
 }

@@ -28,11 +28,13 @@ pub(crate) const ANY: &str = "*";
 pub(crate) struct File {
     version: Spanned<u32>,
     #[serde(default)]
-    pub kinds: Vec<Entry>,
+    pub kinds: Vec<Spanned<Entry>>,
     #[serde(default)]
-    pub installs: Vec<Installation>,
+    pub installs: Vec<Spanned<Installation>>,
     #[serde(default)]
-    pub preexisting: Vec<Preexisting>,
+    pub preexisting: Vec<Spanned<Preexisting>>,
+    #[serde(default)]
+    pub platforms: Vec<Spanned<Platform>>,
     #[serde(default)]
     pub conventions: Vec<Convention>,
     #[serde(default)]
@@ -55,6 +57,8 @@ pub(crate) struct Entry {
     pub may_create: Vec<Creation>,
     #[serde(default)]
     pub merges: Vec<Creation>,
+    #[serde(default)]
+    pub defines: Vec<Definition>,
     #[serde(default)]
     pub complete: bool,
     #[serde(default)]
@@ -100,6 +104,16 @@ pub(crate) struct Creation {
     pub keys_from: Option<Expression>,
     #[serde(default)]
     pub annotations_from: Many<Path>,
+}
+
+/// CRDs that a controller creates for an object.
+#[derive(Debug, Default, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub(crate) struct Definition {
+    /// The package or chart that the object installs.
+    pub project: Option<Template>,
+    pub groups: Many<Template>,
+    pub kinds: Many<Template>,
 }
 
 /// The namespaces in which an object is created.
@@ -172,13 +186,50 @@ pub(crate) struct Installation {
     pub projects: Many<String>,
     pub groups: Many<Group>,
     pub namespaces: Many<String>,
+    pub objects: Vec<Preexisting>,
     pub platform: bool,
+}
+
+/// A distribution, a network plugin or another installation that a cluster has before Flux.
+#[derive(Debug, Default, Deserialize)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub(crate) struct Platform {
+    pub name: String,
+    /// Strings that show the platform in a file that Flux does not apply.
+    #[serde(default)]
+    pub files: Many<String>,
+    /// Prefixes of the labels, annotations and provisioners that show it.
+    #[serde(default)]
+    pub labels: Many<String>,
+    #[serde(default)]
+    pub provides: Vec<Provided>,
+    #[serde(default)]
+    pub bundles: Vec<Provided>,
+    #[serde(default)]
+    pub add_ons: Vec<Provided>,
+    /// Whether a repository states that its clusters have the platform.
+    #[serde(skip)]
+    pub is_declared: bool,
+}
+
+/// The CRDs of some API groups, or objects of a kind.
+#[derive(Debug, Default, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub(crate) struct Provided {
+    pub groups: Many<Group>,
+    pub kinds: Many<String>,
+    pub kind: Option<Kind>,
+    pub namespace: Option<String>,
+    pub names: Many<String>,
+    /// The name by which the platform's configuration disables it.
+    pub component: Option<String>,
 }
 
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Preexisting {
     pub kind: Kind,
+    pub namespace: Option<String>,
     pub names: Many<String>,
 }
 
@@ -196,7 +247,7 @@ pub(crate) struct Convention {
 }
 
 /// An API group, or [`ANY`].
-#[derive(Debug, Default, Deserialize)]
+#[derive(Clone, Debug, Default, Deserialize)]
 #[serde(try_from = "String")]
 pub(crate) struct Group(pub String);
 
@@ -330,6 +381,11 @@ impl Entry {
             .map(|it| it.field.len() * (it.kind.len() + it.keys.len() + 1));
         (creations
             .chain(rules)
+            .chain(
+                self.defines
+                    .iter()
+                    .map(|it| it.groups.len() + it.kinds.len() + 1),
+            )
             .chain(self.pods.iter().map(|pods| pods.labels.len()))
             .chain(self.allows.iter().map(selection)))
         .fold(1, usize::saturating_add)
@@ -367,7 +423,13 @@ impl File {
         }
         let mut conditions = self.controllers.iter().flat_map(Controller::conditions);
         conditions.try_for_each(|it| it.check(Use::Condition, budget))?;
-        for entry in &mut self.kinds {
+        for Spanned {
+            value: platform, ..
+        } in &mut self.platforms
+        {
+            platform.is_declared = platform.labels.is_empty();
+        }
+        for Spanned { value: entry, .. } in &mut self.kinds {
             entry.meter = Some((budget.clone(), entry.weight()));
             (entry.expressions().into_iter())
                 .try_for_each(|(it, usage)| it.check(usage, budget))?;

@@ -16,6 +16,7 @@ mod creation;
 mod expression;
 mod fields;
 mod format;
+mod ineffective;
 mod installers;
 pub mod lifecycle;
 mod links;
@@ -25,6 +26,7 @@ mod path;
 mod persistence;
 mod platform;
 pub mod pods;
+mod preexisting;
 mod references;
 pub mod runtime;
 mod types;
@@ -36,7 +38,7 @@ pub use lookup::{
     kind_in_list_field, kind_in_name_field, kind_in_object_field, may_create_undescribed,
     merged_secret, owns_secret, requires, value_source,
 };
-pub use platform::is_built_in;
+pub use preexisting::is_built_in;
 pub use references::{Part, Reference, Usage, references};
 pub use types::{
     Created, GroupKind, Keys, Namespaces, Purpose, Requirement, Resource, ValueSource,
@@ -53,11 +55,12 @@ pub const GATEWAY_GROUP: &str = "gateway.networking.k8s.io";
 pub mod internal {
     pub use crate::catalog::Catalog;
     pub use crate::controllers::{Controller, Demand, Release, RequiredApi};
-    pub use crate::installers::contains_words;
+    pub use crate::installers::{Defined, contains_words};
     pub use crate::links::{Link, Strength, Target};
     pub use crate::operands::Operand;
     pub use crate::persistence::{Persistence, requests_storage};
-    pub use crate::platform::matches_pattern;
+    pub use crate::platform::{Offer, Sought, Tier};
+    pub use crate::preexisting::matches_pattern;
 
     /// Returns the references of a workload's pods to Secrets, ConfigMaps and ServiceAccounts.
     pub fn pod_references(object: crate::Resource<'_>) -> Vec<crate::Reference> {

@@ -180,6 +180,13 @@ impl Project {
         }
         let mut notices = schemas::load(self, fetcher.as_deref(), &mut repository.worlds)?;
         notices.extend(self.notices());
+        let directory = self.root().filter(|_| self.revision().is_none());
+        notices.extend(crate::catalog::skipped_files(self.tree(), directory));
+        notices.extend(crate::catalog::ineffective_entries(
+            self.tree(),
+            &catalog,
+            (!settings.partial && shard.is_none()).then_some(&repository),
+        ));
         if shard.is_none() {
             notices.extend(crate::notices::misplaced_overrides(
                 self.config(),

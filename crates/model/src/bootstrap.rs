@@ -33,6 +33,12 @@ pub enum Provision {
     Chart(EcoString),
     /// Downloaded manifests, by the path of their URL.
     Bundle(EcoString),
+    /// A platform of the catalog, by its name.
+    Platform(EcoString),
+    /// The absence of a component that a platform would install, such as the Traefik of k3s.
+    Disabled(EcoString),
+    /// An API version that `--runtime-config` enables, or `api/all`, `api/beta` or `api/alpha`.
+    ApiVersion(EcoString),
     /// What a file of a suspended or failing Kustomization defines.
     Unbuilt(crate::ComponentId, Box<Provision>),
     /// The root itself: the user has named this entrypoint. It precedes all other facts.

@@ -4,6 +4,7 @@
 
 pub(crate) mod manifests;
 mod paths;
+mod platforms;
 mod scripts;
 
 use std::sync::Arc;
@@ -140,6 +141,11 @@ impl Search<'_> {
         let mut found = Vec::new();
         if let Some(origin) = origin {
             found.extend(locate(manifests::objects(&text), file, origin));
+        }
+        // A manifest that is meant for Flux does not set up this cluster.
+        if role != Role::Omitted {
+            let settings = platforms::search(&text, role == Role::Readme);
+            found.extend(locate(settings, file, FactOrigin::Script));
         }
         if matches!(role, Role::Script | Role::Template | Role::Readme) {
             let script = scripts::search(&text, role == Role::Readme);

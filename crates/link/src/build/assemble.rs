@@ -75,6 +75,7 @@ impl<'a> Linked<'a> {
         };
         let contracts = Contracts::bind(world);
         let catalog = catalog.with_producers(&config.producers);
+        let listed = catalog.clone();
         let ((exports, found), (validation, (is_incomplete, inventory, stages, given))) =
             rayon::join(
                 || exports_and_imports(world, &ranked, &contracts, catalog),
@@ -85,7 +86,7 @@ impl<'a> Linked<'a> {
                             components.clone().map(has_unknown_objects).collect(),
                             Inventory::new(world, &ranked),
                             components.map(|it| Stages::of(world, it)).collect(),
-                            Preexisting::of(world, config),
+                            Preexisting::of(world, config, listed),
                         )
                     })
                 },

@@ -10,7 +10,7 @@ use yaml::{Node, Span};
 use crate::build::exports::Exports;
 use crate::types::{
     Cause, ClusterResourceRef, Declared, KindKey, ProducedBy, ResourceRef, has_value, is_custom,
-    items_at, object_id, resource,
+    is_typo, items_at, object_id, resource,
 };
 
 /// The namespace of a [`Mention`] whose field does not determine one.
@@ -127,9 +127,20 @@ impl<'a> Links<'a> {
             || kind.ends_with("Class") && is_left_to_platform()
     }
 
-    /// Whether no manifest has to define a target, because platforms or controllers create it.
+    /// Whether no manifest has to define a target, on any platform. The table of needs decides on
+    /// what only some platforms have.
     fn is_preexisting(&self, target: &Target) -> bool {
-        (self.exports.catalog).is_preexisting(&target.kind, &target.name)
+        let Target {
+            group, kind, name, ..
+        } = target;
+        let (catalog, cluster) = (&self.exports.catalog, &self.component.cluster);
+        let namespace = target.namespace.as_deref().unwrap_or_default();
+        // The table would take a platform's `premium-rwo` for a typo of Git's `premium-rwx`.
+        let resembles_manifest = || {
+            let mut defined = self.exports.names(cluster, group, kind).iter();
+            catalog.is_preexisting(kind, name) && defined.any(|(_, other)| is_typo(name, other))
+        };
+        (catalog.lists_preexisting(group, kind, namespace, name) || resembles_manifest())
             && self.exports.producers(&self.resource(target)).is_empty()
     }
 

@@ -1,12 +1,17 @@
 //! Resources that exist before Flux applies anything.
 
+use std::sync::OnceLock;
+
 use catalog::SOURCE_GROUP;
+use catalog::internal::Catalog;
 use config::Config;
 use ecow::EcoString;
 use model::{Artifact, Component, RenderedEntrypoint};
 use rustc_hash::FxHashSet;
 
-use crate::types::{ClusterResourceRef, ResourceRef, component_key, core_object, is_custom};
+use crate::types::{
+    ClusterResourceRef, EvidenceLocation, ResourceRef, component_key, core_object, is_custom,
+};
 
 /// The controllers that a bootstrap installs. Each has a ServiceAccount of the same name.
 const CONTROLLERS: [&str; 7] = [
@@ -32,10 +37,20 @@ pub struct Preexisting<'a> {
     config: &'a Config,
     /// Resources that the bootstrap installs in its own cluster.
     bootstrap: FxHashSet<ResourceRef>,
+    catalog: Catalog,
+    /// The platforms that the repository shows, found on first use.
+    pub(crate) platforms: OnceLock<Vec<ShownPlatform>>,
+}
+
+/// A sign that a cluster has a platform.
+pub(crate) struct ShownPlatform {
+    pub cluster: EcoString,
+    pub name: EcoString,
+    pub location: EvidenceLocation,
 }
 
 impl<'a> Preexisting<'a> {
-    pub(crate) fn of(world: &RenderedEntrypoint, config: &'a Config) -> Self {
+    pub(crate) fn of(world: &RenderedEntrypoint, config: &'a Config, catalog: Catalog) -> Self {
         let mut bootstrap: FxHashSet<ResourceRef> =
             world.given.iter().map(ResourceRef::of).collect();
         // A source that serves this repository but has no manifest comes from the bootstrap.
@@ -63,12 +78,29 @@ impl<'a> Preexisting<'a> {
                 bootstrap.insert(source);
             }
         }
-        Preexisting { config, bootstrap }
+        Preexisting {
+            config,
+            bootstrap,
+            catalog,
+            platforms: OnceLock::new(),
+        }
     }
 
     /// Whether a resource exists before Flux applies anything.
     pub fn has(&self, resource_ref: &ClusterResourceRef) -> bool {
-        self.has_bootstrap(resource_ref) || self.is_declared(resource_ref)
+        self.has_bootstrap(resource_ref)
+            || self.is_declared(resource_ref)
+            || self.is_in_catalog(&resource_ref.item)
+    }
+
+    /// Whether the catalog lists a resource of the core group under `preexisting`. References to the
+    /// other listed kinds are not imports.
+    fn is_in_catalog(&self, item: &ResourceRef) -> bool {
+        let (namespace, name) = item.namespaced_name();
+        is_core(item)
+            && self
+                .catalog
+                .lists_preexisting("", item.kind(), namespace, name)
     }
 
     /// Whether a resource is built in or installed by the bootstrap.
@@ -152,11 +184,16 @@ impl<'a> Preexisting<'a> {
             (externals.secrets.iter()).map(|own| ("Secret", (&*own.namespace, &*own.name)));
         let sources = (externals.substitutions.iter())
             .map(|own| (own.kind.as_str(), (&*own.namespace, &*own.name)));
+        let listed = self
+            .catalog
+            .preexisting_in(item.kind(), item.namespaced_name().0)
+            .filter(|name| is_core(item) && !name.contains('*'));
         (installed.chain(namespaces).chain(secrets).chain(sources))
             .filter(|(kind, (namespace, _))| {
                 (*kind, *namespace) == (item.kind(), item.namespaced_name().0)
             })
             .map(|(_, (_, name))| name)
+            .chain(listed)
     }
 
     /// Returns the keys of the components declared to create CRDs of a group at run time.
@@ -168,6 +205,10 @@ impl<'a> Preexisting<'a> {
             .filter(move |entry| entry.group == group)
             .map(|entry| entry.provided_by.as_str().into())
     }
+}
+
+fn is_core(item: &ResourceRef) -> bool {
+    matches!(item, ResourceRef::Namespace(_)) || item.object_group() == Some("")
 }
 
 /// Returns the ServiceAccounts of Flux's controllers. If the root's manifests define any, the

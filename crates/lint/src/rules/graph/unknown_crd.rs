@@ -6,6 +6,7 @@ use ecow::{EcoString, eco_format};
 use link::internal::{self, Gap};
 use link::{Cause, Import, Linked, ResourceRef};
 use rustc_hash::FxHashSet;
+use validation::internal::is_slip;
 
 use crate::deadlock::is_reported_elsewhere;
 use crate::suggest::nearest;
@@ -117,9 +118,13 @@ fn report(
         let names = phrases::list(&installed);
         report = report.detail(eco_format!("this API group has CRDs for {names}"));
     }
-    let near = kinds
-        .first()
-        .and_then(|kind| nearest(kind, installed.iter().map(|kind| kind.as_str())));
+    let of_platforms = internal::catalog(linked).platform_kinds(group);
+    let near = kinds.first().and_then(|kind| {
+        let is_listed = of_platforms.contains(&kind.as_str());
+        let mut listed = of_platforms.iter().copied();
+        nearest(kind, installed.iter().map(|kind| kind.as_str()))
+            .or_else(|| listed.find(|own| !is_listed && is_slip(kind, own)))
+    });
     let help = match near {
         Some(near) => eco_format!("did you mean `{near}`?"),
         None => eco_format!(
