@@ -22,6 +22,7 @@ mod key;
 mod kind;
 mod lease;
 mod object;
+mod placeholder;
 mod problem;
 mod resource_set;
 mod spec;
@@ -72,6 +73,7 @@ pub mod internal {
     };
     pub use crate::ignored::MarkerFault;
     pub use crate::lease::Lease;
+    pub use crate::placeholder::{has_placeholder, is_template_url};
     pub use crate::values::{
         Lost, UNKNOWN_HASH, ValueChange, ValueFault, ValuePath, ValueProblem, display_chart,
         display_path, without_placeholders,

@@ -10,8 +10,8 @@ use crate::entrypoint::file_graph::{FileGraph, Link};
 use crate::entrypoint::roots::{self, Unapplied};
 use crate::entrypoint::scan::{Manifest, SyncConfig};
 use crate::entrypoint::{
-    BootstrapOrigin, Entrypoint, implied, overlays, pair, patched, provisioned, self_applied,
-    source_of,
+    BootstrapOrigin, Entrypoint, add_ons, implied, overlays, pair, patched, provisioned,
+    self_applied, source_of,
 };
 use crate::layout::{self, is_cluster_directory, parent};
 use crate::provisioning::roots::RootGroup;
@@ -29,6 +29,8 @@ pub(super) enum Rank {
     Conventional,
     /// The directory has Kustomizations that no other one applies.
     Unapplied,
+    /// A Kustomization applies its own directory, which is only a part of a cluster.
+    AddOn,
 }
 
 /// A possible root.
@@ -61,6 +63,11 @@ impl Candidate {
     pub fn is_declared(&self) -> bool {
         self.rank <= Rank::SelfApplied
     }
+
+    /// Whether a manifest applies the directory, as a cluster or as a part of one.
+    pub fn is_defined(&self) -> bool {
+        self.is_declared() || self.rank == Rank::AddOn
+    }
 }
 
 /// Returns the best candidate of each directory, sorted by path. `excluded` are the bootstraps of
@@ -74,12 +81,35 @@ pub(super) fn collect(
     let (manifests, patched) = patched::split(graph.documents, &graph.scan.kustomizations);
     found.extend((patched.into_iter()).map(|root| Candidate::new(root, Rank::SelfApplied)));
     found.extend(unapplied(graph, &manifests));
+    demote_add_ons(graph, &mut found);
     found.extend(commanded(graph, groups, &found));
     found.extend(peers(graph, &found));
     found.extend(conventional(graph, &found));
-    found.sort_by_key(|one| (one.path().clone(), one.rank, one.entrypoint.is_implied()));
+    found.sort_by_key(|one| {
+        let strength = (!one.is_defined(), one.rank, one.entrypoint.is_implied());
+        (one.path().clone(), strength)
+    });
     found.dedup_by(|a, b| a.path() == b.path());
     found
+}
+
+/// Ranks the self-applied roots that are no clusters last, so that they hide no other candidate.
+fn demote_add_ons(graph: &FileGraph<'_>, candidates: &mut [Candidate]) {
+    let sources = candidates
+        .iter()
+        .map(|one| &one.entrypoint.bootstrap.source);
+    let defined: FxHashSet<_> = sources
+        .filter(|source| source.definition.is_some())
+        .map(|source| source.key.clone())
+        .collect();
+    for candidate in candidates {
+        if candidate.rank == Rank::SelfApplied
+            && add_ons::is_add_on(graph, &candidate.entrypoint, |key| defined.contains(key))
+        {
+            candidate.rank = Rank::AddOn;
+            candidate.entrypoint.bootstrap.is_add_on = true;
+        }
+    }
 }
 
 fn bootstrapped(graph: &FileGraph<'_>, excluded: &[SyncConfig]) -> Vec<Candidate> {
@@ -118,11 +148,17 @@ fn unapplied(graph: &FileGraph<'_>, manifests: &[Manifest]) -> Vec<Candidate> {
         if let (Some(path), true) = (root.target.clone(), root.applies_itself) {
             let mut bootstrap = self_applied(&root.manifest.object, &root.manifest.sources);
             bootstrap.source.directory = graph.scan.subtree_of(file);
-            found.push(Candidate {
-                definition: Some(file.clone()),
-                ..Candidate::new(Entrypoint { path, bootstrap }, Rank::SelfApplied)
-            });
-            continue;
+            let entrypoint = Entrypoint { path, bootstrap };
+            // The directory that lists the Kustomizations of applications is their root.
+            let is_application = add_ons::is_listed_above(graph, &entrypoint.path, file)
+                && add_ons::is_add_on(graph, &entrypoint, |_| true);
+            if !is_application {
+                found.push(Candidate {
+                    definition: Some(file.clone()),
+                    ..Candidate::new(entrypoint, Rank::SelfApplied)
+                });
+                continue;
+            }
         }
         let includes_file = |directory: &&str| {
             let build = builds

@@ -10,9 +10,12 @@ use crate::entrypoint::candidates::{self, Candidate};
 use crate::entrypoint::file_graph::{FileGraph, Link};
 use crate::entrypoint::own_repository::path_of;
 use crate::entrypoint::scan::{Scan, SyncConfig, yaml_files};
-use crate::entrypoint::{BootstrapOrigin, Entrypoint, provisioned, reading, sourceignore};
+use crate::entrypoint::{
+    BootstrapOrigin, Entrypoint, instances, provisioned, reading, sourceignore,
+};
 use crate::layout;
 use crate::provisioning::Provisioning;
+use crate::provisioning::imports::Import;
 use crate::provisioning::roots::RootGroup;
 use crate::workspace::Workspace;
 
@@ -62,6 +65,7 @@ impl Evidence {
             candidates: self.candidates.get_or_init(collect),
             graph,
             groups,
+            imports: &self.provisioning.imports,
             clusters: &self.clusters,
         }
     }
@@ -71,6 +75,7 @@ impl Evidence {
 pub(crate) struct Discovery<'a> {
     pub(super) graph: FileGraph<'a>,
     groups: &'a [RootGroup],
+    imports: &'a [Import],
     candidates: &'a [Candidate],
     clusters: &'a OnceLock<Vec<Entrypoint>>,
 }
@@ -102,12 +107,15 @@ impl Discovery<'_> {
         let mut seen = FxHashSet::default();
         found.retain(|entrypoint| seen.insert(entrypoint.path.clone()));
         self.attach_other_roots(&mut found);
+        for entrypoint in found.iter_mut().filter(|one| one.is_implied()) {
+            entrypoint.bootstrap.import = self.import_of(&entrypoint.path).cloned();
+        }
         (found, named)
     }
 
     /// Whether a manifest defines a root for a directory.
     pub(super) fn is_declared(&self, path: &str) -> bool {
-        self.candidate(path).is_some_and(Candidate::is_declared)
+        self.candidate(path).is_some_and(Candidate::is_defined)
     }
 
     fn candidate(&self, path: &str) -> Option<&Candidate> {
@@ -128,12 +136,34 @@ impl Discovery<'_> {
     fn at(&self, path: &str) -> Entrypoint {
         // A path outside the repository is later reported as missing.
         let path = vfs::normalize(path).unwrap_or_else(|_| path.into());
-        let declared = || self.candidate(&path).filter(|one| one.is_declared());
-        let known = (self
-            .cluster(&path)
-            .or_else(|| Some(&declared()?.entrypoint)))
-        .cloned();
-        known.unwrap_or_else(|| Entrypoint::implied(path))
+        if let Some(cluster) = self.cluster(&path) {
+            return cluster.clone();
+        }
+        let Some(candidate) = self.candidate(&path).filter(|one| one.is_defined()) else {
+            return Entrypoint::implied(path);
+        };
+        let mut entrypoint = candidate.entrypoint.clone();
+        // Either root of a cluster stands for both.
+        let mut hosts = self.clusters().iter().filter(|cluster| {
+            instances::is_instance(candidate) && cluster.directories().any(|root| root == path)
+        });
+        if let Some(host) = hosts.next().and_then(|host| self.candidate(&host.path)) {
+            instances::join(&mut entrypoint, host);
+        }
+        entrypoint
+    }
+
+    /// Returns the documented Kustomization that applies a directory, or one of its peers, after
+    /// a Kustomization that this repository does not define.
+    fn import_of(&self, path: &str) -> Option<&Import> {
+        let manifests = &self.graph.scan.kustomizations;
+        let is_foreign =
+            |name: &EcoString| manifests.iter().all(|it| it.object.identity.name != *name);
+        self.imports.iter().find(|import| {
+            (import.path == path || layout::are_peers(&import.path, path))
+                && layout::is_directory(self.graph.documents.tree(), "", &import.path)
+                && import.depends_on.iter().any(is_foreign)
+        })
     }
 
     /// Returns the clusters in `scope`. Fixtures count only if there is nothing else.

@@ -134,6 +134,12 @@ impl<'a> FileGraph<'a> {
         found
     }
 
+    /// Whether the build of a directory among `paths` reads `file` as a patch or for a generator.
+    pub fn is_input(&self, paths: &[PathId], file: PathId) -> bool {
+        let mut edges = paths.iter().map(|path| self.edges(*path));
+        edges.any(|edges| edges.contains(&(file, Link::Uses)))
+    }
+
     /// Returns a directory's kustomization file.
     pub fn kustomization_file(&self, directory: &str) -> Option<EcoString> {
         (FILE_NAMES

@@ -1,10 +1,12 @@
 //! Entrypoints: the directories that root Kustomizations apply. They are configured or
 //! discovered.
 
+mod add_ons;
 pub(crate) mod artifact_root;
 mod candidates;
 pub(crate) mod discovery;
 mod file_graph;
+mod instances;
 mod moved;
 mod namespace;
 pub(crate) mod overlays;
@@ -24,6 +26,7 @@ use ecow::{EcoString, eco_format};
 use model::{Object, SourceKey};
 use yaml::Node;
 
+use crate::provisioning::imports::Import;
 use crate::source::definition::SourceDefinition;
 use crate::spec::{KUSTOMIZE_GROUP, flux_object, text};
 
@@ -55,6 +58,14 @@ impl Entrypoint {
         self.bootstrap.origin == BootstrapOrigin::Implied
     }
 
+    /// Whether a manifest in the repository is the root Kustomization, or configures it.
+    pub fn has_manifest(&self) -> bool {
+        !matches!(
+            self.bootstrap.origin,
+            BootstrapOrigin::Implied | BootstrapOrigin::Provisioned
+        )
+    }
+
     /// Returns the path relative to the root source's artifact.
     pub fn path_in_source(&self) -> &str {
         let directory = self.bootstrap.source.directory.as_str();
@@ -82,6 +93,10 @@ pub(crate) struct Bootstrap {
     pub other_roots: Vec<OtherRoot>,
     /// The root's `spec.path`, if the directory has been moved from there.
     pub stale_path: Option<EcoString>,
+    /// Whether the root is one application or add-on of a cluster that is bootstrapped elsewhere.
+    pub is_add_on: bool,
+    /// The documented Kustomization that applies the directory after those of other repositories.
+    pub import: Option<Import>,
 }
 
 /// An additional root of a cluster.
@@ -103,6 +118,8 @@ pub(crate) struct RootSource {
     pub definition: Option<SourceDefinition>,
     /// The repository directory at the root of its artifact; empty for the whole repository.
     pub directory: EcoString,
+    /// The sources that the bootstrap creates for other roots.
+    pub others: Vec<SourceDefinition>,
 }
 
 /// The kind of manifest that defines a bootstrap.
@@ -131,7 +148,7 @@ pub(crate) fn implied(path: &EcoString) -> Bootstrap {
 }
 
 /// Returns a Kustomization in `flux-system` with the defaults of `flux bootstrap`.
-fn root_kustomization(name: &str, path: &str, source: &SourceKey) -> Arc<Object> {
+pub(crate) fn root_kustomization(name: &str, path: &str, source: &SourceKey) -> Arc<Object> {
     let reference = Node::map([
         ("kind", Node::string(source.kind.clone())),
         ("name", Node::string(source.name.clone())),
@@ -154,7 +171,7 @@ fn root_kustomization(name: &str, path: &str, source: &SourceKey) -> Arc<Object>
 }
 
 /// Like [`implied`], but with a different source.
-pub(crate) fn implied_from(path: &EcoString, source: SourceKey) -> Bootstrap {
+fn implied_from(path: &EcoString, source: SourceKey) -> Bootstrap {
     Bootstrap {
         origin: BootstrapOrigin::Implied,
         kustomization: root_kustomization("flux-system", path, &source),
@@ -162,12 +179,15 @@ pub(crate) fn implied_from(path: &EcoString, source: SourceKey) -> Bootstrap {
             key: source,
             definition: None,
             directory: EcoString::new(),
+            others: Vec::new(),
         },
         version: None,
         unapplied_patches: None,
         defined_at: EcoString::new(),
         other_roots: Vec::new(),
         stale_path: None,
+        is_add_on: false,
+        import: None,
     }
 }
 
@@ -207,11 +227,14 @@ pub(crate) fn pair(
             key,
             definition,
             directory: EcoString::new(),
+            others: Vec::new(),
         },
         version: None,
         unapplied_patches: None,
         defined_at: EcoString::new(),
         other_roots: Vec::new(),
         stale_path: None,
+        is_add_on: false,
+        import: None,
     }
 }

@@ -14,19 +14,22 @@ use yaml::Node;
 
 use crate::entrypoint::candidates::{Candidate, Rank};
 use crate::entrypoint::file_graph::{FileGraph, Link, PathId};
-use crate::entrypoint::{BootstrapOrigin, Entrypoint, OtherRoot, root_kustomization, source_of};
+use crate::entrypoint::{
+    BootstrapOrigin, Entrypoint, OtherRoot, RootSource, add_ons, instances, root_kustomization,
+    source_of,
+};
 use crate::layout::{self, are_peers, parent};
-use crate::source::definition::SourceDefinition;
 
 /// Returns the clusters among the candidates, sorted by path.
 pub(super) fn choose(graph: &FileGraph<'_>, mut candidates: Vec<Candidate>) -> Vec<Entrypoint> {
+    instances::merge(graph, &mut candidates);
     let declared = candidates.iter().filter(|one| one.is_declared());
     let above_declared: FxHashSet<EcoString> = declared
         .flat_map(|one| layout::ancestors(one.path()).map(EcoString::from))
         .collect();
     // Beside a declared cluster, an unapplied Kustomization is usually a disabled application.
     candidates.retain(|one| match one.rank {
-        Rank::Bootstrapped | Rank::SelfApplied => true,
+        Rank::Bootstrapped | Rank::SelfApplied | Rank::AddOn => true,
         Rank::Named | Rank::Conventional => !above_declared.contains(one.path()),
         Rank::Unapplied => above_declared.is_empty(),
     });
@@ -78,6 +81,10 @@ impl Cluster {
 
     fn root(&self) -> &Arc<Object> {
         &self.candidate.entrypoint.bootstrap.kustomization
+    }
+
+    fn source(&self) -> &RootSource {
+        &self.candidate.entrypoint.bootstrap.source
     }
 
     /// Returns the paths that are applied to this cluster itself.
@@ -204,7 +211,7 @@ fn drop_siblings_of_applied(graph: &FileGraph<'_>, clusters: &mut Vec<Cluster>) 
                     || (rank != Rank::Conventional
                         && layout::ancestors(location).any(|outer| built.contains(outer)))
             });
-        if one.is_omitted && !one.candidate.is_declared() {
+        if one.is_omitted && !one.candidate.is_defined() {
             return false;
         }
         homes.extend((!one.is_omitted).then(|| EcoString::from(parent(one.path()))));
@@ -275,7 +282,7 @@ impl Wiring {
 /// Kustomizations, if `dependsOn` links them or that cluster alone defines the source.
 fn merge_by_needs(graph: &FileGraph<'_>, clusters: &mut Vec<Cluster>) {
     let may_merge = |one: &Cluster| match one.candidate.rank {
-        Rank::SelfApplied | Rank::Unapplied => true,
+        Rank::SelfApplied | Rank::Unapplied | Rank::AddOn => true,
         Rank::Bootstrapped | Rank::Named | Rank::Conventional => false,
     };
     if clusters.len() < 2 || !clusters.iter().any(may_merge) {
@@ -306,10 +313,10 @@ fn merge_by_needs(graph: &FileGraph<'_>, clusters: &mut Vec<Cluster>) {
             );
             if let Some([host]) =
                 (wiring.source.as_ref().and_then(|key| by_source.get(key))).map(Vec::as_slice)
-                && guest.candidate.is_declared()
+                && guest.candidate.is_defined()
                 && !layout::is_cluster_directory(guest.path())
                 && !are_peers(clusters[*host].path(), guest.path())
-                && !defines_source(graph, guest)
+                && !add_ons::defines_source(graph, &guest.built, &guest.source().key)
             {
                 hosts.push(*host);
             }
@@ -340,7 +347,7 @@ fn merge_by_needs(graph: &FileGraph<'_>, clusters: &mut Vec<Cluster>) {
         {
             by_need.entry(name).or_default().push(index);
         }
-        let source = &guest.candidate.entrypoint.bootstrap.source;
+        let source = guest.source();
         if source.definition.is_some() {
             by_source.entry(source.key.clone()).or_default().push(index);
         }
@@ -348,23 +355,9 @@ fn merge_by_needs(graph: &FileGraph<'_>, clusters: &mut Vec<Cluster>) {
     remove(clusters, &merged);
 }
 
-/// Whether the build of a root defines its source.
-fn defines_source(graph: &FileGraph<'_>, cluster: &Cluster) -> bool {
-    let key = &cluster.candidate.entrypoint.bootstrap.source.key;
-    let files = cluster.built.iter().map(|file| graph.path(*file));
-    files
-        .filter_map(|file| graph.documents.objects(&file).ok())
-        .any(|nodes| {
-            let objects = nodes.iter().cloned().filter_map(Object::new);
-            let mut sources =
-                objects.filter_map(|object| SourceDefinition::read(&Arc::new(object)));
-            sources.any(|source| source.key.kind == key.kind && source.key.name == key.name)
-        })
-}
-
 fn as_other_root(cluster: &Cluster, source: &SourceKey) -> OtherRoot {
     let path = cluster.path();
-    let kustomization = match cluster.candidate.is_declared() {
+    let kustomization = match cluster.candidate.is_defined() {
         true => cluster.root().clone(),
         false => {
             let words = path.split(|c: char| !c.is_ascii_alphanumeric());

@@ -6,6 +6,7 @@ use ecow::EcoString;
 use kustomize::Documents;
 use memchr::memmem;
 use model::Object;
+use model::internal::has_placeholder;
 use rayon::prelude::*;
 use vfs::Kind;
 use yaml::Node;
@@ -108,6 +109,7 @@ impl Scan {
         }
         scan.add_instances(documents);
         scan.add_overlays(documents);
+        scan.replace_placeholders(documents);
         scan.resolve_variables(documents);
         scan.subtrees = artifact_root::subtrees(documents, &scan.kustomizations);
         scan.locate_syncs(documents, is_own_url);
@@ -171,6 +173,29 @@ impl Scan {
                 moved::new_path(tree, sync, &syncs, &self.kustomizations, has_own_url(sync))
             {
                 sync.stale_path = Some(std::mem::replace(&mut sync.path, path));
+            }
+        }
+    }
+
+    /// Turns the placeholders in the paths of a template's bootstraps into variables.
+    fn replace_placeholders(&mut self, documents: &Documents) {
+        let tree = documents.tree();
+        for sync in &mut self.syncs {
+            let exists = |base| layout::is_directory(tree, base, &sync.path);
+            if layout::has_variable(&sync.path)
+                || !has_placeholder(&sync.path)
+                || layout::ancestors(&sync.file).any(exists)
+            {
+                continue;
+            }
+            let names = sync.path.split('/');
+            let names = names.map(|name| if has_placeholder(name) { "${}" } else { name });
+            sync.path = Vec::from_iter(names).join("/").into();
+            // The path may start in a subdirectory, which only rendering shows.
+            if sync.origin == BootstrapOrigin::GotkSync
+                && layout::expand(tree, &sync.path).is_empty()
+            {
+                self.placeholders.extend(bootstrapped_by(&sync.file));
             }
         }
     }

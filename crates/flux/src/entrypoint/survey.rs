@@ -12,8 +12,8 @@ use vfs::Tree;
 use yaml::SourceMap;
 
 use crate::build_inputs::BuildInputs;
+use crate::entrypoint::Entrypoint;
 use crate::entrypoint::discovery::Evidence;
-use crate::entrypoint::{BootstrapOrigin, Entrypoint};
 use crate::generate::FILE_NAMES;
 use crate::workspace::{Origin, Workspace};
 use crate::{Settings, evidence, layout, unreached};
@@ -75,10 +75,7 @@ impl Survey {
     /// happens among the subdirectories of one directory.
     pub fn may_be_nested(&self) -> bool {
         let is_optional = |entrypoint: &Entrypoint| {
-            matches!(
-                entrypoint.bootstrap.origin,
-                BootstrapOrigin::Implied | BootstrapOrigin::Provisioned
-            ) && !self.requested.contains(&entrypoint.path)
+            !entrypoint.has_manifest() && !self.requested.contains(&entrypoint.path)
         };
         let parents: FxHashSet<_> = (self.entrypoints.iter())
             .map(|entrypoint| layout::parent(&entrypoint.path))

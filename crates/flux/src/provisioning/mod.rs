@@ -3,6 +3,7 @@
 //!
 //! These files may contain credentials, so results name a file and line but have no span.
 
+pub(crate) mod imports;
 pub(crate) mod roots;
 pub(crate) mod versions;
 
@@ -12,6 +13,7 @@ use rayon::prelude::*;
 use vfs::{Kind, Tree};
 
 use crate::{layout, script};
+use imports::Import;
 use roots::RootGroup;
 use versions::Pin;
 
@@ -26,6 +28,8 @@ const MAX_ROOTS: usize = 128;
 pub(crate) struct Provisioning {
     /// Kustomizations that are created without a manifest.
     pub roots: Vec<RootGroup>,
+    /// Kustomizations that READMEs show.
+    pub imports: Vec<Import>,
     /// Pinned versions.
     pub pins: Vec<Pin>,
 }
@@ -65,6 +69,9 @@ impl Provisioning {
                 if !script::is_test_job(path, text) {
                     found.roots = roots::find(path, *format == Some(Format::Infrastructure), text);
                 }
+                if path.to_ascii_lowercase().ends_with("readme.md") {
+                    found.imports = imports::find(path, text);
+                }
                 if let Some(format) = format {
                     found.pins = versions::find(path, *format, text);
                 }
@@ -74,6 +81,7 @@ impl Provisioning {
         let mut all = Self::default();
         for part in found {
             all.roots.extend(part.roots);
+            all.imports.extend(part.imports);
             all.pins.extend(part.pins);
         }
         // Prose often repeats a script, with illustrative values.

@@ -1,5 +1,5 @@
-//! Finds the Kustomizations that the Flux CLI, its Terraform provider or Azure's Flux extension
-//! creates.
+//! Finds the Kustomizations that the Flux CLI, its Terraform provider, the flux-instance chart or
+//! Azure's Flux extension creates.
 
 use ecow::{EcoString, eco_format};
 
@@ -56,6 +56,8 @@ pub(super) fn find(path: &str, is_infrastructure: bool, text: &str) -> Vec<RootG
             found.extend(path.map(|path| (number, bootstrap(path))));
         }
     }
+    let instances = instance_paths(is_infrastructure, text).into_iter();
+    found.extend(instances.map(|(number, path)| (number, bootstrap(path))));
     for (number, words) in commands(text) {
         let operands = operands(&words);
         let group = match operands.as_slice() {
@@ -83,6 +85,41 @@ pub(super) fn find(path: &str, is_infrastructure: bool, text: &str) -> Vec<RootG
             ..group
         })
         .collect()
+}
+
+/// Returns each value of `instance.sync.path` for the flux-instance chart, with its line number.
+fn instance_paths(is_infrastructure: bool, text: &str) -> Vec<(usize, &str)> {
+    const KEY: &str = "instance.sync.path";
+    let mut found = Vec::new();
+    if !mentions(text, "flux-instance") || !(is_infrastructure || mentions(text, KEY)) {
+        return found;
+    }
+    // The key that holds the path: `value` in Terraform's `set`, or `path` in a block of values.
+    let mut awaited = None;
+    for (number, line) in lines(text) {
+        if let Some((_, rest)) = line.split_once(KEY) {
+            match rest.strip_prefix('=') {
+                Some(value) => found.extend(first_word(value).map(|path| (number, path))),
+                None => awaited = Some("value").filter(|_| is_infrastructure),
+            }
+            continue;
+        }
+        match assignment(line) {
+            Some(("sync", _)) if is_infrastructure => awaited = Some("path"),
+            Some((key, value)) if awaited == Some(key) => {
+                found.extend(first_word(value).map(|path| (number, path)));
+                awaited = None;
+            }
+            _ if line.starts_with('}') => awaited = None,
+            _ => {}
+        }
+    }
+    found
+}
+
+fn first_word(text: &str) -> Option<&str> {
+    let word = split_words(text).next()?.split(',').next()?;
+    Some(unquote(word)).filter(|word| !word.is_empty())
 }
 
 /// Returns the line number and the arguments of each call of `flux`, which may also be a

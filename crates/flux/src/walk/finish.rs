@@ -101,9 +101,11 @@ impl Walk<'_> {
         let files = files.collect();
         let path = self.entrypoint.path.clone();
         self.workspace.file_log().0.insert(path, files);
+        let mut bootstrap_facts = self.unbuilt_facts(slots.clone(), &components);
+        bootstrap_facts.extend(self.prerequisites(&components));
         RenderedEntrypoint {
             entrypoint: self.entrypoint.path.clone(),
-            bootstrap_facts: self.unbuilt_facts(slots.clone(), &components),
+            bootstrap_facts,
             ignored_inputs: super::limits::too_deep(slots.clone()),
             json_patches,
             go_modules: source_facts::go_modules(&components, &mut sources),
@@ -217,7 +219,8 @@ impl Walk<'_> {
             .filter(|one| one.group == crate::spec::SOURCE_GROUP);
         let rendered: FxHashSet<_> = sources.collect();
         let local = reachable(&self.slots).filter(|slot| slot.target_cluster.is_empty());
-        for source in local.flat_map(|slot| &slot.definitions.sources) {
+        let defined = local.flat_map(|slot| &slot.definitions.sources);
+        for source in defined.chain(&source.others) {
             let identity = &source.object.identity;
             if !rendered.contains(identity) && !preexisting.contains(identity) {
                 preexisting.push(identity.clone());
@@ -238,6 +241,11 @@ impl Walk<'_> {
             BootstrapOrigin::GotkSync => None,
             BootstrapOrigin::Instance => Some(eco_format!(
                 "a FluxInstance creates Kustomization {}/{} and {source} to sync {path}",
+                root.namespace,
+                root.name
+            )),
+            BootstrapOrigin::SelfApplied if bootstrap.is_add_on => Some(eco_format!(
+                "Kustomization {}/{} adds {path} to a cluster that is bootstrapped elsewhere, and {source} points to this repository",
                 root.namespace,
                 root.name
             )),
@@ -271,9 +279,15 @@ impl Walk<'_> {
                 .into(),
             span,
         });
+        let template = self.placeholder().map(|span| Assumption {
+            message: "the bootstrap has a placeholder, so this is a template that is not filled in"
+                .into(),
+            span,
+        });
         origin
             .map(|message| Assumption { message, span })
             .into_iter()
+            .chain(template)
             .chain(pushed)
             .chain(patched)
             .chain(self.other_roots().map(|root| Assumption {

@@ -272,6 +272,12 @@ pub(crate) fn sources<'a>(
     for slot in reachable(slots) {
         sources.add(&slot.target_cluster, &slot.definitions);
     }
+    for definition in &root.others {
+        let entry = sources
+            .definitions
+            .entry(InCluster::local(definition.key.clone()));
+        entry.or_insert_with(|| definition.clone());
+    }
     sources
 }
 

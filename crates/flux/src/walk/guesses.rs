@@ -8,14 +8,14 @@ use yaml::SourceMap;
 
 use crate::layout;
 
-/// Removes each guess that another entrypoint applies, unless it was `requested`.
+/// Removes each guess that another entrypoint applies, unless it is to be `kept`.
 pub(super) fn drop_nested(
     entrypoints: &mut Vec<RenderedEntrypoint>,
     source_map: &SourceMap,
-    requested: &[EcoString],
+    kept: &[EcoString],
 ) {
     let is_optional = |entrypoint: &RenderedEntrypoint| {
-        entrypoint.guessed && !requested.contains(&entrypoint.entrypoint)
+        entrypoint.guessed && !kept.contains(&entrypoint.entrypoint)
     };
     if entrypoints.len() < 2 || !entrypoints.iter().any(is_optional) {
         return;

@@ -15,6 +15,7 @@ mod job_order;
 mod limits;
 mod plan;
 mod possible_versions;
+mod prerequisites;
 mod resource_set;
 mod root;
 mod secret_values;
@@ -181,6 +182,9 @@ fn render_workspace(
     let (entrypoints, requested) = evidence
         .discovery()
         .resolve(&settings.entrypoints, directories);
+    let defined = entrypoints.iter().filter(|one| one.has_manifest());
+    let mut kept = Vec::from_iter(defined.map(|one| one.path.clone()));
+    kept.extend_from_slice(&requested);
     let (mut worlds, build_inputs): (Vec<RenderedEntrypoint>, Vec<Vec<BuildInputs>>) = entrypoints
         .into_par_iter()
         .map(|entrypoint| {
@@ -190,7 +194,7 @@ fn render_workspace(
             walk.run(progress)
         })
         .unzip();
-    guesses::drop_nested(&mut worlds, &source_map, &requested);
+    guesses::drop_nested(&mut worlds, &source_map, &kept);
     unbuilt::record_named(&mut worlds, &requested);
     let reached = build_inputs
         .iter()

@@ -3,24 +3,47 @@
 use std::sync::Arc;
 
 use ecow::eco_format;
+use model::internal::{has_placeholder, is_template_url};
 use model::{Component, ComponentKey, ComponentKind, Object, Problem, State};
-use yaml::Node;
+use yaml::{Node, Span};
 
-use crate::entrypoint::BootstrapOrigin;
 use crate::entrypoint::artifact_root::indicates_subtree;
+use crate::entrypoint::{Entrypoint, root_kustomization};
 use crate::in_cluster::InCluster;
 use crate::walk::component::Slot;
-use crate::walk::fixpoint::{ROOT, Walk};
+use crate::walk::fixpoint::{ROOT, Walk, reachable};
 use crate::walk::plan::{ComponentInputs, Plan};
 use crate::{layout, spec};
 
 impl Walk<'_> {
-    /// Whether no manifest defines the root, so that its spec is not fully known.
+    /// Whether the entrypoint may be no cluster, or only a part of one.
     pub(super) fn is_guessed(&self) -> bool {
-        matches!(
-            self.entrypoint.bootstrap.origin,
-            BootstrapOrigin::Implied | BootstrapOrigin::Provisioned
-        )
+        !self.entrypoint.has_manifest()
+            || self.entrypoint.bootstrap.is_add_on
+            || self.placeholder().is_some()
+    }
+
+    /// Returns the location of a placeholder in the root's URL or path, which shows that the
+    /// repository is a template.
+    pub(super) fn placeholder(&self) -> Option<Span> {
+        let bootstrap = &self.entrypoint.bootstrap;
+        let in_path = bootstrap.kustomization.node.path(&["spec", "path"]);
+        let in_path = in_path.filter(|path| {
+            let path = vfs::normalize(path.as_str().unwrap_or_default()).unwrap_or_default();
+            has_placeholder(&path) && path != self.entrypoint.path_in_source()
+        });
+        let in_url = || {
+            let source = &bootstrap.source.definition.as_ref()?.object;
+            let url = source.node.path(&["spec", "url"])?;
+            let text = url.as_str()?;
+            // A script may substitute the variables of a manifest that Flux does not apply.
+            let is_applied = || {
+                let mut applied = reachable(&self.slots).flat_map(|it| &it.definitions.sources);
+                applied.any(|it| it.key == bootstrap.source.key)
+            };
+            (is_template_url(text) || (text.contains('$') && is_applied())).then_some(url)
+        };
+        in_path.or_else(in_url).map(|node| node.span)
     }
 
     /// Whether a guessed root applies this Kustomization and may define the variables in its path.
@@ -33,7 +56,7 @@ impl Walk<'_> {
             .into_iter()
             .flat_map(Node::entries)
             .filter_map(|entry| entry.key.text());
-        self.is_guessed()
+        !self.entrypoint.has_manifest()
             && slot.depth == 1
             && path.contains("${")
             && !own.any(|name| path.contains(&format!("${{{name}}}")))
@@ -41,7 +64,7 @@ impl Walk<'_> {
 
     /// Sets the root's Flux object, overriding its path with the entrypoint.
     pub(super) fn define_root(&mut self, object: &Arc<Object>) {
-        let has_manifest = !self.is_guessed();
+        let has_manifest = self.entrypoint.has_manifest();
         let path = self.entrypoint.path_in_source();
         let spec_path = spec::text(object.node.path(&["spec", "path"])).unwrap_or_default();
         let same = vfs::normalize(&spec_path).is_ok_and(|spec_path| spec_path == path);
@@ -95,18 +118,9 @@ impl Walk<'_> {
         let self_applied = kustomizations
             .clone()
             .find(|(_, object)| path_of(object).as_ref() == Some(&self.entrypoint.path));
-        if let Some((key, object)) = self_applied {
+        if let Some((_, object)) = self_applied {
             *bootstrap = crate::entrypoint::self_applied(object, &[]);
-            let old = self.slots.get(ROOT).map(|slot| slot.key.clone());
-            if let Some(old) = old {
-                self.index.remove(&InCluster::local(old));
-            }
-            self.index.insert(InCluster::local(key.clone()), ROOT);
-            if let Some(slot) = self.slots.get_mut(ROOT) {
-                slot.key = key.clone();
-            }
-            self.define_root(&object.clone());
-            return;
+            return self.replace_root(object);
         }
         let Ok(documents) = self.workspace.repository() else {
             return;
@@ -142,13 +156,52 @@ impl Walk<'_> {
         // Ties go to the default source, then to the first.
         votes.sort_by_key(|(key, count)| (std::cmp::Reverse(*count), *key != default_source));
         if let Some((key, _)) = votes.into_iter().next() {
-            bootstrap.kustomization =
-                crate::entrypoint::implied_from(&self.entrypoint.path, key.clone()).kustomization;
             bootstrap.source.key = key;
             bootstrap.source.directory = directory.into();
-            let root = bootstrap.kustomization.clone();
-            self.define_root(&root);
         }
+        let name = self.implied_name(components);
+        let Entrypoint { path, bootstrap } = &mut self.entrypoint;
+        let root = root_kustomization(name, path, &bootstrap.source.key);
+        bootstrap.kustomization = root.clone();
+        self.replace_root(&root);
+    }
+
+    /// Returns the name of an implied root: that of `flux bootstrap`, unless an ordinary
+    /// Kustomization has it.
+    fn implied_name(&self, components: &[(ComponentKey, Arc<Object>)]) -> &'static str {
+        let Entrypoint { path, bootstrap } = &self.entrypoint;
+        let is_ordinary = |object: &Object| {
+            let written = object.node.str_at(&["spec", "path"]).unwrap_or_default();
+            let Ok(other) = vfs::join(&bootstrap.source.directory, written) else {
+                return false;
+            };
+            // Otherwise it is the root, with a path that is stale or was copied from a neighbour.
+            self.workspace.has_directory(&other)
+                && !layout::contains(&other, path)
+                && !layout::contains(path, &other)
+                && !layout::are_peers(&other, path)
+                && !layout::is_cluster_directory(&other)
+        };
+        let is_taken = |name: &&str| {
+            components.iter().any(|(key, object)| {
+                key.kind == ComponentKind::Kustomization
+                    && key.namespace == bootstrap.kustomization.identity.namespace
+                    && key.name == *name
+                    && is_ordinary(object)
+            })
+        };
+        let mut names = ["flux-system", "root"].into_iter();
+        names.find(|name| !is_taken(name)).unwrap_or("entrypoint")
+    }
+
+    /// Makes `object` the root, under its own key.
+    fn replace_root(&mut self, object: &Arc<Object>) {
+        if let (Some(key), Some(slot)) = (spec::component_key(object), self.slots.get_mut(ROOT)) {
+            let old = std::mem::replace(&mut slot.key, key.clone());
+            self.index.remove(&InCluster::local(old));
+            self.index.insert(InCluster::local(key), ROOT);
+        }
+        self.define_root(object);
     }
 
     /// Records the last applied definition of the root source. It remains in the cluster even

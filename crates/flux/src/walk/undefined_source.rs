@@ -67,7 +67,8 @@ impl Walk<'_> {
         let has_root_name = source.name == root.name || source.name == BOOTSTRAP_NAME;
         let exists = is_distinctive(&spec.path) && self.workspace.has_directory(&path);
         // An unknown bootstrap may define the source as the repository of a platform.
-        (!self.is_guessed() && (has_root_name || exists)) || self.is_beside_manifest(spec, &path)
+        (self.entrypoint.has_manifest() && (has_root_name || exists))
+            || self.is_beside_manifest(spec, &path)
     }
 
     /// Whether `path` is within the directory of the manifest that sets it.
