@@ -75,7 +75,9 @@ pub fn is_pinned(url: &str) -> bool {
 
 /// Whether an HTTP URL contains a commit hash or version.
 pub fn is_pinned_http(url: &str) -> bool {
-    url.split(['/', '?', '&', '='])
+    // CDNs such as jsDelivr and unpkg write `name@version`. Before the host, `@` ends credentials.
+    let path = url.splitn(4, '/').nth(3).unwrap_or_default();
+    path.split(['/', '?', '&', '=', '@'])
         .any(|part| is_commit(part) || is_version(part))
 }
 
@@ -332,6 +334,10 @@ mod tests {
         assert!(!pinned("https://github.com/o/r?ref=main"));
         assert!(!pinned("https://github.com/o/r"));
         assert!(is_pinned_http("https://raw.example/o/r/v1.0.0/x.yaml"));
+        assert!(is_pinned_http("https://cdn.example/gh/o/r@v1.3.1/x.yaml"));
+        assert!(is_pinned_http("https://cdn.example/@o/r@2.0.1/x.yaml"));
+        assert!(!is_pinned_http("https://cdn.example/gh/o/r@main/x.yaml"));
+        assert!(!is_pinned_http("https://user@10.0.0.1/x.yaml"));
         assert!(is_pinned(
             "https://github.com/o/r/releases/download/v1.0.0/crd.yaml"
         ));

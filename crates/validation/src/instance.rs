@@ -46,6 +46,9 @@ pub(crate) fn effect(
         None => format!("{kind}s.{}", identity.group),
     };
     let value = Field::at_span(node, violation.span).map(|field| field.value);
+    if is_operator_kind(violation, value) && has_instance(cluster) {
+        return Effect::Accepted;
+    }
     let effects = cluster.instance_patches.iter().filter_map(|entry| {
         let patch = yaml::manifest_to_json(entry.str_at(&["patch"])?, FileId::NONE, false).ok()?;
         if !selects(entry, &patch, &crd) {
@@ -60,6 +63,34 @@ pub(crate) fn effect(
             .max()
     });
     effects.max().unwrap_or(Effect::None)
+}
+
+/// Whether an Alert or Receiver is rejected for naming one of the operator's kinds. The operator
+/// adds these to the CRDs without being asked, and takes over those of an earlier installation.
+fn is_operator_kind(violation: &Violation, value: Option<&Node>) -> bool {
+    let path = describe::without_indices(&violation.path);
+    violation.kind == Kind::NotSupported
+        && matches!(&*path, "spec.eventSources[].kind" | "spec.resources[].kind")
+        && matches!(
+            value.and_then(Node::as_str),
+            Some("FluxInstance" | "ResourceSet" | "ResourceSetInputProvider")
+        )
+}
+
+/// Whether the cluster has a FluxInstance, or a release of its chart that is not rendered.
+fn has_instance(cluster: &Cluster<'_>) -> bool {
+    let mut objects = cluster.objects.iter();
+    objects.any(|applied| applied.object.identity.kind == "FluxInstance")
+        || cluster.components().any(|(_, component)| {
+            let source = component.spec.source().map(|source| &source.name);
+            let names = [Some(&component.key.name), component.chart(), source];
+            component.key.kind.installs_chart()
+                && !component.is_rendered()
+                && names
+                    .into_iter()
+                    .flatten()
+                    .any(|name| name == "flux-instance")
+        })
 }
 
 fn selects(entry: &Node, patch: &Node, crd: &str) -> bool {

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use kubeapi::Release;
-use model::Versions;
+use model::{Provision, Versions};
 use schema::internal::{Correction, Site};
 use schema::{Availability, FluxRelease};
 use yaml::{Node, Span};
@@ -189,6 +189,21 @@ fn is_external(cluster: &Cluster<'_>, group: &str) -> bool {
         .any(|pattern| pattern.value.matches(group))
 }
 
+/// Whether the repository configures the API server of the entrypoint's cluster to serve a version.
+fn is_enabled(cluster: &Cluster<'_>, api_version: &str) -> bool {
+    let (_, version) = kubeapi::split_api_version(api_version);
+    let enables = |setting: &str| match setting.strip_prefix("api/") {
+        Some(level) => level == "all" || version.contains(level),
+        // A setting can name one resource of the version.
+        None => setting
+            .strip_prefix(api_version)
+            .is_some_and(|rest| rest.is_empty() || rest.starts_with('/')),
+    };
+    let mut facts = cluster.entrypoint.bootstrap_facts.iter();
+    cluster.name.is_empty()
+        && facts.any(|fact| matches!(&fact.provides, Provision::ApiVersion(it) if enables(it)))
+}
+
 fn by_release(cluster: &Cluster<'_>, api_version: &str, kind: &str) -> Option<Unserved> {
     let (group, _) = kubeapi::split_api_version(api_version);
     let (product, assumed) = release(cluster, group);
@@ -218,6 +233,7 @@ fn by_release(cluster: &Cluster<'_>, api_version: &str, kind: &str) -> Option<Un
             format!("upgrade {name}, or use an older API version"),
             None,
         ),
+        Availability::Disabled { .. } if is_enabled(cluster, api_version) => return None,
         Availability::Disabled { replacement } if !is_external(cluster, group) => (
             format!("{uses} is disabled by default"),
             match replacement {

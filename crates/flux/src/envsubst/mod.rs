@@ -115,9 +115,19 @@ const MAX_OUTPUT: usize = 16 << 20;
 
 /// Expands `text` with the variables from `lookup`.
 pub fn expand(text: &str, lookup: &Lookup<'_, '_>) -> Result<Expansion, Failure> {
+    expand_in_mode(text, lookup, true)
+}
+
+/// Like [`expand`]. Outside strict mode, a variable in an unused default is not listed as undefined.
+pub(crate) fn expand_in_mode(
+    text: &str,
+    lookup: &Lookup<'_, '_>,
+    is_strict: bool,
+) -> Result<Expansion, Failure> {
     let parts = parse::parse(text).map_err(Failure::Parse)?;
     let mut evaluator = Evaluator {
         lookup,
+        is_strict,
         undefined: Vec::new(),
         budget: ops::Budget::default(),
     };
@@ -189,6 +199,7 @@ pub fn is_plain(text: &str) -> bool {
 
 struct Evaluator<'a, 'v> {
     lookup: &'a Lookup<'a, 'v>,
+    is_strict: bool,
     undefined: Vec<Undefined>,
     budget: ops::Budget,
 }
@@ -201,8 +212,9 @@ struct Evaluated {
 
 impl Evaluator<'_, '_> {
     fn expression(&mut self, expression: &Expression<'_>) -> Result<Evaluated, Failure> {
-        // Arguments are evaluated eagerly, so an undefined variable is reported even in an
+        // Arguments are evaluated eagerly, so strict mode fails on an undefined variable even in an
         // unused default.
+        let undefined_before = self.undefined.len();
         let mut arguments = Vec::with_capacity(expression.arguments.len());
         for argument in &expression.arguments {
             arguments.push(self.argument(argument)?);
@@ -216,6 +228,9 @@ impl Evaluator<'_, '_> {
             });
         }
         let value = value.unwrap_or(Value::known(""));
+        if defaults && !self.is_strict && !value.text.is_empty() {
+            self.undefined.truncate(undefined_before);
+        }
         // Operators cannot be applied to a marker. The real value may or may not be empty, so
         // the result is unknown even with a default.
         if value.unknown {

@@ -63,7 +63,7 @@ impl Substitution<'_> {
     pub(super) fn round_trip(&self, node: &Node, identity: &Identity) -> Substituted {
         let text = yaml::emit_v2(node);
         let lookup = |name: &str, has_default: bool| self.variables.look_up(name, has_default);
-        let expansion = match envsubst::expand(&text, &lookup) {
+        let expansion = match envsubst::expand_in_mode(&text, &lookup, self.strict) {
             Ok(expansion) => expansion,
             Err(failure) => {
                 let spans = SpanMap::new(node, &text, self.sources);

@@ -7,7 +7,7 @@ use ecow::{EcoString, eco_format};
 use link::{ClusterResourceRef, Linked, ResourceRef, apply_policy};
 use model::{Component, Object};
 use rustc_hash::FxHashMap;
-use yaml::{Node, Span, Value};
+use yaml::{Node, SourceMap, Span, Value};
 
 use crate::premise::Premise;
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, legacy, phrases};
@@ -88,6 +88,12 @@ fn check_renamed_namespace(
     }) else {
         return;
     };
+    if sink
+        .source_map
+        .is_some_and(|sources| has_written_name(object, sources))
+    {
+        return;
+    }
     sink.report(
         [at],
         eco_format!(
@@ -115,6 +121,21 @@ fn check_renamed_namespace(
          the manifests",
     )
     .done();
+}
+
+/// Whether an object has the name that its manifest gives it. Its node holds only the final name.
+fn has_written_name(object: &Object, sources: &SourceMap) -> bool {
+    let written = || {
+        let mut fields = object.node.get("metadata")?.entries().iter();
+        let key = &fields.find(|it| it.key.as_str() == Some("name"))?.key;
+        let span = sources.resolve(key.span)?;
+        let file = sources.get(span.file)?;
+        let after_key = file.text.get(span.end as usize..)?;
+        let mut words = after_key.split(|c: char| c.is_whitespace() || ":,}\"'".contains(c));
+        let name = words.find(|word| !word.is_empty() && !word.starts_with('&'))?;
+        Some(object.identity.name == name)
+    };
+    written().unwrap_or(false)
 }
 
 /// Returns the owners of each object that several components render.

@@ -3,6 +3,7 @@
 use ecow::{EcoString, eco_format};
 use kubeapi::internal::pods::template_path_of;
 use link::{Deployed, Linked, is_typo, items_at, service_selector};
+use model::{BootstrapFact, FactOrigin, Provision};
 use rustc_hash::FxHashSet;
 use yaml::{Node, Span};
 
@@ -110,15 +111,23 @@ fn check_selector(
         phrases::object(object.identity()),
         phrases::list(&labels)
     );
-    // Policies and monitors often anticipate pods that an operator in another namespace creates.
-    let anticipates = object.identity().kind != "Service"
-        && intended.is_none()
-        && (labels
+    let is_vacant = |linked: &Linked<'_>| {
+        !namespaces
             .iter()
-            .any(|label| label.contains("created-by") || label.contains("managed-by"))
-            || !namespaces
-                .iter()
-                .any(|namespace| linked.has_workloads(cluster, namespace)));
+            .any(|namespace| linked.has_workloads(cluster, namespace))
+    };
+    let anticipates = intended.is_none()
+        && if object.identity().kind == "Service" {
+            // A program or a person starts the pods of a namespace in which Git runs nothing.
+            is_vacant(linked)
+                && sink.change().is_none_or(|change| is_vacant(change.base))
+                && !has_misplaced_workload(linked, object, selector)
+        } else {
+            // Policies and monitors often anticipate pods that an operator in another namespace creates.
+            let names_creator =
+                |it: &EcoString| it.contains("created-by") || it.contains("managed-by");
+            labels.iter().any(names_creator) || is_vacant(linked)
+        };
     let (correction, span) = intended.unzip();
     sink.report_object(object, message)
         .severity(if anticipates {
@@ -133,6 +142,29 @@ fn check_selector(
             span.filter(|span| *span != object.object.node.span),
         )
         .done();
+}
+
+/// Whether Git has the workload of a Service in another namespace, or in a file that nothing lists.
+fn has_misplaced_workload(linked: &Linked<'_>, service: Deployed<'_>, selector: &Node) -> bool {
+    let cluster = service.cluster();
+    let is_omitted = |fact: &BootstrapFact| match &fact.provides {
+        Provision::Object {
+            kind,
+            namespace,
+            name,
+        } if fact.origin == FactOrigin::Omitted => {
+            matches!(kind.as_str(), "DaemonSet" | "Deployment" | "StatefulSet")
+                && (*namespace == service.namespace() || *name == service.identity().name)
+        }
+        _ => false,
+    };
+    let mut others = linked.populated_namespaces(cluster).into_iter();
+    others.any(|other| {
+        linked
+            .matching_pods(cluster, other, selector)
+            .next()
+            .is_some()
+    }) || linked.world.bootstrap_facts.iter().any(is_omitted)
 }
 
 /// Suggests a label of a rendered object that the selector would match but for a typo in it.
