@@ -23,12 +23,26 @@ pub struct Extensions {
     /// The evaluation of Kyverno policies.
     #[serde(default)]
     pub(crate) kyverno: Kyverno,
+    /// Whether an empty cluster must be able to bootstrap. With `advisory`, errors that affect only
+    /// such a rebuild, and no running cluster, are warnings. Default: `required`.
+    #[serde(default)]
+    pub(crate) rebuild: Option<Rebuild>,
     #[serde(skip)]
     pub(crate) rules: RuleLists,
     #[serde(skip)]
     pub(crate) sources: SourceExtensions,
     #[serde(skip)]
     pub(crate) entrypoints: Vec<Long>,
+}
+
+/// The severity of problems that affect only the bootstrap of an empty cluster.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
+#[serde(rename_all = "lowercase")]
+pub(crate) enum Rebuild {
+    /// They are errors.
+    Required,
+    /// They are warnings.
+    Advisory,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Deserialize, JsonSchema)]

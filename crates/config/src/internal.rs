@@ -8,6 +8,7 @@ use serde::de::{Deserialize, DeserializeOwned, Deserializer, SeqAccess, Visitor}
 use yaml::SourceMap;
 
 use crate::decode::{Decoder, ONE_OR_MANY};
+use crate::extensions::Rebuild;
 use crate::file::single_document;
 pub use crate::notices::notices;
 pub use crate::rule_lists::KnownRule;
@@ -51,6 +52,16 @@ pub fn entrypoint_configs<K: PartialEq>(
 /// Returns `kyverno.command`, if it is set.
 pub fn kyverno_command(extensions: &Extensions) -> Option<&Spanned<String>> {
     (extensions.kyverno.command.as_ref()).filter(|command| !command.is_empty())
+}
+
+/// Whether errors that affect only a rebuild are warnings.
+pub fn is_rebuild_advisory(extensions: &Extensions) -> bool {
+    extensions.rebuild == Some(Rebuild::Advisory)
+}
+
+/// Copies the `rebuild` key.
+pub fn copy_rebuild(from: &Extensions, to: &mut Extensions) {
+    to.rebuild = from.rebuild;
 }
 
 /// Parses one of fluxlint's own files, and adds it to `sources`. Returns `None` if it is empty.

@@ -56,7 +56,9 @@ pub struct Analysis {
     pub(crate) impacts: Vec<Impact>,
     /// The assumptions that the base revision does not make for the same entrypoint.
     pub(crate) new_assumptions: Vec<link::Assumption>,
-    rules: Selection,
+    pub(crate) rules: Selection,
+    /// Per entrypoint, whether a comment or an `ignore` entry has removed a finding.
+    pub(crate) has_suppressed: Vec<bool>,
 }
 
 /// The graph of an entrypoint in the base revision, and the transition from it.
@@ -125,11 +127,16 @@ impl Snapshot {
             impacts: Vec::new(),
             new_assumptions: Vec::new(),
             rules: options.rules.clone(),
+            has_suppressed: used
+                .iter()
+                .map(|it| it.ignores.contains(&true) || !it.comments.is_empty())
+                .collect(),
         }
     }
 }
 
 impl Analysis {
+    /// Groups similar findings, and completes the results.
     pub(crate) fn group(&mut self) {
         for result in &mut self.results {
             lint::internal::group_all(&mut result.findings);
@@ -137,6 +144,7 @@ impl Analysis {
                 crate::packages::adapt_groups(&mut result.findings);
             }
         }
+        self.unblock_timings();
     }
 
     /// Returns the analysed snapshot.
@@ -215,6 +223,9 @@ impl Analysis {
             matching.suppress(&mut result.findings, self.snapshot.source_map());
             result.left_out += matching.suppressed() - before;
         }
+        if matching.suppressed() > 0 {
+            self.unblock_timings();
+        }
         matching.stale(
             |name| self.has_entrypoint(name),
             |rule| self.rules.contains(rule),
@@ -266,6 +277,9 @@ fn run_rules(
         crate::packages::name_instances(&mut outcome.findings, trees.chain([linked.world]));
     }
     let snapshot = graph.snapshot();
+    if snapshot.configs().is_rebuild_advisory {
+        crate::accepted::lower_rebuild_errors(&mut outcome.findings, linked.config);
+    }
     let compared =
         base.map(|(base, _)| snapshot.redactor_beside(base.snapshot(), base.linked().world));
     let redactor = compared.as_ref().unwrap_or(snapshot.redactor());

@@ -11,6 +11,7 @@ pub(crate) struct Configs {
     pub shared: Config,
     pub own: Vec<(EcoString, Config)>,
     pub kyverno: Program,
+    pub is_rebuild_advisory: bool,
 }
 
 impl Configs {

@@ -4,6 +4,7 @@ use std::path::Path;
 
 use config::{Spanned, Version};
 
+pub use crate::accepted::{has_obstacle, unblocked};
 pub use crate::account::{Account, ClusterAccount, Gap, Reviewed, Weight, account};
 use crate::checkout::Checkout;
 pub use crate::fix::{
@@ -52,6 +53,14 @@ pub fn can_run_kyverno(snapshot: &crate::Snapshot) -> bool {
         .command()
         .and_then(crate::kyverno::find)
         .is_ok()
+}
+
+/// Like [`crate::Snapshot::analyse`], for all graphs of a snapshot that is already linked.
+pub fn analyse_linked(snapshot: &crate::Snapshot, graphs: &[crate::DependencyGraph]) -> Analysis {
+    let options = crate::AnalysisOptions::default();
+    let mut analysis = snapshot.analyse_after(graphs.to_vec(), &[], &options, &options.control());
+    analysis.group();
+    analysis
 }
 
 /// Returns the assumptions that a change adds; none without a base revision.

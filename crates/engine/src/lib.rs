@@ -26,6 +26,7 @@
 //! # Ok::<(), engine::Error>(())
 //! ```
 
+mod accepted;
 mod account;
 mod analysis;
 mod build_store;

@@ -246,6 +246,7 @@ impl Project {
         base.require_objects()?;
         let mut base = base.clone().configure(file).unwrap_or(base);
         base.config.rules = self.config.rules.clone();
+        config::internal::copy_rebuild(&self.extensions, &mut base.extensions);
         base.config.schemas = self.config.schemas.clone();
         base.config.sources = self.config.sources.clone();
         base.config.strict = self.config.strict;
@@ -347,6 +348,7 @@ impl Project {
             shared: self.config.clone(),
             own: config::internal::entrypoint_configs(&self.config, &self.extensions, identify),
             kyverno: self.kyverno(),
+            is_rebuild_advisory: config::internal::is_rebuild_advisory(&self.extensions),
         }
     }
 

@@ -11,6 +11,7 @@ pub use crate::build::events::graph_with_likely_edges;
 pub use crate::build::preexisting::is_declarable;
 pub use crate::build::readiness::Waiters;
 pub use crate::query::retry_budget::fails_installation;
+pub use crate::query::unblocked::{Obstacle, Unblocked};
 use crate::types::KindKey;
 pub use crate::types::broken_reference::Declared;
 pub use crate::types::fields::has_value;

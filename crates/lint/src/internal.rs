@@ -9,6 +9,7 @@ pub use crate::grouping::group_all;
 pub use crate::key::{hashable, hashable_source};
 pub use crate::placement::{is_at_removed_line, origin, place};
 pub use crate::redact::{is_untyped_document, matcher, with_names_of};
+pub use crate::results::may_block;
 pub use crate::runner::{Scope, check_ungrouped};
 pub use crate::selection::default_level;
 

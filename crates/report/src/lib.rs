@@ -54,7 +54,7 @@ pub mod internal {
     pub use crate::gantt::render as timing_svg;
     pub use crate::github::render as github;
     pub use crate::gitlab::render as gitlab;
-    pub use crate::graph::{Simplification, Views};
+    pub use crate::graph::{Simplification, Views, diagram};
     pub use crate::html::render as html;
     pub use crate::junit::render as junit;
     pub use crate::markdown::render as markdown;

@@ -78,8 +78,11 @@ impl Summary<'_> {
     /// States whether the entrypoints converge.
     fn bootstrap(&self) -> Option<String> {
         let results = self.run.judged.as_slice();
+        let entrypoints = self.run.repository.worlds.iter();
+        let components = entrypoints.flat_map(|rendered| &rendered.components);
+        let suspended = components.filter(|component| component.suspended).count();
         if let [result] = results {
-            return bootstrap(result, false);
+            return describe(result, suspended, false);
         }
         let all = count(results.len(), "entrypoint");
         let blocked = (self.run.repository.worlds.iter().zip(results))
@@ -104,7 +107,11 @@ impl Summary<'_> {
         Some(format!(
             "converges in {which}{}{}",
             crate::assumptions::condition(self.assumptions),
-            exceptions(timings.iter().map(|timing| timing.never).sum(), 0)
+            exceptions(
+                timings.iter().map(|timing| timing.never).sum(),
+                suspended,
+                0
+            )
         ))
     }
 
@@ -196,13 +203,12 @@ fn errors(result: &EntrypointResult) -> impl Iterator<Item = &Finding> {
     })
 }
 
-/// Returns the errors that keep the bootstrap from converging. Two owners of one object, backends,
-/// assertions, slowness and findings that only the configuration raises to errors block nothing.
+/// Returns the errors that keep the bootstrap from converging. Findings that only the configuration
+/// raises to errors block nothing.
 pub(crate) fn blocking_errors(result: &EntrypointResult) -> impl Iterator<Item = &Finding> {
     let is_blocked = result.timing.as_ref().is_none_or(|timing| timing.never > 0);
     errors(result).filter(move |finding| match finding.rule {
-        _ if finding.evidence == lint::Evidence::Advice => false,
-        "FL-A001" | "FL-A002" | "FL-C002" | "FL-G003" | "FL-R011" | "FL-R017" => false,
+        _ if !lint::internal::may_block(finding) => false,
         // These block only the components that wait for the affected object.
         "FL-R001" | "FL-R002" | "FL-R012" | "FL-R014" => is_blocked,
         // One of two objects is rejected. The graph blocks neither, because timing decides which.
@@ -218,6 +224,11 @@ pub(crate) fn shows_times(result: &EntrypointResult, verbose: bool) -> bool {
 
 /// States whether the bootstrap converges, and how long it takes if [`shows_times`] holds.
 pub(crate) fn bootstrap(result: &EntrypointResult, verbose: bool) -> Option<String> {
+    describe(result, 0, verbose)
+}
+
+/// Like [`bootstrap`], if the number of suspended components is known.
+fn describe(result: &EntrypointResult, suspended: usize, verbose: bool) -> Option<String> {
     let never = result.timing.as_ref().map_or(0, |timing| timing.never);
     if blocking_errors(result).next().is_some() {
         let mut line = String::from("does not converge");
@@ -230,7 +241,7 @@ pub(crate) fn bootstrap(result: &EntrypointResult, verbose: bool) -> Option<Stri
     let mut line = format!(
         "converges{}{}",
         crate::assumptions::condition(timing.assumptions),
-        exceptions(never, errors(result).count())
+        exceptions(never, suspended, errors(result).count())
     );
     if shows_times(result, verbose) {
         let _ = write!(line, "; {}", worst_case(timing));
@@ -250,9 +261,11 @@ fn scope<'a>(mut blocking: impl Iterator<Item = &'a Finding>) -> &'static str {
 }
 
 /// Qualifies a bootstrap that converges.
-fn exceptions(never: usize, errors: usize) -> String {
+fn exceptions(never: usize, suspended: usize, errors: usize) -> String {
     let mut text = String::new();
-    if never > 0 {
+    if never > 0 && never == suspended {
+        let _ = write!(text, ", except for {}", count(never, "suspended component"));
+    } else if never > 0 {
         let _ = write!(
             text,
             ", except for {} (suspended, or blocked without a reported error)",

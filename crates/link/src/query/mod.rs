@@ -13,5 +13,6 @@ pub(crate) mod rollout;
 pub(crate) mod solve;
 pub(crate) mod suspended;
 pub(crate) mod timing;
+pub(crate) mod unblocked;
 pub(crate) mod unordered;
 pub(crate) mod unused;

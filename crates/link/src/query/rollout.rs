@@ -46,7 +46,8 @@ impl Linked<'_> {
         [(Attempts::All, true), (Attempts::Bounded, false)]
             .into_iter()
             .find_map(|(attempts, has_all_retries)| {
-                let solved = self.solve_commit(&query, attempts, true, Some(&commit), fetched);
+                let solved =
+                    self.solve_commit(&self.graph, &query, attempts, true, Some(&commit), fetched);
                 let times = changed.iter().map(|at| {
                     let ready = solved.graph.find(&Event::Component(*at, Phase::Ready));
                     ready.map_or(Time::Never, |ready| solved.worst.at(ready))

@@ -55,6 +55,17 @@ impl Linked<'_> {
         attempts: Attempts,
         limit_workers: bool,
     ) -> SolvedGraph {
+        self.solve_on(&self.graph, query, attempts, limit_workers)
+    }
+
+    /// Like [`Linked::solve_with`], for a variant of the graph with the same events.
+    pub(crate) fn solve_on(
+        &self,
+        graph: &Graph<Event, Reason>,
+        query: &TimingQuery,
+        attempts: Attempts,
+        limit_workers: bool,
+    ) -> SolvedGraph {
         let (commit, fetched) = match query.scenario {
             Scenario::Commit(changed) => (
                 Some(Commit::new(self, changed, &query.without)),
@@ -62,12 +73,20 @@ impl Linked<'_> {
             ),
             _ => (None, 0),
         };
-        self.solve_commit(query, attempts, limit_workers, commit.as_ref(), fetched)
+        self.solve_commit(
+            graph,
+            query,
+            attempts,
+            limit_workers,
+            commit.as_ref(),
+            fetched,
+        )
     }
 
     /// Solves the graph for a commit that Flux has fetched by a given time, or without one.
     pub(crate) fn solve_commit(
         &self,
+        graph: &Graph<Event, Reason>,
         query: &TimingQuery,
         attempts: Attempts,
         limit_workers: bool,
@@ -76,7 +95,7 @@ impl Linked<'_> {
     ) -> SolvedGraph {
         let bootstrap = TimingQuery::default();
         let effect = |event| commit.map_or(Effect::Changed, |commit| commit.effect(event));
-        let mut plain = self.graph.adjusted(
+        let mut plain = graph.adjusted(
             |need| applies_in(query, need) && commit.is_none_or(|commit| commit.applies(need)),
             |need, producer| {
                 let is_new = commit.is_some_and(|commit| commit.is_new(need));

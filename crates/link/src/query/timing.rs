@@ -2,7 +2,7 @@
 
 use ecow::EcoString;
 use rustc_hash::{FxHashMap, FxHashSet};
-use schedule::{Event as Node, Graph, Time, Times};
+use schedule::{Event as Node, Firing, Graph, Time, Times};
 
 use crate::build::delay::Attempts;
 use crate::build::linked::Linked;
@@ -35,11 +35,21 @@ pub struct Inversion {
 impl Linked<'_> {
     /// Answers a timing query. Returns `None` if nothing becomes ready.
     pub fn timing_of(&self, query: &TimingQuery) -> Option<Timing> {
-        let budget = self.solve(query, Attempts::All);
+        self.timing_on(&self.graph, &self.firing, query)
+    }
+
+    /// Like [`Linked::timing_of`], for a variant of the graph with the same events.
+    pub(crate) fn timing_on(
+        &self,
+        graph: &Graph<Event, Reason>,
+        firing: &Firing,
+        query: &TimingQuery,
+    ) -> Option<Timing> {
+        let budget = self.solve_on(graph, query, Attempts::All, true);
         let unlimited = self.unlimited(query, &budget);
         let one_try = match unlimited.is_empty() {
             true => None,
-            false => Some(self.solve(query, Attempts::Bounded)),
+            false => Some(self.solve_on(graph, query, Attempts::Bounded, true)),
         };
         let solved = one_try.as_ref().unwrap_or(&budget);
         let last = last_ready(&solved.worst, solved)?;
@@ -69,7 +79,7 @@ impl Linked<'_> {
             events: self.windows(solved, critical),
             never: self.never(solved).len(),
             assumptions: self.assumptions().len(),
-            blocked: self.blocked(query, solved),
+            blocked: self.blocked(query, solved, firing),
             pickup: match query.scenario {
                 Scenario::Commit(changed) => Some(self.source_latency(self.commit_reader(changed))),
                 _ => None,
@@ -194,12 +204,15 @@ impl Linked<'_> {
             .collect()
     }
 
-    fn blocked(&self, query: &TimingQuery, solved: &SolvedGraph) -> Vec<usize> {
+    fn blocked(&self, query: &TimingQuery, solved: &SolvedGraph, firing: &Firing) -> Vec<usize> {
         let Scenario::Failure(_) = query.scenario else {
             return Vec::new();
         };
         let mut never = self.never(solved);
-        never.retain(|at| self.reaches(*at, Phase::Ready));
+        never.retain(|at| {
+            let ready = self.graph.find(&Event::Component(*at, Phase::Ready));
+            ready.is_some_and(|ready| firing.fired(ready))
+        });
         never
     }
 

@@ -3,10 +3,14 @@
 use std::collections::BTreeMap;
 
 use ecow::EcoString;
-use link::{Cause, Event, Explained, Import, Linked, Phase, Reason, ResourceRef, Target};
+use link::internal::Unblocked;
+use link::{
+    Cause, Deadlock, Event, Explained, Import, Linked, Phase, Reason, ResourceRef, Target, Timing,
+    TimingQuery,
+};
 use model::{Component, State};
 use rustc_hash::{FxHashMap, FxHashSet};
-use schedule::{Link, Need, NeedId};
+use schedule::{Graph, Link, Need, NeedId};
 use yaml::{SourceMap, Span};
 
 use super::{Cycle, Diagram, Edge, EdgeKind, Node, NodeState};
@@ -15,15 +19,36 @@ use crate::document::directory;
 impl Diagram {
     /// Builds the diagram of an entrypoint. `source_map` resolves its spans.
     pub fn of(linked: &Linked<'_>, source_map: &SourceMap) -> Diagram {
-        let mut builder = Builder::new(linked, source_map);
-        for (id, need) in linked.graph.needs() {
-            match need.producers.is_empty() {
-                true => builder.missing(need),
-                false => builder.need(id, need),
-            }
-        }
-        builder.finish()
+        diagram(linked, None, source_map)
     }
+}
+
+/// Like [`Diagram::of`]. With `unblocked`, accepted errors block nothing.
+pub fn diagram(
+    linked: &Linked<'_>,
+    unblocked: Option<&Unblocked>,
+    source_map: &SourceMap,
+) -> Diagram {
+    let mut builder = Builder::new(linked, source_map);
+    let graph = unblocked.map_or(&linked.graph, |it| &it.graph);
+    // The edges of an accepted cycle are drawn like any others.
+    for (id, need) in linked.graph.needs() {
+        if !need.producers.is_empty() {
+            builder.need(id, need);
+        }
+    }
+    for (_, need) in graph.needs().filter(|(_, need)| need.producers.is_empty()) {
+        builder.missing(need);
+    }
+    let Some(unblocked) = unblocked else {
+        return builder.finish(graph, &linked.deadlocks, linked.timing());
+    };
+    for (at, node) in builder.nodes.iter_mut().enumerate() {
+        let ready = graph.find(&Event::Component(at, Phase::Ready));
+        node.ready = ready.is_some_and(|ready| unblocked.firing.fired(ready));
+    }
+    let timing = unblocked.timing_of(linked, &TimingQuery::default());
+    builder.finish(graph, &unblocked.deadlocks, timing.as_ref())
 }
 
 /// The endpoints and kind of an edge. [`EdgeKind`] sorts a `Needs` edge after the edges that it
@@ -166,9 +191,14 @@ impl<'a, 'b> Builder<'a, 'b> {
         });
     }
 
-    fn finish(mut self) -> Diagram {
-        let critical = self.critical();
-        let troubles = self.mark_deadlocks();
+    fn finish(
+        mut self,
+        graph: &Graph<Event, Reason>,
+        deadlocks: &[Deadlock],
+        timing: Option<&Timing>,
+    ) -> Diagram {
+        let critical = self.critical(timing);
+        let troubles = self.mark_deadlocks(graph, deadlocks);
         Diagram {
             entrypoint: directory(&self.linked.world.entrypoint),
             nodes: self.nodes,
@@ -179,8 +209,8 @@ impl<'a, 'b> Builder<'a, 'b> {
     }
 
     /// Marks the critical path and returns its nodes.
-    fn critical(&mut self) -> Vec<usize> {
-        let chain = self.linked.timing().map_or(&[][..], |timing| &timing.chain);
+    fn critical(&mut self, timing: Option<&Timing>) -> Vec<usize> {
+        let chain = timing.map_or(&[][..], |timing| &timing.chain);
         let mut path: Vec<usize> = chain.iter().filter_map(|step| step.component).collect();
         path.dedup();
         for at in &path {
@@ -203,11 +233,14 @@ impl<'a, 'b> Builder<'a, 'b> {
     }
 
     /// Marks and returns the deadlocks.
-    fn mark_deadlocks(&mut self) -> Vec<Cycle> {
-        let linked = self.linked;
+    fn mark_deadlocks(
+        &mut self,
+        graph: &Graph<Event, Reason>,
+        deadlocks: &[Deadlock],
+    ) -> Vec<Cycle> {
         let mut troubles = Vec::new();
         let (mut possibly_blocked, mut certain) = (Vec::new(), FxHashSet::default());
-        for deadlock in &linked.deadlocks {
+        for deadlock in deadlocks {
             let likely = deadlock.likely;
             for at in deadlock.on_circle.iter().chain(&deadlock.others) {
                 if let Some(node) = self.nodes.get_mut(*at) {
@@ -232,17 +265,21 @@ impl<'a, 'b> Builder<'a, 'b> {
                 likely,
             });
         }
-        self.mark_possibly_blocked(&possibly_blocked, &certain);
+        self.mark_possibly_blocked(graph, &possibly_blocked, &certain);
         troubles
     }
 
     /// Marks the nodes that are blocked only by likely deadlocks.
-    fn mark_possibly_blocked(&mut self, blocked: &[usize], certain: &FxHashSet<usize>) {
+    fn mark_possibly_blocked(
+        &mut self,
+        graph: &Graph<Event, Reason>,
+        blocked: &[usize],
+        certain: &FxHashSet<usize>,
+    ) {
         let linked = self.linked;
         if blocked.is_empty() {
             return;
         }
-        let graph = &linked.graph;
         let lacking = graph
             .needs()
             .filter(|(_, need)| need.producers.is_empty())

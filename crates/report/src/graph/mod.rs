@@ -20,6 +20,7 @@ mod select;
 pub(crate) mod svg;
 mod view;
 
+pub use build::diagram;
 pub use diagram::{Cycle, Diagram, Edge, EdgeKind, Node, NodeState};
 pub use document::{graph_json, graph_schema};
 pub use dot::dot;
