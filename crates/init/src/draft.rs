@@ -18,11 +18,17 @@ pub(crate) struct Need {
     pub doubt: Option<EcoString>,
     /// Whether it is an error without the entry.
     pub is_error: bool,
+    /// The rule of a finding that the entry would add.
+    pub objection: Option<&'static str>,
 }
 
 impl Need {
     /// Whether the entry takes effect, rather than being commented out.
     pub fn is_active(&self) -> bool {
+        self.is_plausible() && self.objection.is_none()
+    }
+
+    fn is_plausible(&self) -> bool {
         self.doubt.is_none() || self.evidence.is_some()
     }
 
@@ -49,23 +55,29 @@ pub(crate) struct Substitution {
     pub need: Need,
     /// The variables that nothing else defines.
     pub variables: BTreeSet<EcoString>,
+    /// The rule of a finding that listing the variables would add.
+    pub objection: Option<&'static str>,
+}
+
+impl Substitution {
+    /// Adds a variable, unless it is a name such as the `${1}` of a script. Flux rejects a source
+    /// with such a key, so no working source has it.
+    pub fn add_variable(&mut self, name: &EcoString) {
+        let is_valid = name.starts_with(|c: char| !c.is_ascii_digit())
+            && name.chars().all(|c| c.is_ascii_alphanumeric() || c == '_');
+        if is_valid {
+            self.variables.insert(name.clone());
+        }
+    }
 }
 
 /// Everything to be declared, sorted.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Draft {
-    /// The root directory of each cluster.
-    pub entrypoints: Vec<EcoString>,
-    /// The sections that are copied from the existing configuration.
-    pub settings: String,
-    /// Whether `settings` includes the entrypoints.
-    pub keeps_entrypoints: bool,
-    /// Whether an entrypoint is a guess, which listing it would confirm.
-    pub has_guess: bool,
     /// The API groups of which Git provides CRDs. An entry would hide their removal.
     pub groups_in_git: BTreeSet<EcoString>,
-    /// The assumptions that are not declared.
-    pub other_assumptions: BTreeSet<EcoString>,
+    /// The comments about entries that the user has to write.
+    pub notes: BTreeSet<EcoString>,
     /// `externals.namespaces`.
     pub namespaces: BTreeMap<EcoString, Need>,
     /// `externals.crdGroups`.
@@ -90,9 +102,30 @@ impl Draft {
             .chain(substitutions)
     }
 
+    /// Returns the objection to each declaration that can be withdrawn, in a stable order. A list
+    /// of variables counts separately, and follows its source.
+    pub fn objections(&mut self) -> Vec<&mut Option<&'static str>> {
+        let mut needs: Vec<&mut Need> = self.namespaces.values_mut().collect();
+        needs.extend(self.crd_groups.values_mut());
+        needs.extend(self.secrets.values_mut());
+        needs.extend(self.objects.values_mut());
+        let mut lists = Vec::new();
+        for entry in self.substitutions.values_mut() {
+            if entry.need.is_plausible() && !entry.variables.is_empty() {
+                lists.push(&mut entry.objection);
+            }
+            needs.push(&mut entry.need);
+        }
+        let plausible = needs.into_iter().filter(|need| need.is_plausible());
+        plausible
+            .map(|need| &mut need.objection)
+            .chain(lists)
+            .collect()
+    }
+
     /// Removes secrets from the comments, and replaces entries with a secret name by a comment.
     pub fn redact(&mut self, redactor: &lint::Redactor) {
-        let mut notes = std::mem::take(&mut self.other_assumptions);
+        let mut notes = std::mem::take(&mut self.notes);
         let mut keep = |key: &str, name: &str, need: &mut Need| {
             let file = need.place.as_mut().map(|location| &mut location.file);
             for text in need
@@ -135,7 +168,7 @@ impl Draft {
                 &mut entry.need,
             )
         });
-        self.other_assumptions = notes
+        self.notes = notes
             .iter()
             .map(|note| redactor.message(note).as_ref().into())
             .collect();

@@ -17,16 +17,16 @@ pub(crate) fn analysis(draft: &mut Draft, analysis: &Analysis) {
         let linked = graph.linked();
         assumptions(draft, linked, source_map);
         missing(draft, linked, source_map);
-        draft.has_guess |= internal::is_root_guessed(linked);
-        variables(draft, &result.findings, source_map);
+        variables(draft, linked, &result.findings, source_map);
     }
-    (draft.crd_groups)
+    draft
+        .crd_groups
         .retain(|group, need| need.doubt.is_some() || !draft.groups_in_git.contains(group));
     draft.doubt_similar_entries();
 }
 
 /// Adds the variables that external substitution sources must define.
-fn variables(draft: &mut Draft, findings: &[Finding], source_map: &SourceMap) {
+fn variables(draft: &mut Draft, linked: &Linked<'_>, findings: &[Finding], source_map: &SourceMap) {
     for finding in findings {
         if let Some(External::Substitution {
             kind,
@@ -36,8 +36,18 @@ fn variables(draft: &mut Draft, findings: &[Finding], source_map: &SourceMap) {
         }) = &finding.external
         {
             let key = (kind.clone(), namespace.clone(), name.clone());
+            let mut declared = linked.config.externals.substitutions.iter();
+            let is_declared = declared.any(|it| {
+                it.kind.as_str() == kind.as_str()
+                    && it.namespace == namespace.as_str()
+                    && it.name == name.as_str()
+            });
+            // The user has listed the variables of this source, so the finding stands.
+            if is_declared && !draft.substitutions.contains_key(&key) {
+                continue;
+            }
             let entry = draft.substitutions.entry(key).or_default();
-            entry.variables.insert(variable.clone());
+            entry.add_variable(variable);
             let components = finding.components.iter().map(|key| eco_format!("{key}"));
             entry.need.add(
                 components,
@@ -76,12 +86,14 @@ pub(crate) fn variable(draft: &mut Draft, component: &Component, name: &EcoStrin
     let declared: Vec<_> = keys
         .filter(|key| draft.substitutions.contains_key(key))
         .collect();
-    if !(declared.iter()).any(|key| draft.substitutions[key].variables.contains(name))
+    if !declared
+        .iter()
+        .any(|key| draft.substitutions[key].variables.contains(name))
         && let Some(source) = declared
             .first()
             .and_then(|key| draft.substitutions.get_mut(key))
     {
-        source.variables.insert(name.clone());
+        source.add_variable(name);
     }
 }
 
@@ -92,27 +104,22 @@ fn assumptions(draft: &mut Draft, linked: &Linked<'_>, source_map: &SourceMap) {
         if evidence.basis == AssumptionBasis::Platform {
             continue;
         }
-        let mut reason = evidence.reason.clone();
-        if let Some((file, line)) = evidence.location(source_map) {
-            reason.push_str(&format!(" ({file}:{line})"));
-        }
+        let reason = match evidence.location(source_map) {
+            Some((file, line)) => eco_format!("evidence: {file}:{line}"),
+            None => evidence.reason.clone(),
+        };
         let imports = assumption.imports.iter();
-        let mut is_declared = false;
         for import in imports.filter_map(|at| linked.imports.get(*at)) {
             if internal::is_in_git(evidence) || !linked.exports.producers(&import.place).is_empty()
             {
                 draft
                     .groups_in_git
                     .extend(import.place.item.defined_group().map(EcoString::from));
-            } else if let Some(need) = add(draft, linked, import, source_map) {
-                is_declared = true;
-                if evidence.basis != AssumptionBasis::Credentials {
-                    need.evidence = Some(reason.clone());
-                }
+            } else if let Some(need) = add(draft, linked, import, source_map)
+                && evidence.basis != AssumptionBasis::Credentials
+            {
+                need.evidence = Some(reason.clone());
             }
-        }
-        if !is_declared {
-            (draft.other_assumptions).insert(eco_format!("{}: {reason}", assumption.claim));
         }
     }
 }
@@ -128,7 +135,6 @@ fn missing(draft: &mut Draft, linked: &Linked<'_>, source_map: &SourceMap) {
         let Some(missing) = internal::missing(linked, import) else {
             continue;
         };
-        // Other entries of its kind would turn an unmanaged resource into an error.
         let is_checked_only = import.cause == Cause::HealthCheck && missing.gap != Gap::Unmanaged;
         if is_checked_only || matches!(missing.gap, Gap::Unreadable(_)) {
             continue;

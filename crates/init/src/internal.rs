@@ -2,8 +2,20 @@
 
 use engine::Analysis;
 
+use crate::document::Document;
 use crate::draft::Draft;
-use crate::gather;
+pub use crate::exposure::{Exposure, SOURCE_IGNORE, is_root_applied};
+pub use crate::propose::{Plan, plan};
+pub use crate::triage::Triage;
+use crate::{gather, print};
+
+/// Adds the `baseline` key to a valid configuration that names none.
+pub fn with_baseline(config: &str, path: &str) -> String {
+    let mut document = Document::new(config);
+    document.remove("baseline");
+    document.append(&print::baseline(path));
+    document.finish()
+}
 
 /// The effect of the `externals` entries that `init` would add.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]

@@ -1,14 +1,18 @@
 //! Proposes a `.fluxlint.yaml` for a repository.
 //!
-//! [`propose_for`] analyses the repository without `externals`, and declares the assumed and
-//! the missing resources. Probable mistakes are commented out, so their findings remain. The
-//! analysis is repeated with the new declarations until nothing else is missing.
+//! [`propose_for`] adds the assumed and the missing resources to `externals`, and repeats the
+//! analysis until nothing else is missing. Probable mistakes are commented out, so their findings
+//! remain. So is a declaration that would add a finding.
 
+mod document;
 mod draft;
+mod exposure;
 mod gather;
 #[doc(hidden)]
 pub mod internal;
 mod print;
 mod propose;
+mod triage;
+mod verify;
 
 pub use propose::{Proposal, propose, propose_for};

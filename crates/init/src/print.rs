@@ -4,231 +4,133 @@ use std::fmt::Write;
 
 use ecow::EcoString;
 
+use crate::document::Document;
 use crate::draft::{Draft, Need, Source, Substitution};
-
-/// A verb in singular and plural, and its object.
-type Verb = (&'static str, &'static str, &'static str);
 
 /// An unused variable. A source that lists no variables is assumed to define all, which would
 /// hide the ones that are needed.
 const PROBE: &str = "fluxlint_probe";
 
-const HEAD: &str = "\
-# Configuration of fluxlint.
-# Every key is optional; an unknown one is an error. `fluxlint config schema`
-# prints a JSON Schema for editors.
+/// The first line of a new configuration.
+pub(crate) const HEAD: &str =
+    "# Settings of fluxlint. `fluxlint config schema` describes every key.\n";
 
-";
+const ENTRYPOINTS: &str =
+    "# Only these clusters are checked. Without this key, all are discovered.\n";
 
-const ENTRYPOINTS: &str = "\
-# The root directory of each cluster, as passed to `flux bootstrap --path`.
-";
+const EXTERNALS: &str = "# Assumed to be created outside Git. Remove what belongs in Git, so that it is reported again.\n";
 
-const GUESSED: &str = "\
-# No manifest confirms these. Uncomment them if they are right, so that the
-# warnings that depend on them become errors.
-";
-
-const EXTERNALS: &str = "\
-# Resources that are created outside Git. fluxlint assumes that they exist.
-# Keep those that a person, a script or a cloud provider creates. Remove those
-# that should be in Git, so that they are reported again.
-";
-
-const NO_EXTERNALS: &str = "\
-# No external resources were detected. Declare those that are created outside Git
-# here: namespaces, crdGroups, secrets, objects, substitutions, runtimeCRDs.
-# externals: {}
-";
-
-const OTHER_ASSUMPTIONS: &str = "
-# Assumptions that are not declared, because the provider is in Git or `externals`
-# cannot express them. To check those on unrendered components, fetch their sources:
-# run without --offline, or use `fluxlint vendor`.
-";
-
-const VALUES: &str = "  \
-# Add a value (`NAME: value`) to also check the fields that use the variable.
-";
+const BASELINE: &str = "# Accepted findings. `fluxlint check --no-baseline` shows them.\n";
 
 /// Formats the final configuration.
-pub(crate) fn text(draft: &Draft) -> String {
-    let mut out = String::from(HEAD);
-    if !draft.keeps_entrypoints {
-        entrypoints(&mut out, draft);
-    }
-    out.push_str(&draft.settings);
-    externals(&mut out, draft, None);
-    if !draft.other_assumptions.is_empty() {
-        out.push_str(OTHER_ASSUMPTIONS);
-    }
-    for assumption in &draft.other_assumptions {
-        let _ = writeln!(out, "# - {}", clean(assumption));
-    }
-    out
-}
-
-/// Returns the top-level sections of a configuration that are not proposed again.
-pub(crate) fn settings(text: &str, with_entrypoints: bool) -> String {
-    let documents = yaml::parse(
-        text,
-        yaml::SourceMap::new().add("", text),
-        &yaml::Limits::default(),
-    )
-    .unwrap_or_default();
-    let entries = documents.first().map_or(&[][..], yaml::Node::entries);
-    let is_comment = |line: &str| line.is_empty() || line.starts_with('#') || line == "---";
-    let is_flow = text
-        .lines()
-        .find(|line| !is_comment(line))
-        .is_some_and(|line| line.starts_with('{'));
-    let end = text.rfind('}').filter(|_| is_flow).unwrap_or(text.len());
-    let ends = entries
-        .iter()
-        .skip(1)
-        .map(|entry| entry.key.span.start as usize)
-        .chain([end]);
-    let mut out = String::new();
-    for (entry, end) in entries.iter().zip(ends) {
-        let key = entry.key.as_str();
-        if key == Some("externals") || (key == Some("entrypoints") && !with_entrypoints) {
-            continue;
-        }
-        let mut lines: Vec<_> = text
-            .get(entry.key.span.start as usize..end)
-            .unwrap_or_default()
-            .trim_end()
-            .lines()
-            .collect();
-        // Trailing comments describe the next section.
-        while lines.pop_if(|line| is_comment(line)).is_some() {}
-        let _ = writeln!(out, "{}\n", lines.join("\n").trim_end_matches(','));
-    }
-    out
-}
-
-fn entrypoints(out: &mut String, draft: &Draft) {
-    out.push_str(ENTRYPOINTS);
-    if draft.has_guess {
-        out.push_str(GUESSED);
-    }
-    let marker = marker(!draft.has_guess);
-    let _ = writeln!(out, "{marker}entrypoints:");
-    for entrypoint in &draft.entrypoints {
-        let path = if entrypoint.is_empty() {
-            "."
-        } else {
-            entrypoint
-        };
-        let _ = writeln!(out, "{marker}  - {}", scalar(path));
-    }
-    out.push('\n');
+pub(crate) fn text(settings: &Document, draft: &Draft) -> String {
+    extend(settings, draft, None)
 }
 
 /// Formats a configuration under which the variables that are still missing are reported.
-pub(crate) fn probe(draft: &Draft) -> String {
-    let mut out = draft.settings.clone();
-    externals(&mut out, draft, Some(PROBE));
+pub(crate) fn probe(settings: &Document, draft: &Draft) -> String {
+    extend(settings, draft, Some(PROBE))
+}
+
+/// Formats the `baseline` key.
+pub(crate) fn baseline(path: &str) -> String {
+    format!("{BASELINE}baseline: {}\n", scalar(path))
+}
+
+/// Formats the `entrypoints` key.
+pub(crate) fn entrypoints(paths: &[EcoString]) -> String {
+    let mut out = format!("{ENTRYPOINTS}entrypoints:\n");
+    for path in paths {
+        let path = if path.is_empty() { "." } else { path };
+        let _ = writeln!(out, "  - {}", scalar(path));
+    }
     out
 }
 
-fn externals(out: &mut String, draft: &Draft, probe: Option<&str>) {
-    if draft.needs().next().is_none() {
-        return out.push_str(NO_EXTERNALS);
+fn extend(settings: &Document, draft: &Draft, probe: Option<&str>) -> String {
+    let mut document = settings.clone();
+    if draft.needs().next().is_some() {
+        let section = externals(draft, probe);
+        if document.has_entries("externals") {
+            document.extend_lists("externals", &section);
+        } else {
+            document.remove("externals");
+            document.append_once(&section);
+        }
     }
-    let _ = writeln!(out, "{EXTERNALS}{}externals:", marker(draft.len() > 0));
-    for (key, verb, entries) in [
-        (
-            "namespaces",
-            ("uses", "use", "this namespace"),
-            &draft.namespaces,
-        ),
-        (
-            "crdGroups",
-            ("applies", "apply", "resources of this group"),
-            &draft.crd_groups,
-        ),
-    ] {
-        section(
-            out,
-            key,
-            verb,
-            entries
-                .iter()
-                .map(|(name, need)| (format!("- {}", scalar(name)), need)),
-        );
+    for note in &draft.notes {
+        document.append_once(&format!("# {}\n", clean(note)));
     }
-    let secrets = draft.secrets.iter().map(|((namespace, name), need)| {
-        (
-            format!(
-                "- namespace: {}\n  name: {}",
-                scalar(namespace),
-                scalar(name)
-            ),
-            need,
-        )
-    });
-    section(out, "secrets", ("reads", "read", "it"), secrets);
-    let objects = draft
-        .objects
-        .iter()
-        .map(|(object, need)| (object_entry(object), need));
-    section(out, "objects", ("refers", "refer", "to it"), objects);
-    let substitutions =
-        draft
-            .substitutions
-            .iter()
-            .map(|((kind, namespace, name), substitution)| {
-                let mut entry = format!(
-                    "- kind: {}\n  namespace: {}\n  name: {}\n",
-                    scalar(kind),
-                    scalar(namespace),
-                    scalar(name)
-                );
-                variables(&mut entry, kind, substitution, probe);
-                (entry, &substitution.need)
-            });
-    section(
-        out,
-        "substitutions",
-        ("reads", "read", "variables from it"),
-        substitutions,
-    );
+    document.finish()
 }
 
-fn object_entry((kind, namespace, name): &Source) -> String {
-    let mut entry = format!("- kind: {}\n", scalar(kind));
-    if !namespace.is_empty() {
-        let _ = writeln!(entry, "  namespace: {}", scalar(namespace));
+fn externals(draft: &Draft, probe: Option<&str>) -> String {
+    let mut out = format!("{EXTERNALS}{}externals:\n", marker(draft.len() > 0));
+    for (key, entries) in [
+        ("namespaces", &draft.namespaces),
+        ("crdGroups", &draft.crd_groups),
+    ] {
+        let entries = entries.iter().map(|(name, need)| (scalar(name), need));
+        section(&mut out, key, entries);
     }
-    let _ = writeln!(entry, "  name: {}", scalar(name));
-    entry
+    let secrets = draft.secrets.iter().map(|((namespace, name), need)| {
+        let (namespace, name) = (scalar(namespace), scalar(name));
+        (format!("{{namespace: {namespace}, name: {name}}}"), need)
+    });
+    section(&mut out, "secrets", secrets);
+    let objects = draft.objects.iter();
+    let objects =
+        objects.map(|(object, need)| (format!("{{{}}}", fields(object).join(", ")), need));
+    section(&mut out, "objects", objects);
+    let substitutions = draft.substitutions.iter().map(|(source, entry)| {
+        let lines = [fields(source), variables(entry, probe)].concat();
+        (lines.join("\n"), &entry.need)
+    });
+    section(&mut out, "substitutions", substitutions);
+    out
+}
+
+/// Formats the fields that identify an object.
+fn fields((kind, namespace, name): &Source) -> Vec<String> {
+    let mut fields = vec![format!("kind: {}", scalar(kind))];
+    if !namespace.is_empty() {
+        fields.push(format!("namespace: {}", scalar(namespace)));
+    }
+    fields.push(format!("name: {}", scalar(name)));
+    fields
+}
+
+/// Formats the lines of the `variables` key.
+fn variables(substitution: &Substitution, probe: Option<&str>) -> Vec<String> {
+    let names = substitution.variables.iter().map(EcoString::as_str);
+    let names: Vec<String> = names.chain(probe).map(scalar).collect();
+    if names.is_empty() {
+        return Vec::new();
+    }
+    if let Some(rule) = substitution.objection {
+        let names = names.join(", ");
+        return vec![format!(
+            "# variables: [{names}] # would add a finding ({rule})"
+        )];
+    }
+    let mut lines = vec!["variables:".to_owned()];
+    lines.extend(names.iter().map(|name| format!("  {name}:")));
+    lines
 }
 
 /// Writes a list of entries. Doubtful ones are commented out, as is a key without any other.
-fn section<'a>(
-    out: &mut String,
-    key: &str,
-    verb: Verb,
-    entries: impl Iterator<Item = (String, &'a Need)>,
-) {
+fn section<'a>(out: &mut String, key: &str, entries: impl Iterator<Item = (String, &'a Need)>) {
     let entries: Vec<_> = entries.collect();
     if !entries.is_empty() {
-        let _ = writeln!(
-            out,
-            "  {}{key}:",
-            marker(entries.iter().any(|(_, need)| need.is_active()))
-        );
+        let is_active = entries.iter().any(|(_, need)| need.is_active());
+        let _ = writeln!(out, "  {}{key}:", marker(is_active));
     }
     for (entry, need) in entries {
-        comment(out, verb, need);
-        if let Some(evidence) = &need.evidence {
-            let _ = writeln!(out, "    # Evidence: {}", clean(evidence));
-        } else if let Some(doubt) = &need.doubt {
-            let _ = writeln!(out, "    # Probably a mistake: {}", clean(doubt));
-        }
-        for line in entry.lines() {
-            let _ = writeln!(out, "    {}{line}", marker(need.is_active()));
+        let (marker, mut lines) = (marker(need.is_active()), entry.lines());
+        let first = lines.next().unwrap_or_default();
+        let _ = writeln!(out, "    {marker}- {first} # {}", clean(&reason(need)));
+        for line in lines {
+            let _ = writeln!(out, "    {marker}  {line}");
         }
     }
 }
@@ -237,41 +139,19 @@ fn marker(is_active: bool) -> &'static str {
     if is_active { "" } else { "# " }
 }
 
-fn variables(out: &mut String, kind: &str, substitution: &Substitution, probe: Option<&str>) {
-    let names = substitution.variables.iter().map(EcoString::as_str);
-    let names: Vec<&str> = names.chain(probe).collect();
-    if names.is_empty() {
-        return;
+/// States why an entry is declared, or why it is not.
+fn reason(need: &Need) -> String {
+    if let Some(rule) = need.objection {
+        return format!("would add a finding ({rule})");
     }
-    if kind == "ConfigMap" {
-        out.push_str(VALUES);
+    if let Some(reason) = need.evidence.as_ref().or(need.doubt.as_ref()) {
+        return reason.to_string();
     }
-    out.push_str("  variables:\n");
-    for name in names {
-        let _ = writeln!(out, "    {}:", scalar(name));
+    match (&need.place, need.components.first()) {
+        (Some(at), _) => format!("used in {}:{}", at.file, at.line),
+        (None, Some(component)) => format!("used by {component}"),
+        (None, None) => "not in Git".into(),
     }
-}
-
-/// Writes a comment that names the consumers of an entry.
-fn comment(out: &mut String, (one, several, object): Verb, need: &Need) {
-    let first = need.components.first().map(|first| clean(first));
-    let mut consumers = first.unwrap_or_default();
-    if let Some(at) = &need.place {
-        let _ = write!(consumers, " ({}:{})", clean(&at.file), at.line);
-    }
-    match need.components.len().saturating_sub(1) {
-        0 => {}
-        1 => consumers.push_str(" and 1 other"),
-        more => {
-            let _ = write!(consumers, " and {more} others");
-        }
-    }
-    let verb = if need.components.len() == 1 {
-        one
-    } else {
-        several
-    };
-    let _ = writeln!(out, "    # {consumers} {verb} {object}");
 }
 
 /// Formats a name as a YAML string, quoted if necessary.

@@ -141,41 +141,26 @@ fn external_resources_are_declared_with_their_consumers() {
     assert_eq!(
         externals,
         "  namespaces:
-    # flux-system/apps (apps/objects.yaml:11) uses this namespace
-    - legacy
-    # flux-system/apps (apps/objects.yaml:7) uses this namespace
-    # Probably a mistake: did you mean storefront?
-    # - storefrnt
+    - legacy # used in apps/objects.yaml:11
+    # - storefrnt # did you mean storefront?
   crdGroups:
-    # flux-system/apps (apps/objects.yaml:18) applies resources of this group
-    - example.org
+    - example.org # used in apps/objects.yaml:18
   secrets:
-    # flux-system/flux-system (clusters/main/flux-system/gotk-sync.yaml:11) reads it
-    - namespace: flux-system
-      name: sops-age
+    - {namespace: flux-system, name: sops-age} # used in clusters/main/flux-system/gotk-sync.yaml:11
   substitutions:
-    # flux-system/apps (clusters/main/apps.yaml:11) reads variables from it
-    - kind: ConfigMap
+    - kind: ConfigMap # used in clusters/main/apps.yaml:11
       namespace: flux-system
       name: cluster-settings
-      # Add a value (`NAME: value`) to also check the fields that use the variable.
       variables:
         DOMAIN:
-    # flux-system/apps (apps/objects.yaml:14) reads variables from it
-    - kind: Secret
+    - kind: Secret # used in apps/objects.yaml:14
       namespace: flux-system
       name: cluster-secrets
       variables:
         SECRET_TOKEN:
 "
     );
-    assert!(
-        proposal
-            .text
-            .contains("\nentrypoints:\n  - clusters/main\n"),
-        "{}",
-        proposal.text
-    );
+    assert_eq!(proposal.entrypoints, ["clusters/main"]);
     assert_eq!(proposal.externals, 5);
 }
 
@@ -211,11 +196,7 @@ fn a_repository_that_lacks_nothing_declares_nothing() {
     )]);
     let proposal = propose(&tree);
     assert_eq!(proposal.externals, 0);
-    assert!(
-        proposal.text.ends_with("# externals: {}\n"),
-        "{}",
-        proposal.text
-    );
+    assert_eq!(proposal.text.lines().count(), 1, "{}", proposal.text);
     assert_eq!(
         check(&tree, &proposal.text).len(),
         1,
