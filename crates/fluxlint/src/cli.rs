@@ -117,7 +117,7 @@ pub enum Command {
     Kustomize(KustomizeArgs),
     /// Render a chart as `helm template` does.
     Template(Box<TemplateArgs>),
-    /// Create `.fluxlint.yaml` with the entrypoints and external resources.
+    /// Declare external resources and record a baseline, so that `check` passes.
     Init(InitArgs),
     /// Print the documentation of a rule, or list all rules.
     Explain(ExplainArgs),
@@ -279,7 +279,8 @@ pub struct BaselineArgs {
     #[arg(long, conflicts_with_all = ["baseline", "write_baseline", "update_baseline"])]
     pub no_baseline: bool,
 
-    /// Record all current errors and warnings in the baseline, and exit with 0.
+    /// Record all current errors and warnings in the baseline, and exit with 0. If none is named,
+    /// create fluxlint-baseline.json and name it in the configuration.
     #[arg(long, conflicts_with_all = ["update_baseline", "only"])]
     pub write_baseline: bool,
 
@@ -304,11 +305,11 @@ pub struct InitArgs {
     #[arg(long, value_name = "FILE")]
     pub config: Option<PathBuf>,
 
-    /// Print the configuration instead of writing it.
+    /// Print the configuration, and write neither it nor a baseline.
     #[arg(long, visible_alias = "dry-run", conflicts_with = "force")]
     pub stdout: bool,
 
-    /// Overwrite an existing configuration.
+    /// Add to an existing configuration, and record its baseline again.
     #[arg(long)]
     pub force: bool,
 
@@ -346,6 +347,10 @@ pub struct TimingArgs {
     /// standard input. Can be repeated.
     #[arg(long, value_name = "FILE")]
     pub observed: Vec<PathBuf>,
+
+    /// Let the errors that the baseline records block components.
+    #[arg(long)]
+    pub no_baseline: bool,
 
     /// Show every component, not only the ten slowest.
     #[arg(short, long)]

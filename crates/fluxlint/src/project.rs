@@ -52,11 +52,16 @@ fn is_offline(args: &NetworkArgs) -> bool {
     args.offline || !matches!(variable.as_str(), "" | "0" | "false")
 }
 
-/// Opens and renders the repository with the native renderers, for queries on its graphs.
-pub fn snapshot(args: &RepoArgs, entrypoints: &[String], quiet: bool) -> Result<Snapshot, Error> {
+/// Renders a project with the native renderers, for queries on its graphs.
+pub fn snapshot(
+    project: &Project,
+    args: &RepoArgs,
+    entrypoints: &[String],
+    quiet: bool,
+) -> Result<Snapshot, Error> {
     let mut options = render_options(&args.network, entrypoints);
     options.allow_secret_digests = true;
-    let snapshot = render(&open(args)?, options, quiet)?;
+    let snapshot = render(project, options, quiet)?;
     require_compiled(&snapshot)?;
     Ok(snapshot)
 }

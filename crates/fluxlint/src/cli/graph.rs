@@ -50,6 +50,10 @@ pub struct GraphArgs {
     #[arg(long, value_enum, value_delimiter = ',', value_name = "KINDS")]
     pub edges: Vec<EdgeName>,
 
+    /// Let the errors that the baseline records block components.
+    #[arg(long)]
+    pub no_baseline: bool,
+
     /// The property to group components by.
     #[arg(long, value_enum, default_value_t)]
     pub group: GroupName,

@@ -1,4 +1,4 @@
-//! The baseline file of `fluxlint check`.
+//! Reads, applies and writes the baseline file.
 
 use std::fmt::Display;
 use std::fs::File;
@@ -6,26 +6,31 @@ use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
 use baseline::{Baseline, Stale};
-use engine::{Analysis, Error, Project};
+use engine::{Analysis, DependencyGraph, Error, Project, Snapshot};
+use link::internal::Unblocked;
 use lint::{Notice, Selection};
+use vfs::Backend;
 
-use crate::cli::BaselineArgs;
+use crate::cli::{BaselineArgs, CheckArgs};
 use crate::output::{self, count};
 
 /// The maximum number of stale entries that a notice lists.
 const MAX_LISTED: usize = 3;
 
+/// The name of a new baseline, without its extension.
+const DEFAULT_STEM: &str = "fluxlint-baseline";
+
 /// Returns the baseline that the flags or the configuration name.
 ///
-/// Fails if a link leads out of the repository, or if there is no baseline to write.
+/// Fails if a link leads out of the repository, or if there is no baseline to update.
 pub fn path(args: &BaselineArgs, project: &Project) -> Result<Option<PathBuf>, Error> {
     let configured = configured(args, project).map(|name| project.resolve(name));
     let path = args.baseline.clone().or(configured);
     match &path {
         Some(path) => engine::internal::confine(project, path)?,
-        None if args.write_baseline || args.update_baseline => {
+        None if args.update_baseline => {
             return Err(Error::new("no baseline file is named").help(
-                "add `baseline: fluxlint-baseline.json` to .fluxlint.yaml, or pass --baseline FILE",
+                "add `baseline: FILE` to .fluxlint.yaml, pass --baseline FILE, or create one with --write-baseline",
             ));
         }
         None => {}
@@ -39,17 +44,85 @@ fn configured<'a>(args: &BaselineArgs, project: &'a Project) -> Option<&'a str> 
     (args.baseline.is_none() && !args.no_baseline).then_some(name)
 }
 
-/// Records the findings, keeping the entries of entrypoints that were not analysed.
-pub fn write(path: &Path, analysis: &Analysis) -> Result<(), Error> {
-    let _lock = lock(path);
+/// Returns the repository's configuration file, which need not exist.
+pub fn config_path(project: &Project) -> PathBuf {
+    let paths = config::FILE_NAMES.map(|name| project.resolve(name));
+    let existing = paths.into_iter().find(|path| path.exists());
+    existing.unwrap_or_else(|| project.resolve(config::FILE_NAME))
+}
+
+/// Returns a name for a new baseline that no file has, and that Git does not ignore.
+pub fn unused_name(project: &Project) -> Result<String, Error> {
+    let names = [
+        format!("{DEFAULT_STEM}.json"),
+        format!(".{DEFAULT_STEM}.json"),
+        format!(".{DEFAULT_STEM}"),
+    ];
+    let unsaved = names.iter().map(String::as_str);
+    let committed = vfs::internal::scan_with_unsaved(&project.resolve(""), unsaved).ok();
+    for name in &names {
+        let is_ignored = committed
+            .as_ref()
+            .is_some_and(|it| it.probe(name).is_none());
+        if !is_ignored && project.resolve(name).symlink_metadata().is_err() {
+            return Ok(name.clone());
+        }
+    }
+    Err(Error::new(format!("cannot create the baseline {DEFAULT_STEM}.json"))
+        .because("it exists already, or Git ignores it")
+        .help(format!("add `!/{DEFAULT_STEM}.json` to .gitignore, or name the file with `baseline` in the configuration")))
+}
+
+/// Records the findings, keeping the entries in `path` of entrypoints that were not analysed.
+pub fn record(path: &Path, analysis: &Analysis) -> Result<Baseline, Error> {
     let previous = path.exists().then(|| read(path)).transpose()?;
-    let baseline = analysis.record_shard_baseline(previous.as_ref());
-    output::write_verbatim(&baseline.text(), Some(path))?;
+    Ok(analysis.record_shard_baseline(previous.as_ref()))
+}
+
+/// Writes the baseline that the flags or the configuration name, or else a first one.
+pub fn write(args: &CheckArgs, project: &Project, analysis: &Analysis) -> Result<(), Error> {
+    let Some(path) = path(&args.baseline, project)? else {
+        return write_first(args, project, analysis);
+    };
+    let _lock = lock(&path);
+    let baseline = record(&path, analysis)?;
+    output::write_verbatim(&baseline.text(), Some(&path))?;
     let findings = count(baseline.len(), "finding", "findings");
     output::write(
         &format!("recorded {findings} in {}\n", path.display()),
         None,
     )
+}
+
+/// Writes a baseline with the default name, and names it in the configuration so that it applies.
+fn write_first(args: &CheckArgs, project: &Project, analysis: &Analysis) -> Result<(), Error> {
+    let config = config_path(project);
+    let _lock = lock(&config);
+    let mut name = format!("{DEFAULT_STEM}.json");
+    if project.tree().probe(&name).is_none() && !project.resolve(&name).exists() {
+        name = unused_name(project)?;
+    }
+    let path = project.resolve(&name);
+    engine::internal::confine(project, &path)?;
+    let baseline = record(&path, analysis)?;
+    let findings = count(baseline.len(), "finding", "findings");
+    let mut message = format!("recorded {findings} in {}\n", path.display());
+    let mut files = vec![(path, baseline.text())];
+    // Other repositories may share a file of --config, and Flux may try to apply a new one.
+    let is_editable = args.repo.config.is_none()
+        && project.revision().is_none()
+        && (config.exists() || !init::internal::is_root_applied(analysis));
+    if is_editable {
+        engine::internal::confine(project, &config)?;
+        message += &format!("added `baseline: {name}` to {}\n", config.display());
+        let text = project.config_text().unwrap_or_default();
+        files.push((config, init::internal::with_baseline(text, &name)));
+    } else {
+        message +=
+            &format!("next: pass --baseline {name}, or set `baseline` in the configuration\n");
+    }
+    output::replace_all(&files)?;
+    output::write(&message, None)
 }
 
 /// Suppresses the recorded findings. `--update-baseline` removes stale entries from the file, and
@@ -83,6 +156,42 @@ pub fn apply(
         message: parts.join("; ").into(),
         span: None,
     }))
+}
+
+/// Returns each graph without its accepted errors, where it has any.
+pub fn unblock(
+    project: &Project,
+    snapshot: &Snapshot,
+    graphs: &[DependencyGraph],
+    no_baseline: bool,
+    quiet: bool,
+) -> Vec<Option<Unblocked>> {
+    if !graphs
+        .iter()
+        .any(|it| engine::internal::has_obstacle(it.linked()))
+    {
+        return graphs.iter().map(|_| None).collect();
+    }
+    let mut analysis = engine::internal::analyse_linked(snapshot, graphs);
+    let flags = BaselineArgs {
+        baseline: None,
+        no_baseline,
+        write_baseline: false,
+        update_baseline: false,
+    };
+    // These commands also work before the baseline is written.
+    if let Err(error) = apply(&flags, project, &mut analysis, &Selection::default()) {
+        output::eprint(&format!("warning: {error}"));
+    }
+    let unblocked: Vec<_> = (0..graphs.len())
+        .map(|index| engine::internal::unblocked(&analysis, index))
+        .collect();
+    if !quiet && unblocked.iter().any(Option::is_some) {
+        output::eprint(
+            "note: errors that the baseline or the configuration accepts block nothing here",
+        );
+    }
+    unblocked
 }
 
 /// Keeps concurrent shards from overwriting each other's entries, where the file system has

@@ -225,10 +225,8 @@ impl Task for Check<'_> {
     ) -> Result<Outcome, Error> {
         let (args, analysis) = (self.args, &mut checked.analysis);
         let head = &revisions.head;
-        if args.baseline.write_baseline
-            && let Some(path) = baseline::path(&args.baseline, head)?
-        {
-            return baseline::write(&path, analysis).map(|()| Outcome::Clean);
+        if args.baseline.write_baseline {
+            return baseline::write(args, head, analysis).map(|()| Outcome::Clean);
         }
         // The baseline applies to deferred findings, and verdicts depend on neither.
         let gates = match args.shard {

@@ -4,11 +4,12 @@ use std::collections::HashMap;
 
 use engine::{Error, Packages};
 use rayon::prelude::*;
-use report::internal::{Simplification, Views};
+use report::internal::{Simplification, Views, diagram};
 use report::{Diagram, EdgeKind, Selection, UnknownComponentError};
 
 use crate::Outcome;
 use crate::cli::{GraphArgs, GraphFormat};
+use crate::commands::baseline;
 use crate::{output, project};
 
 /// The maximum number of suggestions for an unknown component.
@@ -16,11 +17,16 @@ const MAX_SUGGESTIONS: usize = 5;
 
 /// Renders, links and draws.
 pub fn run(args: &GraphArgs, quiet: bool) -> Result<Outcome, Error> {
-    let snapshot = project::snapshot(&args.repo, &args.entrypoints, quiet)?;
-    let pictures: Vec<Diagram> = snapshot
-        .graphs()
+    let project = project::open(&args.repo)?;
+    let snapshot = project::snapshot(&project, &args.repo, &args.entrypoints, quiet)?;
+    let graphs = snapshot.graphs();
+    let unblocked = baseline::unblock(&project, &snapshot, &graphs, args.no_baseline, quiet);
+    let pictures: Vec<Diagram> = graphs
         .par_iter()
-        .map(|graph| Diagram::of(graph.linked(), snapshot.source_map()))
+        .zip(&unblocked)
+        .map(|(graph, unblocked)| {
+            diagram(graph.linked(), unblocked.as_ref(), snapshot.source_map())
+        })
         .map(|diagram| with_expressions(diagram, snapshot.packages()))
         .collect();
     let selection = Selection {

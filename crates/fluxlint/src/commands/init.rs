@@ -1,84 +1,208 @@
-//! `fluxlint init`: creates a configuration.
+//! `fluxlint init`: creates a configuration and a baseline with which `check` passes.
 
-use std::path::Path;
+use std::fmt::Write;
+use std::path::{Path, PathBuf};
 
-use engine::{ConfigSource, Error, OpenOptions, Project};
+use config::Gate;
+use engine::{Analysis, ConfigSource, Error, OpenOptions, Project};
+use init::internal::{Exposure, Plan, SOURCE_IGNORE, Triage};
+use lint::{Finding, Severity};
 
 use crate::Outcome;
 use crate::cli::InitArgs;
-use crate::{output, project};
+use crate::commands::baseline;
+use crate::output::{self, count};
+use crate::project;
+
+/// The maximum number of defects that the summary lists.
+const MAX_LISTED: usize = 5;
+
+/// The maximum number of characters of a listed message.
+const MAX_MESSAGE: usize = 160;
 
 /// Writes or prints a configuration for the repository.
 pub fn run(args: &InitArgs, quiet: bool) -> Result<Outcome, Error> {
-    let mut open_options = OpenOptions::default();
-    open_options.root = args.repo.clone();
-    open_options.fetches_objects = project::may_fetch_objects(&args.network);
-    open_options.config = args
-        .config
-        .clone()
-        .map(ConfigSource::File)
-        .unwrap_or_default();
-    let project = match Project::open(&open_options) {
-        // An invalid configuration must not prevent its own replacement.
-        Err(_) if args.config.is_none() => {
-            open_options.config = ConfigSource::Defaults;
-            Project::open(&open_options)?
-        }
-        opened => opened?,
-    };
-    let existing = config::FILE_NAMES
-        .into_iter()
-        .find(|name| project.resolve(name).exists());
-    let path = project.resolve(existing.unwrap_or(config::FILE_NAME));
-    if !args.stdout && !args.force && path.exists() {
-        return Err(exists(&path));
-    }
+    let (project, invalid) = open(args)?;
+    let path = baseline::config_path(&project);
     if !args.stdout {
+        refuse_existing(&path, args.force)?;
         engine::internal::confine(&project, &path)?;
     }
     let options = project::render_options(&args.network, &args.entrypoints);
-    let proposal = project::with_progress(options, quiet, |options| {
-        init::propose_for(&project, options)
+    let plan = project::with_progress(options, quiet, |options| {
+        init::internal::plan(&project, options)
     })?;
-    if args.stdout {
-        return output::write(&proposal.text, None).map(|()| Outcome::Clean);
+    output::protect(plan.analysis.snapshot());
+    if let Some(error) = invalid.filter(|_| !quiet) {
+        output::eprint(&format!(
+            "warning: not keeping the invalid configuration: {error}"
+        ));
     }
-    write(&path, &proposal.text, args.force)?;
+    if args.stdout {
+        return output::write(&plan.proposal.text, None).map(|()| Outcome::Clean);
+    }
+    let files = Files::prepare(&project, &plan, &path)?;
+    // It may have appeared while the repository was rendered.
+    refuse_existing(&path, args.force)?;
+    output::replace_all(&files.contents)?;
     if !quiet {
-        output::write(&summary(&path, &proposal), None)?;
+        output::write(&(files.summary + &outlook(&plan)), None)?;
     }
     Ok(Outcome::Clean)
 }
 
-/// Summarises the written file and names the next step.
-fn summary(path: &Path, proposal: &init::Proposal) -> String {
-    let entrypoints = output::count(proposal.entrypoints.len(), "entrypoint", "entrypoints");
-    let externals = output::count(
-        proposal.externals,
-        "external resource",
-        "external resources",
-    );
-    let next = match proposal.externals {
-        0 => "next: fluxlint check",
-        _ => "next: review `externals`, which fluxlint assumes to exist, then run fluxlint check",
-    };
-    format!(
-        "wrote {}: {entrypoints}, {externals}\n{next}\n",
-        path.display()
-    )
-}
-
-/// Writes the file. An existing one is overwritten only with `force`.
-fn write(path: &Path, text: &str, force: bool) -> Result<(), Error> {
-    // It may have appeared while the repository was rendered.
-    if !force && path.symlink_metadata().is_ok() {
-        return Err(exists(path));
+/// Opens the repository. An invalid configuration must not prevent its own replacement, so its
+/// error is returned beside the project.
+fn open(args: &InitArgs) -> Result<(Project, Option<Error>), Error> {
+    let mut options = OpenOptions::default();
+    options.root = args.repo.clone();
+    options.fetches_objects = project::may_fetch_objects(&args.network);
+    options.allowed_programs = args.network.allow_program.clone();
+    let file = args.config.clone();
+    options.config = file.map(ConfigSource::File).unwrap_or_default();
+    match Project::open(&options) {
+        Err(error) if args.config.is_none() => {
+            options.config = ConfigSource::Defaults;
+            Ok((Project::open(&options)?, Some(error)))
+        }
+        opened => Ok((opened?, None)),
     }
-    output::replace(path, text.as_bytes())
 }
 
-fn exists(path: &Path) -> Error {
-    Error::new(format!("{} already exists", path.display())).help(
-        "preview the result with `fluxlint init --stdout`, or overwrite the file with --force",
-    )
+fn refuse_existing(path: &Path, force: bool) -> Result<(), Error> {
+    if force || path.symlink_metadata().is_err() {
+        return Ok(());
+    }
+    Err(Error::new(format!("{} already exists", path.display()))
+        .help("preview the result with `fluxlint init --stdout`, or update the file with --force"))
+}
+
+/// The files to write.
+#[derive(Default)]
+struct Files {
+    contents: Vec<(PathBuf, String)>,
+    /// One line per file.
+    summary: String,
+}
+
+impl Files {
+    fn prepare(project: &Project, plan: &Plan, config_path: &Path) -> Result<Self, Error> {
+        let (analysis, mut config) = (&plan.analysis, plan.proposal.text.clone());
+        let mut name = project
+            .extensions()
+            .baseline
+            .as_ref()
+            .map(|it| it.value.clone());
+        if name.is_none() && analysis.fails(Severity::Warning) {
+            let unused = baseline::unused_name(project)?;
+            config = init::internal::with_baseline(&config, &unused);
+            name = Some(unused);
+        }
+        let mut files = Files::default();
+        let declared = format!(
+            "{}, {}",
+            count(plan.proposal.entrypoints.len(), "entrypoint", "entrypoints"),
+            count(
+                plan.proposal.externals,
+                "external resource",
+                "external resources"
+            ),
+        );
+        files.add(config_path.into(), config, &declared);
+        if let Some(name) = name {
+            let path = project.resolve(&name);
+            engine::internal::confine(project, &path)?;
+            let text = baseline::record(&path, analysis)?.text();
+            files.add(path, text, &counts(&Triage::of(analysis)));
+        }
+        match &plan.exposure {
+            Exposure::None => {}
+            Exposure::Ignorable(text) => {
+                let reason = "Flux must not apply the configuration";
+                files.add(project.resolve(SOURCE_IGNORE), text.clone(), reason);
+            }
+            Exposure::Harmful => return Err(would_stop_flux(config_path)),
+        }
+        Ok(files)
+    }
+
+    fn add(&mut self, path: PathBuf, text: String, description: &str) {
+        let _ = writeln!(self.summary, "wrote {}: {description}", path.display());
+        self.contents.push((path, text));
+    }
+}
+
+fn would_stop_flux(path: &Path) -> Error {
+    Error::new(format!("{} would fail a build of Flux", path.display()))
+        .because("a Kustomization applies every YAML file in the repository's root")
+        .help(format!(
+            "add a kustomization.yaml that lists the manifests, or add `/{}` to {SOURCE_IGNORE}",
+            config::FILE_NAME
+        ))
+}
+
+/// Counts the findings that the baseline records.
+fn counts(triage: &Triage<'_>) -> String {
+    let mut parts = vec![match triage.defects.len() {
+        0 => "no defects".to_owned(),
+        number => count(number, "defect", "defects"),
+    }];
+    for (list, noun) in [
+        (&triage.rebuild_errors, "rebuild-only error"),
+        (&triage.doubts, "doubtful error"),
+        (&triage.warnings, "warning"),
+    ] {
+        if !list.is_empty() {
+            parts.push(count(list.len(), noun, &format!("{noun}s")));
+        }
+    }
+    parts.join(", ")
+}
+
+/// Formats a finding as one line.
+fn headline(finding: &Finding, analysis: &Analysis) -> String {
+    let source_map = analysis.snapshot().source_map();
+    let location = finding.span.and_then(|span| source_map.location(span));
+    let location = location.map(|at| format!("{}:{}: ", at.file, at.line));
+    // Secrets are recognised only in the whole text.
+    let mut message = output::redacted(&finding.message);
+    if let Some((end, _)) = message.char_indices().nth(MAX_MESSAGE) {
+        message.replace_range(end.., "...");
+    }
+    let line = format!("{}{} {message}", location.unwrap_or_default(), finding.rule);
+    line.replace(char::is_control, " ")
+}
+
+/// Lists the defects, and names the next step.
+fn outlook(plan: &Plan) -> String {
+    let defects = Triage::of(&plan.analysis).defects;
+    let mut out = String::new();
+    if !defects.is_empty() {
+        out.push_str("defects, which affect a running cluster:\n");
+    }
+    for defect in defects.iter().take(MAX_LISTED) {
+        let _ = writeln!(out, "  {}", headline(defect, &plan.analysis));
+    }
+    if defects.len() > MAX_LISTED {
+        let _ = writeln!(out, "  and {} more", defects.len() - MAX_LISTED);
+    }
+    let config = plan.analysis.snapshot().config();
+    let mut gates = config
+        .entrypoints
+        .iter()
+        .map(|it| it.gate)
+        .chain([config.gate]);
+    if !defects.is_empty() && gates.any(|gate| gate == Some(Gate::Required)) {
+        out.push_str(
+            "note: `gate: required` ignores the baseline, so these can still fail `check`\n",
+        );
+    }
+    out.push_str(match plan.proposal.externals {
+        0 => "next: commit the result",
+        _ => "next: review `externals`, which fluxlint assumes to exist, and commit the result",
+    });
+    if plan.analysis.fails(Severity::Warning) {
+        out.push_str("; `fluxlint check --no-baseline` shows the recorded findings");
+    }
+    out + "\n"
 }

@@ -2,6 +2,7 @@
 
 use config::Duration;
 use engine::{DependencyGraph, Error};
+use link::internal::Unblocked;
 use link::{Scenario, TimingQuery};
 use model::RenderedEntrypoint;
 use rayon::prelude::*;
@@ -10,21 +11,25 @@ use report::internal::{timing_svg, timing_text};
 
 use crate::Outcome;
 use crate::cli::{TimingArgs, TimingFormat};
+use crate::commands::baseline;
 use crate::component;
 use crate::{observations, output, project};
 
 /// Computes and prints the timing of every entrypoint.
 pub fn run(args: &TimingArgs, quiet: bool) -> Result<Outcome, Error> {
     let requested = Request::parse(args)?;
-    let snapshot = project::snapshot(&args.repo, &args.entrypoints, quiet)?;
+    let project = project::open(&args.repo)?;
+    let snapshot = project::snapshot(&project, &args.repo, &args.entrypoints, quiet)?;
     let observations = observations::read(&snapshot, &args.observed, None)?;
     for notice in observations.notices() {
         output::eprint(&format!("note: {}", notice.message));
     }
     let graphs = snapshot.graphs_with(observations.durations());
+    let unblocked = baseline::unblock(&project, &snapshot, &graphs, args.no_baseline, quiet);
     let answers: Vec<_> = graphs
         .par_iter()
-        .map(|graph| answer(graph, &requested))
+        .zip(&unblocked)
+        .map(|(graph, unblocked)| answer(graph, unblocked.as_ref(), &requested))
         .collect();
     // A component need only be in one of several entrypoints.
     let mut timed = Vec::new();
@@ -107,6 +112,7 @@ impl<'a> Request<'a> {
 
 fn answer<'g>(
     graph: &'g DependencyGraph,
+    unblocked: Option<&Unblocked>,
     requested: &Request<'_>,
 ) -> Result<ScenarioTiming<'g>, Error> {
     let (linked, rendered) = (graph.linked(), graph.entrypoint());
@@ -135,13 +141,18 @@ fn answer<'g>(
         query.timeouts.push((at, *nanos));
         changes.push(format!("if {} had a timeout of {time}", key(rendered, at)));
     }
+    let timing_of = |query| match unblocked {
+        Some(unblocked) => unblocked.timing_of(linked, query),
+        None => linked.timing_of(query),
+    };
     Ok(ScenarioTiming {
         world: rendered,
         scenario: name,
-        timing: linked.timing_of(&query),
-        before: match changes.is_empty() {
-            true => None,
-            false => linked.timing_of(&plain),
+        timing: timing_of(&query),
+        before: if changes.is_empty() {
+            None
+        } else {
+            timing_of(&plain)
         },
         changes,
     })

@@ -36,7 +36,8 @@ fn run(repo: &TempRepo, args: &[&str]) -> String {
 }
 
 fn errors(repo: &TempRepo) -> Vec<Value> {
-    let report: Value = serde_json::from_str(&run(repo, &["check", "--format", "json"])).unwrap();
+    let report: Value =
+        serde_json::from_str(&run(repo, &["check", "--no-baseline", "--format", "json"])).unwrap();
     let findings = report["entrypoints"][0]["findings"].as_array().unwrap();
     findings
         .iter()
@@ -111,8 +112,16 @@ fn an_omitted_manifest_stays_an_error_after_init() {
     );
     repo.write("empty/token.yaml", TOKEN);
     run(&repo, &["init"]);
-    assert_prints(&repo, &["check"], "`empty/token.yaml` defines it");
-    assert_prints(&repo, &["check"], "blocked by it: `flux-system/web`");
+    assert_prints(
+        &repo,
+        &["check", "--no-baseline"],
+        "`empty/token.yaml` defines it",
+    );
+    assert_prints(
+        &repo,
+        &["check", "--no-baseline"],
+        "blocked by it: `flux-system/web`",
+    );
 }
 
 #[test]
@@ -139,7 +148,7 @@ fn init_keeps_other_settings() {
         "{externals: {}, kubeVersion: '1.33'}",
     ] {
         repo.write(".fluxlint.yaml", config);
-        assert_prints(&repo, &["init", "--stdout"], "\nkubeVersion: '1.33'\n");
+        assert_prints(&repo, &["init", "--stdout"], "kubeVersion: '1.33'\n");
     }
 }
 

@@ -44,7 +44,7 @@ fn replaces_the_flag() {
     assert!(run_in(&repo, &["init", "--force"]).0);
     assert!(
         repo.read(".fluxlint.yaml")
-            .contains("\nbaseline: known.json\n")
+            .starts_with("baseline: known.json\n")
     );
     repo.write(".fluxlint.yaml", "");
     assert_error(&repo, &["--update-baseline"], "add `baseline: ");

@@ -142,7 +142,7 @@ fn a_wrong_configuration_exits_with_2() {
         "kubeVersion: 1.33\nexternal: {}\n",
         str![[r#"
 error: .fluxlint.yaml:2:1: unknown key `external`
-  help: did you mean `externals`? (known keys: entrypoints, kubeVersion, repoSource, externals, producers, sources, fluxVersion, schemas, controllers, rules, gate, assertions, contracts, images, timing, ignore, baseline, kyverno)
+  help: did you mean `externals`? (known keys: entrypoints, kubeVersion, repoSource, externals, producers, sources, fluxVersion, schemas, controllers, rules, gate, assertions, contracts, images, timing, ignore, baseline, kyverno, rebuild)
 
 "#]],
     );
@@ -302,7 +302,7 @@ error: cannot read the baseline baseline.json
         .success()
         .stdout_eq("recorded 1 finding in baseline.json\n");
     with(&[]).success().stdout_eq(str![[r#"
-no errors, no warnings (1 suppressed by the baseline)
+no errors, no warnings (1 suppressed by the baseline); bootstrap: converges
 
 "#]]);
     // New findings are reported. Fixed ones are listed as stale, then removed.
@@ -318,5 +318,5 @@ error[FL-G004] missing-namespace: namespace `elsewhere` is never created, but `f
     with(&["--update-baseline", "-q"]).code(1);
     let text = std::fs::read_to_string(dir.path().join("baseline.json")).unwrap();
     assert_eq!(text, "{\n  \"version\": 1,\n  \"findings\": []\n}\n");
-    check(&dir, &["--write-baseline"]).assert().code(2);
+    check(&dir, &["--update-baseline"]).assert().code(2);
 }

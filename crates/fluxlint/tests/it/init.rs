@@ -1,6 +1,6 @@
-//! `fluxlint init`: where it writes, and what it never overwrites.
+//! `fluxlint init`: what it writes, what it keeps, and that `check` passes afterwards.
 
-use crate::common::{fluxlint, tree};
+use crate::common::{fluxlint, run_in, tree};
 use snapbox::str;
 
 const ROOT: &str = "\
@@ -44,28 +44,19 @@ fn a_first_configuration_silences_what_it_declares() {
     run(&dir, &["check"]).code(1);
     run(&dir, &["init"]).success().stdout_eq(str![[r#"
 wrote [..]/.fluxlint.yaml: 1 entrypoint, 1 external resource
-next: review `externals`, which fluxlint assumes to exist, then run fluxlint check
+next: review `externals`, which fluxlint assumes to exist, and commit the result
 
 "#]]);
     let text = std::fs::read_to_string(dir.path().join(".fluxlint.yaml")).unwrap();
     snapbox::assert_data_eq!(
         text,
         str![[r#"
-# Configuration of fluxlint.
-# Every key is optional; an unknown one is an error. `fluxlint config schema`
-# prints a JSON Schema for editors.
+# Settings of fluxlint. `fluxlint config schema` describes every key.
 
-# The root directory of each cluster, as passed to `flux bootstrap --path`.
-entrypoints:
-  - cluster
-
-# Resources that are created outside Git. fluxlint assumes that they exist.
-# Keep those that a person, a script or a cloud provider creates. Remove those
-# that should be in Git, so that they are reported again.
+# Assumed to be created outside Git. Remove what belongs in Git, so that it is reported again.
 externals:
   namespaces:
-    # flux-system/flux-system (cluster/settings.yaml:5) uses this namespace
-    - legacy
+    - legacy # used in cluster/settings.yaml:5
 
 "#]]
     );
@@ -82,7 +73,7 @@ fn a_configuration_is_replaced_only_by_force() {
         .stdout_eq("")
         .stderr_eq(str![[r#"
 error: [..]/.fluxlint.yaml already exists
-  help: preview the result with `fluxlint init --stdout`, or overwrite the file with --force
+  help: preview the result with `fluxlint init --stdout`, or update the file with --force
 
 "#]]);
     let printed = run(&dir, &["init", "--dry-run"]).success();
@@ -109,4 +100,165 @@ error: no entrypoint found in [..]
 "#]]);
     assert!(!dir.path().join(".fluxlint.yaml").exists());
     run(&dir, &["init", "missing"]).code(2);
+}
+
+fn kustomization(name: &str, spec: &str) -> String {
+    format!(
+        "---\napiVersion: kustomize.toolkit.fluxcd.io/v1\nkind: Kustomization\n\
+         metadata: {{name: {name}, namespace: flux-system}}\nspec:\n  interval: 1m\n  prune: true\n  \
+         path: ./{name}\n  sourceRef: {{kind: GitRepository, name: flux-system}}\n  {spec}\n"
+    )
+}
+
+fn with_defect() -> testkit::TempRepo {
+    let dir = repository();
+    dir.write(
+        "cluster/shop.yaml",
+        kustomization("shop", "dependsOn: [{name: gone}]"),
+    );
+    dir.write("shop/kustomization.yaml", "resources: []\n");
+    dir
+}
+
+#[test]
+fn init_records_what_remains_and_names_the_defects() {
+    let dir = with_defect();
+    let (_, printed, _) = run_in(&dir, &["init", "--stdout"]);
+    assert!(!printed.contains("baseline"), "{printed}");
+    let (_, output, _) = run_in(&dir, &["init"]);
+    assert!(
+        output.contains("fluxlint-baseline.json: 1 defect"),
+        "{output}"
+    );
+    assert!(
+        output.contains("\n  cluster/shop.yaml:10: FL-G001 "),
+        "{output}"
+    );
+    run(&dir, &["check", "--fail-on", "warning"]).success();
+    run(&dir, &["check", "--no-baseline"]).code(1);
+    let config = dir.read(".fluxlint.yaml");
+    run(&dir, &["init", "--force"]).success();
+    assert_eq!(dir.read(".fluxlint.yaml"), config);
+}
+
+#[test]
+fn init_avoids_a_baseline_name_that_is_taken_or_ignored() {
+    for (file, text) in [
+        ("fluxlint-baseline.json", "mine"),
+        (".gitignore", "*.json\n"),
+    ] {
+        let dir = with_defect();
+        dir.write(file, text);
+        dir.commit();
+        run(&dir, &["init"]).success();
+        run(&dir, &["check"]).success();
+        assert_eq!(dir.read(file), text);
+    }
+}
+
+#[test]
+fn init_writes_nothing_if_the_baseline_cannot_be_written() {
+    let dir = with_defect();
+    let config = "baseline: shop/kustomization.yaml/known.json\n";
+    dir.write(".fluxlint.yaml", config);
+    run(&dir, &["init", "--force"]).code(2);
+    assert_eq!(dir.read(".fluxlint.yaml"), config);
+}
+
+#[test]
+fn init_extends_every_form_of_configuration() {
+    for config in [
+        r#"{"kubeVersion": "1.33", "externals": {"namespaces": ["mine"]}}"#,
+        "# mine\n{\n  \"kubeVersion\": \"1.33\"\n}\n",
+        "---\n  kubeVersion: '1.33' # mine\n...\n",
+        "kubeVersion: '1.33'\r\nexternals:\r\n  # why\r\n  namespaces:\r\n    - mine\r\n",
+        "externals: {}\nbaseline:\nkubeVersion: '1.33' # mine",
+    ] {
+        let dir = with_defect();
+        dir.write(".fluxlint.yaml", config);
+        run(&dir, &["init", "--force"]).success();
+        run(&dir, &["check"]).success();
+        let text = dir.read(".fluxlint.yaml");
+        assert!(
+            ["1.33", "mine", "legacy"]
+                .iter()
+                .all(|it| text.contains(it)),
+            "{text}"
+        );
+        for comment in ["# why", "\r\n"] {
+            assert_eq!(text.contains(comment), config.contains(comment), "{text}");
+        }
+    }
+}
+
+#[test]
+fn init_leaves_discovery_on() {
+    let dir = repository();
+    run(&dir, &["init"]).success();
+    dir.write(
+        "edge/flux-system/gotk-sync.yaml",
+        ROOT.replace("./cluster", "./edge"),
+    );
+    dir.write(
+        "edge/shop.yaml",
+        kustomization("shop", "dependsOn: [{name: gone}]"),
+    );
+    run(&dir, &["check"]).code(1);
+    run(&dir, &["init", "--force", "cluster"]).success();
+    assert!(
+        dir.read(".fluxlint.yaml")
+            .contains("entrypoints:\n  - cluster\n")
+    );
+}
+
+#[test]
+fn init_withdraws_only_the_declaration_that_adds_a_finding() {
+    for (script, lists_variables) in [("echo ${1} ${SITE}", false), ("echo ${SITE}", true)] {
+        let dir = repository();
+        let spec = "postBuild: {substituteFrom: [{kind: Secret, name: site}]}";
+        dir.write("cluster/shop.yaml", kustomization("shop", spec));
+        dir.write(
+            "shop/script.yaml",
+            format!(
+                "{}data:\n  run.sh: {script}\n",
+                LOST.replace("settings", "scripts")
+            ),
+        );
+        run(&dir, &["init"]).success();
+        run(&dir, &["check", "--no-baseline", "--fail-on", "warning"]).success();
+        let text = dir.read(".fluxlint.yaml");
+        assert_eq!(
+            text.contains("\n        SITE:\n"),
+            lists_variables,
+            "{text}"
+        );
+    }
+}
+
+#[test]
+fn init_does_not_give_flux_a_file_that_it_cannot_decode() {
+    let dir = tree(&[(
+        "flux-system/gotk-sync.yaml",
+        &ROOT.replace("./cluster", "./"),
+    )]);
+    dir.write("settings.yaml", LOST);
+    run(&dir, &["init"]).code(2);
+    run(&dir, &["check", "--write-baseline"]).success();
+    assert!(!dir.join(".fluxlint.yaml").exists());
+    dir.write(".sourceignore", "/docs");
+    run(&dir, &["init"]).success();
+    assert_eq!(dir.read(".sourceignore"), "/docs\n/.fluxlint.yaml\n");
+    run(&dir, &["check", "--no-baseline"]).success();
+}
+
+#[test]
+fn a_first_baseline_applies_without_further_steps() {
+    let dir = with_defect();
+    dir.write(".fluxlint.yaml", "# mine\nkubeVersion: '1.33'\n");
+    run(&dir, &["check", "--write-baseline"]).success();
+    run(&dir, &["check"]).success();
+    assert!(
+        dir.read(".fluxlint.yaml")
+            .starts_with("# mine\nkubeVersion: '1.33'\n")
+    );
 }

@@ -3,6 +3,7 @@
 #![cfg(test)]
 
 mod about;
+mod accepted;
 #[cfg(all(unix, feature = "cluster"))]
 mod accidents;
 #[cfg(target_os = "linux")]

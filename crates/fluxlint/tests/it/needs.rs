@@ -286,7 +286,7 @@ fn a_guessed_entrypoint_keeps_the_errors_of_any_root() {
         &["error FL-G001", "error FL-G004", "error FL-G013"],
     );
     run(&repo, &["init"]);
-    assert_finds(&repo, &[], &[guessed[0], guessed[2]]);
+    assert_finds(&repo, &["--no-baseline"], &[guessed[0], guessed[2]]);
 }
 
 #[test]
@@ -301,7 +301,7 @@ fn init_declares_nothing_that_git_provides() {
     let by_hand = reader("flux-system/mail", "secretRef", "relay");
     let repo = cluster(&(uses.clone() + &by_hand + &release("default/cert-manager")));
     run(&repo, &["init"]);
-    assert_finds(&repo, &[], &["warning FL-G002 bootstrap"]);
+    assert_finds(&repo, &["--no-baseline"], &["warning FL-G002 bootstrap"]);
     repo.write("shop/all.yaml", uses + &by_hand);
     assert_finds(&repo, &[], &["warning FL-G005", "error FL-R001"]);
 }
