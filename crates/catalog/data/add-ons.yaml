@@ -27,3 +27,4 @@ installs:
   - {projects: [node-feature-discovery, gpu-operator], groups: nfd.k8s-sigs.io}
   - {projects: contour, groups: projectcontour.io}
   - {projects: authentik, objects: [{kind: Service, names: "ak-outpost-*"}]}
+  - {projects: silence-operator, groups: [monitoring.giantswarm.io, observability.giantswarm.io]}

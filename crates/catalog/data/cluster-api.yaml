@@ -9,7 +9,7 @@ platforms:
     bundles:
       - groups: cluster.x-k8s.io
         kinds: [Cluster, ClusterClass, ClusterResourceSet, KubeadmConfigTemplate, KubeadmControlPlane, Machine, MachineDeployment,
-          MachineHealthCheck, MachinePool]
+          MachineHealthCheck, MachinePool, VCluster]
       - {kind: Namespace, names: capi-system}
 installs:
   - {projects: [cluster-api, capi], groups: cluster.x-k8s.io}

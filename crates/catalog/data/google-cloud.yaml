@@ -25,7 +25,7 @@ platforms:
       - groups: gke.io
         kinds: [AllowlistSynchronizer, FQDNNetworkPolicy, FrontendConfig, GCPBackendPolicy, GCPGatewayPolicy, GKENetworkParamSet,
           HealthCheckPolicy, ManagedCertificate, MultiClusterIngress, MultiClusterService, Network, NetworkLogging, ServiceAttachment, ServiceExport]
-      # The groups below cloud.google.com belong to Config Connector, which is also an add-on.
+      # This includes the groups of Config Connector, which is an add-on.
       - {groups: cloud.google.com, kinds: [BackendConfig, ComputeClass]}
       - {groups: monitoring.googleapis.com, kinds: [ClusterNodeMonitoring, ClusterPodMonitoring, ClusterRules, GlobalRules, OperatorConfig, PodMonitoring, Rules]}
       - {kind: Namespace, names: [gke-gmp-system, "gke-managed-*", gmp-public, gmp-system]}

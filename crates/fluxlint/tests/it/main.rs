@@ -63,6 +63,7 @@ mod packages;
 mod packaging;
 mod paths;
 mod plans;
+mod platforms;
 mod randomness;
 #[cfg(feature = "cluster")]
 mod reconcile;
