@@ -17,8 +17,9 @@ pub fn of_snapshot(snapshot: &Snapshot) -> Coverage {
 
 /// Another shard may reach the files that this one does not.
 fn decided(coverage: Coverage, snapshot: &Snapshot) -> Coverage {
-    match snapshot.shard().is_some_and(ShardInfo::defers_files) {
-        true => coverage.without_files(),
-        false => coverage,
+    if snapshot.shard().is_some_and(ShardInfo::defers_files) {
+        coverage.without_files()
+    } else {
+        coverage.with_reach(snapshot.repository())
     }
 }

@@ -72,6 +72,7 @@ pub fn render(
     let document = Report {
         document,
         not_checked: coverage.clone(),
+        flux_objects: coverage.1,
     };
     // Serialising plain structs of strings and numbers into memory cannot fail.
     let mut text = serde_json::to_string_pretty(&document).unwrap_or_default();

@@ -38,6 +38,10 @@ pub(crate) struct Report {
     /// What was not checked, by entrypoint. Absent if everything was.
     #[serde(skip_serializing_if = "Coverage::is_complete")]
     pub not_checked: Coverage,
+    /// How many of the repository's Kustomizations and HelmReleases were reached. Absent if all
+    /// were, or if only some entrypoints were checked.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub flux_objects: Option<crate::coverage::reach::Reach>,
 }
 
 /// The result for one entrypoint.

@@ -8,6 +8,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 use yaml::SourceMap;
 
+use crate::coverage::reach::{self, ReachedByFile};
 use crate::coverage::{Gaps, unreached_files};
 use crate::document::{self, directory};
 use crate::json::{FindingResult, NoticeResult, SeverityName};
@@ -35,6 +36,9 @@ pub struct ShardResult {
     pub subjects: BTreeSet<String>,
     /// Opaque names of the claims that this shard supports.
     pub claims: BTreeSet<String>,
+    /// The number of Kustomizations and HelmReleases that this shard reaches, by file.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub(crate) reached: ReachedByFile,
     /// The data for the other formats of `fluxlint merge`. Its layout can change in any release.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(with = "Option<serde_json::Map<String, serde_json::Value>>")]
@@ -62,6 +66,9 @@ pub struct DeferredResult {
     /// Unreached files for `notChecked`, instead of a finding or notice.
     #[serde(skip_serializing_if = "Option::is_none")]
     not_checked: Option<Gaps>,
+    /// The number of Kustomizations and HelmReleases in these files.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    unreached: Option<usize>,
 }
 
 impl ShardResult {
@@ -78,6 +85,7 @@ impl ShardResult {
             deferred: Vec::new(),
             subjects: BTreeSet::new(),
             claims: BTreeSet::new(),
+            reached: ReachedByFile::new(),
             run: None,
         }
     }
@@ -100,6 +108,7 @@ impl ShardResult {
             finding: Some(document::finding(&located, source_map)),
             notice: None,
             not_checked: None,
+            unreached: None,
         });
     }
 
@@ -119,6 +128,7 @@ impl ShardResult {
             finding: None,
             notice: Some(notice),
             not_checked: None,
+            unreached: None,
         });
     }
 
@@ -144,6 +154,7 @@ impl ShardResult {
                 finding: None,
                 notice: None,
                 not_checked: Some(gaps),
+                unreached: Some(reach::unreached(group)),
             });
         }
     }

@@ -130,7 +130,9 @@ impl Summary<'_> {
             false => " (-v has details)",
         };
         let style = severity_style(Severity::Warning);
-        Some(format!("{style}{line}{style:#}{hint}"))
+        let reach = self.coverage.1.map(|reach| format!("; {}", reach.clause()));
+        let reach = reach.unwrap_or_default();
+        Some(format!("{style}{line}{reach}{style:#}{hint}"))
     }
 
     /// Returns the command that helps most, if any does.

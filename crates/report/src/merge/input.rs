@@ -42,6 +42,8 @@ pub(super) struct Body {
     pub shard: Shard,
     #[serde(default)]
     pub not_checked: Coverage,
+    /// Present if the shard rendered all entrypoints, and so defers no files.
+    pub flux_objects: Option<crate::coverage::reach::Reach>,
 }
 
 /// The counterpart of [`crate::ShardResult`].
@@ -58,6 +60,8 @@ pub(super) struct Shard {
     pub deferred: Vec<Deferred>,
     pub subjects: BTreeSet<String>,
     pub claims: BTreeSet<String>,
+    #[serde(default)]
+    pub reached: crate::coverage::reach::ReachedByFile,
     /// Parsed only for formats other than JSON, because it differs between versions.
     pub run: Option<serde_json::Value>,
 }
@@ -71,6 +75,8 @@ pub(super) struct Deferred {
     pub finding: Option<Object>,
     pub notice: Option<Object>,
     pub not_checked: Option<Gaps>,
+    #[serde(default)]
+    pub unreached: usize,
 }
 
 #[derive(Clone, Copy, Deserialize)]

@@ -14,6 +14,7 @@ use serde::Serialize;
 pub use input::ShardReport;
 
 use crate::SCHEMA_VERSION;
+use crate::coverage::reach::{self, Reach, ReachedByFile};
 use crate::coverage::{Coverage, Gaps};
 use crate::format::count;
 use input::Deferred;
@@ -64,6 +65,8 @@ pub struct MergedReport {
     notices: Vec<Object>,
     #[serde(skip_serializing_if = "Coverage::is_complete")]
     not_checked: Coverage,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    flux_objects: Option<Reach>,
     #[serde(skip)]
     shards: Vec<ShardRun>,
     #[serde(skip)]
@@ -121,6 +124,7 @@ pub fn merge(mut reports: Vec<ShardReport>) -> Result<MergedReport, MergeError> 
         entrypoints: Vec::new(),
         notices: Vec::new(),
         not_checked: Coverage::default(),
+        flux_objects: None,
         shards: shards.collect(),
         fails_on: None,
         deferred: Vec::new(),
@@ -128,12 +132,15 @@ pub fn merge(mut reports: Vec<ShardReport>) -> Result<MergedReport, MergeError> 
     let mut results = BTreeMap::new();
     let mut order = Vec::new();
     let mut gaps = Vec::new();
+    let (mut reached, mut unreached) = (ReachedByFile::new(), 0usize);
     for ShardReport { body, .. } in reports.into_iter().rev() {
         merged.version = body.version;
         merged.elapsed_ms = merged.elapsed_ms.max(body.elapsed_ms);
         merged.fails_on = merged.fails_on.max(body.shard.fails_on.map(Into::into));
         merged.notices.splice(..0, body.notices);
         gaps.extend(body.not_checked.0);
+        reach::add(&mut reached, body.shard.reached);
+        unreached = unreached.saturating_add(body.flux_objects.map_or(0, Reach::unreached));
         order = body.shard.entrypoints;
         results.extend(
             body.entrypoints
@@ -145,6 +152,7 @@ pub fn merge(mut reports: Vec<ShardReport>) -> Result<MergedReport, MergeError> 
         merged.fails_on = merged.fails_on.max(deferred.fails_on.map(Into::into));
         merged.notices.extend(deferred.notice);
         gaps.extend(deferred.not_checked);
+        unreached = unreached.saturating_add(deferred.unreached);
         if let Some(finding) = deferred.finding
             && let Some(result) = results.get_mut(&entrypoint(&finding))
         {
@@ -156,7 +164,8 @@ pub fn merge(mut reports: Vec<ShardReport>) -> Result<MergedReport, MergeError> 
         .iter()
         .filter_map(|path| results.remove(path))
         .collect();
-    merged.not_checked = merge_gaps(gaps, &order);
+    merged.flux_objects = Reach::new(&reached, unreached);
+    merged.not_checked = Coverage(merge_gaps(gaps, &order).0, merged.flux_objects);
     tidy_notices(&mut merged.notices);
     let mut seen = BTreeSet::new();
     merged.deferred.retain(|line| seen.insert(line.clone()));

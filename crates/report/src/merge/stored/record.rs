@@ -13,6 +13,7 @@ use super::{
     Position, State, Status, StoredRun, Timing, Version,
 };
 use crate::ShardResult;
+use crate::coverage::reach::{self, ReachedByFile};
 use crate::document::directory;
 use crate::entry::MapPath;
 use crate::excerpt::Excerpts;
@@ -28,6 +29,7 @@ pub struct Recorder<'a> {
     excerpts: Excerpts<'a>,
     indices: HashMap<Span, usize>,
     run: StoredRun,
+    reached: ReachedByFile,
 }
 
 impl<'a> Recorder<'a> {
@@ -47,6 +49,7 @@ impl<'a> Recorder<'a> {
             excerpts: Excerpts::new(source_map, Renderer::plain()),
             indices: HashMap::new(),
             run: StoredRun::default(),
+            reached: ReachedByFile::new(),
         }
     }
 
@@ -104,6 +107,10 @@ impl<'a> Recorder<'a> {
             suppressed: saturated(result.left_out),
         };
         self.run.entrypoints.push(entrypoint);
+        reach::add(
+            &mut self.reached,
+            reach::reached_by(rendered, self.source_map),
+        );
     }
 
     /// Records the view and the locations of notices, and adds everything to the `shard` section.
@@ -131,6 +138,7 @@ impl<'a> Recorder<'a> {
         self.run.notices = notices
             .map(|notice| self.located(&notice.message, notice.span))
             .collect();
+        section.reached = self.reached;
         section.run = Some(self.run);
     }
 

@@ -1,15 +1,18 @@
 //! What a run did not check. Every format shows it, so that a gap never looks like a pass.
 
+pub(crate) mod reach;
+
 use std::collections::BTreeSet;
 
 use link::Linked;
 use lint::{EntrypointResult, Severity};
-use model::{RenderedEntrypoint, State, Unreached, UnreachedFile};
+use model::{RenderedEntrypoint, Repository, State, Unreached, UnreachedFile};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::document::directory;
 use crate::format::count;
+use reach::Reach;
 
 /// The kinds that only Flux and the Flux Operator define.
 const FLUX_KINDS: [&str; 11] = [
@@ -29,7 +32,10 @@ const FLUX_KINDS: [&str; 11] = [
 /// What was not checked, with one entry for each entrypoint that has a gap.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(transparent)]
-pub struct Coverage(pub(crate) Vec<Gaps>);
+pub struct Coverage(
+    pub(crate) Vec<Gaps>,
+    #[serde(skip)] pub(crate) Option<Reach>,
+);
 
 /// What was not checked in one entrypoint.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
@@ -91,10 +97,15 @@ impl Coverage {
         let has_gap = |gaps: &Gaps| {
             !(gaps.components.is_empty() && gaps.policies.is_empty() && gaps.files.is_empty())
         };
-        Coverage(gaps.into_iter().filter(has_gap).collect())
+        Coverage(gaps.into_iter().filter(has_gap).collect(), None)
     }
 
-    /// Omits the unreached files, which one of several shards cannot decide.
+    /// Adds the share of the repository's Flux objects that was reached.
+    pub fn with_reach(self, repository: &Repository) -> Self {
+        Coverage(self.0, Reach::of(repository))
+    }
+
+    /// Omits the unreached files and their share, which one of several shards cannot decide.
     pub fn without_files(self) -> Self {
         Coverage::from_gaps(self.0.into_iter().map(|gaps| Gaps {
             files: Vec::new(),
