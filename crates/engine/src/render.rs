@@ -59,6 +59,8 @@ pub struct RenderOptions<'a> {
     pub(crate) builds_inactive: bool,
     /// Those of `entrypoints` that the user has not named, and that therefore remain guesses.
     pub(crate) unconfirmed: Vec<EcoString>,
+    /// The entrypoints whose root is no guess, because the base of a comparison declares it.
+    pub(crate) declared: Vec<EcoString>,
     /// The search for entrypoints that selecting them took, with the same `cache`.
     pub(crate) scanned: Option<Arc<flux::internal::Scanned>>,
     /// Makes the render fail before its next build.
@@ -98,11 +100,16 @@ impl Project {
             Plan::new(shard, &options.head_entrypoints, survey)
         });
         let mut tree = self.tree().clone();
+        let mut unconfirmed = options.unconfirmed.clone();
         if let Some(own) = plan.as_ref().and_then(Plan::entrypoints) {
             // An empty list would select all entrypoints.
             if own.is_empty() {
                 tree = revision::empty_tree();
             }
+            // Assigning a guess to a shard does not confirm it.
+            let is_named =
+                |path| settings.entrypoints.contains(path) || selection.directories.contains(path);
+            unconfirmed.extend(own.iter().filter(|path| !is_named(path)).cloned());
             settings.entrypoints = own;
             selection.directories.clear();
         }
@@ -159,7 +166,8 @@ impl Project {
         cache.record_render();
         for rendered in &mut repository.worlds {
             rendered.versions.replaces_flux_crds = self.upgrades_flux;
-            if options.unconfirmed.contains(&rendered.entrypoint) {
+            rendered.guessed &= !options.declared.contains(&rendered.entrypoint);
+            if unconfirmed.contains(&rendered.entrypoint) {
                 (rendered.bootstrap_facts)
                     .retain(|fact| fact.provides != model::Provision::Entrypoint);
             }

@@ -39,7 +39,9 @@ pub(crate) fn unexplained(linked: &Linked<'_>, findings: &[Finding]) -> Vec<Find
     let explained: BTreeSet<_> = (findings.iter().chain(&disabled))
         .filter(|finding| EXPLANATIONS.contains(&finding.rule))
         .filter(|finding| {
+            // The fallback's own rule lowers a failure only if the setup of a template resolves it.
             finding.severity == crate::Severity::Error
+                || finding.rule == fallback.id
                 || linked
                     .config
                     .rules

@@ -45,6 +45,7 @@ mod selection;
 mod sink;
 mod suggest;
 mod suppression;
+mod template;
 mod usage;
 mod values;
 mod values_location;

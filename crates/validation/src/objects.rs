@@ -247,6 +247,9 @@ fn doubt(
     fault: &Fault,
     has_premise: bool,
 ) -> Option<String> {
+    if is_placeholder(cluster, applied, &fault.violation) {
+        return Some("the value looks like a placeholder of a template".into());
+    }
     // The API server prunes nulls when it decodes the result of a mutation.
     let is_null = schema::internal::is_null(&fault.violation);
     if (is_null || concerns_absent_field(&fault.violation))
@@ -260,6 +263,24 @@ fn doubt(
     let is_exact = cluster.schema(applied).is_none_or(Schema::is_exact);
     (fault.violation.version_dependent && !is_exact && !has_premise)
         .then(|| "the schema of a neighbouring release was used".to_owned())
+}
+
+/// Whether the setup of a template may replace the value before Flux applies it.
+fn is_placeholder(cluster: &Cluster<'_>, applied: &Applied<'_>, violation: &Violation) -> bool {
+    let facts = &cluster.entrypoint.bootstrap_facts;
+    let is_named = facts
+        .first()
+        .is_some_and(|fact| fact.provides == model::Provision::Entrypoint);
+    if !cluster.entrypoint.guessed || is_named || violation.kind == Kind::UnknownField {
+        return false;
+    }
+    let Some(field) = Field::at_span(&applied.node, violation.span) else {
+        return false;
+    };
+    let text = field.value.text().map_or("", |text| text.as_ref());
+    // Flux cannot substitute the URL of the source that it reads the variables from.
+    let is_own_url = violation.path == "spec.url" && applied.component.parents.is_empty();
+    model::internal::has_placeholder(text) || (is_own_url && text.contains('$'))
 }
 
 fn premise(cluster: &Cluster<'_>, applied: &Applied<'_>, fault: &Fault) -> Option<VersionPremise> {

@@ -70,6 +70,7 @@ mod reconcile;
 mod remote_packages;
 mod render;
 mod rev;
+mod roots;
 mod rules;
 mod secret_copies;
 mod secrets;

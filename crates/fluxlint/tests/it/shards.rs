@@ -111,7 +111,7 @@ fn timeless(report: &str) -> String {
 
 /// Compares the text and both exit statuses, and returns the report.
 #[track_caller]
-fn assert_merged_is_whole(repo: &TempRepo, count: usize, args: &[&str]) -> String {
+pub fn assert_merged_is_whole(repo: &TempRepo, count: usize, args: &[&str]) -> String {
     let reports = shards(repo, count, args);
     let mut whole = String::new();
     for threshold in ["--fail-on=error", "--fail-on=warning"] {

@@ -12,9 +12,10 @@ use yaml::Span;
 use crate::correction::{Correction, Site};
 use crate::former::{FirstError, Former};
 use crate::key::{object_name, quoted};
+use crate::premise::Premise;
 use crate::sink::FindingBuilder;
 use crate::values::{self, Located};
-use crate::{Evidence, FindingSource, Rule, Severity, Sink, legacy, phrases};
+use crate::{Evidence, FindingSource, Rule, Severity, Sink, legacy, phrases, template};
 
 pub(crate) const RULE: Rule = Rule {
     id: "FL-G008",
@@ -44,7 +45,13 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
     }
     let rejected = values::problems(linked, |fault| matches!(fault, ValueFault::Rejected(_)));
     for (at, component) in linked.world.components.iter().enumerate() {
-        let mut errors = component.problems.iter().filter(|p| fails_build(p));
+        let doubt = |error: &Problem, sink: &Sink<'_>| {
+            template::doubt(linked, component, error, sink).map(|it| Premise::Unknown(it.into()))
+        };
+        let mut errors = Vec::from_iter(component.problems.iter().filter(|p| fails_build(p)));
+        // A certain error must not become the note of a warning.
+        errors.sort_by_key(|error| doubt(error, sink).is_some());
+        let mut errors = errors.into_iter();
         let first = errors.next();
         let former = first.and_then(|first| former_identity(component, first));
         if let (Some(Problem::Build { message, .. }), Some(values)) = (first, rejected.get(&at)) {
@@ -58,9 +65,11 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
                 former,
                 unresolved: unresolved.remove(&at).unwrap_or_default(),
             };
-            report_failure(linked, at, first, &build, sink);
-            for (message, span) in missing_entries.into_iter().filter_map(missing_entry) {
-                report_further_entry(at, &build, message, span, sink);
+            report_failure(linked, at, (first, doubt(first, sink)), &build, sink);
+            for error in missing_entries {
+                if let Some(entry) = missing_entry(error) {
+                    report_further_entry(at, &build, entry, doubt(error, sink), sink);
+                }
             }
         }
     }
@@ -146,8 +155,8 @@ fn missing_entry(problem: &Problem) -> Option<(&str, Span)> {
 fn report_further_entry(
     at: usize,
     build: &Build<'_>,
-    message: &str,
-    span: Span,
+    (message, span): (&str, Span),
+    premise: Option<Premise>,
     sink: &mut Sink<'_>,
 ) {
     let name = &build.name;
@@ -160,6 +169,7 @@ fn report_further_entry(
         .formerly(build.former.clone())
         .at(span)
         .detail("Flux reports this once the earlier errors of the build are fixed")
+        .premise(premise)
         .done();
 }
 
@@ -226,7 +236,7 @@ fn fails_build(problem: &Problem) -> bool {
 fn report_failure(
     linked: &Linked<'_>,
     at: usize,
-    first: &Problem,
+    (first, premise): (&Problem, Option<Premise>),
     build: &Build<'_>,
     sink: &mut Sink<'_>,
 ) {
@@ -325,6 +335,7 @@ fn report_failure(
         );
     }
     unresolved(report, linked, &build.unresolved)
+        .premise(premise)
         .blocks([link::Event::Component(at, link::Phase::Start)])
         .done();
 }
