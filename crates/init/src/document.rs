@@ -117,7 +117,10 @@ impl Document {
         let entries = root.entries().iter();
         let entries = entries.map(|it| (it.key.as_str().unwrap_or_default(), it.value.clone()));
         let mut block = Node::map(entries);
-        block.style = Style::Plain;
+        // New entries would otherwise extend a single line.
+        if let Some(externals) = block.get_mut("externals").filter(|it| it.is_map()) {
+            externals.style = Style::Plain;
+        }
         let mut body = String::new();
         if !block.entries().is_empty() {
             body = yaml::emit_v3_indented(&block);

@@ -78,8 +78,9 @@ impl Summary<'_> {
     /// States whether the entrypoints converge.
     fn bootstrap(&self) -> Option<String> {
         let results = self.run.judged.as_slice();
-        let entrypoints = self.run.repository.worlds.iter();
-        let components = entrypoints.flat_map(|rendered| &rendered.components);
+        let entrypoints = self.run.repository.worlds.iter().zip(results);
+        let timed = entrypoints.filter(|(_, result)| result.timing.is_some());
+        let components = timed.flat_map(|(rendered, _)| &rendered.components);
         let suspended = components.filter(|component| component.suspended).count();
         if let [result] = results {
             return describe(result, suspended, false);

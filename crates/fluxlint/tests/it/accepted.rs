@@ -82,7 +82,7 @@ fn a_baseline_unblocks_each_kind_of_error() {
 
 #[test]
 fn an_accepted_wait_leaves_only_the_suspended_component() {
-    let repo = repository("suspend: true", "", "");
+    let repo = repository("suspend: true", NAMESPACE, IN_NAMESPACE);
     assert_eq!(blocked(&repo, &[]), 3);
     run_in(&repo, &["check", "--write-baseline"]);
     assert_eq!(blocked(&repo, &[]), 1);

@@ -6,6 +6,7 @@ use yaml::Span;
 
 use crate::ImportState;
 use crate::build::linked::Linked;
+use crate::query::suspended::{SuspendedWait, WaitRelation};
 use crate::types::{Deadlock, EdgeKind, Event, Reason, Timing, TimingQuery};
 
 /// A reason why events never fire, other than their own component's suspension.
@@ -33,7 +34,8 @@ impl Unblocked {
         let waits = linked.suspended_waits();
         let waiting: FxHashSet<usize> = waits.iter().map(|wait| wait.component).collect();
         let is_kept = |need: &Need<Reason>| {
-            let obstacle = unmet(linked, need).or_else(|| suspended_wait(linked, need, &waiting));
+            let obstacle =
+                unmet(linked, need, &waits).or_else(|| suspended_wait(linked, need, &waiting));
             obstacle.is_none_or(|obstacle| !is_accepted(&obstacle))
         };
         let mut graph = linked.graph.adjusted(is_kept, |_, producer| producer.delay);
@@ -76,27 +78,36 @@ impl Unblocked {
 }
 
 /// Describes a need that nothing meets.
-fn unmet(linked: &Linked<'_>, need: &Need<Reason>) -> Option<Obstacle> {
+fn unmet(linked: &Linked<'_>, need: &Need<Reason>, waits: &[SuspendedWait]) -> Option<Obstacle> {
     if !need.producers.is_empty() || need.reason.why == EdgeKind::Suspended {
         return None;
     }
     let mut components = Vec::from_iter(linked.graph.key(need.event)?.owner());
     if let Some(import) = need.reason.import.and_then(|at| linked.imports.get(at)) {
         components.push(import.component);
-        // Only the provider that is stopped has a finding.
+        // The finding is about the provider that fails, or about those that wait for a suspended one.
         if let ImportState::Assumed(evidence) = linked.state(import)
             && let Some(provider) = evidence.producer.filter(|_| evidence.is_stopped)
         {
-            if linked.component(provider)?.suspended {
-                return None;
-            }
             components = vec![provider];
+            if linked.component(provider)?.suspended {
+                components = waiting_for(provider, waits);
+            }
         }
     }
-    Some(Obstacle {
+    (!components.is_empty()).then_some(Obstacle {
         components,
         span: Some(need.reason.span),
     })
+}
+
+/// Returns the components that wait for a suspended one.
+fn waiting_for(suspended: usize, waits: &[SuspendedWait]) -> Vec<usize> {
+    use WaitRelation::{DependsOn, HealthCheck, Waits};
+    let own = waits.iter().filter(
+        |wait| matches!(wait.by, DependsOn(at) | HealthCheck(at) | Waits(at) if at == suspended),
+    );
+    own.map(|wait| wait.component).collect()
 }
 
 /// Describes the need of a component in `waiting` for a suspended component or source.
