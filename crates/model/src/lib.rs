@@ -12,6 +12,7 @@ mod component;
 mod contract;
 mod duration;
 mod durations;
+mod effective_values;
 mod entrypoint;
 mod flags;
 mod go_module;
@@ -70,6 +71,10 @@ pub mod internal {
 
     pub use crate::cluster_path::{
         are_peers, identifying_words, is_cluster_directory, is_cluster_name, is_shared, is_unused,
+    };
+    pub use crate::effective_values::{
+        ValuesLayer, all_effective_values, effective_values, merge_mappings, merge_values,
+        secret_value,
     };
     pub use crate::ignored::MarkerFault;
     pub use crate::lease::Lease;

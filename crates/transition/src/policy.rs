@@ -71,14 +71,34 @@ pub fn may_hold_data(catalog: &Catalog, object: &Object) -> bool {
 
 /// Whether an object is a HelmRelease that is not rendered, and whose values request storage.
 pub fn hides_data(entrypoint: &RenderedEntrypoint, object: &Object) -> bool {
-    let is_unrendered = |release: &Component| {
+    let is_unrendered = |release: &&Component| {
         !release.is_rendered()
             && !release.suspended
-            && (release.object.as_ref()).is_some_and(|own| own.identity == object.identity)
+            && release
+                .object
+                .as_ref()
+                .is_some_and(|own| own.identity == object.identity)
     };
-    object.identity.kind == "HelmRelease"
-        && (object.node.path(&["spec", "values"])).is_some_and(requests_storage)
-        && entrypoint.components.iter().any(is_unrendered)
+    if object.identity.kind != "HelmRelease" {
+        return false;
+    }
+    let Some(release) = entrypoint.components.iter().find(is_unrendered) else {
+        return false;
+    };
+    let values = model::internal::effective_values(&object.node, |kind, name| {
+        let local = entrypoint
+            .components
+            .iter()
+            .filter(|it| it.cluster == release.home);
+        let source = local.flat_map(Component::objects).find(|it| {
+            let identity = &it.identity;
+            identity.kind == kind
+                && identity.name == name
+                && identity.namespace == release.key.namespace
+        })?;
+        Some(source.node.as_ref().clone())
+    });
+    values.as_ref().is_some_and(requests_storage)
 }
 
 /// Returns the objects that a controller creates for an object.

@@ -31,7 +31,7 @@ pub struct Cluster<'a> {
     pub(crate) definitions: Definitions<'a>,
     pub(crate) cache: Option<&'a ValidationCache>,
     /// The patches that the Flux Operator applies to Flux's manifests.
-    pub(crate) instance_patches: Vec<&'a Node>,
+    pub(crate) instance_patches: Vec<Node>,
     schemas: FxHashMap<[Text; 3], Vec<Schema>>,
     mutators: Vec<&'a Object>,
 }
@@ -93,7 +93,10 @@ impl<'a> Cluster<'a> {
             name,
             kubernetes: entrypoint.versions.kubernetes,
             flux: FluxRelease(entrypoint.versions.flux),
-            instance_patches: objects.iter().flat_map(instance::patches).collect(),
+            instance_patches: objects
+                .iter()
+                .flat_map(|it| instance::patches(it, &objects))
+                .collect(),
             objects,
             definitions,
             cache: None,

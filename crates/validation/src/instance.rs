@@ -20,13 +20,29 @@ pub(crate) enum Effect {
 }
 
 /// Returns the entries of `kustomize.patches` in a FluxInstance, or in the values of its chart.
-pub(crate) fn patches<'a>(applied: &Applied<'a>) -> &'a [Node] {
-    let path: &[&str] = match applied.object.identity.kind.as_str() {
-        "FluxInstance" => &["spec", "kustomize", "patches"],
-        "HelmRelease" => &["spec", "values", "instance", "kustomize", "patches"],
-        _ => return &[],
+pub(crate) fn patches(applied: &Applied<'_>, all: &[Applied<'_>]) -> Vec<Node> {
+    let (identity, node) = (&applied.object.identity, &applied.object.node);
+    let patches = match identity.kind.as_str() {
+        "FluxInstance" => node.path(&["spec", "kustomize", "patches"]).cloned(),
+        "HelmRelease" => {
+            // Parsing the values files of every release would be slow.
+            let is_flux = identity.name.contains("flux") || identity.namespace.contains("flux");
+            let values = model::internal::effective_values(node, |kind, name| {
+                if !is_flux {
+                    return None;
+                }
+                let mut objects = all.iter().map(|it| it.object);
+                let source = objects.find(|it| {
+                    let own = &it.identity;
+                    own.kind == kind && own.name == name && own.namespace == identity.namespace
+                })?;
+                Some(Node::clone(&source.node))
+            });
+            values.and_then(|it| it.path(&["instance", "kustomize", "patches"]).cloned())
+        }
+        _ => None,
     };
-    applied.object.node.path(path).map_or(&[], Node::items)
+    patches.map(|it| it.items().to_vec()).unwrap_or_default()
 }
 
 /// Returns the effect of the cluster's patches on a violation in `node`.

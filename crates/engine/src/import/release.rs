@@ -3,9 +3,8 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use base64::prelude::{BASE64_STANDARD, Engine as _};
-use ecow::EcoString;
 use helm::Data;
+use model::internal::{ValuesLayer, merge_mappings, merge_values, secret_value};
 use model::{Artifact, Component, ComponentId, Identity, Object, SourceKey};
 use packagespec::Diagnostic;
 use yaml::{FileId, Node, unknown};
@@ -30,47 +29,6 @@ const KNOWN_FIELDS: [&str; 10] = [
 
 fn items<'n>(node: &'n Node, path: &[&str]) -> &'n [Node] {
     node.path(path).map_or(&[], Node::items)
-}
-
-/// Returns the value of a key of a Secret.
-fn secret_value(secret: &Node, key: &str) -> Option<EcoString> {
-    if let Some(text) = secret.path(&["stringData", key]) {
-        return text.text().cloned();
-    }
-    let text = secret.path(&["data", key])?.text()?;
-    let bytes = BASE64_STANDARD
-        .decode(text.replace("\n", "").as_bytes())
-        .ok();
-    let decoded = bytes.and_then(|it| String::from_utf8(it).ok());
-    Some(decoded.map_or_else(|| text.clone(), Into::into))
-}
-
-/// Merges values as helm-controller does: mappings by key, and everything else as a whole.
-fn merge(values: &mut Node, stronger: &Node) {
-    for entry in stronger.entries() {
-        match values.get_mut(entry.key.text().map_or("", |it| it)) {
-            Some(old) if old.is_map() && entry.value.is_map() => merge(old, &entry.value),
-            Some(old) => *old = entry.value.clone(),
-            None => values
-                .entries_mut()
-                .into_iter()
-                .for_each(|it| it.push(entry.clone())),
-        }
-    }
-}
-
-/// Sets the value of a `targetPath` in the inline mappings that the `earlier` values lack.
-/// helm-controller does not copy these, so the value survives its final merge.
-fn override_shared(inline: &mut Node, earlier: &Node, layer: &Node) {
-    for entry in layer.entries() {
-        let key = entry.key.text().map_or("", |it| it);
-        if let Some(own) = inline.get_mut(key).filter(|it| it.is_map()) {
-            match earlier.get(key).filter(|it| it.is_map()) {
-                Some(earlier) => override_shared(own, earlier, &entry.value),
-                None => merge(own, &entry.value),
-            }
-        }
-    }
 }
 
 /// Returns the values that a `targetPath` sets. Indexes into lists are not supported.
@@ -218,21 +176,16 @@ impl Importer<'_> {
         if name != self.options.name {
             body.insert("releaseName", Node::string(name));
         }
-        let mut values = Node::map::<&str>([]);
         let inline = spec("values").map(|it| self.template(it, applier));
-        let mut inline = inline.unwrap_or_else(Node::null);
+        let mut layers = Vec::new();
         for entry in items(&release.node, &["spec", "valuesFrom"]) {
-            let Some(layer) = self.values_from(release, entry) else {
-                self.report_values_from(release, entry);
-                continue;
-            };
-            if entry.get("targetPath").is_some() {
-                override_shared(&mut inline, &values, &layer);
-                merge(&mut values, &inline);
+            let is_target = entry.get("targetPath").is_some();
+            match self.values_from(release, entry) {
+                Some(values) => layers.push(ValuesLayer { values, is_target }),
+                None => self.report_values_from(release, entry),
             }
-            merge(&mut values, &layer);
         }
-        merge(&mut values, &inline);
+        let mut values = merge_values(layers, inline.unwrap_or_else(Node::null));
         self.hide_secrets(&mut values, component);
         if !values.entries().is_empty() {
             body.insert("values", values);
@@ -443,7 +396,7 @@ impl Importer<'_> {
         }
         if let Some(common) = release.node.path(&["spec", "commonMetadata"]) {
             let mut body = merge_patch("Any");
-            merge(
+            merge_mappings(
                 &mut body,
                 &Node::map([("metadata", self.template(common, applier))]),
             );

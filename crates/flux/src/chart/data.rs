@@ -1,6 +1,5 @@
 //! Conversion of YAML to Helm values.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use ecow::{EcoString, eco_format};
@@ -92,19 +91,8 @@ fn kind(data: &Data) -> &'static str {
 
 /// Merges `overlay` into `base`. Maps merge recursively and other values are replaced.
 pub(crate) fn merge(base: &mut Data, overlay: &Data) {
-    match (base, overlay) {
-        (Data::Map(base), Data::Map(overlay)) => merge_maps(base, overlay),
-        (base, overlay) => *base = overlay.clone(),
-    }
-}
-
-fn merge_maps(base: &mut BTreeMap<Arc<[u8]>, Data>, overlay: &BTreeMap<Arc<[u8]>, Data>) {
-    for (key, value) in overlay {
-        match (base.get_mut(key), value) {
-            (Some(Data::Map(existing)), Data::Map(value)) => merge_maps(existing, value),
-            _ => {
-                base.insert(key.clone(), value.clone());
-            }
-        }
+    match (&*base, overlay) {
+        (Data::Map(_), Data::Map(_)) => helm::given::merge_into(base, overlay.clone()),
+        _ => *base = overlay.clone(),
     }
 }

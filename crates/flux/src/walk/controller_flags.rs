@@ -3,10 +3,9 @@
 use std::cell::LazyCell;
 
 use model::{HelmReleaseSpec, Spec, State};
-use yaml::{FileId, Node};
+use yaml::Node;
 
 use crate::controllers;
-use crate::spec::items;
 use crate::values::{Values, ValuesSource};
 use crate::walk::component::Slot;
 use crate::walk::fixpoint::{Walk, reachable};
@@ -19,7 +18,7 @@ impl Walk<'_> {
             reachable(&self.slots)
                 .filter_map(|slot| {
                     let spec = unrendered_flux_release(slot)?;
-                    let merged = merged_values(slot, spec, &values);
+                    let merged = merged_values(slot, spec, &values)?;
                     Some((&slot.target_cluster, controllers::from_values(&merged)))
                 })
                 .collect()
@@ -60,39 +59,13 @@ fn unrendered_flux_release(slot: &Slot) -> Option<&HelmReleaseSpec> {
     (is_flux && !spec.values_from.is_empty()).then_some(&**spec)
 }
 
-/// Merges the values files in ConfigMaps, then the inline values. Other entries are skipped.
-fn merged_values(slot: &Slot, spec: &HelmReleaseSpec, values: &Values<'_>) -> Node {
-    let files = items(slot.node.path(&["spec", "valuesFrom"]))
-        .zip(&spec.values_from)
-        .filter(|(node, entry)| {
-            entry.reference.kind == "ConfigMap" && node.get("targetPath").is_none()
-        })
-        .filter_map(|(node, entry)| {
-            let ValuesSource::Object(source) =
-                values.look_up_values(&slot.flux_cluster, &entry.reference)
-            else {
-                return None;
-            };
-            let key = node.str_at(&["valuesKey"]).unwrap_or("values.yaml");
-            yaml::manifest_to_json(source.node.str_at(&["data", key])?, FileId::NONE, false).ok()
-        });
-    let mut merged = Node::map::<&str>([]);
-    for layer in files.chain(slot.node.path(&["spec", "values"]).cloned()) {
-        merge(&mut merged, &layer);
-    }
-    merged
-}
-
-fn merge(base: &mut Node, layer: &Node) {
-    for entry in layer.entries() {
-        let Some(key) = entry.key.as_str() else {
-            continue;
-        };
-        match base.get_mut(key) {
-            Some(old) if old.is_map() && entry.value.is_map() => merge(old, &entry.value),
-            _ => {
-                base.insert(key, entry.value.clone());
-            }
+fn merged_values(slot: &Slot, spec: &HelmReleaseSpec, values: &Values<'_>) -> Option<Node> {
+    model::internal::effective_values(&slot.node, |kind, name| {
+        let mut sources = spec.values_from.iter().map(|it| &it.reference);
+        let reference = sources.find(|it| it.kind == kind && it.name == name)?;
+        match values.look_up_values(&slot.flux_cluster, reference) {
+            ValuesSource::Object(source) => Some(Node::clone(&source.node)),
+            _ => None,
         }
-    }
+    })
 }
