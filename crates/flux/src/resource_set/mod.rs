@@ -1,5 +1,6 @@
 //! Renders the ResourceSets of the Flux Operator.
 
+mod conditions;
 pub(crate) mod inputs;
 mod template;
 
@@ -60,6 +61,9 @@ pub(crate) fn render(object: &Node, providers: &[Arc<Node>], source_map: &Source
     };
     let is_over_limit = matches!(result, Err(RenderError::Limit(_)));
     let outcome = match result {
+        Ok(()) if conditions::are_unknown(spec, providers) => {
+            incomplete("a condition in its templates depends on an unknown value")
+        }
         Ok(()) if providers.iter().all(|provider| inputs::is_static(provider)) => Outcome::Rendered,
         Ok(()) => incomplete("its inputs are unknown: a provider fetches them at run time"),
         Err(RenderError::Limit(cause)) => fail(
