@@ -39,6 +39,12 @@ pub enum Provision {
     Disabled(EcoString),
     /// An API version that `--runtime-config` enables, or `api/all`, `api/beta` or `api/alpha`.
     ApiVersion(EcoString),
+    /// An object in a hidden directory, which tests use in place of one from outside Git.
+    #[doc(hidden)]
+    StandIn(Box<Provision>),
+    /// An object of this component whose kind and name are encrypted.
+    #[doc(hidden)]
+    Encrypted(crate::ComponentId),
     /// What a file of a suspended or failing Kustomization defines.
     Unbuilt(crate::ComponentId, Box<Provision>),
     /// The root itself: the user has named this entrypoint. It precedes all other facts.

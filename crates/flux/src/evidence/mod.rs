@@ -17,7 +17,7 @@ use rustc_hash::FxHashSet;
 use vfs::{Kind, Tree};
 use yaml::SourceMap;
 
-use crate::build_inputs::BuildInputs;
+use crate::build_inputs::{BuildInputs, is_yaml};
 use crate::script;
 use crate::unreached::common_prefix_len;
 use paths::{Layout, Role};
@@ -141,6 +141,11 @@ impl Search<'_> {
         let mut found = Vec::new();
         if let Some(origin) = origin {
             found.extend(locate(manifests::objects(&text), file, origin));
+        }
+        if role == Role::Other && file.starts_with('.') && is_yaml(file) {
+            let objects = manifests::objects(&text).into_iter();
+            let stand_ins = objects.map(|(line, it)| (line, Provision::StandIn(Box::new(it))));
+            found.extend(locate(stand_ins.collect(), file, FactOrigin::Unreached));
         }
         // A manifest that is meant for Flux does not set up this cluster.
         if role != Role::Omitted {

@@ -1,5 +1,5 @@
 //! Reads what the files of suspended and failing Kustomizations define, because Flux applies no
-//! output from which to tell.
+//! output from which to tell, and finds the files that hide even that.
 
 use ecow::{EcoString, eco_format};
 use kustomize::Documents;
@@ -28,6 +28,7 @@ impl Walk<'_> {
         let repository = self.workspace.repository().ok();
         let mut facts = Vec::new();
         for ((id, slot), component) in slots.zip(components) {
+            facts.extend(self.encrypted_facts(id, component));
             let is_local = component.source.is_none() || component.source == components[0].source;
             let documents = match (&slot.spec, &component.state) {
                 (Spec::Kustomization(_), State::Failed(_)) => slot.documents(),
@@ -68,6 +69,24 @@ impl Walk<'_> {
             }));
         }
         facts
+    }
+
+    /// Returns one fact for each object that SOPS has encrypted with its kind and name.
+    fn encrypted_facts(&self, id: ComponentId, component: &Component) -> Vec<BootstrapFact> {
+        let is_hidden = |kind: &str| yaml::unknown::is_marker(kind) || kind.starts_with("ENC[");
+        let hidden = component
+            .objects()
+            .iter()
+            .filter(|it| is_hidden(&it.identity.kind));
+        hidden
+            .filter_map(|object| self.workspace.source_map.location(object.node.span))
+            .map(|location| BootstrapFact {
+                provides: Provision::Encrypted(id),
+                origin: FactOrigin::Unreached,
+                file: location.file,
+                line: location.line,
+            })
+            .collect()
     }
 }
 
