@@ -136,7 +136,7 @@ fn missing(draft: &mut Draft, linked: &Linked<'_>, source_map: &SourceMap) {
             continue;
         };
         let is_checked_only = import.cause == Cause::HealthCheck && missing.gap != Gap::Unmanaged;
-        if is_checked_only || matches!(missing.gap, Gap::Unreadable(_)) {
+        if is_checked_only {
             continue;
         }
         let Some(need) = add(draft, linked, import, source_map) else {

@@ -15,7 +15,7 @@ pub use crate::query::unblocked::{Obstacle, Unblocked};
 use crate::types::KindKey;
 pub use crate::types::broken_reference::Declared;
 pub use crate::types::fields::has_value;
-pub use crate::types::missing::{Gap, Guess, Missing, Slip, Suspect, Suspicion};
+pub use crate::types::missing::{Doubt, Gap, Guess, Missing, Slip, Suspect, Suspicion};
 pub use crate::types::runtime::{Escalation, MissingKey, Stall, Unhealthy};
 pub use crate::types::stored::stored_assumption;
 pub use crate::types::timing::QueueRemedy;
@@ -120,4 +120,9 @@ pub fn siblings<'a>(linked: &'a Linked<'_>, resource: &ClusterResourceRef) -> &'
 /// Whether anything imports a resource.
 pub fn is_imported(linked: &Linked<'_>, resource: &ClusterResourceRef) -> bool {
     linked.search_index().imported.contains(resource)
+}
+
+/// Returns the values of a release, merged from `valuesFrom` and `values`.
+pub fn values<'a>(linked: &'a Linked<'_>, release: usize) -> Option<&'a yaml::Node> {
+    linked.values(release)
 }

@@ -432,9 +432,12 @@ fn help_for_missing(
     eco_format!("{remedy} {DECLARE_EXTERNAL} `externals.{section}`")
 }
 
-/// Groups the warnings of a rule, except for resources other than Secrets that Git does not manage.
+/// Groups the warnings of a rule, and its notes. Resources other than Secrets stay separate if Git
+/// does not manage them, and so does a finding that proof would make an error.
 pub(crate) fn group_warnings(finding: &Finding) -> Option<EcoString> {
     let is_separate = |member: &Member| member.is_external && !member.key.starts_with("Secret/");
-    (finding.severity < Severity::Error && !finding.members.iter().any(is_separate))
-        .then(EcoString::new)
+    let is_lowered = |member: &Member| member.is_lowered;
+    let mut members = finding.members.iter();
+    (finding.severity < Severity::Error && !members.any(|it| is_separate(it) || is_lowered(it)))
+        .then(|| eco_format!("{:?}", finding.severity))
 }

@@ -168,6 +168,11 @@ pub struct Member {
     pub fixability: crate::fix::Fixability,
     /// Whether it rests on a premise that is not certain.
     pub(crate) is_uncertain: bool,
+    /// The note that gives the reason for that.
+    #[doc(hidden)]
+    pub doubt: Option<EcoString>,
+    /// Whether it is a missing resource that would be an error if its absence were proven.
+    pub(crate) is_lowered: bool,
     /// The guess that satisfies it, if it is a need that the change adds.
     pub(crate) guess: Option<EcoString>,
     /// Whether it is an invalid value that contains `${`.

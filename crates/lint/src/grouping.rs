@@ -5,7 +5,7 @@ use ecow::{EcoString, eco_format};
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::rules::REGISTRY;
-use crate::{Detail, Finding, FindingKey, Fix};
+use crate::{Detail, Finding, FindingKey, Fix, Severity};
 
 /// A strategy for merging the findings of a rule.
 pub(crate) struct Grouping {
@@ -21,7 +21,7 @@ pub(crate) struct Grouping {
     pub keeps_member_help: bool,
 }
 
-/// The number of a rule's findings with the same guess from which they are merged.
+/// The number of a rule's findings with the same guess or doubt from which they are merged.
 const MIN_SHARED_GUESS: usize = 4;
 
 /// The grouping of new needs that the same guess satisfies, such as those of a new cluster.
@@ -39,6 +39,27 @@ pub fn group_all(findings: &mut Vec<Finding>) {
         match entry.grouping {
             Some(grouping) => group(findings, entry.rule.id, grouping, grouping.group_by),
             None => group_guesses(findings, entry.rule.id),
+        }
+    }
+    share_doubts(findings);
+}
+
+/// Makes a doubt the cause of a rule's warnings if many have it, so that reports print one row.
+fn share_doubts(findings: &mut [Finding]) {
+    let key = |finding: &Finding| {
+        let doubt = finding.members.first()?.doubt.clone()?;
+        let is_single = finding.merged_notes().count() < 2;
+        (is_single && finding.severity == Severity::Warning).then_some((finding.rule, doubt))
+    };
+    let mut counts: FxHashMap<_, usize> = FxHashMap::default();
+    // The findings of a change are listed one by one.
+    let is_old = |finding: &Finding| finding.status.is_none() || finding.is_existing();
+    for key in findings.iter().filter(|it| is_old(it)).filter_map(key) {
+        *counts.entry(key).or_default() += 1;
+    }
+    for finding in findings.iter_mut().filter(|it| is_old(it)) {
+        if let Some(key) = key(finding).filter(|key| counts[key] >= MIN_SHARED_GUESS) {
+            finding.cause = Some(key.1);
         }
     }
 }

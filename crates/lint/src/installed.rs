@@ -1,7 +1,5 @@
 //! Finds the controllers of the catalog among workloads and unrendered releases.
 
-use std::collections::BTreeMap;
-
 use catalog::internal::{Controller, Release, RequiredApi};
 use link::{Deployed, Linked};
 use model::{Component, Container, HelmReleaseSpec, Spec, State};
@@ -87,7 +85,9 @@ fn in_release<'a>(
         .filter(|it| it.has_chart(chart))
         .peekable();
     matching.peek()?;
-    let values = values(linked, component, object).unwrap_or_else(Node::null);
+    let values = link::internal::values(linked, at)
+        .cloned()
+        .unwrap_or_else(Node::null);
     // The version of the chart says nothing about another image.
     if values
         .str_at(&["image", "tag"])
@@ -145,39 +145,4 @@ fn pinned_chart<'a>(
         _ => return None,
     };
     Some((chart, version.text()?, version.span))
-}
-
-/// Merges the values of a release from ConfigMaps in Git and from its `spec`.
-fn values(linked: &Linked<'_>, component: &Component, release: &Node) -> Option<Node> {
-    let spec = release.get("spec")?;
-    let read = |source: &Node| {
-        let (kind, name) = (source.str_at(&["kind"])?, source.str_at(&["name"])?);
-        let is_readable = kind == "ConfigMap" && source.get("targetPath").is_none();
-        let map = linked.find_object(&component.home, "", kind, &component.key.namespace, name);
-        let key = source.str_at(&["valuesKey"]).unwrap_or("values.yaml");
-        let text = map.filter(|_| is_readable)?.string(&["data", key])?;
-        let documents = yaml::parse(text, yaml::FileId(0), &yaml::Limits::default()).ok()?;
-        documents.into_iter().next()
-    };
-    let sources = spec.get("valuesFrom").map_or(&[][..], Node::items);
-    let layers = sources
-        .iter()
-        .filter_map(read)
-        .chain(spec.get("values").cloned());
-    layers
-        .filter(Node::is_map)
-        .reduce(|base, layer| merge(&base, &layer))
-}
-
-fn merge(base: &Node, layer: &Node) -> Node {
-    if !base.is_map() || !layer.is_map() {
-        return layer.clone();
-    }
-    let mut merged: BTreeMap<&str, Node> = BTreeMap::new();
-    for entry in base.entries().iter().chain(layer.entries()) {
-        let key = entry.key.as_str().unwrap_or_default();
-        let value = merged.entry(key).or_insert_with(Node::null);
-        *value = merge(value, &entry.value);
-    }
-    Node::map(merged)
 }

@@ -1,7 +1,7 @@
 //! The premises of findings, and the severity that follows from them.
 
 use ecow::{EcoString, eco_format};
-use link::internal::{self, Gap, Guess, Slip};
+use link::internal::{self, Doubt, Gap, Guess, Slip};
 use link::{AssumptionBasis, Import, Linked};
 
 use crate::{FindingBuilder, Severity, Status};
@@ -18,11 +18,34 @@ impl Premise {
     /// Returns why the premise is not certain, and the setting that would settle it.
     fn doubt(self, linked: &Linked<'_>) -> Option<EcoString> {
         match self {
-            Premise::Entrypoint => internal::is_root_guessed(linked).then(|| {
-                "the entrypoint is a guess; if it is right, list it under `entrypoints`".into()
-            }),
+            Premise::Entrypoint => {
+                internal::is_root_guessed(linked).then(|| describe(&Doubt::GuessedRoot, linked))
+            }
             Premise::Unknown(reason) => Some(reason),
         }
+    }
+}
+
+/// Describes why an absence is not proven, as a clause.
+fn describe(doubt: &Doubt, linked: &Linked<'_>) -> EcoString {
+    match doubt {
+        Doubt::GuessedRoot => {
+            "the entrypoint is a guess; if it is right, list it under `entrypoints`".into()
+        }
+        Doubt::Unavailable(at) => {
+            eco_format!(
+                "`{}` may create it, but is not fully rendered",
+                linked.name(*at)
+            )
+        }
+        Doubt::UnknownName => "an object whose name has an unknown variable may be it".into(),
+        Doubt::Encrypted(file) => {
+            eco_format!("`{file}` may define it, but is encrypted with its name")
+        }
+        Doubt::Workload(at) => eco_format!("a workload of `{}` may create it", linked.name(*at)),
+        Doubt::OutsideNamespace => "whatever creates its namespace may create it too".into(),
+        Doubt::OutsideOperator => "whatever installs its CRD may create it too".into(),
+        Doubt::HandMade => "such objects are often created outside Git".into(),
     }
 }
 
@@ -36,7 +59,9 @@ impl FindingBuilder<'_, '_> {
         {
             Some(doubt) => {
                 self.shared.is_uncertain = true;
-                self.detail(eco_format!("not certain: {doubt}"))
+                let note = eco_format!("not certain: {doubt}");
+                self.shared.doubt = Some(note.clone());
+                self.detail(note)
             }
             None => self,
         }
@@ -78,13 +103,15 @@ impl FindingBuilder<'_, '_> {
         let Some(worst) = decisions
             .iter()
             .rev()
-            .max_by_key(|missing| missing.is_error)
+            .max_by_key(|missing| (missing.is_error, missing.doubt.is_some()))
         else {
             return self;
         };
         self.shared.is_external = decisions
             .iter()
             .all(|missing| missing.gap == Gap::Unmanaged);
+        self.is_assumed = decisions.iter().all(|missing| missing.is_assumed);
+        self.shared.is_external |= self.is_assumed;
         if decisions.iter().all(|missing| missing.is_existing) {
             self.shared.status = Some(Status::Existing);
         }
@@ -101,6 +128,13 @@ impl FindingBuilder<'_, '_> {
         if matches!(worst.gap, Gap::Removed(..) | Gap::Slip(Slip::Omitted(_))) {
             self.shared.proposals.clear();
         }
+        // Under a guessed root, only slips were errors in earlier releases.
+        self.shared.is_lowered = worst
+            .doubt
+            .as_ref()
+            .is_some_and(|doubt| *doubt != Doubt::GuessedRoot || worst.gap != Gap::Unexplained);
+        let doubt = worst.doubt.as_ref().map(|it| describe(it, linked));
+        self = self.premise(doubt.map(Premise::Unknown));
         match &worst.gap {
             Gap::Removed(owner, doubt) => self
                 .premise(doubt.clone().map(Premise::Unknown))
@@ -119,17 +153,12 @@ impl FindingBuilder<'_, '_> {
                 self.external(None)
                     .help(eco_format!("did you mean `{name}`?"))
             }
-            Gap::Slip(_) | Gap::Unmanaged => self,
-            Gap::Unreadable(at) => self.premise(Premise::Unknown(eco_format!(
-                "`{}` comes first and may create it, but its source is not available",
-                linked.name(*at)
-            ))),
+            Gap::Slip(_) | Gap::Unmanaged | Gap::Unexplained => self,
             Gap::Permitted(at) => self.premise(Premise::Unknown(eco_format!(
                 "a workload of `{}` has permission to create it, but does not mention its name",
                 linked.name(*at)
             ))),
             Gap::Guessed(guess) => self.guessed(guess),
-            Gap::Unexplained => self.premise(worst.is_error.then_some(Premise::Entrypoint)),
         }
     }
 }

@@ -130,6 +130,7 @@ impl<'a> Sink<'a> {
             finding,
             shared: Member::default(),
             shown_at: None,
+            is_assumed: false,
         }
     }
 
@@ -171,6 +172,8 @@ pub struct FindingBuilder<'s, 'a> {
     pub(crate) shared: Member,
     /// The location to show, if it differs from the one that the fingerprint uses.
     pub(crate) shown_at: Option<Span>,
+    /// Whether it is about a resource that evidently comes from outside Git, and so only a note.
+    pub(crate) is_assumed: bool,
 }
 
 impl<'a> FindingBuilder<'_, 'a> {
@@ -413,6 +416,8 @@ impl<'a> FindingBuilder<'_, 'a> {
             member.status = self.shared.status;
             member.is_external = self.shared.is_external;
             member.is_uncertain = self.shared.is_uncertain;
+            member.doubt.clone_from(&self.shared.doubt);
+            member.is_lowered = self.shared.is_lowered;
             member.guess.clone_from(&self.shared.guess);
             if member.former.is_none() {
                 member.former.clone_from(&self.shared.former);
@@ -424,6 +429,9 @@ impl<'a> FindingBuilder<'_, 'a> {
         }
         if self.shared.is_uncertain {
             finding.severity = finding.severity.min(Severity::Warning);
+        }
+        if self.is_assumed {
+            finding.severity = Severity::Info;
         }
         if let Some(level) = self.sink.level {
             finding.severity = level;

@@ -5,6 +5,7 @@
 mod components;
 mod encrypted;
 mod files;
+mod needs;
 mod readers;
 mod schemas;
 mod search;
@@ -148,6 +149,7 @@ pub fn account(reviewed: &Reviewed<'_>) -> Result<Account, Error> {
             result,
             touches_all,
         ));
+        own.gaps.extend(needs::unproven(graph.linked()));
         schemas::record(compared, graph.linked(), own);
     }
     for old in comparison.removed_entrypoints() {

@@ -74,11 +74,12 @@ impl<'a> Linked<'a> {
             ranked(world)
         };
         let contracts = Contracts::bind(world);
+        let values = model::internal::all_effective_values(world);
         let catalog = catalog.with_producers(&config.producers);
         let listed = catalog.clone();
         let ((exports, found), (validation, (is_incomplete, inventory, stages, given))) =
             rayon::join(
-                || exports_and_imports(world, &ranked, &contracts, catalog),
+                || exports_and_imports(world, &values, &ranked, &contracts, catalog),
                 || {
                     rayon::join(validate, || {
                         let components = world.components.iter();
@@ -134,6 +135,7 @@ impl<'a> Linked<'a> {
             hints: vec![OnceLock::new(); world.components.len()],
             stages,
             untriggered: OnceLock::new(),
+            values,
             children: children(world),
             assumed: BTreeMap::new(),
             missing: BTreeMap::new(),
@@ -188,6 +190,7 @@ impl<'a> Linked<'a> {
 
 fn exports_and_imports(
     world: &RenderedEntrypoint,
+    values: &[Option<yaml::Node>],
     ranked: &[usize],
     contracts: &Contracts<'_>,
     catalog: Catalog,
@@ -202,6 +205,7 @@ fn exports_and_imports(
                 world,
                 exports,
                 component,
+                values: values[at].as_ref(),
             };
             let mut found = imports::of(at, links);
             (found.imports).extend(contracts.imports(at, component, exports));

@@ -5,15 +5,16 @@ use std::cell::LazyCell;
 use catalog::SOURCE_GROUP;
 use catalog::internal::contains_words;
 use ecow::{EcoString, eco_format};
-use model::{Component, Object, Problem, Provision, State};
+use model::{BootstrapFact, Component, Object, Problem, Provision, State};
 use rustc_hash::FxHashSet;
+use yaml::{Node, Span};
 
-use crate::build::component_index::{Topic, content, words};
+use crate::build::component_index::{Topic, content, prefixes, words};
 use crate::build::linked::Linked;
 use crate::build::permitted::Names;
 use crate::types::{
-    AssumptionBasis, Cause, ClusterResourceRef, Event, Import, NameKey, Need, Phase,
-    ProviderEvidence, ResourceRef, component_key, has_value,
+    AssumptionBasis, Cause, ClusterResourceRef, Event, EvidenceLocation, Import, NameKey, Need,
+    Phase, ProviderEvidence, ResourceRef, component_key, has_value,
 };
 
 /// Words that do not relate one name to another.
@@ -68,19 +69,76 @@ impl Linked<'_> {
             let reason = eco_format!("a workload of `{}` may create {kind}s", operator.key);
             Some(AssumptionBasis::Operator.because(reason, operator.span()))
         };
-        (need.imports.iter().find_map(by_person))
+        let in_git = || {
+            by_root()
+                .or_else(by_workload)
+                .or_else(|| self.search_index().possible_creator(need.resource, true))
+                .or_else(|| self.custom_resource(need).map(ProviderEvidence::of_object))
+                .or_else(|| self.unbuilt_custom_resource(need))
+                .or_else(|| {
+                    Some(self.evidence_of(self.unrendered_provider(need)?, "is a likely provider"))
+                })
+                .or_else(|| self.suggestive_file(need))
+        };
+        let guess = |evidence| ProviderEvidence {
+            is_guess: !self.is_created_by_own_chart(need),
+            ..evidence
+        };
+        need.imports
+            .iter()
+            .find_map(by_person)
+            .map(guess)
             .or_else(|| self.platform_provider(need))
-            .or_else(by_root)
-            .or_else(by_workload)
-            .or_else(|| self.search_index().possible_creator(need.resource, true))
-            .or_else(|| self.custom_resource(need).map(ProviderEvidence::of_object))
-            .or_else(|| {
-                Some(self.evidence_of(self.unrendered_provider(need)?, "is a likely provider"))
-            })
-            .map(|evidence| ProviderEvidence {
-                is_guess: !self.is_created_by_own_chart(need),
-                ..evidence
-            })
+            .or_else(|| in_git().map(guess))
+    }
+
+    /// Looks for an encrypted file that is named after a resource, or for a stand-in for tests.
+    fn suggestive_file(&self, need: Need<'_>) -> Option<ProviderEvidence> {
+        let name = need.non_flux_name()?;
+        let is_named = |fact: &&BootstrapFact| {
+            let file = fact.file.rsplit('/').next().unwrap_or_default();
+            let stem = file.split('.').next().unwrap_or_default();
+            stem == name
+                || distinctive(name).any(|word| !word.starts_with("secret") && has_word(stem, word))
+        };
+        let stands_in = |fact: &&BootstrapFact| matches!(&fact.provides, Provision::StandIn(object) if self.provides(object, need.item));
+        let (fact, reason) = match self.encrypted_files(need).find(is_named) {
+            Some(fact) => (fact, "an object that is encrypted with its name may be it"),
+            None => (
+                self.facts([Topic::StandIn(name.into())]).find(stands_in)?,
+                "tests have a stand-in for it, so the real one is created outside Git",
+            ),
+        };
+        Some(ProviderEvidence {
+            location: EvidenceLocation::Line(fact.file.clone(), fact.line, fact.origin),
+            ..AssumptionBasis::Bootstrap.because(reason, Span::NONE)
+        })
+    }
+
+    /// Iterates over the objects of a resource's cluster whose kind and name are encrypted.
+    pub(crate) fn encrypted_files(&self, need: Need<'_>) -> impl Iterator<Item = &BootstrapFact> {
+        self.facts([Topic::Encrypted]).filter(move |fact| {
+            let Provision::Encrypted(owner) = fact.provides else {
+                return false;
+            };
+            self.world.components[owner.index()].cluster == need.cluster
+        })
+    }
+
+    /// Like [`Self::custom_resource`], in the files of a suspended or failing Kustomization.
+    fn unbuilt_custom_resource(&self, need: Need<'_>) -> Option<ProviderEvidence> {
+        let wanted = need.non_flux_name()?;
+        let names = prefixes(wanted).map(|it| Topic::Name(it.into()));
+        let is_owner = |fact: &&BootstrapFact| {
+            matches!(content(fact), Provision::Object { kind, namespace, .. }
+                if namespace == need.namespace && kind != need.item.kind() && may_have_operator(kind))
+        };
+        let owner = self.unbuilt_provider(need, self.facts(names).filter(is_owner))?;
+        // An operator may have created it before its resource was stopped.
+        Some(ProviderEvidence {
+            is_stopped: false,
+            ..self.evidence_of(owner, "has a resource that it is named after")
+        })
     }
 
     /// Describes a component whose objects are not all known as the provider of a resource.
@@ -157,9 +215,12 @@ impl Linked<'_> {
                         && import.cause == Cause::Namespace
                         && !self.objects(import).any(is_flux_object)
                 });
-            (is_own_base || self.could_create(*at, need.item))
-                && !(need.imports.first()).is_some_and(|first| self.is_bystander(*at, first))
-                && self.is_in_time(*at, need)
+            let is_near = (is_own_base || self.could_create(*at, need.item))
+                && !need
+                    .imports
+                    .first()
+                    .is_some_and(|first| self.is_bystander(*at, first));
+            (is_near || self.defines_in_values(*at, need)) && self.is_in_time(*at, need)
         };
         let candidates = self.component_index().incomplete(need.cluster).iter();
         let best = candidates.copied().filter(is_close).min_by_key(|at| {
@@ -175,20 +236,12 @@ impl Linked<'_> {
         })
     }
 
-    /// Returns a Kustomization with an unavailable source that all consumers are ordered after.
-    pub(crate) fn unreadable_dependency(&self, need: Need<'_>) -> Option<usize> {
-        let index = self.component_index();
-        index.incomplete(need.cluster).iter().copied().find(|at| {
-            let candidate = &self.world.components[*at];
-            let ready = Event::Component(*at, Phase::Ready);
-            !self.config.strict
-                && !candidate.key.kind.installs_chart()
-                && matches!(candidate.state, State::Opaque(_))
-                && candidate.namespace_override().is_none()
-                && !index.unbuilt.contains(at)
-                && !self.names(candidate).any(is_bundle)
-                && (need.imports.iter()).all(|it| self.events_before(it.component).contains(&ready))
-        })
+    /// Whether the values of an unavailable chart define a cluster-wide object, such as a class.
+    fn defines_in_values(&self, at: usize, need: Need<'_>) -> bool {
+        need.namespace.is_empty()
+            && need.non_flux_name().is_some()
+            && matches!(self.world.components[at].state, State::Opaque(_))
+            && self.values(at).is_some_and(|it| defines(it, need.name))
     }
 
     /// Whether a component can be applied before all consumers need it. A late installer of a
@@ -262,7 +315,8 @@ impl Linked<'_> {
     pub(crate) fn is_related(&self, component: &Component, item: &ResourceRef) -> bool {
         let names = || self.names(component);
         if let Some(group) = item.defined_group() {
-            return names().any(|name| self.exports.catalog.installs_group(name, group));
+            let installs = |name| self.exports.catalog.installs_group(name, group);
+            return names().any(|name| installs(name) || is_named_after(name, item));
         }
         let (namespace, name) = item.namespaced_name();
         // Siblings such as `core-dns` and `core-storage` only share a naming convention.
@@ -317,6 +371,47 @@ impl Linked<'_> {
     }
 }
 
+/// Whether a mapping at any depth has a `name`, and is not a reference.
+fn defines(values: &Node, name: &str) -> bool {
+    let is_reference =
+        |key: &str| key.starts_with("existing") || key.ends_with("Ref") || key.ends_with("Refs");
+    let entries = values.entries().iter();
+    let entries = entries.filter(|entry| !entry.key.as_str().is_some_and(is_reference));
+    let mut children = entries.map(|entry| &entry.value).chain(values.items());
+    values.str_at(&["name"]) == Some(name) || children.any(|child| defines(child, name))
+}
+
+/// Whether a name or URL spells a CRD's group with dashes, as `aad-pod-identity` does, or is that of
+/// the kind's operator.
+fn is_named_after(name: &str, item: &ResourceRef) -> bool {
+    let ResourceRef::Crd { group, kind } = item else {
+        return false;
+    };
+    let (label, kind) = (words(group).next().unwrap_or_default(), kind.to_lowercase());
+    let spells_group = |segment: &str| segment.contains('-') && segment.replace('-', "") == label;
+    let is_operator = |segment: &str| {
+        let rest = segment.strip_prefix(kind.as_str());
+        rest.is_some_and(|rest| rest.starts_with("-operator") || rest.starts_with("-controller"))
+    };
+    name.split('/')
+        .any(|it| spells_group(it) || is_operator(it))
+}
+
+/// Whether a kind of an unknown group may be one for which a controller creates objects.
+fn may_have_operator(kind: &str) -> bool {
+    let groups = [
+        "",
+        "apps",
+        "batch",
+        "networking.k8s.io",
+        "rbac.authorization.k8s.io",
+    ];
+    let is_built_in = groups
+        .iter()
+        .any(|group| kubeapi::scope(group, kind).is_some());
+    !is_built_in && kind != "Kustomization" && !kind.ends_with("Repository")
+}
+
 fn is_flux_object(object: &Object) -> bool {
     kubeapi::is_flux(&object.identity.group)
 }
@@ -325,12 +420,12 @@ fn distinctive(name: &str) -> impl Iterator<Item = &str> {
     words(name).filter(|word| word.len() > 2 && !GENERIC_WORDS.contains(word))
 }
 
-fn has_word(text: &str, word: &str) -> bool {
+pub(crate) fn has_word(text: &str, word: &str) -> bool {
     words(text).any(|own| own == word)
 }
 
 /// Whether a distinctive word of `name` occurs in `text`.
-fn shares_word(name: &str, text: &str) -> bool {
+pub(crate) fn shares_word(name: &str, text: &str) -> bool {
     distinctive(name).any(|word| has_word(text, word))
 }
 
@@ -339,7 +434,7 @@ fn is_bundle(name: &str) -> bool {
 }
 
 /// Returns the URLs of the remote bases that could not be fetched.
-fn missing_bases(component: &Component) -> impl Iterator<Item = &str> {
+pub(crate) fn missing_bases(component: &Component) -> impl Iterator<Item = &str> {
     component
         .problems
         .iter()

@@ -21,6 +21,10 @@ pub(crate) enum Topic {
     Chart(EcoString),
     /// All charts, bundles and CRDs.
     Installations,
+    /// The stand-ins of a name.
+    StandIn(EcoString),
+    /// The objects that are encrypted with their kind and name.
+    Encrypted,
 }
 
 impl Topic {
@@ -110,6 +114,12 @@ impl ComponentIndex {
                 add(Topic::Chart(words(name).next().unwrap_or_default().into()));
             }
             Provision::Bundle(_) => add(Topic::Installations),
+            Provision::Encrypted(_) => add(Topic::Encrypted),
+            Provision::StandIn(object) => {
+                if let Provision::Object { name, .. } = &**object {
+                    add(Topic::StandIn(name.clone()));
+                }
+            }
             _ => {}
         }
     }

@@ -472,7 +472,7 @@ impl Imports<'_> {
                 .object
                 .as_ref()
                 .filter(|_| !component.is_rendered()),
-            component.field(&["spec", "values"]),
+            self.links.values,
             component.default_namespace(),
         ) {
             for target in self.links.suggested(object, values, namespace) {

@@ -65,6 +65,8 @@ pub struct Linked<'a> {
     /// The delays of each component's apply stages.
     pub(crate) stages: Vec<Stages>,
     pub(crate) untriggered: OnceLock<Vec<bool>>,
+    /// The effective values of each component that is a release.
+    pub(crate) values: Vec<Option<yaml::Node>>,
     pub(crate) children: Vec<Vec<usize>>,
     /// The range of each component in `imports`.
     pub(crate) ranges: Vec<std::ops::Range<usize>>,
@@ -116,6 +118,11 @@ impl<'a> Linked<'a> {
         self.component_index.get_or_init(|| {
             ComponentIndex::new(self.world, self.config, &self.ranked, &self.is_incomplete)
         })
+    }
+
+    /// Returns the values of a release, merged from `valuesFrom` and `values`.
+    pub(crate) fn values(&self, release: usize) -> Option<&yaml::Node> {
+        self.values.get(release)?.as_ref()
     }
 
     /// Iterates over the bootstrap facts of any of `topics`, in their original order.

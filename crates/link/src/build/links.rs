@@ -31,6 +31,8 @@ pub(crate) struct Links<'a> {
     pub world: &'a RenderedEntrypoint,
     pub exports: &'a Exports,
     pub component: &'a Component,
+    /// Its effective values, if it is a release.
+    pub values: Option<&'a Node>,
 }
 
 impl<'a> Links<'a> {
@@ -112,10 +114,8 @@ impl<'a> Links<'a> {
         let Target {
             group, kind, name, ..
         } = &link.target;
-        let is_left_in_chart = || {
-            let values = self.component.field(&["spec", "values"]);
-            object.template.is_some() && !values.is_some_and(|all| has_value(all, name))
-        };
+        let is_left_in_chart =
+            || object.template.is_some() && !self.values.is_some_and(|all| has_value(all, name));
         let is_left_to_platform = || {
             self.exports
                 .names(&self.component.cluster, group, kind)

@@ -11,6 +11,7 @@ mod contracts;
 pub(crate) mod controllers;
 pub(crate) mod deadlocks;
 pub(crate) mod delay;
+pub(crate) mod doubt;
 pub(crate) mod events;
 pub(crate) mod exact_provider;
 pub(crate) mod explain;

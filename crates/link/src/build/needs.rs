@@ -18,8 +18,8 @@ use crate::build::permitted::Names;
 use crate::build::resolve::Providers;
 use crate::build::suspects::is_one_edit;
 use crate::types::{
-    Assumption, AssumptionBasis, Cause, ClusterResourceRef, EdgeKind, Gap, Import, ImportState,
-    Missing, NameKey, Need, ProviderEvidence, Reason, ResourceRef, Slip,
+    Assumption, AssumptionBasis, Cause, ClusterResourceRef, Doubt, EdgeKind, Gap, Guess, Import,
+    ImportState, Missing, NameKey, Need, ProviderEvidence, Reason, ResourceRef, Slip,
 };
 
 /// The number of needed resources of a kind from which a repository that provides none of them
@@ -28,6 +28,13 @@ const MIN_UNMANAGED: usize = 3;
 
 /// The result of the table: the evidence for an assumption, or why there is none.
 type Decision = Result<ProviderEvidence, Gap>;
+
+/// The strength of the signs that a resource comes from outside Git.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Signs {
+    Weak,
+    Strong,
+}
 
 impl Linked<'_> {
     /// Returns the assumptions of the analysis, weakest evidence first.
@@ -87,9 +94,7 @@ impl Linked<'_> {
                         Cause::Credentials | Cause::Decryption | Cause::KubeConfig
                     )
             }
-            ImportState::Missing => self.missing(import).is_some_and(|missing| {
-                missing.is_error && !(missing.gap == Gap::Unexplained && self.is_root_guessed())
-            }),
+            ImportState::Missing => self.missing(import).is_some_and(|missing| missing.is_error),
         }
     }
 
@@ -153,55 +158,96 @@ impl Linked<'_> {
             decided.push((need, in_base, decision));
         }
         let (mut assumed, mut missing) = (BTreeMap::new(), BTreeMap::new());
+        // Namespaces sort before their objects.
         for (need, in_base, decision) in decided {
-            let gap = match (decision, &in_base) {
+            let home = ClusterResourceRef::namespace(need.cluster, need.namespace);
+            let is_home_outside = !self.given.has_bootstrap(&home)
+                && self.exports.producers(&home).is_empty()
+                && (self.given.has(&home) || assumed.contains_key(&home));
+            let (gap, is_evident) = match (decision, &in_base) {
                 (Ok(evidence), _) => {
                     // A running cluster shows that its needs are met somehow. Nothing shows that
                     // for a need that the change adds.
                     let is_new = matches!(history, History::NewCluster)
                         || self.additions.contains(need.resource);
                     if let Some(guess) = evidence.guess().filter(|_| is_new) {
-                        let decision = Missing {
-                            gap: Gap::Guessed(guess),
-                            is_error: false,
-                            is_existing: false,
-                            is_live: false,
-                        };
-                        missing.insert(need.resource.clone(), decision);
+                        missing.insert(need.resource.clone(), Missing::guessed(guess));
                     }
                     assumed.insert(need.resource.clone(), evidence);
                     continue;
                 }
-                (Err(_), InBase::Missing(old)) if old.gap == Gap::Unmanaged => Gap::Unmanaged,
-                (Err(Gap::Unexplained), InBase::Absent)
-                    if self.is_unmanaged(need, outside[&family(need)]) =>
-                {
-                    Gap::Unmanaged
+                (Err(_), InBase::Missing(old)) if old.gap == Gap::Unmanaged => {
+                    (Gap::Unmanaged, old.is_assumed)
                 }
-                (Err(gap), _) => gap,
+                (Err(Gap::Unexplained), InBase::Absent) => {
+                    match self.unmanaged(need, outside[&family(need)], is_home_outside) {
+                        Some(signs) => (Gap::Unmanaged, signs == Signs::Strong),
+                        None => (Gap::Unexplained, false),
+                    }
+                }
+                (Err(gap), _) => (gap, false),
             };
-            let is_crd = matches!(need.item, ResourceRef::Crd { .. });
-            if gap == Gap::Unmanaged || (is_crd && !self.is_error(&gap, need.imports[0])) {
-                let reason = match is_crd {
-                    true => "no component installs them (FL-G005)",
-                    false => "needed from outside Git",
-                };
+            let mut decision = self.assess(need, gap, &in_base, history, is_home_outside);
+            decision.is_assumed |= is_evident && !is_introduced(&in_base, history);
+            if let Some(reason) = decision.assumption(need) {
                 let evidence = AssumptionBasis::Platform.because(reason, need.imports[0].span);
                 assumed.insert(need.resource.clone(), evidence);
             }
-            let is_error =
-                |import: &&Import| self.is_checked(import) && self.is_error(&gap, import);
-            let decision = Missing {
-                is_error: need.imports.iter().any(is_error)
-                    && !matches!(&in_base, InBase::Missing(old) if !old.is_error),
-                is_existing: matches!(in_base, InBase::Missing(_)),
-                is_live: matches!(in_base, InBase::Kept),
-                gap,
-            };
             missing.insert(need.resource.clone(), decision);
         }
         (self.assumed, self.missing) = (assumed, missing);
         !self.assumed.is_empty() || !self.missing.is_empty()
+    }
+
+    /// Decides how serious the absence of a resource is. An error needs proof.
+    fn assess(
+        &self,
+        need: Need<'_>,
+        gap: Gap,
+        in_base: &InBase,
+        history: History<'_, '_>,
+        is_home_outside: bool,
+    ) -> Missing {
+        let is_new = is_introduced(in_base, history);
+        let is_error = |import: &&Import| self.is_checked(import) && self.is_error(&gap, import);
+        let is_error = need.imports.iter().any(is_error);
+        let doubt = match &gap {
+            _ if !is_error => None,
+            Gap::Unexplained => self
+                .doubt(need, is_home_outside)
+                .or_else(|| self.may_be_hand_made(need).then_some(Doubt::HandMade)),
+            // A wrong root makes every manifest look omitted. A typo is evidence even so.
+            Gap::Slip(Slip::Omitted(_) | Slip::Namespace(_)) => self.doubt(need, is_home_outside),
+            _ => None,
+        };
+        // Leniency suits what already runs. A review is `not proven` for an unavailable provider.
+        let doubt = doubt.filter(|doubt| match doubt {
+            Doubt::Unavailable(_) => true,
+            Doubt::GuessedRoot if gap == Gap::Unexplained => true,
+            _ => !is_new,
+        });
+        let was_tolerated = matches!(in_base, InBase::Missing(old) if !old.is_error);
+        Missing {
+            is_error: is_error && doubt.is_none() && !was_tolerated,
+            is_assumed: !is_new
+                && matches!(gap, Gap::Unexplained | Gap::Unmanaged)
+                && self.is_crd_of_unknown_installer(need),
+            is_existing: matches!(in_base, InBase::Missing(_)),
+            is_live: matches!(in_base, InBase::Kept),
+            doubt,
+            gap,
+        }
+    }
+
+    /// Whether a resource is a CRD of a group that Git does not have, and that a guessed root or
+    /// something unavailable may install.
+    fn is_crd_of_unknown_installer(&self, need: Need<'_>) -> bool {
+        let ResourceRef::Crd { group, .. } = need.item else {
+            return false;
+        };
+        !self.config.strict
+            && self.exports.kinds_of_group(need.cluster, group).is_empty()
+            && (self.is_root_guessed() || self.unavailable_provider(need).is_some())
     }
 
     /// Applies the rows of the table that concern a single resource. The first that matches wins.
@@ -240,14 +286,12 @@ impl Linked<'_> {
         }
         close.ok_or_else(|| {
             // The name may be in the workload's program, so its absence is not proven.
-            let permitted = || self.creating_workload(need, Names::Any).filter(|_| assumes);
-            self.unreadable_dependency(need)
-                .map(Gap::Unreadable)
-                .or_else(|| permitted().map(Gap::Permitted))
-                .unwrap_or(Gap::Unexplained)
+            let permitted = self.creating_workload(need, Names::Any).filter(|_| assumes);
+            permitted.map_or(Gap::Unexplained, Gap::Permitted)
         })
     }
 
+    /// Whether a gap is an error for an import, if the absence is proven.
     fn is_error(&self, gap: &Gap, import: &Import) -> bool {
         let item = &import.place.item;
         let is_pod_secret = matches!(import.cause, Cause::Reference(_)) && item.kind() == "Secret";
@@ -256,11 +300,9 @@ impl Linked<'_> {
             && matches!(item, ResourceRef::Object { group, kind, .. } if kubeapi::is_builtin(group) || kind.ends_with("Class"));
         match gap {
             Gap::Removed(_, None) | Gap::Slip(_) => true,
-            Gap::Removed(_, Some(_))
-            | Gap::Unreadable(_)
-            | Gap::Permitted(_)
-            | Gap::Guessed(_)
-            | Gap::Unmanaged => false,
+            Gap::Removed(_, Some(_)) | Gap::Permitted(_) | Gap::Guessed(_) | Gap::Unmanaged => {
+                false
+            }
             Gap::Unexplained if is_often_external && !self.config.strict => false,
             Gap::Unexplained if is_pod_secret && !self.config.strict => {
                 self.is_known(&import.place.cluster) && !self.config.externals.is_empty()
@@ -272,39 +314,41 @@ impl Linked<'_> {
         }
     }
 
-    /// Whether Git leaves a resource to something else. `needed` counts the resources of its kind
-    /// that have no provider in Git.
-    fn is_unmanaged(&self, need: Need<'_>, needed: usize) -> bool {
+    /// Looks for signs that Git leaves a resource to something else. `needed` counts the resources
+    /// of its kind that have no provider in Git.
+    fn unmanaged(&self, need: Need<'_>, needed: usize, is_home_outside: bool) -> Option<Signs> {
         let (index, item, namespace) = (self.search_index(), need.item, need.namespace);
         if self.config.strict || item.is_flux() || self.given.lists_kind(item) {
-            return false;
+            return None;
         }
         // The steps of a bootstrap show what else the cluster needs.
         let scripted = self.facts([Topic::Scripted(item.kind().into())]).count();
-        let is_common = needed.max(scripted) >= MIN_UNMANAGED;
         let provides_none = !index.manages(need.resource);
-        let ResourceRef::Object { group, kind, .. } = item.clone() else {
-            let is_platform = |group| self.exports.catalog.is_platform_group(group);
-            return provides_none && is_common || item.defined_group().is_some_and(is_platform);
-        };
+        let is_habit = provides_none && needed.max(scripted) >= MIN_UNMANAGED;
+        if let ResourceRef::Crd { group, .. } = item {
+            // Few repositories have CRDs outside charts, so their absence shows little.
+            let is_platform = self.exports.catalog.is_platform_group(group);
+            return (is_habit || is_platform).then_some(Signs::Weak);
+        }
         let home = ClusterResourceRef::namespace(need.cluster, namespace);
-        let has_workloads = index
-            .with_workloads
-            .contains(&NameKey::new(need.cluster, namespace));
+        let key = NameKey::new(need.cluster, namespace);
         // Whatever creates a namespace or runs its pods may fill it too, but not with the inputs of
         // Flux's builds.
-        let is_platform = !matches!(need.imports[0].cause, Cause::Values | Cause::Substitute)
-            && !namespace.is_empty()
-            && (namespace == "kube-system"
-                || kind == "Service" && !has_workloads
-                || self.exports.producers(&home).is_empty() && !self.given.has(&home));
-        let crd = ClusterResourceRef::new(need.cluster, ResourceRef::Crd { group, kind });
-        let lacks_crd = || {
-            !self.given.has_bootstrap(&crd)
-                && self.exports.producers(&crd).is_empty()
-                && self.unrendered_provider(Need::new(&crd, &[])).is_none()
-        };
-        is_platform || provides_none && (is_common || lacks_crd())
+        let is_build_input = matches!(need.imports[0].cause, Cause::Values | Cause::Substitute);
+        let is_content = !is_build_input && !namespace.is_empty();
+        let is_foreign = item.kind() == "Service" && !index.with_workloads.contains(&key)
+            || self.exports.producers(&home).is_empty() && !self.given.has(&home);
+        // Builds and pods do not start without their inputs, so these stay visible.
+        let is_input = is_build_input
+            || matches!(item.kind(), "Secret" | "ConfigMap")
+                && !need.imports.iter().all(|it| it.is_declared());
+        if is_habit && !is_input || is_content && is_foreign && is_home_outside {
+            return Some(Signs::Strong);
+        }
+        let is_possible = is_habit
+            || is_content && (is_foreign || namespace == "kube-system")
+            || provides_none && self.lacks_crd(need);
+        is_possible.then_some(Signs::Weak)
     }
 
     /// Assumes the resources in deadlocks that the bootstrap provides before their rendered
@@ -372,6 +416,34 @@ impl Linked<'_> {
             }
         }
         listed.into_values().collect()
+    }
+}
+
+/// Whether there is a change, and it adds a need or takes away what met it.
+fn is_introduced(in_base: &InBase, history: History<'_, '_>) -> bool {
+    !matches!(history, History::Unknown) && !matches!(in_base, InBase::Missing(_))
+}
+
+impl Missing {
+    fn guessed(guess: Guess) -> Self {
+        Missing {
+            gap: Gap::Guessed(guess),
+            is_error: false,
+            doubt: None,
+            is_assumed: false,
+            is_existing: false,
+            is_live: false,
+        }
+    }
+
+    /// Returns why the analysis continues as if the resource existed, if convergence depends on it.
+    fn assumption(&self, need: Need<'_>) -> Option<&'static str> {
+        match need.item {
+            _ if self.is_error => None,
+            ResourceRef::Crd { .. } => Some("no component installs them (FL-G005)"),
+            _ if self.gap == Gap::Unmanaged => Some("needed from outside Git"),
+            _ => self.doubt.as_ref().map(|_| "its absence is not proven"),
+        }
     }
 }
 

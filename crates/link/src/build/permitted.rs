@@ -3,14 +3,14 @@
 use catalog::internal::contains_words;
 use catalog::pods;
 use ecow::{EcoString, eco_format};
-use model::{Component, Object};
+use model::Object;
 use rustc_hash::FxHashSet;
 use yaml::Node;
 
 use crate::build::linked::Linked;
 use crate::build::rbac::Workload;
 use crate::types::{
-    Cause, Import, KindKey, Need, ResourceRef, has_value, is_custom, items_at, object_id, resource,
+    Import, KindKey, Need, ResourceRef, has_value, is_custom, items_at, object_id, resource,
 };
 
 /// Words at the end of a workload's name that its objects do not repeat: `cilium-operator` creates
@@ -93,9 +93,10 @@ impl Linked<'_> {
     fn permitted_workload(&self, need: Need<'_>, group: &str, names: Names) -> Option<usize> {
         let consumers = || need.imports.iter().map(|import| import.component);
         // A name in the values refers to an object that the user provides.
-        let is_input = consumers()
-            .map(|at| &self.world.components[at])
-            .any(|consumer| consumer.key.name != need.name && values_name(consumer, need.name));
+        let is_input = consumers().any(|at| {
+            self.world.components[at].key.name != need.name
+                && self.values(at).is_some_and(|it| has_value(it, need.name))
+        });
         if is_input {
             return None;
         }
@@ -179,11 +180,10 @@ impl Linked<'_> {
             .object(object_id(workload.component, workload.object))
     }
 
-    /// Whether the inline values of a release or its `valuesFrom` sources have a name.
+    /// Whether the values of a release mention a name.
     fn is_in_values(&self, release: usize, name: &str) -> bool {
-        let inline = self.world.components[release].field(&["spec", "values"]);
-        let sources = self.imported_data(release, |import| import.cause == Cause::Values);
-        sources.chain(inline).any(|values| mentions(values, name))
+        self.values(release)
+            .is_some_and(|values| mentions(values, name))
     }
 
     /// Iterates over the data of the rendered ConfigMaps and Secrets that some imports refer to.
@@ -200,13 +200,6 @@ impl Linked<'_> {
             .flat_map(|input| ["data", "stringData"].map(|field| input.node.get(field)))
             .flatten()
     }
-}
-
-/// Whether a name occurs in the inline values of a release.
-pub(crate) fn values_name(component: &Component, name: &str) -> bool {
-    component
-        .field(&["spec", "values"])
-        .is_some_and(|values| has_value(values, name))
 }
 
 fn pod_spec(workload: &Object) -> Option<&Node> {

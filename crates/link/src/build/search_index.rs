@@ -31,6 +31,8 @@ pub(crate) struct SearchIndex {
     names: FxHashMap<Key, Vec<EcoString>>,
     /// The patterns for the names of objects that may be created in each namespace.
     patterns: FxHashMap<Key, Vec<Pattern>>,
+    /// The patterns for the namespace and the name of each export with an unknown part, by kind.
+    partly_unknown: FxHashMap<Key, Vec<[String; 2]>>,
     /// The sorted namespaces of the exports of each name.
     namespaces: FxHashMap<Key, Vec<EcoString>>,
     /// The created namespaces, by cluster.
@@ -112,6 +114,14 @@ impl SearchIndex {
     }
 
     fn add_export(&mut self, catalog: &Catalog, target: &ClusterResourceRef, span: Span) {
+        let parts = <[&str; 2]>::from(target.item.namespaced_name());
+        if parts.into_iter().any(yaml::unknown::contains) {
+            let patterns = parts.map(|part| yaml::unknown::replace(part, "*").to_string());
+            self.partly_unknown
+                .entry(key(target, ""))
+                .or_default()
+                .push(patterns);
+        }
         if let ResourceRef::Namespace(name) = &target.item {
             self.created_namespaces
                 .entry(target.cluster.clone())
@@ -190,6 +200,17 @@ impl SearchIndex {
     /// Whether Git defines an object of the kind of `target`.
     pub fn manages(&self, target: &ClusterResourceRef) -> bool {
         self.managed.contains(&key(target, ""))
+    }
+
+    /// Whether the unknown parts of an export's name and namespace may make it `target`.
+    pub fn may_expand_to(&self, target: &ClusterResourceRef) -> bool {
+        let (namespace, name) = target.item.namespaced_name();
+        let mut patterns = self
+            .partly_unknown
+            .get(&key(target, ""))
+            .into_iter()
+            .flatten();
+        patterns.any(|[a, b]| matches_pattern(a, namespace) && matches_pattern(b, name))
     }
 
     /// Returns what may create `target` according to a pattern. A pattern that matches any name is

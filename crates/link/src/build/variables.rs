@@ -1,14 +1,14 @@
 //! Decides whether undefined variables fail a build, or a webhook is assumed to define them.
 
 use ecow::eco_format;
-use model::{Component, Problem, State};
+use model::{Component, Problem, Provision, State};
 use rustc_hash::FxHashSet;
 use validation::Diagnostic;
 use yaml::{Node, Span};
 
 use crate::build::base::History;
+use crate::build::component_index::{Topic, content};
 use crate::build::linked::Linked;
-use crate::build::permitted::values_name;
 use crate::types::{
     AssumptionBasis, Cause, Deployed, ProviderEvidence, ResourceRef, has_value, items_at,
 };
@@ -94,8 +94,7 @@ impl Linked<'_> {
         }
     }
 
-    /// Looks for a webhook that mutates Kustomizations, or for an unrendered release whose values
-    /// name an object that defines the variables and that no Kustomization reads.
+    /// Looks for a webhook that mutates Kustomizations, rendered or not.
     fn webhook_evidence(&self, component: &Component, names: &[&str]) -> Option<ProviderEvidence> {
         let local = |group, kind| {
             (self.objects_of_kind(group, kind)).filter(|it| it.cluster() == component.home)
@@ -109,21 +108,59 @@ impl Linked<'_> {
             let reason = eco_format!("webhook `{name}` mutates Kustomizations");
             return Some(AssumptionBasis::Webhook.because(reason, webhook.object.node.span));
         }
+        if let Some(at) = self.unrendered_webhook(component) {
+            let (key, span) = (self.name(at), self.world.components[at].span());
+            let reason = eco_format!("`{key}` is not rendered, and may mutate Kustomizations");
+            return Some(AssumptionBasis::Webhook.because(reason, span));
+        }
+        // A release whose values name the only object with these variables hands them on.
         let is_source = |object: &Deployed<'_>| {
             let has = |field, name| object.object.node.path(&[field, name]).is_some();
             let item = ResourceRef::of(object.identity());
-            (names.iter()).all(|name| has("data", *name) || has("stringData", *name))
-                && !(self.imports.iter())
+            names
+                .iter()
+                .all(|name| has("data", *name) || has("stringData", *name))
+                && !self
+                    .imports
+                    .iter()
                     .any(|i| i.cause == Cause::Substitute && i.place.item == item)
         };
         let sources = local("", "ConfigMap").chain(local("", "Secret"));
         sources.filter(is_source).find_map(|source| {
             let name = &source.identity().name;
-            let release = (self.world.components.iter())
-                .find(|it| matches!(it.state, State::Opaque(_)) && values_name(it, name))?;
+            let (_, release) = self.world.iter().find(|(id, release)| {
+                let values = self.values(id.index());
+                matches!(release.state, State::Opaque(_))
+                    && values.is_some_and(|it| has_value(it, name))
+            })?;
             let key = &release.key;
             let reason = eco_format!("`{key}` is not rendered, and may add them from `{name}`");
             Some(AssumptionBasis::Webhook.because(reason, release.span()))
+        })
+    }
+
+    /// Returns an unrendered component whose name or files suggest a webhook for Kustomizations.
+    fn unrendered_webhook(&self, consumer: &Component) -> Option<usize> {
+        let is_webhook = |name: &str| name.contains("kustomiz") && name.contains("webhook");
+        let incomplete = self.component_index().incomplete(&consumer.home).iter();
+        let named = incomplete.copied().find(|at| {
+            let candidate = &self.world.components[*at];
+            matches!(candidate.state, State::Opaque(_)) && self.names(candidate).any(is_webhook)
+        });
+        named.or_else(|| {
+            let manifests = Topic::Siblings("MutatingWebhookConfiguration".into(), "".into());
+            let mut facts = self.facts([manifests, Topic::Installations]);
+            facts.find_map(|fact| {
+                let Provision::Unbuilt(owner, _) = fact.provides else {
+                    return None;
+                };
+                let is_evidence = match content(fact) {
+                    Provision::Chart(name) => is_webhook(name),
+                    Provision::Object { kind, .. } => kind == "MutatingWebhookConfiguration",
+                    _ => false,
+                };
+                is_evidence.then(|| owner.index())
+            })
         })
     }
 }

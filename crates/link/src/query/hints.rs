@@ -82,10 +82,10 @@ impl Reader<'_, '_> {
                 self.object(object);
             }
         }
-        if let (Some(values), Some(namespace)) = (
-            self.component.field(&["spec", "values"]),
-            self.component.default_namespace(),
-        ) {
+        let linked = self.linked;
+        if let (Some(values), Some(namespace)) =
+            (linked.values(self.at), self.component.default_namespace())
+        {
             self.namespace = namespace.clone();
             self.fields(values, MAX_DEPTH);
         }

@@ -213,10 +213,8 @@ impl Linked<'_> {
         let Some(component) = self.component(release).filter(|c| !c.is_rendered()) else {
             return Vec::new();
         };
-        let (Some(values), Some(namespace)) = (
-            component.field(&["spec", "values"]),
-            component.default_namespace(),
-        ) else {
+        let (Some(values), Some(namespace)) = (self.values(release), component.default_namespace())
+        else {
             return Vec::new();
         };
         let mut needs = Vec::new();

@@ -15,8 +15,6 @@ pub enum Gap {
     Removed(EcoString, Option<EcoString>),
     /// The reference or its target has an evident mistake.
     Slip(Slip),
-    /// Its consumers depend on this component, whose source is unavailable.
-    Unreadable(usize),
     /// A workload of this component has permission to create its kind, but does not mention it.
     Permitted(usize),
     /// The change adds the need, and only a likely provider satisfies it.
@@ -51,13 +49,38 @@ pub enum Slip {
     Typo(EcoString),
 }
 
+/// The reason why the absence of a resource is not proven.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Doubt {
+    /// The cluster may apply other directories too.
+    GuessedRoot,
+    /// This component cannot be read in full, and may create it.
+    Unavailable(usize),
+    /// An object of its kind has a name or namespace with an unknown part that fits.
+    UnknownName,
+    /// This file has an object whose kind and name are encrypted.
+    Encrypted(EcoString),
+    /// A workload of this component may create it, and mentions its name.
+    Workload(usize),
+    /// Something outside Git creates its namespace.
+    OutsideNamespace,
+    /// Something outside Git installs its CRD.
+    OutsideOperator,
+    /// It is a Secret or ConfigMap that only pods read.
+    HandMade,
+}
+
 /// The decision on a resource that nothing provides.
 #[derive(Clone, Debug)]
 pub struct Missing {
     /// The explanation.
     pub gap: Gap,
-    /// Whether its absence is an error, provided that the entrypoint is right.
+    /// Whether its absence is an error.
     pub is_error: bool,
+    /// The reason why it is not, if it would be one with proof.
+    pub doubt: Option<Doubt>,
+    /// Whether it evidently comes from outside Git, so that it does not deserve a warning.
+    pub is_assumed: bool,
     /// Whether the base revision needs it too, and does not provide it either.
     pub is_existing: bool,
     /// Whether the base revision leaves it in the running cluster.

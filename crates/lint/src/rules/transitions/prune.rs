@@ -92,14 +92,20 @@ fn unrendered_reader<'a>(
 ) -> Option<&'a Component> {
     let identity = &object.identity;
     let is_input = matches!(identity.kind.as_str(), "Secret" | "ConfigMap");
-    let is_user = |release: &&Component| {
+    let is_user = |(at, release): &(usize, &Component)| {
         !release.is_rendered()
             && release.default_namespace() == Some(&identity.namespace)
             && release.key.name != identity.name
             && change.base.find(&release.home, &release.key).is_some()
-            && (release.field(&["spec", "values"])).is_some_and(|it| has_value(it, &identity.name))
+            && link::internal::values(linked, *at).is_some_and(|it| has_value(it, &identity.name))
     };
-    (linked.world.components.iter().filter(|_| is_input)).find(is_user)
+    let mut releases = linked
+        .world
+        .components
+        .iter()
+        .enumerate()
+        .filter(|_| is_input);
+    releases.find(is_user).map(|(_, release)| release)
 }
 
 /// Lists the objects that an operator deletes with a resource.

@@ -1,0 +1,29 @@
+//! Accounts for the needs of a change that only something unavailable may meet.
+
+use std::collections::BTreeSet;
+
+use link::Linked;
+use link::internal::{Doubt, missing};
+
+use super::{Gap, Weight};
+
+/// Returns a gap for each unavailable component that decides whether a new need is an error.
+pub(super) fn unproven(linked: &Linked<'_>) -> Vec<Gap> {
+    let mut providers = BTreeSet::new();
+    let mut gaps = Vec::new();
+    for import in &linked.imports {
+        if let Some(decision) = missing(linked, import).filter(|it| !it.is_existing)
+            && let Some(Doubt::Unavailable(at)) = decision.doubt
+            && providers.insert(at)
+        {
+            let reason = format!(
+                "`{}` needs {}, which is missing unless this component creates it",
+                linked.name(import.component),
+                import.place.item
+            );
+            let gap = Gap::new(Weight::NotProven, linked.name(at), reason);
+            gaps.push(gap.with_help("define the object, or make this component available"));
+        }
+    }
+    gaps
+}
