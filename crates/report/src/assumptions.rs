@@ -1,5 +1,6 @@
 //! The wording of assumptions.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
 
 use link::Assumption;
@@ -44,4 +45,23 @@ pub(crate) fn condition(assumptions: usize) -> String {
         1 => " if 1 assumption holds".into(),
         _ => format!(" if {assumptions} assumptions hold"),
     }
+}
+
+/// Returns one line for each webhook that is assumed to define variables.
+pub(crate) fn webhooks(entrypoints: &[&[Assumption]]) -> Vec<String> {
+    let mut components: BTreeMap<&str, BTreeSet<&str>> = BTreeMap::new();
+    for assumption in entrypoints.iter().copied().flatten() {
+        let evidence = &assumption.evidence;
+        if evidence.basis == link::AssumptionBasis::Webhook {
+            components
+                .entry(&evidence.reason)
+                .or_default()
+                .insert(&assumption.claim);
+        }
+    }
+    let line = |(reason, claims): (&str, BTreeSet<&str>)| {
+        let users = count(claims.len(), "component");
+        format!("assumed: the variables of {users} come from a webhook; {reason}")
+    };
+    components.into_iter().map(line).collect()
 }

@@ -1,9 +1,11 @@
 //! Renders findings for the terminal.
 
+use std::collections::HashSet;
 use std::fmt::Write;
 
 use annotate_snippets::Renderer;
 use anstyle::{AnsiColor, Style};
+use ecow::EcoString;
 use lint::{Detail, Finding, Severity, Status};
 use yaml::{Location, SourceMap};
 
@@ -101,7 +103,10 @@ pub fn render(
     }
     if !options.quiet {
         printer.out += &crate::diff::text::impact(run, impacts, options.verbose);
-        let remarks = view.remarks(run, &tally);
+        let mut remarks = view.remarks(run, &tally);
+        if !options.verbose && impacts.is_empty() {
+            remarks.extend(crate::assumptions::webhooks(assumptions));
+        }
         for line in remarks.iter().map(String::as_str).chain(view.omitted) {
             let _ = writeln!(printer.out, "{}", abridge(line));
         }
@@ -181,6 +186,8 @@ struct Printer<'a> {
     several_entrypoints: bool,
     /// The rule of the last error that was printed.
     last_error: Option<&'static str>,
+    /// The doubts that were printed below an abbreviated warning.
+    doubts: HashSet<EcoString>,
 }
 
 impl<'a> Printer<'a> {
@@ -193,6 +200,7 @@ impl<'a> Printer<'a> {
             options,
             several_entrypoints: run.judged.len() > 1,
             last_error: None,
+            doubts: HashSet::new(),
         }
     }
 
@@ -233,10 +241,7 @@ impl<'a> Printer<'a> {
                     }
                     _ => {
                         has_brief_warnings = true;
-                        for similar in rule {
-                            self.mention(similar, similar.len() - 1);
-                            self.members(similar.finding(), 0, 2);
-                        }
+                        self.warnings(&rule);
                     }
                 }
             }
@@ -244,6 +249,30 @@ impl<'a> Printer<'a> {
             effects.iter().for_each(|similar| self.similar(similar));
         }
         has_brief_warnings
+    }
+
+    /// Prints one row for each cause of a rule's warnings. One line of a shared file is one cause.
+    fn warnings(&mut self, all: &[&SimilarFindings<'_>]) {
+        let location = |similar: &SimilarFindings<'_>| {
+            similar.first.first.location.as_ref().map(format_location)
+        };
+        for same in all.chunk_by(|a, b| location(a).is_some() && location(a) == location(b)) {
+            let size = if same.len() > MAX_FULL { same.len() } else { 1 };
+            for row in same.chunks(size) {
+                let Some(first) = row.first() else { continue };
+                let finding = first.finding();
+                self.mention(first, row.iter().map(|it| it.len()).sum::<usize>() - 1);
+                let doubt = finding.members.first().and_then(|it| it.doubt.as_ref());
+                let mut notes = finding.details.iter();
+                if let Some(note) = notes.find(|it| Some(&it.message) == doubt)
+                    && finding.merged_notes().count() < 2
+                    && self.doubts.insert(note.message.clone())
+                {
+                    self.detail(note, 2);
+                }
+                self.members(finding, 0, 2);
+            }
+        }
     }
 
     /// Prints up to [`MAX_BRIEF_ERRORS`] findings with `print`. The last one counts the others.

@@ -1,5 +1,7 @@
 //! Decides which findings the text, Markdown and HTML reports list, and which they only count.
 
+mod folded;
+
 use link::Assumption;
 use lint::{Finding, Severity};
 
@@ -161,6 +163,9 @@ impl View<'_> {
                 "not shown: {} (-v lists them; `fluxlint timing` analyses the delays)",
                 count(tally.advice, "timing warning")
             ));
+        }
+        if !self.verbose {
+            lines.extend(folded::lines(run));
         }
         lines
     }

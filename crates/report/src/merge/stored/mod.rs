@@ -185,6 +185,9 @@ struct Member {
     status: Option<Status>,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     is_external: bool,
+    /// The index of the note that says why the finding is not certain.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    doubt_note: Option<usize>,
     #[serde(default, with = "FixabilityName")]
     fixability: Fixability,
 }

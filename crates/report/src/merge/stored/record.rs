@@ -216,6 +216,10 @@ impl<'a> Recorder<'a> {
                     first_note: member.first_note,
                     status: member.status.map(status),
                     is_external: member.is_external,
+                    doubt_note: finding
+                        .details
+                        .iter()
+                        .position(|note| Some(&note.message) == member.doubt.as_ref()),
                     fixability: member.fixability,
                 })
                 .collect(),

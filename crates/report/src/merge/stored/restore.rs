@@ -322,6 +322,8 @@ impl Builder<'_> {
             member.first_note = one.first_note.map(|index| index.min(stored.details.len()));
             member.status = one.status.map(status);
             member.is_external = one.is_external;
+            let note = one.doubt_note.and_then(|index| stored.details.get(index));
+            member.doubt = note.map(|note| note.located.message.as_str().into());
             member.fixability = one.fixability;
             member
         });

@@ -1,0 +1,86 @@
+//! The lines that sum up the notes which deserve a glance.
+
+use std::collections::BTreeSet;
+
+use lint::{Finding, Severity};
+
+use crate::Run;
+use crate::format::count;
+
+/// The maximum number of releases that a line names.
+const MAX_NAMES: usize = 3;
+
+/// The name of the rule for Helm values without effect.
+const UNREAD_VALUE: &str = "unread-value";
+
+/// Returns a line for what is assumed to come from outside Git, and one for values without effect.
+pub(crate) fn lines(run: &Run<'_>) -> Vec<String> {
+    let all = run.judged.iter().flat_map(|result| &result.findings);
+    let notes: Vec<&Finding> = all
+        .filter(|it| it.severity == Severity::Info && !it.is_existing())
+        .collect();
+    [outside(&notes), unread_values(&notes)]
+        .into_iter()
+        .flatten()
+        .collect()
+}
+
+fn outside(notes: &[&Finding]) -> Option<String> {
+    // Clusters often need the same objects.
+    let (mut namespaces, mut groups, mut objects) =
+        (BTreeSet::new(), BTreeSet::new(), BTreeSet::new());
+    for note in notes
+        .iter()
+        .filter(|it| it.members.iter().any(|member| member.is_external))
+    {
+        let merged: Vec<_> = note
+            .merged_notes()
+            .filter_map(|at| note.details.get(at))
+            .collect();
+        let cause = note.cause.as_ref().unwrap_or(&note.message);
+        match note.name {
+            "missing-namespace" => namespaces.extend([cause]),
+            "unknown-crd" => groups.extend([cause]),
+            _ if merged.len() > 1 => objects.extend(merged.iter().map(|it| &it.message)),
+            _ => objects.extend([cause]),
+        }
+    }
+    let kinds = [
+        (namespaces.len(), "", "namespace"),
+        (groups.len(), "the CRDs of ", "API group"),
+        (objects.len(), "", "object"),
+    ];
+    let parts: Vec<String> = kinds
+        .into_iter()
+        .filter(|(number, ..)| *number > 0)
+        .map(|(number, prefix, noun)| format!("{prefix}{}", count(number, noun)))
+        .collect();
+    (!parts.is_empty()).then(|| {
+        format!(
+            "assumed to exist: {} (-v lists them; `externals` declares them)",
+            parts.join(", ")
+        )
+    })
+}
+
+fn unread_values(notes: &[&Finding]) -> Option<String> {
+    let own = notes.iter().filter(|it| it.name == UNREAD_VALUE);
+    let releases: BTreeSet<_> = own.filter_map(|it| it.components.first()).collect();
+    let subject = match releases.len() {
+        0 => return None,
+        1 => "1 release has".into(),
+        number => format!("{number} releases have"),
+    };
+    let mut names: Vec<String> = releases
+        .iter()
+        .take(MAX_NAMES)
+        .map(|key| format!("`{}/{}`", key.namespace, key.name))
+        .collect();
+    if releases.len() > MAX_NAMES {
+        names.push("…".into());
+    }
+    Some(format!(
+        "{subject} values without effect: {} (`-v --only {UNREAD_VALUE}` lists them)",
+        names.join(", ")
+    ))
+}
