@@ -154,18 +154,13 @@ fn init_keeps_other_settings() {
 
 #[test]
 fn an_unrelated_unrendered_component_does_not_excuse_a_dependency() {
-    let remote = kustomization("billing", "").replace("name: flux-system}", "name: billing}")
+    let remote = kustomization("billing", "targetNamespace: billing")
+        .replace("name: flux-system}", "name: billing}")
         + "---\napiVersion: source.toolkit.fluxcd.io/v1\nkind: GitRepository\n\
            metadata: {name: billing, namespace: flux-system}\n\
            spec: {interval: 1m, url: 'https://git.example.org/billing'}\n";
-    for (dependency, expected) in [("database", 1), ("billing-api", 0)] {
-        let shop = kustomization("shop", &format!("dependsOn: [{{name: {dependency}}}]"));
-        assert_eq!(
-            errors(&repository(&(shop + &remote))).len(),
-            expected,
-            "{dependency}"
-        );
-    }
+    let shop = kustomization("shop", "dependsOn: [{name: database}]");
+    assert_eq!(errors(&repository(&(shop + &remote))).len(), 1);
 }
 
 #[test]

@@ -1,5 +1,8 @@
 //! The table of unresolved needs, with and without a base, and the premise of a guessed entrypoint.
 
+mod doubt;
+mod forms;
+
 use std::collections::BTreeSet;
 
 use serde_json::Value;
@@ -165,7 +168,7 @@ fn a_need_of_the_base_is_never_new() {
         "shop/more.yaml",
         reader("default/mail", "configMapRef", "settings"),
     );
-    assert_finds(&repo, BASE, &["error FL-R001 existing"]);
+    assert_finds(&repo, BASE, &["warning FL-R001 existing"]);
 }
 
 #[test]
@@ -219,12 +222,13 @@ fn a_release_of_that_name_outweighs_a_slip_and_a_neighbour_does_not() {
 }
 
 #[test]
-fn a_kind_that_git_does_not_manage_gives_warnings() {
+fn a_kind_that_git_does_not_manage_is_assumed() {
     let uses = ["red", "green", "blue"].map(|team| core("ConfigMap", &format!("{team}/settings")));
     assert_finds(&cluster(&uses[..2].concat()), &[], &["error FL-G004"; 2]);
     let repo = cluster(&uses.concat());
-    assert_finds(&repo, &[], &["warning FL-G004"; 3]);
+    assert_finds(&repo, &[], &[]);
     let text = run(&repo, &["check"]);
+    assert!(text.contains("assumed to exist: 3 namespaces"), "{text}");
     assert!(text.contains("next: `fluxlint init`"), "{text}");
     assert!(text.contains("converges if 3 assumptions hold"), "{text}");
     assert_finds(&repo, &["--strict"], &["error FL-G004"; 3]);
@@ -256,18 +260,6 @@ fn a_stopped_kustomization_provides_what_its_files_define() {
                 .contains("`other`")
         );
     }
-}
-
-#[test]
-fn an_unavailable_dependency_makes_a_need_uncertain() {
-    let repo = cluster(&core("ConfigMap", "team/a"));
-    repo.write("cluster/platform.yaml", remote("platform"));
-    assert_finds(&repo, &[], &["error FL-G004"]);
-    repo.write(
-        "cluster/shop.yaml",
-        kustomization("shop", "dependsOn: [{name: platform}]"),
-    );
-    assert_finds(&repo, &[], &["warning FL-G004"]);
 }
 
 #[test]
@@ -310,8 +302,8 @@ fn init_declares_nothing_that_git_provides() {
 fn an_unrelated_component_removes_no_error() {
     let mut random = Random::new(7);
     let faults = [
-        core("ConfigMap", "billing/settings"),
-        reader("default/web", "configMapRef", "colours"),
+        reader("default/web", "configMapRef", "colours")
+            + &core("ConfigMap", "kube-public/colours"),
         kustomization("mail", "dependsOn: [{name: database}]"),
         kustomization(
             "wiki",
@@ -347,7 +339,13 @@ fn an_unrelated_component_removes_no_error() {
                     "resources: ['https://git.example.org/zoo/animals']",
                 ),
                 4 => (kustomization(name, "").replace("./", "./gone/"), ""),
-                5 => (remote(name), ""),
+                5 => (
+                    remote(name).replace(
+                        "prune: true",
+                        &format!("prune: true, targetNamespace: {name}"),
+                    ),
+                    "",
+                ),
                 _ => (own.clone() + &release(&format!("{name}/{name}")), ""),
             };
             repo.write(format!("{name}/all.yaml"), own);
@@ -402,7 +400,7 @@ fn deleting_an_assumed_provider_is_named() {
 
 #[test]
 fn a_suspended_kustomization_provides_only_in_its_target_namespace() {
-    for (target, expected) in [("default", &[][..]), ("kube-public", &["error FL-R001"])] {
+    for (target, expected) in [("default", &[][..]), ("kube-public", &["warning FL-R001"])] {
         let repo = cluster(
             &(reader("default/web", "configMapRef", "settings")
                 + &core("ConfigMap", "default/other")),
@@ -431,7 +429,7 @@ fn a_misspelt_namespace_is_reported_for_a_kind_without_a_crd() {
 
 #[test]
 fn an_omitted_generator_of_a_secret_is_a_slip() {
-    let repo = cluster(&(reader("default/web", "secretRef", "token") + &release("default/cache")));
+    let repo = cluster(&reader("default/web", "secretRef", "token"));
     repo.write("shop/kustomization.yaml", "resources: [all.yaml]");
     repo.write(
         "shop/token.yaml",

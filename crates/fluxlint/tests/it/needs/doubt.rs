@@ -1,0 +1,248 @@
+//! An error needs proof: each kind of unknown, with a twin in which the absence is proven.
+
+use super::*;
+
+/// Returns a cluster whose Kustomization `till` depends on one that is not defined.
+fn dangling(others: &str) -> TempRepo {
+    let repo = cluster(&core("Namespace", "shop"));
+    repo.write("till/all.yaml", core("ConfigMap", "default/till"));
+    let till = kustomization("till", "dependsOn: [{name: ledger}]");
+    repo.write("cluster/more.yaml", till + others);
+    repo
+}
+
+/// Returns a cluster whose Kustomization `till` reads variables from a Secret.
+fn substituting(name: &str) -> TempRepo {
+    let repo = cluster(&core("Namespace", "shop"));
+    repo.write("till/all.yaml", core("ConfigMap", "default/till"));
+    let from = format!("postBuild: {{substituteFrom: [{{kind: Secret, name: {name}}}]}}");
+    repo.write("cluster/till.yaml", kustomization("till", &from));
+    repo
+}
+
+/// Returns a cluster in which a pod reads a ConfigMap whose manifest no kustomization lists.
+fn omitting(others: &str) -> TempRepo {
+    let reader = reader("shop/web", "configMapRef", "prices");
+    let repo = cluster(&(core("Namespace", "shop") + &reader + others));
+    repo.write("shop/prices.yaml", core("ConfigMap", "shop/prices"));
+    repo.write("shop/kustomization.yaml", "resources: [all.yaml]\n");
+    repo
+}
+
+#[test]
+fn an_unavailable_source_may_provide_what_is_in_its_target_namespace() {
+    let targeting = |namespace: &str| {
+        let fields = format!("prune: true, targetNamespace: {namespace}");
+        remote("vendor").replace("prune: true", &fields)
+    };
+    assert_finds(&dangling(""), &[], &["error FL-G001"]);
+    assert_finds(&dangling(&targeting("shop")), &[], &["error FL-G001"]);
+    assert_finds(
+        &dangling(&targeting("flux-system")),
+        &[],
+        &["warning FL-G001"],
+    );
+    assert_finds(&dangling(&remote("vendor")), &[], &["warning FL-G001"]);
+    assert_finds(
+        &dangling(&remote("vendor")),
+        &["--strict"],
+        &["error FL-G001"],
+    );
+}
+
+#[test]
+fn a_source_that_waits_for_the_consumer_provides_nothing() {
+    let late = remote("vendor").replace("prune: true", "prune: true, dependsOn: [{name: till}]");
+    assert_finds(&dangling(&late), &[], &["error FL-G001"]);
+}
+
+#[test]
+fn a_typo_is_an_error_despite_doubt() {
+    let repo = dangling(&(remote("vendor") + &kustomization("ledgr", "")));
+    repo.write("ledgr/all.yaml", core("ConfigMap", "default/ledger"));
+    assert_finds(&repo, &[], &["error FL-G001"]);
+}
+
+#[test]
+fn doubt_outranks_an_omitted_manifest_and_keeps_the_fingerprint() {
+    let (proven, doubted) = (omitting(""), omitting(&release("shop/vendor")));
+    assert_finds(&proven, &[], &["error FL-R001"]);
+    assert_finds(&doubted, &[], &["warning FL-R001"]);
+    assert_finds(
+        &omitting(&release("default/vendor")),
+        &[],
+        &["error FL-R001"],
+    );
+    let fingerprint = |repo| {
+        let report = run(repo, &["check", "--format", "gitlab", "--only", "FL-R001"]);
+        let report: Value = serde_json::from_str(&report).unwrap();
+        report[0]["fingerprint"].as_str().unwrap().to_owned()
+    };
+    assert_eq!(fingerprint(&proven), fingerprint(&doubted));
+}
+
+#[test]
+fn doubt_does_not_open_the_gate() {
+    let repo = cluster(&(core("Namespace", "shop") + &core("ConfigMap", "shop/theme")));
+    repo.write("cluster/vendor.yaml", remote("vendor"));
+    repo.commit();
+    repo.write("till/all.yaml", core("ConfigMap", "default/till"));
+    repo.write(
+        "cluster/till.yaml",
+        kustomization("till", "dependsOn: [{name: ledger}]"),
+    );
+    repo.git(&["add", "."]);
+    let review = run(&repo, &["review", "--base", "HEAD"]);
+    assert!(review.contains("not proven"), "{review}");
+    assert!(
+        review.contains("missing unless this component creates it"),
+        "{review}"
+    );
+}
+
+#[test]
+fn a_config_map_made_by_hand_is_a_warning_unless_the_need_is_new() {
+    let before = core("Namespace", "shop") + &core("ConfigMap", "shop/theme");
+    let repo = cluster(&before);
+    repo.commit();
+    repo.write(
+        "shop/all.yaml",
+        before + &reader("shop/web", "configMapRef", "zones"),
+    );
+    assert_finds(&repo, &[], &["warning FL-R001"]);
+    assert_finds(&repo, &["--base", "HEAD"], &["error FL-R001"]);
+    let generator = "configMapGenerator: [{name: regions, namespace: shop, literals: [a=b]}]";
+    repo.write(
+        "shop/kustomization.yaml",
+        format!("resources: [all.yaml]\n{generator}\n"),
+    );
+    assert_finds(&repo, &[], &["error FL-R001"]);
+}
+
+#[test]
+fn a_stand_in_for_tests_shows_a_secret_from_outside_git() {
+    let repo = substituting("site");
+    repo.write(".ci/other.yaml", core("Secret", "flux-system/registry"));
+    assert_finds(&repo, &[], &["error FL-S002"]);
+    repo.write(".ci/site.yaml", core("Secret", "flux-system/site"));
+    assert_finds(&repo, &[], &[]);
+}
+
+#[test]
+fn an_object_that_is_encrypted_with_its_name_may_be_the_missing_one() {
+    let value = |text| format!("ENC[AES256_GCM,data:{text},iv:aXY=,tag:dGFn,type:str]");
+    let document = format!(
+        "apiVersion: {}\nkind: {}\nmetadata:\n  name: {}\nsops:\n  age: [{{recipient: age1a, enc: a}}]\n  \
+         lastmodified: '2026-01-01T00:00:00Z'\n  mac: {}\n  version: 3.10.2\n",
+        value("YQ=="),
+        value("Yg=="),
+        value("Yw=="),
+        value("ZA==")
+    );
+    for (file, expected) in [
+        ("oauth-client.yaml", &[][..]),
+        ("misc.yaml", &["warning FL-S002"]),
+    ] {
+        let repo = substituting("proxy-oauth");
+        repo.write(
+            "cluster/keys.yaml",
+            kustomization("keys", "decryption: {provider: sops}"),
+        );
+        repo.write(format!("keys/{file}"), &document);
+        assert_finds(&repo, &[], expected);
+    }
+}
+
+#[test]
+fn the_values_of_an_unavailable_chart_define_a_class_but_do_not_by_using_it() {
+    let class = object(
+        "storage.k8s.io/v1",
+        "StorageClass",
+        "local",
+        "provisioner: a.example.org",
+    );
+    let spec = "spec: {accessModes: [ReadWriteOnce], storageClassName: mirrored, resources: {requests: {storage: 1Gi}}}";
+    let claim = object("v1", "PersistentVolumeClaim", "shop/data", spec);
+    for (values, expected) in [
+        ("{classes: [{name: mirrored}]}", &[][..]),
+        (
+            "{persistence: {storageClass: mirrored}}",
+            &["warning FL-R030"],
+        ),
+    ] {
+        let release =
+            release("default/disks").replace("chartRef:", &format!("values: {values}, chartRef:"));
+        let repo = cluster(&(core("Namespace", "shop") + &class + &claim + &release));
+        assert_finds(&repo, &[], expected);
+    }
+}
+
+#[test]
+fn what_git_leaves_to_others_is_one_line_until_a_change_adds_to_it() {
+    let uses = ["red", "green", "blue"].map(|it| reader(&format!("{it}/web"), "secretRef", it));
+    let repo = cluster(&uses.concat());
+    assert_finds(&repo, &[], &[]);
+    let report = run(&repo, &["check"]);
+    assert!(
+        report.contains("assumed to exist: 3 namespaces, 3 objects"),
+        "{report}"
+    );
+    repo.commit();
+    repo.write("shop/new.yaml", reader("red/mail", "secretRef", "login"));
+    assert_finds(&repo, &["--base", "HEAD"], &["warning FL-R001"]);
+}
+
+#[test]
+fn many_warnings_with_one_doubt_are_one_row() {
+    let names = ["apples", "bread", "cheese", "dates"];
+    let repo = cluster(&core("Namespace", "shop"));
+    repo.write("cluster/vendor.yaml", remote("vendor"));
+    for name in names {
+        repo.write(
+            format!("{name}/all.yaml"),
+            core("ConfigMap", &format!("default/{name}")),
+        );
+        let fields = format!("dependsOn: [{{name: {}}}]", name[..1].repeat(6));
+        repo.write(format!("cluster/{name}.yaml"), kustomization(name, &fields));
+    }
+    repo.write(
+        "shop/more.yaml",
+        reader("shop/web", "secretRef", "login") + &core("ConfigMap", "team/a"),
+    );
+    let report = run(&repo, &["check"]);
+    assert_eq!(report.matches("[FL-G001]").count(), 1, "{report}");
+    assert!(
+        report.contains("`flux-system/vendor` may create it"),
+        "{report}"
+    );
+}
+
+#[test]
+fn a_branch_on_an_unknown_variable_may_be_taken() {
+    let with_condition = |condition: &str| {
+        let ledger = kustomization("ledger", "").replace('\n', "\n    ");
+        let spec = format!(
+            "spec:\n  resourcesTemplate: |\n    << if {condition} >>\n    {ledger}<< end >>"
+        );
+        let repo = dangling(&kustomization(
+            "sets",
+            "postBuild: {substituteFrom: [{kind: ConfigMap, name: site}]}",
+        ));
+        repo.write("setup.sh", "kubectl create configmap site -n flux-system\n");
+        repo.write(
+            "sets/all.yaml",
+            object(
+                "fluxcd.controlplane.io/v1",
+                "ResourceSet",
+                "flux-system/optional",
+                &spec,
+            ),
+        );
+        repo.write("ledger/all.yaml", core("ConfigMap", "default/ledger"));
+        findings(&repo, &[])
+            .iter()
+            .any(|it| it["rule"] == "FL-G001" && it["severity"] == "error")
+    };
+    assert!(!with_condition(r#"eq "${WITH_LEDGER}" "yes""#));
+    assert!(with_condition(r#"eq "no" "yes""#));
+}
