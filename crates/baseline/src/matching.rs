@@ -3,11 +3,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 
-use lint::internal::{Former, former};
+use lint::internal::{Former, former, with_former_root};
 use lint::{Finding, Status};
 use yaml::SourceMap;
 
-use crate::fingerprint::{Secrets, build_fingerprints, fingerprint, former_fingerprints};
+use crate::fingerprint::{
+    Secrets, build_fingerprints, fingerprint, former_fingerprints, member_fingerprint,
+};
 use crate::record::{BUILD_FAILED, Baseline, Entry, Level, Member, directory, members};
 use crate::version1;
 
@@ -186,8 +188,13 @@ impl<'a> Matching<'a> {
         source_map: &SourceMap,
     ) {
         let finding = &candidate.finding;
+        let renamed = with_former_root(finding);
         candidate.new.retain(|(index, member)| {
-            let all = former_fingerprints(finding, &finding.members[*index], source_map);
+            let mut all = former_fingerprints(finding, &finding.members[*index], source_map);
+            if let Some(old) = &renamed {
+                all.push(member_fingerprint(old, &old.members[*index], source_map));
+                all.extend(former_fingerprints(old, &old.members[*index], source_map));
+            }
             let Some(at) = all
                 .iter()
                 .find_map(|old| self.take_member(old, levels.clone(), member))
@@ -232,8 +239,11 @@ impl<'a> Matching<'a> {
         source_map: &SourceMap,
     ) -> Option<usize> {
         let all = Secrets::ALL.map(|it| it.finding(&candidate.finding, source_map));
+        let renamed = with_former_root(&candidate.finding)
+            .map(|old| Secrets::ALL.map(|it| it.finding(&old, source_map)));
         let entries = all
             .iter()
+            .chain(renamed.iter().flatten())
             .filter_map(|it| self.by_fingerprint.get(it.as_str()));
         let at = entries
             .flatten()
@@ -254,7 +264,10 @@ impl<'a> Matching<'a> {
         let Some(Former::Build(first)) = finding.members.first().and_then(former) else {
             return;
         };
-        let all = build_fingerprints(finding, first, source_map);
+        let mut all = build_fingerprints(finding, first, source_map).to_vec();
+        if let Some(old) = with_former_root(finding) {
+            all.extend(build_fingerprints(&old, first, source_map));
+        }
         let entry = all.iter().find_map(|old| self.builds.get(old.as_str()));
         if let Some(&at) = entry {
             self.imply(at, candidate, source_map);

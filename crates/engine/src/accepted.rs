@@ -10,9 +10,6 @@ use lint::{Finding, Rule, Severity};
 
 use crate::Analysis;
 
-/// The rules that report a cycle of the event graph.
-const CYCLE_RULES: [&str; 2] = ["FL-G002", "FL-G007"];
-
 /// Turns the errors that affect only a rebuild into warnings, unless their rule has a level.
 pub(crate) fn lower_rebuild_errors(findings: &mut [Finding], config: &Config) {
     for finding in findings {
@@ -61,7 +58,7 @@ impl Analysis {
             Severity::Error => lint::internal::may_block(finding),
             // A cycle that is not proven is drawn too, until the user accepts it.
             Severity::Warning => {
-                CYCLE_RULES.contains(&finding.rule)
+                lint::internal::is_cycle(finding)
                     && configs
                         .shared
                         .rules
@@ -106,7 +103,7 @@ pub fn unblocked(analysis: &Analysis, index: usize) -> Option<Unblocked> {
 
 /// Whether a finding may be the report of an obstacle.
 fn reports(finding: &Finding, obstacle: &Obstacle, linked: &Linked<'_>) -> bool {
-    if CYCLE_RULES.contains(&finding.rule) != obstacle.span.is_none() {
+    if lint::internal::is_cycle(finding) != obstacle.span.is_none() {
         return false;
     }
     let mut components = obstacle

@@ -8,10 +8,6 @@ use link::Linked;
 use link::internal::{Gap, Slip};
 use lint::{Evidence, Finding, Severity};
 
-/// The rules whose errors are certain only on an empty cluster. A running one may have the
-/// namespace or the CRD, and a suspended object may have become ready before.
-const EMPTY_CLUSTER_RULES: [&str; 3] = ["FL-G004", "FL-G005", "FL-G010"];
-
 /// The errors and warnings of all entrypoints, without repetitions.
 #[derive(Default)]
 pub struct Triage<'a> {
@@ -55,7 +51,7 @@ fn is_doubtful(finding: &Finding, typos: &BTreeSet<EcoString>) -> bool {
     if finding.cause.as_ref().is_some_and(|it| typos.contains(it)) {
         return false;
     }
-    EMPTY_CLUSTER_RULES.contains(&finding.rule)
+    lint::internal::needs_empty_cluster(finding)
         || finding.external.is_some()
         || finding.members.iter().any(|member| member.is_external)
 }

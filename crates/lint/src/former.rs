@@ -1,4 +1,4 @@
-//! The identities that findings had up to release c7460bf, where they differ from today's.
+//! The identities that findings had in earlier releases, where they differ from today's.
 //!
 //! Baselines of that time are matched with them. They are only hashed, and never stored or shown.
 
@@ -6,13 +6,16 @@ use std::cmp::Reverse;
 
 use ecow::EcoString;
 use kubeapi::internal::redact::MASK;
-use model::Identity;
+use model::{ComponentKey, Identity};
 use yaml::Span;
 
-use crate::Member;
+use crate::{Finding, Member};
 
 /// Shorter secrets were replaced only as whole words.
 const MIN_SUBSTRING_LEN: usize = 4;
+
+/// The names of an implied root if an ordinary Kustomization is called `flux-system`.
+const RENAMED_ROOTS: [&str; 2] = ["flux-system/root", "flux-system/entrypoint"];
 
 /// The former identity of a member.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -37,6 +40,31 @@ pub struct FirstError {
 /// Returns the former identity of a member, if it had another.
 pub fn former(member: &Member) -> Option<&Former> {
     member.former.as_ref()
+}
+
+/// Returns a finding with the name that an implied root once always had, if it involves one with
+/// another name. An ordinary Kustomization with such a name counts as renamed too.
+pub fn with_former_root(finding: &Finding) -> Option<Finding> {
+    let is_renamed = |key: &ComponentKey| RENAMED_ROOTS.contains(&key.to_string().as_str());
+    if !finding.components.iter().any(is_renamed) {
+        return None;
+    }
+    let restore = |key: &mut ComponentKey| {
+        if is_renamed(key) {
+            key.name = "flux-system".into();
+        }
+    };
+    let mut former = finding.clone();
+    former.components.iter_mut().for_each(restore);
+    for member in &mut former.members {
+        member.component.iter_mut().for_each(restore);
+        let mut names: Vec<&str> = member.key.split('\n').collect();
+        for name in names.iter_mut().filter(|it| RENAMED_ROOTS.contains(it)) {
+            *name = "flux-system/flux-system";
+        }
+        member.key = names.join("\n").into();
+    }
+    Some(former)
 }
 
 /// Returns the former key of a diagnostic that can quote `secrets`, if it had another.

@@ -4,12 +4,12 @@ pub use crate::broken_reference::DECLARE_EXTERNAL;
 pub use crate::comment::commented_rules;
 pub use crate::deadlock::anchors as plan_anchors;
 pub use crate::fix::{Editors, Fixability, Proposal, proposals, resolve as resolve_edit};
-pub use crate::former::{FirstError, Former, former};
+pub use crate::former::{FirstError, Former, former, with_former_root};
 pub use crate::grouping::group_all;
 pub use crate::key::{hashable, hashable_source};
 pub use crate::placement::{is_at_removed_line, origin, place};
 pub use crate::redact::{is_untyped_document, matcher, with_names_of};
-pub use crate::results::may_block;
+pub use crate::rules::{is_cycle, may_block, needs_empty_cluster};
 pub use crate::runner::{Scope, check_ungrouped};
 pub use crate::selection::default_level;
 

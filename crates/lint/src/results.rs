@@ -4,7 +4,7 @@ use ecow::EcoString;
 use link::{Timing, UnusedExternal};
 use yaml::Span;
 
-use crate::{Evidence, Finding};
+use crate::Finding;
 
 /// The result of checking one entrypoint.
 #[derive(Clone, Debug, Default)]
@@ -30,13 +30,4 @@ pub struct Notice {
     pub message: EcoString,
     /// The location that the message refers to.
     pub span: Option<Span>,
-}
-
-/// Whether the problem of a finding can keep a component from becoming ready. Two owners of one
-/// object, backends, assertions and slowness block nothing.
-pub fn may_block(finding: &Finding) -> bool {
-    let harmless = [
-        "FL-A001", "FL-A002", "FL-C002", "FL-G003", "FL-R011", "FL-R017",
-    ];
-    finding.evidence != Evidence::Advice && !harmless.contains(&finding.rule)
 }

@@ -4,8 +4,8 @@
 //! `docs/rules/<ID>.md`, and add one line to `rules!`. `cargo fmt` does not find modules that a
 //! macro declares: run `rustfmt --edition 2024` on the rule's file.
 
-use crate::Rule;
 use crate::grouping::Grouping;
+use crate::{Evidence, Finding, Rule};
 
 /// A rule with its page and options.
 pub(crate) struct Registration {
@@ -15,6 +15,21 @@ pub(crate) struct Registration {
     pub grouping: Option<&'static Grouping>,
     /// Whether the rule compares the findings of other rules with a cluster, and so runs last.
     pub compares_cluster: bool,
+    blocking: Blocking,
+}
+
+/// How the problems that a rule reports can keep a component from becoming ready.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Blocking {
+    /// In none of the particular ways below.
+    Ordinary,
+    /// By a cycle of the event graph.
+    Cycle,
+    /// With certainty only on an empty cluster. A running one may have the namespace or the CRD,
+    /// and a suspended object may have become ready before.
+    EmptyCluster,
+    /// Not at all, like two owners of one object.
+    Never,
 }
 
 /// Declares the module, page and registration of each rule. The optional braces set fields of
@@ -33,6 +48,7 @@ macro_rules! rules {
                 page: include_str!(concat!("../pages/", $id, ".md")),
                 grouping: None,
                 compares_cluster: false,
+                blocking: Blocking::Ordinary,
             };
             Registration { $($($field: $value,)+)? ..defaults }
         },)+)+];
@@ -41,12 +57,12 @@ macro_rules! rules {
 
 rules! {
     assertions {
-        "FL-A001" assertion_failed,
-        "FL-A002" assertion_invalid,
+        "FL-A001" assertion_failed { blocking: Blocking::Never },
+        "FL-A002" assertion_invalid { blocking: Blocking::Never },
     }
     contracts {
         "FL-C001" contract_unmet,
-        "FL-C002" contract_invalid,
+        "FL-C002" contract_invalid { blocking: Blocking::Never },
     }
     transitions {
         "FL-D001" prune,
@@ -66,15 +82,15 @@ rules! {
     }
     graph {
         "FL-G001" dangling_reference,
-        "FL-G002" bootstrap_deadlock,
-        "FL-G003" dual_ownership,
-        "FL-G004" missing_namespace,
-        "FL-G005" unknown_crd,
+        "FL-G002" bootstrap_deadlock { blocking: Blocking::Cycle },
+        "FL-G003" dual_ownership { blocking: Blocking::Never },
+        "FL-G004" missing_namespace { blocking: Blocking::EmptyCluster },
+        "FL-G005" unknown_crd { blocking: Blocking::EmptyCluster },
         "FL-G006" unserved_version,
-        "FL-G007" crd_in_same_apply,
+        "FL-G007" crd_in_same_apply { blocking: Blocking::Cycle },
         "FL-G008" build_failed,
         "FL-G009" unreached_manifest,
-        "FL-G010" suspended_dependency,
+        "FL-G010" suspended_dependency { blocking: Blocking::EmptyCluster },
         "FL-G011" retry_budget { grouping: Some(&GROUPING) },
         "FL-G012" encrypted_without_decryption,
         "FL-G013" namespace_unset,
@@ -99,13 +115,13 @@ rules! {
         "FL-R008" admission_window { grouping: Some(&GROUPING) },
         "FL-R009" contested_field,
         "FL-R010" unstable_render,
-        "FL-R011" contested_secret,
+        "FL-R011" contested_secret { blocking: Blocking::Never },
         "FL-R012" missing_issuer,
         "FL-R013" single_pod_gate,
         "FL-R014" source_credentials,
         "FL-R015" values_reference,
         "FL-R016" empty_selector,
-        "FL-R017" unbound_backend,
+        "FL-R017" unbound_backend { blocking: Blocking::Never },
         "FL-R018" untracked_address,
         "FL-R019" quota_without_requests,
         "FL-R020" single_writer_rollout,
@@ -231,4 +247,23 @@ mod tests {
             );
         }
     }
+}
+
+fn blocking(finding: &Finding) -> Blocking {
+    registration(finding.rule).map_or(Blocking::Ordinary, |entry| entry.blocking)
+}
+
+/// Whether the problem of a finding can keep a component from becoming ready.
+pub fn may_block(finding: &Finding) -> bool {
+    finding.evidence != Evidence::Advice && blocking(finding) != Blocking::Never
+}
+
+/// Whether a finding reports a cycle of the event graph.
+pub fn is_cycle(finding: &Finding) -> bool {
+    blocking(finding) == Blocking::Cycle
+}
+
+/// Whether the problem of a finding is certain only on an empty cluster.
+pub fn needs_empty_cluster(finding: &Finding) -> bool {
+    blocking(finding) == Blocking::EmptyCluster
 }
