@@ -7,6 +7,8 @@ use yaml::{Node, Style};
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Document {
     text: String,
+    /// The text before any edit, whose comments [`Document::finish`] restores.
+    original: String,
     has_crlf: bool,
 }
 
@@ -15,10 +17,35 @@ impl Document {
     pub fn new(text: &str) -> Self {
         let mut document = Document {
             text: text.replace("\r\n", "\n"),
+            original: text.replace("\r\n", "\n"),
             has_crlf: text.contains("\r\n"),
         };
         document.make_appendable();
         document
+    }
+
+    /// Returns any text, as a block mapping if it is a mapping.
+    pub fn normalized(text: &str) -> String {
+        if parse(text).is_map() {
+            Document::new(text).finish().replace("\r\n", "\n")
+        } else {
+            text.replace("\r\n", "\n")
+        }
+    }
+
+    /// Whether the document has a top-level key.
+    pub fn has_key(&self, key: &str) -> bool {
+        parse(&self.text).get(key).is_some()
+    }
+
+    /// Whether the document contains these whole lines.
+    pub fn has_lines(&self, lines: &str) -> bool {
+        format!("\n{}", self.text).contains(&format!("\n{lines}"))
+    }
+
+    /// Like [`Document::append`], without a blank line.
+    pub fn push(&mut self, lines: &str) {
+        self.text.push_str(lines);
     }
 
     /// Whether the document has neither keys nor comments.
@@ -57,6 +84,35 @@ impl Document {
         self.edit(&[Edit::new(anchor, Operation::Remove)], root);
     }
 
+    /// Removes an item from the list at a top-level key, and the key with its last item.
+    pub fn remove_item(&mut self, key: &str, index: usize) {
+        let mut root = parse(&self.text);
+        let Some(entry) = root.entry(key).filter(|it| index < it.value.items().len()) else {
+            return;
+        };
+        let (anchor, mut items) = (entry.key.span, entry.value.items().to_vec());
+        items.remove(index);
+        if items.is_empty() {
+            return self.remove(key);
+        }
+        root.insert(key, Node::seq(items));
+        let edit = Edit::new(anchor, Operation::Remove).to(Hop::Root).to(key);
+        self.edit(&[edit.to(Hop::Index(index))], root);
+    }
+
+    /// Adds an item to the list at a top-level key, if the document has the key.
+    pub fn append_item(&mut self, key: &str, item: Node) {
+        let mut root = parse(&self.text);
+        let Some(entry) = root.entry(key) else {
+            return;
+        };
+        let (anchor, mut items) = (entry.key.span, entry.value.items().to_vec());
+        items.push(item.clone());
+        root.insert(key, Node::seq(items));
+        let edit = Edit::new(anchor, Operation::Append(item));
+        self.edit(&[edit.to(Hop::Root).to(key)], root);
+    }
+
     /// Appends the items of the lists below `key` in `section` to those in the document.
     pub fn extend_lists(&mut self, key: &str, section: &str) {
         let (mut root, added) = (parse(&self.text), parse(section));
@@ -80,13 +136,36 @@ impl Document {
         self.edit(&edits, root);
     }
 
-    /// Returns the text, with the line endings of the original.
+    /// Returns the text, with the line endings of the original. Comments that lost their place
+    /// move to the top.
     pub fn finish(self) -> String {
+        let text = self.lost_comments() + &self.text;
         if self.has_crlf {
-            self.text.replace('\n', "\r\n")
+            text.replace('\n', "\r\n")
         } else {
-            self.text
+            text
         }
+    }
+
+    fn lost_comments(&self) -> String {
+        let (original, mut lost, mut end) = (self.original.as_str(), String::new(), 0);
+        for line in original.split_inclusive('\n') {
+            let start = end;
+            end += line.len();
+            for (at, _) in line.match_indices('#') {
+                let comment = line[at..].trim_end();
+                if self.text.lines().any(|it| it.trim_end().ends_with(comment)) {
+                    break;
+                }
+                // A `#` inside a scalar cannot be cut off without changing the value.
+                let cut = format!("{}\n{}", &original[..start + at], &original[end..]);
+                if parse(&cut) == parse(original) {
+                    lost.extend([comment, "\n"]);
+                    break;
+                }
+            }
+        }
+        lost
     }
 
     /// Applies edits to the text. If one is impossible, as inside an alias, prints `result` instead.
@@ -112,7 +191,7 @@ impl Document {
         }
     }
 
-    /// Replaces the text with a block mapping. Comments that the node lacks move to the top.
+    /// Replaces the text with a block mapping.
     fn print(&mut self, root: Node) {
         let entries = root.entries().iter();
         let entries = entries.map(|it| (it.key.as_str().unwrap_or_default(), it.value.clone()));
@@ -121,17 +200,10 @@ impl Document {
         if let Some(externals) = block.get_mut("externals").filter(|it| it.is_map()) {
             externals.style = Style::Plain;
         }
-        let mut body = String::new();
+        self.text.clear();
         if !block.entries().is_empty() {
-            body = yaml::emit_v3_indented(&block);
+            self.text = yaml::emit_v3_indented(&block);
         }
-        let mut text = String::new();
-        for line in self.text.lines().map(str::trim) {
-            if line.starts_with('#') && !body.contains(line) {
-                text.extend([line, "\n"]);
-            }
-        }
-        self.text = text + &body;
     }
 }
 

@@ -4,7 +4,8 @@ use engine::Analysis;
 
 use crate::document::Document;
 use crate::draft::Draft;
-pub use crate::exposure::{Exposure, SOURCE_IGNORE, is_root_applied};
+pub use crate::exposure::{Exposure, SOURCE_IGNORE, exposure};
+pub use crate::merge::{Merged, merge};
 pub use crate::propose::{Plan, plan};
 pub use crate::triage::Triage;
 use crate::{gather, print};

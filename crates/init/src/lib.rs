@@ -10,6 +10,7 @@ mod exposure;
 mod gather;
 #[doc(hidden)]
 pub mod internal;
+mod merge;
 mod print;
 mod propose;
 mod triage;

@@ -6,16 +6,18 @@ use ecow::EcoString;
 use engine::{Analysis, AnalysisOptions, Error, Project, RenderOptions};
 use flux::Progress;
 use vfs::Tree;
+use yaml::Node;
 
 use crate::document::Document;
 use crate::draft::Draft;
-use crate::exposure::{self, Exposure};
 use crate::verify::{self, Findings};
 use crate::{gather, print};
 
 /// The maximum number of analyses. A declaration can reveal further missing resources: once a
 /// Secret is declared, its consumer renders and may need a namespace.
 const MAX_ROUNDS: usize = 8;
+
+const ENTRYPOINTS: &str = "entrypoints";
 
 /// A proposed configuration.
 #[derive(Clone, Debug, Default)]
@@ -34,8 +36,8 @@ pub struct Plan {
     pub proposal: Proposal,
     /// The result of a check with that configuration, before any baseline.
     pub analysis: Analysis,
-    /// The effect of the file on Flux.
-    pub exposure: Exposure,
+    /// The paths that `entrypoints` no longer lists.
+    pub unlisted: Vec<String>,
 }
 
 /// Proposes a configuration for a project: its own, with further `externals` that add no finding.
@@ -65,7 +67,14 @@ pub fn plan(project: &Project, options: &RenderOptions<'_>) -> Result<Plan, Erro
         analyse(&print::text(&settings, draft))
     })?;
     let text = print::text(&settings, &draft);
-    let exposure = exposure::find(&project.with_config(&text)?, &analysis, &options)?;
+    let configured = project.with_config(&text)?;
+    let listed = &configured.config().entrypoints;
+    let mut unlisted = Vec::new();
+    for old in &project.config().entrypoints {
+        if !listed.iter().any(|new| new.path == old.path) {
+            unlisted.push(old.path.clone());
+        }
+    }
     let proposal = Proposal {
         text,
         entrypoints: entrypoints(&analysis),
@@ -74,7 +83,7 @@ pub fn plan(project: &Project, options: &RenderOptions<'_>) -> Result<Plan, Erro
     Ok(Plan {
         proposal,
         analysis,
-        exposure,
+        unlisted,
     })
 }
 
@@ -99,11 +108,12 @@ fn settings(project: &Project, options: &mut RenderOptions<'_>) -> Result<Docume
     if document.is_empty() {
         document.append(print::HEAD);
     }
-    let shared = project.config();
-    let are_current = shared.entrypoints.iter().all(|entrypoint| {
-        vfs::normalize(&entrypoint.path).is_ok_and(|path| project.tree().probe(&path).is_some())
-    });
-    if are_current && options.entrypoints.is_empty() {
+    let configured = project.config().entrypoints.iter();
+    let paths: Vec<Option<EcoString>> = configured
+        .map(|entrypoint| vfs::normalize(&entrypoint.path).ok())
+        .map(|path| path.filter(|path| project.tree().probe(path).is_some()))
+        .collect();
+    if paths.iter().all(Option::is_some) && options.entrypoints.is_empty() {
         return Ok(document);
     }
     if let Some(path) = entrypoint_with_settings(project) {
@@ -111,30 +121,52 @@ fn settings(project: &Project, options: &mut RenderOptions<'_>) -> Result<Docume
         return Err(Error::new(message)
             .help("correct `entrypoints` in the configuration, and run `init` without paths"));
     }
-    document.remove("entrypoints");
-    if options.entrypoints.is_empty() {
-        return Ok(document);
+    let wanted = if options.entrypoints.is_empty() {
+        paths.iter().flatten().cloned().collect()
+    } else {
+        take_requested(project, &document, options)?
+    };
+    for (index, path) in paths.iter().enumerate().rev() {
+        if !path.as_ref().is_some_and(|path| wanted.contains(path)) {
+            document.remove_item(ENTRYPOINTS, index);
+        }
     }
-    let requested = analyse(project, &document.clone().finish(), options)?;
-    // `entrypoints` cannot list a cluster file.
-    if requested.snapshot().packages().file.is_some() {
-        return Ok(document);
-    }
-    options.entrypoints.clear();
-    let mut graphs = requested.graphs().iter();
-    if !graphs.any(|graph| link::internal::is_root_guessed(graph.linked())) {
-        document.append(&print::entrypoints(&entrypoints(&requested)));
+    let is_listed = |path: &EcoString| paths.iter().flatten().any(|it| it == path);
+    if wanted.iter().any(is_listed) {
+        for path in wanted.iter().filter(|path| !is_listed(path)) {
+            let path = if path.is_empty() { "." } else { path };
+            document.append_item(ENTRYPOINTS, Node::string(path));
+        }
+    } else if !wanted.is_empty() {
+        document.remove(ENTRYPOINTS);
+        document.append(&print::entrypoints(&wanted));
     }
     Ok(document)
 }
 
+/// Takes the requested entrypoints out of `options`, and returns those to list.
+fn take_requested(
+    project: &Project,
+    document: &Document,
+    options: &mut RenderOptions<'_>,
+) -> Result<Vec<EcoString>, Error> {
+    let mut unlisted = document.clone();
+    unlisted.remove(ENTRYPOINTS);
+    let requested = analyse(project, &unlisted.finish(), options)?;
+    // `entrypoints` cannot list a cluster file.
+    if requested.snapshot().packages().file.is_some() {
+        return Ok(Vec::new());
+    }
+    options.entrypoints.clear();
+    let mut graphs = requested.graphs().iter();
+    if graphs.any(|graph| link::internal::is_root_guessed(graph.linked())) {
+        return Ok(Vec::new());
+    }
+    Ok(entrypoints(&requested))
+}
+
 fn entrypoint_with_settings(project: &Project) -> Option<String> {
     let shared = project.config();
-    for entrypoint in &shared.entrypoints {
-        if entrypoint.gate.is_some() || entrypoint.kube_version.is_some() {
-            return Some(entrypoint.path.clone());
-        }
-    }
     let identify = |path: &str| Some(path.to_owned());
     let own = config::internal::entrypoint_configs(shared, project.extensions(), identify);
     let (path, _) = own.into_iter().find(|(_, config)| config != shared)?;

@@ -15,7 +15,7 @@ const IGNORE_FILE: &str = ".sourceignore";
 const VERSION_CONTROL: &[&str] = &[".git/", ".gitignore", ".gitmodules", ".gitattributes"];
 
 /// Excluded only if there are no user-defined rules.
-const DEFAULTS: &[&str] = &[
+pub(crate) const DEFAULTS: &[&str] = &[
     "*.jpg",
     "*.jpeg",
     "*.gif",

@@ -6,7 +6,8 @@ use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
 use baseline::{Baseline, Stale};
-use engine::{Analysis, DependencyGraph, Error, Project, Snapshot};
+use engine::{Analysis, DependencyGraph, Error, Project, RenderOptions, Snapshot};
+use init::internal::{Exposure, SOURCE_IGNORE};
 use link::internal::Unblocked;
 use lint::{Notice, Selection};
 use vfs::Backend;
@@ -19,6 +20,21 @@ const MAX_LISTED: usize = 3;
 
 /// The name of a new baseline, without its extension.
 const DEFAULT_STEM: &str = "fluxlint-baseline";
+
+/// The reason for writing [`SOURCE_IGNORE`].
+pub const IGNORE_REASON: &str = "Flux must not apply the configuration";
+
+/// Fails if a check could not use its baseline.
+pub fn validate(args: &CheckArgs, project: &Project) -> Result<(), Error> {
+    let is_named = path(&args.baseline, project)?.is_some();
+    // Shards run side by side, and each would edit the configuration.
+    if !is_named && args.baseline.write_baseline && args.shard.is_some() {
+        return Err(Error::new("no baseline file is named").help(
+            "add `baseline: fluxlint-baseline.json` to .fluxlint.yaml, or pass --baseline FILE",
+        ));
+    }
+    Ok(())
+}
 
 /// Returns the baseline that the flags or the configuration name.
 ///
@@ -46,9 +62,14 @@ fn configured<'a>(args: &BaselineArgs, project: &'a Project) -> Option<&'a str> 
 
 /// Returns the repository's configuration file, which need not exist.
 pub fn config_path(project: &Project) -> PathBuf {
-    let paths = config::FILE_NAMES.map(|name| project.resolve(name));
-    let existing = paths.into_iter().find(|path| path.exists());
-    existing.unwrap_or_else(|| project.resolve(config::FILE_NAME))
+    project.resolve(config_name(project))
+}
+
+/// Like [`config_path`], relative to the repository's root.
+pub fn config_name(project: &Project) -> &'static str {
+    let mut names = config::FILE_NAMES.into_iter();
+    let existing = names.find(|name| project.resolve(name).exists());
+    existing.unwrap_or(config::FILE_NAME)
 }
 
 /// Returns a name for a new baseline that no file has, and that Git does not ignore.
@@ -80,9 +101,14 @@ pub fn record(path: &Path, analysis: &Analysis) -> Result<Baseline, Error> {
 }
 
 /// Writes the baseline that the flags or the configuration name, or else a first one.
-pub fn write(args: &CheckArgs, project: &Project, analysis: &Analysis) -> Result<(), Error> {
+pub fn write(
+    args: &CheckArgs,
+    project: &Project,
+    analysis: &Analysis,
+    options: &RenderOptions<'_>,
+) -> Result<(), Error> {
     let Some(path) = path(&args.baseline, project)? else {
-        return write_first(args, project, analysis);
+        return write_first(args, project, analysis, options);
     };
     let _lock = lock(&path);
     let baseline = record(&path, analysis)?;
@@ -95,7 +121,12 @@ pub fn write(args: &CheckArgs, project: &Project, analysis: &Analysis) -> Result
 }
 
 /// Writes a baseline with the default name, and names it in the configuration so that it applies.
-fn write_first(args: &CheckArgs, project: &Project, analysis: &Analysis) -> Result<(), Error> {
+fn write_first(
+    args: &CheckArgs,
+    project: &Project,
+    analysis: &Analysis,
+    options: &RenderOptions<'_>,
+) -> Result<(), Error> {
     let config = config_path(project);
     let _lock = lock(&config);
     let mut name = format!("{DEFAULT_STEM}.json");
@@ -108,18 +139,37 @@ fn write_first(args: &CheckArgs, project: &Project, analysis: &Analysis) -> Resu
     let findings = count(baseline.len(), "finding", "findings");
     let mut message = format!("recorded {findings} in {}\n", path.display());
     let mut files = vec![(path, baseline.text())];
-    // Other repositories may share a file of --config, and Flux may try to apply a new one.
-    let is_editable = args.repo.config.is_none()
-        && project.revision().is_none()
-        && (config.exists() || !init::internal::is_root_applied(analysis));
-    if is_editable {
-        engine::internal::confine(project, &config)?;
-        message += &format!("added `baseline: {name}` to {}\n", config.display());
-        let text = project.config_text().unwrap_or_default();
-        files.push((config, init::internal::with_baseline(text, &name)));
+    let text = init::internal::with_baseline(project.config_text().unwrap_or_default(), &name);
+    // Other repositories may share a file of --config.
+    let exposure = if args.repo.config.is_none() && project.revision().is_none() {
+        let texts = [(config_name(project), text.as_str())];
+        Some(init::internal::exposure(
+            project, analysis, options, &texts,
+        )?)
     } else {
-        message +=
-            &format!("next: pass --baseline {name}, or set `baseline` in the configuration\n");
+        None
+    };
+    match exposure {
+        None => {
+            message +=
+                &format!("next: pass --baseline {name}, or set `baseline` in the configuration\n");
+        }
+        Some(Exposure::Harmful) => {
+            let file = config_name(project);
+            message += &format!(
+                "next: pass --baseline {name}; a key in {file} would fail a build of Flux\n"
+            );
+        }
+        Some(harmless) => {
+            engine::internal::confine(project, &config)?;
+            message += &format!("added `baseline: {name}` to {}\n", config.display());
+            files.push((config, text));
+            if let Exposure::Ignorable(patterns) = harmless {
+                let path = project.resolve(SOURCE_IGNORE);
+                message += &format!("wrote {}: {IGNORE_REASON}\n", path.display());
+                files.push((path, patterns));
+            }
+        }
     }
     output::replace_all(&files)?;
     output::write(&message, None)

@@ -180,7 +180,7 @@ impl Task for Check<'_> {
 
     fn revisions(&self, mut head: Project) -> Result<Revisions, Error> {
         // A wrong path is reported before anything is rendered.
-        baseline::path(&self.args.baseline, &head)?;
+        baseline::validate(self.args, &head)?;
         self.rules.enable(head.config_mut());
         head.config_mut().strict = self.args.strict;
         let base = self.args.base.as_ref().map(|base| head.base(base));
@@ -226,7 +226,8 @@ impl Task for Check<'_> {
         let (args, analysis) = (self.args, &mut checked.analysis);
         let head = &revisions.head;
         if args.baseline.write_baseline {
-            return baseline::write(args, head, analysis).map(|()| Outcome::Clean);
+            return baseline::write(args, head, analysis, &self.render_options)
+                .map(|()| Outcome::Clean);
         }
         // The baseline applies to deferred findings, and verdicts depend on neither.
         let gates = match args.shard {

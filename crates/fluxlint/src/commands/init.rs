@@ -4,7 +4,7 @@ use std::fmt::Write;
 use std::path::{Path, PathBuf};
 
 use config::Gate;
-use engine::{Analysis, ConfigSource, Error, OpenOptions, Project};
+use engine::{Analysis, ConfigSource, Error, OpenOptions, Project, RenderOptions};
 use init::internal::{Exposure, Plan, SOURCE_IGNORE, Triage};
 use lint::{Finding, Severity};
 
@@ -28,20 +28,37 @@ pub fn run(args: &InitArgs, quiet: bool) -> Result<Outcome, Error> {
         refuse_existing(&path, args.force)?;
         engine::internal::confine(&project, &path)?;
     }
+    // A preview with --config shows what that file alone leads to.
+    let is_replaced = invalid.is_some() || args.config.is_some() && !args.stdout;
+    let (project, loss) = if is_replaced {
+        carry_over(project, &path, invalid)?
+    } else {
+        (project, None)
+    };
     let options = project::render_options(&args.network, &args.entrypoints);
-    let plan = project::with_progress(options, quiet, |options| {
+    let plan = project::with_progress(options.clone(), quiet, |options| {
         init::internal::plan(&project, options)
     })?;
     output::protect(plan.analysis.snapshot());
-    if let Some(error) = invalid.filter(|_| !quiet) {
+    // Even --quiet must not hide that a setting no longer applies.
+    if let Some(loss) = loss {
+        output::eprint(&format!("warning: {loss}"));
+    }
+    if !plan.unlisted.is_empty() {
+        let reason = if args.entrypoints.is_empty() {
+            ": no such path"
+        } else {
+            ""
+        };
+        let paths = plan.unlisted.join("`, `");
         output::eprint(&format!(
-            "warning: not keeping the invalid configuration: {error}"
+            "warning: removed `{paths}` from `entrypoints`{reason}"
         ));
     }
     if args.stdout {
         return output::write(&plan.proposal.text, None).map(|()| Outcome::Clean);
     }
-    let files = Files::prepare(&project, &plan, &path)?;
+    let files = Files::prepare(&project, &plan, &path, &options)?;
     // It may have appeared while the repository was rendered.
     refuse_existing(&path, args.force)?;
     output::replace_all(&files.contents)?;
@@ -69,6 +86,45 @@ fn open(args: &InitArgs) -> Result<(Project, Option<Error>), Error> {
     }
 }
 
+/// Adds the content of the file at `path` to the project's configuration. Also describes what no
+/// longer applies. `invalid` is the error in that file, if the project tried to read it.
+fn carry_over(
+    project: Project,
+    path: &Path,
+    invalid: Option<Error>,
+) -> Result<(Project, Option<String>), Error> {
+    let Ok(metadata) = path.symlink_metadata() else {
+        return Ok((project, invalid.map(|error| error.to_string())));
+    };
+    let cause = invalid.map(|error| format!(": {error}"));
+    let (name, suffix) = (path.display(), cause.as_deref().unwrap_or_default());
+    // A link may lead to credentials, which must not be copied.
+    let bytes = metadata
+        .is_file()
+        .then(|| std::fs::read(path).ok())
+        .flatten();
+    let Some(Ok(old)) = bytes.as_deref().map(config::decode_text) else {
+        return Ok((
+            project,
+            Some(format!("not keeping the content of {name}{suffix}")),
+        ));
+    };
+    if project.config_text() == Some(&*old) {
+        return Ok((project, None));
+    }
+    let merged = init::internal::merge(&project, &old);
+    let keys = format!("`{}`", merged.disabled.join("`, `"));
+    let loss = match (&cause, merged.disabled.is_empty()) {
+        (None, true) => None,
+        (None, false) => Some(format!(
+            "commented out {keys} of {name}: invalid, or also set by --config"
+        )),
+        (Some(_), true) => Some(format!("commented out the invalid configuration{suffix}")),
+        (Some(_), false) => Some(format!("commented out {keys}{suffix}")),
+    };
+    Ok((project.with_config(&merged.text)?, loss))
+}
+
 fn refuse_existing(path: &Path, force: bool) -> Result<(), Error> {
     if force || path.symlink_metadata().is_err() {
         return Ok(());
@@ -86,7 +142,12 @@ struct Files {
 }
 
 impl Files {
-    fn prepare(project: &Project, plan: &Plan, config_path: &Path) -> Result<Self, Error> {
+    fn prepare(
+        project: &Project,
+        plan: &Plan,
+        config_path: &Path,
+        options: &RenderOptions<'_>,
+    ) -> Result<Self, Error> {
         let (analysis, mut config) = (&plan.analysis, plan.proposal.text.clone());
         let mut name = project
             .extensions()
@@ -108,18 +169,29 @@ impl Files {
                 "external resources"
             ),
         );
-        files.add(config_path.into(), config, &declared);
-        if let Some(name) = name {
-            let path = project.resolve(&name);
+        files.add(config_path.into(), config.clone(), &declared);
+        let mut recorded = None;
+        if let Some(name) = &name {
+            let path = project.resolve(name);
             engine::internal::confine(project, &path)?;
             let text = baseline::record(&path, analysis)?.text();
-            files.add(path, text, &counts(&Triage::of(analysis)));
+            files.add(path, text.clone(), &counts(&Triage::of(analysis)));
+            recorded = vfs::normalize(name).ok().map(|name| (name, text));
         }
-        match &plan.exposure {
+        let mut texts = vec![(baseline::config_name(project), config.as_str())];
+        texts.extend(
+            recorded
+                .iter()
+                .map(|(name, text)| (name.as_str(), text.as_str())),
+        );
+        match init::internal::exposure(&project.with_config(&config)?, analysis, options, &texts)? {
             Exposure::None => {}
             Exposure::Ignorable(text) => {
-                let reason = "Flux must not apply the configuration";
-                files.add(project.resolve(SOURCE_IGNORE), text.clone(), reason);
+                files.add(
+                    project.resolve(SOURCE_IGNORE),
+                    text,
+                    baseline::IGNORE_REASON,
+                );
             }
             Exposure::Harmful => return Err(would_stop_flux(config_path)),
         }

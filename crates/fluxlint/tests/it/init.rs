@@ -84,8 +84,7 @@ error: [..]/.fluxlint.yaml already exists
     );
     run(&dir, &["init", "--force", "-q"])
         .success()
-        .stdout_eq("")
-        .stderr_eq("");
+        .stdout_eq("");
     assert_eq!(std::fs::read(&path).unwrap(), printed);
 }
 
@@ -235,20 +234,167 @@ fn init_withdraws_only_the_declaration_that_adds_a_finding() {
     }
 }
 
+/// A repository whose root Flux applies without a `kustomization.yaml`.
+fn with_applied_root(manifest: &str) -> testkit::TempRepo {
+    let root = ROOT.replace("./cluster", "./");
+    tree(&[
+        ("flux-system/gotk-sync.yaml", &root),
+        ("settings.yaml", manifest),
+    ])
+}
+
+/// An object with an error that no declaration resolves.
+const INVALID: &str =
+    "{apiVersion: v1, kind: ConfigMap, metadata: {name: Bad, namespace: default}}\n";
+
 #[test]
-fn init_does_not_give_flux_a_file_that_it_cannot_decode() {
-    let dir = tree(&[(
-        "flux-system/gotk-sync.yaml",
-        &ROOT.replace("./cluster", "./"),
-    )]);
-    dir.write("settings.yaml", LOST);
-    run(&dir, &["init"]).code(2);
-    run(&dir, &["check", "--write-baseline"]).success();
-    assert!(!dir.join(".fluxlint.yaml").exists());
+fn flux_gets_no_file_that_it_cannot_decode() {
+    for (manifest, config, args) in [
+        (LOST, None, &["init"][..]),
+        (INVALID, None, &["init"][..]),
+        (
+            INVALID,
+            Some("# todo\n"),
+            &["check", "--write-baseline"][..],
+        ),
+    ] {
+        let dir = with_applied_root(manifest);
+        if let Some(config) = config {
+            dir.write(".fluxlint.yaml", config);
+        }
+        // Flux excludes it by default, and must continue to.
+        dir.write(".github/workflows/ci.yaml", "on: push\n");
+        run(&dir, args).success();
+        let patterns = dir.read(".sourceignore");
+        assert!(patterns.ends_with("\n/.fluxlint.yaml\n"), "{patterns}");
+        run(&dir, &["check"]).success();
+        let (_, report, _) = run_in(&dir, &["check", "--no-baseline"]);
+        assert!(!report.contains("FL-G008"), "{report}");
+    }
+}
+
+#[test]
+fn source_ignore_changes_only_as_far_as_necessary() {
+    let dir = with_applied_root(LOST);
     dir.write(".sourceignore", "/docs");
     run(&dir, &["init"]).success();
     assert_eq!(dir.read(".sourceignore"), "/docs\n/.fluxlint.yaml\n");
-    run(&dir, &["check", "--no-baseline"]).success();
+
+    let dir = with_applied_root(INVALID);
+    dir.write("kustomization.yaml", "resources: [settings.yaml]\n");
+    run(&dir, &["init"]).success();
+    assert!(!dir.join(".sourceignore").exists());
+}
+
+#[test]
+fn no_configuration_is_written_if_source_ignore_cannot_hide_it() {
+    let source = "{apiVersion: source.toolkit.fluxcd.io/v1, kind: GitRepository, \
+        metadata: {name: flux-system, namespace: flux-system}, \
+        spec: {interval: 1m, url: 'https://git.example.org/fleet.git', ignore: /docs}}\n";
+    for (file, text) in [
+        ("docs/.sourceignore", "*.md\n"),
+        ("flux-system/source.yaml", source),
+    ] {
+        let dir = with_applied_root(INVALID);
+        dir.write(file, text);
+        run(&dir, &["init"]).code(2);
+        run(&dir, &["check", "--write-baseline"]).success();
+        assert!(!dir.join(".fluxlint.yaml").exists() && !dir.join(".sourceignore").exists());
+    }
+}
+
+#[test]
+fn a_baseline_with_a_yaml_name_is_hidden_from_flux() {
+    let dir = with_defect();
+    dir.write(".fluxlint.yaml", "baseline: cluster/known.yaml\n");
+    run(&dir, &["init", "--force"]).success();
+    assert!(
+        dir.read(".sourceignore")
+            .ends_with("\n/cluster/known.yaml\n")
+    );
+    run(&dir, &["check"]).success();
+}
+
+#[test]
+fn force_loses_nothing_silently() {
+    for (config, flags, kept, warning) in [
+        (
+            "# ours\nrules: {FL-R008: 'off'}\nkubeVersoin: '1.30'\n",
+            &[][..],
+            "# ours\nrules: {FL-R008: 'off'}\n# kubeVersoin: '1.30'\n",
+            "commented out `kubeVersoin`",
+        ),
+        (
+            "rules: [\n",
+            &[][..],
+            "# rules: [\n",
+            "commented out `rules`",
+        ),
+        (
+            "entrypoints:\n  - cluster # live\n  - gone # old\n",
+            &[][..],
+            "entrypoints:\n  - cluster # live\n  # old\n",
+            "removed `gone` from `entrypoints`",
+        ),
+        (
+            "entrypoints:\n  - {path: cluster, kubeVersion: '1.33'}\n  - shop\n",
+            &["cluster"][..],
+            "entrypoints:\n  - {path: cluster, kubeVersion: '1.33'}\n\n",
+            "removed `shop` from `entrypoints`",
+        ),
+        (
+            "---\n# ours\nrules: {FL-R008: 'off'}\nkubeVersion: '1.30'\n",
+            &["--config", "ci.yaml"][..],
+            "kubeVersion: '1.33'\n# ours\nrules: {FL-R008: 'off'}\n# kubeVersion: '1.30'\n",
+            "commented out `kubeVersion`",
+        ),
+        (
+            "{\n \"externals\": {\"namespaces\": [\"a\"]} # ticket 12\n}\n",
+            &[][..],
+            "# ticket 12\n",
+            "",
+        ),
+    ] {
+        let dir = with_defect();
+        dir.write("ci.yaml", "kubeVersion: '1.33'\n");
+        dir.write(".fluxlint.yaml", config);
+        let (succeeded, _, errors) = run_in(&dir, &[&["init", "--force", "-q"], flags].concat());
+        assert!(succeeded && errors.contains(warning), "{config}: {errors}");
+        assert_eq!(errors.is_empty(), warning.is_empty(), "{config}: {errors}");
+        let text = dir.read(".fluxlint.yaml");
+        assert!(text.contains(kept), "{text}");
+        run(&dir, &["check"]).success();
+    }
+}
+
+#[test]
+fn a_shard_writes_only_a_named_baseline() {
+    let dir = with_defect();
+    let args = ["check", "--write-baseline", "--shard=1/1"];
+    run(&dir, &args).code(2);
+    assert!(!dir.join(".fluxlint.yaml").exists() && !dir.join("fluxlint-baseline.json").exists());
+    dir.write(".fluxlint.yaml", "baseline: known.json\n");
+    run(&dir, &args).success();
+}
+
+#[test]
+fn a_baseline_survives_the_renaming_of_an_implied_root() {
+    let dir = tree(&[
+        ("clusters/prod/bad.yaml", INVALID),
+        ("clusters/prod/shop.yaml", &kustomization("shop", "")),
+        ("shop/kustomization.yaml", "resources: []\n"),
+    ]);
+    let check = ["check", "clusters/prod", "--baseline", "known.json"];
+    run(&dir, &[&check[..], &["--write-baseline"]].concat()).success();
+    let renamed = kustomization("shop", "").replace("name: shop", "name: flux-system");
+    dir.write("clusters/prod/shop.yaml", renamed);
+    let (_, report, _) = run_in(&dir, &["check", "clusters/prod"]);
+    assert!(report.contains("flux-system/root"), "{report}");
+    run(&dir, &check).success();
+    run(&dir, &[&check[..], &["--update-baseline"]].concat()).success();
+    run(&dir, &check).success();
+    dir.write("clusters/prod/new.yaml", INVALID.replace("Bad", "Worse"));
+    run(&dir, &check).code(1);
 }
 
 #[test]
